@@ -2,6 +2,7 @@
 #include "check_homes.h"
 #include "migrations.h"
 #include "applets/manager/state/mounted.h"
+#include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 
@@ -79,15 +80,27 @@ static bool has_reason(const struct state *s, const struct project_record *old,
 	       !has_data_on(s, r->name, from->meta.id, false);
 }
 
+/* Only the services that `compose up` has deployed have a home. */
+static bool has_compose_service(const struct state *s, const char *project)
+{
+	struct stacks_cursor it;
+
+	for (const struct service *v = stacks_first(&s->stacks, project, &it); v;
+	     v = stacks_next(&it)) {
+		if (affinity_label_is_set(&v->spec))
+			return true;
+	}
+	return false;
+}
+
 void check_homes_changed(struct sim *sim, const struct change *change)
 {
 	const struct state *s = &sim->checks.shadow;
 	const struct project_record *old = change->old, *r = change->object;
-	struct stacks_cursor it;
 
 	if (change->kind != OBJECT_PROJECT || !old || !old->home || migrations_is_aging())
 		return;
-	if (!stacks_first(&s->stacks, old->name, &it))
+	if (!has_compose_service(s, old->name))
 		return;
 	if (!r || !r->home)
 		sim_fail(sim, "project %s has lost its home", old->name);

@@ -203,6 +203,7 @@ TEST(each_order_has_its_golden_bytes)
 	ORDER("measure", .measure = TEXTS("task1", "task2"));
 	ORDER("count-requests", .count_requests = 1);
 	ORDER("measure-volumes", .measure_volumes = 1);
+	ORDER("measure-logs", .measure_volumes = 1, .measure_logs = 1);
 	ORDER("needed", .needed = &(struct session_needed){ 7, TEXTS("pushed-00", "pulled-11") });
 	ORDER("clone", .is_clone = 1);
 	ORDER("leave", .leave = 1);

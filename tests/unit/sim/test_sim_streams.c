@@ -305,7 +305,8 @@ TEST(only_a_managers_image_is_inspected_by_its_name)
 	s = scenario_new(0);
 	scenario_do(s, "a swarm of 1 manager and 1 worker");
 	CHECK_STR(reach_image("host1", "r.test:5000/a/b:1/json"), "/images/r.test:5000/a/b:1/json");
-	CHECK(!reach_image("host1", "a:1/get") && !reach_image("host1", "json"));
+	CHECK(!reach_image("host1", "a:1/get"));
+	CHECK_STR(reach_image("host2", "json?all=1"), "/images/json"); /* for `compose df` */
 	CHECK(!reach_image("host2", "a:1/json"));
 	scenario_free(s);
 }

@@ -115,6 +115,10 @@ static const struct visit visits[] = {
 	{ NULL, "POST", "/swarm/projects/shop/images",
 	  "{\"GivenImages\":[{\"Name\":\"app1:2\",\"NodeID\":\"n\",\"ID\":\"sha256:1\"}]}", NULL,
 	  "project images: shop" },
+	{ NULL, "POST", "/swarm/projects/wiki/home",
+	  "{\"Services\":[{\"Name\":\"wiki_web\",\"Labels\":{\"swarmbox.needs\":\"\"},"
+	  "\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"app0\"}}}]}", NULL,
+	  "project home: wiki" },
 	{ NULL, "POST", "/swarm/projects/blog/move", "", NULL, "project move: blog" },
 	{ NULL, "DELETE", "/swarm/projects/shop", "", NULL, "project rm: shop" },
 	{ NULL, "POST", "/swarm/logins", "{\"Name\":\"bob\",\"Hash\":\"" HASH("1") "\"}", NULL,
@@ -141,9 +145,10 @@ static const struct visit visits[] = {
 	  "offsite restore: shop" },
 	{ "after 120 s", "POST", "/swarm/volumes/shop_rows/move?node=host5", "", NULL,
 	  "volume move: shop_rows" },
-	{ "after 60 s", "POST", "/swarm/batch",
+	{ "after 60 s", "POST", "/swarm/batch?interim=1",
 	  "{\"Requests\":[{\"Method\":\"DELETE\",\"Path\":\"/services/shop_web\"},"
 	  "{\"Method\":\"DELETE\",\"Path\":\"/services/shop_db\"}]}", NULL, "stack rm: shop" },
+	{ NULL, "DELETE", "/swarm/stacks/shop/history", "", NULL, "history rm: shop" },
 	{ "after 60 s", "POST", "/swarm/offsite/forget?name=shop", "", NULL,
 	  "offsite forget: shop" },
 	{ NULL, "POST", "/swarm/volumes/new/import?node=host4&staged=eu5k7k8krv9714mtqjomtjy64", "",
