@@ -98,7 +98,7 @@ int vanished_variables_confirm(struct up *u)
 	struct labels users = {}; /* variable -> the services' keys */
 
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
-		if (!d->is_chosen || d == u->one_off)
+		if (!d->is_chosen)
 			continue;
 		const struct strings names = list_vanished(&u->release, d);
 
@@ -122,8 +122,10 @@ int vanished_variables_confirm(struct up *u)
 			   users.items[i].value);
 	if (p->is_dry)
 		return 0;
-	return cli_require_consent(p->cli, "a release without these variables", u->o.agrees > 0,
-				   &u->msg);
+	return cli_require_consent(p->cli,
+				   u->one_off ? "a command without these variables" :
+						"a release without these variables",
+				   u->o.agrees > 0, &u->msg);
 }
 
 static struct project_variables describe_variables(const struct release_plan *r,

@@ -12,8 +12,8 @@
 #define SB_APPLETS_STACK_COMPOSE_UP_VANISHED_VARIABLES_H
 #include "applets/stack/compose/up/up.h"
 
-/* Lists the vanished variables of the services that the command deploys, and asks for confirmation.
- * A dry run only lists them. 0, or ERR_DENIED with u->msg. */
+/* Lists the vanished variables of the services that the command deploys or runs, and asks for
+ * confirmation. A dry run only lists them. 0, or ERR_DENIED with u->msg. */
 [[nodiscard]] int vanished_variables_confirm(struct up *u);
 /* Once the services have their hashes: puts their variables into the next record. */
 void vanished_variables_note(struct up *u);
