@@ -14,6 +14,8 @@ struct left_search {
 	const char *top; /* the folder or file on this host, without links */
 	const char *path; /* of `top` in the project, as "./conf"; nullptr: it lies outside */
 	int64_t since_ns;
+	const struct labels
+		*delivered; /* with --folders=swarm: the release's files; else nullptr */
 	struct strings folders; /* below `top`, as "" or "/sub": those that the search has found */
 };
 
@@ -41,12 +43,14 @@ static bool has_changed(const struct left_search *x, const char *local, struct c
 	       inode->changed_ns > x->since_ns;
 }
 
-/* Returns true if the file has the content that the last `up` has brought. */
+/* Returns true if the file has the content that the last `up` has brought, or this one brings. */
 static bool is_released_file(const struct left_search *x, const char *below)
 {
 	const struct release_plan *r = x->release;
 	struct arena *a = r->project->cli->arena;
 
+	if (x->delivered && labels_get(x->delivered, arena_printf(a, "%s%s", x->path, below)))
+		return true;
 	return x->path &&
 	       release_files_has_digest(
 		       r->project, arena_printf(a, "%s%s", x->top, below),
@@ -138,7 +142,7 @@ static const char *search_left_volume(struct left_search *x, const struct volume
 			return nullptr;
 		return has_changed(x, x->top, &inode) && !is_released_file(x, "") ? "" : nullptr;
 	}
-	if (x->path)
+	if (x->path && !x->delivered)
 		found = find_deleted_file(x);
 	x->folders = strings_with(p->cli->arena, &x->folders, "");
 	for (uint32_t i = 0; i < x->folders.count && !found; i++)
@@ -148,13 +152,13 @@ static const char *search_left_volume(struct left_search *x, const struct volume
 
 /* Returns the error's text for the first edit in the volume's folder, or nullptr. */
 static const char *describe_left_edit(const struct release_plan *r, const char *key,
-				      const struct volume_answer *v)
+				      const struct volume_answer *v, const struct labels *delivered)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 	const char *folder = persistent_path(v->stored.name);
 	struct left_search x = { r, .path = project_path_of_key(key),
-				 .since_ns = find_left_time(r, v) };
+				 .since_ns = find_left_time(r, v), .delivered = delivered };
 	uint64_t kept_ns = 0;
 
 	/* Each host has its own files at a path outside the project that containers only read. */
@@ -169,6 +173,12 @@ static const char *describe_left_edit(const struct release_plan *r, const char *
 
 	if (!below)
 		return nullptr;
+	if (delivered)
+		return arena_printf(a,
+				    "%.150s has changed here since its move to %s, and "
+				    "--folders=swarm delivers only the files that git tracks: make "
+				    "that change on %s, then add --keep-host-files",
+				    arena_printf(a, "%s%s", folder, below), v->host, v->host);
 	return arena_printf(a,
 			    "%.150s has changed here since its move to %s, so the containers do "
 			    "not see that change: make it on %s, then confirm with 'swarmbox "
@@ -181,7 +191,7 @@ int left_edits_check(struct release_plan *r, const char *key, const struct volum
 		     struct errmsg *msg)
 {
 	struct cli *cli = r->project->cli;
-	const char *edit = describe_left_edit(r, key, v);
+	const char *edit = describe_left_edit(r, key, v, nullptr);
 
 	if (!edit)
 		return 0;
@@ -193,6 +203,26 @@ int left_edits_check(struct release_plan *r, const char *key, const struct volum
 				    arena_printf(cli->arena, "%jd", cli->wall_ns(cli)));
 	else
 		return errmsg_set(msg, ERR_EXISTS, "%s", edit);
+	return 0;
+}
+
+int left_edits_check_adoption(const struct release_plan *r, const struct bind_root *root,
+			      struct errmsg *msg)
+{
+	if (r->options->keeps_host_files > 0)
+		return 0;
+	for (uint32_t i = 0; i < r->folders.count; i++) {
+		const struct label *folder = &r->folders.items[i];
+		const struct volume_answer *v = project_volume_find(r->project, folder->value);
+		const char *path = project_path_of_key(folder->key);
+
+		if (!v || !path || !project_path_is_within(path, root->path))
+			continue;
+		const char *edit = describe_left_edit(r, folder->key, v, &root->files);
+
+		if (edit)
+			return errmsg_set(msg, ERR_EXISTS, "%s", edit);
+	}
 	return 0;
 }
 
@@ -234,7 +264,8 @@ int left_edits_report(struct project *p, const struct list *services)
 		return cli_failed(cli, &msg);
 	for (uint32_t i = 0; i < folders.count; i++) {
 		const struct volume_answer *v = project_volume_find(p, folders.items[i].key);
-		const char *edit = v ? describe_left_edit(&r, folders.items[i].value, v) : nullptr;
+		const char *edit =
+			v ? describe_left_edit(&r, folders.items[i].value, v, nullptr) : nullptr;
 
 		if (edit)
 			status = cli_fail(cli, "%s", edit);

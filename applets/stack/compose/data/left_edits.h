@@ -19,6 +19,10 @@ bool left_edits_can_tell(const struct release_plan *r, const struct volume_answe
  * else 0. `run` only warns, because it uses the files of the last `up`. */
 [[nodiscard]] int left_edits_check(struct release_plan *r, const char *key,
 				   const struct volume_answer *v, struct errmsg *msg);
+/* For --folders=swarm, which takes the root's data from its present host. Returns ERR_EXISTS with
+ * msg if the folder here has an edit that is not among the release's files, else 0. */
+[[nodiscard]] int left_edits_check_adoption(const struct release_plan *r,
+					    const struct bind_root *root, struct errmsg *msg);
 /* For `start` and `restart`: checks the folders of these services (const struct service *), and
  * prints an error for each edit. Returns the exit status. */
 [[nodiscard]] int left_edits_report(struct project *p, const struct list *services);

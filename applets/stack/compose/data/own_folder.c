@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/stack/compose/data/own_folder.h"
 #include "applets/stack/compose/data/missing_sources.h"
+#include "applets/stack/compose/data/left_edits.h"
 #include "applets/stack/compose/data/past_releases.h"
 #include "applets/stack/compose/data/release_files.h"
 #include "applets/stack/compose/data/release_plan.h"
@@ -137,7 +138,9 @@ static int choose_data_to_adopt(const struct release_plan *r, struct bind_root *
 	if (past->data) {
 		root->adopted = is_file_gone(root, past) ? NULL : past->in_checkout;
 		root->node_id = past->data->node_id;
-	} else if (!past->is_own && r->host->is_here && release_files_find_data(r, root, 0)) {
+		return left_edits_check_adoption(r, root, msg);
+	}
+	if (!past->is_own && r->host->is_here && release_files_find_data(r, root, 0)) {
 		root->adopted = root->local;
 		root->node_id = r->host->node_id;
 	}
