@@ -23,12 +23,18 @@ const struct table config_spec_table = {
 	config_spec_fields,
 };
 
+#define SOURCE_ROWS \
+	ROW(payload, former, "Former", FIELD_STRINGS, SINCE(8) | FIELD_INTERNAL), \
+	ROW(payload, sender, "Sender", FIELD_STRING, SINCE(8) | FIELD_INTERNAL), \
+	ROW(payload, file, "File", FIELD_STRING, SINCE(8) | FIELD_INTERNAL)
+
 static const struct field secret_fields[] = {
 	ROW_TABLE(payload, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW_TABLE(payload, spec, "Spec", FIELD_STRUCT, 0, &secret_spec_table),
 	ROW(payload, replaced, "Replaced", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(payload, staged, "Staged", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(payload, superseded, "Superseded", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	SOURCE_ROWS,
 	{ 0 },
 };
 const struct table secret_table = {
@@ -41,6 +47,7 @@ static const struct field config_fields[] = {
 	ROW(payload, replaced, "Replaced", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(payload, staged, "Staged", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(payload, superseded, "Superseded", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	SOURCE_ROWS,
 	{ 0 },
 };
 const struct table config_table = {

@@ -12,6 +12,9 @@
 enum {
 	PAYLOAD_NAME_MAX = 64,
 	PAYLOAD_STAGED_S = 300,	/* then staged data is removed: its deploy has failed */
+	PAYLOAD_FORMER_MAX = 64,	/* earlier contents that an object remembers */
+	PAYLOAD_HASH_DIGITS = 16,	/* of each of them, and of `sender` and `file` */
+	PAYLOAD_FORMER_LEVEL = 8,	/* of these three fields */
 	/* Docker's limits in bytes: 500 KiB and 1,000 KiB. */
 	SECRET_DATA_MAX = 512000 - 1,
 	CONFIG_DATA_MAX = 1024000 - 1,
@@ -33,6 +36,11 @@ struct payload {
 	int staged;		/* internal, with `replaced`: data for a deploy that follows */
 	/* Internal: tells the deployed data that a rotation by hand has replaced; or NULL. */
 	const char *superseded;
+	/* Internal, in a stack: hashes of its name's earlier contents, oldest first. */
+	struct strings former;
+	/* Internal: hashes of the checkout that has sent this content, and of the file's path in
+	 * it; or NULL. A rollback removes the sender. */
+	const char *sender, *file;
 };
 
 extern const struct table secret_table, config_table, secret_spec_table, config_spec_table;

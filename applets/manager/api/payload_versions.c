@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "crypt/sha256.h"
 #include "applets/lib/model/volume.h"
+#include "applets/manager/state/former_contents.h"
 
 int payload_versions_is_of_stack(const struct payload *p, const struct service *s)
 {
@@ -89,9 +90,52 @@ static int was_rolled_back(const struct call *c, const struct payload *p, struct
 	return 0;
 }
 
+static const char *read_source_hash(struct call *c, const char *parameter)
+{
+	const char *text = query_text(c, parameter);
+
+	return strlen(text) == PAYLOAD_HASH_DIGITS ? text : nullptr;
+}
+
+void payload_versions_note_source(struct call *c, struct payload *p)
+{
+	if (state_level(c->turn->state) < PAYLOAD_FORMER_LEVEL)
+		return;
+	p->former = former_contents_list(c->turn->arena, c->turn->state, c->kind, p);
+	p->sender = read_source_hash(c, "sender");
+	p->file = read_source_hash(c, "file");
+}
+
+/* Returns true if the file is outdated. The checkout that has sent the present content has had that
+ * content, so its return to an earlier one is an edit. */
+static bool is_former_file(struct call *c, const struct payload *p, struct slice digest)
+{
+	const struct payload *named = state_find_name(c->turn->state, c->kind, p->spec.name);
+	char present[SHA256_HEX];
+
+	if (!named || (named->sender && strcmp(named->sender, query_text(c, "sender")) == 0))
+		return false;
+	digest_payload_data(named->spec.data, present);
+	return !is_same_digest(digest, present) &&
+	       former_contents_has(c->turn->arena, named, digest);
+}
+
+static void write_source_files(struct call *c, struct json_writer *w, const struct strings *ids)
+{
+	json_write_key(w, "Files");
+	json_open_object(w);
+	for (uint32_t i = 0; i < ids->count; i++) {
+		const struct payload *p = state_find(c->turn->state, c->kind, ids->items[i]);
+
+		if (p->file)
+			json_put_str(w, ids->items[i], p->file);
+	}
+	json_close_object(w);
+}
+
 enum api_outcome payload_versions_compare(struct call *c)
 {
-	struct strings changed = { NULL, 0 }, rolled_back = { NULL, 0 };
+	struct strings changed = { NULL, 0 }, rolled_back = { NULL, 0 }, former = {};
 	const struct json *root;
 	size_t bytes = 0;
 	struct body b;
@@ -119,12 +163,18 @@ enum api_outcome payload_versions_compare(struct call *c)
 		changed = strings_with(c->turn->arena, &changed, id);
 		if (was_rolled_back(c, p, json_string(e)))
 			rolled_back = strings_with(c->turn->arena, &rolled_back, id);
+		if (is_former_file(c, p, json_string(e)))
+			former = strings_with(c->turn->arena, &former, id);
 	}
 	body_begin(&b);
 	json_open_object(&b.w);
 	json_put_strings(&b.w, "Changed", changed.items, changed.count);
 	if (rolled_back.count)
 		json_put_strings(&b.w, "RolledBack", rolled_back.items, rolled_back.count);
+	if (former.count)
+		json_put_strings(&b.w, "Former", former.items, former.count);
+	if (*query_text(c, "sender"))
+		write_source_files(c, &b.w, &changed);
 	json_close_object(&b.w);
 	return body_send(c, 200, &b);
 }

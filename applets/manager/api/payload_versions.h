@@ -18,9 +18,13 @@ int payload_versions_is_of_stack(const struct payload *p, const struct service *
 const char *payload_versions_supersede(struct call *c, const struct payload *old);
 /* Returns 1 if a rotation by hand has superseded this data, which may be NULL. */
 int payload_versions_is_superseded(const struct payload *p, const char *data);
+/* Fills in `former`, `sender` and `file` of an object that the request gives its name. */
+void payload_versions_note_source(struct call *c, struct payload *p);
 
 /* POST /secrets/compare and /configs/compare, with {"ID":"SHA-256 of the base64 of a file"}.
  * Answers {"Changed":["ID"]}: the objects, also without a name, that are not from that file.
- * "RolledBack" lists those among them for which a rollback has taken that very file back. */
+ * "RolledBack" lists those among them for which a rollback has taken that very file back.
+ * "Former" lists those whose name has had that file's content before, unless ?sender= has sent the
+ * present one. "Files" has the stored `file` of each changed object that has one. */
 [[nodiscard]] enum api_outcome payload_versions_compare(struct call *c);
 #endif

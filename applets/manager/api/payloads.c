@@ -221,6 +221,8 @@ enum api_outcome payload_create(struct call *c)
 	p.staged = p.replaced = http_query_bool(c->query, "stage");
 	if (!p.staged && state_find_name(c->turn->state, c->kind, p.spec.name))
 		return fail(c, 409, ALREADY_EXISTS "%s %s already exists", noun, p.spec.name);
+	if (!p.staged)
+		payload_versions_note_source(c, &p);
 	audit_about(c, c->kind, &p);
 	txn_put(c->turn->txn, c->kind, &p);
 	return warnings_reply(c, 201, arena_printf(c->turn->arena, "\"ID\":\"%s\"", p.meta.id));
@@ -308,6 +310,7 @@ static enum api_outcome rotate_payload(struct call *c, const struct payload *sto
 	if (used) /* it gets its name back, so that its services keep their tasks */
 		new->meta = used->meta;
 	new->superseded = payload_versions_supersede(c, stored);
+	payload_versions_note_source(c, new);
 	old.replaced = 1;
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e;) {
 		const struct service *s = state_entry(e);

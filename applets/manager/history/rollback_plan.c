@@ -1,4 +1,5 @@
 /* Implements rollback_plan.h. */
+#include "applets/manager/state/former_contents.h"
 #include "applets/manager/history/rollback_plan.h"
 #include <string.h>
 #include "applets/manager/api/scope.h"
@@ -179,6 +180,8 @@ static void restore_name(struct rollback *x, enum object_kind kind,
 	if (!old || !old->replaced || !belongs_to_target(x, &(now ? now : old)->spec.labels) ||
 	    *query_text(x->call, "only"))
 		return;
+	const struct strings former = former_contents_list(x->arena, &x->draft->state, kind, old);
+
 	if (now) {
 		changed = *now;
 		changed.replaced = 1;
@@ -186,6 +189,8 @@ static void restore_name(struct rollback *x, enum object_kind kind,
 	}
 	changed = *old;
 	changed.replaced = 0;
+	changed.sender = nullptr; /* that checkout's later files are no edits of this content */
+	changed.former = former;
 	draft_put(x->draft, kind, &changed);
 }
 

@@ -89,6 +89,7 @@ struct compose_edge {
 	/* From now on `take` gets our signals; but the third Ctrl-C ends this process. */
 	void (*pass_signals)(void);
 	const struct extractor *extract;
+	struct slice input; /* private to project.c: the text of `-f -`, once it has been read */
 	struct cli plain; /* private to project.c: the functions that it has replaced */
 };
 

@@ -180,14 +180,14 @@ static int deploy_from_files(struct cli *cli, const struct up_options *o)
 {
 	const struct strings keys = project_arguments(cli);
 	const int status = up_services(cli, o, &keys);
-	struct errmsg ignored = { "" }; /* such as files on standard input, which has ended */
+	struct errmsg msg = { "" };
 	struct list services;
 	struct project p;
 
 	if (status != 0 || o->no_recreate <= 0)
 		return status;
-	if (project_open(cli, &keys, &p, &services, &ignored) < 0)
-		return 0;
+	if (project_open(cli, &keys, &p, &services, &msg) < 0)
+		return cli_failed(cli, &msg);
 	if (o->no_deps <= 0)
 		add_related_services(&p, DESIRED_START, &services);
 	return stale_files_refuse_kept(&p, &services);

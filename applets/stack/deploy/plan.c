@@ -358,6 +358,10 @@ static void create_payloads(struct planner *p, const struct stack *stack,
 			path = arena_printf(p->arena, "%s%s/update?version=%ju&rotate=1&deploy=1",
 					    payload_kinds[kind].folder, have->meta.id,
 					    have->meta.version);
+		if (want->sender)
+			path = arena_printf(p->arena, "%s%csender=%s&file=%s", path,
+					    strchr(path, '?') ? '&' : '?', want->sender,
+					    want->file);
 		step = add_step(p, path, have ? "Updating" : "Creating", payload_kinds[kind].noun,
 				want->spec.name);
 		step->payload = &want->spec;

@@ -87,6 +87,8 @@ struct stack_payload {
 	int external;			/* must already exist, so it has no data here */
 	const char *original;		/* for the caller: name of the copied object, or NULL */
 	int is_mounted_file;		/* Compose mounts it, so a restart shows its changes */
+	const char *path;		/* of the key `file`, or NULL */
+	const char *sender, *file;	/* for the caller: as in struct payload, or both NULL */
 };
 
 enum build_state { BUILD_LOADED, BUILD_CHECKED, BUILD_DONE };

@@ -180,7 +180,7 @@ void payloads_finish(struct loader *l)
 				continue;
 			to = load_item(l, &l->stack->payloads[kind], sizeof(*to));
 			*to = (struct stack_payload){ entry->spec, entry->external, NULL,
-						      entry->path != NULL };
+						      entry->path != NULL, .path = entry->path };
 		}
 	}
 }

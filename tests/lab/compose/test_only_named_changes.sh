@@ -67,9 +67,9 @@ check "up of one service leaves the other" keeps shop_db laptop up -d --no-deps 
 check "  with its files" is $'one\none\none' own exec -T db cat /conf/app.ini /motd /run/secrets/pw
 check "  beside the new ones" is $'two\ntwo\ntwo' own exec -T web cat /conf/app.ini /motd /run/secrets/pw
 check "health names the replaced secret" has 'shop_db still has the former content of secret shop_pw' sb 1 health
-echo two >other/pw
-check "restart from another checkout delivers nothing" \
-	has 'warning: db keeps its copy.*has changed.*up -d db' other restart db
+check "restart from an outdated checkout warns" \
+	has 'warning: web keeps its version of pw.*an earlier version' other restart web
+check "  and brings no replaced secret back" is two own exec -T web cat /run/secrets/pw
 check "a service with the checkout's files gets no warning" not has warning laptop restart web
 echo one | tee laptop/conf/app.ini laptop/motd >laptop/pw
 check "undoing the edit leaves that service, too" keeps shop_db laptop up -d

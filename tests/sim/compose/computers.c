@@ -297,6 +297,13 @@ static int close_present_stream(int is_whole, struct errmsg *msg)
 static int read_present_file(struct cli *cli, const char *path, size_t max, struct buf *out,
 			     struct errmsg *msg)
 {
+	struct slice *input = &present->fs.sim->scenario->input;
+
+	if (strcmp(path, "/dev/stdin") == 0) {
+		buf_add_slice(out, *input);
+		*input = SLICE("");
+		return 0;
+	}
 	const struct memfs_file *file = find_present_file(path, msg);
 
 	(void)cli;

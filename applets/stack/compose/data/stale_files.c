@@ -1,11 +1,13 @@
 /* Compares the services' files with the checkout's, and sends the changed ones with a start or
  * restart. Implements stale_files.h.
  *
- * Easy to get wrong: under Compose, a container sees the files of the folder that has created it.
- * Another checkout may be older, and would bring a replaced secret back. So it sends nothing. */
+ * Easy to get wrong: not each file that differs is an edit. An outdated clone has content that was
+ * replaced, and with -p alone the files here may give a secret another file than its `up` did. The
+ * managers have the facts about both (file_senders.h). */
 #include <string.h>
 
 #include "applets/stack/compose/data/stale_files.h"
+#include "applets/stack/compose/data/file_senders.h"
 #include "applets/stack/compose/data/file_versions.h"
 #include "applets/stack/compose/data/own_checkout.h"
 #include "applets/stack/compose/data/own_folder.h"
@@ -30,7 +32,10 @@ struct stale_files {
 	struct labels digests[PAYLOAD_KINDS]; /* id of a deployed version -> that of its file */
 	struct strings changed; /* ids among these */
 	struct strings rolled_back; /* those for which a rollback has taken the same file back */
+	struct strings former; /* those whose file here has content that was replaced elsewhere */
+	struct labels files; /* id of a changed version -> `file` of struct payload, if known */
 	struct checkout_verdict verdict;
+	struct errmsg why; /* with CHECKOUT_UNKNOWN */
 	bool is_up; /* the files are those of `up --no-recreate`, whatever has named the project */
 	int has_sent; /* the services may have changed since they were read */
 };
@@ -50,11 +55,11 @@ static int load_checkout(struct cli *cli, struct stale_files *x, int has_own_fol
 	struct errmsg ignored = { "" };
 
 	cli->write = project_write_nothing;
-	int err = project_load(cli, PROJECT_WHOLE, &keys, &x->checkout, &ignored);
+	int err = project_load(cli, PROJECT_WHOLE, &keys, &x->checkout, &x->why);
 
 	x->release = (struct release_plan){ &x->checkout, &elsewhere, &none, .is_one_off = 1 };
 	if (err == 0 && has_own_folder)
-		err = project_record_read(&x->release, &ignored);
+		err = project_record_read(&x->release, &x->why);
 	if (err == 0)
 		projection_prepare(&x->checkout, &elsewhere);
 	for (uint32_t i = 0; i < x->checkout.count && err == 0; i++)
@@ -112,13 +117,15 @@ static void add_listed_ids(struct arena *a, const struct json *array, struct str
 		*ids = strings_with(a, ids, arena_str(a, json_string(e)));
 }
 
-static void ask_for_changes(struct stale_files *x, int kind)
+static int ask_for_changes(struct stale_files *x, int kind)
 {
-	struct cli_request r = { .method = "POST",
-				 .path = kind == PAYLOAD_SECRET ? "/secrets/compare" :
-								  "/configs/compare" };
 	struct cli *cli = x->checkout.cli;
-	struct errmsg ignored = { "" };
+	struct cli_request r = {
+		.method = "POST",
+		.path = cli_path(cli->arena, "/%s/compare?sender=%s",
+				 kind == PAYLOAD_SECRET ? "secrets" : "configs",
+				 file_senders_identify(cli->arena, &x->verdict.here)),
+	};
 	const struct json *root = NULL;
 	struct cli_answer answer;
 	struct json_writer w;
@@ -131,11 +138,18 @@ static void ask_for_changes(struct stale_files *x, int kind)
 		json_put_str(&w, x->digests[kind].items[i].key, x->digests[kind].items[i].value);
 	json_close_object(&w);
 	r.body = buf_slice(&body);
-	if (cli_call(cli, &r, cli->arena, &answer, &ignored) == 0)
-		(void)json_parse(cli->arena, answer.body, &root, NULL); /* else root stays */
+	int err = cli_call(cli, &r, cli->arena, &answer, &x->why);
+
+	if (err == 0)
+		err = json_parse(cli->arena, answer.body, &root, &x->why);
 	buf_wipe(&body);
 	add_listed_ids(cli->arena, json_get(root, "Changed"), &x->changed);
 	add_listed_ids(cli->arena, json_get(root, "RolledBack"), &x->rolled_back);
+	add_listed_ids(cli->arena, json_get(root, "Former"), &x->former);
+	for (const struct json *e = json_first(json_get(root, "Files")); e; e = json_next(e))
+		x->files = labels_with(cli->arena, &x->files, arena_str(cli->arena, json_key(e)),
+				       arena_str(cli->arena, json_string(e)));
+	return err;
 }
 
 /* Returns 1 if all of the service's tasks read the binds of this checkout themselves. */
@@ -180,14 +194,38 @@ static const char *path_in_container(const struct container_spec *c,
 	return in_tree ? strchr(in_tree, '/') : r->file->name;
 }
 
-/* Returns the path of one of the service's outdated files, or NULL. */
-static const char *find_outdated_file(const struct stale_files *x, const struct service *s)
+/* What it means that a file here differs from the deployed one. */
+enum file_change {
+	FILE_EDITED,
+	FILE_FORMER, /* the project has had this content, and has replaced it */
+	FILE_DOUBTFUL, /* `up` may have read another file */
+};
+
+static enum file_change classify_change(const struct stale_files *x, int kind,
+					const struct payload_reference *r)
+{
+	const struct stack_payload *here = find_own_payload(x, kind, r);
+
+	/* `up` deploys whatever its files have. */
+	if (x->is_up)
+		return FILE_EDITED;
+	/* With -p alone, the command lacks the options and variables of the project's `up`. */
+	if (!x->project->has_files && here->path &&
+	    !slice_is(slice_of(labels_get(&x->files, r->id)), here->file))
+		return FILE_DOUBTFUL;
+	return strings_have(&x->former, r->id) ? FILE_FORMER : FILE_EDITED;
+}
+
+/* Returns the path of one of the service's outdated files with such a change, or NULL. */
+static const char *find_outdated_file(const struct stale_files *x, const struct service *s,
+				      enum file_change change)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
 
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
 		OBJECTS_EACH(payload_reference, r, references_of_kind(c, kind))
-			if (is_outdated_file(x, s, kind, r))
+			if (is_outdated_file(x, s, kind, r) &&
+			    classify_change(x, kind, r) == change)
 				return path_in_container(c, r);
 	return NULL;
 }
@@ -247,20 +285,6 @@ static int uses_own_folder(const struct container_spec *c)
 	return 0;
 }
 
-/* Returns true if the checkout belongs to the project, and has deployed the service's version. */
-static bool is_from_checkout(const struct stale_files *x, const struct service *s)
-{
-	const struct checkout_verdict *v = &x->verdict;
-
-	/* With -p alone, the project may have come from other files or variables of this folder. */
-	if (v->standing != CHECKOUT_BELONGS || !x->project->has_files)
-		return false;
-	if (v->record.computer && !slice_is(slice_of(v->here.computer), v->record.computer))
-		return false;
-	return slice_is(slice_of(labels_get(&s->spec.labels, PROJECT_FOLDER_LABEL)),
-			v->here.folder);
-}
-
 /* Then the checkout still has the release that has failed. */
 static int is_rolled_back(const struct stale_files *x, const struct service *s)
 {
@@ -277,7 +301,7 @@ static const char *find_stale_file(const struct stale_files *x, const struct ser
 	const struct container_spec *had = s->spec.task_template.container_spec;
 	struct arena *a = x->checkout.cli->arena;
 	const int reads_copies = !reads_originals(a, d, s, &x->tasks);
-	const char *path = find_outdated_file(x, s);
+	const char *path = find_outdated_file(x, s, FILE_EDITED);
 
 	if (!path && reads_copies)
 		path = find_extra_file(a, had, d->container);
@@ -318,7 +342,9 @@ static int report_service_copy(const struct stale_files *x, const struct service
 	if (!d)
 		return 0;
 	const char *key = d->details->key, *path = find_stale_file(x, s, d);
-	const int was_due = is_started && is_from_checkout(x, s) && !is_rolled_back(x, s);
+	const char *doubtful = find_outdated_file(x, s, FILE_DOUBTFUL);
+	const char *former = find_outdated_file(x, s, FILE_FORMER);
+	const bool was_due = is_started && !is_rolled_back(x, s);
 	const char *named = x->checkout.edge->globals.name;
 	const char *up =
 		arena_printf(cli->arena, "swarmbox compose %s%s%sup -d %s", named ? "-p " : "",
@@ -330,11 +356,32 @@ static int report_service_copy(const struct stale_files *x, const struct service
 				"%s has changed, but --no-recreate keeps the old version in %s: "
 				"run '%s'",
 				path, key, up);
+	if ((path || former) && was_due && x->verdict.standing != CHECKOUT_BELONGS)
+		return cli_fail(
+			cli,
+			"%s runs with its deployed version of %s, because this checkout does "
+			"not belong to project %s: to deploy from here, run '%s'",
+			key, path ? path : former, x->project->name, up);
+	if (doubtful && was_due)
+		return cli_fail(
+			cli,
+			"%s runs with its deployed version of %s, which may have come from "
+			"another file than the one here: to deliver an edit, add the -f and "
+			"--env-file options of the project's 'up'",
+			key, doubtful);
 	if (path && was_due)
 		return cli_fail(cli,
 				"%s runs, but only a new container can get the change of %s: run "
 				"'%s'",
 				key, path, up);
+	if (!path && former) {
+		cli_printf(
+			cli, CLI_ERR,
+			"warning: %s keeps its version of %s, because this checkout has an earlier "
+			"version: to return to it, run '%s'\n",
+			key, former, up);
+		return 0;
+	}
 	if (!path)
 		path = find_changed_payload(x, s->spec.task_template.container_spec);
 	if (path)
@@ -345,29 +392,35 @@ static int report_service_copy(const struct stale_files *x, const struct service
 	return 0;
 }
 
-/* If the files cannot be compared, any secret that `up` has made may be outdated. */
-static void note_unchecked_secret(const struct project *p, const struct service *s)
+/* Returns true if the service has a secret or config that `up` has made. */
+static bool has_project_payload(const struct project *p, const struct container_spec *c)
 {
-	const struct container_spec *c = s->spec.task_template.container_spec;
-	const struct payload_reference *r = c->secrets.items;
 	const char *prefix = arena_printf(p->cli->arena, "%s_", p->name);
-	uint32_t i = 0;
 
-	while (i < c->secrets.count &&
-	       (projected_path_of(c, &r[i]) || !slice_has_prefix(slice_of(r[i].name), prefix)))
-		i++;
-	if (i < c->secrets.count)
-		cli_printf(p->cli, CLI_ERR,
-			   "%s keeps its secrets: if a file has changed, run 'swarmbox compose up "
-			   "-d %s' in the project's folder\n",
-			   project_key_of(p, s), project_key_of(p, s));
+	for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
+		OBJECTS_EACH(payload_reference, r, references_of_kind(c, kind))
+			if (slice_has_prefix(slice_of(r->name), prefix))
+				return true;
+	return false;
+}
+
+/* If the files cannot be compared, any of them may have an edit. Returns the exit status. */
+static int report_unchecked_files(const struct stale_files *x, const struct service *s)
+{
+	const struct project *p = x->project;
+
+	if (!has_project_payload(p, s->spec.task_template.container_spec))
+		return 0;
+	return cli_fail(p->cli,
+			"%s runs with its deployed secrets and files, because the command cannot "
+			"check those here for edits: %s",
+			project_key_of(p, s), x->why.text);
 }
 
 static void compare_with_checkout(struct stale_files *x)
 {
 	const struct service *const *all = x->services->items;
 	const struct project *p = x->project;
-	struct errmsg ignored = { "" };
 	uint32_t files = 0;
 	int has_own_folder = 0;
 
@@ -379,23 +432,25 @@ static void compare_with_checkout(struct stale_files *x)
 	}
 	if (!files && !has_own_folder)
 		return;
-	if (p->has_files)
-		x->state = CHECKOUT_UNKNOWN;
-	if (strings_have(&p->edge->globals.files, "-") ||
-	    load_checkout(p->cli, x, has_own_folder) < 0 ||
-	    own_checkout_read(&x->checkout, &x->verdict, &ignored) < 0 ||
-	    project_tasks(p, p->cli->arena, TASKS_ALL, &x->tasks, &ignored) < 0)
-		return;
+	const int err = load_checkout(p->cli, x, has_own_folder);
+	const bool is_judged = x->checkout.has_files && x->checkout.name &&
+			       own_checkout_read(&x->checkout, &x->verdict, &x->why) == 0;
+
 	/* With -p alone, the files of the working directory may be another application's. */
-	if (!p->has_files && !x->is_up && x->verdict.standing != CHECKOUT_BELONGS)
+	if (!p->has_files && !x->is_up && (!is_judged || x->verdict.standing != CHECKOUT_BELONGS))
 		return;
-	x->state = CHECKOUT_COMPARED;
+	x->state = CHECKOUT_UNKNOWN;
+	if (err < 0 || !is_judged ||
+	    project_tasks(p, p->cli->arena, TASKS_ALL, &x->tasks, &x->why) < 0)
+		return;
+	file_senders_note(&x->checkout, &x->verdict.here);
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++) {
 		for (uint32_t i = 0; i < x->services->count; i++)
 			add_file_digests(x, all[i], kind);
-		if (x->digests[kind].count)
-			ask_for_changes(x, kind);
+		if (x->digests[kind].count && ask_for_changes(x, kind) < 0)
+			return;
 	}
+	x->state = CHECKOUT_COMPARED;
 }
 
 struct stale_files *stale_files_find(const struct project *p, const struct list *services,
@@ -425,7 +480,8 @@ static void add_outdated_files(const struct stale_files *x, const struct service
 		     references_of_kind(s->spec.task_template.container_spec, kind)) {
 		if (strings_have(ids, r->id) || !is_outdated_file(x, s, kind, r))
 			continue;
-		if (strings_have(&x->rolled_back, r->id))
+		if (strings_have(&x->rolled_back, r->id) ||
+		    classify_change(x, kind, r) != FILE_EDITED)
 			continue;
 		const struct stack_payload *file = find_own_payload(x, kind, r);
 		int is_listed = 0;
@@ -448,10 +504,11 @@ int stale_files_send(struct stale_files *x, struct strings *renewed, struct errm
 	struct strings ids = { NULL, 0 };
 	struct plan plan;
 
-	if (x->state != CHECKOUT_COMPARED || x->project->is_dry)
+	if (x->state != CHECKOUT_COMPARED || x->project->is_dry ||
+	    x->verdict.standing != CHECKOUT_BELONGS)
 		return 0;
 	for (uint32_t i = 0; i < x->services->count; i++) {
-		if (!is_from_checkout(x, all[i]) || !is_started_by_command(x, all[i]))
+		if (!is_started_by_command(x, all[i]))
 			continue;
 		for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
 			add_outdated_files(x, all[i], kind, &files, &ids);
@@ -482,11 +539,11 @@ int stale_files_report(struct stale_files *x)
 			x->has_sent ? project_find(&x->checkout, s->spec.name) : NULL;
 		const int is_started = !x->project->is_dry && is_started_by_command(x, s);
 
-		if (x->state == CHECKOUT_UNKNOWN)
-			note_unchecked_secret(x->project, s);
-		else if (x->state == CHECKOUT_COMPARED &&
-			 report_service_copy(x, d && d->stored ? d->stored : s, is_started) != 0)
-			status = CLI_FAILED;
+		if (x->state == CHECKOUT_UNKNOWN && is_started)
+			status |= report_unchecked_files(x, s);
+		else if (x->state == CHECKOUT_COMPARED)
+			status |=
+				report_service_copy(x, d && d->stored ? d->stored : s, is_started);
 	}
 	return status;
 }
@@ -508,7 +565,13 @@ int stale_files_refuse_kept(const struct project *p, const struct list *services
 	int status = 0;
 
 	compare_with_checkout(&x);
-	for (uint32_t i = 0; i < services->count && x.state == CHECKOUT_COMPARED; i++)
-		status |= report_service_copy(&x, *LIST_AT(services, const struct service *, i), 0);
+	for (uint32_t i = 0; i < services->count; i++) {
+		const struct service *s = *LIST_AT(services, const struct service *, i);
+
+		if (x.state == CHECKOUT_UNKNOWN)
+			status |= report_unchecked_files(&x, s);
+		else if (x.state == CHECKOUT_COMPARED)
+			status |= report_service_copy(&x, s, 0);
+	}
 	return status;
 }

@@ -14,12 +14,11 @@ void stale_files_warn(const struct project *p, const struct list *services);
 /* After `up --no-recreate`: reports each service that keeps a file which Compose would show in its
  * new version. Returns the exit status. After a rollback, it only warns. */
 [[nodiscard]] int stale_files_refuse_kept(const struct project *p, const struct list *services);
-/* Sends the changed files that Compose would show after a restart, if this checkout has deployed
- * them. Gives the ids that the requests must renew, if any. 0, or an error with msg. */
+/* Sends the changed files that Compose would show after a restart, if this checkout belongs to the
+ * project. Gives the ids that the requests must renew, if any. 0, or an error with msg. */
 [[nodiscard]] int stale_files_send(struct stale_files *x, struct strings *renewed,
 				   struct errmsg *msg);
-/* After the requests, names each service that keeps another version of a file; without the
- * checkout's files, each service with secrets. Returns the exit status: a failure if Compose would
- * have shown the new version. */
+/* After the requests, reports each service that keeps another version of a file. Returns the exit
+ * status: a failure if a started service lacks an edit, or if the command cannot rule that out. */
 [[nodiscard]] int stale_files_report(struct stale_files *x);
 #endif

@@ -54,12 +54,30 @@ static const char *absolute_source_path(const struct project *p, const char *pat
 	return path_clean(p->cli->arena, p->cli->folder(p->cli), slice_of(path));
 }
 
+/* A command may load its project several times, but standard input can be read only once. */
+static int read_file_or_input(struct cli *cli, const char *path, struct buf *out,
+			      struct errmsg *msg)
+{
+	struct slice *input = &((struct compose_edge *)cli->edge)->input;
+	const bool is_input = strcmp(path, "/dev/stdin") == 0;
+
+	if (is_input && input->len) {
+		buf_add_slice(out, *input);
+		return 0;
+	}
+	const int err = cli->read_file(cli, path, out->max, out, msg);
+
+	if (is_input && err >= 0)
+		*input = arena_copy(cli->arena, buf_slice(out));
+	return err;
+}
+
 static int read_project_file(void *context, const char *path, struct buf *out, struct errmsg *msg)
 {
 	struct search *s = context;
 	struct project *p = s->project;
 	struct arena *a = p->cli->arena;
-	const int err = p->cli->read_file(p->cli, path, out->max, out, msg);
+	const int err = read_file_or_input(p->cli, path, out, msg);
 
 	if (err < 0 || out->max != YAML_TEXT_MAX) /* secrets and configs have other limits */
 		return err;

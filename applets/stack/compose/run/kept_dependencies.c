@@ -42,8 +42,7 @@ void one_off_tell_of_dependencies(const struct project *p)
 		if (d->skips_deploy && d->stored)
 			keys = strings_with(p->cli->arena, &keys, d->details->key);
 	}
-	/* Standard input cannot be read again. */
-	if (!keys.count || strings_have(&p->edge->globals.files, "-"))
+	if (!keys.count)
 		return;
 	if (preview_services(p->cli, &keys, &preview) < 0) {
 		cli_printf(p->cli, CLI_ERR,

@@ -14,6 +14,7 @@
 #include "applets/stack/compose/data/binds.h"
 #include "applets/stack/compose/data/checkout_labels.h"
 #include "applets/stack/compose/data/data_nodes.h"
+#include "applets/stack/compose/data/file_senders.h"
 #include "applets/stack/compose/data/file_versions.h"
 #include "applets/stack/compose/data/home_choice.h"
 #include "applets/stack/compose/data/left_data.h"
@@ -344,6 +345,7 @@ static int prepare_release(struct up *u)
 	if (complete_specs(u) < 0)
 		return ERR_INVALID;
 	vanished_variables_note(u);
+	file_senders_note(&u->project, &u->release.here);
 	if (!u->project.is_dry && prepare_host(u) < 0)
 		return ERR_INVALID;
 	return check_before_switch(u);
