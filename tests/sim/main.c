@@ -24,6 +24,7 @@
 #include "crypt/seal.h"
 #include "base/mem.h"
 #include "scenario.h"
+#include "compose/checkouts.h"
 #include "compose/operator.h"
 #include "witness.h"
 
@@ -44,7 +45,7 @@ static const char *const option_names[OPTIONS] = {
 
 static const char *const kind_names[SIM_KINDS] = {
 	[SIM_MIXED] = "mixed", [SIM_SERVICES] = "services", [SIM_COMPOSE] = "compose",
-	[SIM_PROJECTS] = "projects", [SIM_VOLUMES] = "volumes",
+	[SIM_PROJECTS] = "projects", [SIM_VOLUMES] = "volumes", [SIM_CHECKOUTS] = "checkouts",
 };
 
 static enum sim_kind kind;	/* of all seeds of this process */
@@ -58,8 +59,9 @@ static void print_last_commands(const struct sim *sim, const char *why)
 	for (int lines = 0; from > 0 && lines <= SIM_TRACE_LINES / 2;)
 		lines += transcript.data[--from] == '\n';
 	printf("seed %ju fails at %.3f s: %s\n%s"
-	       "  all steps: build/sim --kind compose --seeds %ju --write\n",
-	       sim->seed, (double)sim->now_us / 1e6, why, buf_str(&transcript) + from, sim->seed);
+	       "  all steps: build/sim --kind %s --seeds %ju --write\n",
+	       sim->seed, (double)sim->now_us / 1e6, why, buf_str(&transcript) + from,
+	       kind_names[kind], sim->seed);
 }
 
 static void print_failure(const struct sim *sim, const char *why)
@@ -108,14 +110,23 @@ struct totals {
 
 enum lines { LINES_NONE, LINES_LAST, LINES_ALL };
 
+static bool types_commands(void)
+{
+	return kind == SIM_COMPOSE || kind == SIM_CHECKOUTS;
+}
+
 static struct sim *run_commands(uint64_t seed, enum lines lines)
 {
 	struct scenario *s = scenario_new(lines == LINES_ALL);
+	struct console c = { s, &s->arena, .transcript = &transcript };
 
 	running = s->sim;
 	running->seed = seed;
 	buf_reset(&transcript);
-	operator_play(&(struct console){ s, &s->arena, .transcript = &transcript }, seed);
+	if (kind == SIM_CHECKOUTS)
+		checkouts_play(&c, seed);
+	else
+		operator_play(&c, seed);
 	return s->sim;
 }
 
@@ -123,7 +134,7 @@ static struct sim *run_whole_sim(uint64_t seed, enum lines lines)
 {
 	struct sim *sim;
 
-	if (kind == SIM_COMPOSE)
+	if (types_commands())
 		return run_commands(seed, lines);
 	sim = mem_new(sizeof(*sim));
 	sim->kind = kind;
@@ -301,8 +312,8 @@ int main(int argc, char **argv)
 
 	seal_init();
 	if (read_arguments(argc, argv, &o) < 0) {
-		fprintf(stderr, "usage: sim [--kind mixed|services|compose|projects|volumes] "
-			"[--seeds FIRST[-LAST]] [--trace]\n"
+		fprintf(stderr, "usage: sim [--kind mixed|services|compose|checkouts|projects|"
+			"volumes] [--seeds FIRST[-LAST]] [--trace]\n"
 			"       sim --scenario FILE... [--write] [--trace]\n"
 			"       sim --replay FILE [--stop EVENT] [--trace]\n");
 		return 2;
@@ -317,7 +328,7 @@ int main(int argc, char **argv)
 		t.failed += !passed;
 	}
 	buf_init(&transcript, SCENARIO_TEXT_MAX);
-	if (o.write && o.first && kind == SIM_COMPOSE) {
+	if (o.write && o.first && types_commands()) {
 		free_sim(run_commands(o.first, o.lines));
 		printf("%s", buf_str(&transcript));
 		return 0;

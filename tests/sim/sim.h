@@ -448,6 +448,7 @@ enum sim_kind {
 	SIM_MIXED,	/* the seed chooses: mostly Raft, sometimes services or volumes */
 	SIM_SERVICES,	/* five nodes with services: check_tasks.h */
 	SIM_COMPOSE,	/* the commands of compose: compose/operator.h */
+	SIM_CHECKOUTS,	/* what these commands may change: compose/checkouts.h */
 	SIM_PROJECTS,	/* the placement of projects: project_users.h */
 	SIM_VOLUMES,	/* volume_users.h */
 	SIM_KINDS
