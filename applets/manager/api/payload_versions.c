@@ -163,7 +163,7 @@ enum api_outcome payload_versions_compare(struct call *c)
 		changed = strings_with(c->turn->arena, &changed, id);
 		if (was_rolled_back(c, p, json_string(e)))
 			rolled_back = strings_with(c->turn->arena, &rolled_back, id);
-		if (is_former_file(c, p, json_string(e)))
+		if (*query_text(c, "sender") && is_former_file(c, p, json_string(e)))
 			former = strings_with(c->turn->arena, &former, id);
 	}
 	body_begin(&b);

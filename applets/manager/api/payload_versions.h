@@ -24,7 +24,7 @@ void payload_versions_note_source(struct call *c, struct payload *p);
 /* POST /secrets/compare and /configs/compare, with {"ID":"SHA-256 of the base64 of a file"}.
  * Answers {"Changed":["ID"]}: the objects, also without a name, that are not from that file.
  * "RolledBack" lists those among them for which a rollback has taken that very file back.
- * "Former" lists those whose name has had that file's content before, unless ?sender= has sent the
- * present one. "Files" has the stored `file` of each changed object that has one. */
+ * With ?sender=, "Former" lists those whose name has had that file's content before, unless that
+ * sender has sent the present one; and "Files" has the stored `file` of each changed object. */
 [[nodiscard]] enum api_outcome payload_versions_compare(struct call *c);
 #endif
