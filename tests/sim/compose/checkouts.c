@@ -39,7 +39,7 @@ struct project_model {
 	uint64_t images; /* those that the next `up` may deploy; none: it must be told to build */
 	uint64_t given; /* all images that it has been given */
 	uint64_t before_hand; /* `images` before a build by hand that it has not yet deployed */
-	uint64_t keys; /* all secrets that it has had */
+	uint64_t keys; /* all secrets that it has had since the last `down` */
 	const struct clone *key_source; /* has replaced the secret last */
 	const char *web_containers, *db_containers; /* nullptr: the command may replace them */
 };
@@ -216,7 +216,8 @@ static void note_key(struct team *t, int key)
 	p->keys |= set_of(key);
 }
 
-static void note_revision(struct team *t)
+/* Forgets the revisions that the history has dropped. Returns the newest one. */
+static int read_history(struct team *t)
 {
 	struct project_model *p = t->project;
 	struct slice rest =
@@ -226,11 +227,18 @@ static void note_revision(struct team *t)
 	while (slice_to_u64(slice_of(console_line(t->console, &rest)), NUMBERS - 1, &newest) == 0)
 		listed |= set_of((int)newest);
 	for (int i = 0; i < NUMBERS; i++) {
-		if (!(listed & set_of(i))) /* the history has a limit */
+		if (!(listed & set_of(i)))
 			p->revisions[i].image = 0;
 	}
-	if (!p->revisions[newest].image)
-		p->revisions[newest] = p->now;
+	return (int)newest;
+}
+
+static void note_revision(struct team *t)
+{
+	struct deployment *newest = &t->project->revisions[read_history(t)];
+
+	if (!newest->image)
+		*newest = t->project->now;
 }
 
 /* ---- the acts ---- */
@@ -375,11 +383,14 @@ static void act_roll_back(struct team *t)
 	uint64_t count = 0;
 	int number = 0;
 
+	if (!p->has_web)
+		return;
+	read_history(t);
 	for (int i = 1; i < NUMBERS; i++) {
 		if (p->revisions[i].image && rng_chance(&t->rng, 1, ++count))
 			number = i;
 	}
-	if (!p->has_web || count < 2)
+	if (count < 2)
 		return;
 	demand_compose(t, arena_printf(t->console->arena, "rollback %d", number));
 	p->now = p->revisions[number];
@@ -406,6 +417,7 @@ static void act_down(struct team *t)
 		*p = (struct project_model){ .name = p->name };
 	if (p->images) /* no image runs that `up` could keep */
 		p->images |= p->given;
+	p->keys = 0; /* the secret is deleted, with the hashes of its earlier contents */
 	p->has_web = p->has_db = false;
 	p->web_containers = p->db_containers = nullptr;
 }
