@@ -102,7 +102,11 @@ check "  nor a network" not has myshop sb 1 network ls
 check "  but the volume" has myshop_db d 1 volume ls
 check "  and the image" has myshop-web d 1 image ls
 check "down says if it finds nothing" has 'no service of the project myshop' c down
-check "down -v --rmi local" is $'Removing image myshop-web\nRemoving volume myshop_db' c down -v --rmi local
+check "down -v --rmi local" is "Removing image myshop-web
+Removing volume myshop_db
+This data of myshop stays:
+HOST      MOUNT           KIND       NAME
+h1        db-main:/data   checkout   $PWD/data" c down -v --rmi local
 check "  deletes the volume" not has myshop_db d 1 volume ls
 check "  and the built image" not has myshop-web d 1 image ls
 check "  but no other" has lab/box d 1 image ls

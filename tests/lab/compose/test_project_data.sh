@@ -135,6 +135,7 @@ git remote set-url origin https://ci:password@git.example.org/whole.git && echo 
 check "a read-only checkout travels without .git" eval 'up && is "compose.yml page" inside "ls -A /app | xargs"'
 check "down" far down
 
+asks_about_checkout() { exits 1 up >"$LAB_TMP/asked" 2>&1 && has "project alias came from" cat "$LAB_TMP/asked"; }
 project alias ./data:/data
 echo 'services: {app: {build: ., stop_signal: SIGKILL, command: sleep 9999, volumes: ["./data:/data"]}}' >compose.yml
 echo 'FROM lab/box' >Dockerfile && git remote set-url origin git@git.example.org:team/alias.git
@@ -142,10 +143,10 @@ check "a project that builds its only image" up --builder manager
 commit . && clone laptop/alias && git remote set-url origin https://git.example.org/Team/alias
 check "  a clone by another protocol belongs to it" up
 clone fork/alias && git remote set-url origin git@work:team/other.git
-check "  another repository needs a confirmation" fails "project alias came from" up
+check "  another repository needs a confirmation" asks_about_checkout
 check "  which is stored" eval 'up --yes && not has "came from" up'
 mkdir -p inner/alias && cp compose.yml Dockerfile inner/alias && commit inner && cd inner/alias || exit 1
-check "  another folder of that repository needs its own" fails "project alias came from" up
+check "  another folder of that repository needs its own" asks_about_checkout
 check "down" far down
 
 # ---- a version that the node has, and the swarm has forgotten ----

@@ -61,7 +61,7 @@ END
 # ---- the first up, and other users' releases ----
 
 check "the first up from a laptop asks about its data" fails "such as ./data/local" up laptop/site
-check "  and can start without it" up laptop/site --untracked=skip || lab_end
+check "  and can start without it" up laptop/site --untracked=skip --home h1 || lab_end
 check "  which is not sent" is "" inside site_db 'ls /data'
 check "  the service's user may write" inside site_db 'echo rows >/data/rows'
 db=$(containers site_db)

@@ -65,8 +65,8 @@ static bool had_value(const struct release_plan *r, const struct declared_servic
 	return strings_have(&r->env_file_names, name);
 }
 
-/* Returns true for a recorded entry of an env_file whose line is missing now, as in an outdated copy
- * of that file. */
+/* Returns true for a recorded entry of an env_file whose line is missing now, as in an outdated
+ * copy of that file. */
 static bool is_missing_entry(const struct declared_service *d, const char *name)
 {
 	return d->details->has_env_file && strstr(name, STACK_ENV_FILE_ENTRY) &&
