@@ -10,6 +10,7 @@
 #include <string.h>
 #include "codec/base64.h"
 #include "crypt/sha256.h"
+#include "applets/lib/cli/volume_query.h"
 #include "applets/lib/model/settings.h"
 
 /* ---- reading ---- */
@@ -136,6 +137,40 @@ int project_record_has_other_origin(const struct release_plan *r, const char *na
 	       own_checkout_judge(other.cli->arena, &found, &r->here) == CHECKOUT_OF_OTHER_ORIGIN;
 }
 
+/* Returns true for a volume that was created by hand, and was empty when its node last looked. */
+static bool may_have_unseen_data(const struct volume_answer *v)
+{
+	if (*v->node_id || v->users.count)
+		return false;
+	OBJECTS_EACH(holder_answer, h, &v->holders) {
+		if (h->is_empty && !h->is_shared)
+			return true;
+	}
+	return false;
+}
+
+/* A node looks for a volume's first file only once a minute, but that file decides where the project
+ * must run. So the nodes look again. */
+static int read_present_volumes(const struct release_plan *r, struct errmsg *msg)
+{
+	struct project *p = r->project;
+	struct arena *a = p->cli->arena;
+	bool has_asked = false;
+
+	if (project_read_volumes(p, &p->stack.volumes, msg) < 0)
+		return ERR_IO;
+	OBJECTS_EACH(volume_answer, v, &p->volumes) {
+		if (r->host->is_alone || !may_have_unseen_data(v))
+			continue;
+		if (volume_query_measure(p->cli,
+					 cli_path(a, VOLUME_QUERY_ALL "/%s", v->stored.name),
+					 VOLUME_QUERY_MEASURE_MS, msg) < 0)
+			return ERR_IO;
+		has_asked = true;
+	}
+	return has_asked ? project_read_volumes(p, &p->stack.volumes, msg) : 0;
+}
+
 int project_record_read(struct release_plan *r, struct errmsg *msg)
 {
 	if (!r->host->is_here && r->options->folders.given &&
@@ -144,8 +179,7 @@ int project_record_read(struct release_plan *r, struct errmsg *msg)
 				  "--folders=checkout needs a checkout on the manager: "
 				  "run this command on %s",
 				  r->host->name);
-	if (project_read_volumes(r->project, &r->project->stack.volumes, msg) < 0 ||
-	    read_record(r->project, &r->stored, r, msg) < 0)
+	if (read_present_volumes(r, msg) < 0 || read_record(r->project, &r->stored, r, msg) < 0)
 		return ERR_IO;
 	derive_folders(r);
 	r->next = r->stored;
