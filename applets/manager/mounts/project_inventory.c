@@ -86,7 +86,10 @@ static enum data_kind classify_data(struct arena *a, const struct volume *v, boo
 		return DATA_KIND_HOST_PATH;
 	if (!projects_owns_data(v->name))
 		return DATA_KIND_CHECKOUT;
-	return projects_is_releases(v->name) ? DATA_KIND_RELEASES : DATA_KIND_OWN_FOLDER;
+	/* The releases' folder also has the single files that containers may write to. */
+	if (projects_is_releases(v->name) && !v->project)
+		return DATA_KIND_RELEASES;
+	return DATA_KIND_OWN_FOLDER;
 }
 
 static struct strings list_present_mounts(struct arena *a, const struct state *state,

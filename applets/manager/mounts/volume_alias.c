@@ -139,6 +139,38 @@ static const char *find_by_id(struct arena *a, const struct state *s, const char
 	return nullptr;
 }
 
+/* Returns the volume for a service's name in its file, as `down` and `df` print it. Returns nullptr
+ * unless all stacks with such a service and target mean the same volume. */
+static const char *find_in_any_stack(struct arena *a, const struct state *s,
+				     struct replica_name owner, const char *target)
+{
+	const char *found = nullptr;
+
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		for (uint32_t i = 0; i < v->mounts.count; i++) {
+			struct slice service = slice_of(v->mounts.items[i].key);
+			const struct slice stack = slice_cut(&service, '/');
+
+			if (!slice_is(service, owner.base) ||
+			    strcmp(v->mounts.items[i].value, target) != 0)
+				continue;
+			const char *full =
+				arena_printf(a, "%.*s_%s", SLICE_ARGS(stack), owner.base);
+			const char *name = find_at_place(
+				a, s, (struct replica_name){ full, owner.slot }, target);
+
+			if (!name && !owner.slot)
+				name = v->name;
+			if (found && !slice_is(slice_of(name), found))
+				return nullptr;
+			found = name;
+		}
+	}
+	return found;
+}
+
 const char *volume_alias_resolve(struct arena *a, const struct state *s, const char *typed)
 {
 	const size_t owner_len = strcspn(typed, ":/");
@@ -153,6 +185,8 @@ const char *volume_alias_resolve(struct arena *a, const struct state *s, const c
 		name = find_at_place(a, s, (struct replica_name){ owner, 0 }, target);
 	if (!name && replica.slot)
 		name = find_at_place(a, s, replica, target);
+	if (!name)
+		name = find_in_any_stack(a, s, replica, target);
 	return name ? name : typed;
 }
 

@@ -21,7 +21,7 @@
 const char *volume_alias_show(struct arena *a, const struct state *s, const char *name);
 /* Returns the stored name for an alias, or `typed` itself if it is a stored name or means nothing.
  * SERVICE:/path also finds a named volume or a folder that the service mounts there, and a volume
- * that no task has created yet. */
+ * that no task has created yet. The stack's name may be omitted if that leaves no doubt. */
 const char *volume_alias_resolve(struct arena *a, const struct state *s, const char *typed);
 /* Returns a message in which each anonymous volume has its alias, quoted for a shell. The API calls
  * this where a message leaves it, so that stored reasons and nodes' errors are covered too. Folders

@@ -20,7 +20,7 @@
 struct home_request;
 
 /* The reason of a home that `--home` or a move has chosen. */
-#define PROJECT_HOME_CHOSEN "a command has chosen it"
+#define PROJECT_HOME_CHOSEN "--home or a move has chosen it"
 
 /* Returns the id of the project's home, also after `down`; during a move, of the target. NULL: it
  * has none. The node may be down or drained. */
