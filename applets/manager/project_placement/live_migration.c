@@ -7,12 +7,17 @@
 
 /* ---- who goes along ---- */
 
-/* The data of a service with a constraint moves only if the operator's command has included it. */
-static int has_moving_data(const struct state *s, const struct project_service *r)
+/* The data of a service with a constraint moves only if the operator's command has included it. It
+ * still belongs to the move when its own move is undone, so the project's move fails, too. */
+static bool has_moving_data(struct pass *turn, const struct project_service *r, const char *to)
 {
-	const struct volume *v = project_service_first_volume(s, r);
+	const struct volume *v = project_service_first_volume(turn->state, r);
 
-	return v && v->move && !v->move->is_automatic;
+	if (v && v->move)
+		return !v->move->is_automatic;
+	return volume_home(v) && project_service_fits(turn, r, to) &&
+	       !is_same_node(r->data_id, to) &&
+	       is_same_node(r->data_id, project_home_find(turn, r)->stored.node_id);
 }
 
 static int is_free_group(struct pass *turn, const struct project_service *r, const char *to)
@@ -38,7 +43,7 @@ static int goes_along(struct pass *turn, const struct live_migration *d,
 	if (d->is_return)
 		return is_free_group(turn, r, d->to);
 	if (!project_service_is_with_home(turn, r))
-		return r && !r->is_one_off && !d->from && has_moving_data(turn->state, r);
+		return r && !r->is_one_off && !d->from && has_moving_data(turn, r, d->to);
 	if (!d->from && neighbours_is_held_by_other_project(turn, r, d->to))
 		return 0;
 	/* It stays where it can run, unless it blocks the whole project. */
