@@ -119,22 +119,6 @@ static struct affinity_choice await_home(struct pass *turn, const struct project
 	};
 }
 
-/* Returns true if a need of a host that the task is the first to have must be met on the home. */
-static bool must_need_home(const struct placing *all, struct project_service *r,
-			   const char *home_id)
-{
-	const struct candidate *home = placing_find(all, home_id);
-
-	if (!project_service_needs_host(r))
-		return false;
-	if (!home || home->unfit != FILTER_NONE)
-		return false;
-	/* The operator is emptying that node. */
-	if (project_service_is_lifted(all->turn->state, home_id))
-		return false;
-	return neighbours_all_fit(all->turn, r, home_id);
-}
-
 /* For a task that nothing holds so far. */
 static struct affinity_choice choose_freely(const struct placing *all, struct project_service *r,
 					    const struct task *t, const struct candidate *usual)
@@ -146,8 +130,6 @@ static struct affinity_choice choose_freely(const struct placing *all, struct pr
 	const bool returns_home = home->gathers && r->is_single &&
 				  placing_is_usable(placing_find(all, home->node_id));
 
-	if (has_new_need && must_need_home(all, r, home->node_id))
-		return require_node(all, r, home->node_id, nullptr);
 	/* It stays on its last node. */
 	if (usual && !returns_home)
 		return (struct affinity_choice){ .node = nullptr };
@@ -163,19 +145,6 @@ static struct affinity_choice choose_freely(const struct placing *all, struct pr
 	if (is_alone && !r->is_single && !r->host_need && !r->volumes.count)
 		return (struct affinity_choice){ .node = nullptr };
 	return (struct affinity_choice){ .node = choose_best(all, r, home->refuge_id) };
-}
-
-/* Clients reach a service in the host's network at that host's address. So it begins on the home,
- * even if a constraint keeps a neighbour away from there. */
-static int must_begin_on_home(struct pass *turn, struct project_service *r)
-{
-	const char *home_id = project_home_find(turn, r)->node_id;
-
-	if (!project_service_needs_host(r) || r->host_need->kind != AFFINITY_NETWORK ||
-	    r->needed_id)
-		return 0;
-	return node_query_is_open(state_node(turn->state, home_id)) &&
-	       project_service_fits(turn, r, home_id) && !neighbours_all_fit(turn, r, home_id);
 }
 
 /* Returns 1 if rebalance.c has sent the task to its move_to. */
@@ -208,7 +177,7 @@ enum deciding_rule {
 	BY_NOTHING_POSSIBLE, /* it needs one host, and follows data on another */
 	BY_REBALANCING,
 	BY_NEEDED_HOST,
-	BY_HOME_ADDRESS, /* see must_begin_on_home */
+	BY_NEEDED_HOME,
 	BY_NEIGHBOUR,
 	BY_OTHER_REPLICAS,
 	BY_PREFERENCE, /* see choose_freely */
@@ -242,12 +211,21 @@ static bool may_follow_rebalancing(const struct placing *all, const struct proje
 	return project_service_pin(s, r) || !beside || !project_service_is_fixed(s, beside);
 }
 
-/* Returns true if the task is the first to need a host, and its neighbours will come there. */
-static bool leads_neighbours(struct pass *turn, struct project_service *r)
+/* Returns true if the task is the first to need a host, and the home must be that host. */
+static bool needs_home(const struct placing *all, struct project_service *r, const struct task *t,
+		       const struct project_service *beside)
 {
-	if (!project_service_needs_host(r) || r->needed_id)
+	const char *home_id = project_home_find(all->turn, r)->node_id;
+	const struct candidate *home = placing_find(all, home_id);
+
+	if (!project_service_needs_host(r) || r->needed_id || !home || home->unfit != FILTER_NONE ||
+	    project_service_is_lifted(all->turn->state, home_id))
 		return false;
-	return neighbours_would_follow(turn, r, project_home_find(turn, r)->node_id);
+	/* Clients reach a service in the host's network at the home's address, even if a constraint
+	 * keeps a neighbour away from there. */
+	if (!neighbours_all_fit(all->turn, r, home_id))
+		return r->host_need->kind == AFFINITY_NETWORK && node_query_is_open(home->node);
+	return !t->home && (!beside || neighbours_would_follow(all->turn, r, home_id));
 }
 
 static bool must_join(const struct state *s, const struct task *t,
@@ -289,10 +267,8 @@ static enum deciding_rule classify_task(const struct placing *all, struct projec
 		return BY_REBALANCING;
 	if (pin)
 		return BY_NEEDED_HOST;
-	if (must_begin_on_home(turn, r))
-		return BY_HOME_ADDRESS;
-	if (beside && leads_neighbours(turn, r))
-		return BY_PREFERENCE;
+	if (needs_home(all, r, t, beside))
+		return BY_NEEDED_HOME;
 	if (beside && must_join(s, t, beside))
 		return BY_NEIGHBOUR;
 	/* Replicas with neighbours stay on one node. */
@@ -324,7 +300,7 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 		return (struct affinity_choice){ .node = placing_find(all, t->move_to) };
 	case BY_NEEDED_HOST:
 		return require_node(all, r, project_service_pin(s, r), nullptr);
-	case BY_HOME_ADDRESS:
+	case BY_NEEDED_HOME:
 		return require_node(all, r, project_home_find(turn, r)->node_id, nullptr);
 	case BY_NEIGHBOUR: {
 		const struct project_service *beside = neighbours_beside(turn, r);

@@ -183,9 +183,6 @@ const struct project_home *project_home_find(struct pass *turn, const struct pro
 				  home->node_id :
 				  find_refuge(turn, first, v);
 	home->has_data = !is_moving(r) && has_data_on(turn, first, stored.node_id);
-	home->is_firm = home->has_data || stored.follows ||
-			(r->move && is_same_node(r->move->to, home->node_id)) ||
-			home_rules_find_tied(turn, first, TIE_NEED, stored.node_id);
 	home->gathers = home->node_id && project_data_exists(turn, r->project);
 	return home;
 }
@@ -239,35 +236,79 @@ bool project_home_store(struct pass *turn, const char *project)
 	return true;
 }
 
-/* Returns true if a project without services keeps the home that it had before `down`. */
-static bool is_home_kept(const struct state *s, const struct stored_home *old,
-			 const struct strings *data_nodes)
+/* ---- before a deploy ---- */
+
+/* Returns the host of the data that a project without an open home already has, or nullptr. */
+static const char *find_data_host(const struct state *s, const struct stored_home *old,
+				  const struct strings *data_nodes)
 {
-	if (!old || old->awaited_tasks || !node_query_is_open(state_node(s, old->node_id)))
-		return false;
-	return !data_nodes->count || strings_have(data_nodes, old->node_id);
+	/* After `down`, the project keeps its home. */
+	if (old && !old->awaited_tasks && node_query_is_open(state_node(s, old->node_id)) &&
+	    (!data_nodes->count || strings_have(data_nodes, old->node_id)))
+		return old->node_id;
+	for (uint32_t i = 0; i < data_nodes->count; i++) {
+		if (node_query_is_open(state_node(s, data_nodes->items[i])))
+			return data_nodes->items[i];
+	}
+	return nullptr;
 }
 
-const char *project_home_reserve(struct pass *turn, const char *project,
-				 const struct home_request *request)
+/* A release never moves a project. One that already runs apart from a watcher stays as it is. */
+static const char *explain_new_watcher(struct pass *turn, struct project_service *first,
+				       const struct project_service *r)
 {
-	const struct project_service *first = project_service_first(turn, project);
-	const struct project_home *present = first ? project_home_find(turn, first) : nullptr;
-	const struct stored_home *old = read_home(turn->state, project);
+	const struct project_service *watcher = home_rules_find_watcher(turn, r);
+	const char *home_id = project_home_find(turn, first)->node_id;
 
-	if (present && present->refuge_id)
-		return present->refuge_id;
-	if (!first && is_home_kept(turn->state, old, &request->data_nodes))
-		return old->node_id;
-	/* The home follows from that data as soon as the services exist. */
-	if (request->data_nodes.count && state_node(turn->state, request->data_nodes.items[0]))
-		return request->data_nodes.items[0];
-	const struct stored_home home =
-		home_rules_choose(turn, project_service_sketch(turn, project, &request->specs));
-	const bool has_closed_home = present && present->node_id;
+	if (!watcher || !r->is_single)
+		return nullptr;
+	const char *place = project_service_place(turn->state, watcher);
 
-	if (home.node_id && !has_closed_home && turn->txn &&
-	    project_home_can_be_stored(turn->state))
-		write_home(turn, project, home);
-	return home.node_id;
+	if (!node_query_is_open(state_node(turn->state, place)) || is_same_node(place, home_id))
+		return nullptr;
+	for (const struct project_service *o = first; o < first->end; o++) {
+		if (home_rules_find_watcher(turn, o) == watcher)
+			return nullptr;
+	}
+	const char *host = node_query_name(turn->state, place);
+
+	return arena_printf(turn->arena,
+			    "%s joins the network of %s, which has the engine's socket on %s, but "
+			    "project %s runs on %s: first run 'swarmbox compose move %s', or give "
+			    "the service a placement constraint",
+			    r->service->spec.name, watcher->service->spec.name, host, r->project,
+			    node_query_name(turn->state, home_id), host);
+}
+
+struct home_answer project_home_answer(struct pass *turn, const char *project,
+				       const struct home_request *request)
+{
+	struct project_service *first = project_service_first(turn, project);
+	struct project_service *next = project_service_sketch(turn, project, &request->specs);
+	const struct project_home *present =
+		first ? project_home_find(turn, first) : &(struct project_home){};
+	struct home_answer answer = {
+		.node_id = present->refuge_id,
+		.is_settled = is_same_node(present->refuge_id, present->node_id),
+	};
+
+	if (!answer.node_id)
+		answer.node_id = find_data_host(turn->state, read_home(turn->state, project),
+						&request->data_nodes);
+	if (!answer.node_id) {
+		const struct stored_home home = home_rules_choose(turn, next);
+
+		answer.node_id = home.node_id;
+		if (home.node_id && !present->node_id && turn->txn &&
+		    project_home_can_be_stored(turn->state))
+			write_home(turn, project, home);
+	}
+	for (const struct project_service *r = next; r < next->end; r++) {
+		if (!project_service_fits(turn, r, answer.node_id))
+			answer.unfit =
+				strings_with(turn->arena, &answer.unfit, r->service->spec.name);
+		if (answer.is_settled && !answer.refusal)
+			answer.refusal = explain_new_watcher(turn, first, r);
+	}
+	return answer;
 }

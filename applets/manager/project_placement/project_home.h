@@ -30,9 +30,17 @@ bool project_home_can_be_stored(const struct state *s);
 /* Writes the project's first home to turn->txn, or a new one after an event. Returns false if the
  * transaction has no room. */
 [[nodiscard]] bool project_home_store(struct pass *turn, const char *project);
-/* Returns the id of the node on which the project's new folders begin, or NULL if no node takes
- * tasks. `up` must send files there before it deploys, so a project without a home gets one now,
+
+/* What `up` is told before it deploys. */
+struct home_answer {
+	const char *node_id; /* on which new folders begin; NULL if no node takes tasks */
+	bool is_settled; /* the project's services already run there */
+	struct strings unfit; /* the names of the services that cannot run there */
+	const char *refusal; /* why the release must wait for a move; or NULL */
+};
+
+/* `up` must send files to the home before it deploys, so a project without a home gets one now,
  * unless turn->txn is NULL. The request has at least one spec. */
-const char *project_home_reserve(struct pass *turn, const char *project,
-				 const struct home_request *request);
+struct home_answer project_home_answer(struct pass *turn, const char *project,
+				       const struct home_request *request);
 #endif

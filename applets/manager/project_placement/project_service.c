@@ -15,11 +15,6 @@ static int compare_services(const struct service *a, const struct service *b)
 	return order ? order : strcmp(a->spec.name, b->spec.name);
 }
 
-bool project_service_precedes(const struct project_service *a, const struct project_service *b)
-{
-	return a->first == b->first ? a < b : strcmp(a->project, b->project) < 0;
-}
-
 static int has_needs(const struct service *s)
 {
 	return s && affinity_label_is_set(&s->spec) && s->spec.task_template.container_spec;
@@ -400,6 +395,9 @@ struct project_service *project_service_sketch(struct pass *turn, const char *pr
 			.has_new_data = container && container->mounts.count,
 		};
 		study_spec(&all[i]);
+		/* Replicas that share a path of the host will stay with it. */
+		if (!all[i].host_need && all[i].has_new_data && !persistent_needs_spread(spec))
+			all[i].host_need = affinity_label_find(&all[i].needs, AFFINITY_HOST);
 	}
 	return all;
 }

@@ -104,7 +104,7 @@ check "  the advice works" eval 'sb 1 volume move -q $DATA h1 && up && is "new n
 before=$(far ps -q)
 binds ./data/up:/data/up far:/far && echo 'volumes: {far: {external: true, name: r_app}}' >>compose.yml
 check "a mount from another host" sb 1 volume move -q r_app h2
-check "  is named at once" has "app needs .* on h1, and r_app on h2" up --wait-timeout 3
+check "  is refused" fails "app needs data that is on h2, but has its data on h1.*compose move h2" up
 check "  and the old task runs on" is "$before" d 1 ps -q --no-trunc --filter name=n_app
 
 # ---- a folder of the user's, which the data has left ----

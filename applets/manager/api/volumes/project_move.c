@@ -211,12 +211,20 @@ enum api_outcome project_move_post_home(struct call *c)
 	resolve_networks(c->turn->state, &request.specs);
 	struct pass turn = { c->turn->state, .arena = c->turn->arena, .wall_ns = c->turn->wall_ns,
 			     .txn = http_query_bool(c->query, "try") ? NULL : c->turn->txn };
-	const char *node_id = project_home_reserve(&turn, c->ref, &request);
+	const struct home_answer home = project_home_answer(&turn, c->ref, &request);
 
 	body_begin(&b);
 	json_open_object(&b.w);
-	if (node_id)
-		json_put_str(&b.w, "NodeID", node_id);
+	if (home.node_id)
+		json_put_str(&b.w, "NodeID", home.node_id);
+	if (home.refusal)
+		json_put_str(&b.w, "Refusal", home.refusal);
+	json_put_bool(&b.w, "Settled", home.is_settled);
+	json_write_key(&b.w, "Unfit");
+	json_open_object(&b.w);
+	for (uint32_t i = 0; i < home.unfit.count; i++)
+		json_put_bool(&b.w, home.unfit.items[i], true);
+	json_close_object(&b.w);
 	json_close_object(&b.w);
 	return c->turn->txn->count ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }

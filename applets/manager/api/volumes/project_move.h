@@ -24,6 +24,6 @@ struct project_move_request {
 /* GET of the same path: the step or the result of the last move. */
 [[nodiscard]] enum api_outcome project_move_read(struct call *c);
 /* POST /swarm/projects/NAME/home: answers with the NodeID on which the project's new folders begin
- * (project_home_reserve). ?try=1 stores nothing. */
+ * (project_home_answer). ?try=1 stores nothing. */
 [[nodiscard]] enum api_outcome project_move_post_home(struct call *c);
 #endif

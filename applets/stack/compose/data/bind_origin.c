@@ -9,11 +9,7 @@
 void bind_origin_begin(struct bind_walk *w, const struct declared_service *d)
 {
 	w->constrained_to = node_constraint_find(d, w->host);
-	if (d->data_node)
-		w->home = d->data_node;
-	else
-		w->home = d->details->is_placed ? project_volume_find_node(w->project) :
-						  w->release->home;
+	w->home = d->data_node || d->is_unfit_for_home ? d->data_node : w->release->home;
 	w->local_path = w->empty_path = nullptr;
 }
 
@@ -132,19 +128,10 @@ int bind_origin_choose(const struct bind_walk *w, struct declared_service *d)
 		d->origin = w->home;
 	else
 		d->origin = w->host->node_id;
-	const bool has_data_elsewhere =
-		d->stored && d->data_node && strcmp(d->data_node, d->origin) != 0;
+	const char *needed = w->local_path || w->empty_path ? d->origin : nullptr;
 
-	if (w->local_path && has_data_elsewhere)
-		return errmsg_set(
-			w->msg, ERR_EXISTS,
-			"%s: %s has its data on %s, but would need %.150s of %s: first "
-			"bring the data there with 'swarmbox volume move'%s",
-			d->details->place, d->details->key, project_volume_host(p, d->data_node),
-			w->local_path, w->host->name,
-			project_path_key(p, w->local_path) ? ", or add --folders=swarm" : "");
-	if ((w->local_path || w->empty_path || d->data_node) && !w->constrained_to &&
-	    home_choice_check_service(w->release, d, w->local_path, w->msg) < 0)
+	if (!w->constrained_to &&
+	    home_choice_check_service(w->release, d, needed, w->local_path, w->msg) < 0)
 		return ERR_EXISTS;
 	if (w->empty_path && strcmp(d->origin, w->host->node_id) != 0)
 		cli_printf(p->cli, CLI_ERR, "%s gets %s on %s, beside the other data\n",

@@ -326,7 +326,7 @@ static enum bind_scope classify_bind(struct bind_walk *w, const struct declared_
 	if (!is_of_each_node(w, d, b))
 		return BIND_OF_ONE_HOST;
 	/* A path of the system that the project itself creates, such as /var/log/shop. */
-	if (missing_sources_needs_tie(w->release, d, b, &w->home))
+	if (missing_sources_needs_tie(w->release, d, b, w->home))
 		return BIND_OF_ONE_HOST;
 	return BIND_OF_EACH_NODE;
 }

@@ -82,26 +82,30 @@ static void locate_service(const struct release_plan *r, struct declared_service
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
-	struct strings nodes = { 0 };
+	struct strings used = {}, added = {};
 
-	data_nodes_add_slots(p, d, &nodes);
-	d->has_used_data = nodes.count > 0;
+	data_nodes_add_slots(p, d, &used);
 	for (uint32_t i = 0; i < d->container->mounts.count; i++) {
 		const struct mount *mount = LIST_AT(&d->container->mounts, struct mount, i);
 		const char *name = name_of_data(r, mount);
 		const struct volume_answer *v = name ? project_volume_named(p, name) : NULL;
 		const struct bind_root *root =
 			name ? release_plan_find_root(r, mount->source) : NULL;
+		struct strings *nodes = v && is_used_by_project(p, v) ? &used : &added;
 
-		d->has_used_data |= v && is_used_by_project(p, v);
 		if (root && root->node_id)
-			nodes = strings_with(a, &nodes, root->node_id);
+			*nodes = strings_with(a, nodes, root->node_id);
 		else if (v && *v->node_id)
-			nodes = strings_with(a, &nodes, v->node_id);
+			*nodes = strings_with(a, nodes, v->node_id);
 		else
-			data_nodes_add(a, v, &nodes);
+			data_nodes_add(a, v, nodes);
 	}
-	d->data_node = nodes.count ? nodes.items[0] : NULL;
+	d->has_used_data = used.count > 0;
+	d->data_node = used.count ? used.items[0] : added.count ? added.items[0] : NULL;
+	/* These replicas use the data of whichever host they run on. */
+	if (added.count && !persistent_is_declined(d->container) &&
+	    (project_replicas(d->spec) <= 1 || !persistent_needs_spread(d->spec)))
+		d->added_data_node = added.items[0];
 }
 
 void data_nodes_locate(const struct release_plan *r)
@@ -112,11 +116,4 @@ void data_nodes_locate(const struct release_plan *r)
 		if (!d->spec->mode.global && !d->spec->mode.global_job)
 			locate_service(r, d);
 	}
-}
-
-int data_nodes_takes_tasks(const struct host *host, const char *id)
-{
-	const struct node *n = objects_find(&host->nodes, id);
-
-	return n && objects_is_usable(n);
 }

@@ -12,8 +12,6 @@ void data_nodes_add(struct arena *a, const struct volume_answer *v, struct strin
 /* Adds those for the volumes that each of the service's replicas has of its own. */
 void data_nodes_add_slots(const struct project *p, const struct declared_service *d,
 			  struct strings *nodes);
-/* Sets each service's data_node and has_used_data, after own_folder_choose. */
+/* Sets each service's data_node, added_data_node and has_used_data, after own_folder_choose. */
 void data_nodes_locate(const struct release_plan *r);
-/* Returns 1 if the node is ready and active. id may be NULL. */
-int data_nodes_takes_tasks(const struct host *host, const char *id);
 #endif

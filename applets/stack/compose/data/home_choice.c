@@ -8,7 +8,6 @@
 #include "applets/lib/cli/placement_notes.h"
 #include "applets/lib/flags/needs.h"
 #include "applets/swarm/volume/move_client.h"
-#include "applets/stack/compose/data/data_nodes.h"
 #include "applets/stack/deploy/plan.h"
 #include "codec/yaml.h"
 #include "applets/lib/model/interface.h"
@@ -176,64 +175,75 @@ static struct service_spec describe_service(const struct release_plan *r,
 	return spec;
 }
 
-/* Sets r->home, unless the managers are too old to answer. */
-static int reserve_home(struct release_plan *r, const struct strings *data_nodes,
-			struct errmsg *msg)
+/* Returns the ids of the nodes that have the project's data, and then that of its checkout. */
+static struct strings list_data_nodes(const struct release_plan *r)
 {
 	const struct project *p = r->project;
-	struct arena *a = p->cli->arena;
-	struct service_spec *specs = arena_array(a, p->count, sizeof(*specs));
-	struct home_request request = { { specs, 0 }, *data_nodes };
-	struct cli plain = p->edge->plain; /* with try=1 it changes nothing */
-	const struct json *answer = NULL;
+	struct strings all = {};
+	bool has_local_path = false;
 
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
-		if (d->is_chosen)
-			specs[request.specs.count++] = describe_service(r, d);
+		if (belongs_on_home(d) && d->data_node)
+			all = strings_with(p->cli->arena, &all, d->data_node);
 	}
-	const struct cli_request post = {
-		.method = "POST",
-		.path = cli_path(a, "/swarm/projects/%s/home?try=%s", p->name,
-				 p->is_dry ? "1" : "0"),
-		.body = plan_encode(a, &home_request_table, &request),
-	};
-	struct errmsg why = { "" };
-	const int err = cli_call_shown(p->is_dry ? &plain : p->cli, &post, a, &answer, &why);
+	RELEASE_EACH_ROOT(r, root)
+	has_local_path |= root->is_used && !root->source;
+	return has_local_path ? strings_with(p->cli->arena, &all, r->host->node_id) : all;
+}
 
-	if (err < 0 && err != ERR_NOT_FOUND)
-		return errmsg_set(msg, err, "%s", why.text);
-	if (json_get(answer, "NodeID"))
-		r->home = json_text(a, answer, "NodeID");
-	return 0;
+/* Returns true if the service has a path or data to place, or may join another project. */
+static bool depends_on_home(const struct project *p, const struct declared_service *d)
+{
+	const char *prefix = arena_printf(p->cli->arena, "%s_", p->name);
+	const struct list *networks = &d->spec->task_template.networks;
+
+	for (uint32_t i = 0; i < networks->count && p->service_count; i++) {
+		if (!slice_has_prefix(slice_of(LIST_AT(networks, struct network_target, i)->target),
+				      prefix))
+			return true;
+	}
+	return d->details->binds.count || d->added_data_node;
 }
 
 int home_choice_ask(struct release_plan *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
-	struct strings data_nodes = { 0 };
-	bool has_paths = false, has_new_root = false;
+	struct arena *a = p->cli->arena;
+	struct service_spec *specs = arena_array(a, p->count + 1, sizeof(*specs));
+	struct home_request request = { { specs, 0 }, list_data_nodes(r) };
+	struct cli plain = p->edge->plain; /* with try=1 it changes nothing */
+	bool asks = false, stores = false;
 
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		asks |= d->is_chosen && depends_on_home(p, d);
+	r->home = r->first_home;
+	if (r->home || r->host->is_alone || !asks)
+		return 0;
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
-		has_paths |= d->details->binds.count || (d->data_node && !d->has_used_data);
-		if (belongs_on_home(d) && data_nodes_takes_tasks(r->host, d->data_node))
-			data_nodes = strings_with(p->cli->arena, &data_nodes, d->data_node);
+		if (d->is_chosen)
+			specs[request.specs.count++] = describe_service(r, d);
 	}
 	RELEASE_EACH_ROOT(r, root)
-	has_new_root |= root->source && !root->node_id;
-	r->home = r->first_home;
-	if (r->home || r->host->is_alone || !has_paths)
-		return 0;
-	const struct json *placement =
-		p->service_count ? find_homed_placement(list_placed_services(p, r->host)) : NULL;
-	const char *home_id = json_text(p->cli->arena, placement, "HomeID");
+	stores |= root->source && !root->node_id && !p->is_dry;
+	const struct cli_request post = {
+		.method = "POST",
+		.path = cli_path(a, "/swarm/projects/%s/home?try=%s", p->name, stores ? "0" : "1"),
+		.body = plan_encode(a, &home_request_table, &request),
+	};
+	const struct json *answer = nullptr;
+	struct errmsg why = { "" };
+	const int err = cli_call_shown(p->is_dry ? &plain : p->cli, &post, a, &answer, &why);
 
-	r->is_home_settled = data_nodes_takes_tasks(r->host, home_id);
-	if (r->is_home_settled) {
-		r->home = home_id;
-		return 0;
-	}
-	r->home = data_nodes.count ? data_nodes.items[0] : NULL;
-	return has_new_root ? reserve_home(r, &data_nodes, msg) : 0;
+	/* During an upgrade, the leader may not know the request yet. */
+	if (err < 0)
+		return err == ERR_NOT_FOUND ? 0 : errmsg_set(msg, err, "%s", why.text);
+	if (json_get(answer, "Refusal") && !r->is_one_off)
+		return errmsg_set(msg, ERR_EXISTS, "%s", json_text(a, answer, "Refusal"));
+	r->home = json_get(answer, "NodeID") ? json_text(a, answer, "NodeID") : nullptr;
+	r->is_home_settled = json_is_true(json_get(answer, "Settled"));
+	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		d->is_unfit_for_home = json_get(json_get(answer, "Unfit"), d->spec->name);
+	return 0;
 }
 
 static const char *name_node(const struct release_plan *r, const char *node_id)
@@ -244,20 +254,29 @@ static const char *name_node(const struct release_plan *r, const char *node_id)
 }
 
 int home_choice_check_service(const struct release_plan *r, const struct declared_service *d,
-			      const char *path, struct errmsg *msg)
+			      const char *node_id, const char *path, struct errmsg *msg)
 {
+	const bool is_on_home =
+		r->is_home_settled && !r->is_one_off && belongs_on_home(d) && !d->is_constrained;
 	/* A project that is already split stays as it is. */
-	if (!r->is_home_settled || r->is_one_off || !belongs_on_home(d) || d->is_constrained ||
-	    d->has_used_data || strcmp(d->origin, r->home) == 0)
+	const char *place = d->has_used_data ? d->data_node : is_on_home ? r->home : nullptr;
+
+	if (!path && d->added_data_node && place && strcmp(d->added_data_node, place) != 0)
+		node_id = d->added_data_node;
+	if (!place || !node_id || strcmp(node_id, place) == 0)
 		return 0;
-	const char *host = name_node(r, d->origin), *home = name_node(r, r->home);
+	struct arena *a = r->project->cli->arena;
+	const char *host = name_node(r, node_id);
 
 	return errmsg_set(
 		msg, ERR_EXISTS,
-		"%s: %s needs %.150s on %s, but project %s runs on %s: first run 'swarmbox "
-		"compose move %s', or give the service a placement constraint",
+		"%s: %s needs %.150s on %s, but %s on %s: first run 'swarmbox compose move "
+		"%s'%s",
 		d->details->place, d->details->key, path ? path : "data that is", host,
-		r->project->name, home, host);
+		d->has_used_data ? "has its data" :
+				   arena_printf(a, "project %s runs", r->project->name),
+		name_node(r, place), host,
+		d->has_used_data ? "" : ", or give the service a placement constraint");
 }
 
 /* ---- the option --home ---- */

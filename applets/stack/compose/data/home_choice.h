@@ -11,14 +11,15 @@ void home_choice_label(struct project *p, const struct host *host,
 		       const struct declared_service *one_off);
 /* After that: returns 1 if the service needs its host or a network of that host. */
 int home_choice_needs_host(struct arena *a, const struct service_spec *spec);
-/* After data_nodes_locate and host_networks_prepare: sets r->home. If a new project has a folder in
- * swarmbox's own directory, the managers choose and store its home now. */
+/* After data_nodes_locate and host_networks_prepare: sets r->home to the managers' answer, or fails
+ * with their refusal. If a new project has a folder in swarmbox's own directory, they store its
+ * home now. */
 [[nodiscard]] int home_choice_ask(struct release_plan *r, struct errmsg *msg);
-/* Refuses a release whose service has its data or a new path on d->origin, if that is not the
- * project's home. path: the one with files on this host, or NULL. */
+/* Refuses a release that gives a service data or a path of another host than its own. node_id: of
+ * its new paths, or NULL. path: the one with files on this host, or NULL. */
 [[nodiscard]] int home_choice_check_service(const struct release_plan *r,
-					    const struct declared_service *d, const char *path,
-					    struct errmsg *msg);
+					    const struct declared_service *d, const char *node_id,
+					    const char *path, struct errmsg *msg);
 
 /* The option --home, in three steps. Each does nothing without it. */
 /* After project_record_read: sets r->first_home, or refuses another host than a project's home. */

@@ -133,29 +133,6 @@ static int is_dropped_file(const struct container_spec *c, const struct mount *h
 	return 1;
 }
 
-/* The managers say the same, but only as the reason of a waiting task. */
-static void warn_of_two_hosts(const struct project *p, const struct declared_service *d)
-{
-	struct arena *a = p->cli->arena;
-	const struct labels folders = persistent_folders(a, d->container);
-	const struct volume_answer *first = NULL;
-
-	OBJECTS_EACH(volume_answer, v, &p->volumes) {
-		const char *name = v->stored.name;
-
-		if (!*v->node_id ||
-		    !(labels_get(&folders, name) || project_mounts_volume(d->container, name, 0)))
-			continue;
-		first = first ? first : v;
-		if (strcmp(v->node_id, first->node_id) != 0)
-			cli_printf(p->cli, CLI_ERR,
-				   "warning: %s needs %s on %s, and %s on %s: its new task "
-				   "waits until 'swarmbox volume move' unites them\n",
-				   d->details->key, volume_answer_title(first), first->host,
-				   volume_answer_title(v), v->host);
-	}
-}
-
 static void warn_of_dropped_files(const struct release_plan *r, const struct declared_service *d)
 {
 	const struct project *p = r->project;
@@ -170,8 +147,6 @@ static void warn_of_dropped_files(const struct release_plan *r, const struct dec
 				   "has changed that, it remains in %s\n",
 				   d->spec->name, had->target, had->source);
 	}
-	if (!persistent_needs_spread(d->spec))
-		warn_of_two_hosts(p, d);
 }
 
 /* The option --folders has its own messages. */

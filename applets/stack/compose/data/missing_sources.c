@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "applets/stack/compose/data/missing_sources.h"
-#include "applets/stack/compose/data/data_nodes.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/lib/flags/api_mounts.h"
 #include "applets/lib/flags/mounts.h"
@@ -89,18 +88,6 @@ static int has_one_replica(const struct service_spec *spec)
 	return !spec->mode.global && !spec->mode.global_job && project_replicas(spec) <= 1;
 }
 
-/* Returns the id of the node that the service's tasks will use; "" if that is not known. */
-static const char *find_likely_home(const struct release_plan *r, const char *data_node)
-{
-	const char *home = data_node ? data_node : r->home;
-
-	if (home)
-		return home;
-	return r->host->is_alone || data_nodes_takes_tasks(r->host, r->host->node_id) ?
-		       r->host->node_id :
-		       "";
-}
-
 /* Returns 1 below the folders in which programs have paths of their own. */
 static int is_programs_path(const char *path)
 {
@@ -127,7 +114,7 @@ static bool may_be_tie(const struct declared_service *d, const struct stack_bind
 }
 
 int missing_sources_needs_tie(const struct release_plan *r, const struct declared_service *d,
-			      const struct stack_bind *b, const char **home)
+			      const struct stack_bind *b, const char *home)
 {
 	const struct mount *bind = project_bind_mount(d, b);
 	struct arena *a = r->project->cli->arena;
@@ -146,18 +133,11 @@ int missing_sources_needs_tie(const struct release_plan *r, const struct declare
 
 	if (!is_programs_path(bind->source) && !is_missing_here)
 		return 0;
-	const char *node_id = find_likely_home(r, *home);
-
-	if (can_see_source(r, node_id, bind->source)) {
-		/* What that node has already is the system's. */
-		if (!is_missing_here)
-			return 0;
-	} else if (!is_programs_path(bind->source) || !has_one_replica(d->spec)) {
-		/* Unseen, only a single task's path such as /var/log/shop is surely its own. */
-		return 0;
-	}
-	*home = *node_id ? node_id : *home;
-	return 1;
+	/* What the home has already is the system's. */
+	if (can_see_source(r, home, bind->source))
+		return is_missing_here;
+	/* Unseen, only a single task's path such as /var/log/shop is surely its own. */
+	return is_programs_path(bind->source) && has_one_replica(d->spec);
 }
 
 int missing_sources_check_own(const struct release_plan *r, const struct declared_service *d,
@@ -175,7 +155,7 @@ int missing_sources_check_own(const struct release_plan *r, const struct declare
 		return 0;
 	if (!project_is_missing(r->project, bind->source))
 		return 0;
-	if (!can_see_source(r, find_likely_home(r, home), bind->source))
+	if (!can_see_source(r, home, bind->source))
 		return 0;
 	if (host_path_is_socket(bind->source))
 		return missing_sources_check_socket(r, d, b, NULL, msg);

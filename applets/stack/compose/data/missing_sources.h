@@ -16,10 +16,10 @@ const struct mount *missing_sources_find_stored(const struct declared_service *d
 					       const struct stack_bind *b, const char *node_id,
 					       struct errmsg *msg);
 /* Returns 1 if one of the system's paths is the project's to create. As a tie (model/persistent.h),
- * it then has a home, which knows whether it has had files. *home: id of the node with the
- * project's data, or NULL; it becomes the tie's. */
+ * it then has a home, which knows whether it has had files. home: id of the node on
+ * which the tie would begin; NULL means this host. */
 int missing_sources_needs_tie(const struct release_plan *r, const struct declared_service *d,
-			      const struct stack_bind *b, const char **home);
+			      const struct stack_bind *b, const char *home);
 /* Checks a path of which each node has its own. Returns 1 if the caller must create it here, else 0
  * or an error. */
 [[nodiscard]] int missing_sources_check_own(const struct release_plan *r,

@@ -97,8 +97,8 @@ struct release_plan {
 	struct strings env_file_names; /* the variables that .env set at the last `up` */
 	struct project_record next;
 	const char *first_home; /* id of the node that --home chooses (home_choice.h), or NULL */
-	/* From home_choice_ask: id of the node on which new folders begin. NULL: the project has no
-	 * such node yet, so the checkout's host counts. */
+	/* From home_choice_ask: id of the node on which new folders begin. NULL: the swarm has one
+	 * node, or none that takes tasks. */
 	const char *home;
 	bool is_home_settled; /* the project's services run there */
 	struct checkout checkout; /* what git says of this folder */

@@ -3,7 +3,6 @@
 #include <string.h>
 #include "applets/lib/cli/stream.h"
 #include "applets/stack/compose/data/release_sync.h"
-#include "applets/stack/compose/data/data_nodes.h"
 #include "applets/stack/compose/data/past_releases.h"
 #include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/release_files.h"
@@ -534,7 +533,7 @@ static void take_news(struct node_sync *s, struct slice lines)
 static int send_list(struct node_sync *s, int writes, struct errmsg *msg)
 {
 	const struct project *p = s->release->project;
-	const char *home = s->release->home ? s->release->home : s->release->host->node_id;
+	const char *home = s->release->home ? s->release->home : "";
 	struct buf head, output;
 	struct volume_tar_exchange x = {
 		.title = p->name,
@@ -581,17 +580,6 @@ static int send_list(struct node_sync *s, int writes, struct errmsg *msg)
 
 /* ---- the check ---- */
 
-/* Returns the id of the node with the other roots, or NULL: the managers take the home. */
-static const char *find_node_for_new(const struct release_plan *r)
-{
-	RELEASE_EACH_ROOT(r, root)
-	{
-		if (root->node_id || (root->source && root->service->data_node))
-			return root->node_id ? root->node_id : root->service->data_node;
-	}
-	return r->project->is_dry ? r->home : NULL; /* a dry run sends nothing */
-}
-
 static struct node_sync *find_node_sync(struct release_plan *r, const char *node_id)
 {
 	struct node_sync *all = r->syncs.items;
@@ -629,7 +617,8 @@ static int is_lost(const struct project *p, const struct bind_root *root)
 static int check_roots(struct release_plan *r, const struct list *tasks, int is_copied,
 		       struct errmsg *msg)
 {
-	const char *new_node = find_node_for_new(r);
+	/* Without a node, the managers place a root when they get its files. A dry run sends none. */
+	const char *new_node = r->project->is_dry ? r->home : nullptr;
 	int err = 0;
 
 	RELEASE_EACH_ROOT(r, root)

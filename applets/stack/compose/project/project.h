@@ -46,6 +46,9 @@ struct declared_service {
 	struct strings pointers; /* the files in these that only stand for files in Git LFS */
 	/* After data_nodes_locate: */
 	const char *data_node; /* id of the node that has its data so far, or NULL */
+	const char
+		*added_data_node; /* the same for data that no service of the project mounts yet */
+	bool is_unfit_for_home; /* it cannot run on the project's home (data/home_choice.h) */
 	bool has_used_data; /* a deployed service of the project mounts some of that data */
 	struct list lan_needs; /* struct affinity_need, from host_networks_prepare */
 	const char *checkout_files; /* after binds_prepare: for PROJECTS_FILES_LABEL, or NULL */

@@ -31,17 +31,6 @@ const struct volume_answer *project_volume_find_key(const struct project *p, con
 	return best;
 }
 
-const char *project_volume_find_node(const struct project *p)
-{
-	OBJECTS_EACH(volume_answer, v, &p->volumes) {
-		struct slice key = slice_of(v->stored.key);
-
-		if (slice_is(slice_cut(&key, ':'), p->name) && *v->node_id)
-			return v->node_id;
-	}
-	return NULL;
-}
-
 const char *project_volume_host(const struct project *p, const char *node_id)
 {
 	OBJECTS_EACH(volume_answer, v, &p->volumes) {

@@ -13,8 +13,6 @@ const struct volume_answer *project_volume_find(const struct project *p, const c
 const struct volume_answer *project_volume_find_key(const struct project *p, const char *key);
 /* Returns the swarm's volume with this name, also if it has no home; or NULL. */
 const struct volume_answer *project_volume_named(const struct project *p, const char *name);
-/* Returns the id of a node that has one of the project's folders, or NULL. */
-const char *project_volume_find_node(const struct project *p);
 /* Returns the name of a node that has a volume; else its id. */
 const char *project_volume_host(const struct project *p, const char *node_id);
 /* Returns 1 if the container mounts that volume. writes: only a writable mount counts. */

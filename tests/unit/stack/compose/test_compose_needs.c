@@ -393,8 +393,9 @@ TEST(replicas_stay_with_a_volume_that_they_only_read)
 
 TEST(a_new_folder_begins_beside_the_data_that_it_belongs_to)
 {
-	/* The file, the swarm's volumes, and where the folder begins; "": a constraint ties it. */
-	static const char *const cases[][3] = {
+	/* The file, the swarm's volumes, and where the folder begins ("": a constraint ties it), and the
+	 * managers' answer if they name another home than n1. */
+	static const char *const cases[][4] = {
 		{ BIND("/media/tv:/tv"), ON_N2("/media", ""), "n2" },
 		{ BIND("/media:/m:ro"), ON_N2("/media/tv", ""), "n2" },
 		{ BIND("/media/tv:/tv"), ON_N2("q:/media", ",'Users':[{}]"), "n2" },
@@ -408,15 +409,19 @@ TEST(a_new_folder_begins_beside_the_data_that_it_belongs_to)
 		{ BIND("/full:/d"), ON_N2("/full", LEFT_N1), "n2" },
 		{ BIND("./data:/d"), ON_N2("q:/shop", ""), "n1" },
 		{ A("volumes: ['/media/tv:/tv', '/full:/f']"), ON_N2("/media", ""), "n1" },
-		{ WITH_DB(""), ON_N2("p_v", ""), "n2" },
-		{ WITH_DB(", deploy: {placement: {constraints: [node.id==n2]}}"), ON_N2("p_v", ""),
-		  "n1" },
+		{ WITH_DB(""), ON_N2("p_v", ""), "n2", "{'NodeID':'n2'}" },
+		{ WITH_DB(""), ON_N2("p_v", ""), "n1", "{'NodeID':'n1'}" },
+		{ WITH_DB(""), ON_N2("p_v", ""), "n1", "{'NodeID':'n2','Unfit':{'p_a':true}}" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		struct deploying d;
 
 		begin_deploying(&d, cases[i][0], cases[i][1]);
+		d.answers[4] = (struct fake_answer){
+			"POST /swarm/projects/p/home", 200,
+			.body = quotes(&d.f.arena, cases[i][3] ? cases[i][3] : "{'NodeID':'n1'}")
+		};
 		label_project(&d);
 		CHECK_STR(arena_printf(&d.f.arena, "%zu %s", i,
 				       *tie_of_first(&d) ? "" : label_of_first(&d, ORIGIN_LABEL)),
