@@ -17,9 +17,8 @@ static const char *find_destination(struct pass *turn, struct project_service *r
 	if (pin || !r->is_single || (beside && project_service_is_fixed(s, beside)))
 		return nullptr;
 	const struct project_home *home = project_home_find(turn, r);
-	const struct project_service *claimant = neighbours_find_claimant(turn, r->neighbours);
 
-	if (!is_same_node(home->node_id, project_home_find(turn, claimant)->node_id))
+	if (!is_same_node(home->node_id, neighbours_home(turn, r->neighbours)->node_id))
 		return nullptr;
 	return (is_asked || home->gathers) && neighbours_would_follow(turn, r, home->node_id) ?
 		       home->node_id :

@@ -96,7 +96,7 @@ const struct neighbours *neighbours_find(struct pass *turn, struct project_servi
 		add_neighbours_of(turn, p, p->members[i]);
 	for (uint32_t i = 1; i < p->count && !r->is_one_off; i++)
 		p->members[i]->neighbours = p;
-	/* Of equal members the first one counts, whichever member has asked. */
+	/* A message must name the same neighbour, whichever member has asked first. */
 	qsort(p->members, p->count, sizeof(struct project_service *), compare_members);
 	return p;
 }
@@ -126,26 +126,36 @@ const struct affinity_need *neighbours_reason(const struct project_service *r,
 
 /* ---- whose home counts ---- */
 
-/* Other projects follow a watcher, so the oldest watcher must follow none of them. */
-static int64_t rate_claim(struct pass *turn, const struct project_service *r)
+/* Other projects follow a watcher, so the oldest watcher must follow none of them. chosen: a
+ * service whose project's home counts as firm, or NULL. */
+static int64_t rate_claim(struct pass *turn, const struct project_service *r,
+			  const struct project_service *chosen)
 {
-	const struct project_home *home = project_home_find(turn, r);
-
 	if (project_service_is_watcher(r))
 		return INT64_MAX - r->service->meta.created_at;
-	return r->is_single ? 1 + 2 * home->has_data + !home->stored.follows : 0;
+	if (!r->is_single)
+		return 0;
+	return 1 + (project_home_find(turn, r)->is_firm || (chosen && chosen->first == r->first));
 }
 
-const struct project_service *neighbours_find_claimant(struct pass *turn,
-						       const struct neighbours *p)
+static const struct project_service *find_claimant(struct pass *turn, const struct neighbours *p,
+						   const struct project_service *chosen)
 {
 	const struct project_service *best = p->members[0];
 
 	for (uint32_t i = 1; i < p->count; i++) {
-		if (rate_claim(turn, p->members[i]) > rate_claim(turn, best))
+		const int64_t lead =
+			rate_claim(turn, p->members[i], chosen) - rate_claim(turn, best, chosen);
+
+		if (lead > 0 || (lead == 0 && project_service_precedes(p->members[i], best)))
 			best = p->members[i];
 	}
 	return best;
+}
+
+const struct project_home *neighbours_home(struct pass *turn, const struct neighbours *p)
+{
+	return project_home_find(turn, find_claimant(turn, p, NULL));
 }
 
 /* ---- whose data has a copy ---- */
@@ -224,8 +234,7 @@ bool neighbours_is_copied(struct pass *turn, struct project_service *r)
 static uint64_t rate_lead(struct pass *turn, const struct neighbours *p, struct project_service *r)
 {
 	const char *place = project_service_place(turn->state, r);
-	const int is_home = is_same_node(
-		place, project_home_find(turn, neighbours_find_claimant(turn, p))->node_id);
+	const int is_home = is_same_node(place, neighbours_home(turn, p)->node_id);
 	uint64_t rating = r->data_id && neighbours_is_copied(turn, r);
 
 	rating = 2 * rating + (r->data_id != NULL);
@@ -247,7 +256,8 @@ const struct project_service *neighbours_lead(struct pass *turn, struct project_
 			continue;
 		if (!o->lead_rating)
 			o->lead_rating = 1 + rate_lead(turn, neighbours_find(turn, o), o);
-		if (o->lead_rating > best_rating) {
+		if (!best || o->lead_rating > best_rating ||
+		    (o->lead_rating == best_rating && project_service_precedes(o, best))) {
 			best = o;
 			best_rating = o->lead_rating;
 		}
@@ -309,7 +319,7 @@ const struct project_service *neighbours_find_objector(struct pass *turn, struct
 		if (!project_service_fits(turn, p->members[i], to))
 			return p->members[i];
 	}
-	const struct project_service *claimant = neighbours_find_claimant(turn, p);
+	const struct project_service *claimant = find_claimant(turn, p, r);
 	const struct project_home *home = project_home_find(turn, claimant);
 
 	if (claimant->first == r->first || !home->gathers || is_same_node(home->node_id, to))

@@ -21,6 +21,7 @@ struct project_home {
 	const char *node_id; /* the same node, or the target of a move. It may be closed */
 	const char *
 		refuge_id; /* that node if it is open; else an open one for the services, or NULL */
+	bool is_firm; /* data, a need, a command or another project keeps the project there */
 	bool has_data; /* it is the host of the project's data */
 	bool gathers; /* the single services go there by themselves, whenever it can take them */
 };
@@ -97,6 +98,8 @@ struct project_service *project_service_next_project(struct pass *turn,
 const struct list *project_service_sharers(struct pass *turn);
 /* Returns the swarm's watchers: struct project_service *, sorted. */
 const struct list *project_service_watchers(struct pass *turn);
+/* Returns 1 if a comes first, by project and name. */
+bool project_service_precedes(const struct project_service *a, const struct project_service *b);
 /* Returns the studied service, or NULL. s may be NULL. */
 struct project_service *project_service_find(struct pass *turn, const struct service *s);
 /* Returns 1 for a single container that sees the containers of its host. */
@@ -204,9 +207,8 @@ const struct project_service *neighbours_apart(struct pass *turn, struct project
 /* Returns the need for which r runs with the other member. */
 const struct affinity_need *neighbours_reason(const struct project_service *r,
 					      const struct project_service *other);
-/* Returns the member whose project's home counts for all. */
-const struct project_service *neighbours_find_claimant(struct pass *turn,
-						       const struct neighbours *p);
+/* Returns the one home that counts for neighbours of several projects. */
+const struct project_home *neighbours_home(struct pass *turn, const struct neighbours *p);
 /* Returns the neighbour for whose sake r would leave that node again, although neither has data or
  * a need of its host: it cannot run there, or its project's home counts. Else NULL. */
 const struct project_service *neighbours_find_objector(struct pass *turn, struct project_service *r,

@@ -183,6 +183,9 @@ const struct project_home *project_home_find(struct pass *turn, const struct pro
 				  home->node_id :
 				  find_refuge(turn, first, v);
 	home->has_data = !is_moving(r) && has_data_on(turn, first, stored.node_id);
+	home->is_firm = home->has_data || stored.follows ||
+			(r->move && is_same_node(r->move->to, home->node_id)) ||
+			home_rules_find_tied(turn, first, TIE_NEED, stored.node_id);
 	home->gathers = home->node_id && project_data_exists(turn, r->project);
 	return home;
 }

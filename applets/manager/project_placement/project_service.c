@@ -15,6 +15,11 @@ static int compare_services(const struct service *a, const struct service *b)
 	return order ? order : strcmp(a->spec.name, b->spec.name);
 }
 
+bool project_service_precedes(const struct project_service *a, const struct project_service *b)
+{
+	return a->first == b->first ? a < b : strcmp(a->project, b->project) < 0;
+}
+
 static int has_needs(const struct service *s)
 {
 	return s && affinity_label_is_set(&s->spec) && s->spec.task_template.container_spec;
