@@ -13,6 +13,7 @@ inside() {
 own() { x 1 env -C "$LAB_TMP/own" "PWD=$LAB_TMP/own" timeout 150 "$SWARMBOX" compose "$@"; }
 other() { x 1 env -C "$LAB_TMP/other" "PWD=$LAB_TMP/other" timeout 150 "$SWARMBOX" compose "$@"; }
 laptop() { inside laptop 0 "$@"; }
+quietly() { "$@" 2>/dev/null; }
 rights() { own exec -T "$1" stat -c '%u %a' "${@:2}"; }
 tasks() { sb 1 service ps -q -f desired-state=running "$@"; }
 # keeps SERVICES COMMAND...: the command succeeds, and these services have the same tasks after it.
@@ -77,7 +78,7 @@ check "  and reaches the other" is one own exec -T web cat /conf/app.ini
 
 echo draft | tee laptop/conf/app.ini laptop/conf/new >laptop/motd
 check "run has the edited files, and replaces no service" keeps "$ALL" \
-	is $'draft\ndraft\ndraft' laptop run -q --rm -T web cat /conf/app.ini /conf/new /motd
+	is $'draft\ndraft\ndraft' quietly laptop run -q --rm -T web cat /conf/app.ini /conf/new /motd
 check "  whose files stay" is one own exec -T db cat /conf/app.ini
 echo A=3 >>laptop/.env
 check "a dependency with new settings stays as it is deployed" keeps "$ALL" \
