@@ -323,7 +323,11 @@ static struct stored_home choose_by_load(struct pass *turn, const struct project
 
 		rating = 2 * rating + !node_is_autonomous(c->node, swarm);
 		rating = (rating << 32) + (UINT32_MAX - c->load.active);
-		if (fitness[i] && rating > best_rating) {
+		const bool wins_tie = home.node_id && rating == best_rating &&
+				      strcmp(node_query_name(turn->state, c->node->meta.id),
+					     node_query_name(turn->state, home.node_id)) < 0;
+
+		if (fitness[i] && (rating > best_rating || wins_tie)) {
 			home.node_id = c->node->meta.id;
 			best_rating = rating;
 		}

@@ -76,6 +76,10 @@ static enum new_path classify_new_path(struct bind_walk *w, const struct stack_b
 {
 	if (beside && strcmp(beside, w->host->node_id) != 0)
 		return NEW_PATH_ELSEWHERE;
+	/* Another host would get an empty folder in place of these files. */
+	if (w->host->is_here && host_path_is_volatile(bind->source) &&
+	    !host_path_is_of_system(bind->source) && bind_walk_look(w, bind->source) == PATH_FILLED)
+		return NEW_PATH_LOCAL;
 	if (!b->is_users && bind_walk_is_hosts_path(bind->source))
 		return NEW_PATH_OF_SYSTEM;
 	if (beside)
