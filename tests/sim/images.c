@@ -479,7 +479,7 @@ bool images_build_dockerfile(struct host *host, const char *dockerfile, const ch
 	struct stored_image *image =
 		store_image(host, app < 0 ? APP_LOCAL : app, BUILT + (int)version, 0);
 
-	image->is_broken = strstr(dockerfile, "BROKEN") != nullptr;
+	image->is_broken = dockerfile && strstr(dockerfile, "BROKEN");
 	name_image(host, image, reference_familiar(&host->sim->data, name));
 	return true;
 }

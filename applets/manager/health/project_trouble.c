@@ -1,6 +1,7 @@
 /* Implements project_trouble.h. Whether a move or a restore would be accepted is asked of the
  * functions that decide on those requests. */
 #include "applets/manager/health/project_trouble.h"
+#include <assert.h>
 #include <string.h>
 #include "applets/manager/api/volumes/move_targets.h"
 #include "applets/manager/api/volumes/placement.h"
@@ -341,6 +342,7 @@ static const char *describe_lost_data(const struct wording *w, const char *headl
 	const struct volume_copy *copy = nullptr;
 	struct last_backup saved = {};
 
+	assert(asked);
 	for (uint32_t i = 0; i < w->trouble->volumes.count; i++) {
 		const struct volume *v = volume_at(w, i);
 		const struct last_backup own = last_backup_find(w->state, v);
@@ -511,7 +513,7 @@ static const char *describe_idle_data(const struct wording *w)
 
 static const char *name_host(const struct wording *w)
 {
-	if (w->trouble->kind == TROUBLE_SET_BACK)
+	if (w->first && w->trouble->kind == TROUBLE_SET_BACK)
 		return w->first->loss->host;
 	return volume_use_host(w->state, w->first, w->trouble->node_id);
 }

@@ -83,12 +83,11 @@ static void tell_hosts(const struct project *p, const struct remains *r, const c
 	const bool is_old_here = r->is_elsewhere && strings_have(&r->old_hosts, here);
 
 	if (is_old_here || (r->is_elsewhere && !p->is_quiet))
-		cli_printf(
-			p->cli, CLI_ERR,
-			"%s current data is on %s, so Docker's Compose on this host would start "
-			"%s. To bring the data here, run 'swarmbox volume move NAME %s'.\n",
-			is_old_here ? "warning: the" : "The", join_hosts(a, &r->hosts, here),
-			is_old_here ? "with old data" : "without it", here);
+		cli_printf(p->cli, CLI_ERR,
+			   "%s current data is on %s, so Docker's Compose on this host would start "
+			   "%s. To bring the data here, run 'swarmbox volume move NAME %s'.\n",
+			   is_old_here ? "warning: the" : "The", join_hosts(a, &r->hosts, here),
+			   is_old_here ? "with old data" : "without it", here);
 	else if (r->old_hosts.count)
 		cli_printf(
 			p->cli, CLI_ERR,

@@ -76,7 +76,7 @@ deploy_six() {
 		pids+=($!)
 	done
 	for n in "${pids[@]}"; do wait "$n" || status=1; done
-	return $status
+	return "$status"
 }
 check "a laptop reaches the swarm" laptop_connect
 check "  and deploys six projects with a folder at the same time" deploy_six

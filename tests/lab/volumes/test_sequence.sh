@@ -28,8 +28,8 @@ save_restore() { offsite_enable --schedule @yearly >"$LAB_TMP/key" && eventually
 
 put_clone() {
 	local origin=origin
-	[ "$1" != failing ] || origin=origin-failing
-	offsite restore --stack $origin --as "$@"
+	[ "$1" != failing ] || origin="origin-failing"
+	offsite restore --stack "$origin" --as "$@"
 }
 save_clone() { deploy origin && deploy origin-failing && save_restore; }
 
@@ -79,8 +79,8 @@ deploy() {
 	mkdir -p "$(files "$1")" && x 2 mount -t tmpfs disk "$TOP/$1/disk" || return
 	for host in 1 2; do
 		case $1 in
-		mounted) x $host sh -ec "mkdir -p $(files "$1"); mount -t tmpfs disk $(files "$1"); mkdir $(files "$1")/lost+found" ;;
-		small) x $host sh -ec "mount -t tmpfs -o size=32m disk $TOP/$1/disk; mkdir $(files "$1")" ;;
+		mounted) x "$host" sh -ec "mkdir -p $(files "$1"); mount -t tmpfs disk $(files "$1"); mkdir $(files "$1")/lost+found" ;;
+		small) x "$host" sh -ec "mount -t tmpfs -o size=32m disk $TOP/$1/disk; mkdir $(files "$1")" ;;
 		esac || return
 	done
 	cat >"$TOP/$1/compose.yaml" <<-END

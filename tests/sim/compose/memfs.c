@@ -46,8 +46,10 @@ static int64_t memfs_now_ns(const struct memfs *fs)
 /* Another computer may share the folder's struct, so the folder gets a new one. */
 static void touch_folder_above(struct memfs *fs, struct slice path)
 {
-	while (path.len && path.data[--path.len] != '/')
-		continue;
+	while (path.len && path.data[path.len - 1] != '/')
+		path.len--;
+	if (path.len)
+		path.len--; /* the slash */
 	const struct memfs_file *old = map_get(&fs->all, path);
 
 	if (!old)

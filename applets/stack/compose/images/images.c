@@ -700,7 +700,7 @@ static int read_image_rules(struct project *p, struct declared_service *d,
 						 d->details->build->state == BUILD_DONE);
 	if (rules->must_build)
 		return 0;
-	const struct image_origins *origins;
+	const struct image_origins *origins = nullptr;
 	int err = inspect_image_once(p, d, all, msg);
 
 	if (err == 0)
