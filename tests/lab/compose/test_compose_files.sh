@@ -112,7 +112,7 @@ check "  skips by policy" has 'already present' c pull --policy missing built
 check "  fails for a missing image" fails 'absent' c pull -q absent
 check "  unless that is forgiven" c pull --ignore-pull-failures absent
 rm .env # an internal network would publish nothing
-check "up fails if a program has the port" has 'compose up: .*port 5000/tcp' c up -d busy
+check "up fails if a program has the port" has 'compose up: .*port 5000/tcp' c up -d busy --yes
 check "down" c down
 
 project old <<'Y'

@@ -32,6 +32,6 @@ check "a one-off command has another name" not has "$before" c run --rm -T db ho
 
 WAY=new-task check "tasks of Docker's rule, as after an upgrade" c up -d
 before=$(names c)
-check "begin to restart in place" c up -d
+check "begin to restart in place" c up -d --yes
 check "  with their host names" is "${before:?}" names c
 lab_end

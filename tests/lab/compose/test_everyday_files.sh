@@ -64,7 +64,7 @@ check "  as up has said" has 'eth0 is .*"mode: host", or write eth\+' cat "$LAB_
 DEVICE='eth*' check "  one remedy" ours vpn up -d
 check "    works" is_as_recorded vpn
 export MODE=host
-check "  the other ends the warning" not has eth0 ours vpn up -d
+check "  the other ends the warning" not has eth0 ours vpn up -d --yes
 compare_all
 
 check "a second node joins" join 2 --token "$(token 1 worker)" "$(address 1)"

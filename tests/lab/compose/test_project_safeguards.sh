@@ -30,8 +30,8 @@ OPEN=true check "a project" c up -d
 OPEN=true check "  with data" c exec -T db sh -c 'echo 1 >/rows/f; echo 2 >/cache/f'
 OPEN=true check "  an ended one-off" c run -T db true
 check "  and an open network" enter 2 shut
-check "an up of one service cannot close it" has 'p_shut stays attachable, because p_app' c up -d db
-check "the next up" c up -d
+check "an up of one service cannot close it" has 'p_shut stays attachable, because p_app' c up -d db --yes
+check "the next up" c up -d --yes
 for host in 1 2; do
 	check "  closes it on host $host" has 'not manually attachable' enter $host shut
 done

@@ -88,19 +88,18 @@ check "  down" eval 'far down && sb 1 node update --availability active $home'
 project n ./data:/data
 DATA=$OWN/n/project/data
 check "a bind gets narrower" eval 'up && sb 1 volume move -q $DATA h1 && inside "mkdir /data/up" && binds ./data/up:/data/up && up'
-check "  and the subfolder moves" eval 'sb 1 volume move -q $DATA/up h2 && inside "touch /data/up/new"'
+check "  and the project moves" eval 'far move h2 && inside "touch /data/up/new"'
 binds ./data:/data
-check "  up refuses the folder's older data" has "would get old files.*volume move $DATA/up h1" up
-check "  so does a rollback" has "would get old files" far rollback
-check "  nor does the folder displace it" has "overlaps $DATA/up" sb 1 volume move -q $DATA h2
-check "  the advice works" eval 'sb 1 volume move -q $DATA/up h1 && up && is new inside "ls /data/up"'
-check "  the old subfolder goes" eval 'sb 1 volume rm --former --node h2 $DATA/up && sb 1 volume ls'
-check "the folder takes the subfolder along" eval 'sb 1 volume move -q $DATA h2 && inside "touch /data/up/newer"'
-check "  a rollback refuses the subfolder's older data" has "would get old files.*volume move $DATA h1" far rollback 2
-check "  the history ends" eval 'far down && up'
+check "  the unmounted folder has moved with it" eval 'up && is new inside "ls /data/up"'
+check "  and both move back" eval 'far move h1 && inside "touch /data/up/newer"'
 binds ./data/up:/data/up
-check "  up still refuses that data" fails "bring the folder that has it now to h1" up
-check "  the advice works" eval 'sb 1 volume move -q $DATA h1 && up && is "new newer" inside "ls /data/up | xargs"'
+check "  the subfolder has the newest files" eval 'up && is "new newer" inside "ls /data/up | xargs"'
+check "the unmounted folder moves alone" eval 'sb 1 volume move -q $DATA h2 && inside "touch /data/up/newest"'
+binds ./data:/data
+check "  up refuses its older data" has "would get old files.*volume move" up
+check "  so does a rollback" has "would get old files" far rollback
+binds ./data/up:/data/up
+check "  and the subfolder keeps its files" eval 'up && is "new newer newest" inside "ls /data/up | xargs"'
 before=$(far ps -q)
 binds ./data/up:/data/up far:/far && echo 'volumes: {far: {external: true, name: r_app}}' >>compose.yml
 check "a mount from another host" sb 1 volume move -q r_app h2

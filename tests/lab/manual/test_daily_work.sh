@@ -100,7 +100,7 @@ check "some data" sb 1 compose exec -T db sh -c 'echo tea >/data/orders'
 check "backups" from_help "Save to"
 check "  one now" from_help "Save now"
 check "  its files are those of the undone release" has '^warning: .*a rollback has undone' sb 1 offsite get --stack shop ../undone
-check "  until the next up" sb 1 compose up --wait
+check "  until the next up" sb 1 compose up --wait --yes
 check "  and run" sb 1 offsite run
 check "  have replaced them" not has 'rollback' sb 1 offsite get --stack shop ../good
 check "  without the crash" eval '[ -s ../undone/.env ] && [ ! -e ../good/.env ] && cmp compose.yaml ../good/compose.yaml'
@@ -134,7 +134,7 @@ echo 'services: {app: {image: "lab/box:${TAG:-latest}", command: [sh, -c, "${RUN
   a: {image: lab/box, scale: 0, volumes: ["./conf:/conf:ro"]}}' >blog.yaml
 check "another image" d 1 tag lab/box lab/box:next
 RUN='sleep 998' check "three replicas" other up --wait --scale app=3
-check "  get a release" other up --wait --scale app=3
+check "  get a release" other up --wait --scale app=3 --yes
 check "two replicas" other up --wait
 mkdir ../second && cp -r blog.yaml conf ../second
 TAG=next RUN='exit 3' check "  get a crash from a second checkout" exits 1 sb 1 compose -p blog -f ../second/blog.yaml up --wait
@@ -142,7 +142,7 @@ check "  which the history names first" has '  app: [^;]*Args.*; another checkou
 check "  and ps --all shows beside them" eventually 10 has '^blog-app-[12] .* restarts' other ps --all
 check "  images names the release that a container has" has '^blog-app-[12] +lab/box +latest' other images
 TEST=false check "Ctrl-C is no success" exits 130 \
-	x 1 timeout --preserve-status -s INT 5 "$SWARMBOX" compose -p blog -f blog.yaml up --wait
+	x 1 timeout --preserve-status -s INT 5 "$SWARMBOX" compose -p blog -f blog.yaml up --wait --yes
 check "rm names all replicas that are left" has '^Going to remove blog-app-1, blog-app-2$' other rm -sf app
 check "down" other down
 check "  is in the audit log" has 'stack rm +blog' sb 1 audit -f action=down

@@ -110,7 +110,7 @@ check "an archive with several files is refused" refuses "must have exactly one 
 
 must "a drain moves the project back" patiently node update --availability drain --move-volumes h2
 must "  the task runs there" eventually 20 runs_on h1
-check "  on data of one moment" eventually 10 is $'whole\nwhole\nwhole\nwhole' starts
+check "  on data of one moment" eventually 10 is "6 whole" eval 'starts | uniq -c | xargs'
 check "  the outdated database is old data" has '^app.db.before-[0-9]+$' beside 1 "$DB"
 check "  which volume rm deletes" sb 1 volume rm --old-data "$DB"
 check "  from the disk" is "" beside 1 "$DB"
@@ -127,7 +127,7 @@ check "the task writes to its configuration" inside 'echo task >>/etc/proxy.conf
 check "  the peer has a copy" eventually 30 copied_after $((EPOCHSECONDS + 1))
 "$LAB" crash 3
 must "after a power cut, the task runs on the peer" eventually 60 runs_on h2
-check "  on data of one moment" eventually 10 is "6 whole" eval 'starts | uniq -c | xargs'
+check "  on data of one moment" eventually 10 is "8 whole" eval 'starts | uniq -c | xargs'
 check "  with all pages" is "$filled" filler 2
 check "  and its configuration" is $'first\nedited\ntask' inside 'cat /etc/proxy.conf'
 
@@ -135,7 +135,7 @@ check "the lost host returns" eval '"$LAB" boot 3 && start 3'
 check "  and gets a copy, although its file has later writes" eventually 60 copied_after $((EPOCHSECONDS + 1))
 "$LAB" crash 2
 must "the project fails over to it" eventually 60 runs_on h3
-check "  on data of one moment" eventually 10 is "7 whole" eval 'starts | uniq -c | xargs'
+check "  on data of one moment" eventually 10 is "9 whole" eval 'starts | uniq -c | xargs'
 check "  and the later writes are old data" has '^app.db.before-[0-9]+$' beside 3 "$DB"
 
 # ---- without a copy ----
