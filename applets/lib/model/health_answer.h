@@ -27,7 +27,7 @@ struct problem_answer {
 	const char *subject; /* of what a node has reported; NULL for the other problems */
 	const char *text;
 	struct strings *services; /* the names of those that it affects; NULL from a worker */
-	struct strings volumes; /* the stored names of those that it is about */
+	struct strings volumes; /* the stored names of the affected volumes */
 	/* Only in the entry of a project whose host is lost or drained: its name, and the problems
 	 * of its services and volumes that the entry replaces (struct problem_answer). */
 	const char *project;

@@ -57,8 +57,8 @@ struct offsite_restore_answer {
 	int is_shortened; /* only the preview has all notes */
 	/* These are NULL except in a preview: */
 	const struct strings *shared, *risks; /* the notes for which the POST needs ?yes=1 */
-	const struct strings *services; /* the names of those that must run afterwards */
-	const struct strings *volumes; /* the names of those that get other content */
+	const struct strings *services; /* names of the services that must run afterwards */
+	const struct strings *volumes; /* names of the volumes that get other content */
 };
 
 /* POST /swarm/offsite/verify */

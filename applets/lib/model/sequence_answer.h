@@ -39,7 +39,7 @@ struct sequence_plan {
 	/* Sentences to which the user must agree: who else may use a part, and which databases
 	 * would get another project's passwords. */
 	struct strings shared, risks;
-	struct strings services; /* the names of those that must run afterwards */
+	struct strings services; /* names of the services that must run afterwards */
 };
 
 /* GET /swarm/projects/NAME/data */

@@ -2,7 +2,7 @@
  *
  * A recovery expects blank hosts, but a host may have kept newer data than the backup, and a
  * drill's host may mount production's storage. Only the node can tell. So each fetch of a recovery
- * names the volumes that must be missing or empty, and the node reports those that are not. The
+ * names the volumes that must be missing or empty, and the node reports the filled ones. The
  * swap then only adopts their content.
  *
  * `restore --as` into a folder that is no volume of the swarm has the same check, but fails.

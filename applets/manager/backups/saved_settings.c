@@ -58,7 +58,7 @@ static void add_variables(struct arena *a, const struct service *s, const char *
 	}
 }
 
-/* Returns name -> id of the services' secrets, without those that carry a bind's file. */
+/* Returns name -> id of the services' secrets, except the secrets for a bind's file. */
 static struct labels list_used_secrets(struct arena *a, const struct state *state,
 				       const struct list *services)
 {

@@ -37,8 +37,8 @@ struct settings_comparison {
  * each secret that is newer than the data counts. */
 struct strings saved_settings_explain(const struct settings_comparison *x);
 /* Returns a sentence for each known database whose files would bring another project's passwords,
- * unless its secrets and variables are known to be the same there. volumes: those that get
- * files. */
+ * unless its secrets and variables are known to be the same there. volumes: the volumes that
+ * get files. */
 struct strings saved_settings_find_risks(const struct settings_comparison *x,
 					 const struct strings *volumes);
 #endif

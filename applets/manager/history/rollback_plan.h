@@ -19,7 +19,7 @@
  *	 "To": the target, "Changes": [{"Service", "What", "Image", "NewImage"}], "Warnings"}
  *
  * "What" names settings, never their values. A service that is absent has the image "".
- * A change also has "Replicas" and "NewReplicas", if these differ. "Networks" names those that
+ * A change also has "Replicas" and "NewReplicas", if these differ. "Networks" lists what
  * would return. With check=specs, a change has the service as "Wanted", except for the web page.
  *
  * The leader's own rollback restores only what the newest revision has changed (release_scope.h).

@@ -256,7 +256,7 @@ static const char *find_data_host(const struct state *s, const struct stored_hom
 	return nullptr;
 }
 
-/* A release never moves a project. One that already runs apart from a watcher stays as it is. */
+/* A release never moves a project. If it already runs apart from a watcher, it stays as it is. */
 static const char *explain_new_watcher(struct pass *turn, struct project_service *first,
 				       const struct project_service *r)
 {

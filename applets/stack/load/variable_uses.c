@@ -1,7 +1,7 @@
 /* Finds the variables that each service uses. See private.h.
  *
- * Variables are replaced before the files are merged, so each scalar keeps a list of those that it
- * has read. A value that a later file replaces takes its list with it. */
+ * Variables are replaced before the files are merged, so each scalar keeps a list of the variables
+ * that it has read. A value that a later file replaces takes its list with it. */
 #include <string.h>
 #include "applets/stack/load/private.h"
 

@@ -68,7 +68,7 @@ struct sequence {
 /* What a command has done, for the judge. */
 struct sequence_result {
 	const char *done; /* begins the message about a failed service: "the data is back" */
-	struct strings services; /* the names of those that must run */
+	struct strings services; /* names of the services that must run */
 	struct strings volumes; /* that have got other content, to which old data is the way back */
 	const char *undo; /* for a move, the command that moves back; else NULL */
 	bool is_quiet; /* no progress is shown */

@@ -36,7 +36,7 @@ struct project_model {
 	struct deployment revisions[NUMBERS]; /* those with an image are known */
 	bool had_password; /* at the last `up` */
 	bool may_ask; /* a rollback has made that uncertain */
-	uint64_t images; /* those that the next `up` may deploy; none: it must be told to build */
+	uint64_t images; /* what the next `up` may deploy; none: it must be told to build */
 	uint64_t given; /* all images that it has been given */
 	uint64_t before_hand; /* `images` before a build by hand that it has not yet deployed */
 	uint64_t keys; /* all secrets that it has had since the last `down` */

@@ -29,7 +29,7 @@ void project_images_remove_record(struct call *c, const struct project_record *r
  *	Set	this project's services for which `stack set-image` has replaced that name
  *
  * Without all=1, the answer does not grow with the number of projects: it has no Users, and only
- * the images of this project and of those that hold the name.
+ * the images of this project and of the projects that hold the name.
  */
 [[nodiscard]] enum api_outcome project_images_read(struct call *c);
 /* Replaces the images that a request reports by all that the project then has, and updates the

@@ -16,7 +16,7 @@ struct left_search {
 	int64_t since_ns;
 	const struct labels
 		*delivered; /* with --folders=swarm: the release's files; else nullptr */
-	struct strings folders; /* below `top`, as "" or "/sub": those that the search has found */
+	struct strings folders; /* below `top`, as "" or "/sub": what the search has found */
 };
 
 /* Returns the Unix ns after which no container has written to this host's folder, or 0. */

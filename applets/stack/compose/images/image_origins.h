@@ -43,7 +43,7 @@ void image_origins_announce(const struct project *p, const char *name);
 				     enum image_origins_extent extent, struct image_origins *out,
 				     struct errmsg *msg);
 /* Returns the other project whose build or pull has given the name to the image with this id.
- * Returns nullptr if there is none, or if this project was given the same image. */
+ * Returns nullptr if no project does, or if this project was given the same image. */
 const struct image_gift *image_origins_find_holder(const struct image_origins *o, const char *id);
 
 /* Call these two before and after a build or pull that may move these names. *moves carries their

@@ -14,7 +14,7 @@
 struct change_preview {
 	const struct project *project; /* after project_read_swarm */
 	bool is_json;
-	struct list planned; /* struct service: those that the command creates or updates */
+	struct list planned; /* struct service: what the command creates or updates */
 	struct strings removed; /* names of services */
 	struct strings renewed; /* names of the secrets and configs that get other content */
 	struct list others; /* private: the changes of networks, volumes, secrets and configs */
