@@ -71,11 +71,21 @@ static bool has_waiting_task(const struct state *s, const struct project_service
 	return false;
 }
 
+/* Such a project has no home until its data gets another host, or is given up. */
+static bool has_data_only_on_removed_node(struct pass *turn, struct project_service *first)
+{
+	for (const struct project_service *r = first; r < first->end; r++) {
+		if (r->is_single && r->data_id && !state_node(turn->state, r->data_id))
+			return !home_rules_find_host(turn, first, TIE_DATA);
+	}
+	return false;
+}
+
 static enum home_event classify_home(struct pass *turn, struct project_service *first,
 				     const struct stored_home *home)
 {
 	if (!home)
-		return HOME_MISSING;
+		return has_data_only_on_removed_node(turn, first) ? HOME_STAYS : HOME_MISSING;
 	if (home_rules_find_tied(turn, first, TIE_DATA, home->node_id))
 		return HOME_STAYS;
 	if (home_rules_find_host(turn, first, TIE_DATA))
