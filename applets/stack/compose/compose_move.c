@@ -52,10 +52,11 @@ static int move_to_node(const struct project *p, const char *node)
 	if (move_client_ask(&r, MOVE_CLIENT_TRY, node, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (!r.answer.is_deployed)
-		return cli_fail(cli,
-				"project %s has no services: see 'swarmbox compose ls'. For a new "
-				"one, run 'up --home %s'",
-				p->name, node);
+		return cli_fail(
+			cli,
+			"project %s has no services: run 'up' first, and then move it. For a new "
+			"project, run 'up --home %s'",
+			p->name, node);
 	r.cli = cli;
 	if (p->is_dry) {
 		print_trial(&r);
