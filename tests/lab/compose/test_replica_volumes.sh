@@ -91,15 +91,13 @@ check "a bind gets narrower" eval 'up && sb 1 volume move -q $DATA h1 && inside 
 check "  and the project moves" eval 'far move h2 && inside "touch /data/up/new"'
 binds ./data:/data
 check "  the unmounted folder has moved with it" eval 'up && is new inside "ls /data/up"'
-check "  and both move back" eval 'far move h1 && inside "touch /data/up/newer"'
+check "the folder takes the subfolder along" eval 'far move h1 && inside "touch /data/up/newer"'
+check "  a rollback refuses the subfolder's older data" has "would get old files.*volume move $DATA h2" far rollback 2
+check "  the history ends" eval 'far down -v && up'
 binds ./data/up:/data/up
-check "  the subfolder has the newest files" eval 'up && is "new newer" inside "ls /data/up | xargs"'
-check "the unmounted folder moves alone" eval 'sb 1 volume move -q $DATA h2 && inside "touch /data/up/newest"'
-binds ./data:/data
-check "  up refuses its older data" has "would get old files.*volume move" up
-check "  so does a rollback" has "would get old files" far rollback
-binds ./data/up:/data/up
-check "  and the subfolder keeps its files" eval 'up && is "new newer newest" inside "ls /data/up | xargs"'
+check "  up still refuses that data" fails "bring the folder that has it now to h2" up
+check "  the advice works" eval 'sb 1 volume move -q $DATA h2 && up && is "new newer" inside "ls /data/up | xargs"'
+check "  and the project returns" far move h1
 before=$(far ps -q)
 binds ./data/up:/data/up far:/far && echo 'volumes: {far: {external: true, name: r_app}}' >>compose.yml
 check "a mount from another host" sb 1 volume move -q r_app h2
