@@ -40,7 +40,7 @@ one_offs() { { sb 1 service ls; sb 1 secret ls; d 1 ps -a; } | sed -n /-run-/p; 
 signalled() {
 	: >said
 	env --default-signal=INT "$SWARMBOX" compose -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" \
-		"${@:3}" >said 2>&1 &
+		-p p "${@:3}" >said 2>&1 &
 	local pid=$!
 	eventually 20 has "$2" cat said
 	kill "-$1" "$pid"
