@@ -50,7 +50,7 @@ edit s/mem_limt/mem_limit/
 check "all is well" eventually 10 has '^All is well' sb 1 health
 check "the volume's host is drained" available h2 drain
 check "  health names the service, the host and the way out" \
-	eventually 10 has 'shop_db.*h2.*swarmbox compose -p shop move' sb 1 health
+	eventually 10 has 'project shop .*\(db\).*h2.*swarmbox compose -p shop move' sb 1 health
 check "  no empty volume is made elsewhere" is "" d 1 volume ls -q
 check "  the way out works" sb 1 compose -p shop move h1
 check "  with the row" eventually 10 is one rows
