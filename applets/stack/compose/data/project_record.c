@@ -149,8 +149,8 @@ static bool may_have_unseen_data(const struct volume_answer *v)
 	return false;
 }
 
-/* A node looks for a volume's first file only once a minute, but that file decides where the project
- * must run. So the nodes look again. */
+/* A node looks for a volume's first file only once a minute, but that file decides where the
+ * project must run. So the nodes look again. */
 static int read_present_volumes(const struct release_plan *r, struct errmsg *msg)
 {
 	struct project *p = r->project;

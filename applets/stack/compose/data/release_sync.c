@@ -617,7 +617,8 @@ static int is_lost(const struct project *p, const struct bind_root *root)
 static int check_roots(struct release_plan *r, const struct list *tasks, int is_copied,
 		       struct errmsg *msg)
 {
-	/* Without a node, the managers place a root when they get its files. A dry run sends none. */
+	/* Without a node, the managers place a root when they get its files. A dry run sends no
+	 * files. */
 	const char *new_node = r->project->is_dry ? r->home : nullptr;
 	int err = 0;
 

@@ -393,8 +393,8 @@ TEST(replicas_stay_with_a_volume_that_they_only_read)
 
 TEST(a_new_folder_begins_beside_the_data_that_it_belongs_to)
 {
-	/* The file, the swarm's volumes, and where the folder begins ("": a constraint ties it), and the
-	 * managers' answer if they name another home than n1. */
+	/* The file, the swarm's volumes, and where the folder begins ("": a constraint ties it),
+	 * and the managers' answer if they name another home than n1. */
 	static const char *const cases[][4] = {
 		{ BIND("/media/tv:/tv"), ON_N2("/media", ""), "n2" },
 		{ BIND("/media:/m:ro"), ON_N2("/media/tv", ""), "n2" },
