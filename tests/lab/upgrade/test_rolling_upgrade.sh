@@ -155,6 +155,8 @@ check "  as info says" has "Level: $NEW_LEVEL" new 2 info
 check "  the installed command follows the upgrade" is 'swarmbox new' sb 1 version
 check "  and health misses no label" not has "lacks labels|is too old" new 1 health
 check "  node ls shows both versions" has "h4 .*$RELEASE" new 1 node ls
+# The managers now store each project's home, which gives its record a new version. All else must stay.
+sed -i -E '/^(projects|radio|record|wiki) \S+ \.(UpdatedAt|Version\.Index) /d' "$LAB_TMP/inventory"
 is_whole risen
 
 pids=$(for i in 1 2 3; do x $i systemctl show -p MainPID swarmbox; done)
