@@ -81,7 +81,7 @@ check "it copies a file out" api 1 cp shop-db-1:/etc/hosts "$LAB_TMP/hosts"
 check "  which has an entry" eventually 5 has '\|container copy out\|shop_db\.1\.' last
 check "a prune of volumes" api 2 volume prune -f
 check "  has an entry" eventually 5 is 'user|root@h2||volume prune|' last
-check "a one-off command" sb 1 compose -f "$PWD/shop/compose.yaml" run --rm -T --no-deps db true
+check "a one-off command" sb 1 compose -p shop -f "$PWD/shop/compose.yaml" run --rm -T --no-deps db true
 check "  is no deploy" has '\|compose run\|shop$' entries 1
 check "a user's name with a dot" x 1 env SUDO_USER=ann.lee "$SWARMBOX" web
 check "  is no admin" has ' ann_lee ' sb 1 web ls
