@@ -700,11 +700,12 @@ static int read_image_rules(struct project *p, struct declared_service *d,
 						 d->details->build->state == BUILD_DONE);
 	if (rules->must_build)
 		return 0;
-	const struct image_origins *origins = nullptr;
+	const struct image_origins *origins;
 	int err = inspect_image_once(p, d, all, msg);
 
-	if (err == 0)
-		err = read_origins_once(p, d, all, &origins, msg);
+	if (err < 0)
+		return err;
+	err = read_origins_once(p, d, all, &origins, msg);
 	if (err < 0)
 		return err;
 	avoid_others_image(p, d, origins, all, rules);
