@@ -6,6 +6,7 @@
 #include "applets/stack/compose/data/own_checkout.h"
 #include "applets/stack/compose/data/past_releases.h"
 #include "applets/stack/compose/data/release_plan.h"
+#include "applets/stack/compose/data/volume_owner.h"
 #include <assert.h>
 #include <string.h>
 #include "codec/base64.h"
@@ -149,6 +150,15 @@ static bool may_have_unseen_data(const struct volume_answer *v)
 	return false;
 }
 
+static bool is_mounted_by_files(const struct project *p, const struct volume_answer *v)
+{
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (project_mounts_volume(d->container, v->stored.name, 0))
+			return true;
+	}
+	return volume_owner_lists_volume(&p->stack.volumes, v->stored.name);
+}
+
 /* A node looks for a volume's first file only once a minute, but that file decides where the
  * project must run. So the nodes look again. */
 static int read_present_volumes(const struct release_plan *r, struct errmsg *msg)
@@ -160,11 +170,13 @@ static int read_present_volumes(const struct release_plan *r, struct errmsg *msg
 	if (project_read_volumes(p, &p->stack.volumes, msg) < 0)
 		return ERR_IO;
 	OBJECTS_EACH(volume_answer, v, &p->volumes) {
-		if (r->host->is_alone || !may_have_unseen_data(v))
+		if (r->host->is_alone || !may_have_unseen_data(v) || !is_mounted_by_files(p, v))
 			continue;
-		if (volume_query_measure(p->cli,
-					 cli_path(a, VOLUME_QUERY_ALL "/%s", v->stored.name),
-					 VOLUME_QUERY_MEASURE_MS, msg) < 0)
+		const char *path = cli_path(a, VOLUME_QUERY_ALL "/%s", v->stored.name);
+		const int err = volume_query_measure(p->cli, path, VOLUME_QUERY_MEASURE_MS, msg);
+
+		/* The node may report that the volume has been removed. */
+		if (err < 0 && err != ERR_NOT_FOUND)
 			return ERR_IO;
 		has_asked = true;
 	}
