@@ -2,6 +2,7 @@
 #include "applets/manager/history/down_history.h"
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/state/former_contents.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/payload.h"
 
@@ -38,8 +39,10 @@ void down_history_keep(const struct api_context *turn, const struct revision *la
 
 	kept.one_offs = rollout_status_close(turn, last).one_offs;
 	/* An automatic rollback would start the project again. */
-	if (is_down)
+	if (is_down) {
 		kept.rolls_back = 0;
+		kept.secret_contents = former_contents_of_revision(turn->arena, turn->state, last);
+	}
 	if (is_down || kept.one_offs.count != last->one_offs.count)
 		txn_put(turn->txn, OBJECT_REVISION, &kept);
 	if (is_down)

@@ -40,6 +40,52 @@ static void append_content(struct arena *a, struct strings *all, const char *has
 	*all = (struct strings){ items + dropped, count - dropped };
 }
 
+/* Returns the hashes of p's earlier contents, and last that of its own. */
+static struct strings list_all_contents(struct arena *a, const struct payload *p)
+{
+	struct strings all = p->former;
+
+	append_content(a, &all, hash_content(a, p));
+	return all;
+}
+
+/* Returns the hashes that `down` has noted for the secret's name. */
+static struct strings read_deleted_contents(struct arena *a, const struct state *s,
+					    const struct payload *heir)
+{
+	const char *stack = labels_get(&heir->spec.labels, VOLUME_STACK_LABEL);
+	const struct revision *r = stack ? revisions_newest(s, stack) : nullptr;
+	struct slice rest = slice_of(r ? labels_get(&r->secret_contents, heir->spec.name) : "");
+	struct strings all = {};
+
+	while (rest.len)
+		all = strings_with(a, &all, arena_str(a, slice_cut(&rest, ' ')));
+	return all;
+}
+
+struct labels former_contents_of_revision(struct arena *a, const struct state *s,
+					  const struct revision *r)
+{
+	struct labels contents = r->secret_contents;
+
+	if (state_level(s) < PAYLOAD_FORMER_LEVEL)
+		return contents;
+	for (struct map_entry *e = state_first(s, OBJECT_SECRET); e; e = map_next(e)) {
+		const struct payload *p = state_entry(e);
+		const char *stack = labels_get(&p->spec.labels, VOLUME_STACK_LABEL);
+
+		if (p->replaced || !slice_is(slice_of(stack), r->stack))
+			continue;
+		const struct strings all = list_all_contents(a, p);
+		const char *text = "";
+
+		for (uint32_t i = 0; i < all.count; i++)
+			text = arena_printf(a, "%s%s ", text, all.items[i]);
+		contents = labels_with(a, &contents, p->spec.name, text);
+	}
+	return contents;
+}
+
 struct strings former_contents_list(struct arena *a, const struct state *s, enum object_kind kind,
 				    const struct payload *heir)
 {
@@ -57,11 +103,10 @@ struct strings former_contents_list(struct arena *a, const struct state *s, enum
 		if (!last || p->meta.version > last->meta.version)
 			last = p;
 	}
-	if (!last || !labels_get(&last->spec.labels, VOLUME_STACK_LABEL))
-		return all;
-	all = last->former;
-	append_content(a, &all, hash_content(a, last));
-	return all;
+	if (!last)
+		return kind == OBJECT_SECRET ? read_deleted_contents(a, s, heir) : all;
+	return labels_get(&last->spec.labels, VOLUME_STACK_LABEL) ? list_all_contents(a, last) :
+								    all;
 }
 
 bool former_contents_has(struct arena *a, const struct payload *p, struct slice digest)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "applets/lib/model/payload.h"
 #include "applets/lib/model/settings.h"
 
 enum { NUMBER_DIGITS = 10 };
@@ -43,6 +44,8 @@ static const struct field revision_fields[] = {
 	{ MEMBER(base, "Base", U64, UNSHOWN | REVISIONS_SCOPE_LEVEL << FIELD_LEVEL_SHIFT) },
 	{ MEMBER(excused, "Excused", STRINGS,
 		 UNSHOWN | REVISIONS_SCOPE_LEVEL << FIELD_LEVEL_SHIFT) },
+	{ MEMBER(secret_contents, "SecretContents", LABELS,
+		 UNSHOWN | PAYLOAD_FORMER_LEVEL << FIELD_LEVEL_SHIFT) },
 	{ MEMBER(services, "Services", LIST, UNSHOWN), .table = &service_table },
 	{ MEMBER(networks, "Networks", LIST, UNSHOWN), .table = &network_table },
 	{ MEMBER(captures, "Captures", BOOL, UNSHOWN) },

@@ -50,6 +50,8 @@ struct revision {
 	uint64_t base; /* with rolls_back: the revision that ran before this release; 0: unknown */
 	/* Names of the services that were not working before it, and that it has not changed. */
 	struct strings excused;
+	/* Set by `down`, which deletes the secrets: name -> hashes (former_contents.h). */
+	struct labels secret_contents;
 	/* struct service, with only spec, start order, login and digests. Empty: too large. */
 	struct list services;
 	struct list networks; /* struct network: those of the services */

@@ -39,7 +39,7 @@ struct project_model {
 	uint64_t images; /* what the next `up` may deploy; none: it must be told to build */
 	uint64_t given; /* all images that it has been given */
 	uint64_t before_hand; /* `images` before a build by hand that it has not yet deployed */
-	uint64_t keys; /* all secrets that it has had since the last `down` */
+	uint64_t keys; /* all secrets that it has had since the last `down -v` */
 	const struct clone *key_source; /* has replaced the secret last */
 	const char *web_containers, *db_containers; /* nullptr: the command may replace them */
 };
@@ -417,7 +417,6 @@ static void act_down(struct team *t)
 		*p = (struct project_model){ .name = p->name };
 	if (p->images) /* no image runs that `up` could keep */
 		p->images |= p->given;
-	p->keys = 0; /* the secret is deleted, with the hashes of its earlier contents */
 	p->has_web = p->has_db = false;
 	p->web_containers = p->db_containers = nullptr;
 }
