@@ -208,7 +208,7 @@ static int take_rule(struct slice *s, struct zone_rule *r)
 	return take_time(s, &r->second);
 }
 
-static int parse_zone(struct slice s, struct cron *c)
+static int parse_zone_rule(struct slice s, struct cron *c)
 {
 	if (s.len == 0)
 		return 0;
@@ -227,6 +227,36 @@ static int parse_zone(struct slice s, struct cron *c)
 	}
 	return take_rule(&s, &c->begin) < 0 || take_rule(&s, &c->end) < 0 || s.len ?
 		ERR_INVALID : 0;
+}
+
+struct zone_period {
+	int64_t from, to, offset;
+};
+
+/* Reads "FROM-TO=OFFSET". */
+static int take_zone_period(struct slice *periods, struct zone_period *out)
+{
+	struct slice rest = slice_cut(periods, ' ');
+
+	if (slice_to_i64(slice_cut(&rest, '-'), &out->from) < 0 ||
+	    slice_to_i64(slice_cut(&rest, '='), &out->to) < 0 ||
+	    slice_to_i64(rest, &out->offset) < 0)
+		return ERR_INVALID;
+	return out->offset > -DAY && out->offset < DAY ? 0 : ERR_INVALID;
+}
+
+static int parse_zone(struct slice s, struct cron *c)
+{
+	struct zone_period period;
+
+	if (parse_zone_rule(slice_cut(&s, ' '), c) < 0)
+		return ERR_INVALID;
+	c->periods = s;
+	while (s.len) {
+		if (take_zone_period(&s, &period) < 0)
+			return ERR_INVALID;
+	}
+	return 0;
 }
 
 int cron_parse(struct slice text, struct slice zone, struct cron *out, struct errmsg *msg)
@@ -268,10 +298,16 @@ static int is_summer(const struct cron *c, int64_t utc)
 	return begin < end ? utc >= begin && utc < end : utc >= begin || utc < end;
 }
 
-static int64_t utc_of(const struct cron *c, int64_t local)
+static int64_t offset_at(const struct cron *c, int64_t utc)
 {
-	return c->begin.month && is_summer(c, local - c->summer) ? local - c->summer :
-	       local - c->standard;
+	struct slice rest = c->periods;
+	struct zone_period period;
+
+	while (rest.len && take_zone_period(&rest, &period) == 0) {
+		if (utc >= period.from && utc < period.to)
+			return period.offset;
+	}
+	return is_summer(c, utc) ? c->summer : c->standard;
 }
 
 int64_t cron_zone_offset(struct slice zone, int64_t unix_ns)
@@ -280,7 +316,7 @@ int64_t cron_zone_offset(struct slice zone, int64_t unix_ns)
 
 	if (parse_zone(zone, &c) < 0)
 		return 0;
-	return is_summer(&c, unix_ns / 1000000000) ? c.summer : c.standard;
+	return offset_at(&c, unix_ns / SECOND_NS);
 }
 
 static int is_day(const struct cron *c, int64_t day)
@@ -293,29 +329,65 @@ static int is_day(const struct cron *c, int64_t day)
 	return c->any_day || c->any_weekday ? of_month && of_week : of_month || of_week;
 }
 
-/* Returns the first time of that local day after this one, or 0. */
-static int64_t next_of_day(const struct cron *c, int64_t day, int64_t after)
-{
-	for (int64_t minute = 0; minute < DAY / 60; minute++) {
-		int64_t utc;
+/* The offsets around a local day, within which the clocks change at most once. */
+struct day_offsets {
+	int64_t before, after;
+	int64_t change;		/* the first second with the offset `after` */
+};
 
-		if (!(c->hours >> minute / 60 & 1) || !(c->minutes >> minute % 60 & 1))
-			continue;
-		utc = utc_of(c, day * DAY + minute * 60);
-		if (utc > after)
-			return utc;
+static struct day_offsets find_day_offsets(const struct cron *c, int64_t day)
+{
+	int64_t early = (day - 1) * DAY;
+	struct day_offsets o = { .before = offset_at(c, early), .change = (day + 2) * DAY };
+
+	o.after = offset_at(c, o.change);
+	while (o.before != o.after && early + 1 < o.change) {
+		const int64_t middle = early + (o.change - early) / 2;
+
+		if (offset_at(c, middle) == o.before)
+			early = middle;
+		else
+			o.change = middle;
 	}
-	return 0;
+	return o;
+}
+
+/* Only a time that exists after the change, and not before it, has the new offset. */
+static int64_t utc_of(const struct day_offsets *o, int64_t local)
+{
+	const bool is_new = local - o->before >= o->change && local - o->after >= o->change;
+
+	return local - (is_new ? o->after : o->before);
+}
+
+/* Returns the first time of that local day after this one, if it precedes `first`; else `first`.
+ * A time that the clocks skip may come after later ones. */
+static int64_t next_of_day(const struct cron *c, int64_t day, int64_t after, int64_t first)
+{
+	const struct day_offsets offsets = find_day_offsets(c, day);
+
+	for (int64_t hour = 0; hour < 24; hour++) {
+		for (int64_t minute = 0; minute < 60 && (c->hours >> hour & 1); minute++) {
+			const int64_t utc = utc_of(&offsets, day * DAY + hour * HOUR + minute * 60);
+
+			if ((c->minutes >> minute & 1) && utc > after && utc < first)
+				first = utc;
+		}
+	}
+	return first;
 }
 
 int64_t cron_next(const struct cron *c, int64_t after_ns)
 {
-	int64_t after = after_ns / SECOND_NS, utc = 0;
-	int64_t today = (after + (is_summer(c, after) ? c->summer : c->standard)) / DAY;
+	const int64_t after = after_ns / SECOND_NS, today = (after + offset_at(c, after)) / DAY;
+	int64_t first = INT64_MAX, last_day = today + DAYS_AHEAD;
 
-	for (int64_t day = today; day < today + DAYS_AHEAD && !utc; day++) {
+	/* A skipped time may fall on the next day, so the days on both sides count, too. */
+	for (int64_t day = today - 1; day <= last_day; day++) {
 		if (is_day(c, day))
-			utc = next_of_day(c, day, after);
+			first = next_of_day(c, day, after, first);
+		if (first != INT64_MAX && last_day > day + 1)
+			last_day = day + 1;
 	}
-	return utc * SECOND_NS;
+	return first == INT64_MAX ? 0 : first * SECOND_NS;
 }

@@ -6,8 +6,9 @@
  * @weekly, @monthly and @yearly stand for the usual expressions.
  *
  * A zone is the POSIX form of TZ (IEEE Std 1003.1, chapter 8.3) with rules of the form Mm.w.d:
- * "CET-1CEST,M3.5.0,M10.5.0/3". When the clocks change, a time that does not exist counts an hour
- * later, and a time that exists twice counts once.
+ * "CET-1CEST,M3.5.0,M10.5.0/3". Periods that depart from the rule may follow, each after a blank, as
+ * "FROM-TO=OFFSET": two Unix times, and the seconds east of UTC. When the clocks change, a time
+ * that does not exist counts an hour later, and a time that exists twice counts once.
  */
 #ifndef SB_BASE_CRON_H
 #define SB_BASE_CRON_H
@@ -26,9 +27,11 @@ struct cron {				/* private: a bit for each value */
 	int any_day, any_weekday;	/* the field is not restricted */
 	int64_t standard, summer;	/* seconds east of UTC */
 	struct zone_rule begin, end;	/* of summer time; month 0: the zone has no summer time */
+	struct slice periods;		/* that depart from the rule */
 };
 
-/* Reads an expression and its zone ("" is UTC). Returns 0, or ERR_INVALID with msg. */
+/* Reads an expression and its zone ("" is UTC), which must outlive *out. Returns 0, or ERR_INVALID
+ * with msg. */
 int cron_parse(struct slice text, struct slice zone, struct cron *out, struct errmsg *msg);
 /* Returns the first time after this one (Unix ns) that the schedule names; 0 if the next eight
  * years have no such time. */

@@ -6,6 +6,7 @@
 #include "base/map.h"
 #include "applets/lib/engine/images/image_version.h"
 #include "applets/lib/engine/own_tags.h"
+#include "codec/tzif.h"
 #include "docker/reference.h"
 #include "applets/lib/model/settings.h"
 
@@ -201,37 +202,49 @@ int resolve_hold(struct cli *cli, const char *id, struct errmsg *msg)
 
 #define ZONES "/usr/share/zoneinfo/"
 
-/* Returns the rule in a zone's file, or NULL. */
+/* Returns the zone in a file as base/cron.h reads it, or NULL. */
 static const char *read_zone_rule(struct cli *cli, const char *path)
 {
 	struct errmsg ignored = { "" };
-	struct slice rule = { NULL, 0 };
-	struct buf file;
+	const char *text = NULL;
+	struct buf file, zone;
 
 	buf_init(&file, CLI_FILE_MAX);
+	buf_init(&zone, CLI_FILE_MAX);
 	if (cli->read_file(cli, path, CLI_FILE_MAX, &file, &ignored) == 0 &&
-	    slice_has_prefix(buf_slice(&file), "TZif")) {
-		struct slice rest = buf_slice(&file);
-
-		while (rest.len)	/* the last line: RFC 8536, 3.3 */
-			rule = slice_cut(&rest, '\n');
-	}
-	const char *text = rule.len ? arena_str(cli->arena, rule) : NULL;
-
+	    tzif_write_zone(buf_slice(&file), &zone) == 0)
+		text = arena_str(cli->arena, buf_slice(&zone));
+	buf_done(&zone);
 	buf_done(&file);
 	return text;
 }
 
-void resolve_zone(struct cli *cli, struct labels *labels)
+static const char *resolve_zone_name(struct cli *cli, const char *name)
 {
-	const char *name = labels_get(labels, SCHEDULE_ZONE_LABEL);
-
-	if (!name || strchr(name, '.'))
-		return;
+	/* A computer without zone files knows this one, too. */
+	if (strcmp(name, "UTC") == 0 || strcmp(name, "Etc/UTC") == 0)
+		return "UTC0";
+	if (!*name || strchr(name, '.'))
+		return name;
 	const char *rule = read_zone_rule(cli, arena_printf(cli->arena, ZONES "%s", name));
 
-	if (rule)
-		*labels = labels_with(cli->arena, labels, SCHEDULE_ZONE_LABEL, rule);
+	return rule ? rule : name;
+}
+
+void resolve_zone(struct cli *cli, struct labels *labels)
+{
+	const char *names = labels_get(labels, SCHEDULE_ZONE_LABEL), *all = "";
+	const uint32_t count = schedule_count(names);
+
+	if (!count || count > SCHEDULES_MAX)
+		return;
+	for (uint32_t i = 0; i < count; i++) {
+		const char *name = arena_str(cli->arena, schedule_value(names, i));
+
+		all = arena_printf(cli->arena, "%s%s%s", all, i ? ";" : "",
+				   resolve_zone_name(cli, name));
+	}
+	*labels = labels_with(cli->arena, labels, SCHEDULE_ZONE_LABEL, all);
 }
 
 const char *resolve_local_zone(struct cli *cli)

@@ -34,7 +34,7 @@ int resolve_images(struct cli *cli, struct task_spec *const *tasks,
 /* Tags the engine's image with this id as pushed (engine/own_tags.h), so that the next build cannot
  * take it. Call it before a service gets the id. Errors as cli_call. */
 int resolve_hold(struct cli *cli, const char *id, struct errmsg *msg);
-/* Replaces a name such as "Europe/Paris" in SCHEDULE_ZONE_LABEL by the zone's current rule from
+/* Replaces each name such as "Europe/Paris" in SCHEDULE_ZONE_LABEL by the zone's rules from
  * this host's /usr/share/zoneinfo: managers may have no such files. Leaves any other text, which
  * the manager checks. */
 void resolve_zone(struct cli *cli, struct labels *labels);

@@ -26,8 +26,8 @@ const char *const settings_notify_formats[] = {
 static const char *const backup_names[] = { "capture", "live", "off", NULL };
 static const char *const encryption_names[] = { "undecided", "true", "false", NULL };
 static const char *const probes_names[] = { "on", "off", NULL };
-static const char *const missed_names[] = { "run", "skip", NULL };
-static const char *const overlap_names[] = { "skip", "replace", NULL };
+static const char *const manual_names[] = { "true", "false", NULL };
+static const uint8_t overlap_levels[] = { [OVERLAP_QUEUE] = 8 };
 static const char *const restart_names[] = { "new-task", "in-place", NULL };
 static const char *const socket_names[] = { "full", "read-only", NULL };
 static const char *const short_names_names[] = { "inside", "forward", NULL };
@@ -96,16 +96,23 @@ const struct label_setting settings_table[] = {
 	{ SETTING(ROUTES_SHARE_LABEL, EITHER, TEXT, sharing_stacks),
 	  .help = "The other stacks with which its routes share their hosts, with commas; or *" },
 	{ SETTING(SCHEDULE_LABEL, SERVICE, SCHEDULE, schedule), .refusal = "schedule",
-	  .help = "When the job runs, as in crontab(5)" },
-	{ SETTING(SCHEDULE_MISSED_LABEL, SERVICE, CHOICE, schedule_missed), .choices = missed_names,
-	  .needs = SCHEDULE_LABEL,
+	  .new_marks = ";",
+	  .help = "When the job runs, as in crontab(5); semicolons separate several schedules" },
+	{ SETTING(SCHEDULE_MANUAL_LABEL, SERVICE, CHOICE, forbids_manual_runs), .level = 8,
+	  .choices = manual_names, .needs = SCHEDULE_LABEL,
+	  .refusal = SCHEDULE_MANUAL_LABEL ": must be true or false",
+	  .help = "Whether 'compose run' and 'service update --force' may run the job" },
+	{ SETTING(SCHEDULE_MISSED_LABEL, SERVICE, CHOICES, schedule.missed),
+	  .choices = schedule_missed_names, .new_marks = ";", .needs = SCHEDULE_LABEL,
 	  .refusal = "label " SCHEDULE_MISSED_LABEL ": \"$\" is neither run nor skip",
 	  .help = "What becomes of a run that was due while the swarm had no leader" },
-	{ SETTING(SCHEDULE_OVERLAP_LABEL, SERVICE, CHOICE, schedule_overlap),
-	  .choices = overlap_names, .needs = SCHEDULE_LABEL,
-	  .refusal = "label " SCHEDULE_OVERLAP_LABEL ": \"$\" is neither skip nor replace",
-	  .help = "Whether a run that is due before the last one has ended replaces that one" },
-	{ SETTING(SCHEDULE_ZONE_LABEL, SERVICE, TEXT, schedule_zone), .needs = SCHEDULE_LABEL,
+	{ SETTING(SCHEDULE_OVERLAP_LABEL, SERVICE, CHOICES, schedule.overlap),
+	  .choices = schedule_overlap_names, .choice_levels = overlap_levels, .new_marks = ";",
+	  .needs = SCHEDULE_LABEL,
+	  .refusal = "label " SCHEDULE_OVERLAP_LABEL ": \"$\" is not skip, replace or queue",
+	  .help = "What becomes of a run that is due before the last one has ended" },
+	{ SETTING(SCHEDULE_ZONE_LABEL, SERVICE, TEXT, schedule.zones), .new_marks = "; ",
+	  .needs = SCHEDULE_LABEL,
 	  .help = "The schedule's time zone, as in the variable TZ; without it, UTC" },
 	{ SETTING(DEADLINE_LABEL, SERVICE, DURATION, deadline_ns), .min = SECOND_NS,
 	  .refusal = DEADLINE_LABEL " must be a duration of 1s or more",
@@ -344,23 +351,38 @@ static int read_scale_range(const struct label_setting *s, struct slice targets,
 	return 1;
 }
 
+static int read_choices(const char *const *choices, const char *text)
+{
+	const bool is_list = schedule_count(text) > 1;
+	int unused;
+
+	for (struct slice rest = slice_of(text); rest.data;) {
+		const struct slice one = slice_trim(slice_cut(&rest, ';'));
+
+		if (!(is_list && !one.len) && !read_choice(choices, one, &unused))
+			return 0;
+	}
+	return 1;
+}
+
 /* Looks for the schedule's next day only if the caller asks why: that search takes long. */
-static int read_schedule(struct slice text, const struct labels *all, struct schedule *out,
+static int read_schedule(const char *text, const struct labels *all, struct schedule *out,
 			 struct errmsg *why)
 {
-	struct slice zone = slice_of(labels_get(all, SCHEDULE_ZONE_LABEL));
-
-	out->is_set = cron_parse(text, zone, &out->cron, why) == 0;
-	if (!out->is_set || !why || cron_next(&out->cron, 0))
-		return out->is_set;
-	errmsg_set(why, 0, "no year has that day");
-	return 0;
+	*out = (struct schedule){ .times = text,
+				  .zones = labels_get(all, SCHEDULE_ZONE_LABEL),
+				  .missed = labels_get(all, SCHEDULE_MISSED_LABEL),
+				  .overlap = labels_get(all, SCHEDULE_OVERLAP_LABEL) };
+	out->is_set = schedule_is_readable(out);
+	return why ? schedule_check(out, why) == 0 : out->is_set;
 }
 
 uint8_t settings_level(const struct label_setting *s, const char *value)
 {
 	int choice;
 
+	if (s->new_marks && value && strpbrk(value, s->new_marks))
+		return 8;
 	if (!s->choice_levels || !read_choice(s->choices, slice_of(value), &choice))
 		return s->level;
 	return s->choice_levels[choice] ? s->choice_levels[choice] : s->level;
@@ -388,6 +410,9 @@ static int read_setting(const struct label_setting *s, const char *value, const 
 		return read_choice(bool_names, text, at);
 	case SETTING_CHOICE:
 		return read_choice(s->choices, text, at);
+	case SETTING_CHOICES:
+		*(const char **)at = value;
+		return read_choices(s->choices, value);
 	case SETTING_COUNT:
 		return read_count(s, text, at);
 	case SETTING_DURATION:
@@ -396,7 +421,7 @@ static int read_setting(const struct label_setting *s, const char *value, const 
 	case SETTING_SCALE:
 		return read_scale_range(s, text, at);
 	case SETTING_SCHEDULE:
-		return read_schedule(text, all, at, why);
+		return read_schedule(value, all, at, why);
 	case SETTING_HOST:
 		return text.len <= (size_t)s->max &&
 		       !value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789-.")];

@@ -8,8 +8,8 @@
  */
 #ifndef SB_MODEL_SETTINGS_H
 #define SB_MODEL_SETTINGS_H
-#include "base/cron.h"
 #include "base/timefmt.h"
+#include "applets/lib/model/schedule.h"
 #include "applets/lib/model/table.h"
 
 #define ALERT_AFTER_LABEL      "swarmbox.alert-after"
@@ -33,6 +33,7 @@
 #define REBALANCE_LABEL	       "swarmbox.rebalance"
 #define ROUTES_SHARE_LABEL     "swarmbox.routes.share"
 #define SCHEDULE_LABEL	       "swarmbox.schedule"
+#define SCHEDULE_MANUAL_LABEL  "swarmbox.schedule.manual"
 #define SCHEDULE_MISSED_LABEL  "swarmbox.schedule.missed"
 #define SCHEDULE_OVERLAP_LABEL "swarmbox.schedule.overlap"
 #define SCHEDULE_ZONE_LABEL    "swarmbox.schedule.zone"
@@ -107,11 +108,6 @@ struct scale_range {
 	uint64_t target[METRICS];
 };
 
-struct schedule {
-	int is_set;
-	struct cron cron;
-};
-
 enum backup_mode { BACKUP_CAPTURE, BACKUP_LIVE, BACKUP_OFF };
 /* Undecided: the swarm is older than this setting, and does not encrypt. */
 enum encryption { ENCRYPTION_UNDECIDED, ENCRYPTION_ON, ENCRYPTION_OFF };
@@ -131,8 +127,6 @@ enum short_names { SHORT_NAMES_INSIDE, SHORT_NAMES_FORWARD };
 enum traefik_labels { TRAEFIK_LABELS_IGNORE, TRAEFIK_LABELS_FOLLOW };
 enum volumes_mode { VOLUMES_WAIT, VOLUMES_LEAVE };
 enum restart_way { RESTART_BY_NEW_TASK, RESTART_IN_PLACE };
-enum schedule_missed { MISSED_RUN, MISSED_SKIP };
-enum schedule_overlap { OVERLAP_SKIP, OVERLAP_REPLACE };
 
 /* The values of one object. The table says what they mean. Texts belong to the object's labels. */
 struct settings {
@@ -147,8 +141,7 @@ struct settings {
 	int is_unprobed;
 	int64_t moves_per_minute;
 	struct schedule schedule;
-	int schedule_missed, schedule_overlap; /* the enums above */
-	const char *schedule_zone;
+	int forbids_manual_runs;
 	int64_t volume_wait_ns; /* -1: no limit */
 	const char *together_volumes; /* see persistent.h */
 	const char *needs; /* see affinity_label.h */
@@ -221,11 +214,12 @@ enum setting_place {
 enum setting_type {
 	SETTING_BOOL, /* int: "true" or "false" */
 	SETTING_CHOICE, /* int: an index into `choices` */
+	SETTING_CHOICES, /* const char *: one of `choices`, or one for each schedule */
 	SETTING_COUNT, /* int64_t */
 	SETTING_DURATION, /* int64_t, in ns */
 	SETTING_IP, /* const char *: a valid address */
 	SETTING_SCALE, /* struct scale_range; `max` limits the replicas */
-	SETTING_SCHEDULE, /* struct schedule, in the zone of SCHEDULE_ZONE_LABEL */
+	SETTING_SCHEDULE, /* struct schedule, with the other labels of model/schedule.h */
 	SETTING_TEXT, /* const char *, as are the next three */
 	SETTING_HOST, /* a name of the DNS in lower case, of at most `max` bytes */
 	SETTING_LISTEN, /* "IP:PORT" */
@@ -247,6 +241,7 @@ struct label_setting {
 	int64_t min, max; /* of a number; max 0: no limit */
 	const char *const *choices; /* the first is the default; ends with NULL */
 	const uint8_t *choice_levels; /* that have added the choices; NULL or 0: as the setting */
+	const char *new_marks; /* a value with one of these characters needs level 8; or NULL */
 	const char *needs; /* the label without which this one has no effect, or NULL */
 	/* The API's answer to a wrong value, for which "$" stands. NULL: a release accepted any
 	 * value, so only settings_find_ignored names a wrong one. */

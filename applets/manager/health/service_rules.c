@@ -682,11 +682,24 @@ static void judge_schedule(const struct evidence *e)
 	const struct service *s = e->service;
 	const int64_t since_ns = e->n.active ? s->job_status->last_execution :
 					       later_time(s->meta.updated_at, e->changed_ns);
-	const int64_t due_ns = job_next_run(&e->look, &e->settings.schedule.cron, since_ns);
-	const int is_skipped = !e->n.active && e->settings.schedule_missed == MISSED_SKIP;
+	const struct schedule *all = &e->settings.schedule;
+	struct schedule_entry one;
+	int64_t due_ns = 0;
+	bool is_skipped = !e->n.active;
 	char due[TIME_TEXT_MAX];
 
-	if (!due_ns || !is_overdue_since(e, due_ns))
+	for (uint32_t i = 0; i < schedule_count(all->times); i++) {
+		if (schedule_read(all, i, &one, NULL) < 0)
+			continue;
+		const int64_t next_ns = job_next_run(&e->look, &one.cron, since_ns);
+
+		if (!next_ns || !is_overdue_since(e, next_ns))
+			continue;
+		is_skipped &= one.missed == MISSED_SKIP;
+		if (!due_ns || next_ns < due_ns)
+			due_ns = next_ns;
+	}
+	if (!due_ns)
 		return;
 	time_format(due_ns, due);
 	tell_finding(e, is_skipped ? HEALTH_NOTICE : HEALTH_WARNING, "schedule",

@@ -4,7 +4,7 @@
  * Each run of a job has a number (struct job_status). The tasks of earlier runs stay in their slots
  * as history. */
 #include "applets/manager/orchestrate/loops.h"
-#include "base/cron.h"
+#include "applets/lib/model/schedule.h"
 
 /* A run that begins so much later than the schedule says was missed. */
 #define MISSED_NS (60 * SECOND_NS)
@@ -87,23 +87,50 @@ int64_t job_next_run(const struct pass *turn, const struct cron *cron, int64_t s
 	return due ? due + ahead : 0;
 }
 
+/* Returns when this schedule begins a run, or 0 if it must await the end of the present one.
+ * changed: from last_change. */
+static int64_t find_due_time(const struct service_pass *sc, const struct schedule_entry *one,
+			     int64_t changed, int is_running)
+{
+	const int64_t recent = sc->turn->wall_ns - MISSED_NS;
+	/* The service changes with each run's beginning. */
+	const int64_t begun = sc->service->meta.updated_at;
+	const bool counts_overlaps = one->overlap == (is_running ? OVERLAP_REPLACE : OVERLAP_QUEUE);
+
+	if (is_running && !counts_overlaps)
+		return 0;
+	int64_t due = job_next_run(sc->turn, &one->cron, counts_overlaps ? begun : changed);
+
+	/* A queued run is due at the end of the one before it. */
+	if (due && !is_running && due < changed)
+		due = changed;
+	if (due && due <= recent && one->missed == MISSED_SKIP)
+		return job_next_run(sc->turn, &one->cron, recent);
+	return due;
+}
+
 int job_schedule(struct service_pass *sc)
 {
 	const struct service *s = sc->service;
-	const struct settings *set = &sc->settings;
-	int64_t now = sc->turn->wall_ns, due, since;
+	const struct schedule *all = &sc->settings.schedule;
+	int64_t now = sc->turn->wall_ns, due = 0;
+	struct schedule_entry one;
 	int is_running;
 
-	if (!set->schedule.is_set)
+	if (!all->is_set)
 		return 1;
-	since = last_change(sc, &is_running);
-	if (is_running && set->schedule_overlap == OVERLAP_REPLACE)
-		since = s->meta.updated_at;
-	else if (is_running)
+	const int64_t changed = last_change(sc, &is_running);
+
+	for (uint32_t i = 0; i < schedule_count(all->times); i++) {
+		if (schedule_read(all, i, &one, NULL) < 0)
+			continue;
+		const int64_t next = find_due_time(sc, &one, changed, is_running);
+
+		if (next && (!due || next < due))
+			due = next;
+	}
+	if (is_running && !due)
 		return 1;	/* its end causes the next check */
-	if (set->schedule_missed == MISSED_SKIP && since < now - MISSED_NS)
-		since = now - MISSED_NS;
-	due = job_next_run(sc->turn, &set->schedule.cron, since);
 	if (due > now)
 		service_pass_wake(sc, due);
 	else if (due && service_pass_room(sc, 1) &&

@@ -127,6 +127,11 @@ static int check_schedule(struct call *c, const char *what, const char *schedule
 
 	if (cron_parse(slice_of(schedule), slice_of(zone), &cron, msg) < 0)
 		return errmsg_prefix(msg, ERR_INVALID, "%s", what);
+	/* Managers of level 7 cannot read a zone's periods, and would start no backup. */
+	if (zone && strchr(zone, ' ') && state_level(c->turn->state) < 8)
+		return errmsg_set(msg, ERR_INVALID,
+				  "%s: that time zone needs level 8: upgrade all managers first",
+				  what);
 	if (!cron_next(&cron, c->turn->wall_ns))
 		return errmsg_set(msg, ERR_INVALID, "%s: that day never comes", what);
 	return 0;

@@ -111,7 +111,7 @@ static struct job_outcome report_job(const struct api_context *turn, const struc
 	if (job_is_stopped(s))
 		r.state = JOB_STATE_SUSPENDED;
 	else if (schedule.is_set)
-		r.next_ns = cron_next(&schedule.cron, turn->clock_ns);
+		r.next_ns = schedule_next(&schedule, turn->clock_ns);
 	return r;
 }
 

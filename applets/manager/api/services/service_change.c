@@ -11,9 +11,12 @@
 
 static bool asks_for_new_run(const struct service_spec *old, const struct service_spec *now)
 {
-	/* A job with a schedule runs out of turn only if the client forces it. */
-	if (settings_of_service(now).schedule.is_set)
-		return old->task_template.force_update != now->task_template.force_update;
+	const struct settings set = settings_of_service(now);
+
+	/* A job with a schedule runs out of turn only if it may, and the client forces it. */
+	if (set.schedule.is_set)
+		return !set.forbids_manual_runs &&
+		       old->task_template.force_update != now->task_template.force_update;
 	return !model_equal(&task_spec_table, &old->task_template, &now->task_template) ||
 	       !model_equal(&service_mode_table, &old->mode, &now->mode);
 }

@@ -2,6 +2,7 @@
  * cli/options.go). Implements a part of project.h. */
 #include <string.h>
 
+#include "applets/lib/cli/resolve.h"
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/load/dotenv.h"
 #include "base/ascii.h"
@@ -379,6 +380,7 @@ static void list_services(struct project *p)
 	for (uint32_t i = 0; i < p->count; i++) {
 		struct service_spec *spec = LIST_AT(&p->stack.services, struct service_spec, i);
 
+		resolve_zone(p->cli, &spec->labels);
 		p->declared[i] = (struct declared_service){
 			.spec = spec,
 			.container = spec->task_template.container_spec,

@@ -1,7 +1,6 @@
 /* Implements config_hash.h. */
 #include "applets/stack/compose/up/config_hash.h"
 #include "applets/stack/compose/data/file_versions.h"
-#include "applets/lib/cli/resolve.h"
 #include "applets/lib/engine/images/image_version.h"
 
 void config_hash_label_networks(struct project *p)
@@ -64,7 +63,6 @@ static void label_service(const struct project *p, struct declared_service *d)
 		*labels = labels_with(a, labels, PROJECT_RESTARTS_LABEL, names);
 	if (p->edge->globals.is_compatible > 0)
 		*labels = labels_with(a, labels, PROJECT_COMPATIBLE_LABEL, "True");
-	resolve_zone(p->cli, labels);
 }
 
 /* Applies `restart: true` of depends_on: the dependency's new settings change a label. */

@@ -20,7 +20,8 @@ TEST(labels_give_typed_values)
 	CHECK(set.autoscale.min == 2 && set.autoscale.max == 10);
 	CHECK(set.autoscale.target[METRIC_CPU] == 60 && set.autoscale.target[METRIC_REQUESTS] == 5);
 	CHECK_INT(set.copy_every_ns, 60 * SECOND_NS);
-	CHECK(set.schedule.is_set && set.schedule_missed == MISSED_SKIP);
+	CHECK(set.schedule.is_set);
+	CHECK_STR(set.schedule.missed, "skip");
 }
 
 TEST(parsed_settings_count_until_a_copy_gets_other_labels)
