@@ -23,6 +23,10 @@
 #define PROJECT_COMPATIBLE_LABEL PROJECT_LABELS "compatibility"
 /* The services, with commas, that this one awaits only until they fail. */
 #define PROJECT_OPTIONAL_LABEL PROJECT_LABELS "depends_on.optional"
+/* On a service that has come from the section `jobs`: its key there. */
+#define PROJECT_JOB_LABEL PROJECT_LABELS "job"
+/* The jobs, with commas, that `run` runs before this one: "KEY", or "KEY:completed". */
+#define PROJECT_JOBS_FIRST_LABEL PROJECT_LABELS "depends_on.jobs"
 /* Those of the service's networks, with commas, whose `attachable: true` opens them on any node. */
 #define PROJECT_ATTACHABLE_LABEL PROJECT_LABELS "attachable"
 /* "True" on the service and the container of a `run`. */

@@ -556,6 +556,7 @@ static const struct needs_row needs_rows[] = {
 		 "dns_opt dns_search domainname expose group_add healthcheck hostname image init "
 		 "isolation links mac_address mem_limit mem_reservation mem_swappiness "
 		 "memswap_limit oom_kill_disable oom_score_adj pids_limit profiles pull_policy "
+		 "triggers "
 		 "read_only restart scale secrets shm_size stdin_open stop_grace_period "
 		 "stop_signal sysctls tmpfs tty ulimits user working_dir"),
 	HARMLESS("blkio_config", "weight"),

@@ -126,9 +126,10 @@ static struct strings list_servers(const struct project *p, const struct list *s
 static void tell_of_schedules(const struct project *p, const struct strings *keys)
 {
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
+		const struct settings set = settings_of_service(&s->spec);
 		const char *key = project_key_of(p, s);
 
-		if (strings_have(keys, key) && settings_of_service(&s->spec).schedule.is_set)
+		if (strings_have(keys, key) && set.schedule.is_set && !set.forbids_manual_runs)
 			cli_printf(p->cli, CLI_ERR,
 				   "%s runs by its schedule. To run it now: swarmbox compose -p %s "
 				   "run --rm %s\n",

@@ -207,6 +207,11 @@ static int is_host_port_busy(const struct port_config *port)
 }
 
 /* The guard reads signals' numbers from a pipe, which ends with this process. */
+static const int passed_signals[] = { SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2 };
+enum { PASSED_SIGNALS = sizeof(passed_signals) / sizeof(*passed_signals) };
+/* The handlers from before the guard: a command may go on after it, as with a chain of jobs. */
+static struct sigaction own_handlers[PASSED_SIGNALS];
+
 static int set_process_guard(void (*take)(void *context, int signal), void *context,
 			     struct errmsg *msg)
 {
@@ -214,9 +219,13 @@ static int set_process_guard(void (*take)(void *context, int signal), void *cont
 	unsigned char number;
 	int ends[2];
 
+	for (size_t i = 0; i < PASSED_SIGNALS; i++)
+		sigaction(passed_signals[i], take ? NULL : &own_handlers[i],
+			  take ? &own_handlers[i] : NULL);
 	if (!take) {
 		kill(guard, SIGKILL);
 		waitpid(guard, NULL, 0);
+		close(guard_input);
 		return 0;
 	}
 	if (pipe2(ends, O_CLOEXEC) < 0)
@@ -250,11 +259,10 @@ static void on_passed_signal(int number)
 
 static void pass_signals_to_guard(void)
 {
-	static const int numbers[] = { SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2 };
 	const struct sigaction how = { .sa_handler = on_passed_signal, .sa_flags = SA_RESTART };
 
-	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
-		sigaction(numbers[i], &how, NULL);
+	for (size_t i = 0; i < PASSED_SIGNALS; i++)
+		sigaction(passed_signals[i], &how, NULL);
 }
 
 static void print_compose_help(const struct applet *applet)

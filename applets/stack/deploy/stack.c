@@ -9,6 +9,7 @@
 #include "applets/stack/deploy/anonymous.h"
 #include "applets/stack/deploy/changes.h"
 #include "applets/stack/deploy/checkout.h"
+#include "applets/stack/load/job_tree.h"
 #include "applets/stack/load/config.h"
 #include "applets/stack/deploy/conversion.h"
 #include "applets/stack/deploy/externals.h"
@@ -504,6 +505,7 @@ static int print_config(struct cli *cli)
 	if (load_stack(cli, "stack", &stack, &status) < 0)
 		return status;
 	buf_init(&out, CLI_TEXT_MAX);
+	job_tree_separate(cli->arena, stack.tree);
 	config_write(stack.tree, o->skip_interpolation == OPTION_YES, &out);
 	status = out.failed ? cli_fail(cli, "the result has more than %d bytes", CLI_TEXT_MAX) : 0;
 	if (status == 0)

@@ -99,6 +99,7 @@ const struct key top_keys[] = {
 	{ "name", value_node, offsetof(struct top, name), KEY_LOAD },
 	{ "include", value_node, offsetof(struct top, include), KEY_LOAD },
 	{ "services", value_node, offsetof(struct top, services), KEY_LOAD },
+	{ "jobs", value_node, offsetof(struct top, jobs), KEY_LOAD },
 	{ "networks", value_node, offsetof(struct top, networks), KEY_LOAD },
 	{ "volumes", value_node, offsetof(struct top, volumes), KEY_LOAD },
 	{ "secrets", value_node, offsetof(struct top, secrets), KEY_LOAD },

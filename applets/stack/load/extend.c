@@ -2,6 +2,7 @@
  * Changes the tree before it is loaded. Paths in such a file are relative to that file, and become
  * absolute while it is read. */
 
+#include "applets/stack/load/job_tree.h"
 #include "applets/stack/load/private.h"
 
 enum {
@@ -55,9 +56,7 @@ static const char *folder_of_file(struct loader *l, const struct yaml *at)
 /* Gives each `build` without a context the folder of its file. */
 static void add_build_contexts(struct loader *l, const struct yaml *root, const char *folder)
 {
-	const struct yaml *services = yaml_get(root, "services");
-
-	for (struct yaml *s = services ? services->first : NULL; s; s = s->next) {
+	for (struct yaml *s = NULL; job_tree_next(root, &s);) {
 		struct yaml *build = yaml_get(s, "build"), *context;
 
 		if (!build || build->type != YAML_MAP || yaml_get(build, "context"))
@@ -158,13 +157,12 @@ static void keep_payload_variables(struct loader *l, const struct yaml *payloads
 
 static int localize_file(struct loader *l, const struct yaml *root)
 {
-	const struct yaml *services = yaml_get(root, "services");
 	const struct yaml *volumes = yaml_get(root, "volumes");
 	int err = 0;
 
 	keep_payload_variables(l, yaml_get(root, "secrets"));
 	keep_payload_variables(l, yaml_get(root, "configs"));
-	for (const struct yaml *s = services ? services->first : NULL; s && err == 0; s = s->next)
+	for (struct yaml *s = NULL; err == 0 && job_tree_next(root, &s);)
 		err = localize_service(l, s);
 	for (const struct yaml *v = volumes ? volumes->first : NULL; v && err == 0; v = v->next)
 		if (volumes_bound_folder(v))
@@ -294,9 +292,7 @@ static void restore_variables(struct loader *l, struct includer *f)
 
 static void end_project(struct loader *l, struct includer *f)
 {
-	const struct yaml *services = yaml_get(f->project, "services");
-
-	for (struct yaml *s = services ? services->first : NULL; s; s = s->next)
+	for (struct yaml *s = NULL; job_tree_next(f->project, &s);)
 		variable_uses_inherit(l, s, f->item);
 	if (f->project && load_is_compose(l)) {
 		merge_remove_tags(f->project);
@@ -428,7 +424,7 @@ static const struct key extends_keys[] = { { "file service", value_node, 0, KEY_
 
 /* where: the file in which the service's `extends` is; changes with a `file`. */
 static int extend_once(struct loader *l, struct yaml *service, const struct yaml *at,
-		       struct yaml **where)
+		       const char *section, struct yaml **where)
 {
 	const struct yaml *name = at->type == YAML_MAP ? yaml_get(at, "service") : at, *base;
 	const struct yaml *file = yaml_get(at, "file"), *unused;
@@ -438,33 +434,42 @@ static int extend_once(struct loader *l, struct yaml *service, const struct yaml
 		err = read_extended(l, file, where);
 	if (err < 0)
 		return err;
-	base = name ? yaml_get(yaml_get(*where, "services"), arena_str(l->arena, name->text)) :
+	base = name ? yaml_get(yaml_get(*where, section), arena_str(l->arena, name->text)) :
 		      NULL;
 	if (!base || (base->type != YAML_MAP && !yaml_is_null(base))) {
-		const struct yaml *all = yaml_get(*where, "services");
+		const struct yaml *all = yaml_get(*where, section);
 		struct typos meant = { .typed = name ? name->text : SLICE("") };
 
 		for (const struct yaml *e = all ? all->first : NULL; e; e = e->next)
 			if (e != service && e->key.len)
 				typos_offer(&meant, e->key);
-		return load_fail_mistyped(l, at, "there is no service", &meant);
+		return load_fail_mistyped(l, at, slice_is(SLICE("jobs"), section) ?
+					  "there is no job" : "there is no service", &meant);
 	}
 	variable_uses_inherit(l, service, at);
 	merge_remove(service, at);
 	return yaml_is_null(base) ? 0 : extend_service(l, service, base);
 }
 
-int extend_services(struct loader *l, struct yaml *root)
+static int extend_section(struct loader *l, struct yaml *root, const char *section)
 {
-	const struct yaml *services = yaml_get(root, "services"), *at;
+	const struct yaml *services = yaml_get(root, section), *at;
 	int err = 0;
 
 	for (struct yaml *s = services ? services->first : NULL; s && err == 0; s = s->next) {
 		struct yaml *where = root;
 
 		for (int n = 0; err == 0 && (at = yaml_get(s, "extends")) != NULL; n++)
-			err = n == EXTEND_MAX ? load_fail(l, at, "the services extend each other") :
-				extend_once(l, s, at, &where);
+			err = n == EXTEND_MAX ?
+				load_fail(l, at, "the %s extend each other", section) :
+				extend_once(l, s, at, section, &where);
 	}
 	return err;
+}
+
+int extend_services(struct loader *l, struct yaml *root)
+{
+	const int err = extend_section(l, root, "services");
+
+	return err < 0 ? err : extend_section(l, root, "jobs");
 }

@@ -48,6 +48,8 @@ static int is_place_of_path(const struct loader *l)
 		struct slice rest = slice_of(places[i]);
 		unsigned k = 0;
 
+		if (slice_is(l->path[0], "jobs") && slice_is(slice_cut(&rest, ' '), "services"))
+			k++;
 		while (k < l->depth && (k == 1 || l->path[k].len == 0 ||
 					slice_equal(l->path[k], slice_cut(&rest, ' '))))
 			k++;

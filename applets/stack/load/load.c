@@ -1,5 +1,7 @@
 /* Implements load.h: makes one tree of all files, and loads its sections. */
 #include <string.h>
+#include "applets/stack/load/job_keys.h"
+#include "applets/stack/load/job_tree.h"
 #include "applets/stack/load/private.h"
 #include "base/id.h"
 
@@ -38,6 +40,16 @@ static int has_profile(const struct map *active, const struct yaml *service)
 	return 0;
 }
 
+/* A stack has no command that could run a job without a schedule. */
+static bool is_of_use(struct loader *l, const struct yaml *service)
+{
+	if (load_is_compose(l) || !job_tree_is_manual(service))
+		return true;
+	load_warn(l, service, "the job %.*s is ignored, because it has no schedule: only "
+		  "'swarmbox compose run' runs such a job", SLICE_SHOWN(service->key));
+	return false;
+}
+
 /* Removes the services whose profiles are not active. */
 static void drop_profiles(struct loader *l, struct yaml *services)
 {
@@ -54,7 +66,7 @@ static void drop_profiles(struct loader *l, struct yaml *services)
 	while (link && *link) {
 		add_profiles(l, *link, &all);
 		map_set(&l->service_nodes, (*link)->key, *link);
-		if (has_profile(&active, *link)) {
+		if (has_profile(&active, *link) && is_of_use(l, *link)) {
 			link = &(*link)->next;
 		} else {
 			load_string(l, &l->stack->inactive, arena_str(l->arena, (*link)->key));
@@ -104,10 +116,14 @@ int stack_check_name(const char *name, struct errmsg *msg)
 /* Unlike in a file, a variable that has no value anywhere unsets nothing. */
 static void merge_typed_options(struct loader *l, struct yaml *root, struct yaml *typed)
 {
-	const struct yaml *service =
-		yaml_get(yaml_get(typed, "services"), l->source->named.items[0]);
-	struct yaml *env = yaml_get(service, "environment");
+	const char *key = l->source->named.items[0];
+	struct yaml *section = yaml_get(typed, "services");
+	struct yaml *env = yaml_get(yaml_get(section, key), "environment");
 
+	if (section && yaml_get(yaml_get(root, "jobs"), key))
+		section->key = SLICE("jobs");
+	else if (!yaml_get(yaml_get(root, "services"), key))
+		return;
 	for (const struct yaml *e = env ? env->first : NULL; e; e = e->next)
 		if (slice_find(e->text, '=') == e->text.len && !files_variable(l, e->text.data))
 			merge_remove(env, e);
@@ -152,8 +168,7 @@ static int read_all_files(struct loader *l, struct yaml **root)
 		err = files_add_pairs(l, NULL, source->env_files.items[i], &l->variables);
 	for (const struct stack_source *s = source; s && err == 0; s = s->over)
 		err = add_documents(l, s, root);
-	if (err == 0 && source->typed.len &&
-	    yaml_get(yaml_get(*root, "services"), source->named.items[0])) {
+	if (err == 0 && source->typed.len) {
 		err = yaml_parse(l->arena, LOAD_TYPED, source->typed, &later, l->msg);
 		if (err == 0)
 			merge_typed_options(l, *root, later);
@@ -164,8 +179,12 @@ static int read_all_files(struct loader *l, struct yaml **root)
 	else if (err == 0)
 		err = extend_files(l, root);
 	if (err == 0)
-		drop_profiles(l, yaml_get(*root, "services"));
-	return err;
+		err = job_keys_check(l, *root);
+	if (err < 0)
+		return err;
+	job_tree_join(l->arena, *root);
+	drop_profiles(l, yaml_get(*root, "services"));
+	return 0;
 }
 
 int stack_load(struct arena *a, const char *name, const struct stack_source *source,

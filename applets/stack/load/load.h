@@ -167,7 +167,8 @@ struct stack_service {
 
 struct stack {
 	const char *name;
-	const struct yaml *tree;	/* the merged files, with the values of variables */
+	struct yaml *tree;	/* the merged files, with the values of variables; its `services`
+				 * include the jobs (job_tree.h) */
 	struct list services;	/* struct service_spec, in the file's order, with the stack's prefix
 				 * in their names */
 	struct list after;	/* struct strings, one for each service: names of services that must

@@ -2,9 +2,17 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include "applets/stack/load/job_tree.h"
 #include "applets/stack/load/private.h"
 
 /* ---- messages ------------------------------------------------------------------ */
+
+/* The jobs have joined the services (job_tree.h). */
+static bool is_in_job(const struct loader *l)
+{
+	return l->depth > 1 && slice_is(l->path[0], "services") &&
+	       job_tree_is_job(map_get(&l->service_nodes, l->path[1]));
+}
 
 static void put_path(const struct loader *l, struct buf *out)
 {
@@ -13,7 +21,8 @@ static void put_path(const struct loader *l, struct buf *out)
 	for (unsigned i = 0; i < l->depth; i++) {
 		if (l->path[i].len == 0)
 			continue;
-		buf_printf(out, "%s%.*s", dot, SLICE_SHOWN(l->path[i]));
+		buf_printf(out, "%s%.*s", dot,
+			   SLICE_SHOWN(i == 0 && is_in_job(l) ? SLICE("jobs") : l->path[i]));
 		dot = ".";
 	}
 	if (*dot)

@@ -9,6 +9,7 @@
  */
 #include <string.h>
 
+#include "applets/stack/load/job_tree.h"
 #include "applets/stack/load/private.h"
 
 enum merging {
@@ -321,7 +322,7 @@ static int is_replaced_whole(const struct loader *l, const struct yaml *map, uns
 	static const char *pairs[] = { "environment", "labels", "args" };
 
 	if (!load_is_compose(l))	/* a network, volume, secret or config */
-		return depth == 2 && !slice_is(map->key, "services");
+		return depth == 2 && !slice_is(map->key, "services") && !slice_is(map->key, "jobs");
 	return depth > 3 &&
 		strings_have(&(struct strings){ pairs, 3 }, arena_str(l->arena, map->key));
 }
@@ -461,11 +462,9 @@ void merge_finish(struct yaml *root)
 		"env_file", "expose", "extra_hosts", "links", "ports", "profiles", "secrets",
 		"tmpfs", "volumes",
 	};
-	const struct yaml *services;
 
 	merge_remove_tags(root);
-	services = yaml_get(root, "services");
-	for (struct yaml *s = services ? services->first : NULL; s; s = s->next) {
+	for (struct yaml *s = NULL; job_tree_next(root, &s);) {
 		remove_empty_servers(s);
 		for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
 			remove_repeats(yaml_get(s, lists[i]));

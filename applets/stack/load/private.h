@@ -211,7 +211,7 @@ int hook_keys_load(struct loader *l, const struct yaml *value, void *to);
 /* The sections of a file, for top_keys. */
 struct top {
 	const struct yaml *version_at, *name, *include, *services, *networks, *volumes, *secrets,
-		*configs;
+		*configs, *jobs;
 };
 extern const struct key top_keys[];
 

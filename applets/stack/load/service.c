@@ -7,6 +7,7 @@
 #include "applets/lib/flags/environment.h"
 #include "applets/lib/flags/limits.h"
 #include "applets/lib/flags/networks.h"
+#include "applets/stack/load/job_keys.h"
 #include "applets/stack/load/private.h"
 #include "base/ascii.h"
 #include "base/id.h"
@@ -29,7 +30,7 @@ struct draft {
 	struct dns_config dns;
 	const struct yaml *networks, *environment, *env_file, *restart, *extra_hosts,
 		*secrets, *configs, *depends_on, *profiles, *labels, *label_file, *links, *swap,
-		*volumes_from;
+		*volumes_from, *triggers;
 	const char *container_name;
 	struct stack_service details;
 	/* Compose's short forms for members of `deploy`, which win: */
@@ -151,6 +152,7 @@ const struct key service_keys[] = {
 	KEY("extra_hosts", value_node, extra_hosts),
 	KEY("depends_on", value_node, depends_on),	/* for order.c */
 	KEY("profiles", value_node, profiles),		/* for load.c */
+	KEY("triggers", value_node, triggers),		/* for job_keys.c */
 	KEY("secrets", value_node, secrets),
 	KEY("configs", value_node, configs),
 	KEY("logging", load_logging, logging),
@@ -554,6 +556,8 @@ static int load_service(struct loader *l, const struct yaml *node)
 	if (err < 0)
 		return err;
 	finish_spec(l, d, spec);
+	if (job_keys_load(l, node, spec) < 0)
+		return ERR_INVALID;
 	scheduled_job_keep_policy(spec);
 	err = network_mode_attach(l, node, spec);
 	if (err == 0 && load_is_compose(l))
@@ -583,5 +587,7 @@ int services_load(struct loader *l, const struct yaml *node)
 		err = shares_load(l, node);
 	if (err == 0)
 		err = build_keys_link(l);
-	return err == 0 ? order_load(l, node) : err;
+	if (err == 0)
+		err = order_load(l, node);
+	return err == 0 ? job_keys_link(l, node) : err;
 }

@@ -8,6 +8,7 @@
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/stack/load/config.h"
+#include "applets/stack/load/job_tree.h"
 #include "codec/indent.h"
 #include "crypt/sha256.h"
 #include "applets/lib/model/settings.h"
@@ -204,6 +205,8 @@ static void write_project(const struct project *p, const struct strings *keys, s
 
 	if ((is_canonical || o->hash) && o->variables <= 0 && o->services <= 0)
 		canonical_apply(p, root);
+	if (o->variables <= 0 && !(o->hash && keys->count))
+		job_tree_separate(p->cli->arena, root);
 	if (o->variables > 0) {
 		variables_write(p, out);
 		if (o->format.value == FORMAT_JSON)

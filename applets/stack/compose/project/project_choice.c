@@ -2,6 +2,7 @@
  * project.h. */
 #include "applets/stack/compose/project/project.h"
 #include <string.h>
+#include "applets/stack/compose/project/project_jobs.h"
 
 int project_choose(struct project *p, const struct strings *keys, int with_dependencies,
 		   struct errmsg *msg)
@@ -114,7 +115,9 @@ struct stack project_chosen_stack(const struct project *p)
 		const struct declared_service *d = &p->declared[i];
 
 		if (!d->is_chosen) {
-			s.spared = strings_with(a, &s.spared, d->spec->name);
+			/* What the swarm has under a manual job's name is an orphan. */
+			if (!project_jobs_is_manual(d))
+				s.spared = strings_with(a, &s.spared, d->spec->name);
 			continue;
 		}
 		copy_list_item(a, &s.services, d->spec, sizeof(*d->spec));

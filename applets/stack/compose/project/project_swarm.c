@@ -3,6 +3,7 @@
 
 #include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/volume_query.h"
+#include "applets/stack/compose/project/project_jobs.h"
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/deploy/stack_reading.h"
 #include "base/id.h"
@@ -162,7 +163,8 @@ int project_open(struct cli *cli, const struct strings *keys, struct project *p,
 	uint32_t kept = 0;
 
 	if (project_load(cli, PROJECT_OUTLINE, keys, p, msg) < 0 ||
-	    project_read_swarm(p, msg) < 0 || project_stored(p, keys, to, msg) < 0)
+	    project_read_swarm(p, msg) < 0 || project_stored(p, keys, to, msg) < 0 ||
+	    project_jobs_refuse_manual(p, keys, msg) < 0)
 		return ERR_INVALID;
 	all = to->items;
 	for (uint32_t i = 0; i < to->count; i++)

@@ -363,10 +363,13 @@ int compose_run_one_off(struct cli *cli)
 		err = project_load_typed(cli, PROJECT_WHOLE, &key, typed, p, &u.msg);
 	if (err < 0)
 		return cli_failed(cli, &u.msg);
-	const char *name = name_one_off(p, cli->args[0]);
-
 	p->is_quiet |= o->quiet > 0;
 	u.one_off = project_find_key(p, slice_of(cli->args[0]));
+	status = u.one_off ? one_off_run_earlier_jobs(p, u.one_off) : 0;
+	if (status != 0)
+		return status;
+	const char *name = name_one_off(p, cli->args[0]);
+
 	prefetch_announce(cli, path_of_namesakes(p, name));
 	status = is_deployed ? prepare_from_swarm(&u, &key, name, typed) :
 			       prepare_from_files(&u, &key, name);

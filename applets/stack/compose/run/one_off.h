@@ -2,6 +2,7 @@
  *
  *	compose_run.c		makes that service, as `up` would
  *	one_off_deployed.c	makes it of the deployed service, for a command without a checkout
+ *	earlier_jobs.c		first runs the jobs on which a job depends
  *	kept_dependencies.c	says which deployed dependencies differ from their files
  *	one_off_task.c		connects the user with its task
  *
@@ -18,6 +19,7 @@ struct one_off_options {
 	struct strings env, env_files, labels, volumes, ports, cap_add, cap_drop;
 	const char *name, *user, *working_dir, *entrypoint;
 	int removes, interactive, tty, no_tty, uses_aliases, has_service_ports, quiet;
+	bool is_earlier_job; /* another job depends on it, so all its output goes to stderr */
 };
 
 /* Runs the command, and returns its exit status. */
@@ -27,6 +29,9 @@ struct one_off_options {
  * option needs the checkout. */
 [[nodiscard]] int one_off_deployed_prepare(struct project *p, struct declared_service *d,
 					   struct slice typed, struct errmsg *msg);
+/* Refuses a job with `manual: false`, and runs the jobs on which d depends. Prints its errors, and
+ * returns an exit status. */
+[[nodiscard]] int one_off_run_earlier_jobs(struct project *p, const struct declared_service *d);
 /* After up_deploy: warns of each dependency that `up` would change, and that `run` has kept. */
 void one_off_tell_of_dependencies(const struct project *p);
 /* Creates the one-off service's service by `stack`, starts its task, and unless that is detached,

@@ -180,6 +180,7 @@ static int start_attached_task(struct follower *f)
 static int take_one_off_output(void *context, struct slice bytes)
 {
 	struct follower *f = context;
+	const struct one_off_options *o = f->cli->options;
 	enum logmux_stream stream;
 	struct slice part;
 
@@ -196,8 +197,8 @@ static int take_one_off_output(void *context, struct slice bytes)
 				&f->msg, ERR_IO, "%s",
 				logmux_error(&f->mux, "the API's answer is not a stream"));
 		else if (more)
-			cli_relay(f->cli, stream == LOGMUX_STDERR, f->service->container->tty,
-				  part);
+			cli_relay(f->cli, stream == LOGMUX_STDERR || o->is_earlier_job,
+				  f->service->container->tty, part);
 	}
 	return f->err < 0;
 }

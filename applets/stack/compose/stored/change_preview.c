@@ -329,8 +329,10 @@ static struct described_service find_description(const struct project_version *v
 {
 	if (!d)
 		return (struct described_service){};
+	const struct tree *job = find_member(tree_find(version->file, "jobs"), d->details->key);
+
 	return (struct described_service){
-		.keys = find_member(tree_find(version->file, "services"), d->details->key),
+		.keys = job ? job : find_member(tree_find(version->file, "services"), d->details->key),
 		.env = d->details->env,
 	};
 }

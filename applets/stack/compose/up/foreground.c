@@ -4,6 +4,7 @@
 
 #include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/data/home_choice.h"
+#include "applets/stack/compose/project/project_jobs.h"
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/up/one_host.h"
 #include "applets/stack/compose/up/up.h"
@@ -186,7 +187,8 @@ static int look_at_services(struct attachment *x, struct arena *a)
 	if (project_tasks(p, a, TASKS_NEWEST, &tasks, &ignored) < 0)
 		return 1; /* the stream ends, too, if the manager is gone */
 	for (uint32_t i = 0; i < p->count; i++) {
-		if (!p->declared[i].is_chosen)
+		/* A schedule neither keeps the command going, nor ends it. */
+		if (!p->declared[i].is_chosen || project_jobs_is_scheduled(&p->declared[i]))
 			continue;
 		const struct task *last = project_last_task(&tasks, p->declared[i].stored);
 

@@ -1,12 +1,13 @@
 /* Implements orphans.h. */
 #include "applets/stack/compose/up/orphans.h"
 #include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/project/project_jobs.h"
 #include "applets/lib/model/settings.h"
 
 int orphans_exist(const struct project *p)
 {
 	for (uint32_t i = 0; i < p->service_count; i++)
-		if (!project_find(p, p->services[i].spec.name))
+		if (project_jobs_is_undeclared(p, &p->services[i]))
 			return 1;
 	return 0;
 }
@@ -19,11 +20,14 @@ int orphans_remove_or_warn(struct up *u, int removes)
 
 	for (const struct service *s = p->services; s < p->services + p->service_count && warns;
 	     s++)
-		if (!project_find(p, s->spec.name) &&
+		if (project_jobs_is_undeclared(p, s) &&
 		    !strings_have(&p->stack.inactive, project_key_of(p, s)))
 			cli_printf(p->cli, CLI_ERR,
-				   "warning: the files no longer have the service %s: "
+				   "warning: the files no longer have the %s %s: "
 				   "--remove-orphans removes it\n",
+				   settings_of_service(&s->spec).schedule.is_set ?
+					   "schedule of the job" :
+					   "service",
 				   project_key_of(p, s));
 	for (uint32_t i = 0; i < p->one_offs.count; i++) {
 		const struct service *s = LIST_AT(&p->one_offs, struct service, i);

@@ -1,5 +1,6 @@
 /* Implements recreation.h. */
 #include "applets/stack/compose/up/recreation.h"
+#include "applets/stack/compose/project/project_jobs.h"
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/stack/compose/up/config_hash.h"
 #include "applets/stack/compose/up/healthchecks.h"
@@ -72,10 +73,12 @@ bool recreation_passes_over(const struct project *p, const struct service *s,
 }
 
 /* Returns true if the deploy leaves the stored service as it is. */
-static bool skips_deploy(const struct up *u, const struct service *s, bool has_ended)
+static bool skips_deploy(const struct up *u, const struct declared_service *d, bool has_ended)
 {
-	/* Each update of a job is a new run, which --no-start forbids. */
-	if (s->job_status && !up_starts_containers(u))
+	const struct service *s = d->stored;
+
+	/* Each update of a job is a new run, which --no-start forbids. A schedule awaits its time. */
+	if (s->job_status && !up_starts_containers(u) && !project_jobs_is_scheduled(d))
 		return true;
 	if (u->o.no_recreate <= 0)
 		return false;
@@ -101,7 +104,7 @@ static void choose_for_service(struct up *u, struct declared_service *d, const s
 			d->spec->mode.replicated->replicas = nullptr; /* they stay as they are */
 		return;
 	}
-	if (skips_deploy(u, d->stored, has_ended)) {
+	if (skips_deploy(u, d, has_ended)) {
 		d->is_chosen = 0;
 		/* What a rollback has settled drops out of the command: it is not even started. */
 		d->skips_deploy = !starts || !project_pass_over_settled(p, d->stored, keys);
@@ -110,7 +113,9 @@ static void choose_for_service(struct up *u, struct declared_service *d, const s
 	}
 	d->details->may_recover = may_service_recover(u, d);
 	u->has_new_route |= has_new_route_port(d);
-	d->spec->task_template.force_update = has_ended || is_forced;
+	/* A forced update would run a job outside its schedule. */
+	d->spec->task_template.force_update =
+		has_ended || (is_forced && !project_jobs_is_scheduled(d));
 }
 
 int recreation_choose(struct up *u, const struct strings *keys)
@@ -194,6 +199,8 @@ int recreation_choose_stopped(struct up *u)
 			return ERR_UNSUPPORTED;
 		d->details->is_stopped = begins_stopped && in_place_is_set(&d->spec->task_template);
 		if (up_starts_containers(u) || !d->is_chosen || d->details->is_stopped)
+			continue;
+		if (project_jobs_is_scheduled(d))
 			continue;
 		if (!mode->replicated)
 			return errmsg_set(&u->msg, ERR_INVALID,

@@ -30,6 +30,7 @@
 #include "applets/stack/compose/data/volume_owner.h"
 #include "applets/stack/compose/images/engine_progress.h"
 #include "applets/stack/compose/images/images.h"
+#include "applets/stack/compose/project/project_jobs.h"
 #include "applets/stack/compose/project/removal_guard.h"
 #include "applets/stack/compose/stored/change_preview.h"
 #include "applets/stack/compose/up/anonymous_volumes.h"
@@ -72,9 +73,18 @@ static bool replaces_networks(const struct up *u)
 	return !u->one_off && up_starts_containers(u);
 }
 
+static bool has_only_schedules(const struct project *p)
+{
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
+		if (d->is_chosen && !project_jobs_is_scheduled(d))
+			return false;
+	return true;
+}
+
 static bool is_in_foreground(const struct up *u)
 {
-	return !up_is_detached(u) && up_starts_containers(u) && !u->project.is_dry;
+	return !up_is_detached(u) && up_starts_containers(u) && !u->project.is_dry &&
+	       !has_only_schedules(&u->project);
 }
 
 static int wants_plain_progress(const struct project *p)
@@ -118,6 +128,8 @@ static int check_files(struct up *u, const struct strings *keys)
 	proxy_variables_apply(p);
 	config_hash_label_networks(p);
 	if (project_choose(p, keys, u->o.no_deps <= 0, &u->msg) < 0)
+		return ERR_INVALID;
+	if (project_jobs_choose(p, keys, u->one_off, &u->msg) < 0)
 		return ERR_INVALID;
 	if (project_check(p, 1, &u->msg) < 0)
 		return ERR_INVALID;
