@@ -33,6 +33,11 @@ static void free_for_zlib(void *context, void *memory)
 	mem_free(memory);
 }
 
+uint32_t gzip_crc32(uint32_t crc, struct slice bytes)
+{
+	return bytes.len ? (uint32_t)crc32_z(crc, (const Bytef *)bytes.data, bytes.len) : crc;
+}
+
 struct gzip *gzip_new(enum gzip_effort effort)
 {
 	struct gzip *g = mem_new(sizeof(*g));

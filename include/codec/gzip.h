@@ -20,6 +20,10 @@ void gzip_feed(struct gzip *g, struct slice data, int is_last, struct buf *out);
 /* While paused, the stream takes data as it is: for what is compressed already. */
 void gzip_pause(struct gzip *g, int is_paused, struct buf *out);
 
+/* Returns the format's CRC-32 of a stream that goes on with these bytes. crc: of all before them;
+ * at first 0. */
+uint32_t gzip_crc32(uint32_t crc, struct slice bytes);
+
 /* Reads a stream of one or more members. */
 struct gzip_reader;
 

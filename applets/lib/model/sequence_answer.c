@@ -16,6 +16,11 @@ static const struct field sequence_part_fields[] = {
 	ROW(sequence_part, volume, "Volume", FIELD_STRING, 0),
 	ROW(sequence_part, node_id, "NodeID", FIELD_STRING, OMIT),
 	ROW(sequence_part, staged, "Staged", FIELD_STRING, OMIT),
+	ROW(sequence_part, preferred, "Preferred", FIELD_STRING, OMIT),
+	ROW(sequence_part, constraints, "Constraints", FIELD_STRINGS, OMIT),
+	ROW(sequence_part, database, "Database", FIELD_STRING, OMIT),
+	ROW(sequence_part, is_unused, "Unused", FIELD_BOOL, OMIT),
+	ROW(sequence_part, other_user, "OtherUser", FIELD_STRING, OMIT),
 	{},
 };
 static const struct table sequence_part_table = { "SequencePart", sizeof(struct sequence_part),
@@ -48,3 +53,19 @@ static const struct field sequence_progress_fields[] = {
 };
 const struct table sequence_progress_table = { "SequenceProgress", sizeof(struct sequence_progress),
 					       TABLE_NO_EXTRA, sequence_progress_fields };
+
+static const struct field project_export_fields[] = {
+	ROW(project_export, volumes, "Volumes", FIELD_STRINGS, 0),
+	{},
+};
+const struct table project_export_table = { "ProjectExport", sizeof(struct project_export),
+					    TABLE_NO_EXTRA, project_export_fields };
+
+static const struct field project_secrets_fields[] = {
+	ROW(project_secrets, files, "Files", FIELD_LABELS, OMIT),
+	ROW(project_secrets, values, "Values", FIELD_LABELS, OMIT),
+	ROW(project_secrets, templates, "Templates", FIELD_STRINGS, OMIT),
+	{},
+};
+const struct table project_secrets_table = { "ProjectSecrets", sizeof(struct project_secrets),
+					     TABLE_NO_EXTRA, project_secrets_fields };

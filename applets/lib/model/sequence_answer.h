@@ -24,6 +24,14 @@ struct sequence_part {
 	const char *volume; /* the name of the volume or folder that gets the data */
 	const char *node_id; /* in a request, also a host's name; absent: the volume's home */
 	const char *staged; /* the id of its archive on that node; absent before the fetch */
+	/* For a volume without a home: the node to take if it fits, and what its service asks for. */
+	const char *preferred;
+	struct strings constraints;
+	/* The part is a dump for the service with this name, and the managers choose `volume`. */
+	const char *database;
+	/* In a plan: */
+	int is_unused; /* a dump takes the volume's place, or the volumes that of the dump */
+	const char *other_user; /* as in "project wiki", if another project uses the volume */
 };
 
 /* The body of POST /swarm/projects/NAME/data. */
@@ -49,6 +57,18 @@ struct sequence_progress {
 	struct data_origin *origin; /* with ?origin=1: the project's present settings */
 };
 
+/* The body of POST /swarm/projects/NAME/export. */
+struct project_export {
+	struct strings volumes; /* names of volumes, and paths of folders or files */
+};
+
+/* The answer of POST /swarm/projects/NAME/secrets. */
+struct project_secrets {
+	struct labels files, values; /* a secret's id -> its data in base64 */
+	struct strings templates; /* ids of those whose data is a template */
+};
+
+extern const struct table project_export_table, project_secrets_table;
 extern const struct table data_origin_table, sequence_request_table, sequence_plan_table;
 extern const struct table sequence_progress_table;
 #endif

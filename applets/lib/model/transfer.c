@@ -60,6 +60,7 @@ static const struct field message_fields[] = {
 	ROW(transfer_message, filled, "Filled", FIELD_STRINGS, OMIT),
 	ROW_TABLE(transfer_message, tracked, "Tracked", FIELD_LIST, OMIT, &tracked_folder_table),
 	ROW(transfer_message, deletes_files, "DeletesFiles", FIELD_BOOL, SINCE(8)),
+	ROW(transfer_message, is_dump, "Dump", FIELD_BOOL, SINCE(8)),
 	{ 0 },
 };
 const struct table transfer_message_table = {
@@ -347,6 +348,7 @@ static void carry_members(struct transfer *x, struct transfer_message *m, enum c
 		break;
 	case DETAILS_STAGE:
 		CARRY(as.stage.strip, strip);
+		CARRY(as.stage.is_dump, is_dump);
 		CARRY(as.stage.sources, sources);
 		break;
 	case DETAILS_RELEASE:

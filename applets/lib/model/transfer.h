@@ -19,6 +19,7 @@ struct restic_order;
 /* Followed by a generation. This name is no folder: its import brings back what the
  * first import after that generation has displaced, and deletes the present content. */
 #define ARCHIVE_FORMER ARCHIVE_FOLDER "before-"
+#define BACKUP_STAGED_DUMP "dump" /* the file in such a folder that has a database's dump */
 #define MOVE_FOLDER    "move." /* before a slot, in DATA/copies: a move to this node has begun */
 
 /* A node refuses each action on data whose mark or copy is newer than the transfer's generation. */
@@ -38,8 +39,9 @@ enum transfer_action {
 	TRANSFER_REMOVE, /* deletes the volume; reported like TRANSFER_RESTORE */
 	TRANSFER_KEEP, /* no job: services need `volumes` or images, so a prune spares them */
 	TRANSFER_LIST, /* never sent: the node's own job that lists its holdings */
-	/* These two come in struct session_exec, with one volume. */
-	TRANSFER_EXPORT, /* sends a tar archive of the volume, or of what `backup` fetches */
+	/* These two come in struct session_exec, with one volume; from level 8 on, an export may
+	 * have several. */
+	TRANSFER_EXPORT, /* sends a tar archive of the volumes, or of what `backup` fetches */
 	TRANSFER_STAGE, /* stores the input, a tar archive, as a copy in ARCHIVE_FOLDER */
 	TRANSFER_BACKUP, /* runs `backup` once */
 	/* Like TRANSFER_STAGE: the input is a release (release.h) for the project's own folder in
@@ -122,6 +124,7 @@ struct transfer_list {
 struct transfer_stage {
 	uint64_t strip; /* so many parts are removed from each path */
 	struct strings sources; /* a folder on the node that takes the input's place, or none */
+	bool is_dump; /* the input is no archive, but a dump for RESTIC_LOAD */
 };
 
 struct transfer_release {
@@ -222,6 +225,7 @@ struct transfer_message {
 	const char *image, *image_id, *config, *lent_key;
 	uint64_t level, generation, restores, step, every_ms, fence_ms, strip;
 	int is_trusted, is_second_copy, is_copied, is_final, is_move, may_reverse, deletes_files;
+	int is_dump;
 	struct strings volumes, images, sources, kept, filled;
 	struct list marks, members, tracked;
 	struct labels labels;

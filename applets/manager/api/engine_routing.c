@@ -409,12 +409,15 @@ static struct slice name_before_json(struct slice text)
 	return (struct slice){ text.data, slice_is(slice_skip(text, len), "/json") ? len : 0 };
 }
 
-/* Returns 1 for the inspection of an image: by its id, or on a manager also by its name. */
+/* Returns 1 for the inspection of an image: by its id, or on a manager also by its name. An export
+ * by the id counts, too. */
 static int inspects_nodes_image(struct arena *a, const struct state *state, struct slice path)
 {
 	struct slice parts[3];
 
 	if (http_path_match(path, "/nodes/{}/images/{}/json", parts) && is_full_id(parts[1]))
+		return 1;
+	if (http_path_match(path, "/nodes/{}/images/{}/get", parts) && is_full_id(parts[1]))
 		return 1;
 	if (!http_path_match(path, "/nodes/{}/images/{}/...", parts))
 		return 0;

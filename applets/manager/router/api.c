@@ -5,6 +5,7 @@
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/backups/backup_status.h"
 #include "applets/manager/api/backups/backups.h"
+#include "applets/manager/api/volumes/saved_project.h"
 #include "applets/manager/api/volumes/staged_parts.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/payload_versions.h"
@@ -92,6 +93,9 @@ static const struct route routes[] = {
 	{ "POST", "/swarm/projects/{}/move", project_move_post, API_CHANGE, "project move" },
 	{ "POST", "/swarm/projects/{}/home", project_move_post_home, API_CHANGE, "project home" },
 	{ "POST", "/swarm/projects/{}/data", staged_parts_put, API_CHANGE, "project load" },
+	{ "POST", "/swarm/projects/{}/export", saved_project_export, API_AGENTS, "project save" },
+	{ "POST", "/swarm/projects/{}/secrets", saved_project_secrets, API_AGENTS,
+	  "project secrets" },
 	{ "POST", "/swarm/projects/{}/files", projects_deliver, API_AGENTS, "project upload" },
 	{ "DELETE", "/swarm/projects/{}", projects_remove, API_CHANGE, "project rm" },
 	{ "GET", "/swarm/offsite", backup_status_read, API_AGENTS, NULL },

@@ -1,5 +1,6 @@
 /* The tables of `swarmbox compose`. Options have the names and meanings of Docker's Compose. */
 #include "applets/stack/compose/commands.h"
+#include "applets/stack/compose/archive/compose_archive.h"
 #include "applets/stack/compose/compose_move.h"
 #include "applets/stack/compose/disk_usage.h"
 #include "applets/stack/compose/project/removal_guard.h"
@@ -419,6 +420,26 @@ static const struct option move_rows[] = {
 	{ .name = NULL },
 };
 
+#define ARCHIVE(...) ROW_OF(archive_options, __VA_ARGS__)
+#define ARCHIVE_ROWS \
+	ARCHIVE(0, "exclude", LIST, "part", excluded, \
+		"Leave out a volume or folder, such as uploads or ./data"), \
+		ARCHIVE('q', "quiet", FLAG, NULL, quiet, "Do not show the progress")
+
+static const struct option save_rows[] = {
+	ARCHIVE('o', "output", STRING, "file", file, "Write to a file, not to standard output"),
+	ARCHIVE(0, "with-secrets", FLAG, NULL, with_secrets, "Also save the values of secrets"),
+	ARCHIVE_ROWS,
+	{ .name = NULL },
+};
+
+static const struct option load_rows[] = {
+	ARCHIVE('i', "input", STRING, "file", file, "Read from a file, not from standard input"),
+	ARCHIVE('y', "yes", FLAG, NULL, agrees, "Replace the project's data without asking"),
+	ARCHIVE_ROWS,
+	{ .name = NULL },
+};
+
 static const struct option df_rows[] = { ROWS_FORMAT, { .name = NULL } };
 
 static const struct option volumes_rows[] = { ROWS_FORMAT, ONLY_NAMES, { .name = NULL } };
@@ -514,6 +535,9 @@ const struct command compose_commands[] = {
 	{ VERB(kill, containers, compose_signal_kill, "Send a signal to the containers",
 	       "-s HUP web"),
 	  ANY_SERVICES },
+	{ VERB(load, archive, compose_load_run,
+	       "Create a project from an archive, or replace its data", "-i shop.tar"),
+	  .arguments = "" },
 	{ OF_SERVICES(logs, compose_logs_run, "Print the logs of services"), .example = "-f web" },
 	{ VERB(ls, ls, compose_ls_run, "List the projects", "--all"), .arguments = "", .shows = 1 },
 	{ VERB(move, move, compose_move_run, "Move the project and its data to another node", "h2"),
@@ -543,6 +567,9 @@ const struct command compose_commands[] = {
 	       "Run a command once, in a new container of a service", "--rm web ./migrate"),
 	  .arguments = "SERVICE [COMMAND] [ARG...]", .args_min = 1, .args_max = -1,
 	  .options_first = 1 },
+	{ VERB(save, archive, compose_save_run,
+	       "Write the project with all its data as a tar archive", "-o shop.tar"),
+	  .arguments = "" },
 	{ VERB(scale, up, compose_scale_run, "Set the replicas of services", "web=3"),
 	  .arguments = "SERVICE=NUMBER...", .args_min = 1, .args_max = -1 },
 	{ VERB(start, start_stop, compose_start_run, "Start stopped containers", "web"),

@@ -6,6 +6,7 @@
  *	up/		`up`; up.c has the order of its steps
  *	run/		`run`
  *	config/		`config`
+ *	archive/	`save` and `load`
  *
  * The commands share these:
  *
@@ -89,6 +90,14 @@ struct compose_edge {
 	/* From now on `take` gets our signals; but the third Ctrl-C ends this process. */
 	void (*pass_signals)(void);
 	const struct extractor *extract;
+	const struct cli_stream *archive; /* for `load`, beside cli->stream */
+	/* Makes the user's terminal the standard input, if there is one. */
+	void (*return_to_terminal)(void);
+	/* Creates a private, temporary folder. Returns NULL with msg. */
+	const char *(*make_scratch)(struct arena *a, struct errmsg *msg);
+	void (*remove_scratch)(const char *path);
+	/* The project's files are in such a folder: no task may mount them, and it is no checkout. */
+	bool has_unpacked_files;
 	struct slice input; /* private to project.c: the text of `-f -`, once it has been read */
 	struct cli plain; /* private to project.c: the functions that it has replaced */
 };

@@ -17,6 +17,7 @@
 #include "applets/lib/cli/terminal.h"
 #include "applets/lib/cli/terminal_context.h"
 #include "applets/lib/cli/terminal_ssh.h"
+#include "applets/lib/cli/terminal_stream.h"
 #include "applets/stack/compose/completion.h"
 #include "applets/lib/flags/ports.h"
 #include "base/timefmt.h"
@@ -265,6 +266,33 @@ static void pass_signals_to_guard(void)
 		sigaction(passed_signals[i], &how, NULL);
 }
 
+static void return_to_terminal(void)
+{
+	const int fd = open("/dev/tty", O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	dup2(fd, STDIN_FILENO);
+	close(fd);
+}
+
+static const char *make_scratch_folder(struct arena *a, struct errmsg *msg)
+{
+	const char *above = getenv("TMPDIR");
+	char *path = arena_printf(a, "%s/swarmbox-XXXXXX", above && *above == '/' ? above : "/tmp");
+
+	if (mkdtemp(path))
+		return path;
+	fail_with_errno(path, msg);
+	return NULL;
+}
+
+static void remove_scratch_folder(const char *path)
+{
+	if (dir_remove(path) < 0)
+		output_printf(OUTPUT_ERR, "warning: cannot remove %s: %s\n", path, strerror(errno));
+}
+
 static void print_compose_help(const struct applet *applet)
 {
 	struct buf commands, options;
@@ -415,6 +443,10 @@ int compose_main_over(const char *overriding, int argc, char **argv)
 		.pause = pause_after_interrupt,
 		.is_port_busy = is_host_port_busy,
 		.extract = &extract_to_disk,
+		.archive = &terminal_stream_second,
+		.return_to_terminal = return_to_terminal,
+		.make_scratch = make_scratch_folder,
+		.remove_scratch = remove_scratch_folder,
 		.guard = set_process_guard,
 		.pass_signals = pass_signals_to_guard,
 	};

@@ -54,12 +54,13 @@ int sequence_check(struct sequence *s, struct errmsg *msg)
 		err = json_parse(s->cli->arena, answer.body, &json, msg);
 	if (err < 0)
 		return err;
-	answer_decode(s->cli->arena, &sequence_plan_table, json, &s->plan);
+	if (model_decode_answer(s->cli->arena, &sequence_plan_table, json, &s->plan, msg) < 0)
+		return ERR_CORRUPT;
 	if (s->plan.parts.count != s->request.parts.count)
 		return errmsg_set(msg, ERR_CORRUPT, "the managers have not checked all parts");
 	for (uint32_t i = 0; i < s->plan.parts.count; i++)
-		LIST_AT(&s->request.parts, struct sequence_part, i)->node_id =
-			LIST_AT(&s->plan.parts, struct sequence_part, i)->node_id;
+		*LIST_AT(&s->request.parts, struct sequence_part, i) =
+			*LIST_AT(&s->plan.parts, struct sequence_part, i);
 	return 0;
 }
 
@@ -69,15 +70,20 @@ static void print_lines(struct cli *cli, const char *kind, const struct strings 
 		cli_printf(cli, CLI_ERR, "%s: %s\n", kind, lines->items[i]);
 }
 
-int sequence_ask(struct sequence *s, bool has_yes, struct errmsg *msg)
+void sequence_tell(const struct sequence *s)
 {
-	const bool has_warnings = s->plan.shared.count || s->plan.risks.count;
-
 	print_lines(s->cli, "note", &s->plan.notes);
 	print_lines(s->cli, "warning", &s->plan.shared);
 	print_lines(s->cli, "warning", &s->plan.risks);
-	const int err = cli_require_consent(s->cli, has_warnings ? "replacing that data" : nullptr,
-					    has_yes, msg);
+}
+
+int sequence_ask(struct sequence *s, const char *step, bool has_yes, struct errmsg *msg)
+{
+	const bool has_warnings = s->plan.shared.count || s->plan.risks.count;
+
+	sequence_tell(s);
+	const int err = cli_require_consent(
+		s->cli, !step && has_warnings ? "replacing that data" : step, has_yes, msg);
 
 	s->has_consent = err == 0 && has_warnings;
 	return err;
@@ -86,9 +92,11 @@ int sequence_ask(struct sequence *s, bool has_yes, struct errmsg *msg)
 int sequence_fetch(struct sequence *s, struct sequence_part *part,
 		   struct volume_tar_exchange *input, struct errmsg *msg)
 {
-	input->title = part->volume;
-	input->path = cli_path(s->cli->arena, "/swarm/volumes/%s/stage?node=%s", part->volume,
-			       part->node_id);
+	struct arena *a = s->cli->arena;
+
+	input->path = cli_path(a, "/swarm/volumes/%s/stage?node=%s&dump=%s",
+			       cli_path(a, "%s", part->volume), part->node_id,
+			       part->database ? "1" : "0");
 	const int err = volume_tar_exchange(s->cli, input, msg);
 
 	part->staged = input->id;
@@ -109,7 +117,7 @@ static int look_at_swap(void *context, struct arena *a, struct errmsg *msg)
 	answer_decode(a, &sequence_progress_table, json, &progress);
 	if (progress.is_running)
 		return 0;
-	return *progress.err ? errmsg_set(msg, ERR_IO, "%s", progress.err) : 1;
+	return slice_of(progress.err).len ? errmsg_set(msg, ERR_IO, "%s", progress.err) : 1;
 }
 
 int sequence_swap(struct sequence *s, struct errmsg *msg)

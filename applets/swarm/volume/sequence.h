@@ -25,8 +25,8 @@
  * peer likewise (move_client.h). A command with a stream of several parts calls:
  *
  *	sequence_check      once, with all parts
- *	sequence_ask        unless it wants to refuse what is shared
- *	sequence_fetch      for each part, in the order of the stream
+ *	sequence_ask        after it has refused the parts that other projects use
+ *	sequence_fetch      for each part that is used, in the order of the stream
  *	sequence_swap       once, when the whole stream has proved to be sound
  *	sequence_judge
  *
@@ -52,13 +52,18 @@ struct sequence {
  * (data_origin_table) and later given as request.origin. */
 [[nodiscard]] int sequence_read_origin(struct cli *cli, const char *project,
 				       struct data_origin *out, struct errmsg *msg);
-/* Lets the managers check all parts, and gives each part its node. Changes nothing. */
+/* Lets the managers check all parts, and gives each part its node and their verdict. Changes
+ * nothing. */
 [[nodiscard]] int sequence_check(struct sequence *s, struct errmsg *msg);
-/* Prints the plan's notes and warnings, and asks if it has warnings. ERR_DENIED without consent. */
-[[nodiscard]] int sequence_ask(struct sequence *s, bool has_yes, struct errmsg *msg);
+/* Prints the plan's notes and warnings. */
+void sequence_tell(const struct sequence *s);
+/* The same, and asks if the plan has warnings, or if there is a step as for cli_require_consent.
+ * ERR_DENIED without consent. */
+[[nodiscard]] int sequence_ask(struct sequence *s, const char *step, bool has_yes,
+			       struct errmsg *msg);
 /* Lets the node check the target of one part, and sends it that part as a tar archive. The caller
- * sets `read`, `context`, `size` and `is_quiet` of the input. Changes nothing: the node discards
- * the part 10 minutes after its last fetch, unless sequence_swap follows. */
+ * sets `title`, `read`, `context`, `size` and `is_quiet` of the input. Changes nothing: the node
+ * discards the part 10 minutes after its last fetch, unless sequence_swap follows. */
 [[nodiscard]] int sequence_fetch(struct sequence *s, struct sequence_part *part,
 				 struct volume_tar_exchange *input, struct errmsg *msg);
 /* Has the managers stop the services, swap all parts and start the services, and waits for that.

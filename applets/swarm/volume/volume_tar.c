@@ -157,6 +157,7 @@ static int send_whole_input(struct archive_run *x, struct slice first_line)
 static int take_first_line(struct archive_run *x, struct slice line)
 {
 	struct arena *a = x->cli->arena;
+	const bool fetches = x->exchange && !x->exchange->captures;
 	const struct json *first = NULL;
 	int err = cli_parse_shown(a, arena_copy(a, line), &first, &x->why);
 
@@ -167,7 +168,7 @@ static int take_first_line(struct archive_run *x, struct slice line)
 	x->host = json_text(a, first, "Host");
 	tell_stage(x, arena_printf(a, "%s %s",
 				   x->imports  ? "sending to" :
-				   x->exchange ? "fetching on" :
+				   fetches     ? "fetching on" :
 						 "capturing on",
 				   x->host));
 	return x->imports && !x->is_copy ? send_whole_input(x, line) : 0;
@@ -203,7 +204,9 @@ static int take_archive_line(struct archive_run *x, struct arena *a, struct slic
 		return err;
 	if (output.err)
 		return errmsg_set(&x->why, ERR_IO, "%s: %s", x->host, output.err);
-	x->has_ended = output.exit_code && *output.exit_code == 0;
+	if (output.exit_code && *output.exit_code != 0)
+		return errmsg_set(&x->why, ERR_IO, "it has exited with %jd", *output.exit_code);
+	x->has_ended = output.exit_code != NULL;
 	buf_reset(&x->bytes);
 	if (base64_decode(slice_of(output.data), &x->bytes) < 0)
 		return errmsg_set(&x->why, ERR_CORRUPT, "%s: the answer is not base64", x->host);

@@ -31,6 +31,7 @@ struct volume_tar_exchange {
 	struct buf *output; /* gets the job's; may be NULL */
 	/* In place of `read` and `output`: the job has no input, and this takes its output. */
 	int (*write)(void *context, struct slice bytes, struct errmsg *msg);
+	bool captures; /* with `write`: the output is that of volumes, and not of a backup */
 	const char *id, *node_id; /* results: of the job, and where it has run */
 };
 

@@ -17,6 +17,16 @@ struct archive_job {
 	struct strings writers; /* ids of the tasks that ran when the job began */
 };
 
+/* Only an export may have several. */
+static bool has_valid_volumes(const struct transfer *x)
+{
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		if (!persistent_name_is_valid(x->volumes.items[i]))
+			return false;
+	}
+	return x->volumes.count == 1 || (x->volumes.count && x->action == TRANSFER_EXPORT);
+}
+
 struct archive_job *archives_new(const struct session_exec *order)
 {
 	const struct transfer ordered = transfer_from_message(order->archive);
@@ -27,8 +37,7 @@ struct archive_job *archives_new(const struct session_exec *order)
 	     x->action != TRANSFER_RELEASE && x->action != TRANSFER_DISCARD) ||
 	    !name_is_valid(slice_of(order->id)))
 		return NULL;
-	if (x->backup ? x->action != TRANSFER_EXPORT || x->volumes.count :
-			x->volumes.count != 1 || !persistent_name_is_valid(x->volumes.items[0]))
+	if (x->backup ? x->action != TRANSFER_EXPORT || x->volumes.count : !has_valid_volumes(x))
 		return NULL;
 	j = mem_new(sizeof(*j));
 	arena_init(&j->arena);

@@ -10,6 +10,7 @@
  */
 #include "applets/daemon/transfer/archives/tar_jobs.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -169,16 +170,18 @@ static void send_idle_entry(void *context, const struct volume_file *f)
 }
 
 /* A container may start meanwhile. The archive gets its end only if nothing has changed. */
-static void pass_idle_folder(struct peer_connection *peer, struct tar_tree *tree, const char *name,
-			     const char *root)
+static void pass_idle_folders(struct peer_connection *peer, struct tar_tree *tree,
+			      const struct strings *names, const char *const *roots)
 {
 	struct idle_export x = { .peer = peer, .sent.job = peer->job, .tree = tree };
 	struct fingerprints after = { .job = peer->job };
 
 	tar_walk_init(&x.walk);
 	buf_init(&x.out, OUTPUT_MAX);
-	volume_reader_walk(peer->job, name, root, send_idle_entry, &x);
-	volume_reader_walk(peer->job, name, root, add_fingerprint, &after);
+	for (uint32_t i = 0; i < names->count; i++)
+		volume_reader_walk(peer->job, names->items[i], roots[i], send_idle_entry, &x);
+	for (uint32_t i = 0; i < names->count; i++)
+		volume_reader_walk(peer->job, names->items[i], roots[i], add_fingerprint, &after);
 	if (after.sum != x.sent.sum)
 		refuse_changed_volume();
 	tar_write_end(&x.out);
@@ -187,14 +190,32 @@ static void pass_idle_folder(struct peer_connection *peer, struct tar_tree *tree
 	tar_walk_done(&x.walk);
 }
 
-static void send_idle_volume(struct capture *capture, struct peer_connection *peer,
-			     const char *name)
+static void pass_idle_folder(struct peer_connection *peer, struct tar_tree *tree, const char *name,
+			     const char *root)
+{
+	pass_idle_folders(peer, tree, &(struct strings){ &name, 1 }, &root);
+}
+
+/* A client tells the volumes apart by their order, so none may be missing. */
+static const char **require_roots(struct capture *capture)
+{
+	const struct strings *names = &capture->job->order.what->volumes;
+	const char **roots = capture_roots(capture);
+
+	for (uint32_t i = 0; i < names->count; i++) {
+		if (!roots[i])
+			job_fail(ERR_IO, "%s does not exist", names->items[i]);
+	}
+	return roots;
+}
+
+static void send_idle_volumes(struct capture *capture, struct peer_connection *peer)
 {
 	rights_capture(capture->volumes);
-	const char *root = capture_roots(capture)[0];
+	const char **roots = require_roots(capture);
 
 	rights_stream(capture->volumes);
-	pass_idle_folder(peer, NULL, name, root);
+	pass_idle_folders(peer, NULL, &capture->job->order.what->volumes, roots);
 }
 
 void tar_jobs_send_folder(struct peer_connection *peer, const char *folder)
@@ -206,12 +227,11 @@ void tar_jobs_send_folder(struct peer_connection *peer, const char *folder)
 void tar_jobs_export(struct capture *capture, struct peer_connection *peer)
 {
 	struct job *job = capture->job;
-	const char *name = job->order.what->volumes.items[0];
 
 	limit_stalls(peer);
 	job_volumes_find(capture->volumes);
 	if (!capture_find_writers(capture)) {
-		send_idle_volume(capture, peer, name);
+		send_idle_volumes(capture, peer);
 		return;
 	}
 	job_enter_copies(job);
@@ -219,6 +239,7 @@ void tar_jobs_export(struct capture *capture, struct peer_connection *peer)
 	struct slice manifest = blocks_open(capture->blocks);
 
 	rights_capture(capture->volumes);
+	(void)require_roots(capture); /* the capture finds them again */
 	manifest = capture_volumes(capture, manifest);
 	rights_move_blocks(job);
 	send_tar_archive(peer, capture->blocks, manifest);
@@ -317,6 +338,32 @@ static struct slice store_tar_block(void *context, struct slice block)
 	return blocks_add(blocks, block);
 }
 
+/* Leaves the slot as the fetch of a backup's dump does: beside the dump, it has a copy without
+ * files, whose import empties a volume. */
+static void stage_dump(struct peer_connection *peer, struct blocks *blocks)
+{
+	static char bytes[PIECE_BYTES];
+	struct buf manifest;
+	ssize_t n;
+
+	rights_move_blocks(peer->job);
+	(void)blocks_open(blocks); /* the folder is new */
+	const int fd = job_check(open(BACKUP_STAGED_DUMP, O_WRONLY | O_CREAT, 0600), "the dump");
+
+	while ((n = read(peer->fd, bytes, sizeof(bytes))) > 0) {
+		blocks_require_room(blocks, SLICE(""), (uint64_t)n);
+		if (write(fd, bytes, (size_t)n) != n)
+			job_fail(ERR_FULL, "the dump cannot be written: make room on the disk");
+	}
+	if (n < 0)
+		lose_client();
+	job_check(fsync(fd) | close(fd), "the dump");
+	buf_init(&manifest, MANIFEST_HEAD);
+	buf_add_uint(&manifest, MANIFEST_HEAD, ARCHIVE_GENERATION);
+	blocks_commit(blocks, buf_slice(&manifest));
+	buf_done(&manifest);
+}
+
 void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 		    struct blocks *blocks)
 {
@@ -337,6 +384,10 @@ void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 	limit_stalls(peer);
 	obstacles_require_place(volumes, config.volume);
 	blocks_enter(blocks);
+	if (stage->is_dump) {
+		stage_dump(peer, blocks);
+		return;
+	}
 	job_volumes_find(volumes);
 	const struct failover_room *room =
 		volumes->items->device ? nullptr : failover_room_measure(volumes);

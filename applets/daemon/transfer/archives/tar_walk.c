@@ -61,6 +61,11 @@ int tar_walk_next(struct tar_walk *w, const struct manifest_entry *e, struct buf
 	struct slice rest = e->attributes, name, value;
 	struct arena values;
 
+	/* No hard link leads into an earlier volume. */
+	if (!depth) {
+		append_map_done(&w->links);
+		w->links = (struct append_map){ 0 };
+	}
 	w->path.len = depth ? w->ends[depth - 1] : 0;
 	buf_add_slice(&w->path, name_in_archive(e));
 	buf_add(&w->path, "/", S_ISDIR(n[ENTRY_MODE]));

@@ -1,6 +1,7 @@
 /* tar_walk.h - turns the entries of a volume's manifest into those of a tar archive. Pure.
  *
- * Paths begin with "./", as after `tar -C FOLDER -cf FILE .`.
+ * Paths begin with "./", as after `tar -C FOLDER -cf FILE .`. Several volumes follow each other:
+ * each begins with the entry "./", or is a single file, whose name has no slash.
  */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_ARCHIVES_TAR_WALK_H
 #define SB_APPLETS_DAEMON_TRANSFER_ARCHIVES_TAR_WALK_H

@@ -42,5 +42,4 @@ const char *backup_restore_test_folder(struct job *job, const struct transfer *x
 /* Returns the engine's description of the task's container, or NULL. */
 const struct json *backup_load_inspect(struct job *job, const char *task_id);
 
-#define BACKUP_STAGED_DUMP "dump" /* the file in a slot's folder */
 #endif

@@ -7,6 +7,7 @@
 #include "applets/manager/mounts/holder.h"
 #include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/project.h"
+#include "applets/lib/model/sequence_answer.h"
 
 enum { STRIP_MAX = 64 };
 
@@ -68,17 +69,27 @@ static enum api_outcome begin_archive(struct call *c, const char *node_id, struc
 	return exec_archive(c, state_node(c->turn->state, node_id), x);
 }
 
+bool archive_may_read(struct call *c, const struct volume *v, const char *node_id,
+		      const char *way_out)
+{
+	const struct volume_holder *h = volume_holder(v, node_id);
+
+	if (check_archive_node(c, v, node_id, way_out) < 0)
+		return false;
+	if (!h || h->standing != HOLDER_HOME || !v->arrival)
+		return true;
+	fail(c, 409, "volume %s is getting its content: try again afterwards", c->ref);
+	return false;
+}
+
 enum api_outcome archive_export(struct call *c)
 {
 	const struct volume *v = volumes_find(c);
 	const char *node_id = v ? choose_archive_node(c, v, query_text(c, "node")) : NULL;
 	const struct volume_holder *h = volume_holder(v, node_id);
 
-	if (!node_id || check_archive_node(c, v, node_id, "bring it back, or use --node HOST") < 0)
+	if (!node_id || !archive_may_read(c, v, node_id, "bring it back, or use --node HOST"))
 		return API_REPLIED;
-	if (h && h->standing == HOLDER_HOME && v->arrival)
-		return fail(c, 409, "volume %s is getting its content: try again afterwards",
-			    c->ref);
 	if (h && volume_is_missing(h) && !*query_text(c, "node"))
 		return fail(c, 409, "the host of volume %s %s: --node HOST exports what is there",
 			    c->ref, h->err);
@@ -151,6 +162,9 @@ enum api_outcome archive_stage(struct call *c)
 	if (*from && persistent_path(from) != from)
 		return fail(c, 400, "from: give an absolute path");
 	x.as.stage.sources = (struct strings){ &from, *from != '\0' };
+	x.as.stage.is_dump = http_query_bool(c->query, "dump");
+	if (x.as.stage.is_dump && node_query_level(c->turn->state, node_id) < SEQUENCE_LEVEL)
+		return fail(c, 409, "a dump needs level %d: run 'swarmbox upgrade'", SEQUENCE_LEVEL);
 	return begin_archive(c, node_id, &x);
 }
 

@@ -15,11 +15,16 @@
 const char *archive_choose_import_node(struct call *c, const char *named);
 /* Returns the node's folder of the staged archive with that id. */
 const char *archive_find_staged(struct call *c, const char *staged);
+/* Returns true if that node can export the volume c->ref; else replies with an error. v may be
+ * NULL. way_out: the advice for a node that is away. */
+[[nodiscard]] bool archive_may_read(struct call *c, const struct volume *v, const char *node_id,
+				    const char *way_out);
 
 /* POST /swarm/volumes/NAME/export */
 [[nodiscard]] enum api_outcome archive_export(struct call *c);
 /* POST /swarm/volumes/NAME/stage, also with ?strip: the node stores the input as a copy, or
- * with ?from that folder of its own. Changes neither the volume nor the swarm's state. */
+ * with ?from that folder of its own. With ?dump=1, the input is a database's dump. Changes neither
+ * the volume nor the swarm's state. */
 [[nodiscard]] enum api_outcome archive_stage(struct call *c);
 /* POST /swarm/volumes/NAME/import?staged=ID: stores the request to replace the volume's content by
  * that copy. */

@@ -2,11 +2,18 @@
  * again. */
 #include "applets/manager/api/volumes/staged_parts.h"
 #include "applets/manager/api/backups/restore_notes.h"
+#include "applets/manager/api/scope.h"
 #include "applets/manager/api/volumes/archive.h"
 #include "applets/manager/backups/backup_loop.h"
 #include "applets/manager/backups/coverage.h"
+#include "applets/manager/backups/dumps.h"
 #include "applets/manager/backups/restore_sharers.h"
 #include "applets/manager/backups/saved_settings.h"
+#include "applets/manager/mounts/bind_volume.h"
+#include "applets/manager/placement/constraint.h"
+#include "applets/manager/placement/node_query.h"
+#include "applets/manager/state/mounted.h"
+#include "applets/lib/model/project.h"
 
 enum { PARTS_MAX = 500 }; /* all requests lie in one object */
 
@@ -32,6 +39,8 @@ enum api_outcome staged_parts_read(struct call *c)
 					    .err = r ? r->restore_err : nullptr };
 	struct data_origin origin;
 
+	if (scope_check(c, c->ref) < 0)
+		return API_REPLIED;
 	if (http_query_bool(c->query, "origin")) {
 		const struct list services =
 			coverage_services(c->turn->arena, s, name_repository(c));
@@ -43,6 +52,109 @@ enum api_outcome staged_parts_read(struct call *c)
 	return send_answer(c, &sequence_progress_table, &answer);
 }
 
+/* ---- dumps ---- */
+
+/* Returns the volumes whose place the part's dump takes; none if their files will do. They do
+ * unless they would bring another project's passwords. */
+static struct strings list_emptied(struct call *c, const struct sequence_request *request,
+				   const struct sequence_part *dump)
+{
+	struct arena *a = c->turn->arena;
+	const struct state *s = c->turn->state;
+	const struct service *db = state_find_name(s, OBJECT_SERVICE, dump->database);
+
+	if (!db || !request->origin || !dumps_can_load(db) ||
+	    strcmp(coverage_repository(a, db), name_repository(c)) != 0)
+		return (struct strings){};
+	/* The order for a load is completed from the settings of the backups. */
+	if (!repository_plan(s))
+		return (struct strings){};
+	const struct strings emptied = dumps_emptied(a, s, db);
+	const struct settings_comparison both = { a, s, *request->origin, c->ref,
+						  .services = { (void *)&db, 1 } };
+
+	return saved_settings_find_risks(&both, &emptied).count ? emptied : (struct strings){};
+}
+
+/* Marks either a dump or its volumes as unused. */
+static void choose_database_way(struct call *c, const struct sequence_request *request,
+				struct sequence_part *dump)
+{
+	const struct strings emptied = list_emptied(c, request, dump);
+	struct sequence_part *all = request->parts.items;
+
+	dump->is_unused = !emptied.count;
+	dump->volume = emptied.count ? emptied.items[0] : nullptr;
+	for (struct sequence_part *part = all; part < all + request->parts.count; part++) {
+		if (!part->database && part->volume && strings_have(&emptied, part->volume))
+			part->is_unused = true;
+	}
+}
+
+/* ---- the check of one part ---- */
+
+static bool fits_part(const struct state *s, const struct sequence_part *part, const struct node *n)
+{
+	return node_query_is_open(n) &&
+	       constraints_match(s, &(struct placement){ .constraints = part->constraints }, n);
+}
+
+/* Returns the part's node; "" stands for the home of its volume. */
+static const char *choose_node(const struct call *c, const struct sequence_part *part)
+{
+	const struct state *s = c->turn->state;
+
+	if (part->node_id)
+		return part->node_id;
+	if (volume_source(state_volume(s, c->ref)))
+		return "";
+	if (part->preferred && fits_part(s, part, state_node(s, part->preferred)))
+		return part->preferred;
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (fits_part(s, part, n))
+			return n->meta.id;
+	}
+	return "";
+}
+
+/* A path of another host is another folder. */
+static bool binds_path(struct call *c, const struct service *s, const struct sequence_part *part)
+{
+	struct arena *a = c->turn->arena;
+	const char *path = bind_volume_path(a, c->turn->state, nullptr, part->volume);
+	const struct task first = mounted_slot_task(s, 1);
+	const struct task *last = coverage_task(c->turn->state, s, 0);
+
+	if (last && !s->spec.mode.global && strcmp(last->node_id, part->node_id) != 0)
+		return false;
+	return path && bind_volume_has_path(a, c->turn->state, &first, path);
+}
+
+/* Returns another project or service that uses the part's volume, or NULL. A project that is down
+ * counts if it wrote last. */
+static const char *find_other_user(struct call *c, const struct sequence_part *part)
+{
+	struct arena *a = c->turn->arena;
+	const struct volume *v = state_volume(c->turn->state, part->volume);
+
+	if (v && v->project && strcmp(v->project, c->ref) != 0)
+		return arena_printf(a, "project %s", v->project);
+	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const char *stack = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
+
+		if (!s->spec.task_template.container_spec || slice_is(slice_of(stack), c->ref) ||
+		    offsite_is_restore_test(s->spec.name))
+			continue;
+		if (mounted_by_service(a, s, part->volume, nullptr) || binds_path(c, s, part))
+			return stack ? arena_printf(a, "project %s", stack) :
+				       arena_printf(a, "service %s", s->spec.name);
+	}
+	return nullptr;
+}
+
 /* Gives the part its node, and adds its request to r. Returns false after replying with an
  * error. */
 static bool request_part(struct call *c, struct sequence_part *part, struct repository *r)
@@ -51,22 +163,55 @@ static bool request_part(struct call *c, struct sequence_part *part, struct repo
 	const bool is_trial = http_query_bool(c->query, "try");
 
 	c->ref = part->volume ? part->volume : "";
-	part->node_id = archive_choose_import_node(c, part->node_id ? part->node_id : "");
+	part->node_id = archive_choose_import_node(c, choose_node(c, part));
 	c->ref = project;
 	if (!part->node_id)
 		return false;
-	if (repository_find_request(r, RESTIC_VOLUME, part->volume)) {
-		fail(c, 400, "two parts are meant for %s", part->volume);
+	const struct restic_part wanted = { part->database ? RESTIC_DUMP : RESTIC_VOLUME,
+					    .name = part->database ? part->database : part->volume };
+
+	if (repository_find_request(r, wanted.kind, wanted.name)) {
+		fail(c, 400, "two parts are meant for %s", wanted.name);
+		return false;
+	}
+	part->other_user = find_other_user(c, part);
+	if (part->other_user && !is_trial) {
+		fail(c, 409, "%s is shared with %s, so nothing has changed", part->volume,
+		     part->other_user);
 		return false;
 	}
 	struct restore_request *w = repository_request(
-		c->turn->arena, r, &(struct restic_part){ RESTIC_VOLUME, .name = part->volume },
+		c->turn->arena, r, &wanted,
 		&(struct offsite_snapshot){ staged, .node_id = part->node_id });
 
 	w->stage = OFFSITE_STAGED;
 	w->folder = is_trial ? "" : archive_find_staged(c, staged);
 	return w->folder != nullptr;
 }
+
+/* Returns false after replying with an error. */
+static bool request_parts(struct call *c, const struct sequence_request *request,
+			  struct repository *r)
+{
+	struct sequence_part *all = request->parts.items, *end = all + request->parts.count;
+
+	for (struct sequence_part *part = all; part < end; part++) {
+		if (part->database)
+			choose_database_way(c, request, part);
+	}
+	for (struct sequence_part *part = all; part < end; part++) {
+		/* The client has fetched what an earlier answer has chosen. */
+		if (!http_query_bool(c->query, "try") && part->is_unused == !!part->staged) {
+			fail(c, 409, "a part is missing, or the project has changed: try again");
+			return false;
+		}
+		if (!part->is_unused && !request_part(c, part, r))
+			return false;
+	}
+	return true;
+}
+
+/* ---- the whole request ---- */
 
 /* r: with the request of each part. */
 static struct sequence_plan describe_plan(struct call *c, const struct sequence_request *request,
@@ -96,9 +241,14 @@ static struct sequence_plan describe_plan(struct call *c, const struct sequence_
 		return plan;
 	const struct settings_comparison both = { a, s, *request->origin, c->ref,
 						  coverage_services(a, s, r->name) };
+	struct strings files = {};
 
+	for (uint32_t i = 0; i < volumes.count; i++) {
+		if (repository_find_request(r, RESTIC_VOLUME, volumes.items[i]))
+			files = strings_with(a, &files, volumes.items[i]);
+	}
 	plan.notes = saved_settings_explain(&both);
-	plan.risks = saved_settings_find_risks(&both, &volumes);
+	plan.risks = saved_settings_find_risks(&both, &files);
 	return plan;
 }
 
@@ -109,6 +259,8 @@ enum api_outcome staged_parts_put(struct call *c)
 	struct sequence_request request;
 	struct errmsg msg = { "" };
 
+	if (scope_check(c, c->ref) < 0)
+		return API_REPLIED;
 	if (state_level(c->turn->state) < SEQUENCE_LEVEL)
 		return fail(c, 409, "loading a project needs level %d: upgrade all managers first",
 			    SEQUENCE_LEVEL);
@@ -121,10 +273,8 @@ enum api_outcome staged_parts_put(struct call *c)
 	if (repository_has_restore(r))
 		return fail(c, 409, "project %s is getting other data: try again afterwards",
 			    c->ref);
-	for (uint32_t i = 0; i < request.parts.count; i++) {
-		if (!request_part(c, LIST_AT(&request.parts, struct sequence_part, i), r))
-			return API_REPLIED;
-	}
+	if (!request_parts(c, &request, r))
+		return API_REPLIED;
 	const struct sequence_plan plan = describe_plan(c, &request, r);
 	const struct strings *questions = plan.shared.count ? &plan.shared : &plan.risks;
 

@@ -69,12 +69,14 @@ static void describe_checkout(struct release_plan *r)
 	struct cli *cli = p->cli;
 
 	r->here = own_checkout_describe(p, &r->checkout);
-	if (r->here.computer)
-		r->next.computer = r->here.computer;
-	r->next.checkout = p->folder;
-	r->next.remote = r->checkout.remote ? r->checkout.remote : r->stored.remote;
 	r->next.images = (struct strings){ 0 };
-	r->next.checkouts = own_checkout_add(cli->arena, &r->stored, &r->here);
+	if (!p->edge->has_unpacked_files) {
+		if (r->here.computer)
+			r->next.computer = r->here.computer;
+		r->next.checkout = p->folder;
+		r->next.remote = r->checkout.remote ? r->checkout.remote : r->stored.remote;
+		r->next.checkouts = own_checkout_add(cli->arena, &r->stored, &r->here);
+	}
 	struct slice files = slice_of(p->files);
 	struct tar_entry e;
 

@@ -147,6 +147,7 @@ static int compare_with_swarm(struct up *u, const struct strings *keys)
 		return ERR_INVALID;
 	if (project_find_host(p->cli, &u->host, &u->msg) < 0)
 		return ERR_INVALID;
+	u->host.is_here &= !p->edge->has_unpacked_files;
 	if (service_groups_find_outside(p, &u->msg) < 0)
 		return ERR_INVALID;
 	if (recreation_choose(u, keys) < 0)

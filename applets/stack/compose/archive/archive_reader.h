@@ -1,0 +1,47 @@
+/* archive_reader.h - reads what archive_writer.h has written, in constant memory. Pure.
+ *
+ * Nothing in an archive is trusted, and only its last bytes prove that it is sound. So a caller
+ * changes nothing before archive_reader_finish has succeeded.
+ *
+ * The reader always stands at an entry or a piece of data that the caller has yet to take. Each
+ * function returns an error with msg if it fails; after that, only archive_reader_done works.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_ARCHIVE_ARCHIVE_READER_H
+#define SB_APPLETS_STACK_COMPOSE_ARCHIVE_ARCHIVE_READER_H
+#include "applets/lib/cli/extract.h"
+#include "applets/stack/compose/archive/archive_writer.h"
+
+struct archive_reader {
+	struct archive_index index; /* read */
+	/* private: */
+	int (*read)(size_t max, struct slice *bytes, struct errmsg *msg);
+	struct tar_reader tar;
+	struct slice input;
+	enum { ARCHIVE_AT_ENTRY, ARCHIVE_AT_DATA, ARCHIVE_AT_CHECKSUM } place;
+	uint32_t checksum;
+	uint32_t begun; /* number of parts */
+	uint64_t filled_bytes, file_bytes; /* of the last entry */
+	struct buf path, link;
+};
+
+/* Reads the index into a. `read` is as in lib/cli/stream.h. Call archive_reader_done in any case. */
+[[nodiscard]] int archive_reader_open(struct archive_reader *r, struct arena *a,
+				      int (*read)(size_t, struct slice *, struct errmsg *),
+				      struct errmsg *msg);
+void archive_reader_done(struct archive_reader *r);
+/* Passes all that precedes the images and the data to an open extractor: the compose file, secrets,
+ * configs and release files. It also creates the parts that are single files, without content. */
+[[nodiscard]] int archive_reader_extract(struct archive_reader *r, const struct extractor *to,
+					 struct errmsg *msg);
+/* Skips all before that part of the index. */
+[[nodiscard]] int archive_reader_seek(struct archive_reader *r, const struct archive_part *part,
+				      struct errmsg *msg);
+/* Appends more of the part to `out`, as a tar archive without an end. top: the name that takes the
+ * place of the part's path, such as "."; NULL: appends only its files' contents. Returns 1 once
+ * `out` has at least bytes_min, or 0 after the part's last byte. */
+[[nodiscard]] int archive_reader_pack(struct archive_reader *r, const struct archive_part *part,
+				      const char *top, struct buf *out, size_t bytes_min,
+				      struct errmsg *msg);
+/* Skips the rest, and compares the checksum. */
+[[nodiscard]] int archive_reader_finish(struct archive_reader *r, struct errmsg *msg);
+#endif

@@ -1,0 +1,55 @@
+/* archive_writer.h - writes a project's archive as a stream, in constant memory. Pure.
+ *
+ * The index comes first, then files that belong to no part, then the parts in the index's order,
+ * and last a checksum of all that. A part arrives as a tar archive of its own, from a node or an
+ * engine; its entries get the part's path in front of their names.
+ *
+ * Each function with a msg returns 0, or an error with msg.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_ARCHIVE_ARCHIVE_WRITER_H
+#define SB_APPLETS_STACK_COMPOSE_ARCHIVE_ARCHIVE_WRITER_H
+#include "applets/lib/model/archive_index.h"
+#include "codec/tar.h"
+
+#define ARCHIVE_INDEX_FILE    "swarmbox.json"
+#define ARCHIVE_COMPOSE_FILE  "compose.yaml"
+#define ARCHIVE_CHECKSUM_FILE "checksum"
+#define ARCHIVE_FILES	      "files" /* the project's directory */
+
+enum { ARCHIVE_CHECKSUM_LEN = 9 }; /* eight hexadecimal digits, and a line break */
+
+struct archive_writer {
+	uint64_t written_bytes; /* read */
+	/* private: */
+	int (*write)(struct slice bytes, struct errmsg *msg);
+	const struct archive_index *index;
+	struct buf out, path, link;
+	uint32_t checksum;
+	uint32_t begun, wanted; /* numbers of parts: so far, and after the present source */
+	struct tar_reader source;
+	uint64_t file_bytes, left_bytes; /* of the last entry: its size, and what it still lacks */
+	bool omits_entry;
+};
+
+/* Borrows the index, and writes nothing. */
+void archive_writer_init(struct archive_writer *w, const struct archive_index *index,
+			 int (*write)(struct slice bytes, struct errmsg *msg));
+void archive_writer_done(struct archive_writer *w);
+/* Adds a small file or a folder. The caller sets the entry's kind, path, mode and owner. */
+[[nodiscard]] int archive_writer_add(struct archive_writer *w, struct tar_entry e,
+				     struct slice content, struct errmsg *msg);
+[[nodiscard]] int archive_writer_add_index(struct archive_writer *w, struct errmsg *msg);
+/* Begins the index's next part, an image or a dump, with its folder. */
+[[nodiscard]] int archive_writer_add_top(struct archive_writer *w, struct errmsg *msg);
+
+/* A source is a tar archive: that of an image after archive_writer_add_top, with count = 0; or a
+ * node's export of the index's next `count` parts (daemon/transfer/archives/tar_walk.h). */
+void archive_writer_begin_source(struct archive_writer *w, uint32_t count);
+[[nodiscard]] int archive_writer_feed(void *writer, struct slice bytes, struct errmsg *msg);
+[[nodiscard]] int archive_writer_end_source(struct archive_writer *w, struct errmsg *msg);
+
+/* Writes the checksum and the end. */
+[[nodiscard]] int archive_writer_finish(struct archive_writer *w, struct errmsg *msg);
+/* Instead, after an error: ends the stream so that `tar` reports it, too. */
+void archive_writer_spoil(struct archive_writer *w);
+#endif

@@ -1,0 +1,36 @@
+/* loaded_data.h - gives an archive's data to a project, by swarm/volume/sequence.h. Pure.
+ *
+ * Errors and results are as in project/project.h.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_ARCHIVE_LOADED_DATA_H
+#define SB_APPLETS_STACK_COMPOSE_ARCHIVE_LOADED_DATA_H
+#include "applets/stack/compose/archive/archive_reader.h"
+#include "applets/stack/compose/project/project.h"
+#include "applets/swarm/volume/sequence.h"
+
+/* The caller sets the first five members, and zeroes the others. */
+struct loaded_data {
+	const struct project *project; /* with its declared services and its volumes */
+	struct archive_reader *reader;
+	const struct strings *excluded;
+	const char *home; /* id of the node for new volumes, or NULL */
+	bool is_quiet;
+	struct sequence sequence; /* has no parts if the archive has no data to load */
+	struct list pairs; /* private */
+	struct list mounted; /* private: struct project_part */
+};
+
+/* Finds the place of each part, and lets the managers check it. Refuses a part without a place, and
+ * one that another project uses. folders: as for project_parts_list. Changes nothing. */
+[[nodiscard]] int loaded_data_check(struct loaded_data *x, const struct labels *folders,
+				    struct errmsg *msg);
+/* Prints which data is replaced, and which stays. Returns true if any part replaces a volume or
+ * folder that the swarm knows. */
+bool loaded_data_tell(const struct loaded_data *x);
+/* Returns the node of the data of services without constraints, or NULL. */
+const char *loaded_data_find_home(const struct loaded_data *x);
+/* Reads the parts from the archive, and stages them on their nodes. Changes nothing. */
+[[nodiscard]] int loaded_data_fetch(struct loaded_data *x, struct errmsg *msg);
+/* Returns the names of the volumes that get other content. */
+struct strings loaded_data_list_volumes(const struct loaded_data *x);
+#endif

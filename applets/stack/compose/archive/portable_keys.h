@@ -1,0 +1,10 @@
+/* portable_keys.h - makes the file of stored/as_compose_file.h independent of its swarm. Pure. */
+#ifndef SB_APPLETS_STACK_COMPOSE_ARCHIVE_PORTABLE_KEYS_H
+#define SB_APPLETS_STACK_COMPOSE_ARCHIVE_PORTABLE_KEYS_H
+#include "applets/lib/cli/tree.h"
+#include "applets/stack/compose/project/project.h"
+
+/* Removes the names that follow from the project's, and the ids and subnets that the swarm has
+ * chosen. Puts Compose's own keys in the place of the labels for which `up` has exchanged them. */
+void portable_keys_apply(const struct project *p, struct tree *file);
+#endif

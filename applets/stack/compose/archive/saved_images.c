@@ -1,0 +1,280 @@
+/* Implements saved_images.h. */
+#include "applets/stack/compose/archive/saved_images.h"
+#include <string.h>
+#include "applets/lib/engine/images/image.h"
+#include "applets/lib/engine/own_tags.h"
+#include "applets/stack/compose/images/image_origins.h"
+#include "docker/reference.h"
+
+enum { PIECE_BYTES = 64 << 10, UPLOAD_MAX = 4 * TAR_EXTENSION_MAX };
+
+/* ---- saving ---- */
+
+static const char *name_built_image(struct arena *a, const char *project, const char *service)
+{
+	return reference_familiar(a, arena_printf(a, "%s-%s", project, service));
+}
+
+/* Adds the service to the image with that id. After a release of only some services, two images may
+ * have one name. */
+static void add_image_user(const struct project *p, const struct declared_service *d,
+			   const char *id, struct list *all)
+{
+	struct arena *a = p->cli->arena;
+	const char *key = d->details->key, *name = reference_familiar(a, d->container->image);
+
+	if (strchr(name, '@') || slice_has_prefix(slice_of(name), "sha256:"))
+		name = name_built_image(a, p->name, key);
+	for (uint32_t i = 0; i < all->count; i++) {
+		struct archive_part *image = LIST_AT(all, struct archive_part, i);
+
+		if (strcmp(image->id, id) == 0) {
+			image->users = strings_with(a, &image->users, key);
+			return;
+		}
+		if (strcmp(image->name, name) == 0)
+			name = name_built_image(a, p->name, key);
+	}
+	all->items = arena_grow(a, all->items, all->count, sizeof(struct archive_part));
+	*LIST_AT(all, struct archive_part, all->count++) =
+		(struct archive_part){ ARCHIVE_OF_IMAGE, name, arena_printf(a, "images/%s", key),
+				       .id = id,
+				       .users = strings_with(a, &(struct strings){}, key) };
+}
+
+struct list saved_images_list(const struct project *p)
+{
+	struct list all = {};
+
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (task_image_id_of(d->container))
+			add_image_user(p, d, task_image_id_of(d->container), &all);
+	}
+	return all;
+}
+
+/* Another kind of store gives the image another id, so it is known by its own tag, too. Returns
+ * its id in that engine, or NULL. engine: "", or "/nodes/ID". */
+static const char *find_in_engine(struct cli *cli, const char *engine, const char *id)
+{
+	struct arena *a = cli->arena;
+	const char *key = own_tags_of_id(a, OWN_TAG_PUSHED, id);
+	const struct json *all = nullptr;
+
+	if (cli_get(cli, a, arena_printf(a, "%s/images/json", engine), &all,
+		    &(struct errmsg){ "" }) < 0)
+		return nullptr;
+	for (const struct json *image = json_first(all); image; image = json_next(image)) {
+		bool is_wanted = slice_is(json_string(json_get(image, "Id")), id);
+
+		for (const struct json *tag = json_first(json_get(image, "RepoTags")); tag && key;
+		     tag = json_next(tag))
+			is_wanted |= slice_is(own_tags_key(json_string(tag)), key);
+		if (is_wanted)
+			return json_text(a, image, "Id");
+	}
+	return nullptr;
+}
+
+int saved_images_locate(const struct project *p, const struct archive_part *image,
+			const char **path, struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	const char *engine = "", *id = find_in_engine(p->cli, engine, image->id);
+	struct objects nodes = {};
+
+	if (!id && objects_list(p->cli, a, "/nodes", &node_table, &nodes, msg) < 0)
+		return ERR_IO;
+	OBJECTS_EACH(node, n, &nodes) {
+		if (id || n->status.state != NODE_READY)
+			continue;
+		engine = cli_path(a, "/nodes/%s", n->meta.id);
+		id = find_in_engine(p->cli, engine, image->id);
+	}
+	if (!id)
+		return errmsg_set(msg, ERR_NOT_FOUND,
+				  "no host has the image %s: build it again with 'up --build', or "
+				  "add --exclude %s",
+				  image->name, image->path);
+	*path = arena_printf(a, "%s/images/%s/get", engine, id);
+	return 0;
+}
+
+struct image_export {
+	struct archive_writer *writer;
+	struct errmsg why;
+};
+
+static int take_export_piece(void *context, struct slice bytes)
+{
+	struct image_export *x = context;
+
+	return archive_writer_feed(x->writer, bytes, &x->why);
+}
+
+int saved_images_export(struct cli *cli, const char *path, struct archive_writer *w,
+			struct errmsg *msg)
+{
+	struct image_export x = { .writer = w };
+	const struct cli_request r = { .path = path, .piece = take_export_piece, .context = &x };
+	struct cli_answer answer;
+
+	if (archive_writer_add_top(w, msg) < 0)
+		return ERR_IO;
+	archive_writer_begin_source(w, 0);
+	const int err = cli_call(cli, &r, cli->arena, &answer, msg);
+
+	if (*x.why.text)
+		return errmsg_set(msg, ERR_IO, "%s", x.why.text);
+	return err < 0 ? err : archive_writer_end_source(w, msg);
+}
+
+/* ---- loading ---- */
+
+const char *saved_images_rename(const struct project *p, const struct archive_index *index,
+				const struct archive_part *image)
+{
+	struct arena *a = p->cli->arena;
+
+	for (uint32_t i = 0; i < image->users.count; i++) {
+		const char *key = image->users.items[i];
+
+		if (strcmp(image->name, name_built_image(a, index->origin.project, key)) == 0)
+			return name_built_image(a, p->name, key);
+	}
+	return image->name;
+}
+
+struct image_upload {
+	struct archive_reader *reader;
+	const struct archive_part *image;
+	bool has_ended;
+	struct buf piece, answer;
+	struct errmsg why;
+};
+
+static int give_upload_piece(void *context, struct buf *out, struct errmsg *msg)
+{
+	struct image_upload *x = context;
+
+	if (x->has_ended)
+		return 0;
+	buf_reset(&x->piece);
+	const int more =
+		archive_reader_pack(x->reader, x->image, ".", &x->piece, PIECE_BYTES, &x->why);
+
+	if (more < 0)
+		return errmsg_set(msg, more, "%s", x->why.text);
+	x->has_ended = !more;
+	if (x->has_ended)
+		tar_write_end(&x->piece);
+	buf_add_slice(out, buf_slice(&x->piece));
+	return 1;
+}
+
+static int take_upload_answer(void *context, struct slice bytes)
+{
+	struct image_upload *x = context;
+
+	buf_add_slice(&x->answer, bytes);
+	return 0;
+}
+
+/* The engines end with a line such as "Loaded image ID: sha256:...". */
+static int read_loaded_id(struct arena *a, struct slice answer, const char **id, struct errmsg *msg)
+{
+	struct slice last = {};
+
+	while (answer.len) {
+		const struct json *line = nullptr;
+
+		if (json_parse(a, arena_copy(a, slice_cut(&answer, '\n')), &line, nullptr) < 0)
+			continue;
+		if (image_message_error(line).len)
+			return errmsg_set(msg, ERR_IO, "%.*s",
+					  SLICE_ARGS(slice_trim(image_message_error(line))));
+		for (struct slice words = slice_trim(json_string(json_get(line, "stream")));
+		     words.len;)
+			last = slice_cut(&words, ' ');
+	}
+	*id = arena_str(a, last);
+	return last.len ? 0 : errmsg_set(msg, ERR_IO, "the engine has not named the image");
+}
+
+static int upload_image(struct cli *cli, struct image_upload *x, const char **id,
+			struct errmsg *msg)
+{
+	const struct cli_request r = { .method = "POST",
+				       .path = "/images/load?quiet=1",
+				       .piece = take_upload_answer,
+				       .upload = give_upload_piece,
+				       .context = x };
+	struct cli_answer answer;
+
+	buf_init(&x->piece, UPLOAD_MAX);
+	buf_init(&x->answer, CLI_FILE_MAX);
+	int err = cli_call(cli, &r, cli->arena, &answer, msg);
+
+	if (*x->why.text)
+		err = errmsg_set(msg, ERR_CORRUPT, "%s", x->why.text);
+	if (err == 0)
+		err = read_loaded_id(cli->arena, buf_slice(&x->answer), id, msg);
+	buf_done(&x->piece);
+	buf_done(&x->answer);
+	return err;
+}
+
+int saved_images_load(struct project *p, struct archive_reader *r, const struct archive_part *image,
+		      struct list *loaded, struct errmsg *msg)
+{
+	struct loaded_image one = { saved_images_rename(p, &r->index, image),
+				    .id = find_in_engine(p->cli, "", image->id) };
+
+	one.is_new = !one.id;
+	if (one.is_new) {
+		if (archive_reader_seek(r, image, msg) < 0)
+			return ERR_CORRUPT;
+		if (upload_image(p->cli, &(struct image_upload){ .reader = r, .image = image },
+				 &one.id, msg) < 0)
+			return errmsg_prefix(msg, ERR_IO, "cannot load the image %s", one.name);
+	}
+	loaded->items = arena_grow(p->cli->arena, loaded->items, loaded->count, sizeof(one));
+	*LIST_AT(loaded, struct loaded_image, loaded->count++) = one;
+	return 0;
+}
+
+int saved_images_name(struct project *p, const struct list *loaded, struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	struct strings names = {};
+	struct list moves;
+
+	OBJECTS_EACH(loaded_image, image, loaded) {
+		names = strings_with(a, &names, image->name);
+	}
+	if (image_origins_begin_move(p, &names, &moves, msg) < 0)
+		return ERR_IO;
+	OBJECTS_EACH(loaded_image, image, loaded) {
+		if (cli_send(p->cli, "POST", image_tag_request(a, image->id, image->name).target,
+			     SLICE(""), msg) < 0)
+			return errmsg_prefix(msg, ERR_IO, "cannot name the image %s", image->name);
+	}
+	return image_origins_end_move(p, &moves, true, msg);
+}
+
+void saved_images_discard(struct cli *cli, const struct list *loaded)
+{
+	struct errmsg ignored = { "" }; /* a prune removes what stays */
+
+	OBJECTS_EACH(loaded_image, image, loaded) {
+		const char *path = cli_path(cli->arena, "/images/%s", image->id);
+		const struct json *found = nullptr;
+
+		/* The engine may have had it under another id than the archive's. */
+		if (image->is_new &&
+		    cli_get(cli, cli->arena, arena_printf(cli->arena, "%s/json", path), &found,
+			    &ignored) == 0 &&
+		    !json_count(json_get(found, "RepoTags")))
+			(void)cli_send(cli, "DELETE", path, SLICE(""), &ignored);
+	}
+}

@@ -1,0 +1,27 @@
+/* saved_release.h - a deployed project's settings as files that need no swarm. Pure.
+ *
+ * The compose file is that of `config --deployed` (stored/as_compose_file.h), without what only
+ * holds for this project's name or this swarm. Secrets, configs and small read-only binds become
+ * files beside it. Errors and results are as in project/project.h.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_ARCHIVE_SAVED_RELEASE_H
+#define SB_APPLETS_STACK_COMPOSE_ARCHIVE_SAVED_RELEASE_H
+#include "applets/stack/compose/archive/archive_writer.h"
+#include "applets/stack/compose/project/project.h"
+
+struct saved_file {
+	struct tar_entry entry;
+	struct slice content;
+};
+
+/* The caller sets the first four members. */
+struct saved_release {
+	struct project *project; /* from deployed_load; its declared services are used up */
+	const struct list *parts; /* struct project_part */
+	struct archive_index *index; /* has the images; gets the secrets, configs and specs */
+	bool has_secret_values;
+	struct list files; /* struct saved_file */
+};
+
+[[nodiscard]] int saved_release_make(struct saved_release *r, struct errmsg *msg);
+#endif

@@ -1,0 +1,122 @@
+#!/bin/bash
+# `compose save` and `compose load` (docs/reference/archives.md): a project with each kind of mount is
+# cloned on its swarm, and created on another one. test_sequence.sh has the awkward targets.
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/../lib.sh"
+lab_begin 2
+export COMPOSE_PROGRESS=quiet
+TAR=$LAB_TMP/shop.tar
+
+compose() { sb "$1" compose -p "$2" "${@:3}"; }
+inside() { sb "$1" service exec "$2" sh -ec "$3" </dev/null; }
+write_all() { inside "$1" "$2_web" "echo $3 | tee /rows/note /uploads/note /scratch/note /note /other-note"; }
+read_all() { inside "$1" "$2_web" 'cat /rows/note /uploads/note /scratch/note /note /other-note | uniq'; }
+release_of() { inside "$1" "$2_web" 'cat /etc/web.conf /etc/parts/a /large/link /c /built; echo "$TEXT"'; }
+container() { d "$1" ps -q --filter "name=^$2.web"; }
+clone() { compose 1 shop save | compose 1 "$@"; }
+RELEASE_TEXT=$'conf\npart\nlinked\nconfig\nbuilt\n$HOME {{x}}'
+
+# checkout NAME PORT PASSWORD
+checkout() {
+	mkdir -p "$LAB_TMP/$1"/{parts,large,uploads} && cd "$LAB_TMP/$1" || return
+	echo conf >web.conf && echo part >parts/a && echo linked >large/file && ln -s file large/link
+	echo "$3" >password && echo new >note && echo new >other-note
+	printf 'FROM lab/box\nRUN echo built >/built\nVOLUME /scratch\n' >Dockerfile
+	cat >compose.yaml <<-END
+		services:
+		  web:
+		    build: .
+		    command: sleep 9999
+		    stop_signal: KILL
+		    shm_size: 32m
+		    environment: {TEXT: "\$\$HOME {{x}}"}
+		    ports: ["$2:80"]
+		    labels: {swarmbox.http.host: $1.example.com, swarmbox.http.port: "80"}
+		    secrets: [password]
+		    configs: [c]
+		    depends_on: [db]
+		    volumes: [rows:/rows, ./uploads:/uploads, ./note:/note, ./other-note:/other-note,
+		      ./web.conf:/etc/web.conf:ro, ./parts:/etc/parts:ro, ./large:/large:ro]
+		  side: {image: lab/box, command: sleep 9999, stop_signal: KILL, network_mode: "service:web"}
+		  db:
+		    image: lab/box
+		    command: sh -c 'cp -n /run/secrets/password /var/lib/mysql/password; exec httpd -f'
+		    stop_signal: KILL
+		    secrets: [password]
+		    volumes: [db:/var/lib/mysql]
+		volumes: {rows: , db: }
+		secrets: {password: {file: ./password}}
+		configs: {c: {content: "config\n"}}
+	END
+}
+
+check "two swarms" eval 'sb 1 init --advertise-addr "$(address 1)" && sb 2 init --advertise-addr "$(address 2)"'
+check "shop runs in its checkout" eval 'checkout shop 8080 hush && compose 1 shop up -d'
+check "staging runs in its own folder" eval 'checkout staging 8081 other && compose 1 staging up -d --folders=swarm'
+cd "$LAB_TMP" || exit
+check "both have data" eval 'write_all 1 shop first && write_all 1 staging old'
+check "with a hard link and an owner" inside 1 shop_web 'ln /rows/note /rows/twin; chown 12:34 /rows/note'
+
+# ---- the archive ----
+
+check "save writes a file" compose 1 shop save -o "$TAR"
+check "that only its owner reads" is 600 stat -c %a "$TAR"
+check "tar opens it" eval 'mkdir open && tar -C open -xf "$TAR"'
+check "it has the documented layout" is $'first\nfirst\nfirst\nfirst\nlinked\nconfig' \
+	cat open/{volumes/rows/twin,anonymous/web.scratch/note,files/uploads/note,files/note,files/large/link,configs/c}
+check "and the built image" test -s open/images/web/manifest.json
+check "but no secret's file" not test -e open/secrets/password
+check "--with-secrets adds it" eval 'compose 1 shop save --with-secrets >whole.tar && is hush tar -xOf whole.tar secrets/password'
+check "the audit log notes that" has 'with values' sb 1 audit
+check "--exclude omits a part" eval 'compose 1 shop save --exclude rows >less.tar && not has volumes/rows tar -tf less.tar'
+check "a terminal gets no archive" has 'is a terminal' eval \
+	'x 1 script -qec "$SWARMBOX compose -p shop save" /dev/null </dev/null; :'
+
+# ---- an existing project ----
+
+before=$(container 1 staging)
+is_unchanged() { is old read_all 1 staging && is "$before" container 1 staging; }
+check "a script needs --yes" fails 'needs a yes' compose 1 staging load -i "$TAR"
+check "the database's passwords are named" has 'staging_db would get the users and passwords' \
+	eval 'compose 1 staging --dry-run load -i "$TAR" 2>&1'
+head -c -3000 "$TAR" >cut.tar
+LC_ALL=C sed 's/first$/worst/; s/\x00first/\x00worst/' "$TAR" >damaged.tar
+check "a truncated archive is refused" fails 'incomplete' compose 1 staging load -y -i cut.tar
+check "a damaged one, too" fails 'checksum is wrong' compose 1 staging load -y -i damaged.tar
+check "nothing has changed" is_unchanged
+check "a pipe clones the data" clone staging load -y --exclude db
+check "all of it" is first read_all 1 staging
+check "with links and owners" is '2 12 34' inside 1 staging_web 'stat -c "%h %u %g" /rows/twin'
+check "the release stays" is "$RELEASE_TEXT" release_of 1 staging
+check "and what is excluded" is other inside 1 staging_db 'cat /var/lib/mysql/password'
+check "a second clone asks on the terminal" eval 'write_all 1 shop second && compose 1 staging stop &&
+	x 1 script -qec "$SWARMBOX compose -p shop save | $SWARMBOX compose -p staging load" /dev/null <<<y'
+check "a stopped project stays stopped" is '' container 1 staging
+check "and starts with the new data" eval 'compose 1 staging start && is second read_all 1 staging'
+check "a checkout gets its data back" eval 'compose 1 shop load -y <"$TAR" && is first read_all 1 shop'
+
+# ---- a new project ----
+
+has_nothing() { is '' sb "$1" service ls -q --filter "name=$2" && not has "$2" sb "$1" volume ls && not has "$2" d "$1" images; }
+check "a missing secret is refused" fails 'secret copy_password is missing' compose 1 copy load -i "$TAR"
+check "a taken port is refused" fails 8080 compose 1 copy load -i whole.tar
+check "a service takes the host on the other swarm" sb 2 service create -q --name taken --stop-signal KILL \
+	-l swarmbox.http.host=shop.example.com -l swarmbox.http.port=80 lab/box sleep 9999
+check "a taken host is refused" fails shop.example.com compose 2 copy load -i whole.tar
+sb 2 service rm taken >/dev/null
+images=$(d 2 images -aq | sort)
+head -c -3000 whole.tar >cut.tar
+check "a truncated archive is refused there, too" fails incomplete compose 2 copy load -i cut.tar
+check "none of these has left anything" eval 'has_nothing 1 copy && has_nothing 2 copy'
+check "not even an image" is "$images" eval 'd 2 images -aq | sort'
+check "with a secret of its own, the project is created" eval \
+	'echo mine | sb 2 secret create copy_password - && compose 2 copy load <"$TAR"'
+check "it has the data" is first read_all 2 copy
+check "the release" is "$RELEASE_TEXT" release_of 2 copy
+check "and its own secret" is mine inside 2 copy_web 'cat /run/secrets/password'
+check "no temporary folder stays" is '' x 2 find /tmp -maxdepth 1 -name 'swarmbox-??????'
+check "it can be saved again, and loaded with the secret" eval 'write_all 2 copy third &&
+	compose 2 copy save --with-secrets -o copy.tar && compose 2 copy down && compose 2 renamed load -i copy.tar'
+check "under its new name" eval 'is third read_all 2 renamed && is "$RELEASE_TEXT" release_of 2 renamed'
+check "a checkout deploys over it" eval '(cd shop && compose 2 renamed up -d --keep-host-files) && is third read_all 2 renamed'
+lab_end
