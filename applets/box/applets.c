@@ -30,6 +30,17 @@
 #include "applets/swarm/health/commands.h"
 #include "applets/web/web.h"
 
+int applets_run_compose(const char *overriding, int argc, char **argv)
+{
+	return compose_main((struct compose_offsite){ offsite_commands, offsite_main_edge },
+			    overriding, argc, argv);
+}
+
+static int run_compose(int argc, char **argv)
+{
+	return applets_run_compose(NULL, argc, argv);
+}
+
 /* Each script asks `swarmbox --complete` with the words up to the cursor. */
 static int completion_run(struct cli *cli)
 {
@@ -76,7 +87,7 @@ const struct applet applets[] = {
 	{ "completion", "Print a shell's completion script",
 	  NULL, completion_commands, APPLET_HOST, 0 },
 	{ "compose", "Run a Compose project on the swarm",
-	  compose_main, compose_commands, APPLET_EVERYDAY, APPLET_OWN_HELP },
+	  run_compose, compose_commands, APPLET_EVERYDAY, APPLET_OWN_HELP },
 	{ "config", "Configuration files for services",
 	  NULL, config_commands, APPLET_RESOURCES, 0 },
 	{ "daemon", "Start swarmbox at each boot, as a service of this host",

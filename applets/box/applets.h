@@ -8,4 +8,6 @@
 
 /* Sorted by name, ended by name = NULL. */
 extern const struct applet applets[];
+/* Runs `compose`, and returns its exit status. overriding: as for compose_main. */
+[[nodiscard]] int applets_run_compose(const char *overriding, int argc, char **argv);
 #endif

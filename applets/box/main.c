@@ -447,7 +447,7 @@ static int run_as_compose(const struct applet *applet, int argc, char **argv)
 		argv[--at] = name;
 	overriding = o.host || o.context ? NULL : getenv("SWARMBOX_HOST");
 	status = follow_docker(&o, argv + at);
-	return status ? status : compose_main_over(overriding, argc - at, argv + at);
+	return status ? status : applets_run_compose(overriding, argc - at, argv + at);
 }
 
 /* `docker -H ADDRESS swarmbox ARG...` runs "docker-swarmbox -H ADDRESS swarmbox ARG...". */

@@ -6,6 +6,7 @@
  * them.
  */
 #include "applets/manager/private.h"
+#include "applets/manager/transfers/doomed_images.h"
 #include "applets/manager/api/level_rise.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -273,6 +274,8 @@ static void run_pass(struct step *s)
 	}
 	levels_raise(s, &view);
 	logins_follow_clock(&view);
+	if (state_cluster(&m->state))
+		doomed_images_run(&lead->orchestrator.pushed, &pass);
 	lead->pass_ms = step_sooner(lead->pass_ms, next_pass_ms(s, &pass));
 	lead->pass_ms = step_sooner(lead->pass_ms, reports_deadline_ms(&lead->reports));
 	propose_pass(s, &txn);

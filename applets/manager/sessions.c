@@ -139,6 +139,8 @@ static void take_images(struct manager *m, const char *node_id, const struct ses
 	if (pushed_report(&m->lead->orchestrator.pushed, &m->lead->orchestrator.queue, &m->state,
 			  node_id, in))
 		plan->is_due = plan->has_images = 1;
+	if (state_cluster(&m->state) && state_cluster(&m->state)->doomed_images.count)
+		m->lead->pass_due = 1;
 }
 
 static void tell_needed_images(struct step *s, const struct recipient *to, uint64_t id)

@@ -80,6 +80,11 @@ static int read_no_stack(struct cli *cli, const char *query, const char *name,
 
 static struct offsite_edge offsite_edge = { .read_stack = read_no_stack };
 
+static void *open_offsite_edge(void)
+{
+	return &offsite_edge;
+}
+
 /* What a command has left with edge->guard; `take` may be NULL. */
 static struct {
 	void (*take)(void *context, int signal);
@@ -582,6 +587,7 @@ static void run_swarmbox(struct shell *shell, char **words, int count)
 	const struct applet *applet = applet_find(commands, slice_of(words[0]));
 	int first = applet && !applet_is_single(applet), status = 0;
 	struct compose_edge edge = { .pause = pass_time, .guard = keep_guard,
+		.offsite = { offsite_commands, open_offsite_edge },
 				     .pass_signals = pass_no_signals };
 	struct arena a;
 	struct cli cli = { .arena = &a, .host = shell->host->name, .edge = &edge,

@@ -118,12 +118,27 @@ static int run_offsite_cancel(struct cli *cli)
 	return post_offsite(cli, "/swarm/offsite/cancel", SLICE(""));
 }
 
+static int run_for_stack(struct cli *cli, const char *stack)
+{
+	const struct offsite_options *o = cli->options;
+
+	if (!*stack)
+		return cli_usage(cli, "--stack needs a name");
+	if (o->read_all == OPTION_YES || o->prune == OPTION_YES)
+		return cli_usage(cli, "only a backup of the whole swarm checks and prunes: omit "
+				      "--stack");
+	return post_offsite(cli, cli_path(cli->arena, "/swarm/offsite/run/%s", stack), SLICE("")) ||
+	       offsite_status_await(cli, GOAL_RUN, arena_printf(cli->arena, "stack-%s", stack));
+}
+
 static int run_offsite_run(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
 	const char *path = arena_printf(cli->arena, "/swarm/offsite/run?all=%d&prune=%d",
 					o->read_all == OPTION_YES, o->prune == OPTION_YES);
 
+	if (o->stack)
+		return run_for_stack(cli, o->stack);
 	return post_offsite(cli, path, SLICE("")) || offsite_status_await(cli, GOAL_RUN, NULL);
 }
 
@@ -363,6 +378,7 @@ static const struct option restore_options[] = {
 	TEXT("as", as, "NEW", NULL, "Restore into this new volume, or this other service or stack"),
 	AT,
 	DETACH,
+	FLAG("dry-run", 0, is_dry, "Only say what would return"),
 	FLAG("force", 0, force, "Restore a stack although a service has swapped a volume since"),
 	FROM,
 	FLAG("no-services", 0, no_services, "Bring back only the data of a removed stack"),
@@ -391,6 +407,7 @@ static const struct option run_options[] = {
 	FLAG("prune", 0, prune, "Delete the expired backups now, instead of once a week"),
 	QUIET,
 	FLAG("read-all", 0, read_all, "Read all data back, instead of a share"),
+	TEXT("stack", stack, "STACK", NULL, "Save only this stack or project"),
 	{ .name = NULL },
 };
 

@@ -15,7 +15,7 @@ struct offsite_options {
 	const char *advertise_addr, *data_dir, *engine, *run_dir;
 	struct option_number deadline, nodes, run, upload_rate;
 	int append_only, detach, read_all, drill, list, take_over, new_key, no_services, prune;
-	int force, agrees, skips_shared;
+	int force, agrees, skips_shared, is_dry;
 };
 
 enum offsite_path { PATH_FREE, PATH_FOLDER, PATH_TAKEN };
@@ -36,5 +36,7 @@ struct offsite_edge {
 };
 
 extern const struct command offsite_commands[];
+/* Returns cli->edge for these commands. From then on, no debugger can read this process. */
+void *offsite_main_edge(void);
 [[nodiscard]] int offsite_main(int argc, char **argv);
 #endif

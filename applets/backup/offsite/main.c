@@ -350,6 +350,15 @@ static int make_private_folder(const char *path, struct errmsg *msg)
 	return file_mkdirs(path, 0700, msg);
 }
 
+void *offsite_main_edge(void)
+{
+	static struct offsite_edge edge = { recover_this_host, read_saved_stack, look_at_path,
+					    make_private_folder, &extract_to_disk };
+
+	(void)prctl(PR_SET_DUMPABLE, 0); /* this process has keys in its memory */
+	return &edge;
+}
+
 int offsite_main(int argc, char **argv)
 {
 	static const struct applet applet = {
@@ -357,9 +366,6 @@ int offsite_main(int argc, char **argv)
 		.summary = "Backups of the whole swarm, in a bucket or on a server",
 		.commands = offsite_commands
 	};
-	static struct offsite_edge edge = { recover_this_host, read_saved_stack, look_at_path,
-					    make_private_folder, &extract_to_disk };
 
-	(void)prctl(PR_SET_DUMPABLE, 0); /* this process has keys in its memory */
-	return cli_main_edge(&applet, &edge, argc, argv);
+	return cli_main_edge(&applet, offsite_main_edge(), argc, argv);
 }

@@ -180,6 +180,12 @@ static const char *build_subject_query(struct cli *cli)
 			o->as ? offsite_status_volume_name(cli, o->as) : "");
 }
 
+static void print_notes(struct cli *cli, const struct strings *notes)
+{
+	for (uint32_t i = 0; i < notes->count; i++)
+		cli_printf(cli, CLI_OUT, "%s\n", notes->items[i]);
+}
+
 int offsite_restore_run(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
@@ -199,13 +205,15 @@ int offsite_restore_run(struct cli *cli)
 	const char *query = arena_printf(a, "%s&%s&from=%s%s", what, time, from ? o->from : "",
 					 o->force == OPTION_YES ? "&force=1" : "");
 
-	if (ask_for_restore(cli, "GET", query, &preview, &msg) < 0 ||
-	    begin_restore(cli, query, &preview, &answer, &msg) < 0)
+	if (ask_for_restore(cli, "GET", query, &preview, &msg) < 0)
 		return cli_failed(cli, &msg);
-	const struct strings notes = answer.is_shortened ? preview.notes : answer.notes;
-
-	for (uint32_t i = 0; i < notes.count; i++)
-		cli_printf(cli, CLI_OUT, "%s\n", notes.items[i]);
+	if (o->is_dry == OPTION_YES) {
+		print_notes(cli, &preview.notes);
+		return 0;
+	}
+	if (begin_restore(cli, query, &preview, &answer, &msg) < 0)
+		return cli_failed(cli, &msg);
+	print_notes(cli, answer.is_shortened ? &preview.notes : &answer.notes);
 	if (o->detach == OPTION_YES)
 		return 0;
 	if (offsite_status_follow(cli, GOAL_RESTORE, answer.repository))

@@ -77,8 +77,23 @@ static int tell_run_gap(struct cli *cli, const struct offsite_part_status *p)
 	return 0;
 }
 
+/* A run of one stack also saves the state. only: as for is_meant. */
+static bool is_of_run(const struct offsite_part_status *p, const char *only)
+{
+	return !only || strcmp(p->repository, only) == 0 ||
+	       strcmp(p->repository, OFFSITE_STATE) == 0;
+}
+
+/* Returns true until a run that saves the repository has begun and ended. */
+static bool is_run_open(const struct offsite_plan *plan, const char *only)
+{
+	if (only ? strings_have(&plan->wanted_only, only) : plan->is_wanted)
+		return true;
+	return !plan->ended_at && (!plan->only || slice_is(slice_of(only), plan->only));
+}
+
 /* Returns the exit status. */
-static int tell_run_result(struct cli *cli, const struct offsite_status *s)
+static int tell_run_result(struct cli *cli, const struct offsite_status *s, const char *only)
 {
 	const struct offsite_options *o = cli->options;
 	bool has_gap = false;
@@ -89,6 +104,8 @@ static int tell_run_result(struct cli *cli, const struct offsite_status *s)
 	for (uint32_t i = 0; i < s->parts.count; i++) {
 		const struct offsite_part_status *p = part_at(s, i);
 
+		if (!is_of_run(p, only))
+			continue;
 		if (*p->obstacle)
 			cli_printf(cli, CLI_ERR,
 				   "warning: %s is saved, but could not be restored in place: %s\n",
@@ -98,10 +115,16 @@ static int tell_run_result(struct cli *cli, const struct offsite_status *s)
 		status |= tell_run_gap(cli, p);
 		has_gap |= p->gap != GAP_NONE;
 	}
-	for (uint32_t i = 0; i < s->parts.count; i++)
-		status |= tell_if_failed(cli, part_at(s, i)->title, part_at(s, i)->err);
-	for (uint32_t i = 0; i < s->repositories.count; i++)
-		status |= tell_if_failed(cli, repository_at(s, i)->name, repository_at(s, i)->err);
+	for (uint32_t i = 0; i < s->parts.count; i++) {
+		if (is_of_run(part_at(s, i), only))
+			status |= tell_if_failed(cli, part_at(s, i)->title, part_at(s, i)->err);
+	}
+	for (uint32_t i = 0; i < s->repositories.count; i++) {
+		const struct offsite_repository_status *r = repository_at(s, i);
+
+		if (is_meant(r, only))
+			status |= tell_if_failed(cli, r->name, r->err);
+	}
 	if (!status && o->rows.quiet != OPTION_YES)
 		cli_printf(cli, CLI_OUT, "%s\n",
 			   has_gap ? "All other data is saved." : "The backup is complete.");
@@ -180,10 +203,9 @@ static int judge_offsite_goal(struct cli *cli, const struct offsite_status *s,
 			       cli_fail(cli, "%s; nothing has changed", plan->pending_err) :
 			       0;
 	case GOAL_RUN:
-		/* A run that is still wanted has yet to begin. */
-		if (plan->is_wanted || !plan->ended_at)
+		if (is_run_open(plan, only))
 			break;
-		return tell_run_result(cli, s);
+		return tell_run_result(cli, s, only);
 	case GOAL_RESTORE:
 		return judge_restores(cli, s, only);
 	case GOAL_VERIFY:
@@ -383,7 +405,10 @@ int offsite_status_show(struct cli *cli)
 static const char *name_snapshot_kind(struct arena *a, const struct offsite_snapshot *n,
 				      const struct json *json)
 {
-	return n->is_partial ? "state (a part failed)" : json_text(a, json, "Kind");
+	if (n->is_partial)
+		return "state (a part failed)";
+	return n->only ? arena_printf(a, "state (with %s only)", n->only) :
+			 json_text(a, json, "Kind");
 }
 
 /* titles: the earlier results, because many snapshots have the same volume. */

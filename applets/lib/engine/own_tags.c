@@ -146,3 +146,13 @@ struct docker_request own_tags_list_request(struct arena *a)
 	return docker_request(a, "GET", LIST_TIMEOUT_MS, "/images/json?filters=%s",
 			      docker_escape(a, "{\"reference\":[\"" OWN_TAGS_REPOSITORY "\"]}"));
 }
+
+const char *own_tags_kept_name(struct arena *a, const char *project, const char *name)
+{
+	uint8_t hash[SHA256_LEN];
+	char hex[SHA256_HEX];
+
+	sha256(slice_of(name), hash);
+	sha256_hex(hash, hex);
+	return arena_printf(a, OWN_TAGS_KEPT ":%s-%.12s", project, hex);
+}

@@ -10,6 +10,7 @@
 #include "applets/lib/model/service.h"
 
 #define OWN_TAGS_REPOSITORY "swarmbox.invalid/image"
+#define OWN_TAGS_KEPT	    "swarmbox.invalid/kept" /* see own_tags_kept_name */
 
 enum own_tag_kind {
 	OWN_TAG_NONE, /* the text is no key */
@@ -46,6 +47,8 @@ const char *own_tags_of_loan(struct arena *a, const char *service_id, const stru
 const char *own_tags_id(struct arena *a, const char *key);
 /* Returns "REPOSITORY:KEY", in a. */
 const char *own_tags_reference(struct arena *a, const char *key);
+/* Returns the name that keeps a project's image after another project has moved `name`, in a. */
+const char *own_tags_kept_name(struct arena *a, const char *project, const char *name);
 /* Returns the key in an entry of RepoTags, as a part of it; empty for any other tag. */
 struct slice own_tags_key(struct slice reference);
 /* Answered with a JSON array of the images that have such tags. */

@@ -48,6 +48,8 @@ static const struct table item_table = { "DiskItem", sizeof(struct disk_item), T
 static const struct field image_fields[] = {
 	ROW(disk_image, name, "Name", FIELD_STRING, 0),
 	ROW(disk_image, marks, "Marks", FIELD_STRINGS, 0),
+	ROW(disk_image, is_built, "Built", FIELD_BOOL, 0),
+	ROW(disk_image, other_users, "OtherUsers", FIELD_STRINGS, 0),
 	{},
 };
 static const struct table image_table = { "DiskImage", sizeof(struct disk_image), TABLE_NO_EXTRA,
@@ -72,6 +74,25 @@ static const struct field answer_fields[] = {
 };
 const struct table disk_answer_table = { "Disks", sizeof(struct disk_answer), TABLE_NO_EXTRA,
 					 answer_fields };
+
+static const struct field object_fields[] = {
+	ROW(project_object, type, "Type", FIELD_STRING, 0),
+	ROW(project_object, name, "Name", FIELD_STRING, 0),
+	ROW(project_object, kept_for, "Stays", FIELD_STRING, OMIT),
+	ROW(project_object, bytes, "Bytes", FIELD_U64_OPT, 0),
+	{},
+};
+static const struct table object_table = { "ProjectObject", sizeof(struct project_object),
+					   TABLE_NO_EXTRA, object_fields };
+
+static const struct field destroy_fields[] = {
+	ROW_TABLE(destroy_answer, objects, "Objects", FIELD_LIST, 0, &object_table),
+	ROW(destroy_answer, is_deleting_images, "DeletingImages", FIELD_BOOL, 0),
+	ROW(destroy_answer, awaited_hosts, "AwaitedHosts", FIELD_STRINGS, 0),
+	{},
+};
+const struct table destroy_answer_table = { "Destroy", sizeof(struct destroy_answer),
+					    TABLE_NO_EXTRA, destroy_fields };
 
 bool disk_answer_is_deletable(const struct disk_item *item)
 {

@@ -44,7 +44,9 @@ struct disk_item {
 	int kind; /* enum data_kind */
 	struct strings mounts; /* "SERVICE:/path": the present ones, or else the last known */
 	int is_mounted; /* by a service of the project */
-	struct strings other_users; /* names of the services outside the project that mount it */
+	/* Names of the services outside the project that mount it or a part of it, and of the other
+	 * projects that have mounted it and are down. */
+	struct strings other_users;
 	struct list places; /* struct disk_place */
 };
 
@@ -52,6 +54,8 @@ struct disk_item {
 struct disk_image {
 	const char *name; /* as the user has written it */
 	struct strings marks; /* an engine's image has one of them as its id, digest or tag */
+	int is_built; /* for this project */
+	struct strings other_users; /* of a built image: as project_images_list_sharers */
 };
 
 /* A node of the swarm. */
@@ -68,7 +72,22 @@ struct disk_answer {
 	struct list hosts; /* struct disk_host */
 };
 
-extern const struct table disk_answer_table;
+/* Something of a project that the managers store. */
+struct project_object {
+	const char *type; /* such as "secret", "history" or "token" */
+	const char *name;
+	const char *kept_for; /* why `compose destroy` leaves it; absent: it is removed */
+	uint64_t *bytes; /* may be NULL */
+};
+
+/* GET /swarm/projects/NAME/destroy. */
+struct destroy_answer {
+	struct list objects; /* struct project_object */
+	int is_deleting_images; /* a host that is ready has yet to delete some */
+	struct strings awaited_hosts; /* that are not ready, and must delete an image's name */
+};
+
+extern const struct table disk_answer_table, destroy_answer_table;
 
 /* Returns true if the data belongs to the project alone, and `volume rm` deletes its files. */
 bool disk_answer_is_deletable(const struct disk_item *item);

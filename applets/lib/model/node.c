@@ -296,6 +296,17 @@ static const struct table rotation_table = {
 	"RootRotation", sizeof(struct root_rotation), TABLE_NO_EXTRA, rotation_fields,
 };
 
+static const struct field doomed_image_fields[] = {
+	ROW(doomed_image, project, "Project", FIELD_STRING, OMIT),
+	ROW(doomed_image, id, "ID", FIELD_STRING, OMIT),
+	ROW(doomed_image, node_id, "NodeID", FIELD_STRING, OMIT),
+	ROW(doomed_image, name, "Name", FIELD_STRING, OMIT),
+	{ 0 },
+};
+static const struct table doomed_image_table = {
+	"DoomedImage", sizeof(struct doomed_image), TABLE_NO_EXTRA, doomed_image_fields
+};
+
 static const struct field cluster_fields[] = {
 	ROW_TABLE(cluster, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW_TABLE(cluster, spec, "Spec", FIELD_STRUCT, 0, &cluster_spec_table),
@@ -311,6 +322,8 @@ static const struct field cluster_fields[] = {
 	ROW(cluster, unlock_key, "UnlockKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(cluster, homes, "Homes", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(cluster, logins, "Logins", FIELD_LIST, OMIT | FIELD_INTERNAL, &web_login_table),
+	ROW_TABLE(cluster, doomed_images, "DoomedImages", FIELD_LIST,
+		  OMIT | SINCE(8) | FIELD_INTERNAL, &doomed_image_table),
 	ROW(cluster, level, "SwarmboxLevel", FIELD_U64, OMIT),
 	{ 0 },
 };

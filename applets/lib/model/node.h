@@ -175,6 +175,14 @@ struct root_rotation {
 	const char *cross_signed;	/* the new root's name and key, signed by the old root */
 };
 
+/* An image of a destroyed project (applets/manager/transfers/doomed_images.h). */
+struct doomed_image {
+	const char *project, *id;
+	/* A manager, and a name that its engine must remove if that still means this image. Both
+	 * NULL: each node removes the swarm's own tags of the image. */
+	const char *node_id, *name;
+};
+
 struct cluster {
 	struct meta meta;
 	struct cluster_spec spec;
@@ -187,6 +195,7 @@ struct cluster {
 	const char *worker_token, *manager_token;
 	const char *unlock_key;		/* internal: SWMKEY-1-...; NULL: autolock is off */
 	struct list logins;		/* internal: struct web_login (model/web.h) */
+	struct list doomed_images;	/* internal: struct doomed_image */
 	struct labels homes;		/* only migrations read it: "NAME.SLOT" of removed services
 					 * -> id of the node with the newest data */
 	uint64_t level;			/* see state_level; 0: LEVEL_FIRST */

@@ -140,6 +140,10 @@ static const struct field plan_fields[] = {
 	ROW(offsite_plan, is_verify_cancelled, "VerifyCancelled", FIELD_BOOL, OMIT),
 	ROW_TABLE(offsite_plan, test_results, "Verdicts", FIELD_LIST, OMIT, &test_result_table),
 	ROW(offsite_plan, sweep_asked_at, "SweepAskedAt", FIELD_TIME, OMIT | FIELD_INTERNAL),
+	ROW(offsite_plan, wanted_only, "WantedOnly", FIELD_STRINGS, OMIT | SINCE(8)),
+	ROW(offsite_plan, only, "Only", FIELD_STRING, OMIT | SINCE(8)),
+	ROW(offsite_plan, swarm_run_at, "SwarmRunAt", FIELD_TIME, OMIT | SINCE(8)),
+	ROW(offsite_plan, swarm_ended_at, "SwarmEndedAt", FIELD_TIME, OMIT | SINCE(8)),
 	{ 0 },
 };
 const struct table offsite_plan_table = { "OffsitePlan", sizeof(struct offsite_plan),
@@ -175,6 +179,7 @@ static const struct field snapshot_fields[] = {
 	ROW(offsite_snapshot, is_partial, "Partial", FIELD_BOOL, OMIT),
 	ROW(offsite_snapshot, serial, "Serial", FIELD_U64, OMIT),
 	ROW(offsite_snapshot, captured_at, "CapturedAt", FIELD_TIME, OMIT),
+	ROW(offsite_snapshot, only, "Only", FIELD_STRING, OMIT | SINCE(8)),
 	{ 0 },
 };
 static const struct table offsite_snapshot_table = { "OffsiteSnapshot",
@@ -298,6 +303,12 @@ enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *v)
 	if (v->err)
 		return OFFSITE_FAILED;
 	return v->succeeded_at == v->ended_at ? OFFSITE_PASSED : OFFSITE_UNTRIED;
+}
+
+struct offsite_span offsite_last_swarm_run(const struct offsite_plan *plan)
+{
+	return plan->only ? (struct offsite_span){ plan->swarm_run_at, plan->swarm_ended_at } :
+			    (struct offsite_span){ plan->run_at, plan->ended_at };
 }
 
 const char *offsite_target(const struct restore_request *w)

@@ -152,6 +152,15 @@ struct offsite_plan {
 	int is_verify_cancelled; /* the last one */
 	struct list test_results; /* struct offsite_test_result */
 	int64_t sweep_asked_at; /* the next run deletes all expired snapshots */
+	/* A user may ask for a run that saves only one stack, and then the state. Such a run checks
+	 * and prunes nothing, and the schedule and retries go by the last run of the whole swarm. */
+	struct strings wanted_only; /* the repositories whose runs have yet to begin */
+	const char *only; /* the repository of the last run; NULL: it is of the whole swarm */
+	int64_t swarm_run_at, swarm_ended_at; /* with `only`: see offsite_last_swarm_run */
+};
+
+struct offsite_span {
+	int64_t run_at, ended_at;
 };
 
 /* How the last run has gone for a volume, a dump, an image or the state. */
@@ -181,6 +190,7 @@ struct offsite_snapshot {
 	int is_partial; /* of the state: some part of its run has failed */
 	uint64_t serial; /* of its run; 0: 0.4 has made it */
 	int64_t captured_at; /* it has no later data; 0: not known */
+	const char *only; /* of the state: as in struct offsite_plan */
 };
 
 struct offsite_run_part {
@@ -303,6 +313,8 @@ extern const char *const offsite_outcome_names[];
 [[nodiscard]] int offsite_parse_from(const char *text, enum offsite_from *out, struct errmsg *msg);
 /* Returns OFFSITE_UNTRIED if nothing has failed, but no service has started on its data. */
 enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *v);
+/* Returns the times of the last run of the whole swarm. */
+struct offsite_span offsite_last_swarm_run(const struct offsite_plan *plan);
 /* Returns the volume or the service that a request is for. */
 const char *offsite_target(const struct restore_request *w);
 /* Returns 1 for the name of RESTORE_TEST_SERVICE, of one of its volumes, or of its repository. */

@@ -341,6 +341,7 @@ static void carry_members(struct transfer *x, struct transfer_message *m, enum c
 		break;
 	case DETAILS_KEEP:
 		CARRY(as.keep.images, images);
+		CARRY(as.keep.doomed_images, sources);
 		CARRY(as.keep.awaited_ties, filled);
 		break;
 	case DETAILS_LIST:

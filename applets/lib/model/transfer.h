@@ -114,6 +114,9 @@ struct transfer_remove {
 
 struct transfer_keep {
 	struct strings images; /* keys of engine/own_tags.h */
+	/* From level 8 on, the images of destroyed projects. A key's image need not wait for its
+	 * removal. "NAME@ID" is a name to remove, which the node then reports as absent. */
+	struct strings doomed_images;
 	struct strings awaited_ties; /* whose paths must have files, and have none yet */
 };
 

@@ -105,21 +105,25 @@ static bool has_any_failure(const struct state *s, int64_t run_at)
 static bool needs_retry(const struct pass *turn, const struct offsite_plan *plan,
 			int64_t scheduled_ns)
 {
+	const struct offsite_span last = offsite_last_swarm_run(plan);
+
 	/* A run is repeated only once. */
 	if (plan->is_retry)
 		return false;
 	/* The scheduled run serves as well, if it is due by then. */
-	if (scheduled_ns <= plan->ended_at + RETRY_NS || scheduled_ns <= turn->wall_ns)
+	if (scheduled_ns <= last.ended_at + RETRY_NS || scheduled_ns <= turn->wall_ns)
 		return false;
-	return has_any_failure(turn->state, plan->run_at);
+	return has_any_failure(turn->state, last.run_at);
 }
 
-/* Returns when the next run begins. A schedule means the clock's hours, as that of a job. */
+/* Returns when the next run of the whole swarm begins. A schedule means the clock's hours, as that
+ * of a job. */
 static int64_t find_next_run(const struct pass *turn, const struct offsite_plan *plan,
 			     int *is_retry)
 {
 	const int64_t ahead = (turn->ahead_ns + MINUTE_NS / 2) / MINUTE_NS * MINUTE_NS;
-	const int64_t next = repository_next_run(&plan->settings, plan->ended_at - ahead);
+	const int64_t ended_at = offsite_last_swarm_run(plan).ended_at;
+	const int64_t next = repository_next_run(&plan->settings, ended_at - ahead);
 
 	*is_retry = 0;
 	if (!plan->is_on)
@@ -129,10 +133,10 @@ static int64_t find_next_run(const struct pass *turn, const struct offsite_plan 
 	if (next == INT64_MAX)
 		return INT64_MAX;
 	*is_retry = needs_retry(turn, plan, next + ahead);
-	return *is_retry ? plan->ended_at + RETRY_NS : next + ahead;
+	return *is_retry ? ended_at + RETRY_NS : next + ahead;
 }
 
-static void begin_run(struct backup_pass *k, struct repository *r, int is_retry)
+static void begin_run(struct backup_pass *k, struct repository *r)
 {
 	struct offsite_plan *plan = r->plan;
 
@@ -140,10 +144,34 @@ static void begin_run(struct backup_pass *k, struct repository *r, int is_retry)
 	plan->run_at = k->turn->wall_ns;
 	plan->serial++;
 	plan->ended_at = 0;
+	plan->is_recovered = plan->is_probed = 0;
+	plan->outage = NULL;
+}
+
+static void begin_swarm_run(struct backup_pass *k, struct repository *r, int is_retry)
+{
+	struct offsite_plan *plan = r->plan;
+
+	begin_run(k, r);
 	plan->is_retry = is_retry;
 	plan->reads_all = plan->wants_all_read;
-	plan->is_wanted = plan->wants_all_read = plan->is_recovered = plan->is_probed = 0;
-	plan->outage = NULL;
+	plan->is_wanted = plan->wants_all_read = 0;
+	plan->wanted_only.count = 0;
+	plan->only = NULL;
+	plan->swarm_run_at = plan->swarm_ended_at = 0;
+}
+
+static void begin_stack_run(struct backup_pass *k, struct repository *r)
+{
+	struct offsite_plan *plan = r->plan;
+	const struct offsite_span last = offsite_last_swarm_run(plan);
+
+	begin_run(k, r);
+	plan->swarm_run_at = last.run_at;
+	plan->swarm_ended_at = last.ended_at;
+	plan->only = plan->wanted_only.items[0];
+	plan->wanted_only =
+		(struct strings){ plan->wanted_only.items + 1, plan->wanted_only.count - 1 };
 }
 
 /* r: the state's repository, without a job. */
@@ -173,7 +201,9 @@ static void advance_plan(struct backup_pass *k, struct repository *r)
 	if (awaits_hosts || k->is_advancing)
 		return;
 	if (find_next_run(k->turn, plan, &is_retry) <= k->turn->wall_ns)
-		begin_run(k, r, is_retry);
+		begin_swarm_run(k, r, is_retry);
+	else if (plan->wanted_only.count)
+		begin_stack_run(k, r);
 }
 
 /* ---- a pass ---- */
@@ -287,7 +317,7 @@ static int64_t find_next_work(const struct backup_pass *k)
 
 	if (!plan->ended_at || plan->recovery || plan->verification)
 		return 0;
-	if (plan->pending || plan->era != k->control->era)
+	if (plan->pending || plan->wanted_only.count || plan->era != k->control->era)
 		return 0;
 	for (struct map_entry *e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);

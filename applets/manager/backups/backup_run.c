@@ -596,7 +596,8 @@ static void take_save(struct backup_pass *k, struct repository *r, const struct 
 					 .bytes = in->bytes,
 					 .added_bytes = in->added_bytes,
 					 .is_partial = r->plan && k->is_partial,
-					 .serial = k->plan->serial };
+					 .serial = k->plan->serial,
+					 .only = r->plan ? k->plan->only : nullptr };
 
 	if (parts->kind <= RESTIC_DUMP)
 		made.captured_at = find_capture_time(k, r, in);
@@ -705,6 +706,9 @@ static enum run_stage classify_run_stage(const struct backup_pass *k, const stru
 		return RUN_IS_OVER;
 	if (!has_state)
 		return RUN_WAITS;
+	/* Only a run of the whole swarm checks and prunes. */
+	if (k->plan->only)
+		return RUN_SKIPS_MAINTENANCE;
 	/* A restore reads the snapshots, and may last long. */
 	if (r->requests.count)
 		return RUN_SKIPS_MAINTENANCE;
@@ -739,6 +743,8 @@ void backup_run_step(struct backup_pass *k, struct repository *r)
 	const bool has_state = is_state_closed(k, state);
 
 	assert(!k->plan->ended_at);
+	if (k->plan->only && !r->plan && strcmp(k->plan->only, r->name) != 0)
+		return;
 	take_saving_step(k, r, state, has_state);
 	switch (classify_run_stage(k, r, state, has_state)) {
 	case RUN_IS_OVER:

@@ -96,9 +96,10 @@ static int64_t period_of_run(int rule, int64_t at_ns)
 	return periods[rule];
 }
 
-/* Each rule keeps the newest run of each of its last periods. */
+/* Each rule keeps the newest run of each of its last periods. The rules see the runs of the whole
+ * swarm, and those of the repository `only`, which may be nullptr. */
 static void keep_by_rules(const struct repository *r, struct retention_rules rules, bool only_whole,
-			  bool *stays)
+			  const char *only, bool *stays)
 {
 	const struct offsite_snapshot *all = r->snapshots.items;
 	uint64_t *counts = rules.counts;
@@ -111,6 +112,8 @@ static void keep_by_rules(const struct repository *r, struct retention_rules rul
 
 			if (only_whole && all[i].is_partial)
 				continue;
+			if (all[i].only && !slice_is(slice_of(only), all[i].only))
+				continue;
 			/* A newer run stands for this period. */
 			if (period == last)
 				continue;
@@ -119,6 +122,22 @@ static void keep_by_rules(const struct repository *r, struct retention_rules rul
 			counts[rule]--;
 		}
 	}
+}
+
+/* Applies the rules once more for each stack that has had runs of its own. */
+static void keep_stack_runs(const struct repository *r, struct retention_rules rules, bool *stays)
+{
+	struct map done = {};
+
+	for (uint32_t i = 0; i < r->snapshots.count; i++) {
+		const char *only = LIST_AT(&r->snapshots, struct offsite_snapshot, i)->only;
+
+		if (!only || map_set(&done, slice_of(only), &done))
+			continue;
+		keep_by_rules(r, rules, false, only, stays);
+		keep_by_rules(r, rules, true, only, stays);
+	}
+	map_done(&done);
 }
 
 /* Ages count from the newest run, as in restic, so they need no clock. */
@@ -245,8 +264,9 @@ static void keep_states(const struct repository *r, struct list pinned, bool *st
 	/* Rules that cannot be read delete nothing. */
 	if (retention_parse(retention_in_force(r->plan->settings.keep), &rules, nullptr) < 0)
 		rules = (struct retention_rules){ .counts = { UINT64_MAX } };
-	keep_by_rules(r, rules, false, stays);
-	keep_by_rules(r, rules, true, stays);
+	keep_by_rules(r, rules, false, nullptr, stays);
+	keep_by_rules(r, rules, true, nullptr, stays);
+	keep_stack_runs(r, rules, stays);
 	keep_recent_runs(r, rules.within_ns, stays);
 	keep_recovered_run(r, stays);
 	keep_pinned_runs(r, pinned, stays);

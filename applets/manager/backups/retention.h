@@ -9,6 +9,9 @@
  * run. The last snapshot of a volume or a dump stays until `offsite forget`, unless a dump or
  * another volume has taken its place.
  *
+ * A run of a single stack counts only in that stack's own application of the rules. So it pushes
+ * out neither a run of the whole swarm nor one of another stack.
+ *
  * maintenance.h decides whether a run may apply these rules.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_RETENTION_H

@@ -4,6 +4,7 @@
 #include "applets/manager/backups/backup_jobs.h"
 #include "applets/manager/pass/pass.h"
 #include "applets/manager/state/mounted.h"
+#include "applets/manager/transfers/doomed_images.h"
 #include "applets/manager/transfers/pushed.h"
 #include "applets/manager/volumes/orders.h"
 #include "applets/lib/model/session.h"
@@ -63,6 +64,7 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 	for (struct map_entry *e = state_first(s, OBJECT_TASK); e && !p->has_read; e = map_next(e))
 		note_transfer_task(p, e->key.data, state_entry(e));
 	pushed_plan_copies(p, s, managers);
+	doomed_images_plan(p, s);
 	p->has_read = 1;
 	map_init(&fetchers);
 	for (struct map_entry *e = map_first(&p->tasks); e; e = map_next(e)) {

@@ -12,7 +12,7 @@
 static int is_backup_old(const struct offsite_plan *plan, const struct backup_standing *is,
 			 int64_t now)
 {
-	const int64_t last = is->saved_at ? is->saved_at : plan->run_at;
+	const int64_t last = is->saved_at ? is->saved_at : offsite_last_swarm_run(plan).run_at;
 
 	return last &&
 	       repository_next_run(&plan->settings, repository_next_run(&plan->settings, last)) <

@@ -24,6 +24,7 @@
 #include "applets/manager/web/private.h"
 #include "applets/manager/health/project_copy.h"
 #include "applets/manager/router/old_clients.h"
+#include "applets/manager/router/project_removal.h"
 #include "applets/manager/router/stack_images.h"
 #include "base/mem.h"
 #include "applets/lib/engine/project_labels.h"
@@ -97,12 +98,18 @@ static const struct route routes[] = {
 	{ "POST", "/swarm/projects/{}/secrets", saved_project_secrets, API_AGENTS,
 	  "project secrets" },
 	{ "POST", "/swarm/projects/{}/files", projects_deliver, API_AGENTS, "project upload" },
+	{ "GET", "/swarm/projects/{}/destroy", project_removal_list, API_READ, NULL },
+	{ "POST", "/swarm/projects/{}/destroy", project_removal_finish, API_CHANGE,
+	  "project destroy" },
+	{ "DELETE", "/swarm/projects/{}/logins", project_removal_revoke, API_CHANGE,
+	  "project revoke" },
 	{ "DELETE", "/swarm/projects/{}", projects_remove, API_CHANGE, "project rm" },
 	{ "GET", "/swarm/offsite", backup_status_read, API_AGENTS, NULL },
 	{ "POST", "/swarm/offsite", backups_enable, API_CHANGE, "offsite enable" },
 	{ "GET", "/swarm/offsite/key", backups_key, API_KEY, "offsite key" },
 	{ "GET", "/swarm/offsite/repositories", backup_status_list, API_READ, NULL },
 	{ "POST", "/swarm/offsite/run", backups_run, API_CHANGE, "offsite run" },
+	{ "POST", "/swarm/offsite/run/{}", backups_run, API_CHANGE, "offsite run" },
 	{ "POST", "/swarm/offsite/cancel", backups_cancel, API_CHANGE, "offsite cancel" },
 	{ "POST", "/swarm/offsite/restore", backups_bring_back, API_CHANGE, "offsite restore" },
 	{ "GET", "/swarm/offsite/restore", backups_preview, API_READ, NULL },

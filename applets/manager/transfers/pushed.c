@@ -60,6 +60,18 @@ static const struct holding *held_image(const struct pushed_node *n, const char 
 	return h && h->state == IMAGE_HELD ? h : NULL;
 }
 
+bool pushed_is_held(const struct pushed *p, const char *node_id, const char *key)
+{
+	return p && held_image(map_get(&p->nodes, slice_of(node_id)), key);
+}
+
+bool pushed_is_absent(const struct pushed *p, const char *node_id, const char *key)
+{
+	const struct pushed_node *n = p ? map_get(&p->nodes, slice_of(node_id)) : NULL;
+
+	return n && map_find(&n->absent, slice_of(key));
+}
+
 /* spec may be NULL. */
 static const char *pushed_id_of(const struct service_spec *spec)
 {
@@ -540,6 +552,9 @@ int pushed_is_affected(const struct transfer_plan *p, const struct change *chang
 {
 	if (change->kind == OBJECT_SERVICE)
 		return p->has_images || (change->object && has_pushed_image(change->object));
+	if (change->kind == OBJECT_CLUSTER && change->object &&
+	    ((const struct cluster *)change->object)->doomed_images.count)
+		return 1;
 	return p->has_images && (change->kind == OBJECT_NODE || change->kind == OBJECT_CLUSTER ||
 				 change->kind == OBJECT_REVISION);
 }

@@ -42,6 +42,9 @@ int pushed_is_lost_with(const struct pushed *p, const struct state *s, const cha
 bool pushed_is_local_to(const struct pushed *p, const struct state *s,
 			const struct container_spec *spec, const char *home_id,
 			const char *peer_id);
+/* Return true if the node's last report has that key as held, or as absent. p may be NULL. */
+bool pushed_is_held(const struct pushed *p, const char *node_id, const char *key);
+bool pushed_is_absent(const struct pushed *p, const char *node_id, const char *key);
 /* Returns the keys of all images that a prune must spare, in a. */
 struct strings pushed_needed_keys(struct arena *a, const struct state *s);
 /* Stores the digests that managers have reported for the service's pushed images. */

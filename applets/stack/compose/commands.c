@@ -2,6 +2,8 @@
 #include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/archive/compose_archive.h"
 #include "applets/stack/compose/compose_move.h"
+#include "applets/stack/compose/compose_offsite.h"
+#include "applets/stack/compose/destroy/destroy.h"
 #include "applets/stack/compose/disk_usage.h"
 #include "applets/stack/compose/project/removal_guard.h"
 #include "applets/stack/compose/project_containers.h"
@@ -440,6 +442,39 @@ static const struct option load_rows[] = {
 	{ .name = NULL },
 };
 
+#define OFFSITE(...) ROW_OF(compose_offsite_options, __VA_ARGS__)
+#define OFFSITE_ROWS \
+	OFFSITE('d', "detach", FLAG, NULL, detach, "Do not wait for the end"), \
+		OFFSITE('q', "quiet", FLAG, NULL, quiet, "Do not show the progress")
+
+static const struct option backup_rows[] = { OFFSITE_ROWS, { .name = NULL } };
+
+static const struct option restore_rows[] = {
+	OFFSITE_ROWS,
+	OFFSITE(0, "as", STRING, "project", as, "Restore into this other project"),
+	OFFSITE(0, "at", STRING, "time", at,
+		"Use the last backup up to then: 2026-01-02T13:23:37Z, or 36h ago"),
+	OFFSITE(0, "force", FLAG, NULL, force,
+		"Restore although a service has swapped a volume since"),
+	OFFSITE(0, "from", STRING, "volumes|dump|either", from,
+		"What a database with a dump returns from"),
+	OFFSITE(0, "no-services", FLAG, NULL, no_services,
+		"Bring back only the data of a removed project"),
+	OFFSITE(0, "run", STRING, "number", run, "Use that run's backup: see 'offsite ls'"),
+	OFFSITE(0, "skip-shared", FLAG, NULL, skips_shared,
+		"Leave outside folders, and volumes that others share, as they are"),
+	OFFSITE('y', "yes", FLAG, NULL, agrees, "Answer each question with yes"),
+	{ .name = NULL },
+};
+
+static const struct option destroy_rows[] = {
+	FLAG_OF(destroy_options, 0, "backups", has_backups, "Also remove the project's backups"),
+	ROWS_FORMAT,
+	TIMEOUT(destroy_options),
+	FLAG_OF(destroy_options, 'y', "yes", agrees, "Do not ask"),
+	{ .name = NULL },
+};
+
 static const struct option df_rows[] = { ROWS_FORMAT, { .name = NULL } };
 
 static const struct option volumes_rows[] = { ROWS_FORMAT, ONLY_NAMES, { .name = NULL } };
@@ -498,6 +533,9 @@ const struct command compose_commands[] = {
 	{ VERB(attach, containers, compose_exec_attach,
 	       "Connect to the input and output of a container", "web"),
 	  .arguments = "SERVICE", .args_min = 1, .args_max = 1 },
+	{ VERB(backup, compose_offsite, compose_offsite_backup,
+	       "Make a backup of this project off site", "--detach"),
+	  .arguments = "" },
 	{ OF_SERVICES(build, compose_build_run, "Build the images of services"), .example = "web" },
 	{ OF_SERVICES(config, compose_config_run,
 		      "Print what the files say together, or what is deployed"),
@@ -507,6 +545,9 @@ const struct command compose_commands[] = {
 	  .arguments = "[SERVICE:]SOURCE [SERVICE:]TARGET", .args_min = 2, .args_max = 2 },
 	{ VERB(create, up, compose_create_run, "Create containers without starting them", "db"),
 	  ANY_SERVICES },
+	{ VERB(destroy, destroy, destroy_run,
+	       "Remove the project with all its data, images, history and logins", "--dry-run"),
+	  .arguments = "" },
 	{ VERB(df, rows, disk_usage_run, "Show the project's use of the disks on all hosts",
 	       "--format json"),
 	  .arguments = "" },
@@ -553,6 +594,9 @@ const struct command compose_commands[] = {
 	  ANY_SERVICES },
 	{ VERB(restart, start_stop, compose_restart_run, "Restart the same containers", "web"),
 	  ANY_SERVICES },
+	{ VERB(restore, compose_offsite, compose_offsite_restore,
+	       "Set the project's data back to a backup", "--at 36h"),
+	  .arguments = "" },
 	{ VERB(rm, start_stop, compose_rm_run, "Remove stopped services", "-sf web"),
 	  ANY_SERVICES },
 	{ .name = "rollback",

@@ -105,6 +105,14 @@ struct config_options {
  * their anonymous volumes. Returns the exit status. */
 [[nodiscard]] int compose_down_services(struct project *p, const struct list *services,
 					const struct down_options *o);
+struct volume_owner;
+struct volume_change_options;
+/* Comes before the first change of a command that deletes volumes, and fills in *owner. */
+[[nodiscard]] int compose_down_prepare_deletion(struct project *p, const struct down_options *o,
+						struct volume_owner *owner, struct errmsg *msg);
+/* Runs `volume rm`, and returns its exit status. */
+[[nodiscard]] int compose_down_remove_volume(const struct project *p, const char *name,
+					     const struct volume_change_options *options);
 enum own_volumes { VOLUMES_NAMED = 1, VOLUMES_ANONYMOUS = 2 };
 /* Adds the volumes of these kinds that the project has made for such services. */
 void compose_down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,

@@ -7,6 +7,7 @@
  *	run/		`run`
  *	config/		`config`
  *	archive/	`save` and `load`
+ *	destroy/	`destroy`
  *
  * The commands share these:
  *
@@ -50,6 +51,13 @@ struct compose_inode {
 	int64_t changed_ns; /* its ctime */
 	int64_t born_ns; /* of a folder: as dir_birth */
 	uint64_t subvolume; /* of a folder: as dir_subvolume */
+};
+
+/* `swarmbox offsite`, which `backup` and `restore` run. That applet uses this one, so the program
+ * that has both passes it in. */
+struct compose_offsite {
+	const struct command *commands;
+	void *(*open_edge)(void); /* returns cli->edge for them */
 };
 
 /* What the commands find in cli->edge. A msg names the path or the program. */
@@ -98,6 +106,7 @@ struct compose_edge {
 	void (*remove_scratch)(const char *path);
 	/* The project's files are in such a folder: no task may mount them, and it is no checkout. */
 	bool has_unpacked_files;
+	struct compose_offsite offsite;
 	struct slice input; /* private to project.c: the text of `-f -`, once it has been read */
 	struct cli plain; /* private to project.c: the functions that it has replaced */
 };
@@ -109,7 +118,7 @@ extern const struct command compose_front;
 /* As applet_complete, with the project's services and profiles. words[0] stands for "compose".
  * Returns 1 if a file's name may stand there, too. */
 int compose_main_complete(char **words, int count, struct buf *out);
-[[nodiscard]] int compose_main(int argc, char **argv);
-/* The same under docker's name. overriding: see struct compose_edge. */
-[[nodiscard]] int compose_main_over(const char *overriding, int argc, char **argv);
+/* overriding: see struct compose_edge; NULL unless the program runs under docker's name. */
+[[nodiscard]] int compose_main(struct compose_offsite offsite, const char *overriding, int argc,
+			       char **argv);
 #endif

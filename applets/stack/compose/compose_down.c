@@ -96,18 +96,14 @@ static void add_resting_volumes(const struct project *p, const struct strings *k
 	}
 }
 
-/* Runs `volume rm`, and returns its exit status. spared: as in struct volume_change_options. */
-static int run_volume_removal(const struct project *p, const char *name, const char *spared)
+int compose_down_remove_volume(const struct project *p, const char *name,
+			       const struct volume_change_options *options)
 {
 	const struct applet volume = { .name = "volume", .commands = volume_commands };
-	const struct volume_change_options options = {
-		.force = strings_have(&p->stack.mounting_volumes, name) ? OPTION_YES : 0,
-		.spared = spared,
-	};
 	struct cli inner = *p->cli;
 
 	inner.command = applet_command(&volume, "rm");
-	inner.options = &options;
+	inner.options = options;
 	project_mute(&(struct project){ .cli = &inner }, 1); /* it would repeat the name */
 	inner.args = (char *const *)(uintptr_t)&name;
 	inner.arg_count = 1;
@@ -147,16 +143,20 @@ static int delete_own_volumes(const struct volume_owner *owner, const struct str
 			continue;
 		}
 		cli_printf(cli, CLI_ERR, "Removing volume %s\n", name);
-		status |= run_volume_removal(p, name, spared);
+		const struct volume_change_options options = {
+			.force = strings_have(&p->stack.mounting_volumes, name) ? OPTION_YES : 0,
+			.spared = spared,
+		};
+
+		status |= compose_down_remove_volume(p, name, &options);
 	}
 	if (status == 0)
 		return 0;
 	return cli_fail(cli, "the services are gone: use 'swarmbox volume rm' for what remains");
 }
 
-/* Comes before the first change of a command that deletes volumes. */
-static int prepare_deletion(struct project *p, const struct down_options *o,
-			    struct volume_owner *owner, struct errmsg *msg)
+int compose_down_prepare_deletion(struct project *p, const struct down_options *o,
+				  struct volume_owner *owner, struct errmsg *msg)
 {
 	const struct checkout_question q = {
 		arena_printf(p->cli->arena, "deleting the volumes of project %s", p->name),
@@ -219,7 +219,7 @@ static int remove_unshared_image(struct project *p, const char *name, struct err
 	if (image_origins_read(p, familiar, ORIGINS_ALL, &origins, msg) < 0)
 		return ERR_IO;
 	if (origins.own) /* the image has that tag only if another project has taken its name */
-		(void)remove_image_name(cli, image_origins_kept_name(cli->arena, p->name, familiar),
+		(void)remove_image_name(cli, own_tags_kept_name(cli->arena, p->name, familiar),
 					msg);
 	if (find_other_user(&origins)) {
 		cli_printf(cli, CLI_ERR, "warning: image %s stays: %s uses it\n", name,
@@ -365,7 +365,7 @@ int compose_down_services(struct project *p, const struct list *services,
 	how.is_interim |= is_whole_project(p, services);
 	if (o->volumes > 0)
 		compose_down_add_volumes(p, services, VOLUMES_ANONYMOUS, &volumes);
-	if (volumes.count && prepare_deletion(p, o, &owner, &msg) < 0)
+	if (volumes.count && compose_down_prepare_deletion(p, o, &owner, &msg) < 0)
 		return cli_failed(p->cli, &msg);
 	for (struct list left = *services; left.count && status == 0;) {
 		struct list wave = { NULL, 0 }, later = { NULL, 0 };
@@ -460,7 +460,7 @@ int compose_down_project(struct project *p, const struct strings *keys,
 	compose_down_add_volumes(p, &doomed, VOLUMES_NAMED | VOLUMES_ANONYMOUS, &volumes);
 	if (o->volumes > 0)
 		add_resting_volumes(p, keys, &volumes);
-	if (o->volumes > 0 && prepare_deletion(p, o, &owner, &msg) < 0)
+	if (o->volumes > 0 && compose_down_prepare_deletion(p, o, &owner, &msg) < 0)
 		return cli_failed(cli, &msg);
 	struct stack rest = stack_without(p, &doomed);
 

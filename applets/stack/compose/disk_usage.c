@@ -112,7 +112,8 @@ static bool add_images(struct cli *cli, struct disk_usage *usage, const struct d
 				continue;
 			add_row(a, usage,
 				(struct disk_row){ h->node_id, h->host, "image", known->name,
-						   .bytes = answer_number(a, bytes) });
+						   .bytes = answer_number(a, bytes),
+						   .image = known });
 			break;
 		}
 	}
@@ -154,7 +155,7 @@ static void list_rows(struct cli *cli, struct disk_usage *usage)
 			add_row(a, usage,
 				(struct disk_row){ place->node_id, place->host,
 						   answer_name(a, place->use_text), item->title,
-						   item, place->bytes });
+						   item, .bytes = place->bytes });
 	}
 	OBJECTS_EACH(disk_host, h, &usage->answer.hosts) {
 		if (is_answering(h) && usage->answer.images.count)

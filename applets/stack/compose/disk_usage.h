@@ -17,6 +17,7 @@ struct disk_row {
 	const char *name;
 	const struct disk_item *item; /* NULL for an image and for logs */
 	const uint64_t *bytes; /* NULL: not known */
+	const struct disk_image *image; /* of an image's row, else NULL */
 };
 
 struct disk_usage {

@@ -417,12 +417,7 @@ int compose_main_complete(char **words, int count, struct buf *out)
 	return c.takes_file;
 }
 
-int compose_main(int argc, char **argv)
-{
-	return compose_main_over(NULL, argc, argv);
-}
-
-int compose_main_over(const char *overriding, int argc, char **argv)
+int compose_main(struct compose_offsite offsite, const char *overriding, int argc, char **argv)
 {
 	static const struct applet applet = {
 		.name = "compose",
@@ -447,6 +442,7 @@ int compose_main_over(const char *overriding, int argc, char **argv)
 		.return_to_terminal = return_to_terminal,
 		.make_scratch = make_scratch_folder,
 		.remove_scratch = remove_scratch_folder,
+		.offsite = offsite,
 		.guard = set_process_guard,
 		.pass_signals = pass_signals_to_guard,
 	};

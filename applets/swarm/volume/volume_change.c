@@ -379,6 +379,8 @@ static int remove_volume(struct cli *cli, const char *name, bool deletes_files)
 				       volume_ref_of(cli, cli->arena, stored), force);
 	if (o->spared)
 		w.removal = arena_printf(cli->arena, "%s&spare=%s", w.removal, o->spared);
+	if (o->dooms_all_copies)
+		w.removal = arena_printf(cli->arena, "%s&copies=1", w.removal);
 	if (deletes_files)
 		w.removal = arena_printf(cli->arena, "%s&files=1", w.removal);
 	if (waiting_run(&loop, &w.msg) <= 0)

@@ -13,6 +13,7 @@ struct volume_change_options {
 	int cancel, detach, force, former, quiet, warnings, yes;
 	const char *node, *keep, *stack;
 	const char *spared; /* for `rm` without a node: nodes' ids to omit, with commas */
+	bool dooms_all_copies; /* likewise: a host that is down deletes its copy when it returns */
 };
 
 /* The commands. Each returns its exit status. */

@@ -22,6 +22,8 @@ struct sought_image {
 void retained_done(struct retained *retained)
 {
 	map_done_with_values(&retained->sought);
+	map_done_with_values(&retained->doomed_names);
+	map_done(&retained->doomed_keys);
 	map_done_with_values(&retained->tags);
 	map_done(&retained->needed);
 	map_done(&retained->to_tag);
@@ -73,28 +75,51 @@ const char *retained_local_id(const struct retained *retained, const char *id)
 	return id;
 }
 
-/* Takes over from `old` what is known of a name. */
+/* Adds the name to `sought`, and takes over from `old` what is known of it. */
+static void seek_image(struct retained *retained, struct map *sought, struct slice name,
+		       struct map *old)
+{
+	if (retained->sought.count + retained->doomed_names.count >= SOUGHT_MAX)
+		return;
+	if (name.len >= sizeof(retained->name) || map_find(sought, name))
+		return;
+	struct sought_image *image = map_remove(old, name);
+
+	if (!image) {
+		image = mem_new(sizeof(*image));
+		image->due_ms = retained->step->now_ms;
+	}
+	map_set(sought, name, image);
+}
+
 static void seek_images(struct retained *retained, const struct strings *names, struct map *old)
 {
-	for (uint32_t i = 0; i < names->count && retained->sought.count < SOUGHT_MAX; i++) {
-		const struct slice name = slice_of(names->items[i]);
+	for (uint32_t i = 0; i < names->count; i++)
+		seek_image(retained, &retained->sought, slice_of(names->items[i]), old);
+}
 
-		if (name.len >= sizeof(retained->name) || map_find(&retained->sought, name))
+static void doom_images(struct retained *retained, const struct strings *doomed, struct map *old)
+{
+	for (uint32_t i = 0; i < doomed->count; i++) {
+		const struct slice text = slice_of(doomed->items[i]);
+
+		if (slice_find(text, '@') < text.len) {
+			seek_image(retained, &retained->doomed_names, text, old);
 			continue;
-		struct sought_image *image = map_remove(old, name);
-
-		if (!image) {
-			image = mem_new(sizeof(*image));
-			image->due_ms = retained->step->now_ms;
 		}
-		map_set(&retained->sought, name, image);
+		map_set(&retained->doomed_keys, text, NULL);
+		list_retained_within(retained, EVENTS_PAUSE_MS);
 	}
 }
 
 void retained_assign(struct retained *retained, const struct list *transfers)
 {
 	struct map old = retained->needed, old_sought = retained->sought;
+	struct map old_doomed = retained->doomed_names;
 
+	map_done(&retained->doomed_keys);
+	map_init(&retained->doomed_keys);
+	map_init(&retained->doomed_names);
 	map_init(&retained->needed);
 	map_init(&retained->sought);
 	for (uint32_t i = 0; i < transfers->count; i++) {
@@ -107,6 +132,7 @@ void retained_assign(struct retained *retained, const struct list *transfers)
 			continue;
 		const struct strings *keys = &transfer_as_keep(&x)->images;
 
+		doom_images(retained, &transfer_as_keep(&x)->doomed_images, &old_doomed);
 		for (uint32_t n = 0; n < keys->count; n++) {
 			struct slice key = slice_of(keys->items[n]);
 			struct retained_tag *tag = map_get(&retained->tags, key);
@@ -123,6 +149,7 @@ void retained_assign(struct retained *retained, const struct list *transfers)
 	}
 	map_done(&old);
 	map_done_with_values(&old_sought);
+	map_done_with_values(&old_doomed);
 	retained->is_due = 1;
 }
 
@@ -158,6 +185,22 @@ static void note_retained_tag(struct retained *retained, struct slice key, struc
 		map_set(&retained->to_remove, key, NULL);
 }
 
+/* Removes all our tags of an image that no service needs, if one of them is doomed. */
+static void remove_if_doomed(struct retained *retained, const struct json *names)
+{
+	bool is_doomed = false;
+
+	for (const struct json *e = json_first(names); e; e = json_next(e))
+		is_doomed |= map_find(&retained->doomed_keys, own_tags_key(json_string(e))) != NULL;
+	for (const struct json *e = json_first(names); e && is_doomed; e = json_next(e)) {
+		const struct slice key = own_tags_key(json_string(e));
+
+		if (key.len)
+			map_set(&retained->to_remove, key, NULL);
+		list_retained_within(retained, RETAINED_DOOMED_MS);
+	}
+}
+
 /* The tags of an image's configuration and pull stay as long as any of its tags is needed. */
 static void note_retained_image(struct retained *retained, const struct json *names,
 				const struct map *old)
@@ -181,6 +224,8 @@ static void note_retained_image(struct retained *retained, const struct json *na
 						  map_find(&retained->needed, key) != NULL,
 					  old);
 	}
+	if (!is_needed && has_leaders_word(retained))
+		remove_if_doomed(retained, names);
 }
 
 static void got_retained_list(struct retained *retained, const struct event_engine_reply *ev)
@@ -298,6 +343,36 @@ static void saw_sought_image(struct retained *retained, const struct event_engin
 	retained->is_due = 1;
 }
 
+/* A build may have given the name to another image, which then keeps it. */
+static void saw_doomed_name(struct retained *retained, const struct event_engine_reply *ev)
+{
+	struct sought_image *image = map_get(&retained->doomed_names, slice_of(retained->name));
+	struct slice id = slice_of(retained->name);
+	struct arena *a = retained->step->arena;
+	const char *name = arena_str(a, slice_cut(&id, '@'));
+	const struct json *about = NULL;
+
+	if (!image)
+		return;
+	if (ev->status != 404 && (ev->status != 200 || json_parse(a, ev->body, &about, NULL) < 0))
+		return;
+	if (slice_equal(json_string(json_get(about, "Id")), id)) {
+		ask_for_retained(retained, RETAINED_DOOMED_UNNAME, image_remove_request(a, name));
+		return;
+	}
+	image->is_absent = true;
+	retained->is_due = 1;
+}
+
+static void end_doomed_name(struct retained *retained)
+{
+	struct sought_image *image = map_get(&retained->doomed_names, slice_of(retained->name));
+
+	if (image)
+		image->is_absent = true;
+	retained_changed(retained);
+}
+
 void retained_reply(struct retained *retained, const struct event_engine_reply *ev, int is_fetching)
 {
 	int is_done = ev->status / 100 == 2;
@@ -320,6 +395,13 @@ void retained_reply(struct retained *retained, const struct event_engine_reply *
 		break;
 	case RETAINED_SEEK:
 		saw_sought_image(retained, ev);
+		break;
+	case RETAINED_DOOMED_LOOK:
+		saw_doomed_name(retained, ev);
+		break;
+	case RETAINED_DOOMED_UNNAME:
+		if (is_done)
+			end_doomed_name(retained);
 		break;
 	case RETAINED_TAG:
 	case RETAINED_REMOVE:
@@ -356,6 +438,41 @@ static void inspect_due_name(struct retained *retained)
 	}
 }
 
+/* Returns the doomed name whose turn comes first, or NULL. Without a leader, a new project may have
+ * built the same image again. */
+static struct map_entry *find_next_doomed(const struct retained *retained)
+{
+	struct map_entry *next = NULL;
+
+	if (!retained->session->is_up || !retained->session->synced)
+		return NULL;
+	for (struct map_entry *e = map_first(&retained->doomed_names); e; e = map_next(e)) {
+		const struct sought_image *image = e->value, *best = next ? next->value : NULL;
+
+		if (!image->is_absent && (!best || image->due_ms < best->due_ms))
+			next = e;
+	}
+	return next;
+}
+
+/* Returns false if none is due. */
+static bool inspect_doomed_name(struct retained *retained)
+{
+	const struct map_entry *e = find_next_doomed(retained);
+	struct sought_image *image = e ? e->value : NULL;
+	struct arena *a = retained->step->arena;
+
+	if (!image || retained->step->now_ms < image->due_ms)
+		return false;
+	struct slice id = e->key;
+
+	image->due_ms = retained->step->now_ms + RETAINED_DOOMED_MS;
+	snprintf(retained->name, sizeof(retained->name), "%s", e->key.data);
+	ask_for_retained(retained, RETAINED_DOOMED_LOOK,
+			 image_inspect_request(a, arena_str(a, slice_cut(&id, '@'))));
+	return true;
+}
+
 static void make_retained_call(struct retained *retained)
 {
 	struct arena *a = retained->step->arena;
@@ -379,12 +496,30 @@ static void make_retained_call(struct retained *retained)
 	} else if (retained->list_ms && retained->step->now_ms >= retained->list_ms) {
 		retained->list_ms = 0;
 		ask_for_retained(retained, RETAINED_LIST, own_tags_list_request(a));
-	} else {
+	} else if (!inspect_doomed_name(retained)) {
 		inspect_due_name(retained);
 	}
 }
 
 /* ---- the report ---- */
+
+/* Appends what the engine has shown of these names. */
+static struct list describe_sought(struct arena *a, const struct map *sought, struct list all)
+{
+	for (struct map_entry *e = map_first(sought); e; e = map_next(e)) {
+		const struct sought_image *image = e->value;
+
+		if (!image->is_absent && !image->is_local)
+			continue;
+		all.items = arena_grow(a, all.items, all.count, sizeof(struct session_image));
+		*LIST_AT(&all, struct session_image, all.count++) = (struct session_image){
+			.key = own_tags_of_name(a, e->key.data),
+			.is_absent = image->is_absent,
+			.is_local = image->is_local,
+		};
+	}
+	return all;
+}
 
 /* Appends the images to the list. */
 static struct list describe_retained(struct retained *retained, struct list all)
@@ -403,19 +538,8 @@ static struct list describe_retained(struct retained *retained, struct list all)
 			.config = tag->config[0] ? own_tags_id(a, tag->config) : NULL,
 		};
 	}
-	for (struct map_entry *e = map_first(&retained->sought); e; e = map_next(e)) {
-		const struct sought_image *image = e->value;
-
-		if (!image->is_absent && !image->is_local)
-			continue;
-		all.items = arena_grow(a, all.items, all.count, sizeof(struct session_image));
-		*LIST_AT(&all, struct session_image, all.count++) = (struct session_image){
-			.key = own_tags_of_name(a, e->key.data),
-			.is_absent = image->is_absent,
-			.is_local = image->is_local,
-		};
-	}
-	return all;
+	return describe_sought(a, &retained->doomed_names,
+			       describe_sought(a, &retained->sought, all));
 }
 
 void retained_report(struct retained *retained, struct list spares)
@@ -466,7 +590,10 @@ uint64_t retained_due_ms(struct retained *retained)
 		if (!due_ms || image->due_ms < due_ms)
 			due_ms = image->due_ms;
 	}
-	return due_ms;
+	const struct map_entry *e = find_next_doomed(retained);
+	const struct sought_image *doomed = e ? e->value : NULL;
+
+	return doomed && (!due_ms || doomed->due_ms < due_ms) ? doomed->due_ms : due_ms;
 }
 
 int retained_is_report_due(const struct retained *retained)

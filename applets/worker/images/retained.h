@@ -8,6 +8,9 @@
  * The same report answers what a volume's copy asks about the images of its tasks
  * (transfer_copy.images). Calls step_context.h, engine/ and session/, and reads tasks/ and pulls.h.
  *
+ * The leader also lists the images of destroyed projects (transfer_keep.doomed_images). The node
+ * removes their tags without the usual delay, and the names that their builds have given.
+ *
  * docs/reference/images.md has the rules that users see.
  */
 #ifndef SB_APPLETS_WORKER_RETAINED_H
@@ -22,6 +25,7 @@ enum {
 	RETAINED_UNUSED_MS = 60000, /* an unneeded tag stays so long: the leader is faster */
 	RETAINED_LOADING_MS = 3600000, /* the same for an image that the engine may still unpack */
 	RETAINED_LIST_MS = 30000, /* between two lists, while the node has or needs such images */
+	RETAINED_DOOMED_MS = 2000, /* between two attempts, while a container keeps a doomed image */
 	RETAINED_NAME_SIZE = 512, /* a repository has at most 255 bytes, and a tag 128 */
 };
 
@@ -34,6 +38,8 @@ enum retained_call {
 	RETAINED_UNNAME, /* removes that name */
 	RETAINED_REMOVE,
 	RETAINED_SEEK, /* inspects a name that a copy asks about */
+	RETAINED_DOOMED_LOOK, /* whether a doomed name still means its image */
+	RETAINED_DOOMED_UNNAME, /* removes that name */
 };
 
 struct pulls;
@@ -45,13 +51,15 @@ struct retained {
 	const struct worker_tasks *tasks;
 	const struct pulls *pulls;
 	struct map sought; /* a name that a copy asks about -> what the engine has shown */
+	struct map doomed_names; /* the same for each doomed "NAME@ID" */
+	struct map doomed_keys;
 	struct map tags; /* key -> what the last list has shown */
 	struct map needed; /* keys from the leader */
 	struct map to_tag, to_remove; /* keys */
 	struct map to_check; /* named keys: a build or a pull may have taken the name */
 	enum retained_call asked;
 	char key[OWN_TAG_SIZE]; /* of that call */
-	char name[RETAINED_NAME_SIZE]; /* for RETAINED_USERS and RETAINED_SEEK */
+	char name[RETAINED_NAME_SIZE]; /* for RETAINED_USERS, RETAINED_SEEK and doomed names */
 	uint64_t call;
 	uint64_t list_ms; /* when to list the tags; 0: not needed */
 	int is_known; /* a list has arrived */

@@ -18,6 +18,7 @@
 #include "applets/manager/mounts/volume_alias.h"
 
 enum { SETTINGS_MAX = 2 * RESTIC_CREDENTIALS_MAX, DEADLINE_DAYS_MAX = 30, UPLOAD_RATE_MIN = 1024 };
+enum { STACK_RUN_LEVEL = 8 }; /* from which a run may save a single stack */
 enum { NOTES_BYTES_MAX = ENTRY_BODY_MAX / 2 }; /* with room for JSON's escapes */
 
 static enum api_outcome refuse_while_off(struct call *c)
@@ -78,8 +79,9 @@ static void cancel_run(struct call *c, struct repository *state)
 					  .err = "the run was cancelled" };
 
 	state->job = NULL;
-	if (plan->ended_at && !plan->is_wanted)
+	if (plan->ended_at && !plan->is_wanted && !plan->wanted_only.count)
 		return;
+	plan->wanted_only.count = 0;
 	plan->ended_at = c->turn->wall_ns;
 	plan->outage = NULL;
 	if (plan->pending) /* no failure: the run begins again with the new settings */
@@ -223,11 +225,43 @@ enum api_outcome backups_enable(struct call *c)
 	if (ownership_judge(r) == OWNERSHIP_DRILL && !set.takes_over &&
 	    slice_is(slice_of(r->plan->settings.destination), set.destination))
 		return fail(c, 409, "%s", ownership_drill_text);
-	r->plan->is_wanted |= !r->plan->ended_at;
+	r->plan->is_wanted |= !r->plan->ended_at || r->plan->wanted_only.count;
 	r->plan->pending = &set;
 	(void)cancel_other_jobs(c, 0); /* only restores can refuse */
 	cancel_run(c, r);
 	return store_repository(c, r);
+}
+
+/* Returns true if a run would save something of that stack. */
+static bool has_anything_to_save(struct call *c, const char *repository)
+{
+	const struct list covered = coverage_all(c->turn->arena, c->turn->state);
+
+	for (uint32_t i = 0; i < covered.count; i++) {
+		if (strcmp(LIST_AT(&covered, struct covered, i)->repository, repository) == 0)
+			return true;
+	}
+	return coverage_services(c->turn->arena, c->turn->state, repository).count > 0;
+}
+
+static enum api_outcome want_stack_run(struct call *c, struct repository *state)
+{
+	const char *name = arena_printf(c->turn->arena, "stack-%s", c->ref);
+	struct strings *wanted = &state->plan->wanted_only;
+
+	if (state_level(c->turn->state) < STACK_RUN_LEVEL)
+		return fail(c, 409,
+			    "the swarm saves a single project only after its upgrade: run "
+			    "'swarmbox offsite run'");
+	if (!has_anything_to_save(c, name))
+		return fail(c, 404,
+			    "the swarm has neither services nor data of %.80s: see 'swarmbox "
+			    "compose ls --all'",
+			    c->ref);
+	if (!strings_have(wanted, name))
+		*wanted = strings_with(c->turn->arena, wanted, name);
+	name_audit_object(c, name);
+	return store_repository(c, state);
 }
 
 enum api_outcome backups_run(struct call *c)
@@ -241,6 +275,8 @@ enum api_outcome backups_run(struct call *c)
 	if (repository_is_any_advancing(c->turn->state))
 		return fail(c, 409,
 			    "the swarm's data has yet to return: see 'swarmbox offsite status'");
+	if (c->ref)
+		return want_stack_run(c, r);
 	if (http_query_bool(c->query, "prune"))
 		r->plan->sweep_asked_at = c->turn->wall_ns;
 	r->plan->is_wanted = 1;

@@ -5,11 +5,13 @@
 #include "applets/lib/engine/own_tags.h"
 #include "applets/lib/model/answer.h"
 #include "applets/manager/api/volumes/old_data.h"
+#include "applets/manager/api/volumes/project_images.h"
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/project_inventory.h"
 #include "applets/manager/mounts/volume_alias.h"
+#include "applets/manager/placement/node_query.h"
 #include "applets/manager/state/revisions.h"
 #include "docker/reference.h"
 
@@ -44,6 +46,23 @@ static void add_holder(struct call *c, const struct volume *v, const struct volu
 	add_place(c->turn->arena, all, place, own < 0 ? -1 : outdated + beside);
 }
 
+/* Returns true if the holder's host has joined again, and lists that old data as its new node. */
+static bool is_listed_anew(const struct state *s, const struct volume *v,
+			   const struct volume_holder *h)
+{
+	const struct node *was = state_node(s, h->node_id);
+
+	for (uint32_t i = 0; i < v->holders.count && h->standing != HOLDER_HOME; i++) {
+		const struct volume_holder *heir = LIST_AT(&v->holders, struct volume_holder, i);
+		const struct node *is = state_node(s, heir->node_id);
+
+		if (heir != h && is && strcmp(holder_hostname(s, h), holder_hostname(s, heir)) == 0 &&
+		    (!was || node_query_has_rejoined(was, is)))
+			return true;
+	}
+	return false;
+}
+
 static struct list list_places(struct call *c, const struct volume *v)
 {
 	struct arena *a = c->turn->arena;
@@ -55,7 +74,7 @@ static struct list list_places(struct call *c, const struct volume *v)
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
-		if (!holder_removes_only_copy(s, h))
+		if (!holder_removes_only_copy(s, h) && !is_listed_anew(s, v, h))
 			add_holder(c, v, h, &old_data, &all);
 	}
 	/* Any node may still have a copy. */
@@ -74,16 +93,46 @@ static struct list list_places(struct call *c, const struct volume *v)
 	return all;
 }
 
+static bool binds_part_of(const struct service *s, const char *folder)
+{
+	const struct container_spec *spec = s->spec.task_template.container_spec;
+
+	for (uint32_t i = 0; spec && i < spec->mounts.count; i++) {
+		const char *source = LIST_AT(&spec->mounts, struct mount, i)->source;
+
+		if (source && host_path_is_within(source, folder))
+			return true;
+	}
+	return false;
+}
+
+static void add_other_user(struct call *c, const struct service *s, struct strings *names)
+{
+	if (!slice_is(slice_of(labels_get(&s->spec.labels, VOLUME_STACK_LABEL)), c->ref) &&
+	    !strings_have(names, s->spec.name))
+		*names = strings_with(c->turn->arena, names, s->spec.name);
+}
+
 static struct strings list_other_users(struct call *c, const struct volume *v)
 {
-	const struct list users = volume_use_users(c->turn->arena, c->turn->state, v->name);
+	const struct state *s = c->turn->state;
+	const struct list users = volume_use_shown_users(c->turn->arena, s, v);
 	struct strings names = {};
 
-	for (uint32_t i = 0; i < users.count; i++) {
-		const struct service *s = LIST_AT(&users, struct volume_user, i)->service;
+	for (uint32_t i = 0; i < users.count; i++)
+		add_other_user(c, LIST_AT(&users, struct volume_user, i)->service, &names);
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e && projects_is_own(v->name);
+	     e = map_next(e)) {
+		if (binds_part_of(state_entry(e), v->name))
+			add_other_user(c, state_entry(e), &names);
+	}
+	for (uint32_t i = 0; i < v->stacks.count; i++) {
+		const char *other = v->stacks.items[i];
+		const struct project_record *r = state_project(s, other);
 
-		if (!slice_is(slice_of(labels_get(&s->spec.labels, VOLUME_STACK_LABEL)), c->ref))
-			names = strings_with(c->turn->arena, &names, s->spec.name);
+		if (strcmp(other, c->ref) != 0 && r && !projects_has_only_home(r) &&
+		    !revisions_has_services(s, other))
+			names = strings_with(c->turn->arena, &names, other);
 	}
 	return names;
 }
@@ -111,8 +160,10 @@ static struct list list_items(struct call *c)
 
 /* ---- images ---- */
 
-/* id: of a pushed image, or nullptr. */
-static void add_image(struct arena *a, struct list *all, const char *reference, const char *id)
+/* Returns the image's entry, which is valid until the next call. id: of a pushed image, or
+ * nullptr. */
+static struct disk_image *add_image(struct arena *a, struct list *all, const char *reference,
+				    const char *id)
 {
 	struct slice digest = slice_of(reference);
 	const char *name = reference_familiar(a, arena_str(a, slice_cut(&digest, '@')));
@@ -125,10 +176,11 @@ static void add_image(struct arena *a, struct list *all, const char *reference, 
 	marks = strings_with(a, &marks, id ? id : digest.len ? arena_str(a, digest) : name);
 	for (uint32_t i = 0; i < all->count; i++) {
 		if (strings_equal(&LIST_AT(all, struct disk_image, i)->marks, &marks))
-			return;
+			return LIST_AT(all, struct disk_image, i);
 	}
 	all->items = arena_grow(a, all->items, all->count, sizeof(struct disk_image));
-	*LIST_AT(all, struct disk_image, all->count++) = (struct disk_image){ name, marks };
+	*LIST_AT(all, struct disk_image, all->count++) = (struct disk_image){ name, .marks = marks };
+	return LIST_AT(all, struct disk_image, all->count - 1);
 }
 
 static void add_service_image(struct arena *a, struct list *all, const struct service *s)
@@ -136,7 +188,21 @@ static void add_service_image(struct arena *a, struct list *all, const struct se
 	const struct container_spec *c = s->spec.task_template.container_spec;
 
 	if (c && c->image)
-		add_image(a, all, c->image, task_image_id_of(c));
+		(void)add_image(a, all, c->image, task_image_id_of(c));
+}
+
+/* A name that the project builds also marks the earlier versions of its image. */
+static void add_built_image(struct call *c, struct list *all, const struct project_image *built)
+{
+	struct disk_image *last = add_image(c->turn->arena, all, built->name, built->id);
+
+	last->is_built = 1;
+	last->other_users = project_images_list_sharers(c, built);
+	for (uint32_t i = 0; i < all->count; i++) {
+		struct disk_image *image = LIST_AT(all, struct disk_image, i);
+
+		image->is_built |= strcmp(image->name, built->name) == 0;
+	}
 }
 
 static struct list list_images(struct call *c)
@@ -154,10 +220,28 @@ static struct list list_images(struct call *c)
 		for (uint32_t i = 0; i < r->services.count; i++)
 			add_service_image(a, &all, LIST_AT(&r->services, struct service, i));
 	}
+	const struct list built = project_images_list_built(c);
+
+	for (uint32_t i = 0; i < built.count; i++)
+		add_built_image(c, &all, LIST_AT(&built, struct project_image, i));
 	return all;
 }
 
 /* ---- the answer ---- */
+
+/* Returns true if the node is down, and its host has joined again as another node. */
+static bool is_former_node(const struct state *s, const struct node *n)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && n->status.state == NODE_DOWN;
+	     e = map_next(e)) {
+		const struct node *heir = state_entry(e);
+
+		if (node_query_has_rejoined(n, heir) &&
+		    strcmp(monitor_node_name(n), monitor_node_name(heir)) == 0)
+			return true;
+	}
+	return false;
+}
 
 static struct list list_hosts(struct call *c)
 {
@@ -172,6 +256,8 @@ static struct list list_hosts(struct call *c)
 		const bool is_ready = n->status.state == NODE_READY && c->turn->dispatch &&
 				      assignments_session(c->turn->dispatch, n->meta.id).id;
 
+		if (is_former_node(s, n))
+			continue;
 		all[count++] = (struct disk_host){
 			.node_id = n->meta.id,
 			.host = monitor_node_name(n),

@@ -227,6 +227,75 @@ enum api_outcome project_images_read(struct call *c)
 	return body_send(c, 200, &b);
 }
 
+struct strings project_images_list_sharers(struct call *c, const struct project_image *image)
+{
+	const struct state *state = c->turn->state;
+	struct arena *a = c->turn->arena;
+	struct strings names = {};
+
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const char *stack = monitor_stack(&s->spec.labels);
+		const char *user = stack ? stack : s->spec.name;
+		const char *id = task_image_id_of(s->spec.task_template.container_spec);
+		const bool has_same_image = !id || strcmp(id, image->id) == 0;
+
+		if (!slice_is(slice_of(stack), c->ref) && has_same_image &&
+		    uses_image_name(a, s, image->name) && !strings_have(&names, user))
+			names = strings_with(a, &names, user);
+	}
+	for (struct map_entry *e = state_first(state, OBJECT_PROJECT); e; e = map_next(e)) {
+		const struct project_record *r = state_entry(e);
+		const struct project_image *x =
+			find_given_image(&r->given_images, image->name, image->node_id);
+
+		if (x && x->is_newest && strcmp(x->id, image->id) == 0 &&
+		    strcmp(r->name, c->ref) != 0 && !strings_have(&names, r->name))
+			names = strings_with(a, &names, r->name);
+	}
+	return names;
+}
+
+/* Adds the image that a build has named after the service, as each manager had it then. */
+static void add_default_images(struct call *c, const struct service *s, struct list *all)
+{
+	struct arena *a = c->turn->arena;
+	const struct labels *labels = &s->spec.labels;
+	const char *written = labels_get(labels, IMAGE_WRITTEN_LABEL);
+	const char *prefix = arena_printf(a, "%s_", c->ref);
+
+	if (!written || !slice_has_prefix(slice_of(s->spec.name), prefix) ||
+	    !slice_is_nocase(slice_of(written),
+			     arena_printf(a, "%s-%s", c->ref, s->spec.name + strlen(prefix))))
+		return;
+	for (struct slice rest = slice_of(labels_get(labels, IMAGE_ENGINES_LABEL)); rest.len;) {
+		struct slice id = slice_cut(&rest, ',');
+		const char *node_id = arena_str(a, slice_cut(&id, '='));
+		const struct project_image x = { reference_familiar(a, written), node_id,
+						 arena_str(a, id), .is_built = 1, .is_newest = 1 };
+
+		if (id.len && !find_given_image(all, x.name, node_id))
+			add_given_image(a, all, x);
+	}
+}
+
+struct list project_images_list_built(struct call *c)
+{
+	const struct project_record *r = state_project(c->turn->state, c->ref);
+	const struct revision *last = revisions_newest(c->turn->state, c->ref);
+	const struct list given = r ? r->given_images : (struct list){};
+	struct list all = {};
+
+	EACH_IMAGE(x, &given) {
+		if (x->is_built)
+			add_given_image(c->turn->arena, &all, *x);
+	}
+	/* A project that was last built by the release before has no record of that. */
+	for (uint32_t i = 0; last && i < last->services.count; i++)
+		add_default_images(c, LIST_AT(&last->services, struct service, i), &all);
+	return all;
+}
+
 /* ---- storing ---- */
 
 static bool is_image_text(const char *text)
@@ -281,6 +350,27 @@ static struct list merge_given_images(struct arena *a, const struct list *report
 	return all;
 }
 
+/* A project has been given an image that a destroyed project had under the same name. */
+static void withdraw_doomed_names(struct call *c, const struct list *reported)
+{
+	struct cluster cluster = *state_cluster(c->turn->state);
+	const struct list all = cluster.doomed_images;
+	struct doomed_image *rest = arena_array(c->turn->arena, all.count + 1, sizeof(*rest));
+
+	cluster.doomed_images = (struct list){ rest, 0 };
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct doomed_image *doomed = LIST_AT(&all, struct doomed_image, i);
+		const struct project_image *given =
+			doomed->name ? find_given_image(reported, doomed->name, doomed->node_id) :
+				       nullptr;
+
+		if (!given || strcmp(given->id, doomed->id) != 0)
+			rest[cluster.doomed_images.count++] = *doomed;
+	}
+	if (cluster.doomed_images.count < all.count)
+		txn_put(c->turn->txn, OBJECT_CLUSTER, &cluster);
+}
+
 bool project_images_merge(struct call *c, const struct project_record *old, struct list *images)
 {
 	const struct state *state = c->turn->state;
@@ -302,6 +392,7 @@ bool project_images_merge(struct call *c, const struct project_record *old, stru
 	     e = map_next(e))
 		if (state_entry(e) != old)
 			release_moved_names(c, state_entry(e), &reported);
+	withdraw_doomed_names(c, &reported);
 	*images = merge_given_images(c->turn->arena, &reported,
 				     old ? &old->given_images : &(struct list){});
 	return true;

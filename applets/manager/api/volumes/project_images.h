@@ -32,6 +32,11 @@ void project_images_remove_record(struct call *c, const struct project_record *r
  * the images of this project and of the projects that hold the name.
  */
 [[nodiscard]] enum api_outcome project_images_read(struct call *c);
+/* Returns the last image of each name that each manager has built for the project c->ref: struct
+ * project_image. */
+struct list project_images_list_built(struct call *c);
+/* Returns the other projects, stacks and services that use the image under its name. */
+struct strings project_images_list_sharers(struct call *c, const struct project_image *image);
 /* Replaces the images that a request reports by all that the project then has, and updates the
  * other projects' records. old may be nullptr. Returns false after replying with an error. */
 [[nodiscard]] bool project_images_merge(struct call *c, const struct project_record *old,

@@ -245,6 +245,20 @@ static const struct volume *find_changing_volume(const struct state *s, const ch
 	return NULL;
 }
 
+/* Returns true if the node has yet to delete a part of the folder, as of a destroyed project. */
+static bool is_being_deleted(const struct state *s, const char *folder, const struct node *n)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+		const struct volume_holder *h = volume_holder(v, n->meta.id);
+
+		if (h && h->standing == HOLDER_DOOMED && h->deletes_files &&
+		    host_path_is_within(v->name, folder))
+			return true;
+	}
+	return false;
+}
+
 static void note_version(struct arena *a, const char *path, struct strings *versions)
 {
 	const char *version = arena_str(a, projects_version_of(path));
@@ -328,6 +342,9 @@ enum api_outcome projects_deliver(struct call *c)
 
 	if (!n)
 		return API_REPLIED;
+	if (is_being_deleted(c->turn->state, folder, n))
+		return fail(c, 409, "%s is still deleting earlier files in %s: try again afterwards",
+			    monitor_node_name(n), folder);
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 

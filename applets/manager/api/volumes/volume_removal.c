@@ -452,6 +452,28 @@ static const char *refuse_files(struct call *c, const struct volume *v,
 	return NULL;
 }
 
+static bool may_have_copy(struct call *c, const struct volume *v, const char *node_id)
+{
+	if (v->copy && slice_is(slice_of(v->copy->peer), node_id))
+		return true;
+	if (v->former && slice_is(slice_of(v->former->copy.peer), node_id))
+		return true;
+	if (v->displaced && slice_is(slice_of(v->displaced->node_id), node_id))
+		return true;
+	return sizes_find_stored(&c->api->sizes, node_id, v->name) > 0;
+}
+
+static struct strings list_copy_nodes(struct call *c, const struct volume *v)
+{
+	struct strings ids = { 0 };
+
+	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE); e; e = map_next(e)) {
+		if (may_have_copy(c, v, e->key.data))
+			ids = strings_with(c->turn->arena, &ids, e->key.data);
+	}
+	return ids;
+}
+
 enum api_outcome volume_removal_delete(struct call *c)
 {
 	const struct volume *v = volumes_find(c);
@@ -473,6 +495,8 @@ enum api_outcome volume_removal_delete(struct call *c)
 				   .spared = spared,
 				   .deletes_files = http_query_bool(c->query, "files") };
 
+	if (!one && http_query_bool(c->query, "copies"))
+		event.copy_nodes = list_copy_nodes(c, v);
 	if (!why && event.deletes_files)
 		why = refuse_files(c, v, &event);
 	/* A prune has emptied the folder. If it cannot be deleted, the node only forgets it. */

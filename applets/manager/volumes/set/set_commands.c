@@ -310,6 +310,8 @@ static bool are_all_released(const struct volume_set *set)
 
 static void remove_copies(struct set_step *x, struct volume *v)
 {
+	for (uint32_t i = 0; i < x->event->copy_nodes.count; i++)
+		(void)members_holder(x, v, x->event->copy_nodes.items[i]); /* doomed, too */
 	if (x->set->copy)
 		add_copy_holder(x, v, x->set->copy->peer);
 	if (v->former)

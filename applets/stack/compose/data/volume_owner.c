@@ -167,6 +167,12 @@ static bool has_had_holder(const struct volume_owner *o, const struct volume_ans
 	return holder->standing != HOLDER_UNSORTED;
 }
 
+bool volume_owner_has_holder(const struct volume_owner *o, const struct volume_answer *volume,
+			     const struct holder_answer *holder)
+{
+	return is_on_this_host(o, holder) || has_had_holder(o, volume, holder);
+}
+
 bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_answer *volume,
 			     const char **spared)
 {
@@ -179,7 +185,7 @@ bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_a
 	OBJECTS_EACH(holder_answer, h, &volume->holders) {
 		if (h->standing == HOLDER_DOOMED)
 			continue;
-		if (is_on_this_host(o, h) || has_had_holder(o, volume, h)) {
+		if (volume_owner_has_holder(o, volume, h)) {
 			has_own = true;
 			continue;
 		}

@@ -31,6 +31,9 @@ bool volume_owner_has_mounted(const struct project *p, const struct volume_answe
 /* Fills in *o. Call it before the command removes services. */
 [[nodiscard]] int volume_owner_read(const struct project *p, struct volume_owner *o,
 				    struct errmsg *msg);
+/* Returns true if the project may delete what that host has of the volume. */
+bool volume_owner_has_holder(const struct volume_owner *o, const struct volume_answer *volume,
+			     const struct holder_answer *holder);
 /* Returns true if the project may delete the volume, and names the hosts where it stays.
  * *spared: their nodes' ids with commas, for volume_change_options.spared; or NULL. */
 bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_answer *volume,

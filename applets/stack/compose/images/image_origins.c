@@ -2,7 +2,7 @@
 #include "applets/stack/compose/images/image_origins.h"
 #include <string.h>
 #include "applets/lib/cli/prefetch.h"
-#include "crypt/sha256.h"
+#include "applets/lib/engine/own_tags.h"
 #include "docker/reference.h"
 
 static const char *path_of_origins(const struct project *p, const char *name,
@@ -95,16 +95,6 @@ const struct image_gift *image_origins_find_holder(const struct image_origins *o
 	return nullptr;
 }
 
-const char *image_origins_kept_name(struct arena *a, const char *project, const char *name)
-{
-	uint8_t hash[SHA256_LEN];
-	char hex[SHA256_HEX];
-
-	sha256(slice_of(name), hash);
-	sha256_hex(hash, hex);
-	return arena_printf(a, IMAGE_ORIGINS_KEPT ":%s-%.12s", project, hex);
-}
-
 /* *id: "" if the engine lacks the name. */
 static int read_image_id(struct cli *cli, const char *name, const char **id, struct errmsg *msg)
 {
@@ -124,9 +114,9 @@ static int keep_others_images(struct cli *cli, const struct image_origins *o,
 
 		if (!gift->image.is_newest || strcmp(gift->image.id, named->id) != 0)
 			continue;
-		const char *kept = image_origins_kept_name(cli->arena, gift->project, named->name);
+		const char *kept = own_tags_kept_name(cli->arena, gift->project, named->name);
 		const char *path = cli_path(cli->arena, "/images/%s/tag?repo=%s&tag=%s", named->id,
-					    IMAGE_ORIGINS_KEPT, strchr(kept, ':') + 1);
+					    OWN_TAGS_KEPT, strchr(kept, ':') + 1);
 
 		if (cli_send(cli, "POST", path, SLICE(""), msg) < 0)
 			return errmsg_prefix(msg, ERR_IO, "cannot keep the image %s of project %s",

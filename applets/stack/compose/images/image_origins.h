@@ -5,17 +5,16 @@
  * there by hand, and counts for all projects.
  *
  * containerd's store deletes an image when a build takes its last name. So before a build or pull
- * moves a name away from another project's image, that image gets a tag in IMAGE_ORIGINS_KEPT.
+ * moves a name away from another project's image, that image gets a tag in OWN_TAGS_KEPT.
  *
  * A name is in its familiar form. Errors are as in project/project.h. Nothing is recorded in a dry
  * run, outside a swarm, or in a swarm whose level is too low.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_IMAGES_IMAGE_ORIGINS_H
 #define SB_APPLETS_STACK_COMPOSE_IMAGES_IMAGE_ORIGINS_H
+#include "applets/lib/engine/own_tags.h"
 #include "applets/lib/model/project.h"
 #include "applets/stack/compose/project/project.h"
-
-#define IMAGE_ORIGINS_KEPT "swarmbox.invalid/kept"
 
 /* An image that some project was given under the name. */
 struct image_gift {
@@ -52,6 +51,4 @@ const struct image_gift *image_origins_find_holder(const struct image_origins *o
 					   struct list *moves, struct errmsg *msg);
 [[nodiscard]] int image_origins_end_move(struct project *p, const struct list *moves, bool is_built,
 					 struct errmsg *msg);
-/* Returns the name that keeps a project's image after another project has moved `name`. */
-const char *image_origins_kept_name(struct arena *a, const char *project, const char *name);
 #endif

@@ -1,0 +1,42 @@
+/* destroy_plan.h - what `compose destroy` removes, and what it leaves and why. Pure.
+ *
+ * The list that the user confirms and the steps of the command both come from this plan.
+ */
+#ifndef SB_APPLETS_STACK_COMPOSE_DESTROY_DESTROY_PLAN_H
+#define SB_APPLETS_STACK_COMPOSE_DESTROY_DESTROY_PLAN_H
+#include "applets/lib/model/disk_answer.h"
+#include "applets/stack/compose/data/volume_owner.h"
+
+/* A line of the list. */
+struct destroy_entry {
+	const char *host; /* "" for what the managers store */
+	struct project_object what; /* kept_for is "" if it is removed */
+};
+
+/* A volume to delete, or a folder outside the project's own to forget with its copies. */
+struct destroy_volume {
+	const char *name, *title;
+	bool deletes_data;
+	const char *spared; /* as in struct volume_change_options */
+};
+
+struct destroy_plan {
+	struct list entries; /* struct destroy_entry */
+	struct list volumes; /* struct destroy_volume */
+	struct strings silent_hosts; /* as in struct disk_usage */
+	bool has_work; /* some entry is removed */
+	bool has_logins, has_built_images;
+	const char *repository; /* of the backups to remove, or NULL */
+};
+
+/* Reads what the managers store of the project, into a. */
+[[nodiscard]] int destroy_plan_read_objects(const struct project *p, struct arena *a,
+					    bool has_backups, struct destroy_answer *out,
+					    struct errmsg *msg);
+/* Also has the hosts measure their disks. */
+[[nodiscard]] int destroy_plan_read(const struct volume_owner *owner, bool has_backups,
+				    struct destroy_plan *out, struct errmsg *msg);
+/* Prints the entries to standard output: as two tables, or as --format of the command asks. */
+[[nodiscard]] int destroy_plan_print(const struct project *p, const struct destroy_plan *plan,
+				     enum rows_form form, struct errmsg *msg);
+#endif
