@@ -358,6 +358,7 @@ void names_update(struct names *n, const struct netmap *map)
 		n->has_ipv6_rules = map->has_ipv6_rules;
 		n->has_dns_rules = map->has_dns_rules;
 		n->forwards_short_names = map->forwards_short_names;
+		n->is_sealed = map->is_sealed;
 	}
 	if (!r) {
 		remove_names_record(n, map->id);

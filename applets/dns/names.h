@@ -44,6 +44,7 @@ struct names {			/* private, unless a field says otherwise */
 	uint32_t used, mask;		/* of both tables */
 	uint32_t turn;			/* rotates the order of the addresses in the answers */
 	int forwards_short_names;	/* as in the netmap */
+	int is_sealed;			/* likewise */
 	int no_vips, has_dns_rules, has_ipv6_rules;	/* read: likewise */
 	int gateways_changed;		/* read, and reset: names_gateway has other results, or the
 					 * two fields above have changed */

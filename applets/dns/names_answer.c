@@ -59,6 +59,8 @@ int names_may_ask_outside(const struct names *n, const struct names_asker *asker
 {
 	struct view v;
 
+	if (n->is_sealed)
+		return 0;
 	if (!view_first(&v, n, asker) || v.all)
 		return 1;
 	if (v.host && (v.host->flags & (NETMAP_OWN_SERVERS | NETMAP_INTERNAL)))

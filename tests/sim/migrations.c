@@ -52,6 +52,7 @@ static void age_to_level_6(const struct state *s, struct txn *txn)
 		struct service service = *(const struct service *)state_entry(e);
 
 		service.is_confined = 0;
+		service.needs_whole_backup = 0;
 		txn_put(txn, OBJECT_SERVICE, &service);
 	}
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {

@@ -131,6 +131,28 @@ static int run_for_stack(struct cli *cli, const char *stack)
 	       offsite_status_await(cli, GOAL_RUN, arena_printf(cli->arena, "stack-%s", stack));
 }
 
+static int run_offsite_unseal(struct cli *cli)
+{
+	const struct offsite_options *o = cli->options;
+	struct errmsg msg = { "" };
+	struct offsite_status s = {};
+
+	if (offsite_status_fetch(cli, cli->arena, &s, &msg) < 0)
+		return cli_failed(cli, &msg);
+	if (!s.is_sealed) {
+		cli_printf(cli, CLI_OUT, "This swarm is not sealed.\n");
+		return 0;
+	}
+	cli_printf(cli, CLI_ERR,
+		   "warning: without the seal, all services start and all schedules fire. They "
+		   "have the original's secrets, and can reach its servers and storage\n");
+	if (cli_require_consent(cli, "lifting the seal", o->agrees == OPTION_YES, &msg) < 0 ||
+	    cli_send(cli, "POST", "/swarm/offsite/unseal", SLICE(""), &msg) < 0)
+		return cli_failed(cli, &msg);
+	cli_printf(cli, CLI_OUT, "The seal is lifted.\n");
+	return 0;
+}
+
 static int run_offsite_run(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
@@ -221,6 +243,8 @@ static int follow_recovery(struct cli *cli, const struct offsite_status *s)
 		return CLI_FAILED;
 	if (*s->drill)
 		cli_printf(cli, CLI_ERR, "note: %s\n", s->drill);
+	if (s->is_sealed)
+		cli_printf(cli, CLI_ERR, "note: " OFFSITE_SEALED "\n");
 	warn_of_unsaved_parts(cli, s);
 	return offsite_restore_judge(cli, nullptr);
 }
@@ -358,7 +382,7 @@ static const struct option recover_options[] = {
 	AT,
 	CREDENTIALS,
 	TEXT("data-dir", data_dir, "DIR", NULL, "As for 'swarmbox init'"),
-	FLAG("drill", 0, drill, "Do not take the destination over: the original swarm still runs"),
+	FLAG("drill", 0, drill, "Seal the new swarm, and leave the destination to the original"),
 	TEXT("engine", engine, "ADDRESS", NULL, "As for 'swarmbox init'"),
 	ROWS_FORMAT,
 	FROM,
@@ -411,6 +435,11 @@ static const struct option run_options[] = {
 	{ .name = NULL },
 };
 
+static const struct option unseal_options[] = {
+	FLAG("yes", 'y', agrees, "Do not ask"),
+	{ .name = NULL },
+};
+
 static const struct option list_options[] = { ROWS_FORMAT, { .name = NULL } };
 
 #define COMMAND(name_, arguments_, options_, run_) \
@@ -449,6 +478,8 @@ const struct command offsite_commands[] = {
 	{ COMMAND("run", "", run_options, run_offsite_run), .summary = "Make a backup now" },
 	{ COMMAND("status", "", list_options, offsite_status_show), .shows = 1,
 	  .summary = "Show each backup's age, and what is not covered" },
+	{ COMMAND("unseal", "", unseal_options, run_offsite_unseal),
+	  .summary = "Let a drill start all services, and reach the outside" },
 	{ COMMAND("verify", "[STACK]", verify_options, run_offsite_verify),
 	  .summary = "Restore the last backup into scratch volumes, and start its services there" },
 	{ .name = NULL },

@@ -351,6 +351,8 @@ static void print_offsite_plan(struct cli *cli, const struct offsite_status *s)
 {
 	const struct offsite_settings *set = &s->plan.settings;
 
+	if (s->is_sealed)
+		cli_printf(cli, CLI_ERR, "note: " OFFSITE_SEALED "\n");
 	if (*s->drill)
 		cli_printf(cli, CLI_OUT, "Backups are off: %s.\n", s->drill);
 	else if (!s->plan.is_on)

@@ -270,7 +270,7 @@ void page_follow(struct page *p, int is_due)
 		if (!web_login_find(&c->logins, r->login, read_leader_clock(p)))
 			api_server_break(&p->server, r->id);
 	}
-	if (p->config->node.error)
+	if (p->config->node.error || c->is_sealed)
 		set.notify_url = NULL;
 	alerter_follow(&p->alerter, &set, p->config->api_path, is_news);
 }

@@ -40,7 +40,8 @@ enum cause {
 	/* The engine has refused to start a container that restarts in place. Its node keeps
 	 * trying. */
 	CAUSE_START_REFUSED = 1 << 16,
-	CAUSES_KNOWN = (1 << 17) - 1,
+	CAUSE_SEALED = 1 << 17, /* the scheduler's: a sealed drill does not start the task */
+	CAUSES_KNOWN = (1 << 18) - 1,
 };
 
 /* Whole messages. */

@@ -325,6 +325,7 @@ static const struct field cluster_fields[] = {
 	ROW_TABLE(cluster, doomed_images, "DoomedImages", FIELD_LIST,
 		  OMIT | SINCE(8) | FIELD_INTERNAL, &doomed_image_table),
 	ROW(cluster, level, "SwarmboxLevel", FIELD_U64, OMIT),
+	ROW(cluster, is_sealed, "SwarmboxSealed", FIELD_BOOL, SINCE(8)),
 	{ 0 },
 };
 const struct table cluster_table = {

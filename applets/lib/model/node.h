@@ -199,6 +199,7 @@ struct cluster {
 	struct labels homes;		/* only migrations read it: "NAME.SLOT" of removed services
 					 * -> id of the node with the newest data */
 	uint64_t level;			/* see state_level; 0: LEVEL_FIRST */
+	int is_sealed;			/* it is a drill: see manager/backups/drill_seal.h */
 };
 
 /* What a client sends to create a swarm (POST /swarm/init) or to join one (POST /swarm/join). */

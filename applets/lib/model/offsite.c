@@ -280,6 +280,8 @@ static const struct field repository_fields[] = {
 	ROW(repository, swept_at, "SweptAt", FIELD_TIME, OMIT),
 	ROW(repository, image_volumes, "ImageVolumes", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	ROW(repository, forgotten, "Forgotten", FIELD_U64, OMIT | FIELD_INTERNAL),
+	ROW(repository, filled, "Filled", FIELD_STRINGS, SINCE(8)),
+	ROW(repository, kept, "Kept", FIELD_STRINGS, SINCE(8)),
 	{ 0 },
 };
 const struct table repository_table = { "Repository", sizeof(struct repository), TABLE_NO_EXTRA,

@@ -24,6 +24,9 @@
 /* `offsite get --stack` writes this file beside a project's compose files. Its lines are the
  * files that the release had in folders; `compose up` reads it. */
 #define OFFSITE_FETCHED_FILE ".swarmbox-fetched"
+#define OFFSITE_SEALED \
+	"this drill is sealed: its containers reach nothing outside the swarm, and schedules, " \
+	"alerts and ACME are off. To lift the seal, run 'swarmbox offsite unseal'"
 
 enum { OFFSITE_DEADLINE_S = 12 * 3600 };
 
@@ -295,6 +298,9 @@ struct repository {
 	struct labels image_volumes; /* a service -> its VOLUMEs at its last dump, as lines */
 	/* The log index of `offsite forget`. Only later tasks count as writers. */
 	uint64_t forgotten;
+	/* In a sealed drill: the volumes and folders that it has filled, and those in which it has
+	 * found data. */
+	struct strings filled, kept;
 };
 
 /* What a saved state has of one stack. */

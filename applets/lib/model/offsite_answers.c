@@ -46,6 +46,7 @@ static const struct field status_fields[] = {
 	ROW_TABLE(offsite_status, plan, "Plan", FIELD_STRUCT, 0, &offsite_plan_table),
 	ROW(offsite_status, next_run, "NextRun", FIELD_STRING, 0),
 	ROW(offsite_status, drill, "Drill", FIELD_STRING, OMIT),
+	ROW(offsite_status, is_sealed, "Sealed", FIELD_BOOL, OMIT),
 	ROW_TABLE(offsite_status, parts, "Parts", FIELD_LIST, 0, &offsite_part_status_table),
 	ROW_TABLE(offsite_status, repositories, "Repositories", FIELD_LIST, 0,
 		  &repository_status_table),

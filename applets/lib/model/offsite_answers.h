@@ -45,6 +45,7 @@ struct offsite_status {
 	struct offsite_plan plan;
 	const char *next_run; /* in RFC 3339; "" while backups are off */
 	const char *drill; /* what a drill says of itself */
+	int is_sealed; /* as in struct cluster */
 	struct list parts; /* struct offsite_part_status */
 	struct list repositories; /* struct offsite_repository_status */
 };

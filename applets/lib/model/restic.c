@@ -22,6 +22,7 @@ static const struct field restic_part_fields[] = {
 	ROW(restic_part, is_dry_run, "DryRun", FIELD_BOOL, OMIT),
 	ROW(restic_part, options, "Options", FIELD_LABELS, OMIT),
 	ROW(restic_part, vacant, "Vacant", FIELD_STRINGS, SINCE(RESTIC_VACANT_LEVEL)),
+	ROW(restic_part, bare, "Bare", FIELD_STRINGS, SINCE(RESTIC_VACANT_LEVEL)),
 	ROW(restic_part, may_be_live, "MayBeLive", FIELD_BOOL, OMIT),
 	{ 0 },
 };

@@ -66,6 +66,9 @@ struct restic_part {
 	/* A fetch brings the part only if these volumes and folders are missing or empty. Else its
 	 * slot lets each volume keep its content. Never stored, and only for nodes of level 8. */
 	struct strings vacant;
+	/* Of a dump: the volumes in which its database starts only without any entry, so that they
+	 * cannot keep their old data inside. Never stored either. */
+	struct strings bare;
 };
 
 /* Which swarm has made a snapshot of the state: see model/backup_origin.h. */

@@ -595,6 +595,7 @@ static const struct field service_fields[] = {
 	    OMIT | FIELD_INTERNAL),
 	ROW(service, is_confined, "Confined", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(service, obeys_ipv6_firewall, "IPv6Firewall", FIELD_BOOL, SINCE(8) | FIELD_INTERNAL),
+	ROW(service, needs_whole_backup, "WholeBackup", FIELD_BOOL, SINCE(8) | FIELD_INTERNAL),
 	ROW(service, inherits_guards, "InheritsGuards", FIELD_BOOL, SINCE(8) | FIELD_INTERNAL),
 	ROW_TABLE(service, added_wish, "AddedWish", FIELD_POINTER, SINCE(8) | FIELD_INTERNAL,
 		  &desired_container_table),

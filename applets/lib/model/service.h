@@ -410,6 +410,9 @@ struct service {
 	/* internal: a deploy has let its routes inherit from other services' routes, and the value
 	 * "off" drop that (lib/routes/inheritance.h) */
 	int inherits_guards;
+	/* internal: a deploy has put it under the rule that a backup has each writable mount, or
+	 * fails (applets/manager/backups/coverage.h) */
+	int needs_whole_backup;
 	/* internal, only in a transaction: the stored spec becomes the previous spec, so the log
 	 * entry does not contain it again */
 	int replaces_spec;

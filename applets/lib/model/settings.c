@@ -61,7 +61,7 @@ const struct label_setting settings_table[] = {
 	  .help = "The mounts that backups omit, by target or source and with commas; "
 		  "or image, compose" },
 	{ SETTING(BACKUP_INCLUDE_LABEL, EITHER, TEXT, backup_include),
-	  .help = "Further mounts to save, such as a stack's binds" },
+	  .help = "Further mounts to save, such as read-only binds" },
 	{ SETTING(BACKUP_LIVE_LABEL, EITHER, TEXT, backup_live),
 	  .help = "The mounts that backups read as they change, without a capture" },
 	{ SETTING(BACKUP_LOAD_LABEL, EITHER, TEXT, backup_load),

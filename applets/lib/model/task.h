@@ -178,6 +178,7 @@ struct task {
 	/* Internal, for a project's tasks (model/affinity_label.h). Older tasks have neither. */
 	const char *needed_host;	/* id of the node that its service needs, or NULL */
 	int follows_home;	/* it needs no host, and the managers have placed it by that rule */
+	int is_sealed;		/* internal: of a sealed drill (worker/network/seal_rules.h) */
 	int retention;		/* internal: enum task_retention */
 	struct list shares;	/* struct share: set by the worker, not encoded */
 };

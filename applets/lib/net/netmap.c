@@ -293,6 +293,8 @@ void netmap_build(const struct netmap *map, struct buf *out)
 		json_put_bool(&w, "both_paths", 1);
 	if (map->is_routable)
 		json_put_bool(&w, "routable", 1);
+	if (map->is_sealed)
+		json_put_bool(&w, "sealed", 1);
 	if (map->is_ingress_open)
 		json_put_bool(&w, "open_ingress", 1);
 	if (map->is_ipv6_open)
@@ -696,6 +698,7 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	result.encrypts = (uint8_t)json_is_true(json_get(root, "encrypts"));
 	result.checks_both_paths = (uint8_t)json_is_true(json_get(root, "both_paths"));
 	result.is_routable = (uint8_t)json_is_true(json_get(root, "routable"));
+	result.is_sealed = (uint8_t)json_is_true(json_get(root, "sealed"));
 	result.is_ingress_open = (uint8_t)json_is_true(json_get(root, "open_ingress"));
 	result.is_ipv6_open = (uint8_t)json_is_true(json_get(root, "open_ipv6"));
 	result.has_ipv6_rules = (uint8_t)json_is_true(json_get(root, "ipv6_rules"));

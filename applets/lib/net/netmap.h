@@ -165,6 +165,7 @@ struct netmap {
 	uint8_t no_vips;		/* the receiving node's kernel translates no virtual IPs */
 	uint8_t is_routable;		/* other hosts may route into the networks */
 	uint8_t is_ingress_open;	/* tasks reach each other in the ingress network */
+	uint8_t is_sealed;		/* containers reach nothing outside the swarm */
 	uint8_t is_ipv6_open;		/* ports answer at all IPv6 addresses, not only ::1 */
 	uint8_t has_dns_rules;		/* its kernel leads port 53 to NETMAP_DNS_PORT */
 	uint8_t has_ipv6_rules;		/* it translates virtual IPs in IPv6, too */

@@ -11,6 +11,7 @@
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/session.h"
 #include "base/mem.h"
+#include "applets/manager/backups/dumps.h"
 
 /* ---- reports ---- */
 
@@ -236,8 +237,17 @@ static void complete_fetch(struct arena *a, const struct state *s, const struct 
 	if (part->kind == RESTIC_VOLUME && (!part->is_only_checked || part->is_dry_run))
 		part->options = bind_volume_options(a, s, repository_find(s, order->repository),
 						    part->target);
-	if (n && node_level(n) >= RESTIC_VACANT_LEVEL)
+	if (n && node_level(n) >= RESTIC_VACANT_LEVEL) {
+		const bool is_loaded = part->kind == RESTIC_DUMP && !part->is_only_checked;
+		const struct service *db =
+			is_loaded ? state_find_name(s, OBJECT_SERVICE,
+						    part->target ? part->target : part->name) :
+				    NULL;
+
 		part->vacant = present_data_list_guarded(a, s, r, part);
+		if (db)
+			part->bare = dumps_bare(a, s, db);
+	}
 	order->parts = (struct list){ part, 1 };
 }
 

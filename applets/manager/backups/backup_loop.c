@@ -10,6 +10,7 @@
 #include "applets/manager/backups/recovery.h"
 #include "applets/manager/backups/restore_steps.h"
 #include "applets/manager/backups/verification.h"
+#include "applets/manager/backups/drill_seal.h"
 
 #define RETRY_NS (35 * MINUTE_NS) /* after a failure, once; a dead host's lock lasts 30 minutes */
 #define PENDING_SETTINGS_NS (2 * MINUTE_NS) /* with the pull of restic's image */
@@ -186,6 +187,8 @@ static void advance_plan(struct backup_pass *k, struct repository *r)
 		begin_settings_test(k, r);
 		return;
 	}
+	if (awaits_hosts)
+		drill_seal_note_present(k->arena, k->state, r);
 	/* A recovery ends when it has its hosts, and no data has yet to return. */
 	if (plan->recovery && (awaits_hosts || k->is_restoring))
 		recovery_place(k, plan->recovery);

@@ -10,6 +10,7 @@
 #include "applets/manager/mounts/vanished.h"
 #include "base/path.h"
 #include "applets/lib/engine/own_tags.h"
+#include "applets/manager/placement/node_query.h"
 
 #define ACCEPT "; accept that with the label " BACKUP_EXCLUDE_LABEL
 
@@ -20,9 +21,9 @@ const char *const coverage_reasons[] = {
 	[OMITS_UNUSED] = "no service writes to it",
 	[OMITS_UNCLAIMED] = "its service's labels are unknown: run that service once",
 	[OMITS_UNFOLLOWED] = ("each node has its own" ACCEPT),
-	[OMITS_FOLDER] = ("a bind that tasks do not follow needs the label " BACKUP_INCLUDE_LABEL),
+	[OMITS_ODD_PATH] = ("its path is too long, or has a template, '..' or '//'" ACCEPT),
 	[OMITS_NAMELESS] = ("it ends with its task, without the label " KEEP_LABEL),
-	[OMITS_OF_TASK] = "each task has its own",
+	[OMITS_OF_TASK] = ("each task has its own" ACCEPT),
 	[OMITS_REMOTE] = ("its data is on other storage" ACCEPT),
 	[OMITS_SHARDS] = "each replica has its own volumes, which are saved instead",
 	[OMITS_OF_IMAGE] = "the image's VOLUME ends with its task: mount a volume at that path",
@@ -86,6 +87,26 @@ const struct task *coverage_task(const struct state *state, const struct service
 	if (!s)
 		return NULL;
 	return current_task_newest(state, s->meta.id, must_run ? is_well_on_node : has_run_on_node);
+}
+
+bool coverage_fits_one_host(const struct state *s, const struct task_spec *spec)
+{
+	uint32_t count = 0;
+
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && count < 2; e = map_next(e))
+		count += node_query_fits(s, spec, state_entry(e));
+	return count < 2;
+}
+
+static int is_of_project(const struct service *s)
+{
+	return labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) != NULL;
+}
+
+/* Returns true if the service has been deployed since the present rule holds for its kind. */
+static bool needs_whole_backup(const struct service *s)
+{
+	return s->needs_whole_backup || (s->is_confined && is_of_project(s));
 }
 
 struct strings coverage_dependencies(struct arena *a, const struct state *state,
@@ -239,6 +260,10 @@ static enum omission judge_labels(const struct coverage_scan *y, const struct co
 	/* A label adds any outside folder, but no data that a backup cannot reach. */
 	if (is_included)
 		return c->is_outside ? OMITS_NOTHING : c->omission;
+	/* With keep=false, a mount that cannot be saved is no data. */
+	if (c->omission > OMITS_UNUSED &&
+	    persistent_is_declined(y->service->spec.task_template.container_spec))
+		return OMITS_EXCLUDED;
 	/* A volume that binds one of the host's own folders needs that label. */
 	if (bind_volume_is_of_host(y->arena, y->state, c->part.name))
 		return OMITS_HOSTS_PATH;
@@ -285,9 +310,12 @@ static void scan_mounted(struct coverage_scan *y, const struct mounted *m,
 		c.omission = OMITS_UNFOLLOWED;
 	else
 		c.is_outside = data_writers_is_outside(key);
+	/* A tie has data only within its project. */
+	if (c.is_loose && (c.omission || c.is_outside))
+		return;
 	if (c.is_outside)
-		c.omission = c.is_loose ? OMITS_FOLDER : judge_outside(y, c.part.name);
-	if (c.part.name && !(c.is_loose && c.omission))
+		c.omission = judge_outside(y, c.part.name);
+	if (c.part.name)
 		add_labelled(y, c, key ? c.part.name : m->mount->source);
 }
 
@@ -309,24 +337,30 @@ static void scan_inner_bind(struct coverage_scan *y, const struct mount *m, cons
 	}
 }
 
-static int is_of_project(const struct service *s)
+/* Returns true if all tasks of the service have the same folder at the path of a bind. */
+static bool is_on_one_host(const struct coverage_scan *y, const struct mount *m,
+			   const struct labels *folders)
 {
-	return labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) != NULL;
+	const struct service_spec *spec = &y->service->spec;
+	const bool is_single = spec->mode.replicated_job || mounted_runs_one_task(spec);
+
+	if (folders->count || coverage_fits_one_host(y->state, &spec->task_template))
+		return true;
+	/* A single task is taken to stay where it is if its project or a label says so. */
+	return is_single && (is_of_project(y->service) ||
+			     is_in_label(y, y->set.backup_include, m->source, m->source));
 }
 
-/* Returns what holds without labels for a bind that tasks do not follow. is_on_one_host: all tasks
- * of the service have the same folder there. */
-static enum omission judge_loose(const struct coverage_scan *y, const char *path,
-				 int is_on_one_host)
+/* Returns what holds without labels for a bind that tasks do not follow. */
+static enum omission judge_loose(const struct coverage_scan *y, const struct covered *c)
 {
-	if (!is_on_one_host)
-		return data_writers_is_hosts_path(path) ? OMITS_HOSTS_PATH : OMITS_UNFOLLOWED;
-	if (data_writers_is_hosts_path(path) || host_path_is_volatile(path))
+	if (data_writers_is_hosts_path(c->part.name) || host_path_is_volatile(c->part.name))
 		return OMITS_HOSTS_PATH;
-	if (!is_of_project(y->service) ||
-	    persistent_is_declined(y->service->spec.task_template.container_spec))
-		return OMITS_FOLDER;
-	return judge_outside(y, path);
+	if (persistent_is_declined(y->service->spec.task_template.container_spec))
+		return OMITS_EXCLUDED;
+	if (!c->is_outside)
+		return OMITS_UNFOLLOWED;
+	return needs_whole_backup(y->service) ? judge_outside(y, c->part.name) : OMITS_UNTIL_DEPLOY;
 }
 
 static int is_in_memory(const struct driver_config *driver)
@@ -337,10 +371,10 @@ static int is_in_memory(const struct driver_config *driver)
 /* For a bind that is no volume of its own. */
 static void scan_bind(struct coverage_scan *y, const struct mount *m, const struct labels *folders)
 {
-	const struct service_mode *mode = &y->service->spec.mode;
-	const bool is_single =
-		mode->replicated_job || (mode->replicated && *mode->replicated->replicas <= 1);
-	struct covered c = { .part.name = m->source, .is_loose = 1, .is_only_read = m->read_only };
+	const char *name = persistent_bind_name(y->arena, m); /* without a slash at its end */
+	struct covered c = { .part.name = name ? name : m->source,
+			     .is_loose = 1,
+			     .is_only_read = m->read_only };
 
 	for (uint32_t i = 0; i < folders->count; i++) {
 		if (*folders->items[i].key == '/' &&
@@ -350,28 +384,31 @@ static void scan_bind(struct coverage_scan *y, const struct mount *m, const stru
 		}
 	}
 	/* A bind that could not be a volume counts only if a label names it. */
-	if (!persistent_bind_name(y->arena, m) &&
-	    !is_in_label(y, y->set.backup_include, m->source, m->source))
+	if (!name && !is_in_label(y, y->set.backup_include, m->source, m->source))
 		return;
-	c.is_outside = is_single || folders->count;
-	c.omission = judge_loose(y, m->source, c.is_outside);
-	add_labelled(y, c, c.part.name);
+	c.is_outside = is_on_one_host(y, m, folders);
+	c.omission = judge_loose(y, &c);
+	add_labelled(y, c, m->source);
 }
 
 enum mount_class {
 	MOUNT_ANONYMOUS,
 	MOUNT_OF_HOST_PATH,
+	MOUNT_OF_ODD_PATH, /* which cannot be the name of a part */
 	MOUNT_OF_TASK, /* its name has the task's */
 	MOUNT_OF_DRIVER,
 	MOUNT_WITHOUT_ENTRY, /* it is in memory, or scan_mounted has it */
 };
 
-static enum mount_class classify_mount(const struct mount *m)
+static enum mount_class classify_mount(struct arena *a, const struct mount *m)
 {
 	if (persistent_is_nameless(m))
 		return MOUNT_ANONYMOUS;
-	if (persistent_path(m->source))
+	if (persistent_path(m->source) || persistent_bind_name(a, m))
 		return MOUNT_OF_HOST_PATH;
+	if (slice_has_prefix(slice_of(m->source), "/") && !m->read_only &&
+	    !data_writers_is_hosts_path(m->source) && !host_path_is_volatile(m->source))
+		return MOUNT_OF_ODD_PATH;
 	const bool names_task =
 		m->source && (strstr(m->source, ".Task.ID") || strstr(m->source, ".Task.Name"));
 
@@ -390,7 +427,10 @@ static void scan_other_mount(struct coverage_scan *y, const struct mount *m,
 {
 	struct covered c = { .part.name = m->source, .is_only_read = m->read_only };
 
-	switch (classify_mount(m)) {
+	switch (classify_mount(y->arena, m)) {
+	case MOUNT_OF_ODD_PATH:
+		c.omission = OMITS_ODD_PATH;
+		break;
 	case MOUNT_ANONYMOUS:
 		c.part.name = persistent_anonymous_key(y->arena, y->service->spec.name, m->target);
 		c.omission = is_in_label(y, y->set.backup_exclude, m->target, c.part.name) ?
@@ -519,15 +559,15 @@ static int is_outside_folder(const struct volume *v)
 	return *v->name == '/' && data_writers_is_outside(v->key ? v->key : "");
 }
 
-/* Returns 1 if the repository is that of a project, and `up` has run under the present rules. */
-static int is_confined_project(struct arena *a, const struct state *state, const char *repository)
+/* Returns 1 if a service of the repository has been deployed under the present rule. */
+static int has_present_rule(struct arena *a, const struct state *state, const char *repository)
 {
 	const struct list all = coverage_services(a, state, repository);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct service *s = *LIST_AT(&all, const struct service *, i);
 
-		if (s->is_confined && is_of_project(s))
+		if (needs_whole_backup(s))
 			return 1;
 	}
 	return 0;
@@ -613,8 +653,8 @@ static enum omission judge_claim(const struct coverage_scan *y, const struct vol
 	case CLAIM_EXCLUDED:
 		return OMITS_EXCLUDED;
 	case CLAIM_OUTSIDE:
-		return is_confined_project(y->arena, y->state, y->repository) ? OMITS_NOTHING :
-										OMITS_UNTIL_DEPLOY;
+		return has_present_rule(y->arena, y->state, y->repository) ? OMITS_NOTHING :
+									     OMITS_UNTIL_DEPLOY;
 	case CLAIM_NONE:
 		return OMITS_UNCLAIMED;
 	}
@@ -763,23 +803,25 @@ enum offsite_gap coverage_gap(struct arena *a, const struct state *s, const stru
 	case OMITS_EXCLUDED:
 	case OMITS_HOSTS_PATH:
 	case OMITS_UNUSED:
-	case OMITS_NAMELESS:
-	case OMITS_OF_TASK:
 	case OMITS_SHARDS:
 	case OMITS_OF_IMAGE:
 		break;
 	case OMITS_UNCLAIMED:
 	case OMITS_UNFOLLOWED:
-	case OMITS_FOLDER:
 	case OMITS_REMOTE:
+	case OMITS_NAMELESS:
+	case OMITS_OF_TASK:
+	case OMITS_ODD_PATH:
 		if (c->is_only_read)
 			break;
-		/* A project's user expects all that its services write to be saved. */
-		if (is_confined_project(a, s, c->repository))
+		if (has_present_rule(a, s, c->repository))
 			return GAP_FAILING;
 		/* Without a service, the volume may be of Docker's Compose. */
 		return coverage_services(a, s, c->repository).count ? GAP_NAMED : GAP_NONE;
 	case OMITS_UNTIL_DEPLOY:
+		if (c->service && !is_of_project(c->service))
+			return GAP_NAMED;
+		[[fallthrough]];
 	case OMITS_OTHER_HOST:
 	case OMITS_HIDDEN:
 	case OMITS_DESTINATION:

@@ -7,7 +7,10 @@
  * that it finds, either to be saved or with the reason for its omission. It looks at each service's
  * mounts, dump and images, where labels overrule the defaults; then at the volumes that were saved
  * before; then at those to which a project has written. If services differ about a part, saving
- * wins over excluding. An omission that no user has asked for is a gap.
+ * wins over excluding. An omission that no user has asked for is a gap, which fails the run.
+ *
+ * An upgrade alone must neither fail the runs nor add terabytes to them. So until a service's next
+ * deploy, a gap is only a warning, and a bind that is no volume is not saved.
  *
  * Results are in `a`, or borrowed from the state.
  */
@@ -28,19 +31,21 @@ enum omission {
 	/* No user has asked for these: */
 	OMITS_UNCLAIMED, /* a project's volume without known writers */
 	OMITS_UNFOLLOWED,
-	OMITS_FOLDER, /* a bind that the swarm does not keep */
 	OMITS_REMOTE,
-	/* These have no lasting data, or other parts have it: */
 	OMITS_NAMELESS,
 	OMITS_OF_TASK,
+	OMITS_ODD_PATH,
+	/* These have no lasting data, or other parts have it: */
 	OMITS_SHARDS, /* of a dump */
 	OMITS_OF_IMAGE,
 	/* The user has reason to believe that these are saved: */
-	OMITS_UNTIL_DEPLOY, /* a folder outside the project, of a service without is_confined */
+	OMITS_UNTIL_DEPLOY, /* a folder outside the project, or a bind of a stack */
 	OMITS_OTHER_HOST,
 	OMITS_HIDDEN,
 	OMITS_DESTINATION, /* each run would save the last, and a restore displace them all */
 };
+
+enum { COVERAGE_WHOLE_LEVEL = 8 }; /* of service.needs_whole_backup */
 
 extern const char *const coverage_reasons[]; /* for each omission */
 
@@ -64,6 +69,8 @@ int coverage_is_saved(const struct list *all, const struct restic_part *part);
 /* Returns what the part's omission means for a run. */
 enum offsite_gap coverage_gap(struct arena *a, const struct state *s, const struct covered *c);
 
+/* Returns true if the spec's constraints and platforms admit at most one node of the swarm. */
+bool coverage_fits_one_host(const struct state *s, const struct task_spec *spec);
 /* Returns where the service has the data of its dump. */
 struct database coverage_database(struct arena *a, const struct state *state,
 				  const struct service *s);

@@ -1,6 +1,7 @@
 /* Implements dumps.h. */
 #include "applets/manager/backups/dumps.h"
 #include "applets/manager/backups/runs.h"
+#include "applets/manager/state/mounted.h"
 
 int dumps_can_load(const struct service *s)
 {
@@ -89,4 +90,22 @@ const char *dumps_why_needed(struct arena *a, const struct state *state, const s
 	}
 	return slice_equal(slice_of(db.pgdata), slice_of(dump->pgdata)) ? NULL :
 									  "its PGDATA has changed";
+}
+
+struct strings dumps_bare(struct arena *a, const struct state *state, const struct service *s)
+{
+	const struct strings emptied = dumps_emptied(a, state, s);
+	const struct labels mounts = data_writers_mounts(a, s, 1);
+	const char *pgdata = coverage_database(a, state, s).pgdata;
+	const char *target = pgdata ? pgdata : "/var/lib/postgresql/data";
+	const struct mount *m = persistent_find_mount(s->spec.task_template.container_spec, target);
+
+	if (!m)
+		return (struct strings){ 0 };
+	const char *key = persistent_anonymous_key(a, s->spec.name, m->target);
+	const char *name = labels_get(&mounts, key);
+
+	if (!name || !strings_have(&emptied, name))
+		return (struct strings){ 0 };
+	return strings_with(a, &(struct strings){ 0 }, name);
 }

@@ -18,6 +18,8 @@
 int dumps_can_load(const struct service *s);
 /* Returns the volumes that begin empty for the service's dump. */
 struct strings dumps_emptied(struct arena *a, const struct state *state, const struct service *s);
+/* Returns those of them that are PostgreSQL's own folder: it initialises none that has an entry. */
+struct strings dumps_bare(struct arena *a, const struct state *state, const struct service *s);
 /* Returns the volumes that 0.5 has omitted for the service's dump, and whose node was removed. */
 struct strings dumps_lost_volumes(struct arena *a, const struct state *state,
 				  const struct service *s);

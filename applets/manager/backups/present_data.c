@@ -7,6 +7,7 @@
 #include "applets/manager/backups/restore_planner.h"
 #include "applets/manager/mounts/database.h"
 #include "applets/manager/placement/node_query.h"
+#include "applets/manager/backups/drill_seal.h"
 
 /* Returns the volumes that the service's dump would empty, or be loaded into. */
 static struct strings list_database(struct arena *a, const struct state *s,
@@ -130,6 +131,7 @@ void present_data_keep(struct backup_pass *k, struct repository *r, struct resto
 		if (!strings_have(occupied, name))
 			continue;
 		warn_of_kept(k, r, &fetched, name);
+		drill_seal_note_kept(k->arena, k->state, r, name);
 		for (const char *db = find_spare_dump(k, r, name); db;
 		     db = find_spare_dump(k, r, name))
 			repository_drop_request(r, RESTIC_DUMP, db);

@@ -13,6 +13,7 @@
 #include "applets/manager/mounts/bind_volume.h"
 #include "applets/manager/volumes/set_store.h"
 #include "applets/manager/placement/node_query.h"
+#include "applets/manager/state/sealed.h"
 
 #define LOST_MANAGER  "lostmanager00000000000000" /* that id */
 #define HOSTS_WAIT_NS (15 * MINUTE_NS)
@@ -206,6 +207,7 @@ static void request_all_parts(struct rewriting *w, struct repository *r, const s
 
 	r->job = NULL;
 	r->requests.count = r->restore_warnings.count = 0;
+	r->filled.count = r->kept.count = 0;
 	r->restore = (struct offsite_restore){ 0 };
 	r->err = r->restore_err = NULL;
 	r->restore_at = w->request->wall_ns;
@@ -247,6 +249,8 @@ static void rewrite_objects(struct rewriting *w, enum object_kind kind,
 		if (kind == OBJECT_TASK) {
 			((struct task *)object)->node_id =
 				id_as_lost(w, ((struct task *)object)->node_id);
+			if (w->request->is_drill)
+				sealed_mark_task(object);
 		} else if (kind == OBJECT_VOLUME) {
 			lose_volume(w, &scratch, object);
 		} else if (kind == OBJECT_NODE) {
@@ -335,6 +339,18 @@ static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 	apply_rewrite(w);
 }
 
+/* The seal is a field of level 8, and a drill has no older manager to wait for. */
+static void rewrite_seal(struct rewriting *w)
+{
+	struct cluster c = *state_cluster(w->state);
+
+	c.is_sealed = w->request->is_drill;
+	if (c.is_sealed && c.level < SEALED_LEVEL)
+		c.level = SEALED_LEVEL;
+	txn_put(&w->txn, OBJECT_CLUSTER, &c);
+	apply_rewrite(w);
+}
+
 static int is_destination_fresh(const struct offsite_plan *plan,
 				const struct recovery_request *request)
 {
@@ -364,6 +380,7 @@ int recovery_begin(struct state *s, const struct recovery_request *request, stru
 		*request->original_may_run = is_destination_fresh(repository_plan(s), request);
 	arena_init(&w.arena);
 	txn_init(&w.txn, s->time_ns);
+	rewrite_seal(&w);
 	rewrite_objects(&w, OBJECT_REPOSITORY, &recovery);
 	rewrite_objects(&w, OBJECT_TASK, &recovery);
 	rewrite_objects(&w, OBJECT_VOLUME, &recovery);

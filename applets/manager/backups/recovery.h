@@ -18,7 +18,7 @@ struct recovery_request {
 	struct offsite_settings settings; /* the destination, credentials and image from now on */
 	const char *node_id; /* of the manager that has saved the state */
 	const char *snapshot; /* that it has come from */
-	int is_drill; /* backups stay off */
+	int is_drill; /* backups stay off, and the swarm is sealed (drill_seal.h) */
 	uint64_t nodes; /* 0: as many as before */
 	int64_t wall_ns;
 	struct list origins; /* struct restic_origin, of all states at the destination */

@@ -14,6 +14,7 @@
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/session.h"
+#include "applets/manager/backups/drill_seal.h"
 
 #define RETRY_NS (MINUTE_NS / 2)
 
@@ -473,6 +474,7 @@ static void load_dump(struct backup_pass *k, struct repository *r, struct restor
 
 	assert(r->restore.phase == RESTORE_SWITCHING && w->stage == OFFSITE_STAGED);
 	err = err ? err : find_dump_obstacle(k, w);
+	err = err ? err : drill_seal_explain_service(k->arena, k->state, db);
 	if (err) {
 		fail_restore(k, r, w, err);
 	} else if (!t) {
@@ -608,6 +610,8 @@ static int await_starts(struct backup_pass *k, struct repository *r)
 		/* The start decides nothing if the dump could not take the place of the volumes. */
 		if (!dumps_emptied(k->arena, k->state, db).count || !dumps_can_load(db))
 			continue;
+		if (drill_seal_explain_service(k->arena, k->state, db))
+			continue;
 		judge_start(k, r, w, db);
 		is_open |= w->stage != OFFSITE_RESTORED;
 	}
@@ -702,6 +706,7 @@ static void run_switch(struct backup_pass *k, struct repository *r)
 	/* Dumps wait until all volumes are in place. */
 	if (result.request || next || find_request_at(r, RESTIC_VOLUME, OFFSITE_IMPORTING))
 		return;
+	drill_seal_note_filled(k->arena, k->state, r);
 	const int awaits_start = await_starts(k, r);
 	struct restore_request *dump = choose_next_dump(k, r);
 

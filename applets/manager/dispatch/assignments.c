@@ -542,7 +542,8 @@ static void make_message_lists(struct message *m)
 
 static int needs_node_list(const struct assignments *d, const struct recipient *s)
 {
-	if (d->netmap.checks_both_paths || s->node_list == LIST_SENT_FOR_CHECK)
+	if (d->netmap.checks_both_paths || d->netmap.is_sealed ||
+	    s->node_list == LIST_SENT_FOR_CHECK)
 		return 1;
 	/* The tasks of a new session may use networks. */
 	return (s->node_list == LIST_NONE && s->dirty.count) || s->networks.count ||
@@ -561,7 +562,7 @@ static void tell_record(const struct assignments *d, struct message *m,
 		int is_first = s->node_list == LIST_NONE;
 
 		s->node_list = needs_node_list(d, s) ? LIST_SENT : LIST_HELD_BACK;
-		if (d->netmap.checks_both_paths)
+		if (d->netmap.checks_both_paths || d->netmap.is_sealed)	/* its end is told, too */
 			s->node_list = LIST_SENT_FOR_CHECK;
 		if (s->node_list == LIST_HELD_BACK && !is_first)
 			return;

@@ -609,6 +609,9 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 		f->checks_both_paths = set.checks_both_paths;
 		map.is_routable = (uint8_t)set.is_routable;
 		map.is_ingress_open = (uint8_t)set.is_ingress_open;
+		map.is_sealed = (uint8_t)state_cluster(s)->is_sealed;
+		f->keyring_version += f->is_sealed != map.is_sealed;	/* acme starts or stops */
+		f->is_sealed = map.is_sealed;
 		map.forwards_short_names = set.short_names == SHORT_NAMES_FORWARD;
 	}
 	const int has_sparing_node = confinement_sparing_hosts(s, &a).count > 0;

@@ -23,6 +23,7 @@ struct netmap_feed {
 	int encrypts;		/* private: the swarm's setting, as the records have it */
 	int checks_both_paths;	/* read: as in the record of the nodes */
 	int is_ipv6_open;	/* read: the swarm's setting */
+	int is_sealed;		/* read: as in the record of the nodes */
 	uint32_t removed;	/* read: number of records that only remove an earlier one */
 };
 

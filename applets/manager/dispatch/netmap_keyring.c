@@ -35,7 +35,7 @@ struct session_keyring *netmap_keyring(const struct netmap_feed *f, const struct
 		buf_add_char(&text, '\n');
 	}
 	keyring->data = arena_str(a, buf_slice(&text));
-	keyring->acme = is_manager && map_find(&names, SLICE(KEYRING_ACCOUNT));
+	keyring->acme = is_manager && !f->is_sealed && map_find(&names, SLICE(KEYRING_ACCOUNT));
 	buf_wipe(&text);
 	map_done(&names);
 	return *keyring->data || keyring->acme ? keyring : NULL;

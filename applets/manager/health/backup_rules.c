@@ -4,6 +4,7 @@
 #include "applets/manager/backups/coverage.h"
 #include "applets/manager/backups/ownership.h"
 #include "codec/metrics.h"
+#include "applets/manager/state/sealed.h"
 
 #define HOUR_NS	  (3600 * SECOND_NS) /* a backup may be so late */
 #define RUN_AGAIN ". 'swarmbox offsite run' tries again"
@@ -49,8 +50,8 @@ static void judge_omitted_part(const struct volume_rules *rules, const struct co
 			       const char *title)
 {
 	struct arena *a = rules->turn->arena;
-	const int is_failing = coverage_gap(a, rules->turn->state, c) == GAP_FAILING;
-	const enum health_severity severity = is_failing ? HEALTH_WARNING : HEALTH_NOTICE;
+	const bool is_gap = coverage_gap(a, rules->turn->state, c) != GAP_NONE;
+	const enum health_severity severity = is_gap ? HEALTH_WARNING : HEALTH_NOTICE;
 
 	if (c->service)
 		rules->found(rules->context, severity, "backup-cover",
@@ -174,6 +175,8 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 			"the swarm is returning from its backup: see 'swarmbox offsite status'");
 	if (r->plan && ownership_judge(r) == OWNERSHIP_DRILL)
 		rules->found(rules->context, HEALTH_NOTICE, "backup-drill", ownership_drill_text);
+	if (r->plan && sealed_is_swarm(rules->turn->state))
+		rules->found(rules->context, HEALTH_NOTICE, "sealed", OFFSITE_SEALED);
 	if (*restore && repository_is_recovering(plan, r))
 		restore = arena_printf(a, "%s. See 'swarmbox offsite status'", restore);
 	else if (*restore && r->restore.phase != RESTORE_STUCK)

@@ -17,6 +17,7 @@
  * - `version`, `level`: The nodes have different versions; something keeps the swarm's level down.
  * - `installed`: A manager's installed swarmbox is older than its data.
  * - `backup-cover`, `backup-drill`: Data is not covered by the backups; this swarm is a drill.
+ * - `sealed`: The swarm is a sealed drill; it does not start a service.
  * - `movable`: Without a manager, an autonomous worker would start only a part of a stack.
  * - `behind`: An autonomous node is down, and has missed a change of its tasks or an upgrade.
  * - `traefik`: A service has Traefik's labels, and neither `lb` nor a Traefik serves them.

@@ -21,6 +21,7 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/payload.h"
+#include "applets/manager/state/sealed.h"
 
 enum { ROLLBACK_S = 3600 }; /* how long a failed update remains a problem */
 enum { TWIN_S = 24 * 3600 }; /* likewise, an updater's attempt: most of them run each night */
@@ -739,6 +740,20 @@ static void judge_waits(const struct evidence *e)
 			     e->awaited);
 }
 
+/* Returns true after it has told why a sealed drill does not start the service. */
+static bool tell_seal(const struct evidence *e, const struct conditions *all)
+{
+	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
+		if (!task_is_active(c->task) || !(c->task->status.causes & CAUSE_SEALED))
+			continue;
+		tell_with_step(e, HEALTH_NOTICE, "sealed",
+			       arena_printf(e->look.arena, "service %s is not started", e->name),
+			       c->task->status.err, "'swarmbox offsite unseal' starts it");
+		return true;
+	}
+	return false;
+}
+
 void service_rules_judge(const struct volume_rules *out, struct api *api, const struct service *s)
 {
 	const struct container_spec *container = s->spec.task_template.container_spec;
@@ -751,6 +766,8 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 				.sessions = turn->dispatch,
 				.wall_ns = turn->wall_ns,
 				.ahead_ns = turn->wall_ns - turn->clock_ns };
+	if (tell_seal(&e, &all))
+		return;
 	e.settings = settings_of_service(&s->spec);
 	e.n = service_count(turn->state, s);
 	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
@@ -785,7 +802,7 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 	if (job_is_stopped(s))
 		return;
 	judge_finished(&e, &all);
-	if (s->job_status && e.settings.schedule.is_set)
+	if (s->job_status && e.settings.schedule.is_set && !sealed_is_swarm(turn->state))
 		judge_schedule(&e);
 	if (!(s->job_status ? judge_job(&e) : judge_replicas(&e)))
 		judge_waits(&e);

@@ -5,6 +5,7 @@
  * as history. */
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/lib/model/schedule.h"
+#include "applets/manager/state/sealed.h"
 
 /* A run that begins so much later than the schedule says was missed. */
 #define MISSED_NS (60 * SECOND_NS)
@@ -119,6 +120,8 @@ int job_schedule(struct service_pass *sc)
 
 	if (!all->is_set)
 		return 1;
+	if (sealed_is_swarm(sc->turn->state))
+		return s->job_status->iteration > 0;
 	const int64_t changed = last_change(sc, &is_running);
 
 	for (uint32_t i = 0; i < schedule_count(all->times); i++) {

@@ -7,6 +7,7 @@
  * the count stays correct.
  */
 #include "applets/manager/backups/restore_holds.h"
+#include "applets/manager/orchestrate/data_stop.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/in_place_slot.h"
 #include "applets/manager/orchestrate/last_good.h"
@@ -137,28 +138,13 @@ static int is_made_to_end(struct service_pass *sc, const struct task *t)
 	if (task_is_dead(t))
 		return t->status.state == TASK_SHUTDOWN &&
 		       (t->status.causes & CAUSE_OWNER_ENDED);
-	return (eviction_is_required(sc->turn->arena, sc->turn->state, t) &&
-		!replace_delays_move(sc, t)) ||
-	       group_tasks_must_stop(sc->turn, sc->group, t) ||
-	       (t->status.state >= TASK_ASSIGNED && restore_holds_find(sc->turn, t).must_stop);
-}
-
-/* Returns true if a user's move or import is the reason why the task must stop. */
-static bool is_stopped_for_user(const struct service_pass *sc, const struct task *t)
-{
-	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);
-
-	if (t->job_iteration)
-		return false;
-	if (live_migration_takes(d, t) && !d->from && !d->is_return)
-		return true;
-	return eviction_is_requested(sc->turn->arena, sc->turn->state, t);
+	return data_stop_find(sc, t).is_due || group_tasks_must_stop(sc->turn, sc->group, t);
 }
 
 /* Returns 1 if a successor of t might repeat a program that only a user may repeat. A node that is
  * down may have started t without a report. A restore, an import, an operator's move, and the
  * update of a group's owner, are a user's wish to start the service again. */
-static int is_spent(const struct service_pass *sc, const struct task *t, int is_moved)
+static int is_spent(struct service_pass *sc, const struct task *t, int is_moved)
 {
 	const struct node *n = t->node_id ? state_node(sc->turn->state, t->node_id) : NULL;
 
@@ -169,12 +155,9 @@ static int is_spent(const struct service_pass *sc, const struct task *t, int is_
 		return 0;
 	if (!n || n->status.state == NODE_DOWN)
 		return t->desired_state == sc->run_state;
-	if (t->status.state < TASK_STARTING || is_stopped_for_user(sc, t))
+	if (t->status.state < TASK_STARTING || data_stop_find(sc, t).is_requested)
 		return 0;
-	if (!is_moved)
-		return 1;
-	return eviction_is_required(sc->turn->arena, sc->turn->state, t) &&
-	       !restore_holds_find(sc->turn, t).must_stop;
+	return !is_moved || eviction_is_required(sc->turn->arena, sc->turn->state, t);
 }
 
 static void replace_task(struct service_pass *sc, struct slot *slot, const struct task *t)

@@ -21,6 +21,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "applets/manager/backups/drill_seal.h"
 
 /* Of struct placing in one pass, some ms of work; the next pass places the other tasks. */
 enum { LOOKS_MAX = 300000 };
@@ -264,10 +265,15 @@ static int give_virtual_ips(struct scheduler *p, const char *service_id)
 }
 
 /* Returns what the task must wait for before it gets any node, or NULL. */
-static const char *find_hindrance(struct scheduler *p, const struct task *t)
+static const char *find_hindrance(struct scheduler *p, const struct task *t, uint64_t *causes)
 {
 	const char *why = restore_holds_find(p->turn, t).why;
+	const char *seal = why ? NULL : drill_seal_explain_task(p->turn->arena, p->turn->state, t);
 
+	if (seal) {
+		*causes = CAUSE_SEALED;
+		return seal;
+	}
 	if (!why)
 		why = live_migration_explain_wait(p->turn, p->live_migration, t);
 	if (!why && !in_place_is_stopped(t))
@@ -325,7 +331,7 @@ static void place_task(struct scheduler *p, const struct task *stored)
 	uint64_t causes = 0;
 
 	if (!why)
-		why = find_hindrance(p, &t);
+		why = find_hindrance(p, &t, &causes);
 	if (!why)
 		why = find_earlier_writer(p, &t, &causes);
 	if (!why && task_is_attachment(&t))

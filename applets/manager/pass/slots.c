@@ -8,6 +8,7 @@
 #include "applets/lib/engine/template.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/container_state.h"
+#include "applets/manager/state/sealed.h"
 
 #define NODE_LOST_MAX_NS (24 * 3600 * SECOND_NS)
 
@@ -287,6 +288,8 @@ struct task service_pass_task(const struct service_pass *sc)
 		.level = task_level(sc->turn, service),
 	};
 
+	if (sealed_is_swarm(sc->turn->state))
+		sealed_mark_task(&t);
 	if (!task_log_driver(&t))
 		t.log_driver = default_log_driver(sc->turn->state);
 	if (t.spec.container_spec && template_needs_labels(t.spec.container_spec))

@@ -116,6 +116,7 @@ static const struct route routes[] = {
 	{ "POST", "/swarm/offsite/get", backups_get, API_AGENTS, "offsite get" },
 	{ "POST", "/swarm/offsite/verify", backups_verify, API_CHANGE, "offsite verify" },
 	{ "POST", "/swarm/offsite/forget", backups_forget, API_CHANGE, "offsite forget" },
+	{ "POST", "/swarm/offsite/unseal", backups_unseal, API_CHANGE, "offsite unseal" },
 	{ "GET", "/nodes", node_list, API_READ, NULL },
 	{ "GET", "/nodes/{}", node_inspect, API_READ, NULL },
 	{ "GET", "/nodes/{}/forecast", evacuation_forecast, API_READ, NULL },

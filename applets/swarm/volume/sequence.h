@@ -11,9 +11,8 @@
  *	        that, the managers check what only they know, such as other projects
  *	fetch   the source's job stores the part in a slot of that node, as a manifest and blocks
  *	        (daemon/transfer/blocks/blocks.h). The services still run, and nothing has changed
- *	stop    volume_set_step (manager/volumes/set/) ends the tasks of each volume. For several
- *	        parts, restore_holds_find (manager/backups/) keeps all of them stopped until the
- *	        last part is in place
+ *	stop    data_stop_find (manager/orchestrate/data_stop.h) ends the tasks of each volume, and
+ *	        those of several parts stay stopped until the last part is in place
  *	swap    marks_replace (daemon/transfer/volumes/marks.h) exchanges the content, and keeps
  *	        the former content as old data. If one of several parts fails, all are swapped back
  *	start   the scheduler starts the tasks that have run before; stopped ones stay stopped

@@ -71,6 +71,16 @@ static enum service_standing judge_service(const struct progress_look *look,
 	return working + p->slots[SLOT_FAILED] >= p->desired ? STANDING_ENDED : STANDING_DOWN;
 }
 
+/* Returns why a sealed drill does not start the service, or nullptr. */
+static const char *find_seal(const struct progress_look *look)
+{
+	OBJECTS_EACH(task, t, &look->tasks) {
+		if (task_is_active(t) && (t->status.causes & CAUSE_SEALED))
+			return t->status.err;
+	}
+	return nullptr;
+}
+
 static void note_look(struct judgement *x, struct judged_service *s, struct arena *a,
 		      const struct progress_look *look)
 {
@@ -108,9 +118,16 @@ static int look_at_service(struct judgement *x, struct judged_service *s, struct
 	}
 	if (err == 0)
 		err = objects_list_exact(x->cli, a, s->tasks_path, &task_table, &look.tasks, msg);
-	if (err == 0)
+	if (err < 0)
+		return err;
+	if (!find_seal(&look)) {
 		note_look(x, s, a, &look);
-	return err;
+		return 0;
+	}
+	cli_printf(x->cli, CLI_ERR, "note: service %s is not started: %s\n", s->name,
+		   find_seal(&look));
+	s->is = STANDING_EXEMPT;
+	return 0;
 }
 
 static bool has_run_steadily(const struct judgement *x, const struct judged_service *s)

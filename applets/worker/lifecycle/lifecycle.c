@@ -7,6 +7,7 @@
 #include "applets/lib/flags/api_mounts.h"
 #include "applets/lib/engine/podman.h"
 #include "applets/lib/model/persistent.h"
+#include "applets/worker/network/seal_rules.h"
 
 enum { RETRY_FIRST_MS = 250, RETRY_MAX_MS = 10000 };
 #define CHECK_INTERVAL_NS INT64_C(30000000000)	/* the engines' default */
@@ -450,6 +451,9 @@ static void ready_go(struct lifecycle *life, struct worker_task *t)
 		task_observe(life->tasks, t, TASK_READY);
 		return;
 	}
+	if (seal_rules_explain_wait(life->bridges->plane, t->spec,
+				    life->engine->versions.is_podman))
+		return;
 	const int awaits_writer = one_writer_hold_task(life->tasks, t);
 
 	if (volume_transfers_hold_task(life->duties, t) || group_members_hold_task(life->tasks, t))

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "applets/worker/bridges/leftover_bridges.h"
 #include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/network/seal_rules.h"
 
 enum {
 	AWAITED_QUIET_MS = 3000, /* a usual start is over by then, and needs no further report */
@@ -60,7 +61,9 @@ static const char *explain_need(struct lifecycle *life, const struct worker_task
 
 static const char *explain_created(struct lifecycle *life, const struct worker_task *t)
 {
-	const char *hold = explain_hold(life, t);
+	const char *seal = seal_rules_explain_wait(life->bridges->plane, t->spec,
+						   life->engine->versions.is_podman);
+	const char *hold = seal ? seal : explain_hold(life, t);
 
 	if (hold)
 		return hold;

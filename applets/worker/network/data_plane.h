@@ -77,6 +77,8 @@ struct data_plane {
 	enum table_state table;
 	int tables;		/* for so many families; IPv4 comes first */
 	int is_table_new;	/* the last run has created them */
+	bool has_seal;		/* they have the chains of seal_rules.h */
+	bool is_vacated;	/* set by the caller: it is leaving, and its last task is gone */
 	int lacks_ipv6_rules;	/* read, and reset: see data_plane_retry_without_ipv6 */
 	int known;		/* a complete netmap has arrived; until then everything stays as an
 				 * earlier daemon left it */

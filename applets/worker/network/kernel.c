@@ -6,6 +6,7 @@
 #include "applets/lib/net/firewall.h"
 #include "applets/lib/net/tunnel_rules.h"
 #include "applets/lib/net/nft.h"
+#include "applets/worker/network/seal_rules.h"
 
 enum {
 	MESSAGES_MAX = 64 * 1024 * 1024,	/* for about 100,000 tasks */
@@ -109,6 +110,19 @@ static void update_dns_rules(struct worker_kernel *kernel, int tables)
 	kernel->plane_due = 1;
 }
 
+/* Lets the tasks that await the rules of a drill's seal, or its end, check again. */
+static void wake_sealed_tasks(struct worker_kernel *kernel)
+{
+	if (!seal_rules_are_settled(kernel->plane))
+		return;
+	for (struct map_entry *e = map_first(&kernel->tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (t->phase == PHASE_READY && t->spec && t->spec->is_sealed)
+			task_run(kernel->tasks, t);
+	}
+}
+
 static void log_kernel_refusal(struct worker_kernel *kernel, const struct event_network_done *ev)
 {
 	effects_log(kernel->step->fx, LOG_WARNING, "%s: %.*s",
@@ -206,6 +220,7 @@ void kernel_answered(struct worker_kernel *kernel, const struct event_network_do
 		note_refusal(kernel, ev);
 		return;
 	}
+	wake_sealed_tasks(kernel);
 	if (r->is_lasting)
 		effects_log(kernel->step->fx, LOG_INFO, "the kernel accepts our %s again",
 			    ev->family == NETLINK_RULES ? "rules" : "settings");
@@ -431,7 +446,8 @@ static void review_host(struct worker_kernel *kernel)
 
 int kernel_is_clean(const struct worker_kernel *kernel)
 {
-	return kernel->firewall == FIREWALL_SHUT && kernel->firewall_asked == FIREWALL_UNKNOWN;
+	return kernel->firewall == FIREWALL_SHUT && kernel->firewall_asked == FIREWALL_UNKNOWN &&
+	       !kernel->plane->has_seal;
 }
 
 static void rebuild_bridges(struct worker_kernel *kernel, struct list bridges, struct buf *messages)
@@ -455,8 +471,14 @@ void kernel_run(struct worker_kernel *kernel, struct list bridges)
 	/* Connections would break in a gap after an earlier daemon's rules for named ports. */
 	if (listeners_ask(kernel) && !kernel->has_run)
 		return;
+	if (kernel->plane->leaving && kernel->plane->has_seal && !kernel->tasks->all.count) {
+		kernel->plane->is_vacated = true;
+		kernel->plane_due = 1;
+	}
 	if (!kernel->plane_due)
 		return;
+	if (!kernel->has_run)
+		wake_sealed_tasks(kernel);
 	kernel->has_run = kernel->plane->known;
 	kernel->plane_due = 0;
 	kernel->plane_retry_ms = 0;

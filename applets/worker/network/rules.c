@@ -10,6 +10,7 @@
 #include "applets/worker/network/named_ports.h"
 #include "applets/worker/network/vip_source.h"
 #include "applets/worker/network/oversize.h"
+#include "applets/worker/network/seal_rules.h"
 
 enum {
 	ZONES = 65536,
@@ -389,17 +390,22 @@ static void want_astray(struct data_plane *d, const struct netmap *map, struct b
 
 size_t rules_begin(struct data_plane *d, struct buf *out)
 {
-	const int wanted = data_plane_is_needed(d) ? tables_wanted(d) : 0;
+	const bool is_sealed = seal_rules_are_wanted(d);
+	const int wanted = data_plane_is_needed(d) || is_sealed ? tables_wanted(d) : 0;
 	/* An earlier daemon may have left what this one would create. */
 	const int left = d->table == TABLE_UNKNOWN ? tables_wanted(d) : d->tables;
 	size_t empty;
 
 	nft_begin(out);
 	empty = out->len;
-	d->is_table_new = d->table == TABLE_UNKNOWN || wanted != d->tables;
+	d->is_table_new = d->table == TABLE_UNKNOWN || wanted != d->tables ||
+			  is_sealed != d->has_seal;
 	if (d->is_table_new) {
 		for (int family = 0; family < wanted; family++)
 			rules_table_add(out, plane_table(family));
+		for (int family = 0; family < wanted && is_sealed; family++)
+			seal_rules_add(out, plane_table(family));
+		d->has_seal = is_sealed;
 		for (int family = wanted; family < left; family++)
 			rules_table_remove(out, plane_table(family));
 		wanted_forget(&d->rules, "");

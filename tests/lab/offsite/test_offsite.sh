@@ -15,7 +15,7 @@ must() {
 in_task() { sb 1 service exec "$1" sh -c "$2"; }
 recover() { sb 1 offsite recover -y --credentials "$CREDENTIALS" --advertise-addr "$(address 1)" "$@" "$DESTINATION"; }
 is_only_a_drill() {
-	has '^notice .*is a drill' sb 2 health && is 1 eval 'sb 2 health | wc -l' &&
+	has '^notice .*is a drill' sb 2 health && has '^notice .*is sealed' sb 2 health && is 2 eval 'sb 2 health | wc -l' &&
 		is '1/1 1/1 1/1 1/1' eval 'sb 2 service ls --format "{{.Replicas}}" | xargs'
 }
 names_of_unplaced() {

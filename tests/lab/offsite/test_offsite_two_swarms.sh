@@ -46,6 +46,7 @@ check "  also in another spelling" fails 'is a drill' sb 2 offsite enable -q --c
 check "  the bucket is unchanged" is "$(<before)" bucket
 write 2 copy
 check "the drill takes over" take_over 2
+check "  is unsealed" sb 2 offsite unseal --yes
 check "  and is well" has '^All is well' sb 2 health
 
 bucket >before

@@ -125,9 +125,7 @@ x 1 mount --bind "$PWD" /srv # a stack's binds below /tmp count as the host's ow
 must "and a stack" sb 1 stack deploy --detach=false --resolve-image never -c /srv/compose.yaml stack
 must "  are saved" offsite run
 for name in checkout laptop stack; do
-	# A stack's binds are not saved.
-	[ $name = stack ] && verdict='has passed, as far as' || verdict='has passed$'
-	check "$name passes" has "$verdict" sb 1 offsite verify $name
+	check "$name passes" has 'has passed$' sb 1 offsite verify $name
 	check "  and its files are as before" is 3 sb 1 service exec "${name}_app" \
 		sh -c 'cat /written /data/starts /inner/starts | grep -c start'
 done

@@ -20,7 +20,7 @@ import  1    newer  placed placed  placed  placed  placed refused fails
 move    2    empty  placed refused refused placed  placed refused fails
 volume  2    empty  placed refused refused placed  placed refused fails
 recover 1    empty  placed kept    kept    placed  placed refused fails
-drill   1    empty  placed kept    kept    placed  placed refused fails'
+drill   1    empty  placed sealed  sealed  placed  placed refused fails'
 
 # put_NAME TARGET [--yes]: runs the command. Before the targets are prepared, save_NAME may save the data.
 put_restore() { offsite restore --stack "$@"; }
@@ -174,9 +174,15 @@ run_printed() {
 	:
 }
 
-kept() {
-	ended "$1" 0 && is "$1"$'\n'"$1" content "$1" && is_untouched "$1" || return
+is_set_back() {
 	run_printed "$1" "swarmbox offsite restore --at [^ ]* [^ ]*\\b$1[_/][^ ]*" && is $'saved\nsaved' content "$1"
+}
+kept() { ended "$1" 0 && is "$1"$'\n'"$1" content "$1" && is_untouched "$1" && is_set_back "$1"; }
+
+# A drill starts the service only on data that it has put there.
+sealed() {
+	ended "$1" 0 && said "$1" "service $1_app is not started" && is "" container "$1" && is_untouched "$1" &&
+		is_set_back "$1"
 }
 
 fails_to_start() {

@@ -154,6 +154,7 @@ static const struct visit visits[] = {
 	{ NULL, "DELETE", "/swarm/stacks/shop/history", "", NULL, "history rm: shop" },
 	{ "after 60 s", "POST", "/swarm/offsite/forget?name=shop", "", NULL,
 	  "offsite forget: shop" },
+	{ NULL, "POST", "/swarm/offsite/unseal", "", NULL, "offsite unseal: " },
 	{ NULL, "POST", "/swarm/volumes/new/import?node=host4&staged=eu5k7k8krv9714mtqjomtjy64", "",
 	  NULL, "volume import: new" },
 	{ NULL, "POST", "/swarm/projects/blog/data",

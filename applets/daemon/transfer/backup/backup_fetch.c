@@ -143,6 +143,8 @@ static void check_fetch_target(struct job_volumes *volumes, const struct restic_
 {
 	const char *name = part->target ? part->target : part->name;
 
+	for (uint32_t i = 0; i < part->bare.count; i++)
+		obstacles_require_bare(volumes, part->bare.items[i]);
 	if (part->kind == RESTIC_STATE)
 		job_refuse_unseen(folders_check_target(volumes, name));
 	else if (part->kind == RESTIC_VOLUME && part->is_dry_run)

@@ -29,6 +29,7 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/offsite.h"
 #include "applets/lib/model/backup_origin.h"
+#include "applets/lib/model/sqlite_file.h"
 
 enum { WRITEBACK_S = 60 }; /* writes through mmap change the ctime only once for each writeback */
 
@@ -361,6 +362,12 @@ static void note_unread_volume(struct job_volumes *volumes, const struct transfe
 	const struct container_mount *g =
 		*part->name == '/' ? find_guest_with_data(volumes, part->name) : NULL;
 
+	if (!g && *part->name == '/' && capture_lacks_wal(part->name)) {
+		report->unmounted = strings_with(a, &report->unmounted, part->name);
+		report->doubts =
+			labels_with(a, &report->doubts, part->name, "it " SQLITE_FILE_HAS_WAL);
+		return;
+	}
 	if (g || is_disk_absent(volumes, x, part))
 		report->unmounted = strings_with(a, &report->unmounted, part->name);
 	if (g)

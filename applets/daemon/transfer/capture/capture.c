@@ -11,6 +11,7 @@
  */
 #include "applets/daemon/transfer/capture/capture.h"
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/capture/freezer.h"
@@ -18,6 +19,7 @@
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "applets/daemon/transfer/volumes/volume_users.h"
 #include "io/clock.h"
+#include "applets/lib/model/sqlite_file.h"
 
 enum {
 	SMALL_WORK = 256,	/* after a pass with more, the next one would have much to read */
@@ -182,8 +184,43 @@ static void thaw_containers(struct capture *capture)
 	alarm(0);
 }
 
+bool capture_lacks_wal(const char *path)
+{
+	char head[SQLITE_FILE_HEAD_BYTES];
+	struct stat st;
+
+	if (stat(path, &st) < 0 || !S_ISREG(st.st_mode))
+		return false;
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (fd < 0)
+		return false; /* the capture reports that error */
+	const ssize_t n = read(fd, head, sizeof(head));
+
+	close(fd);
+	return n > 0 && sqlite_file_has_wal((struct slice){ head, (size_t)n });
+}
+
+/* A program that ends moves its WAL into the database, so only a running one matters. A move's
+ * draft is followed by a final copy. */
+static void refuse_missing_wal(const struct capture *capture)
+{
+	const struct transfer *x = capture->job->order.what;
+
+	if (!capture->job->order.writer_count ||
+	    (x->action == TRANSFER_SEND && transfer_as_copy(x)->is_move))
+		return;
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		const struct job_volume *v = &capture->volumes->items[i];
+
+		if (v->is_file && v->root && capture_lacks_wal(v->root))
+			job_fail(ERR_UNSUPPORTED, "%s " SQLITE_FILE_HAS_WAL, x->volumes.items[i]);
+	}
+}
+
 struct slice capture_volumes(struct capture *capture, struct slice old_manifest)
 {
+	refuse_missing_wal(capture);
 	return capture_with(capture, old_manifest, &(struct capture_pause){
 		capture->job->order.writer_count ? freezer_freeze : NULL, thaw_containers,
 		CAPTURE_RECENT_MAX });

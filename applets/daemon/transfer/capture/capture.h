@@ -45,6 +45,8 @@ struct slice capture_with(struct capture *capture, struct slice old_manifest,
  * paused container needs no freezing. Returns 0 if no container has a volume open. */
 int capture_find_writers(struct capture *capture);
 int capture_is_writer(const struct effect_transfer *order, int64_t pid);
+/* Returns true if the path is a single file that is an SQLite database with a WAL. */
+bool capture_lacks_wal(const char *path);
 #define CAPTURE_CAPABILITY "security.capability"
 /* Returns 1 for the extended attributes that a copy keeps; the others belong to the host. */
 int capture_keeps(const char *attribute);

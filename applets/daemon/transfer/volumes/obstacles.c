@@ -13,6 +13,7 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 #include "docker/docker.h"
+#include "applets/daemon/transfer/volumes/fixed_folder.h"
 
 /* ---- any source ---- */
 
@@ -56,6 +57,19 @@ bool obstacles_has_data(struct job_volumes *volumes, const char *name)
 	if (!S_ISDIR(st.st_mode))
 		return st.st_size > 0;
 	return user_path_has_files(&volumes->job->arena, path, &(struct strings){});
+}
+
+void obstacles_require_bare(struct job_volumes *volumes, const char *name)
+{
+	const struct job_volume v = job_volumes_describe(volumes, name);
+	const char *path = v.device ? v.device : v.root;
+
+	if (path && obstacles_has_data(volumes, name) && fixed_folder_is(volumes->job, path))
+		job_fail(ERR_UNSUPPORTED,
+			 "%s is a mount point or lies directly in /, so it would keep its old data "
+			 "inside, and PostgreSQL would not initialise it: use '--from volumes', or "
+			 "set PGDATA to a subfolder",
+			 path);
 }
 
 /* ---- a peer's data ---- */

@@ -23,6 +23,8 @@ void obstacles_require_place(struct job_volumes *volumes, const char *name);
 void obstacles_require_disk(struct job_volumes *volumes, const char *name);
 /* Returns true unless the volume, folder or file is missing or empty. */
 bool obstacles_has_data(struct job_volumes *volumes, const char *name);
+/* Fails if the volume or folder would keep its old data inside, as a mount point does. */
+void obstacles_require_bare(struct job_volumes *volumes, const char *name);
 /* Follows folders_begin in each job, and checks the targets if the job brings a peer's data. A tie
  * brings no content, so its path must be there already. A move or a failover fails with ERR_EXISTS
  * at an obstacle. The fetch of a copy only sets volumes->obstacle, because it replaces nothing. */

@@ -7,6 +7,7 @@
 #include "applets/manager/backups/retention.h"
 #include "applets/manager/placement/node_query.h"
 #include "applets/manager/mounts/volume_alias.h"
+#include "applets/manager/state/sealed.h"
 
 #define SLOW_NS	  (30 * SECOND_NS) /* for the start of a database */
 #define WARNED_NS (SECOND_NS * 3600 * 24) /* the other stacks of a recovery may take long */
@@ -207,6 +208,7 @@ enum api_outcome backup_status_read(struct call *c)
 		.plan = c->author.stacks.count ? limit_plan(c, plan) : *plan,
 		.next_run = plan->is_on ? next : "",
 		.drill = is_drill ? ownership_drill_text : nullptr,
+		.is_sealed = sealed_is_swarm(s),
 		.parts = list_part_statuses(c, &all),
 		.repositories = list_repository_statuses(c, &all),
 	};

@@ -315,6 +315,15 @@ enum api_outcome backups_cancel(struct call *c)
 	return store_repository(c, r);
 }
 
+enum api_outcome backups_unseal(struct call *c)
+{
+	struct cluster lifted = *state_cluster(c->turn->state);
+
+	lifted.is_sealed = 0;
+	txn_put(c->turn->txn, OBJECT_CLUSTER, &lifted);
+	return reply_later(c, 202, NULL);
+}
+
 enum api_outcome backups_key(struct call *c)
 {
 	const struct offsite_plan *plan = repository_plan(c->turn->state);

@@ -29,6 +29,8 @@
 /* POST /swarm/offsite/get, with ?name and perhaps ?path, or ?stack, and the time as above. Answers
  * like the export of a volume. The archive has a folder with that one file or folder. */
 [[nodiscard]] enum api_outcome backups_get(struct call *c);
+/* POST /swarm/offsite/unseal: lifts a drill's seal (backups/drill_seal.h). */
+[[nodiscard]] enum api_outcome backups_unseal(struct call *c);
 /* GET /swarm/offsite/key: struct offsite_key_answer */
 [[nodiscard]] enum api_outcome backups_key(struct call *c);
 #endif

@@ -15,6 +15,7 @@
 #include "applets/lib/model/condition.h"
 #include "applets/lib/model/payload.h"
 #include "applets/lib/model/settings.h"
+#include "applets/manager/backups/coverage.h"
 
 const struct route_records *deploy_routes_records(const struct api_context *turn)
 {
@@ -660,6 +661,15 @@ static void confine_ipv6_clients(struct call *c, const struct service *stored,
 				"allow its ports there");
 }
 
+static void require_whole_backup(const struct state *state, const struct service *stored,
+				 struct service *service)
+{
+	if (state_level(state) < COVERAGE_WHOLE_LEVEL)
+		return;
+	if (!stored || !deploy_routes_is_only_scaled(&stored->spec, &service->spec))
+		service->needs_whole_backup = 1;
+}
+
 /* Until the operator chooses, routers get their place in the ingress network, so that the choice
  * needs no further deploy. */
 static int may_follow_traefik(const struct state *s)
@@ -677,6 +687,7 @@ int deploy_routes_of_service(struct call *c, const struct service *stored, struc
 		service->excused_ports = deploy_routes_excused_ports(c, NULL, &service->spec);
 	confine_service(c, stored, service);
 	confine_ipv6_clients(c, stored, service);
+	require_whole_backup(state, stored, service);
 	service->may_reverse_copies = settings_of_service(&service->spec).copy_every_ns != 0;
 	int concerns_routers = has_traefik || labelled_runs_traefik(&service->spec);
 

@@ -5,6 +5,7 @@
 #include "applets/manager/pass/finished_replicas.h"
 #include "applets/lib/model/container_state.h"
 #include "applets/lib/model/settings.h"
+#include "applets/manager/state/sealed.h"
 
 static const char *const job_state_names[] = {
 	[JOB_STATE_IDLE] = "idle",
@@ -110,7 +111,7 @@ static struct job_outcome report_job(const struct api_context *turn, const struc
 	}
 	if (job_is_stopped(s))
 		r.state = JOB_STATE_SUSPENDED;
-	else if (schedule.is_set)
+	else if (schedule.is_set && !sealed_is_swarm(turn->state))
 		r.next_ns = schedule_next(&schedule, turn->clock_ns);
 	return r;
 }

@@ -1,6 +1,7 @@
 /* Implements bind_checks.h. */
 #include "applets/stack/compose/data/bind_checks.h"
 #include "applets/stack/compose/data/missing_sources.h"
+#include "applets/lib/model/sqlite_file.h"
 
 int bind_checks_source(struct bind_walk *w, const struct declared_service *d,
 		       const struct stack_bind *b)
@@ -75,4 +76,27 @@ int bind_checks_each_node(struct bind_walk *w, const struct declared_service *d,
 		*w->missing = strings_with(w->project->cli->arena, w->missing,
 					   project_bind_mount(d, b)->source);
 	return result < 0 ? result : 0;
+}
+
+void bind_checks_warn_of_wal(struct bind_walk *w, const struct declared_service *d,
+			     const struct stack_bind *b)
+{
+	const struct mount *bind = project_bind_mount(d, b);
+	struct cli *cli = w->project->cli;
+	struct errmsg ignored = { "" };
+	struct tar_entry e;
+	struct buf head;
+
+	if (bind->read_only || w->project->edge->look(cli->arena, bind->source, 1, &e, nullptr) < 0)
+		return;
+	if (e.kind != TAR_FILE)
+		return;
+	buf_init(&head, CLI_FILE_MAX);
+	/* A longer file gives ERR_LIMIT, after its beginning has been read. */
+	(void)cli->read_file(cli, bind->source, SQLITE_FILE_HEAD_BYTES, &head, &ignored);
+	if (sqlite_file_has_wal(buf_slice(&head)))
+		cli_printf(cli, CLI_ERR,
+			   "warning: %s: %s " SQLITE_FILE_HAS_WAL ". Its backups and copies fail\n",
+			   b->place, bind->source);
+	buf_done(&head);
 }

@@ -15,4 +15,7 @@
 /* Checks a path of which each node has its own. */
 [[nodiscard]] int bind_checks_each_node(struct bind_walk *w, const struct declared_service *d,
 					const struct stack_bind *b);
+/* Warns if a writable bind is an SQLite database with a WAL, as far as this computer has it. */
+void bind_checks_warn_of_wal(struct bind_walk *w, const struct declared_service *d,
+			     const struct stack_bind *b);
 #endif

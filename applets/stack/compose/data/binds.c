@@ -338,6 +338,7 @@ static int prepare_bind(struct bind_walk *w, struct declared_service *d, const s
 	const struct bind_root *root = release_plan_find_root(w->release, bind->source);
 	int err = 0;
 
+	bind_checks_warn_of_wal(w, d, b);
 	switch (classify_bind(w, d, b, root)) {
 	case BIND_IN_OWN_FOLDER:
 		own_folder_mount(w->release, root, d, bind);

@@ -1,0 +1,34 @@
+/* drill_seal.h - keeps a drill from changing anything outside its swarm. Pure.
+ *
+ * The problem. A drill runs production's services with production's secrets, and its hosts may
+ * reach production's servers and mount its storage.
+ *
+ * The design. recovery_begin sets cluster.is_sealed before any manager starts, and only `offsite
+ * unseal` clears it. The netmap tells the nodes, whose rules and dns then keep each container
+ * inside (worker/network/seal_rules.h). Schedules, alerts and ACME read the same field. A task that
+ * could get around those rules, or could write to data that the drill has not put there, gets no
+ * node. Each repository stores which volumes the drill has filled, and in which it has found data.
+ *
+ * docs/reference/backups.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_BACKUPS_DRILL_SEAL_H
+#define SB_APPLETS_MANAGER_BACKUPS_DRILL_SEAL_H
+#include "applets/manager/backups/repository.h"
+
+/* Returns why the task must not get a node, as a sentence in `a`. nullptr: it may, as always in a
+ * swarm that is not sealed. */
+const char *drill_seal_explain_task(struct arena *a, const struct state *s, const struct task *t);
+/* The same for the next task of a service. */
+const char *drill_seal_explain_service(struct arena *a, const struct state *s,
+				       const struct service *service);
+
+/* The following change r, a copy that the caller stores, and only in a sealed swarm. */
+
+/* Notes that a recovery has found data in that volume or folder. */
+void drill_seal_note_kept(struct arena *a, const struct state *s, struct repository *r,
+			  const char *name);
+/* Notes all volumes in which the new hosts have data. Call it before the first task starts. */
+void drill_seal_note_present(struct arena *a, const struct state *s, struct repository *r);
+/* Notes the volumes and folders that r's requests have filled. Call it when all are in place. */
+void drill_seal_note_filled(struct arena *a, const struct state *s, struct repository *r);
+#endif
