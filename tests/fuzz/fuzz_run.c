@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const struct template_node names = { "n", "host", "linux", "x86_64" };
-	static const struct container_files files = { "/f", false };
+	static const struct container_files files = { .dir = "/f" };
 	struct slice text = { (const char *)data, size }, name = slice_cut(&text, '\n');
 	struct container_spec c = { .image = "i" };
 	const struct task t = { .meta.id = "t", .spec.container_spec = &c };

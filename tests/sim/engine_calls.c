@@ -39,14 +39,18 @@ static int reply_message(struct answer *r, int status, const char *what, struct 
 
 static int reply_version(struct answer *r)
 {
-	buf_add_str(r->out, "{\"ApiVersion\":\"1.41\",\"MinAPIVersion\":\"1.12\"}");
+	const bool has_umask = 100 * r->host->engine.docker + r->host->engine.docker_minor >= 2908;
+
+	buf_printf(r->out, "{\"ApiVersion\":\"%s\",\"MinAPIVersion\":\"1.12\"}",
+		   has_umask ? "1.56" : "1.41");
 	return 200;
 }
 
 static int reply_info(struct answer *r)
 {
-	buf_printf(r->out, "{\"ServerVersion\":\"%ju.10\"",
-		   r->host->engine.docker ? r->host->engine.docker : 20);
+	buf_printf(r->out, "{\"ServerVersion\":\"%ju.%ju\"",
+		   r->host->engine.docker ? r->host->engine.docker : 20,
+		   r->host->engine.docker ? r->host->engine.docker_minor : 10);
 	buf_add_str(r->out, ",\"NCPU\":4,\"MemTotal\":8000000000,"
 		    "\"Architecture\":\"x86_64\",\"OSType\":\"linux\"");
 	buf_printf(r->out, ",\"Name\":\"%s\",\"LiveRestoreEnabled\":%s", r->host->name,

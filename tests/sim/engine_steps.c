@@ -96,7 +96,11 @@ void engine_steps_start(struct scenario *s, char *const *args)
 void engine_steps_set_version(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
+	struct slice minor = slice_of(args[1]);
+	const struct slice major = slice_cut(&minor, '.');
 
-	if (host && slice_to_u64(slice_of(args[1]), UINT16_MAX, &host->engine.docker) < 0)
-		errmsg_set(&s->error, 0, "%s is not a major version", args[1]);
+	if (host && (slice_to_u64(major, UINT16_MAX, &host->engine.docker) < 0 ||
+		     slice_to_u64(minor.len ? minor : SLICE("10"), UINT16_MAX,
+				  &host->engine.docker_minor) < 0))
+		errmsg_set(&s->error, 0, "%s is not a version such as 26 or 29.8", args[1]);
 }

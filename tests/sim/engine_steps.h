@@ -22,7 +22,7 @@ void engine_steps_take_no_calls(struct scenario *s, char *const *args);
 void engine_steps_miscount(struct scenario *s, char *const *args);
 /* Prints its networks, with their subnets. */
 void engine_steps_show_networks(struct scenario *s, char *const *args);
-/* It reports the major version args[1]. */
+/* It reports the version args[1], such as 26 or 29.8. */
 void engine_steps_set_version(struct scenario *s, char *const *args);
 /* Ends each of these faults. */
 void engine_steps_start(struct scenario *s, char *const *args);

@@ -95,6 +95,7 @@ struct engine {
 	struct map calls;	/* life and id of the call, as one number -> struct ecall */
 	int away, was_cold;	/* was_cold: its last outage ended the containers */
 	uint64_t docker;	/* its major version; 0: it is 20.10 */
+	uint64_t docker_minor;	/* with `docker` */
 	int gets_live_restore;	/* it has it after that outage all the same */
 	uint64_t told_us;	/* when a worker first learned that the engine is away */
 	unsigned told_life;	/* life of that worker's process */

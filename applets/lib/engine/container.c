@@ -16,6 +16,7 @@
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/share.h"
 #include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/pre_start.h"
 
 /* Shared by all parts of the request; err is the first error. */
 struct create {
@@ -214,9 +215,13 @@ static void put_raw(struct create *c, const char *key, struct slice json)
  */
 static void put_task_file(struct create *c, const char *prefix, uint32_t number, const char *target)
 {
-	const char *source = arena_printf(c->a, "%s/%s/%s%u", c->files.dir, c->task->meta.id,
-					  prefix, (unsigned)number);
+	const char *id = c->files.task_id ? c->files.task_id : c->task->meta.id;
+	const char *source = arena_printf(c->a, "%s/%s/%s%u", c->files.dir, id, prefix,
+					  (unsigned)number);
 
+	target = pre_start_path_in(c->files.step_folder, target);
+	if (!target)
+		return;
 	if (c->files.is_podman && !strchr(source, ':') && !strchr(target, ':')) {
 		c->binds = strings_with(c->a, &c->binds,
 					arena_printf(c->a, "%s:%s:ro,exec", source, target));

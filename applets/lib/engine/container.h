@@ -11,6 +11,9 @@ enum { CONTAINER_CREATE_MS = 120000 };	/* for the answer to a request that creat
 struct container_files {
 	const char *dir;
 	bool is_podman;
+	/* Only for a pre_start's container (model/pre_start.h): */
+	const char *step_folder;
+	const char *task_id;	/* of the task that has the files */
 };
 
 /*
@@ -19,6 +22,7 @@ struct container_files {
  * API_MANY_NETWORKS accept only one. Mounts secrets and configs from files.dir/TASK-ID/NUMBER,
  * numbered in the order of the spec, secrets first. The container may execute these files, even if
  * the host has mounted that folder with noexec.
+ * Of these, it mounts only those of files.step_folder. The caller chooses the other mounts.
  * 0; ERR_INVALID (a template, a host entry) or ERR_LIMIT (body size) with msg.
  */
 int container_create_request(struct arena *a, const struct task *t,

@@ -106,6 +106,10 @@ static void put_run_option(struct arena *a, struct json_writer *w, enum run_id i
 		(void)(o->kind == RUN_AS_SIZE ? size_parse(first, &n) : slice_to_i64(first, &n));
 		json_put_i64(w, o->member, n);
 		break;
+	case RUN_AS_MASK:
+		(void)run_parse_mask(first, &n);
+		json_put_i64(w, o->member, n);
+		break;
 	case RUN_AS_PAIR:
 	case RUN_AS_TMPFS:
 		json_write_key(w, o->member);

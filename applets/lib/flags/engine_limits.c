@@ -5,6 +5,7 @@
 #include "applets/lib/flags/driver_opts.h"
 #include "applets/lib/model/node.h"
 #include "applets/lib/model/run.h"
+#include "applets/lib/model/pre_start.h"
 
 #define MOUNTS_PATH "TaskTemplate.ContainerSpec.Mounts."
 
@@ -47,29 +48,60 @@ static bool has_confining_runtime(struct arena *a, const struct task_spec *spec)
 	       !words_have(ENGINE_LIMITS_PLAIN_RUNTIMES, slice_of(runtime.items[0]));
 }
 
+static bool has_umask(struct arena *a, const struct task_spec *spec)
+{
+	return run_get(a, &spec->container_spec->labels, RUN_UMASK).count > 0;
+}
+
 static const struct {
 	struct engine_limit limit;
 	bool (*is_used)(struct arena *a, const struct task_spec *spec);
 } engine_limits[] = {
-	{ { "subpath", MOUNTS_PATH "VolumeOptions.Subpath", 26 }, has_subpath },
-	{ { "recursive: readonly", MOUNTS_PATH "BindOptions.ReadOnlyForceRecursive", 25 },
+	{ { "subpath", MOUNTS_PATH "VolumeOptions.Subpath", 26, 0, false }, has_subpath },
+	{ { "recursive: readonly", MOUNTS_PATH "BindOptions.ReadOnlyForceRecursive", 25, 0, false },
 	  has_recursive_read_only },
-	{ { DRIVER_OPTS_SYSCTLS, "TaskTemplate.Networks.DriverOpts: " DRIVER_OPTS_SYSCTLS, 27 },
+	{ { DRIVER_OPTS_SYSCTLS, "TaskTemplate.Networks.DriverOpts: " DRIVER_OPTS_SYSCTLS, 27, 0,
+	    false },
 	  has_interface_sysctls },
-	{ { "runtime", "A runtime", ANY_DOCKER }, has_confining_runtime },
+	{ { "runtime", "A runtime", ANY_DOCKER, 0, false }, has_confining_runtime },
+	{ { "umask", "A umask", 29, 8, true }, has_umask },
 };
+
+static bool is_limit_used(struct arena *a, size_t index, const struct list *specs)
+{
+	OBJECTS_EACH(task_spec, spec, specs) {
+		if (engine_limits[index].is_used(a, spec))
+			return true;
+	}
+	return false;
+}
+
+bool engine_limits_is_dropped(const struct engine_limit *limit,
+			      const struct engine_description *engine)
+{
+	struct slice version = slice_of(engine->engine_version);
+	uint64_t minor = 0;
+
+	if (engine_is_older(engine, limit->docker))
+		return true;
+	if (!engine_is_older(engine, limit->docker + 1))
+		return false;
+	(void)slice_cut(&version, '.');
+	return slice_to_u64(slice_cut(&version, '.'), UINT16_MAX, &minor) == 0 &&
+	       minor < limit->minor;
+}
 
 static struct list find_new_limits(struct arena *a, const struct task_spec *spec,
 				   const struct task_spec *before)
 {
 	enum { LIMITS = sizeof(engine_limits) / sizeof(*engine_limits) };
 	struct engine_limit *found = arena_array(a, LIMITS, sizeof(*found));
+	const struct list now = pre_start_all_specs(a, spec);
+	const struct list old = before ? pre_start_all_specs(a, before) : (struct list){};
 	uint32_t count = 0;
 
 	for (size_t i = 0; i < LIMITS; i++) {
-		if (before && engine_limits[i].is_used(a, before))
-			continue;
-		if (engine_limits[i].is_used(a, spec))
+		if (is_limit_used(a, i, &now) && !is_limit_used(a, i, &old))
 			found[count++] = engine_limits[i].limit;
 	}
 	return (struct list){ found, count };
@@ -80,10 +112,12 @@ struct list engine_limits_find(struct arena *a, const struct task_spec *spec)
 	return find_new_limits(a, spec, NULL);
 }
 
-const char *engine_limits_name(struct arena *a, uint64_t docker)
+const char *engine_limits_name(struct arena *a, uint64_t docker, uint64_t minor)
 {
 	if (docker == ANY_DOCKER)
 		return "Docker, not Podman";
+	if (minor)
+		return arena_printf(a, "Docker %ju.%ju or later", docker, minor);
 	return arena_printf(a, "Docker %llu or later", (unsigned long long)docker);
 }
 
@@ -94,12 +128,12 @@ static int check_limit(struct arena *a, const struct engine_limit *limit, bool i
 	bool has_newer = false;
 
 	OBJECTS_EACH(node, n, nodes) {
-		if (!engine_is_older(&n->description.engine, limit->docker))
+		if (!engine_limits_is_dropped(limit, &n->description.engine))
 			has_newer = true;
 		else if (!older)
 			older = n;
 	}
-	if (!older || (is_placed && has_newer))
+	if (!older || ((is_placed || limit->steers) && has_newer))
 		return 0;
 	return errmsg_set(msg, ERR_UNSUPPORTED,
 			  "\"%s\" restricts, but the engine of %.64s would drop it: it needs %s; "
@@ -107,7 +141,7 @@ static int check_limit(struct arena *a, const struct engine_limit *limit, bool i
 			  limit->key,
 			  older->description.hostname ? older->description.hostname :
 							older->meta.id,
-			  engine_limits_name(a, limit->docker),
+			  engine_limits_name(a, limit->docker, limit->minor),
 			  has_newer ? "exclude such nodes by a constraint" : "install that");
 }
 

@@ -10,18 +10,29 @@
 /* The runtimes that confine a container no more than the default does. */
 #define ENGINE_LIMITS_PLAIN_RUNTIMES "crun nvidia runc"
 
+struct engine_description;
+
 struct engine_limit {
 	const char *key; /* as a compose file has it */
 	const char *path; /* as the API has it */
 	uint64_t docker; /* the first version that applies it, as for engine_is_older */
+	uint64_t minor; /* of that version */
+	bool steers; /* the managers place the task only on a node that applies it */
 };
 
-/* Returns the struct engine_limit of the settings that the spec has, in a. */
+enum { ENGINE_LIMITS_UMASK_API = 156 }; /* the first version of the engine's API with Umask */
+
+/* Returns true if the engine would drop the setting. */
+bool engine_limits_is_dropped(const struct engine_limit *limit,
+			      const struct engine_description *engine);
+
+/* Returns the struct engine_limit of the settings that the spec or its steps have, in a. */
 struct list engine_limits_find(struct arena *a, const struct task_spec *spec);
 /* Returns what such a version means, as "Docker 26 or later", in a. */
-const char *engine_limits_name(struct arena *a, uint64_t docker);
+const char *engine_limits_name(struct arena *a, uint64_t docker, uint64_t minor);
 /* Refuses a setting that `before` lacks, and that a node would drop. Only the managers evaluate
- * constraints, so with these, one node that applies it is enough. before: may be NULL.
+ * constraints, so with these, one node that applies it is enough, as for a limit that steers.
+ * before: may be NULL.
  * 0, ERR_UNSUPPORTED or an error of cli_get, with msg. */
 [[nodiscard]] int engine_limits_check(struct cli *cli, const struct task_spec *spec,
 				      const struct task_spec *before, struct errmsg *msg);

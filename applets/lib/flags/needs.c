@@ -15,6 +15,7 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/node.h"
 #include "applets/lib/model/project.h"
+#include "applets/lib/model/pre_start.h"
 
 enum { NEED_TEXT_MAX = 200 }; /* bytes; a task's error has room for that and for the way out */
 
@@ -531,7 +532,8 @@ static const struct needs_row needs_rows[] = {
 	NEEDS_ROW("", "labels label_file", BY_VALUE, judge_options,
 		  "A label `swarmbox.run.*` counts as its key."),
 	NEEDS_ROW("", "post_start pre_start pre_stop", BY_VALUE, judge_hooks,
-		  "`privileged` needs the host."),
+		  "`privileged` needs the host. The keys of a `pre_start` step count like the "
+		  "service's."),
 	NEEDS_ROW(
 		"",
 		"cgroup cgroup_parent cpu_rt_period cpu_rt_runtime cpuset device_cgroup_rules pid "
@@ -558,12 +560,12 @@ static const struct needs_row needs_rows[] = {
 		 "memswap_limit oom_kill_disable oom_score_adj pids_limit profiles pull_policy "
 		 "triggers "
 		 "read_only restart scale secrets shm_size stdin_open stop_grace_period "
-		 "stop_signal sysctls tmpfs tty ulimits user working_dir"),
+		 "stop_signal sysctls tmpfs tty ulimits umask user working_dir"),
 	HARMLESS("blkio_config", "weight"),
 	HARMLESS("deploy", "endpoint_mode labels mode placement replicas resources restart_policy "
 			   "rollback_config update_config"),
 	HARMLESS("networks.*", "aliases driver_opts gw_priority interface_name link_local_ips "
-			       "mac_address priority"),
+			       "mac_address priority use_service_name_alias"),
 	HARMLESS("ports", "app_protocol host_ip name protocol published target"),
 	HARMLESS("volumes", "bind consistency image target tmpfs volume"),
 	HARMLESS("volumes.bind", "create_host_path propagation recursive selinux"),
@@ -631,16 +633,42 @@ static void judge_unknown_keys(struct finding *f)
 	}
 }
 
+static void judge_container(struct finding *f)
+{
+	for (const struct needs_row *r = needs_rows; r->mapping; r++) {
+		if (r->judge)
+			r->judge(f);
+	}
+}
+
+/* The service's list has the mounts of its steps, too. */
+static void judge_steps(struct finding *f)
+{
+	const struct list *steps = &f->service->hooks.at[HOOK_PRE_START];
+
+	for (uint32_t i = 0; i < steps->count; i++) {
+		struct hook step = *LIST_AT(steps, struct hook, i);
+		struct service_spec spec = *f->spec;
+		struct finding own = *f;
+
+		step.privileged = 0; /* judge_hooks has named it */
+		spec.task_template = pre_start_spec(f->arena, &f->spec->task_template, &step);
+		own.spec = &spec;
+		own.container = spec.task_template.container_spec;
+		if (own.container)
+			judge_container(&own);
+		f->needs = own.needs;
+	}
+}
+
 struct list needs_find(struct arena *a, const struct needs_project *project,
 		       const struct needs_service *service)
 {
 	const struct service_spec *spec = service->spec;
 	struct finding f = { a, project, service, spec, spec->task_template.container_spec, { 0 } };
 
-	for (const struct needs_row *r = needs_rows; r->mapping; r++) {
-		if (r->judge)
-			r->judge(&f);
-	}
+	judge_container(&f);
+	judge_steps(&f);
 	judge_unknown_keys(&f);
 	return f.needs;
 }

@@ -1,9 +1,12 @@
 /* Implements hooks.h. */
 #include "applets/lib/model/hooks.h"
+#include "applets/lib/model/node.h"
 #include "applets/lib/model/settings.h"
 #include "model_private.h"
 
 const char *const hooks_stage_names[HOOK_STAGES] = { "pre_start", "post_start", "pre_stop" };
+
+static const char *const pull_names[] = { "missing", "always", "never", NULL };
 
 static const struct field hook_fields[] = {
 	ROW(hook, cmd, "Cmd", FIELD_STRINGS, OMIT),
@@ -13,6 +16,9 @@ static const struct field hook_fields[] = {
 	ROW(hook, privileged, "Privileged", FIELD_BOOL, OMIT),
 	ROW(hook, image, "Image", FIELD_STRING, OMIT),
 	ROW(hook, per_replica, "PerReplica", FIELD_BOOL, OMIT),
+	ROW(hook, overrides, HOOK_OVERRIDES, FIELD_RAW, OMIT),
+	ROW(hook, network, "Network", FIELD_STRING, OMIT),
+	ROW_ENUM(hook, pull, "Pull", pull_names, OMIT),
 	{ 0 },
 };
 const struct table hook_table = { "Hook", sizeof(struct hook), TABLE_NO_EXTRA, hook_fields };
@@ -43,6 +49,15 @@ struct hooks hooks_of_spec(struct arena *a, const struct task_spec *spec)
 	return all;
 }
 
+static bool is_usable_hook(enum hook_stage stage, const struct hook *h)
+{
+	if (!h->overrides.len && (h->network || h->pull != HOOK_PULL_MISSING))
+		return false;
+	if (stage == HOOK_PRE_START)
+		return !h->network || network_is_engines(h->network);
+	return h->cmd.count && !h->image && !h->overrides.len;
+}
+
 int hooks_check(struct arena *a, const struct task_spec *spec, struct errmsg *msg)
 {
 	const struct hooks all = hooks_of_spec(a, spec);
@@ -57,7 +72,7 @@ int hooks_check(struct arena *a, const struct task_spec *spec, struct errmsg *ms
 		for (uint32_t i = 0; i < all.at[stage].count; i++, count++) {
 			const struct hook *h = LIST_AT(&all.at[stage], struct hook, i);
 
-			usable += stage == HOOK_PRE_START || (h->cmd.count && !h->image);
+			usable += is_usable_hook(stage, h);
 		}
 	}
 	if (count && usable == count)

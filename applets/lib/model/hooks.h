@@ -11,11 +11,17 @@
 #include "applets/lib/model/task.h"
 
 enum hook_stage {
-	HOOK_PRE_START, /* in a container of its own, with the task's mounts and addresses */
+	HOOK_PRE_START, /* in a container of its own: see pre_start.h */
 	HOOK_POST_START, /* in the task's container, like the next */
 	HOOK_PRE_STOP,
 	HOOK_STAGES,
 };
+
+enum hook_pull { HOOK_PULL_MISSING, HOOK_PULL_ALWAYS, HOOK_PULL_NEVER };
+
+/* A label with this member needs that level: an older node would ignore what the step restricts. */
+#define HOOK_OVERRIDES "Overrides"
+enum { HOOK_OVERRIDES_LEVEL = 8 };
 
 struct hook {
 	struct strings cmd, env;
@@ -24,6 +30,11 @@ struct hook {
 	/* Only for HOOK_PRE_START: */
 	const char *image; /* NULL: the task's */
 	int per_replica; /* 0: only for slot 1, or for each task of a global service */
+	/* A patch (merge_patch.h) for all other settings of a TaskSpec. It is at least "{}" if the
+	 * step has mounts, secrets or configs, or one of the following members. */
+	struct slice overrides;
+	const char *network; /* one of the engine's own; NULL: the task's, with its addresses */
+	int pull; /* enum hook_pull, for `image` */
 };
 
 struct hooks {

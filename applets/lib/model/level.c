@@ -1,5 +1,8 @@
 /* Implements level.h. The walk follows the static tables, which contain no cycle. */
 #include "applets/lib/model/level.h"
+#include <string.h>
+#include "applets/lib/model/hooks.h"
+#include "applets/lib/model/run.h"
 #include "applets/lib/model/settings.h"
 #include "model_private.h"
 
@@ -30,14 +33,23 @@ static void raise_need(struct level_need *need, uint32_t level, const char *what
 		*need = (struct level_need){ level, what };
 }
 
+/* Returns the level of a label that is newer than its row in the table of settings, or 0. */
+static uint32_t level_of_newer_label(const struct label *l)
+{
+	if (strcmp(l->key, HOOKS_LABEL) == 0 && strstr(l->value, "\"" HOOK_OVERRIDES "\""))
+		return HOOK_OVERRIDES_LEVEL;
+	return strcmp(l->key, RUN_PREFIX "umask") == 0 ? RUN_UMASK_LEVEL : 0;
+}
+
 static void walk_labels(const struct labels *labels, struct level_need *need)
 {
 	for (uint32_t i = 0; i < labels->count; i++) {
 		const struct label_setting *s = settings_find(labels->items[i].key, ~0U);
 
-		if (s)
-			raise_need(need, settings_level(s, labels->items[i].value),
-				   labels->items[i].key);
+		if (!s)
+			continue;
+		raise_need(need, settings_level(s, labels->items[i].value), labels->items[i].key);
+		raise_need(need, level_of_newer_label(&labels->items[i]), labels->items[i].key);
 	}
 }
 

@@ -43,6 +43,21 @@ static size_t before_last_colon(struct slice text)
 
 /* ---- values ---- */
 
+int run_parse_mask(struct slice value, int64_t *out)
+{
+	int64_t mask = 0;
+
+	if (!is_made_of(value, "01234567"))
+		return ERR_INVALID;
+	for (size_t i = 0; i < value.len; i++) {
+		mask = 8 * mask + (value.data[i] - '0');
+		if (mask > RUN_MASK_MAX)
+			return ERR_INVALID;
+	}
+	*out = mask;
+	return 0;
+}
+
 static int is_cdi_name(struct slice name)
 {
 	struct slice kind = slice_cut(&name, '='), vendor = slice_cut(&kind, '/');
@@ -246,6 +261,8 @@ static const char *find_wanted_form(struct arena *a, enum run_id id, const char 
 		return slice_to_i64(text, &n) == 0 && n >= -1 ? NULL : "a number";
 	case RUN_AS_SIZE:
 		return size_parse(text, &n) == 0 ? NULL : "a size such as 64m";
+	case RUN_AS_MASK:
+		return run_parse_mask(text, &n) == 0 ? NULL : "an octal mask such as 027";
 	case RUN_AS_PLATFORM:
 		return is_platform_name(text) ? NULL : "a platform such as linux/arm64";
 	case RUN_AS_PAIR:

@@ -18,6 +18,7 @@ enum run_kind {
 	RUN_AS_TEXT,
 	RUN_AS_NUMBER, /* -1 or more */
 	RUN_AS_SIZE,
+	RUN_AS_MASK, /* see run_parse_mask */
 	RUN_AS_PLATFORM, /* "OS[/ARCHITECTURE[/VARIANT]]" */
 	/* An option of the following kinds may have several values. */
 	RUN_AS_PAIR, /* "KEY=VALUE" */
@@ -88,12 +89,15 @@ enum run_kind {
 	ONE(SHM_SIZE, "shm-size", SIZE, "ShmSize", "", "Size of /dev/shm") \
 	MANY(STORAGE, "storage-opt", PAIR, "StorageOpt", "an option of the storage driver") \
 	MANY(TMPFS, "tmpfs", TMPFS, "Tmpfs", "a tmpfs (PATH[:OPTIONS])") \
+	ONE(UMASK, "umask", MASK, "Umask", "", "Permissions that new files lack, in octal (027)") \
 	ONE(USERNS, "userns", TEXT, "UsernsMode", "", "User namespace, such as host") \
 	ONE(UTS, "uts", TEXT, "UTSMode", "host", "UTS namespace: host")
 
 #define RUN_ID_OF(id, ...) RUN_##id,
 enum run_id { RUN_OPTIONS(RUN_ID_OF, RUN_ID_OF, RUN_ID_OF) RUN_IDS };
 /* clang-format on */
+
+enum { RUN_UMASK_LEVEL = 8 }; /* model/level.h */
 
 struct run_option {
 	const char *name, *member, *choices;
@@ -118,6 +122,10 @@ struct slice run_key(enum run_id id, const char *value);
 [[nodiscard]] int run_check_label(const char *key, const char *value, struct errmsg *msg);
 
 /* The following parse a value. They return 0, or ERR_INVALID. Slices point into the value. */
+
+enum { RUN_MASK_MAX = 0777 };
+/* Parses an octal number up to RUN_MASK_MAX. */
+[[nodiscard]] int run_parse_mask(struct slice value, int64_t *out);
 
 struct run_device {
 	struct slice source, target, permissions;

@@ -42,7 +42,7 @@ enum {
 	API_VERSION_MINOR = 44,		/* offered at least: Docker 29.0's client needs it */
 	API_VERSION_MINOR_MIN = 24,	/* the oldest supported version */
 	/* What we answer has not changed up to this version. */
-	API_VERSION_MINOR_MAX = 55,
+	API_VERSION_MINOR_MAX = 57,
 };
 
 enum {

@@ -69,7 +69,7 @@ static void warn_of_engines(struct call *c, int is_set, const char *path, uint64
 	const char *host =
 		first->description.hostname ? first->description.hostname : first->meta.id;
 	const char *more = count > 1 ? arena_printf(a, " and %u more", count - 1) : "";
-	const char *need = engine_limits_name(a, docker);
+	const char *need = engine_limits_name(a, docker, 0);
 
 	warnings_add(c, "%s may have no effect on %.64s%s: it needs %s", path, host, more, need);
 }
@@ -81,7 +81,7 @@ static void warn_of_engine_limits(struct call *c, const struct task_spec *spec)
 	for (uint32_t i = 0; i < limits.count; i++) {
 		const struct engine_limit *limit = LIST_AT(&limits, struct engine_limit, i);
 
-		warn_of_engines(c, 1, limit->path, limit->docker);
+		warn_of_engines(c, !limit->steers, limit->path, limit->docker);
 	}
 }
 

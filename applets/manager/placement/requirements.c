@@ -2,11 +2,15 @@
 #include "applets/manager/placement/requirements.h"
 #include "applets/lib/model/devices.h"
 #include "applets/lib/model/interface.h"
+#include "applets/lib/model/pre_start.h"
+#include "applets/lib/flags/engine_limits.h"
+#include "applets/lib/model/settings.h"
 
-struct need { /* of one of the first three members */
+struct need { /* of one of the first four members */
 	struct slice device;
 	struct run_gpus *gpus;
 	const char *runtime;
+	const struct engine_limit *engine;
 	const char *text;
 };
 
@@ -53,29 +57,57 @@ static struct list expand_platform(struct arena *a, struct slice text)
 	return (struct list){ all, count };
 }
 
-struct requirements requirements_read(struct arena *a, const struct task_spec *spec)
+static void add_node_need(struct arena *a, struct requirements *to, struct need need)
+{
+	to->all.items = arena_grow(a, to->all.items, to->all.count, sizeof(need));
+	*LIST_AT(&to->all, struct need, to->all.count++) = need;
+}
+
+static void add_option_needs(struct arena *a, struct requirements *to, const struct labels *labels)
 {
 	static const enum run_id ids[] = { RUN_DEVICE,	   RUN_GPUS,	    RUN_RUNTIME,
 					   RUN_READ_BPS,   RUN_READ_IOPS,   RUN_WRITE_BPS,
 					   RUN_WRITE_IOPS, RUN_BLKIO_DEVICE };
-	const struct container_spec *c = spec->container_spec;
-	struct requirements out = { .all = { NULL, 0 } };
 	struct strings values;
 
-	if (!c || !run_is_used(&c->labels))
-		return out;
 	for (size_t k = 0; k < sizeof(ids) / sizeof(*ids); k++) {
-		values = run_get(a, &c->labels, ids[k]);
-		for (uint32_t i = 0; i < values.count; i++) {
-			out.all.items =
-				arena_grow(a, out.all.items, out.all.count, sizeof(struct need));
-			*LIST_AT(&out.all, struct need, out.all.count++) =
-				need_of_value(a, ids[k], values.items[i]);
-		}
+		values = run_get(a, labels, ids[k]);
+		for (uint32_t i = 0; i < values.count; i++)
+			add_node_need(a, to, need_of_value(a, ids[k], values.items[i]));
 	}
-	values = run_get(a, &c->labels, RUN_PLATFORM);
-	if (values.count)
-		out.platform.platforms = expand_platform(a, slice_of(values.items[0]));
+	values = run_get(a, labels, RUN_PLATFORM);
+	if (values.count && !to->platform.platforms.count)
+		to->platform.platforms = expand_platform(a, slice_of(values.items[0]));
+}
+
+static void add_engine_needs(struct arena *a, struct requirements *to, const struct task_spec *spec)
+{
+	const struct list limits = engine_limits_find(a, spec);
+
+	for (uint32_t i = 0; i < limits.count; i++) {
+		const struct engine_limit *limit = LIST_AT(&limits, struct engine_limit, i);
+		const char *text = arena_printf(a, "%s, for its %s",
+						engine_limits_name(a, limit->docker, limit->minor),
+						limit->key);
+
+		if (limit->steers)
+			add_node_need(a, to, (struct need){ .engine = limit, .text = text });
+	}
+}
+
+struct requirements requirements_read(struct arena *a, const struct task_spec *spec)
+{
+	const struct container_spec *c = spec->container_spec;
+	struct requirements out = { .all = { NULL, 0 } };
+
+	if (!c || (!run_is_used(&c->labels) && !labels_get(&c->labels, HOOKS_LABEL)))
+		return out;
+	const struct list specs = pre_start_all_specs(a, spec);
+
+	for (uint32_t i = 0; i < specs.count; i++)
+		add_option_needs(a, &out,
+				 &LIST_AT(&specs, struct task_spec, i)->container_spec->labels);
+	add_engine_needs(a, &out, spec);
 	return out;
 }
 
@@ -86,7 +118,8 @@ const char *requirements_missing(const struct requirements *needs, const struct 
 	for (uint32_t i = 0; i < needs->all.count; i++) {
 		const struct need *n = LIST_AT(&needs->all, struct need, i);
 
-		if (n->runtime ? !devices_has_runtime(d, n->runtime) :
+		if (n->engine  ? engine_limits_is_dropped(n->engine, &d->engine) :
+		    n->runtime ? !devices_has_runtime(d, n->runtime) :
 		    n->gpus    ? !devices_has_gpus(d, n->gpus) :
 				 !devices_has(d, n->device))
 			return n->text;

@@ -8,11 +8,11 @@
 #include "applets/manager/state/state.h"
 
 struct requirements {
-	struct list all; /* private: devices, GPUs and the runtime */
+	struct list all; /* private: devices, GPUs, the runtime and the engine's version */
 	struct placement platform; /* for platforms_match */
 };
 
-/* Reads the needs of a task into a. They borrow from the spec. */
+/* Reads the needs of a task and of its pre_start steps into a. They borrow from the spec. */
 struct requirements requirements_read(struct arena *a, const struct task_spec *spec);
 /* Returns the first need that the node lacks, as in "device /dev/ttyUSB0"; NULL: it has all. */
 const char *requirements_missing(const struct requirements *needs, const struct node *node);

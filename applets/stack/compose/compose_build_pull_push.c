@@ -50,6 +50,42 @@ static int is_registry_fatal(const struct project *p, const struct declared_serv
 	return !is_forgiven;
 }
 
+static bool is_built_image(const struct project *p, const char *image)
+{
+	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
+		if (d->details->build && strcmp(d->container->image, image) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Pulls the images that the service's pre_start steps name. Returns the command's exit status. */
+static int pull_step_images(struct project *p, const struct declared_service *d,
+			    struct strings *pulled)
+{
+	const struct pull_push_options *o = p->cli->options;
+	struct arena *a = p->cli->arena;
+	struct errmsg msg = { "" };
+	int status = 0;
+
+	OBJECTS_EACH(hook, step, &d->details->hooks.at[HOOK_PRE_START]) {
+		if (!step->image || step->pull == HOOK_PULL_NEVER)
+			continue;
+		struct container_spec container = { .image = reference_familiar(a, step->image) };
+		struct label written = { STACK_IMAGE_LABEL, step->image };
+		struct service_spec spec = { .labels = { &written, 1 } };
+		struct declared_service of_step = { .spec = &spec, .container = &container };
+
+		if (strings_have(pulled, container.image) || is_built_image(p, container.image))
+			continue;
+		if (images_pull(p, &of_step, p->is_quiet, &msg) == 0)
+			*pulled = strings_with(a, pulled, container.image);
+		else if (is_registry_fatal(p, d, o->forgives > 0, &msg))
+			status = cli_failed(p->cli, &msg);
+	}
+	return status;
+}
+
 int compose_pull_run(struct cli *cli)
 {
 	const struct pull_push_options *o = cli->options;
@@ -75,6 +111,11 @@ int compose_pull_run(struct cli *cli)
 			status = cli_failed(cli, &msg);
 		else if (d->details->build)
 			unbuilt = arena_printf(cli->arena, "%s %s", unbuilt, d->details->key);
+	}
+	for (const struct declared_service *d = p.declared; d < p.declared + p.count; d++) {
+		const int step_status = d->is_chosen ? pull_step_images(&p, d, &pulled) : 0;
+
+		status = status ? status : step_status;
 	}
 	if (*unbuilt)
 		cli_printf(cli, CLI_ERR,

@@ -71,7 +71,7 @@ static int interpolate_section(struct loader *l, struct yaml *section)
 		load_enter(l, node->key);
 		err = node->type == YAML_SCALAR ? interpolate_text(l, node) : 0;
 		if (err == 0 && node->type == YAML_SCALAR && l->folder)
-			err = files_rebase(l, node);
+			err = pre_start_steps_rebase(l, node);
 		if (err < 0)
 			return err;
 		if (node->first) {

@@ -35,6 +35,25 @@ static const struct key hook_keys[] = {
 	{ 0 },
 };
 
+/* Returns a copy of a pre_start step with only the keys of the table. */
+static const struct yaml *keep_hook_keys(struct loader *l, const struct yaml *step)
+{
+	struct yaml *kept = arena_new(l->arena, sizeof(*kept)), **end = &kept->first;
+
+	*kept = *step;
+	for (const struct key *row = hook_keys; row->name && step->type == YAML_MAP; row++) {
+		const struct yaml *member = yaml_get(step, row->name);
+
+		if (member) {
+			*end = arena_new(l->arena, sizeof(**end));
+			**end = *member;
+			end = &(*end)->next;
+		}
+		*end = nullptr;
+	}
+	return kept;
+}
+
 int hook_keys_load(struct loader *l, const struct yaml *value, void *to)
 {
 	int is_pre_start = slice_is(value->key, "pre_start");
@@ -43,8 +62,11 @@ int hook_keys_load(struct loader *l, const struct yaml *value, void *to)
 	for (const struct yaml *item = value->first; item && err == 0; item = item->next) {
 		struct hook *h = load_item(l, to, sizeof(*h));
 
-		err = load_map(l, item, is_pre_start ? hook_keys : hook_keys + PRE_START_KEYS, h);
-		if (err == 0 && !h->cmd.count && !h->image)
+		if (is_pre_start)
+			err = load_map(l, keep_hook_keys(l, item), hook_keys, h);
+		else
+			err = load_map(l, item, hook_keys + PRE_START_KEYS, h);
+		if (err == 0 && !is_pre_start && !h->cmd.count)
 			err = load_fail(l, item, "needs \"command\"");
 	}
 	return err;

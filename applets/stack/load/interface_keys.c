@@ -9,6 +9,7 @@
 struct interface_draft {
 	struct network_target target;
 	const struct yaml *ip, *ip6, *mac, *link_local, *gw_priority, *name, *priority;
+	int *uses_service_name;
 };
 
 #define COMPOSE(name_, member) \
@@ -18,6 +19,8 @@ static const struct key target_keys[] = {
 	{ "aliases", value_strings, offsetof(struct interface_draft, target.aliases), KEY_LOAD },
 	{ "driver_opts", value_options, offsetof(struct interface_draft, target.driver_opts),
 	  KEY_LOAD },
+	{ "use_service_name_alias", value_bool_opt,
+	  offsetof(struct interface_draft, uses_service_name), KEY_LOAD },
 	COMPOSE("ipv4_address", ip),
 	COMPOSE("ipv6_address", ip6),
 	COMPOSE("mac_address", mac),
@@ -61,7 +64,8 @@ static int set_interface_option(struct loader *l, const struct yaml *value, cons
 	return err;
 }
 
-int interface_keys_load(struct loader *l, const struct yaml *node, struct network_target *target)
+int interface_keys_load(struct loader *l, const struct yaml *node, struct network_target *target,
+			int *uses_service_name)
 {
 	struct interface_draft d = { .ip = NULL };
 	int err = load_map(l, node, target_keys, &d);
@@ -80,6 +84,7 @@ int interface_keys_load(struct loader *l, const struct yaml *node, struct networ
 	for (size_t i = 0; i < sizeof(options) / sizeof(*options) && err == 0; i++)
 		err = set_interface_option(l, options[i].value, options[i].key, &d.target);
 	*target = d.target;
+	*uses_service_name = !d.uses_service_name || *d.uses_service_name;
 	return err;
 }
 

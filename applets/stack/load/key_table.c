@@ -8,6 +8,8 @@ static void warn_of_dropped(struct loader *l, const struct key *key, const struc
 	const char *other = key->load ? "; " LOAD_COMPOSE_UP " applies it" : "";
 	const char *why = key->use.class.instead;
 
+	if (!why && key->use.support == SUPPORT_IF_RESTRICTING)
+		why = "stacks do not apply this value";
 	if (!why)
 		why = load_is_compose(l) ? "swarmbox does not support it" :
 					   "stacks do not support it";
@@ -22,23 +24,27 @@ static void warn_of_dropped(struct loader *l, const struct key *key, const struc
 
 static bool is_key_dropped(const struct loader *l, const struct key *key)
 {
-	return key->use.support >= SUPPORT_IGNORED && !(key->load && load_is_compose(l));
+	return key->use.support >= SUPPORT_IF_RESTRICTING && !(key->load && load_is_compose(l));
 }
 
 static int use_key(struct loader *l, const struct key *key, const struct yaml *child, void *out)
 {
-	const bool has_effect = !is_key_dropped(l, key) && key->use.support != SUPPORT_VOID;
+	const bool is_dropped = is_key_dropped(l, key);
+	const bool has_effect = !is_dropped && key->use.support != SUPPORT_VOID;
+	const bool must_apply = !has_effect && restricting_is_value(&key->use.class, child);
 	int err;
 
-	if (!has_effect && restricting_is_value(&key->use.class, child))
+	if (must_apply && key->use.support != SUPPORT_IF_RESTRICTING)
 		return restricting_refuse_key(l, key, child);
-	if (is_key_dropped(l, key)) {
+	if (is_dropped && !must_apply) {
 		warn_of_dropped(l, key, child);
 		return 0;
 	}
 	if (!key->load)
 		return 0;
 	load_enter(l, child->key);
+	if (must_apply)
+		child = restricting_keep_items(l, &key->use.class, child);
 	err = key->load(l, child, (char *)out + key->offset);
 	load_leave(l);
 	return err;

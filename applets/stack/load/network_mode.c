@@ -49,12 +49,24 @@ static int check_shared_network(struct loader *l, const struct yaml *service)
 		       load_fail(l, mac, MODE_EXCLUDES("mac_address"));
 }
 
+/* A stack applies each mode except "host", which loosens. */
+static const struct yaml *find_applied_mode(const struct loader *l, const struct yaml *service)
+{
+	const struct yaml *node = yaml_get(service, "network_mode");
+
+	return node && !load_is_compose(l) && slice_is_nocase(node->text, "host") ? NULL : node;
+}
+
 int network_mode_attach(struct loader *l, const struct yaml *service, struct service_spec *spec)
 {
-	const struct yaml *node = load_is_compose(l) ? yaml_get(service, "network_mode") : NULL;
+	const struct yaml *node = find_applied_mode(l, service);
 	const char *mode = "";
 	int err = yaml_is_null(node) ? 0 : value_text(l, node, (void *)&mode);
 
+	if (shares_is_reference(node) && !load_is_compose(l))
+		return restricting_refuse(l, node,
+					  "\"network_mode\" restricts, but a stack's services "
+					  "share no network: deploy with " LOAD_COMPOSE_UP);
 	if (shares_is_reference(node))
 		return check_shared_network(l, service); /* shares.c does the rest */
 	if (err == 0 && *mode) {

@@ -291,7 +291,7 @@ static int attach_service(struct loader *l, const struct yaml *at, struct slice 
 {
 	struct network_target *target = load_item(l, targets, sizeof(*target));
 	struct network_entry *entry = map_get(&l->network_specs, key);
-	int err;
+	int uses_service_name = 1, err;
 
 	if (!entry && load_check_key(l, &(struct yaml){ .key = key }) < 0)
 		return load_fail(l, at, "undefined network \"%.*s\"", SLICE_SHOWN(key));
@@ -305,7 +305,7 @@ static int attach_service(struct loader *l, const struct yaml *at, struct slice 
 	err = restricting_check_network(l, entry);
 	if (err == 0 && at && at->type == YAML_MAP) {
 		load_enter(l, key);
-		err = interface_keys_load(l, at, target);
+		err = interface_keys_load(l, at, target, &uses_service_name);
 		/* A project's external network may be a local one: up/host_networks.c finds out. */
 		if (err == 0 && !(entry->external && load_is_compose(l)))
 			err = restricting_check_options(l, OPTS_OF_INTERFACE,
@@ -313,7 +313,7 @@ static int attach_service(struct loader *l, const struct yaml *at, struct slice 
 		load_leave(l);
 	}
 	target->target = entry->spec.name;
-	if (!network_is_engines(target->target))
+	if (uses_service_name && !network_is_engines(target->target))
 		target->aliases = strings_with(l->arena, &target->aliases,
 			arena_str(l->arena, service));
 	return err;

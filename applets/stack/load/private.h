@@ -70,12 +70,13 @@ struct volume_entry {
 	struct labels labels, options;
 };
 
-/* How a stack handles a key. The last three drop it, with a warning or, if it restricts, with a
+/* How a stack handles a key. The last four drop it, with a warning or, if it restricts, with a
  * refusal. Compose's dialect loads every key whose row has a function, and a stack's message then
  * names `compose up`. */
 enum key_support {
 	SUPPORT_LOAD,
 	SUPPORT_VOID,	/* has no effect in either dialect: refused if it restricts, else silent */
+	SUPPORT_IF_RESTRICTING,	/* a stack applies what restricts, and ignores other values */
 	SUPPORT_IGNORED,	/* ignored, like in Docker's stacks */
 	SUPPORT_DEPRECATED,
 	SUPPORT_NOT_YET,	/* not supported yet, but Docker's stacks have it */
@@ -95,6 +96,7 @@ struct key {
 /* For a row's `use`. The argument is its class. */
 #define KEY_LOAD { .support = SUPPORT_LOAD }
 #define KEY_VOID(...) { SUPPORT_VOID, __VA_ARGS__ }
+#define KEY_IF_RESTRICTING(...) { SUPPORT_IF_RESTRICTING, __VA_ARGS__ }
 #define KEY_IGNORED(...) { SUPPORT_IGNORED, __VA_ARGS__ }
 #define KEY_DEPRECATED(...) { SUPPORT_DEPRECATED, __VA_ARGS__ }
 #define KEY_NOT_YET(...) { SUPPORT_NOT_YET, __VA_ARGS__ }
@@ -165,6 +167,9 @@ struct labels load_stack_labels(struct loader *l, const struct labels *labels);
 
 /* Returns true if the value, or an item of its list, restricts. An empty value never does. */
 bool restricting_is_value(const struct key_class *class, const struct yaml *value);
+/* Returns the value without the items of its list that restrict nothing, and warns of these. */
+const struct yaml *restricting_keep_items(struct loader *l, const struct key_class *class,
+					  const struct yaml *value);
 /* Refuses the deploy of the service or network being loaded. */
 int restricting_refuse(struct loader *l, const struct yaml *at, const char *text);
 /* The same for a key that would be dropped. */
@@ -203,8 +208,25 @@ int value_choice(struct loader *l, const struct yaml *value, const char *const *
  * "key=value". */
 int value_pairs(struct loader *l, const struct yaml *value, struct map *m);
 
-/* Loads a list of struct hook. */
+/* Loads a list of struct hook. pre_start_steps_load completes those of `pre_start`. */
 int hook_keys_load(struct loader *l, const struct yaml *value, void *to);
+
+/* ---- pre_start_steps.c ---- */
+
+/* Returns true if a step may have this key of a service. */
+bool pre_start_steps_allows(struct slice key);
+/* Calls files_rebase. A path in a step counts like the same key of its service. */
+int pre_start_steps_rebase(struct loader *l, struct yaml *node);
+/* Gives the steps in l->service their settings, and adds their files to the service's spec. */
+int pre_start_steps_load(struct loader *l, const struct yaml *service, struct task_spec *task);
+
+struct loaded_step {
+	struct task_spec spec;
+	struct stack_service details;
+};
+/* Loads a step that is merged with its service (service.c). */
+int services_load_step(struct loader *l, const struct yaml *node, const struct task_spec *service,
+		       struct loaded_step *out);
 
 /* ---- document.c ---- */
 
@@ -328,7 +350,8 @@ int networks_finish(struct loader *l);
 /* ---- interface_keys.c ---- */
 
 /* Loads the mapping of one of a service's networks. */
-int interface_keys_load(struct loader *l, const struct yaml *node, struct network_target *target);
+int interface_keys_load(struct loader *l, const struct yaml *node, struct network_target *target,
+			int *uses_service_name);
 /* Once the service has its networks: chooses the first, and claims the fixed addresses. */
 int interface_keys_finish(struct loader *l, const struct yaml *service, struct service_spec *spec);
 

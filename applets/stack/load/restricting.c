@@ -1,4 +1,4 @@
-/* Refuses the keys and options that restrict and would be dropped (lib/flags/key_class.h).
+/* Finds the values that restrict, and refuses those that would be dropped (lib/flags/key_class.h).
  *
  * A project that runs must still stop and go down. So in Compose's dialect, a refusal waits as a
  * struct stack_fault until a command deploys the service. */
@@ -47,6 +47,33 @@ bool restricting_is_value(const struct key_class *class, const struct yaml *valu
 			return true;
 	}
 	return false;
+}
+
+const struct yaml *restricting_keep_items(struct loader *l, const struct key_class *class,
+					  const struct yaml *value)
+{
+	if (value->type != YAML_LIST)
+		return value;
+	struct yaml *list = arena_new(l->arena, sizeof(*list)), **end = &list->first;
+
+	*list = *value;
+	list->first = nullptr;
+	list->count = 0;
+	for (const struct yaml *item = value->first; item; item = item->next) {
+		if (!is_restricting_item(class, item)) {
+			load_warn(l, item,
+				  "\"%.*s\" is ignored: stacks do not apply this value; "
+				  LOAD_COMPOSE_UP " applies it",
+				  SLICE_SHOWN(item->text));
+			continue;
+		}
+		*end = arena_new(l->arena, sizeof(**end));
+		**end = *item;
+		end = &(*end)->next;
+		*end = nullptr;
+		list->count++;
+	}
+	return list;
 }
 
 int restricting_refuse_key(struct loader *l, const struct key *row, const struct yaml *value)

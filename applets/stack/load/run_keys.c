@@ -1,5 +1,5 @@
-/* Loads the keys that become options of model/run.h, for Compose's dialect. As in Compose, an empty
- * text, a zero and false leave the engine's default. */
+/* Loads the keys that become options of model/run.h. As in Compose, an empty text, a zero and false
+ * leave the engine's default. */
 #include <string.h>
 
 #include "applets/lib/flags/profile.h"
@@ -131,6 +131,20 @@ static int load_run_scalar(struct loader *l, const struct yaml *value, enum run_
 	return err < 0 || !*text ? err : run_keys_add(l, value, id, text);
 }
 
+/* Compose reads "027" as octal, too, and 0 is a mask. The kernel ignores the higher bits. */
+static int load_run_mask(struct loader *l, const struct yaml *value, enum run_id id)
+{
+	struct yaml plain = *value;
+	uint64_t mask = 0;
+
+	if (yaml_is_null(value))
+		return 0;
+	plain.plain = 1;
+	if (value_count(l, &plain, &mask) < 0)
+		return ERR_INVALID;
+	return run_keys_add(l, value, id, arena_printf(l->arena, "%04jo", mask & RUN_MASK_MAX));
+}
+
 int run_keys_load(struct loader *l, const struct yaml *value, void *to)
 {
 	enum run_id id = run_keys_option(l->arena, value->key);
@@ -138,6 +152,8 @@ int run_keys_load(struct loader *l, const struct yaml *value, void *to)
 	int err;
 
 	(void)to;
+	if (kind == RUN_AS_MASK)
+		return load_run_mask(l, value, id);
 	if (kind < RUN_AS_PAIR)
 		return load_run_scalar(l, value, id);
 	if (kind == RUN_AS_PAIR)
@@ -240,7 +256,8 @@ int run_keys_load_gpus(struct loader *l, const struct yaml *value, void *to)
 int run_keys_load_swap(struct loader *l, const struct yaml *service, struct resources *r)
 {
 	const struct yaml *limit = yaml_get(service, "memswap_limit");
-	const struct yaml *swappiness = yaml_get(service, "mem_swappiness");
+	const struct yaml *swappiness =
+		load_is_compose(l) ? yaml_get(service, "mem_swappiness") : NULL;
 	int64_t *values = arena_array(l->arena, 2, sizeof(*values));
 	int64_t memory = r->limits ? r->limits->memory_bytes : 0;
 

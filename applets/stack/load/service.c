@@ -110,12 +110,14 @@ static int load_logging(struct loader *l, const struct yaml *value, void *to)
 #define CLASSED(name_, load_, member, ...) \
 	{ name_, load_, offsetof(struct draft, member), KEY_IGNORED(__VA_ARGS__) }
 #define RUN(name_, ...) { name_, run_keys_load, 0, KEY_IGNORED(__VA_ARGS__) }
+#define LIMIT(name_, lax) \
+	{ name_, run_keys_load, 0, KEY_IF_RESTRICTING(CLASS_RESTRICTS(lax, NULL)) }
 
 #define USE_CPU_LIMIT "use deploy.resources.limits.cpus"
-#define USE_TMPFS "use a volume of type tmpfs"
 #define UNCONFINED "apparmor:unconfined apparmor=unconfined label:disable label=disable " \
 	"no-new-privileges:false no-new-privileges=false seccomp:unconfined seccomp=unconfined " \
-	"systempaths:unconfined systempaths=unconfined"
+	"systempaths:unconfined systempaths=unconfined disable label:type:spc_t " \
+	"label=type:spc_t writable-cgroups*"
 
 /* Each key also needs a class of placement in needs.c. */
 const struct key service_keys[] = {
@@ -173,8 +175,8 @@ const struct key service_keys[] = {
 	COMPOSE("build", build_keys_load, details.build),
 	COMPOSE("links", value_node, links),		/* for order.c */
 	COMPOSE("mac_address", value_node, networks),	/* for interface_keys.c */
-	CLASSED("network_mode", value_node, networks,	/* likewise */
-		CLASS_RESTRICTS("host", "use an external network named host, bridge or none")),
+	{ "network_mode", value_node, offsetof(struct draft, networks),	/* likewise */
+	  KEY_IF_RESTRICTING(CLASS_RESTRICTS("host", "use an external network named host")) },
 	CLASSED("volumes_from", value_node, volumes_from,	/* for shares.c */
 		CLASS_HARMLESS("name the volume in both services")),
 	/* Such a command may set a firewall's rules, or a file's mode. */
@@ -189,22 +191,23 @@ const struct key service_keys[] = {
 				NULL)),
 	RUN("device_cgroup_rules devices domainname oom_kill_disable pid platform privileged uts",
 	    CLASS_HARMLESS(NULL)),
-	RUN("cpu_count cpu_percent cpu_period cpu_rt_period cpu_rt_runtime",
+	RUN("cpu_count cpu_percent cpu_rt_period cpu_rt_runtime",
 	    CLASS_HARMLESS(USE_CPU_LIMIT)),
-	RUN("cpu_quota", CLASS_RESTRICTS("0 -1", USE_CPU_LIMIT)),
-	RUN("cpuset", CLASS_RESTRICTS(NULL, USE_CPU_LIMIT)),
-	RUN("cpu_shares", CLASS_RESTRICTS("0 >=1024", "use deploy.resources.reservations.cpus")),
-	RUN("annotations cgroup_parent storage_opt", CLASS_RESTRICTS(NULL, NULL)),
-	RUN("cgroup userns_mode", CLASS_RESTRICTS("host", NULL)),
-	RUN("ipc", CLASS_RESTRICTS("container:* host private service:* shareable", NULL)),
-	RUN("runtime", CLASS_RESTRICTS(ENGINE_LIMITS_PLAIN_RUNTIMES, NULL)),
-	RUN("security_opt", CLASS_RESTRICTS(UNCONFINED, NULL)),
-	RUN("shm_size", CLASS_RESTRICTS("0 >=64m", USE_TMPFS)),
-	RUN("tmpfs", CLASS_RESTRICTS(NULL, USE_TMPFS)),
-	{ "blkio_config", run_keys_load_blkio, 0, KEY_IGNORED(CLASS_RESTRICTS(NULL, NULL)) },
+	LIMIT("cpu_quota", "0 -1"),
+	LIMIT("cpu_period", "0"),	/* it gives the quota its meaning */
+	LIMIT("cpu_shares", "0 >=1024"),
+	LIMIT("annotations cgroup_parent cpuset storage_opt tmpfs umask", NULL),
+	LIMIT("cgroup userns_mode", "host"),
+	LIMIT("ipc", "container:* host private service:* shareable"),
+	LIMIT("runtime", ENGINE_LIMITS_PLAIN_RUNTIMES),
+	LIMIT("security_opt", UNCONFINED),
+	LIMIT("shm_size", "0 >=64m"),
+	{ "blkio_config", run_keys_load_blkio, 0,
+	  KEY_IF_RESTRICTING(CLASS_RESTRICTS(NULL, NULL)) },
 	{ "gpus", run_keys_load_gpus, 0, KEY_HARMLESS },
 	COMPOSE("mem_swappiness", value_node, swap),	/* for run_keys_load_swap */
-	CLASSED("memswap_limit", value_node, swap, CLASS_RESTRICTS("0 -1", NULL)),
+	{ "memswap_limit", value_node, offsetof(struct draft, swap),
+	  KEY_IF_RESTRICTING(CLASS_RESTRICTS("0 -1", NULL)) },
 	{ "cgroupns_mode", NULL, 0, KEY_IGNORED(CLASS_RESTRICTS("host", "use cgroup")) },
 	{ "volume_driver", NULL, 0,
 	  KEY_IGNORED(CLASS_RESTRICTS("local", "give the volume a driver")) },
@@ -471,6 +474,60 @@ static int forbids_restarts(const struct draft *d)
 	return d->restart && slice_is(d->restart->text, "no");
 }
 
+/* Moves the options of model/run.h, and the limits of swap, into the spec. */
+static int finish_options(struct loader *l, const struct yaml *node, struct draft *d)
+{
+	run_keys_finish(l, &d->c.labels);
+	return d->swap ? run_keys_load_swap(l, node, &d->deploy.resources) : 0;
+}
+
+/* Gives the variables and the entrypoint the meaning that they have in Compose. */
+static void finish_program(struct loader *l, const struct yaml *node, struct draft *d)
+{
+	d->details.env = d->c.env;
+	d->c.env = escape_templates(l, &d->c.env);
+	/* The engine takes an empty word for no entrypoint, and no word for the image's. */
+	if (!d->c.command.count && !yaml_is_null(yaml_get(node, "entrypoint")))
+		d->c.command = strings_with(l->arena, &d->c.command, "");
+}
+
+/* Lets a step's own limits win over those in its service's `deploy`. */
+static void prefer_amounts(struct resource_limits **of_deploy, struct resource_limits *own)
+{
+	if (!*of_deploy)
+		return;
+	own->generic_resources = (*of_deploy)->generic_resources;
+	add_amounts(&own, *of_deploy);
+	*of_deploy = own;
+}
+
+int services_load_step(struct loader *l, const struct yaml *node, const struct task_spec *service,
+		       struct loaded_step *out)
+{
+	const struct container_spec *inherited = service->container_spec;
+	const struct strings relabelled = run_get(l->arena, &inherited->labels, RUN_RELABEL);
+	struct draft *d = arena_new(l->arena, sizeof(*d));
+	struct service_spec spec = { .name = NULL };
+
+	d->c.image = inherited->image;
+	for (uint32_t i = 0; i < relabelled.count; i++)
+		load_string(l, &l->run[RUN_RELABEL], relabelled.items[i]);
+	int err = load_map(l, node, service_keys, d);
+
+	if (err == 0)
+		err = finish_container(l, node, d);
+	if (err < 0)
+		return err;
+	if (!l->run[RUN_PLATFORM].count)
+		l->run[RUN_PLATFORM] = run_get(l->arena, &inherited->labels, RUN_PLATFORM);
+	prefer_amounts(&d->deploy.resources.limits, &d->limits);
+	prefer_amounts(&d->deploy.resources.reservations, &d->reservations);
+	finish_spec(l, d, &spec);
+	finish_program(l, node, d);
+	*out = (struct loaded_step){ spec.task_template, d->details };
+	return finish_options(l, node, d);
+}
+
 /* Adds what Compose gives a container, and a stack does not. */
 static int finish_for_compose(struct loader *l, const struct yaml *node, struct draft *d,
 			      struct service_spec *spec)
@@ -489,20 +546,13 @@ static int finish_for_compose(struct loader *l, const struct yaml *node, struct 
 		return errmsg_prefix(l->msg, ERR_INVALID, "DOCKER_DEFAULT_PLATFORM");
 	if (d->details.build && l->run[RUN_PLATFORM].count)
 		d->details.build->platform = l->run[RUN_PLATFORM].items[0];
-	run_keys_finish(l, &d->c.labels);
-	if (run_keys_load_swap(l, node, task->resources) < 0)
-		return ERR_INVALID;
 	d->details.restarts_always = d->restart && slice_is(d->restart->text, "always");
 	for (uint32_t i = 0; i < d->details.hooks.at[HOOK_PRE_START].count; i++) {
 		struct hook *h = LIST_AT(&d->details.hooks.at[HOOK_PRE_START], struct hook, i);
 
 		h->env = escape_templates(l, &h->env);
 	}
-	d->details.env = d->c.env;
-	d->c.env = escape_templates(l, &d->c.env);
-	/* The engine takes an empty word for no entrypoint, and no word for the image's. */
-	if (!d->c.command.count && !yaml_is_null(yaml_get(node, "entrypoint")))
-		d->c.command = strings_with(l->arena, &d->c.command, "");
+	finish_program(l, node, d);
 	if (forbids_restarts(d))
 		d->c.labels = labels_with(l->arena, &d->c.labels, RESTART_NEVER_LABEL, "true");
 	if (!task->restart_policy) {
@@ -550,8 +600,6 @@ static int load_service(struct loader *l, const struct yaml *node)
 		err = check_endpoint_mode(l, node, d);
 	if (err == 0)
 		err = check_short_limits(l, node, d);
-	if (err == 0 && load_is_compose(l))
-		variable_uses_finish(l, node, &d->details);
 	l->uses = NULL;
 	if (err < 0)
 		return err;
@@ -562,6 +610,14 @@ static int load_service(struct loader *l, const struct yaml *node)
 	err = network_mode_attach(l, node, spec);
 	if (err == 0 && load_is_compose(l))
 		err = finish_for_compose(l, node, d, spec);
+	if (err == 0)
+		err = finish_options(l, node, d);
+	l->uses = &uses;
+	if (err == 0 && d->details.hooks.at[HOOK_PRE_START].count)
+		err = pre_start_steps_load(l, node, &spec->task_template);
+	if (err == 0 && load_is_compose(l))
+		variable_uses_finish(l, node, &d->details);
+	l->uses = NULL;
 	*(struct stack_service *)load_item(l, &l->stack->details, sizeof(d->details)) = d->details;
 	return err;
 }

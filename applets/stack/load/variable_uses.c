@@ -88,11 +88,16 @@ static void gather_ingredients(struct loader *l, const char *name)
 void variable_uses_finish(struct loader *l, const struct yaml *service, struct stack_service *to)
 {
 	static const char *const sections[] = { "networks", "volumes", "secrets", "configs" };
+	const struct yaml *steps = yaml_get(service, "pre_start");
 	struct map found = {};
 
 	gather_variable_uses(l, service);
-	for (size_t i = 0; i < sizeof(sections) / sizeof(*sections); i++)
+	for (size_t i = 0; i < sizeof(sections) / sizeof(*sections); i++) {
 		gather_definitions(l, service, sections[i]);
+		for (const struct yaml *step = steps ? steps->first : nullptr; step;
+		     step = step->next)
+			gather_definitions(l, step, sections[i]);
+	}
 	gather_definitions(l, yaml_get(service, "build"), "secrets");
 	if (!yaml_get(service, "networks") && !yaml_get(service, "network_mode"))
 		gather_definition(l, "networks", SLICE("default"));

@@ -6,10 +6,11 @@
 #include <string.h>
 #include "applets/worker/lifecycle/lifecycle.h"
 #include "applets/lib/engine/project_labels.h"
-#include "applets/lib/model/run.h"
+#include "applets/lib/model/pre_start.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/share.h"
 #include "applets/lib/model/stop_time.h"
+#include "docker/reference.h"
 
 enum {
 	ANSWER_MS = 30000,
@@ -128,49 +129,34 @@ static void fail_hook(struct lifecycle *life, struct worker_task *t, int64_t cod
 
 /* ---- requests ---- */
 
-/* Returns the task that a pre_start's container is made from. */
-static struct task task_of_hook(struct lifecycle *life, struct worker_task *t, const struct hook *h)
+/* Returns the task that names a pre_start's container. */
+static struct task task_of_hook(struct arena *a, const struct worker_task *t)
 {
-	struct arena *a = life->step->arena;
-	const struct container_spec *own = t->spec->spec.container_spec;
-	struct container_spec *c = arena_new(a, sizeof(*c));
-	const char *pushed = t->image_id[0] ? t->image_id : task_image_id(t->spec);
 	struct task task = *t->spec;
-	const struct task *owner = group_members_addressee(life->tasks, t->spec);
-	struct share *shares = arena_array(a, 2, sizeof(*shares));
 
-	*c = (struct container_spec){ .image = pushed ? pushed : own->image,
-				      .args = h->cmd,
-				      .env = own->env,
-				      .user = h->user,
-				      .dir = h->working_dir,
-				      .hosts = own->hosts,
-				      .dns_config = own->dns_config };
-	if (h->image)
-		c->image = h->image;
-	for (uint32_t i = 0; i < h->env.count; i++)
-		c->env = strings_with(a, &c->env, h->env.items[i]);
-	if (h->privileged)
-		c->labels = labels_with(a, &c->labels, RUN_PREFIX "privileged", "true");
-	shares[0] = (struct share){ SHARE_VOLUMES, t->container, 0 };
-	shares[1] = (struct share){ SHARE_NETWORK,
-				    task_get(life->tasks, slice_of(owner->meta.id))->container, 0 };
-	task.shares = (struct list){ shares, owner == t->spec ? 1 : 2 };
 	task.meta.id = arena_printf(a, "%s" HOOK_ID_ENDING, t->id);
-	task.spec.container_spec = c;
 	/* Tools must not take this container for a replica. */
 	task.service_labels = labels_without(a, &task.service_labels, PROJECT_VERSION_LABEL);
-	task.spec.resources = NULL;
 	task.ports.count = 0;
 	return task;
 }
 
-static int create_hook_request(struct lifecycle *life, struct worker_task *t, struct task *task,
-			       struct docker_request *out, struct errmsg *msg)
+/* A step that names its service's image gets the task's version of it, which may be a built one. */
+static const char *image_of_hook(struct arena *a, const struct worker_task *t, const struct hook *h)
 {
-	const struct template_node node = task_template_node(life->engine);
-	const struct container_files files = { life->step->config.files_dir,
-					       life->engine->versions.is_podman };
+	const char *pushed = t->image_id[0] ? t->image_id : task_image_id(t->spec);
+	const char *own = t->spec->spec.container_spec->image;
+	const struct slice name = { own, strcspn(own, "@") };
+
+	if (h->image && !(reference_is_valid(slice_of(h->image)) &&
+			  slice_is(name, reference_familiar(a, h->image))))
+		return h->image;
+	return pushed ? pushed : own;
+}
+
+/* Gives a step the addresses of its task, whose container does not run yet. */
+static void lend_networks(struct lifecycle *life, struct worker_task *t, struct task *task)
+{
 	struct network_attachment *n = task->networks_attachments.items;
 
 	for (uint32_t i = 0; i < task->networks_attachments.count; i++) {
@@ -182,7 +168,46 @@ static int create_hook_request(struct lifecycle *life, struct worker_task *t, st
 	host_networks_complete(life->bridges, t);
 	resolver_hide_names(life->bridges, task);
 	t->attached = task->networks_attachments.count = task_networks_at_create(life->tasks, t);
-	return container_create_request(life->step->arena, task, &node, files, out, msg);
+}
+
+/* Gives a step the namespaces that its task shares, and the mounts of the task's container. */
+static void lend_shares(struct lifecycle *life, const struct worker_task *t, struct task *task)
+{
+	struct list *all = &task->shares;
+
+	group_members_fill_request(life->tasks, task);
+	all->items = arena_grow(life->step->arena, all->items, all->count, sizeof(struct share));
+	*LIST_AT(all, struct share, all->count++) =
+		(struct share){ SHARE_VOLUMES, t->container, 0 };
+}
+
+static int create_hook_request(struct lifecycle *life, struct worker_task *t, const struct hook *h,
+			       struct docker_request *out, struct errmsg *msg)
+{
+	struct arena *a = life->step->arena;
+	const struct container_spec *own = t->spec->spec.container_spec;
+	const struct container_files files = {
+		.step_folder = pre_start_folder(a, t->restart.hook.index), .task_id = t->id
+	};
+	struct task task = task_of_hook(a, t);
+
+	task.spec = pre_start_spec(a, &t->spec->spec, h);
+	struct container_spec *c = task.spec.container_spec;
+
+	if (!c)
+		return errmsg_set(msg, ERR_INVALID, "its settings are invalid");
+	c->image = image_of_hook(a, t, h);
+	c->mounts = own->mounts;
+	c->secrets = own->secrets;
+	c->configs = own->configs;
+	lend_shares(life, t, &task);
+	if (h->network) {
+		t->attached = task.networks_attachments.count;
+		task.networks_attachments.count = 0;
+	} else {
+		lend_networks(life, t, &task);
+	}
+	return lifecycle_create_request(life, &task, files, out, msg);
 }
 
 static struct docker_request exec_hook_request(struct arena *a, const struct worker_task *t,
@@ -218,8 +243,8 @@ void hook_calls_go(struct lifecycle *life, struct worker_task *t)
 	static const struct session_logs tail = { .stdout_too = 1, .stderr_too = 1, .tail = "1" };
 	struct arena *a = life->step->arena;
 	const struct hook *h = find_due_hook(life, t);
-	struct task task = task_of_hook(life, t, h);
-	const char *name = task_name(a, &task), *image = task.spec.container_spec->image;
+	const struct task task = task_of_hook(a, t);
+	const char *name = task_name(a, &task), *image = image_of_hook(a, t, h);
 	struct network_attachment n;
 	struct docker_request r;
 	struct errmsg msg;
@@ -244,7 +269,7 @@ void hook_calls_go(struct lifecycle *life, struct worker_task *t)
 		r = image_pull_request(a, image, login_for_hook(t->spec, image));
 		break;
 	case HOOK_CREATE:
-		if (create_hook_request(life, t, &task, &r, &msg) == 0)
+		if (create_hook_request(life, t, h, &r, &msg) == 0)
 			break;
 		fail_hook(life, t, CANNOT_RUN_EXIT, msg.text);
 		task_run(life->tasks, t);
@@ -312,6 +337,10 @@ static void take_hook_answer(struct lifecycle *life, struct worker_task *t, stru
 			finish_hook(life, t);
 		break;
 	case HOOK_CLEAR:
+		p->step = HOOK_CREATE;
+		if (find_due_hook(life, t)->pull == HOOK_PULL_ALWAYS)
+			p->step = HOOK_PULL;
+		break;
 	case HOOK_PULL:
 		p->step = HOOK_CREATE;
 		break;
@@ -348,9 +377,12 @@ void hook_calls_reply(struct lifecycle *life, struct worker_task *t,
 		t->retry_ms = life->step->now_ms + LOOK_AGAIN_MS;
 	} else if (ev->status < 300 || p->step == HOOK_CLEAR || p->step >= HOOK_LOGS) {
 		take_hook_answer(life, t, ev->body);
-	} else if (p->step == HOOK_CREATE && ev->status == 404 && !p->has_pulled) {
+	} else if (p->step == HOOK_CREATE && ev->status == 404 && !p->has_pulled &&
+		   find_due_hook(life, t)->pull != HOOK_PULL_NEVER) {
 		p->has_pulled = 1;
 		p->step = HOOK_PULL;
+	} else if (p->step == HOOK_PULL && !p->has_pulled) {
+		p->step = HOOK_CREATE; /* without its registry, the step runs the node's image */
 	} else if (p->stage == HOOK_PRE_STOP && (ev->status == 404 || ev->status == 409)) {
 		finish_hook(life, t); /* the container has ended */
 	} else {

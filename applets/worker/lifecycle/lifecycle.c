@@ -8,6 +8,9 @@
 #include "applets/lib/engine/podman.h"
 #include "applets/lib/model/persistent.h"
 #include "applets/worker/network/seal_rules.h"
+#include "applets/lib/model/pre_start.h"
+#include "applets/lib/flags/engine_limits.h"
+#include "applets/lib/model/run.h"
 
 enum { RETRY_FIRST_MS = 250, RETRY_MAX_MS = 10000 };
 #define CHECK_INTERVAL_NS INT64_C(30000000000)	/* the engines' default */
@@ -108,11 +111,33 @@ static void strip_trial(struct arena *a, struct task *t)
 	t->networks_attachments.count = 0;
 }
 
-void lifecycle_create(struct lifecycle *life, struct worker_task *t)
+int lifecycle_create_request(struct lifecycle *life, struct task *task,
+			     struct container_files files, struct docker_request *out,
+			     struct errmsg *msg)
 {
 	const struct template_node node = task_template_node(life->engine);
-	const struct container_files files = { life->step->config.files_dir,
-					       life->engine->versions.is_podman };
+	struct arena *a = life->step->arena;
+
+	files.dir = life->step->config.files_dir;
+	files.is_podman = life->engine->versions.is_podman;
+	if (life->session->limits_logs)
+		engine_state_limit_log(life->engine, task);
+	task->spec = *(struct task_spec *)model_copy(a, &task_spec_table, &task->spec);
+	struct container_spec *c = task->spec.container_spec;
+
+	/* The engine may have been replaced since the managers chose this node. */
+	if (run_get(a, &c->labels, RUN_UMASK).count &&
+	    life->engine->versions.highest < ENGINE_LIMITS_UMASK_API)
+		return errmsg_set(msg, ERR_UNSUPPORTED, "this node's engine lacks umask");
+	c->mounts = pre_start_mounts_in(a, files.step_folder, &c->mounts);
+	api_mounts_redirect(c, life->step->config.api_path, life->step->config.reading_path);
+	if (files.is_podman)
+		podman_fit(a, task, &node, life->engine->description.engine.engine_version);
+	return container_create_request(a, task, &node, files, out, msg);
+}
+
+void lifecycle_create(struct lifecycle *life, struct worker_task *t)
+{
 	struct task task = *t->spec;
 	struct docker_request request;
 	struct errmsg msg = { { 0 } };
@@ -127,25 +152,15 @@ void lifecycle_create(struct lifecycle *life, struct worker_task *t)
 		if (t->has_resolver)
 			resolver_mount(life->bridges, &task);
 		resolver_hide_names(life->bridges, &task);
-	}
-	if (life->session->limits_logs)
-		engine_state_limit_log(life->engine, &task);
-	t->is_new = 1;
-	if (api_mounts_exist(task.spec.container_spec) || t->image_id[0] ||
-	    life->engine->versions.is_podman)
-		task.spec = *(struct task_spec *)model_copy(life->step->arena, &task_spec_table,
-							    &task.spec);
-	if (api_mounts_exist(task.spec.container_spec))
-		api_mounts_redirect(task.spec.container_spec, life->step->config.api_path,
-				    life->step->config.reading_path);
-	if (t->image_id[0])
-		task.spec.container_spec->image = t->image_id;
-	if (life->engine->versions.is_podman)
-		podman_fit(life->step->arena, &task, &node,
-			   life->engine->description.engine.engine_version);
-	if (!task.is_trial)
 		task.networks_attachments.count = task_networks_at_create(life->tasks, t);
-	if (container_create_request(life->step->arena, &task, &node, files, &request, &msg) < 0)
+	}
+	t->is_new = 1;
+	struct container_spec container = *task.spec.container_spec;
+
+	if (t->image_id[0])
+		container.image = t->image_id;
+	task.spec.container_spec = &container;
+	if (lifecycle_create_request(life, &task, (struct container_files){}, &request, &msg) < 0)
 		task_fail(life->tasks, t, "%s", msg.text);
 	else
 		ask_for_task(life, t, request);

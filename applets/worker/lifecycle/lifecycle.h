@@ -60,6 +60,11 @@ extern const struct wphase_row lifecycle_table[PHASE_COUNT];
 
 /* Enters the phase after a pause, which grows with each consecutive failure. */
 void lifecycle_retry(struct lifecycle *life, struct worker_task *t, enum phase phase);
+/* Builds the request for a task's container or a pre_start's, as this node's engine needs it.
+ * files: only the members for a step. Changes the task. 0, or an error with msg. */
+int lifecycle_create_request(struct lifecycle *life, struct task *task,
+			     struct container_files files, struct docker_request *out,
+			     struct errmsg *msg);
 /* Asks the engine to create the container of a task that has all prerequisites. */
 void lifecycle_create(struct lifecycle *life, struct worker_task *t);
 

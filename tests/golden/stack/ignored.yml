@@ -11,17 +11,17 @@ services:
     depends_on: [db]
     links: [db]
     privileged: true
-    network_mode: bridge
+    network_mode: host
     devices: [/dev/null]
     security_opt: [seccomp=unconfined]
     shm_size: 64m
-    tmpfs: /run
+    tmpfs: []
     userns_mode: host
     pid: host
     ipc: host
     domainname: example
     mac_address: 02:42:ac:11:65:43
-    cgroup_parent: x
+    cgroup_parent: ""
     cgroupns_mode: host
     external_links: [a]
     credential_spec: { file: x }

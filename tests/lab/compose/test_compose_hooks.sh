@@ -36,12 +36,36 @@ services:
     pre_start: [{command: "sh -c 'sleep 2; echo once >>/d/log'"}]
   early: {<<: *box, pre_start: [{command: "true"}, {command: "sh -c 'cat /d/ok || exit 17'"}]}
   absent: {<<: *box, pre_start: [{image: lab/absent}]}
+  unpulled: {<<: *box, pre_start: [{image: lab/absent, pull_policy: never}]}
+  fresh: {<<: *box, pre_start: [{image: "lab/box:other", pull_policy: always, command: "true"}]}
   late: {<<: *box, post_start: [{command: "sh -c 'echo no luck; exit 3'"}]}
   last: {<<: *box, pre_stop: [{command: "false"}]}
   stuck: {<<: *box, pre_start: [{command: sleep 999}]}
+  locked:
+    <<: *box
+    user: "1000"
+    cap_drop: [ALL]
+    read_only: true
+    secrets: [shared]
+    volumes: ["data:/d", "kept:/kept:ro"]
+    networks: {back: {use_service_name_alias: false, aliases: [other]}}
+    pre_start:
+      - command: sh -c 'echo $$(id -u) $$(grep CapBnd /proc/self/status) $$(grep -c " / .* ro," /proc/mounts) $$(cat /run/secrets/*) >>/d/log'
+      - command: sh -c 'touch /new && echo $$(id -u) $$(cat /seed/a /run/secrets/own) $$(ls /sys/class/net | grep -c eth) >/kept/made'
+        user: root
+        read_only: false
+        network_mode: none
+        secrets: [own]
+        volumes: ["kept:/kept", "./seed:/seed:ro"]
 networks: {back: {}}
-volumes: {data: {}}
+volumes: {data: {}, kept: {}}
+secrets: {shared: {file: shared}, own: {file: own}}
 END
+mkdir "$LAB_TMP/seed"
+echo seed >"$LAB_TMP/seed/a"
+echo shared >"$LAB_TMP/shared"
+echo own >"$LAB_TMP/own"
+chmod 644 "$LAB_TMP/shared" "$LAB_TMP/own" "$LAB_TMP/seed/a"
 check "init" sb 1 init --advertise-addr "$(address 1)"
 check "up" compose up -d app
 check "has waited for the hooks, in their order" is "own-{{x}} db post-7-hidden" notes
@@ -62,11 +86,34 @@ check "does so, too" is "stop own-{{x}} db post-7-hidden" notes
 check "two replicas" compose up -d pair
 check "wait for one pre_start" is "once run run" notes
 
+check "a service with restrictions" compose up -d locked
+check "passes them and its secret to a step" is "1000 CapBnd: 0000000000000000 1 shared" notes
+check "another step has its own user, root, mounts, secret and network" is "0 seed own 0" compose exec -T locked cat /kept/made
+check "the service has none of these" is "shared" compose exec -T locked sh -c \
+	'ls /run/secrets; ls -d /seed /.pre_start 2>/dev/null; touch /kept/made 2>/dev/null && echo writable; true'
+locked=$(d 1 ps -q --filter name=p_locked)
+check "up again" compose up -d locked
+check "keeps its container" is "$locked" d 1 ps -q --filter name=p_locked
+check "an alias resolves" eventually 5 compose exec -T db ping -c 1 -W 1 other
+check "but not the name that the file has turned off" refused "bad address.*=1$" exec -T db ping -c 1 -W 1 locked
+
+cat >"$LAB_TMP/stack.yaml" <<'END'
+services:
+  web: {image: lab/box, command: sleep 999, stop_signal: SIGKILL, security_opt: ["no-new-privileges:true", "seccomp:unconfined"]}
+END
+stack_status() { d 1 exec "$(d 1 ps -q --filter name=s_web)" sh -c 'grep -E "^(NoNewPrivs|Seccomp):" /proc/1/status | xargs'; }
+check "a stack with security options" sb 1 stack deploy --resolve-image never -d -c "$LAB_TMP/stack.yaml" s
+check "gets only the one that restricts" eventually 20 is "NoNewPrivs: 1 Seccomp: 2" stack_status
+check "stack rm" sb 1 stack rm s
+
 check "a pre_start fails" refused 'status 17 \(pre_start\[1\]\): cat: .*=1$' up -d early
 check "its container is only created" is created states early
 check "the cause goes away" d 1 run --rm --network none -v p_data:/d lab/box touch /d/ok
 check "up tries again" compose up -d early
 check "a missing image is named" refused 'pre_start\[0\].*=1$' up -d absent
+check "and is not pulled if the step forbids that" refused 'pre_start\[0\]\): [Nn]o such image.*=1$' up -d unpulled
+check "an image that no registry has" d 1 tag lab/box lab/box:other
+check "serves a step that always pulls" compose up -d fresh
 check "a post_start fails" refused 'late hook exited with status 3.*no luck.*=1$' up -d late
 check "its container runs" is running states late
 check "a service with a bad pre_stop" compose up -d last

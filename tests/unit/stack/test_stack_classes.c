@@ -185,28 +185,29 @@ static const struct {
 	const char *file;
 	enum verdict verdict;
 } verdicts[] = {
-	{ WEB("security_opt: [no-new-privileges]"), STACK_REFUSES },
-	{ WEB("security_opt: [\"seccomp:unconfined\", \"apparmor=mine\"]"), STACK_REFUSES },
+	{ WEB("security_opt: [no-new-privileges]"), DEPLOYS },
+	{ WEB("security_opt: [\"seccomp:unconfined\", \"apparmor=mine\"]"), DEPLOYS },
 	{ WEB("security_opt: [\"seccomp:unconfined\", \"no-new-privileges:false\"]"), DEPLOYS },
 	{ WEB("security_opt: []"), DEPLOYS },
-	{ WEB("network_mode: none"), STACK_REFUSES },
-	{ WEB("network_mode: bridge"), STACK_REFUSES },
+	{ WEB("network_mode: none"), DEPLOYS },
+	{ WEB("network_mode: bridge"), DEPLOYS },
+	{ WEB("network_mode: \"container:other\""), STACK_REFUSES },
 	{ WEB("network_mode: host"), DEPLOYS },
 	{ WEB("network_mode: $EMPTY"), DEPLOYS },
-	{ WEB("userns_mode: auto"), STACK_REFUSES },
+	{ WEB("userns_mode: auto"), DEPLOYS },
 	{ WEB("userns_mode: host"), DEPLOYS },
 	{ WEB("privileged: false, pid: host, devices: [/dev/a]"), DEPLOYS },
-	{ WEB("ipc: none"), STACK_REFUSES },
+	{ WEB("ipc: none"), DEPLOYS },
 	{ WEB("ipc: private"), DEPLOYS },
-	{ WEB("cgroup: private"), STACK_REFUSES },
+	{ WEB("cgroup: private"), DEPLOYS },
 	{ WEB("cgroupns_mode: private"), BOTH_REFUSE },
-	{ WEB("runtime: runsc"), STACK_REFUSES },
+	{ WEB("runtime: runsc"), DEPLOYS },
 	{ WEB("runtime: nvidia"), DEPLOYS },
-	{ WEB("shm_size: 63m"), STACK_REFUSES },
+	{ WEB("shm_size: 63m"), DEPLOYS },
 	{ WEB("shm_size: 64mb"), DEPLOYS },
-	{ WEB("cpu_shares: 512"), STACK_REFUSES },
+	{ WEB("cpu_shares: 512"), DEPLOYS },
 	{ WEB("cpu_shares: 2048, cpu_quota: -1, memswap_limit: -1, storage_opt: {}"), DEPLOYS },
-	{ WEB("cpuset: \"0\""), STACK_REFUSES },
+	{ WEB("cpuset: \"0\""), DEPLOYS },
 	{ WEB("pull_policy: never"), STACK_REFUSES },
 	{ WEB("pull_policy: every_12h"), DEPLOYS },
 	{ WEB("isolation: hyperv"), BOTH_REFUSE },
@@ -271,6 +272,38 @@ static void check_rendered(enum dialect dialect, const char *file, const char *w
 	stack_render_as(dialect, slice_of(file), SLICE(""), &out);
 	CHECK_STR(strstr(buf_str(&out), wanted) ? wanted : buf_str(&out), wanted);
 	buf_done(&out);
+}
+
+TEST(a_stack_applies_the_values_that_restrict)
+{
+	static const char *const cases[][2] = {
+		{ WEB("security_opt: [\"seccomp:unconfined\", \"no-new-privileges:true\"]"),
+		  "run.security-opt\":\"no-new-privileges:true\"" },
+		{ WEB("security_opt: [\"seccomp:unconfined\", apparmor=mine]"),
+		  "\"seccomp:unconfined\" is ignored" },
+		{ WEB("network_mode: none"), "\"Networks\":[{\"Target\":\"none\"}]" },
+		{ WEB("network_mode: host"), "\"Target\":\"S_default\"" },
+		{ WEB("mem_limit: 8m, memswap_limit: 8m"), "\"SwapBytes\":0" },
+		{ WEB("blkio_config: {weight: 10}"), "run.blkio-weight\":\"10\"" },
+		{ WEB("cpu_quota: 5000, cpu_period: 50000"),
+		  "cpu-period\":\"50000\",\"swarmbox.run.cpu-quota\":\"5000\"" },
+		{ WEB("cpu_shares: 512"), "run.cpu-shares\":\"512\"" },
+		{ WEB("cpuset: \"0\""), "run.cpuset-cpus\":\"0\"" },
+		{ WEB("annotations: {a: b}"), "run.annotation\":\"a=b\"" },
+		{ WEB("cgroup_parent: small"), "run.cgroup-parent\":\"small\"" },
+		{ WEB("storage_opt: {size: 1g}"), "run.storage-opt\":\"size=1g\"" },
+		{ WEB("tmpfs: /run"), "run.tmpfs\":\"/run\"" },
+		{ WEB("umask: \"027\""), "run.umask\":\"0027\"" },
+		{ WEB("cgroup: private"), "run.cgroupns\":\"private\"" },
+		{ WEB("userns_mode: auto"), "run.userns\":\"auto\"" },
+		{ WEB("ipc: none"), "run.ipc\":\"none\"" },
+		{ WEB("ipc: host"), "\"ipc\" is ignored" },
+		{ WEB("runtime: runsc"), "run.runtime\":\"runsc\"" },
+		{ WEB("shm_size: 1m"), "run.shm-size\":\"1m\"" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+		check_rendered(DIALECT_STACK, cases[i][0], cases[i][1]);
 }
 
 TEST(a_macvlan_network_cannot_be_encrypted)

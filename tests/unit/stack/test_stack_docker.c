@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "applets/lib/cli/words.h"
+#include "applets/stack/load/private.h"
 #include "applets/swarm/service/service.h"
 #include "cli_fake.h"
 #include "stack_render.h"
@@ -230,6 +232,24 @@ static struct slice cut_answer(struct slice *rest)
 	return answer;
 }
 
+/* Docker drops such a value, and we apply it: test_stack_classes.c has those specs. */
+static bool has_applied_restriction(struct arena *a, struct slice text)
+{
+	struct errmsg msg = { "" };
+	struct yaml *root = NULL;
+
+	if (yaml_parse(a, "F", text, &root, &msg) < 0)
+		return false;
+	const struct yaml *service = yaml_get(yaml_get(root, "services"), "s");
+
+	for (const struct yaml *e = service ? service->first : NULL; e; e = e->next)
+		for (const struct key *row = service_keys; row->name; row++)
+			if (row->use.support == SUPPORT_IF_RESTRICTING &&
+			    words_have(row->name, e->key))
+				return restricting_is_value(&row->use.class, e);
+	return false;
+}
+
 TEST(the_specs_of_all_variants_are_those_of_dockers_client)
 {
 	struct slice rest, first = { NULL, 0 };
@@ -251,7 +271,8 @@ TEST(the_specs_of_all_variants_are_those_of_dockers_client)
 		if (slice_is(c.recorded, "as the first\n"))
 			c.recorded = first;
 		arena_init(&a);
-		compare_file(&c, slice_of(c.file + strlen("$ ")));
+		if (!has_applied_restriction(&a, slice_of(c.file + strlen("$ "))))
+			compare_file(&c, slice_of(c.file + strlen("$ ")));
 		arena_done(&a);
 	}
 	arena_done(&all);

@@ -17,6 +17,7 @@
 #include "applets/lib/engine/template.h"
 #include "applets/lib/model/hooks.h"
 #include "applets/lib/model/share.h"
+#include "applets/lib/model/pre_start.h"
 
 enum {
 	NANO_CPUS_MIN = 1000000,		/* 0.001 CPU */
@@ -471,6 +472,35 @@ static int check_task_room(struct call *c, const struct service_spec *spec, stru
 		       "at once");
 }
 
+/* Checks the container of each pre_start step like the service's own. */
+static int check_steps(struct call *c, const struct task_spec *task, struct errmsg *msg)
+{
+	struct arena *a = c->turn->arena;
+	const struct list steps = hooks_of_spec(a, task).at[HOOK_PRE_START];
+	struct errmsg why = { "" };
+	int status;
+
+	for (uint32_t i = 0; i < steps.count; i++) {
+		const struct hook *step = LIST_AT(&steps, struct hook, i);
+
+		if (!step->overrides.len)
+			continue;
+		const struct task_spec spec = pre_start_spec(a, task, step);
+
+		if (!spec.container_spec)
+			return INVALID(msg, "label " HOOKS_LABEL ": " HOOK_OVERRIDES
+					   " must be a merge patch for a TaskSpec");
+		if (settings_check(&spec.container_spec->labels, SETTING_OF_CONTAINER,
+				   &task->container_spec->labels, &why) < 0)
+			return INVALID(msg, "pre_start[%u]: %s", i, why.text);
+		if ((status = check_container(spec.container_spec, msg)) ||
+		    (status = check_resources(c, spec.resources, msg)) ||
+		    (status = check_templates(a, spec.container_spec, msg)))
+			return errmsg_prefix(msg, status, "pre_start[%u]", i);
+	}
+	return 0;
+}
+
 int validate_service(struct call *c, const struct service_spec *spec, struct errmsg *msg)
 {
 	struct errmsg why = { "" };
@@ -483,6 +513,7 @@ int validate_service(struct call *c, const struct service_spec *spec, struct err
 	    (status = check_settings(c, spec, msg)) ||
 	    (status = check_task(c, &spec->task_template, msg)) ||
 	    (status = check_templates(c->turn->arena, spec->task_template.container_spec, msg)) ||
+	    (status = check_steps(c, &spec->task_template, msg)) ||
 	    (status = check_update(spec->update_config, msg)) ||
 	    (status = check_update(spec->rollback_config, msg)) ||
 	    (status = check_task_room(c, spec, msg)))

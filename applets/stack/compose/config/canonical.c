@@ -254,6 +254,9 @@ static void expand_hook(const struct rewriter *r, struct yaml *item)
 	    words_split(r->arena, command->text, &words, &ignored) == 0)
 		expand_words(r, command, &words);
 	expand_pairs(r, yaml_get(item, "environment"));
+	expand_pairs(r, yaml_get(item, "labels"));
+	for (struct yaml *m = first_child_of(yaml_get(item, "volumes"), YAML_LIST); m; m = m->next)
+		expand_mount(r, m);
 	order_children(r, item, "command image user privileged working_dir environment");
 }
 

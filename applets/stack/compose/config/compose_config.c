@@ -196,6 +196,15 @@ static void indent_whole_json(struct arena *a, struct buf *out)
 	buf_add_char(out, '\n');
 }
 
+static void write_image_names(const struct declared_service *d, struct buf *out)
+{
+	buf_printf(out, "%s\n", labels_get(&d->spec->labels, STACK_IMAGE_LABEL));
+	OBJECTS_EACH(hook, step, &d->details->hooks.at[HOOK_PRE_START]) {
+		if (step->image)
+			buf_printf(out, "%s\n", step->image);
+	}
+}
+
 static void write_project(const struct project *p, const struct strings *keys, struct buf *out)
 {
 	const struct config_options *o = p->cli->options;
@@ -228,8 +237,7 @@ static void write_project(const struct project *p, const struct strings *keys, s
 		for (const struct declared_service *d = p->declared; d < p->declared + p->count;
 		     d++)
 			if (d->is_chosen)
-				buf_printf(out, "%s\n",
-					   labels_get(&d->spec->labels, STACK_IMAGE_LABEL));
+				write_image_names(d, out);
 	} else if (o->format.value == FORMAT_JSON) {
 		write_json_tree(root, o->no_interpolate > 0, out);
 		if (is_canonical)

@@ -7,6 +7,7 @@
 #include <string.h>
 #include "applets/stack/compose/project/project_paths.h"
 #include "applets/stack/compose/project/project_state.h"
+#include "applets/stack/compose/stored/stored_hooks.h"
 #include "applets/stack/compose/stored/stored_jobs.h"
 #include "applets/stack/import/unload.h"
 #include "applets/stack/load/job_tree.h"
@@ -298,33 +299,25 @@ static void put_dependencies(struct describer *describer, const struct declared_
 	}
 }
 
-static void put_hook(struct arena *a, struct tree *to, const struct hook *h)
+static void put_hooks(struct describer *describer, const struct declared_service *d,
+		      const struct task_spec *written, struct tree *service)
 {
-	tree_set_list(a, to, "command", h->cmd);
-	if (h->env.count)
-		tree_set_list(a, to, "environment", h->env);
-	if (h->user)
-		tree_set_text(a, to, "user", h->user);
-	if (h->working_dir)
-		tree_set_text(a, to, "working_dir", h->working_dir);
-	if (h->image)
-		tree_set_text(a, to, "image", h->image);
-	if (h->privileged)
-		tree_set_bool(a, to, "privileged", 1);
-	if (h->per_replica)
-		tree_set_bool(a, to, "per_replica", 1);
-}
-
-static void put_hooks(struct arena *a, const struct declared_service *d, struct tree *service)
-{
+	struct arena *a = describer->arena;
 	const struct hooks hooks = hooks_of_spec(a, &d->spec->task_template);
 
 	for (int stage = 0; stage < HOOK_STAGES; stage++) {
+		uint32_t index = 0;
+
 		OBJECTS_EACH(hook, h, &hooks.at[stage]) {
 			struct tree *list = unload_member(a, service, hooks_stage_names[stage]);
 
 			list->type = JSON_ARRAY;
-			put_hook(a, unload_member(a, list, nullptr), h);
+			struct tree *entry = unload_member(a, list, nullptr);
+			const struct written_step step = { written, h, index++ };
+
+			if (h->overrides.len)
+				stored_hooks_put_overrides(a, describer->file, entry, &step);
+			stored_hooks_put(a, entry, h);
 		}
 	}
 }
@@ -341,6 +334,22 @@ static void put_projected_binds(struct arena *a, const struct declared_service *
 	}
 	if (targets.count)
 		tree_set_list(a, service, "x-release-files", targets);
+}
+
+/* Says where the service's key is not among its aliases. */
+static void put_omitted_aliases(struct describer *describer, const struct declared_service *d,
+				struct tree *service)
+{
+	OBJECTS_EACH(network_target, t, &d->spec->task_template.networks) {
+		if (network_is_engines(t->target) || strings_have(&t->aliases, d->details->key))
+			continue;
+		struct tree *all = unload_member(describer->arena, service, "networks");
+		struct tree *entry =
+			unload_member(describer->arena, all, declare_network(describer, t->target));
+
+		entry->type = JSON_OBJECT;
+		tree_set_bool(describer->arena, entry, "use_service_name_alias", 0);
+	}
 }
 
 static void put_compose_keys(struct describer *describer, const struct declared_service *d,
@@ -360,7 +369,6 @@ static void put_compose_keys(struct describer *describer, const struct declared_
 	if (strcmp(tree_text(service, "deploy.endpoint_mode"), "vip") == 0)
 		tree_remove(service, "deploy.endpoint_mode");
 	put_dependencies(describer, d, service);
-	put_hooks(a, d, service);
 	put_projected_binds(a, d, service);
 }
 
@@ -392,9 +400,12 @@ static int describe_service(struct describer *describer, struct declared_service
 			    struct errmsg *msg)
 {
 	struct arena *a = describer->arena;
-	const struct slice json =
-		plan_encode(a, &service_spec_table, make_written_spec(describer, d));
-	struct tree *rest = tree_parse(a, json, msg);
+	struct service_spec spec = *make_written_spec(describer, d);
+	const struct task_spec written = spec.task_template;
+
+	spec.task_template.container_spec =
+		stored_hooks_choose_files(a, nullptr, written.container_spec);
+	struct tree *rest = tree_parse(a, plan_encode(a, &service_spec_table, &spec), msg);
 
 	if (!rest)
 		return ERR_INVALID;
@@ -403,6 +414,8 @@ static int describe_service(struct describer *describer, struct declared_service
 		unload_member(a, unload_member(a, describer->file, "services"), d->details->key);
 
 	put_compose_keys(describer, d, service);
+	put_hooks(describer, d, &written, service);
+	put_omitted_aliases(describer, d, service);
 	if (rest->first)
 		tree_set(a, service, "x-service-spec", rest);
 	stored_jobs_describe(describer->project, d, describer->file);

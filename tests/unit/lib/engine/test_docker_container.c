@@ -9,7 +9,7 @@ static struct arena a;
 static const char *request_body(const struct task *t, struct errmsg *msg, int *err)
 {
 	static const struct template_node node = { "n1", "host", "linux", "x86_64" };
-	static const struct container_files files = { "/run/tasks", false };
+	static const struct container_files files = { .dir = "/run/tasks" };
 	struct docker_request r;
 
 	*err = container_create_request(&a, t, &node, files, &r, msg);
@@ -26,7 +26,7 @@ TEST(smallest_create)
 	struct task t = { .meta.id = "t1", .service_id = "s1", .service_name = "web", .slot = 2,
 			  .spec.container_spec = &spec };
 	static const struct template_node node = { "n1", "host", "linux", "x86_64" };
-	static const struct container_files files = { "/run/tasks", false };
+	static const struct container_files files = { .dir = "/run/tasks" };
 	struct docker_request r;
 	struct errmsg msg = { { 0 } };
 

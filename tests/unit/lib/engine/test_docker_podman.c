@@ -9,7 +9,7 @@
 #define MOUNT(type, more) "'Mounts':[{'Type':'" type "','Target':'/t'," more "}]"
 
 static const struct template_node node = { "n1", "host", "linux", "x86_64" };
-static const struct container_files files = { "/f", true };
+static const struct container_files files = { .dir = "/f", .is_podman = true };
 
 static int parse_podman_task(struct arena *a, const char *members, struct task *t)
 {

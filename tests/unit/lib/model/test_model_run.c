@@ -30,7 +30,7 @@ static struct container_spec container_with(const char *option, const char *valu
 static const char *request_for(struct container_spec *spec)
 {
 	static const struct template_node node = { "n1", "host", "linux", "x86_64" };
-	static const struct container_files files = { "/f", false };
+	static const struct container_files files = { .dir = "/f" };
 	struct port_config port = { .target_port = 81 };
 	const struct task t = { .meta.id = "t",
 				.spec.container_spec = spec,

@@ -113,7 +113,7 @@ static void add_labels(struct schema *s)
 				       word_of_bit(l->places, SETTING_OF_NODE, " node"),
 				       word_of_bit(l->places, SETTING_OF_SWARM, " swarm")));
 		for (int i = 0; l->type == SETTING_RUN && i < RUN_IDS; i++)
-			list_line(s, l->level,
+			list_line(s, i == RUN_UMASK ? RUN_UMASK_LEVEL : l->level,
 				  arena_printf(&s->arena, "label %s%s container", l->name,
 					       run_options[i].name));
 		for (int i = 0; l->choices && l->choices[i]; i++)

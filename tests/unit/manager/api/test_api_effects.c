@@ -251,7 +251,7 @@ static const char *request_with(struct walk *w, int depth, const char *value)
 static const char *container_of_service(struct arena *a, const struct service *s)
 {
 	static const struct template_node node = { "n1", "host", "linux", "x86_64" };
-	static const struct container_files files = { "/run", false };
+	static const struct container_files files = { .dir = "/run" };
 	const struct network_target *target = s->spec.task_template.networks.items;
 	struct task t = { .meta.id = "t", .service_name = s->spec.name, .slot = 1 };
 	struct network_attachment attachment = { .network.spec.name = "n" };

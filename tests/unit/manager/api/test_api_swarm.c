@@ -89,10 +89,10 @@ TEST(versions)
 		  "upgrade your client to a newer version");
 	CHECK_INT(fake.status, 400);
 	CHECK_STR(api_fake_error(&fake, "GET", "/v1.99/info", NULL),
-		  "client version 1.99 is too new. Maximum supported API version is 1.55");
+		  "client version 1.99 is too new. Maximum supported API version is 1.57");
 	CHECK_INT(fake.status, 400);
 	CHECK_STR(api_fake_error(&fake, "GET", "/v2.30/info", NULL),
-		  "client version 2.30 is too new. Maximum supported API version is 1.55");
+		  "client version 2.30 is too new. Maximum supported API version is 1.57");
 	CHECK_STR(api_fake_error(&fake, "GET", "/v1.41/images/json", NULL), "page not found");
 	CHECK_INT(fake.status, 404);
 	CHECK_INT(api_fake_call(&fake, "GET", "/version", NULL), 200);
