@@ -213,6 +213,7 @@ static void meet_engine(struct daemon *d, const struct effect_engine_versions *x
 	clients_versions(&d->server, x);
 	d->working.engine_limits_logs =
 		dns_settings_store(d->config->run_dir, d->config->engine_path, x);
+	dns_settings_options(d->config->run_dir, d->working.dns_options);
 	network_tell_of_engine(&d->network);
 }
 
@@ -349,6 +350,9 @@ static void step_and_act(void *context, enum who who, struct event *ev, struct e
 {
 	struct daemon *d = context;
 
+	/* The message may bring a task, and the host's resolv.conf can change at any time. */
+	if (who == WORKER && ev->kind == EVENT_SESSION_MESSAGE)
+		dns_settings_options(d->config->run_dir, d->working.dns_options);
 	if (who == MANAGER)
 		managing_step(&d->managing.machine, ev, fx);
 	else

@@ -477,6 +477,21 @@ static int stays_inside(const struct names *n, const struct names_asker *asker,
 	       !(v.host && (v.host->flags & NETMAP_OWN_SERVERS));
 }
 
+/* Returns 1 for a known name with a search domain, if the asker has no server for that domain. A
+ * refusal would end the search of musl's resolver before it tries the name itself. */
+static int is_searched_in_vain(const struct names *n, const struct names_asker *asker,
+			       const struct wanted *w)
+{
+	struct view v;
+
+	if (!w->len || names_may_ask_outside(n, asker) || !view_first(&v, n, asker) ||
+	    (v.host && (v.host->flags & NETMAP_OWN_SERVERS)))
+		return 0;
+	struct wanted first_label = { .name = w->name, .len = 1U + w->name[0] };
+
+	return find_nearest(n, asker, &first_label) != NULL;
+}
+
 /* Several services may have the same alias, and several tasks the same host name. */
 static void add_meanings(struct names *n, const struct names_entry *first, struct wanted *w,
 			 enum dns_type type, struct dns_writer *to)
@@ -507,7 +522,8 @@ enum names_result names_answer(struct names *n, const struct names_asker *asker,
 	e = find_nearest(n, asker, &wanted);
 	if (!e && is_own_reverse(n, &q->name, &address))
 		return answer_reverse(n, asker, q, address, w);
-	if (!e && !stays_inside(n, asker, &wanted, q->type))
+	if (!e && !stays_inside(n, asker, &wanted, q->type) &&
+	    !is_searched_in_vain(n, asker, &wanted))
 		return NAMES_OUTSIDE;
 	dns_begin(w, q, e ? DNS_OK : DNS_NO_NAME);
 	if (e && e->service)

@@ -84,6 +84,7 @@ struct worker_config {
 	const char *const *encryption_obstacle; /* as in the description; may be NULL */
 	const struct strings *devices; /* likewise (model/devices.h); may be NULL */
 	const int *engine_limits_logs; /* its own settings give logs a size; may be NULL */
+	const char *dns_options; /* the engine's, or else the host's, with blanks; may be NULL */
 	const uint32_t *emulated; /* a set of engine/processor.h; may be NULL */
 	const struct session_load *load; /* reported when its number changes; may be NULL */
 	/* When the kernel's count of kills for memory was last seen to rise, or 0; may be NULL */

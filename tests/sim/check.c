@@ -585,8 +585,8 @@ static int is_at(const struct netmap_backend *b, const struct host *host)
 }
 
 /* A container created before its service published ports has another address. */
-static int is_backend(const struct netmap_port *port, const struct host *host,
-		      const struct container *c)
+static int is_backend(const struct netmap *map, const struct netmap_port *port,
+		      const struct host *host, const struct container *c)
 {
 	int on_ingress = 0;
 
@@ -600,8 +600,9 @@ static int is_backend(const struct netmap_port *port, const struct host *host,
 			continue;
 		for (uint32_t k = 0; k < port->backend_count; k++) {
 			const struct netmap_backend *b = &port->backends[k];
+			const uint32_t forwarded = netmap_forwarded_address(map, b->task);
 
-			if (b->address == address && is_at(b, host) &&
+			if ((forwarded ? forwarded : b->address) == address && is_at(b, host) &&
 			    strcmp(b->task, c->task) == 0)
 				return 1;
 		}
@@ -610,7 +611,8 @@ static int is_backend(const struct netmap_port *port, const struct host *host,
 }
 
 /* Checks that each port leads to exactly the containers that run for it. */
-static int check_port_backends(struct sim *sim, const struct netmap_port *port, char why[256])
+static int check_port_backends(struct sim *sim, const struct netmap *map,
+			       const struct netmap_port *port, char why[256])
 {
 	const struct service *s = state_find_name(&sim->checks.shadow, OBJECT_SERVICE,
 						  port->service);
@@ -622,7 +624,7 @@ static int check_port_backends(struct sim *sim, const struct netmap_port *port, 
 		    c->network_count == 0)
 			continue;
 		count++;
-		if (!is_backend(port, host, c)) {
+		if (!is_backend(map, port, host, c)) {
 			check_explain(why, "the netmap lacks %s", c->name);
 			return 0;
 		}
@@ -649,7 +651,7 @@ static int check_record(struct host *host, const struct map_entry *record, uint3
 		ok = check_tunnel_keys(host, &map, why);
 	ok = ok && paths_are_as_chosen(host, &map, why);
 	for (uint32_t i = 0; i < map.port_count && ok; i++)
-		ok = check_port_backends(host->sim, &map.ports[i], why);
+		ok = check_port_backends(host->sim, &map, &map.ports[i], why);
 	*ports += map.port_count;
 	arena_done(&a);
 	return ok;

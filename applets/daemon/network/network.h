@@ -3,9 +3,9 @@
  * The worker decides. This folder calls processes/, working/ and the folders below them.
  *
  * Docker gives a task its default route in a network with IPv6, or in one whose name sorts before
- * `0-ingress`. So such a task sees that network's gateway in place of a client that has connected
- * to another node. It still sees the client if that node has the network, too, and the network and
- * ingress are both plain or both encrypted.
+ * `0-ingress`. So such a task with an interface in the ingress network sees a gateway in place of a
+ * client that has connected to another node. It still sees the client if that node has the network,
+ * too, and the network and ingress are both plain or both encrypted.
  *
  * With firewalld, the tunnel's interface is trusted. So swarmbox's own rules let only the packets
  * of encrypted networks through that interface.

@@ -213,16 +213,36 @@ struct event_firewall dns_settings_firewall(const char *run_dir)
 					.forwards_ipv6 = forwards_ipv6 };
 }
 
-void dns_settings_complete(const char *run_dir, struct slice own, struct buf *out)
+/* Initialises both buffers. */
+static void read_resolver_files(const char *run_dir, struct buf *engine, struct buf *host)
 {
 	char path[HELPER_PATH_MAX];
+
+	buf_init(engine, RESOLV_CONF_MAX);
+	buf_init(host, RESOLV_CONF_MAX);
+	name_engine_settings(run_dir, path);
+	(void)file_read(path, engine->max, engine, NULL);
+	read_file_of_host(SLICE("/etc/resolv.conf"), host);
+}
+
+void dns_settings_options(const char *run_dir, char options[DNS_SETTINGS_OPTIONS_MAX])
+{
+	struct buf engine, host, text;
+
+	read_resolver_files(run_dir, &engine, &host);
+	buf_init(&text, RESOLV_CONF_MAX);
+	resolv_conf_options(buf_slice(&engine), buf_slice(&host), &text);
+	(void)snprintf(options, DNS_SETTINGS_OPTIONS_MAX, "%s", buf_str(&text));
+	buf_done(&text);
+	buf_done(&engine);
+	buf_done(&host);
+}
+
+void dns_settings_complete(const char *run_dir, struct slice own, struct buf *out)
+{
 	struct buf engine, host;
 
-	buf_init(&engine, RESOLV_CONF_MAX);
-	buf_init(&host, RESOLV_CONF_MAX);
-	name_engine_settings(run_dir, path);
-	(void)file_read(path, engine.max, &engine, NULL);
-	read_file_of_host(SLICE("/etc/resolv.conf"), &host);
+	read_resolver_files(run_dir, &engine, &host);
 	resolv_conf_merge(own, buf_slice(&engine), buf_slice(&host), out);
 	buf_done(&engine);
 	buf_done(&host);

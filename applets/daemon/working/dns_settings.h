@@ -10,6 +10,8 @@
 #include "base/buf.h"
 #include "base/slice.h"
 
+enum { DNS_SETTINGS_OPTIONS_MAX = 512 }; /* bytes; all options of resolv.conf(5) together fit */
+
 /* Stores the settings of the engine at that socket; an engine changes them only by a restart.
  * Podman has no daemon.json, so it gets an empty file. Logs a failure. Returns 1 if the
  * engine's settings also give logs a maximal size. */
@@ -23,4 +25,6 @@ struct event_firewall dns_settings_firewall(const char *run_dir);
 struct slice dns_settings_add_bindings(const char *run_dir, struct arena *a, struct slice info);
 /* Appends a task's resolv.conf: its own settings, completed by the engine's and the host's. */
 void dns_settings_complete(const char *run_dir, struct slice own, struct buf *out);
+/* Writes the resolver options that a task without its own would get now, with blanks. */
+void dns_settings_options(const char *run_dir, char options[DNS_SETTINGS_OPTIONS_MAX]);
 #endif

@@ -204,6 +204,21 @@ static void read_resolver_settings(struct slice text, struct resolver_settings *
 	}
 }
 
+void resolv_conf_options(struct slice engine, struct slice host, struct buf *out)
+{
+	struct resolver_settings s;
+
+	buf_init(&s.servers, RESOLV_CONF_MAX);
+	buf_init(&s.search, RESOLV_CONF_MAX);
+	buf_init(&s.options, RESOLV_CONF_MAX);
+	read_resolver_settings(engine, &s);
+	read_resolver_settings(host, &s);
+	buf_add_slice(out, buf_slice(&s.options));
+	buf_done(&s.servers);
+	buf_done(&s.search);
+	buf_done(&s.options);
+}
+
 void resolv_conf_merge(struct slice task, struct slice engine, struct slice host, struct buf *out)
 {
 	struct resolver_settings s;

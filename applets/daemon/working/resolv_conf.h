@@ -27,4 +27,6 @@ struct slice resolv_conf_engine_path(struct slice arguments);
  * "ndots:0" is added unless the options have their own number.
  */
 void resolv_conf_merge(struct slice task, struct slice engine, struct slice host, struct buf *out);
+/* Appends the options of the first text that has some, each after a blank. */
+void resolv_conf_options(struct slice engine, struct slice host, struct buf *out);
 #endif

@@ -78,6 +78,7 @@ void working_create(struct working *w, struct worker_config *config)
 	config->hostname = w->config->node.hostname;
 	config->engine_since_ns = birth_of_socket(w->config->engine_path);
 	config->engine_limits_logs = &w->engine_limits_logs;
+	config->dns_options = w->dns_options;
 	config->files_dir = w->files_dir;
 	config->left_files = buf_slice(&left_files);
 	buf_init(&fences, JSON_TEXT_MAX);

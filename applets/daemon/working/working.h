@@ -4,6 +4,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_WORKING_WORKING_H
 #define SB_APPLETS_DAEMON_WORKING_WORKING_H
+#include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/ports/channel.h"
 #include "applets/worker/worker.h"
 #include "base/map.h"
@@ -23,7 +24,8 @@ struct working {
 	char files_dir[FILE_PATH_MAX + 8]; /* task_files.h */
 	char reading_path[FILE_PATH_MAX + 32];
 	struct engine_client_handler engine_handler;
-	int engine_limits_logs; /* for worker_config, like the next */
+	int engine_limits_logs; /* for worker_config, like the next two */
+	char dns_options[DNS_SETTINGS_OPTIONS_MAX];
 	uint32_t emulated;
 };
 

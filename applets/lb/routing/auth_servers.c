@@ -24,7 +24,17 @@ static void add_peer_text(struct lb_auth_server *p, struct strings *to, const ch
 	to->items[to->count++] = text;
 }
 
-static void take_peer_tasks(struct lb_auth_server *p, const struct netmap_service *s)
+/* Returns the task's address for this node, which may lack the rules that forward clients. */
+static uint32_t address_of_peer_task(const struct netmap *record, const struct netmap_task *t)
+{
+	const bool is_here = t->node && slice_is(slice_of(record->node), t->node->id);
+	const uint32_t direct = is_here ? netmap_forwarded_address(record, t->id) : 0;
+
+	return direct ? direct : t->address;
+}
+
+static void take_peer_tasks(struct lb_auth_server *p, const struct netmap *record,
+			    const struct netmap_service *s)
 {
 	p->name = arena_str(&p->arena, slice_of(s->name));
 	p->targets = arena_array(&p->arena, s->task_count, sizeof(*p->targets));
@@ -42,7 +52,7 @@ static void take_peer_tasks(struct lb_auth_server *p, const struct netmap_servic
 				      arena_str(&p->arena, slice_of(t->former_ports[i])));
 		p->targets[p->target_count++] = (struct lb_target){
 			.task = arena_str(&p->arena, slice_of(t->id)),
-			.address = ip_of_v4(t->address),
+			.address = ip_of_v4(address_of_peer_task(record, t)),
 			.zone = route_hash(slice_of(t->node ? t->node->zone : NULL)),
 		};
 	}
@@ -56,7 +66,7 @@ const struct lb_auth_server *auth_servers_update(struct map *servers, const stru
 	arena_init(&p->arena);
 	for (uint32_t i = 0; i < record->network_count; i++)
 		if (record->networks[i].ingress && record->networks[i].service_count)
-			take_peer_tasks(p, record->networks[i].services);
+			take_peer_tasks(p, record, record->networks[i].services);
 	if (!p->name) {
 		free_lb_peer(p);
 		return NULL;

@@ -111,9 +111,12 @@ static void update_backends(const struct lb *lb, struct lb_port *p, const struct
 
 		if (elsewhere && (!ip_is_set(path) || b->closed))
 			continue;
+		/* Without our rules, a forwarded task has only its own address. */
+		const uint32_t direct = elsewhere ? 0 : netmap_forwarded_address(map, b->task);
+
 		elsewhere = elsewhere && goes_through_lb(lb, map, from, b);
 		list[count++] = (struct lb_target){ .task = b->task, .weight = 1,
-			.address = elsewhere ? path : ip_of_v4(b->address),
+			.address = elsewhere ? path : ip_of_v4(direct ? direct : b->address),
 			.port = elsewhere ? from->published : b->port,
 			.elsewhere = elsewhere };
 	}

@@ -703,8 +703,10 @@ struct docker_request container_connect_request(struct arena *a, const char *con
 }
 
 static void put_attached_host(struct create *c, const struct json *host,
-			      const struct strings *named)
+			      const struct strings *named, const struct strings *dns_options)
 {
+	const char *changed[] = { "NetworkMode", "Dns", dns_options->count ? "DnsOptions" : NULL,
+				  NULL };
 	const struct list *nets = &c->task->networks_attachments;
 	const char *mode = json_text(c->a, host, "NetworkMode");
 	struct strings own = { 0 };
@@ -716,16 +718,18 @@ static void put_attached_host(struct create *c, const struct json *host,
 	for (const struct json *s = json_first(json_get(host, "Dns")); s; s = json_next(s))
 		own = strings_with(c->a, &own, arena_str(c->a, json_string(s)));
 	json_write_key(c->w, "HostConfig");
-	docker_open_copy(c->w, host, (const char *const[]){ "NetworkMode", "Dns", NULL });
+	docker_open_copy(c->w, host, changed);
 	json_put_str(c->w, "NetworkMode", mode);
 	put_dns_servers(c, &own);
+	put_filled_strings(c, "DnsOptions", dns_options);
 	json_close_object(c->w);
 }
 
 struct docker_request container_attach_request(struct arena *a, struct slice query,
 					       const struct json *body,
 					       const struct list *attachments,
-					       const struct strings *named, int has_one_mac)
+					       const struct strings *named,
+					       struct strings dns_options)
 {
 	const char *mode = json_text(a, json_get(body, "HostConfig"), "NetworkMode");
 	const char *changed[] = { "HostConfig", "NetworkingConfig",
@@ -746,15 +750,15 @@ struct docker_request container_attach_request(struct arena *a, struct slice que
 	buf_init(&b, DOCKER_BODY_MAX);
 	json_begin(&w, &b);
 	docker_open_copy(&w, body, changed);
-	for (uint32_t i = 0; has_one_mac && i < named->count; i++) {
+	for (uint32_t i = 0; i < named->count; i++) {
 		const struct network_attachment *n =
 			LIST_AT(attachments, struct network_attachment, i);
 
 		/* A derived one would stay with the container when that gets another address. */
-		if (n->mac && strcmp(mode, named->items[i]) == 0)
+		if (n->has_one_mac && n->mac && strcmp(mode, named->items[i]) == 0)
 			put_mac(&c, n);
 	}
-	put_attached_host(&c, json_get(body, "HostConfig"), named);
+	put_attached_host(&c, json_get(body, "HostConfig"), named, &dns_options);
 	json_put_object(&w, "NetworkingConfig");
 	json_write_key(&w, "EndpointsConfig");
 	docker_open_copy(&w, json_get(json_get(body, "NetworkingConfig"), "EndpointsConfig"),

@@ -53,13 +53,14 @@ struct docker_request container_connect_request(struct arena *a, const char *con
 /*
  * Builds a client's request to create a container, so that the container gets the addresses that
  * the managers chose. query: of the client's target; body: of its request. attachments: struct
- * network_attachment; named: how the request names each of these networks. has_one_mac: the engine
- * knows only the MacAddress of a container, for the network of its NetworkMode.
+ * network_attachment; named: how the request names each of these networks. dns_options: they
+ * replace those of the request, unless the list is empty.
  */
 struct docker_request container_attach_request(struct arena *a, struct slice query,
 					       const struct json *body,
 					       const struct list *attachments,
-					       const struct strings *named, int has_one_mac);
+					       const struct strings *named,
+					       struct strings dns_options);
 /* For engines before API_MANY_NETWORKS: leaves one network in a request to create a container.
  * Returns the members of EndpointsConfig that it has removed (const struct json *). */
 struct list container_split_request(struct arena *a, struct docker_request *create);

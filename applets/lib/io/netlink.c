@@ -43,7 +43,7 @@ static int is_harmless(int error, const struct nlmsghdr *request)
 {
 	switch (request->nlmsg_type) {
 	case RTM_NEWADDR:
-	case RTM_NEWROUTE:	/* of fib_restore */
+	case RTM_NEWROUTE:	/* of net/fib.h */
 		return (request->nlmsg_flags & NLM_F_EXCL) &&
 		       (error == EEXIST || error == ENODEV || error == ENETDOWN);
 	case RTM_NEWLINK:
@@ -53,6 +53,7 @@ static int is_harmless(int error, const struct nlmsghdr *request)
 		return error == ENODEV;	/* the interface has just gone, and the news is under way */
 	case RTM_DELLINK:
 	case RTM_DELNEIGH:
+	case RTM_DELROUTE:
 		return error == ENOENT || error == ENODEV || error == ESRCH;
 	default:
 		return 0;

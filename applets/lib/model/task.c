@@ -88,6 +88,8 @@ static const struct field attachment_fields[] = {
 	ROW_TABLE(network_attachment, network, "Network", FIELD_STRUCT, 0, &attached_table),
 	ROW(network_attachment, addresses, "Addresses", FIELD_STRINGS, OMIT),
 	ROW(network_attachment, aliases, "Aliases", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
+	ROW(network_attachment, takes_clients, "TakesClients", FIELD_BOOL,
+	    OMIT | SINCE(8) | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table attachment_table = {

@@ -76,6 +76,9 @@ struct network_attachment {
 	struct attached_network network;
 	struct strings addresses;	/* "10.0.1.3/24" */
 	struct strings aliases;	/* internal */
+	/* Internal: the clients of ports and routes arrive in this network. The container then has
+	 * no interface in the ingress network (manager/network/client_network.h). */
+	int takes_clients;
 	const char *gateway;	/* its address, where dns listens: set by the worker, not encoded */
 	struct labels driver_opts;	/* of the spec's network_target: likewise */
 	struct strings hidden;	/* likewise: names that the engine must not look up there */

@@ -40,6 +40,34 @@ int fib_overlaps(const struct fib_route *route, uint32_t subnet, uint32_t bits)
 	return (uint64_t)(route->subnet ^ subnet) >> (32 - common) == 0;
 }
 
+static void change_next_hop(struct buf *out, unsigned type, int index, uint32_t address)
+{
+	const struct rtmsg head = { .rtm_family = AF_INET,
+				    .rtm_dst_len = 32,
+				    .rtm_table = RT_TABLE_LOCAL,
+				    .rtm_protocol = RTPROT_STATIC,
+				    .rtm_scope = RT_SCOPE_UNIVERSE,
+				    .rtm_type = RTN_UNICAST,
+				    .rtm_flags = RTNH_F_ONLINK };
+	const unsigned flags = type == RTM_NEWROUTE ? NLM_F_CREATE | NLM_F_EXCL : 0;
+	const size_t begin = netlink_begin(out, type, flags, &head, sizeof(head));
+
+	netlink_put_be32(out, RTA_DST, address);
+	netlink_put_be32(out, RTA_GATEWAY, address);
+	netlink_put_u32(out, RTA_OIF, (uint32_t)index);
+	netlink_end(out, begin);
+}
+
+void fib_add_next_hop(struct buf *out, int index, uint32_t address)
+{
+	change_next_hop(out, RTM_NEWROUTE, index, address);
+}
+
+void fib_remove_next_hop(struct buf *out, int index, uint32_t address)
+{
+	change_next_hop(out, RTM_DELROUTE, index, address);
+}
+
 void fib_restore(struct buf *out, const struct fib_route *route)
 {
 	struct rtmsg head = { .rtm_family = AF_INET,

@@ -24,6 +24,11 @@ void fib_list(struct buf *out);
 /* Returns 1 if the route has an address in common with the subnet. */
 int fib_overlaps(const struct fib_route *route, uint32_t subnet, uint32_t bits);
 
+/* These add and remove a route to one address, which is also the route's next hop on that
+ * interface. The route is in the table "local", so no routing rule of a VPN comes before it. */
+void fib_add_next_hop(struct buf *out, int index, uint32_t address);
+void fib_remove_next_hop(struct buf *out, int index, uint32_t address);
+
 /* These add what another program has removed: the route to the subnet behind an interface, and the
  * interface's address there. Neither fails if that exists, or if the interface is gone. */
 void fib_restore(struct buf *out, const struct fib_route *route);

@@ -56,6 +56,31 @@ const struct netmap_node *netmap_find_node(const struct netmap *map, const char 
 	return NULL;
 }
 
+/* task_id NULL: any task. */
+static const struct netmap_task *find_forwarded_task(const struct netmap_network *n,
+						     const char *task_id)
+{
+	for (uint32_t i = 0; n->service_count && i < n->services->task_count; i++) {
+		const struct netmap_task *t = &n->services->tasks[i];
+
+		if ((t->flags & NETMAP_FORWARDED) && (!task_id || strcmp(t->id, task_id) == 0))
+			return t;
+	}
+	return NULL;
+}
+
+uint32_t netmap_forwarded_address(const struct netmap *map, const char *task_id)
+{
+	for (uint32_t i = 0; i < map->network_count; i++) {
+		const struct netmap_network *n = &map->networks[i];
+		const struct netmap_task *t = n->ingress ? NULL : find_forwarded_task(n, task_id);
+
+		if (t)
+			return t->address;
+	}
+	return 0;
+}
+
 const struct netmap_network *netmap_ipv6_entry(const struct netmap *map)
 {
 	const struct netmap_network *found = NULL;
@@ -68,7 +93,11 @@ const struct netmap_network *netmap_ipv6_entry(const struct netmap *map)
 
 		if (!n->ipv6.bits || n->internal)
 			continue;
-		if (n->ingress)
+		const bool has_forwarded = find_forwarded_task(n, NULL) != NULL;
+
+		if (n->ingress && has_forwarded)	/* no container has its address there */
+			continue;
+		if (n->ingress || has_forwarded)
 			return n;
 		found = n;
 		count++;

@@ -83,6 +83,9 @@ enum netmap_task_flag {
 	NETMAP_INTERNAL = 16,	/* it has no way out, even if it is in the ingress network */
 	NETMAP_SINGLE = 32,	/* of a project's single service: it connects from the virtual IP */
 	NETMAP_NO_WAY_BACK = 64,	/* its node cannot return an answer to a virtual IP */
+	/* Set in two networks of a task: in the ingress network, where its container has no
+	 * interface, and in the network into which its node forwards the clients from there. */
+	NETMAP_FORWARDED = 128,
 };
 
 /* A task or a standalone container in one network. It is listed as soon as it has an address, so
@@ -246,6 +249,9 @@ struct ip netmap_path(const struct netmap_node *from, const struct netmap_node *
 /* Returns the network into which the kernel translates the IPv6 clients of a service's ports: the
  * tasks' default route must lead back through it. NULL: lb relays those clients. */
 const struct netmap_network *netmap_ipv6_entry(const struct netmap *map);
+/* Returns the address to which the node of a task with NETMAP_FORWARDED leads its clients; 0 for
+ * another task. */
+uint32_t netmap_forwarded_address(const struct netmap *map, const char *task_id);
 /* Returns the record's network that has the address, or NULL. */
 const struct netmap_network *netmap_network_with(const struct netmap *map, uint32_t address);
 /* Returns the node of that id among the record's nodes, or NULL. id: may be NULL. */

@@ -116,9 +116,10 @@ struct typeof_note {
 
 enum { KIND_PAYLOAD = 7, KIND_CT = 12, KIND_CONCATENATION = 13 };
 
-/* "ct original zone", "ether saddr", "tcp ackseq", "@th,96,32" and "udp dport" */
+/* "ct original zone", "ether saddr", "ip saddr", "tcp ackseq", "@th,96,32" and "udp dport" */
 static const struct typeof_note typeof_zone = { KIND_CT, 2, { NFT_CT_ZONE, 0 } },
 				typeof_mac = { KIND_PAYLOAD, 2, { 17, 2 } },
+				typeof_address = { KIND_PAYLOAD, 2, { 12, 11 } },
 				typeof_acknowledged = { KIND_PAYLOAD, 2, { 8, 4 } },
 				typeof_vxlan_id = { KIND_PAYLOAD, 5, { 0, 0, 3, 96, 32 } },
 				typeof_port = { KIND_PAYLOAD, 2, { 6, 2 } };
@@ -170,14 +171,16 @@ static void put_set_notes(struct buf *out, const struct nft_set *set)
 {
 	int key_is_zone = set->key_type == NFT_TYPE_ZONE;
 	int data_is_zone = set->data_type == NFT_TYPE_ZONE;
+	const struct typeof_note *other =
+		set->data_type == NFT_TYPE_ADDRESS ? &typeof_address : &typeof_mac;
 	struct buf notes;
 
 	buf_init(&notes, NOTES_MAX);
 	if (key_is_zone || data_is_zone) {
 		add_number_note(&notes, NOTE_KEY_ORDER, key_is_zone ? ORDER_HOST : ORDER_NETWORK);
 		add_number_note(&notes, NOTE_DATA_ORDER, key_is_zone ? ORDER_NETWORK : ORDER_HOST);
-		add_typeof_note(&notes, NOTE_KEY_TYPEOF, key_is_zone ? &typeof_zone : &typeof_mac);
-		add_typeof_note(&notes, NOTE_DATA_TYPEOF, key_is_zone ? &typeof_mac : &typeof_zone);
+		add_typeof_note(&notes, NOTE_KEY_TYPEOF, key_is_zone ? &typeof_zone : other);
+		add_typeof_note(&notes, NOTE_DATA_TYPEOF, key_is_zone ? other : &typeof_zone);
 	} else if (set->key_type == NFT_TYPE_COUNT) {
 		add_number_note(&notes, NOTE_KEY_ORDER, ORDER_HOST);
 	} else if (set->key_type == NFT_TYPE_ACKNOWLEDGED) {
@@ -536,30 +539,34 @@ void nft_constant(struct nft_rule *rule, const void *data, size_t n)
 	close_expression(rule, e);
 }
 
-/* Corrects the checksum at sum_offset of the same header. */
+/* Writes NFT_REG_1, and corrects the checksum at sum_offset of the same header. */
 static void write_address(struct nft_rule *rule, uint32_t base, uint32_t offset,
-			  uint32_t sum_offset, uint32_t address)
+			  uint32_t sum_offset)
 {
-	const struct ip ip = ip_of_v4(address);
-
-	nft_constant(rule, ip_packed(&ip).data, sizeof(address));
 	add_numbers(rule, "payload", (const uint32_t[][2]){
 		{ NFTA_PAYLOAD_SREG, NFT_REG_1 }, { NFTA_PAYLOAD_BASE, base },
-		{ NFTA_PAYLOAD_OFFSET, offset }, { NFTA_PAYLOAD_LEN, sizeof(address) },
+		{ NFTA_PAYLOAD_OFFSET, offset }, { NFTA_PAYLOAD_LEN, sizeof(uint32_t) },
 		{ NFTA_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_INET },
 		{ NFTA_PAYLOAD_CSUM_OFFSET, sum_offset },
 		{ NFTA_PAYLOAD_CSUM_FLAGS,
 		  base == NFT_PAYLOAD_NETWORK_HEADER ? NFT_PAYLOAD_L4CSUM_PSEUDOHDR : 0 }, { 0 } });
 }
 
+void nft_write_address(struct nft_rule *rule, enum nft_end end)
+{
+	write_address(rule, NFT_PAYLOAD_NETWORK_HEADER, end == NFT_SOURCE ? 12 : 16, 10);
+}
+
 void nft_set_address(struct nft_rule *rule, enum nft_end end, uint32_t address)
 {
-	write_address(rule, NFT_PAYLOAD_NETWORK_HEADER, end == NFT_SOURCE ? 12 : 16, 10, address);
+	nft_constant(rule, &(uint32_t){ htobe32(address) }, sizeof(address));
+	nft_write_address(rule, end);
 }
 
 void nft_set_icmp_address(struct nft_rule *rule, uint32_t offset, uint32_t address)
 {
-	write_address(rule, NFT_PAYLOAD_TRANSPORT_HEADER, offset, 2, address);
+	nft_constant(rule, &(uint32_t){ htobe32(address) }, sizeof(address));
+	write_address(rule, NFT_PAYLOAD_TRANSPORT_HEADER, offset, 2);
 }
 
 void nft_set_port(struct nft_rule *rule, uint32_t offset, uint16_t port)
@@ -732,6 +739,11 @@ void nft_verdict(struct nft_rule *rule, int verdict)
 void nft_goto(struct nft_rule *rule, const char *chain)
 {
 	add_verdict(rule, NFT_GOTO, chain);
+}
+
+void nft_jump(struct nft_rule *rule, const char *chain)
+{
+	add_verdict(rule, NFT_JUMP, chain);
 }
 
 /* ---- notifications ---- */

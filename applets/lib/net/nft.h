@@ -24,7 +24,7 @@ enum nft_type {
 	NFT_TYPE_VERDICT = -256,
 	/* Ours, for the nft program an integer with a note. Without it the program prints a set
 	 * that it cannot read again, or numbers with their bytes reversed. */
-	NFT_TYPE_ZONE = -1,	/* a conntrack zone; the other side of its map is a MAC address */
+	NFT_TYPE_ZONE = -1,	/* a conntrack zone; its map pairs it with a MAC or IPv4 address */
 	NFT_TYPE_COUNT = -2,	/* the key of a map for nft_count */
 	NFT_TYPE_ACKNOWLEDGED = -3,	/* the key of a set: TCP's acknowledgment number */
 	NFT_TYPE_VXLAN = -4,	/* the key of a set: VXLAN's id with the next byte, and the port */
@@ -135,6 +135,8 @@ void nft_set_port(struct nft_rule *rule, uint32_t offset, uint16_t port);
 void nft_lower_mss(struct nft_rule *rule, uint16_t mss);
 /* Replaces one of an IPv4 packet's addresses, without conntrack. Uses NFT_REG_1. */
 void nft_set_address(struct nft_rule *rule, enum nft_end end, uint32_t address);
+/* The same with the address that NFT_REG_1 holds. */
+void nft_write_address(struct nft_rule *rule, enum nft_end end);
 /* Replaces the address at that offset of an ICMP message. Uses NFT_REG_1. */
 void nft_set_icmp_address(struct nft_rule *rule, uint32_t offset, uint32_t address);
 /* Loads 0 unless the route to the destination uses the interface that the packet came by. */
@@ -163,6 +165,8 @@ void nft_reject(struct nft_rule *rule, int is_tcp);
 void nft_verdict(struct nft_rule *rule, int verdict);
 /* Continues in another chain, without a return. */
 void nft_goto(struct nft_rule *rule, const char *chain);
+/* Runs another chain, and then continues with the next rule unless that chain has decided. */
+void nft_jump(struct nft_rule *rule, const char *chain);
 
 /* ---- the tables of other programs ---- */
 

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/manager/api/volumes/volume_options.h"
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/network/client_network.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/mounted.h"
 #include "applets/lib/routes/labelled.h"
@@ -313,7 +314,8 @@ static void warn_of_networks(struct call *c, const struct service_spec *spec)
 			warn_if(c, has_settings, "TaskTemplate.Networks: a network's second entry",
 				"put all aliases and options into the first");
 		} else {
-			warn_of_interface(c, n, labelled_joins_ingress(spec));
+			warn_of_interface(c, n, labelled_joins_ingress(spec) &&
+					  !client_network_suits(c->turn->state, spec));
 			map_set(&seen, slice_of(n->target), NULL);
 		}
 	}

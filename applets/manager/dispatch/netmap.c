@@ -12,6 +12,7 @@
 #include "applets/manager/dispatch/guest_names.h"
 #include "applets/manager/dispatch/task_names.h"
 #include "applets/manager/network/allocate.h"
+#include "applets/manager/network/client_network.h"
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/pass/confinement.h"
 #include "applets/manager/state/routing.h"
@@ -315,6 +316,7 @@ static void add_service_task(struct derivation *d, const struct service *service
 	const int is_single = task_names_is_single(service);
 	const struct known_node *known = map_get(d->known, slice_of(home->meta.id));
 	const int is_internal = confinement_is_internal(d->state, service, &t->spec);
+	const struct network *ingress = client_network_is_own(t) ? ingress_network(d->state) : NULL;
 
 	for (uint32_t i = 0; i < has->count; i++) {
 		const struct network_attachment *n = LIST_AT(has, struct network_attachment, i);
@@ -331,6 +333,8 @@ static void add_service_task(struct derivation *d, const struct service *service
 			task.flags |= NETMAP_INTERNAL;
 		if (is_single)
 			task.flags |= NETMAP_SINGLE;
+		if (ingress && (n->takes_clients || strcmp(n->network.id, ingress->meta.id) == 0))
+			task.flags |= NETMAP_FORWARDED;
 		if (known && known->has_no_way_back)
 			task.flags |= NETMAP_NO_WAY_BACK;
 		if (is_sole || is_single)

@@ -5,6 +5,7 @@
  */
 #include "applets/manager/backups/restore_holds.h"
 #include "applets/manager/network/allocate.h"
+#include "applets/manager/network/client_network.h"
 #include "applets/manager/orchestrate/group_placing.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/pass/predecessors.h"
@@ -311,6 +312,7 @@ static const char *assign_task(struct scheduler *p, struct task *t, struct candi
 
 	if (why)
 		return why;
+	client_network_choose(p->turn->state, t, c->node);
 	t->status.state = TASK_ASSIGNED;
 	t->status.message = t->node_id ? "scheduler confirmed task can run on preassigned node" :
 					 "scheduler assigned task to node";

@@ -132,15 +132,22 @@ struct netview shown_networks_view(const struct bridges *bridges, struct arena *
 
 /* ---- resolver.c: a task's own resolv.conf, the file after its secrets and configs ---- */
 
+/* Returns the options that the engine should get for a container with these settings, which may be
+ * NULL, if an option would keep names from reaching dns. Otherwise the list is empty. */
+struct strings resolver_safe_options(struct bridges *bridges, const struct dns_config *own);
 /* Returns the file's text, valid in this step; NULL: the task uses the engine's file. */
-const char *resolver_text(struct bridges *bridges, const struct task *t);
+const char *resolver_text(struct bridges *bridges, const struct worker_task *t);
+/* Sets has_resolver if the inspected container mounts that file, as after the daemon's restart. */
+void resolver_note_mount(const struct bridges *bridges, struct worker_task *t,
+			 const struct container *c);
 /* Adds the file to the mounts of t, a shallow copy of the task for its create request. */
 void resolver_mount(struct bridges *bridges, struct task *t);
 /* Returns one network of the task, with the names that the engine must not look up there. */
 struct network_attachment resolver_attachment(struct bridges *bridges, const struct task *t,
 					      uint32_t i);
 /* Does that for all networks of a shallow copy of a task. If the task restarts in place, also keeps
- * its own host name from leading to the ingress network. */
+ * its own host name from leading to the ingress network. Removes the resolver options that would
+ * keep names from reaching dns. */
 void resolver_hide_names(struct bridges *bridges, struct task *t);
 /* As resolver_mount, but with the file of the task whose network t shares, if that has one. Does
  * nothing if owner is t. */

@@ -134,7 +134,7 @@ void host_networks_attach(struct worker_task *t)
 	struct network_attachment *all =
 		arena_array(&t->arena, (size_t)nets->count + targets->count, sizeof(*all));
 	uint32_t count = 0, next = 0;
-	int has_ingress = 0;
+	int has_ingress = 0, is_forwarded = 0;
 
 	for (uint32_t i = 0; i < targets->count; i++) {
 		const struct network_target *target = LIST_AT(targets, struct network_target, i);
@@ -145,8 +145,14 @@ void host_networks_attach(struct worker_task *t)
 			 slice_is(slice_of(target->target), given[next].network.id))
 			all[count++] = given[next++];
 	}
+	for (uint32_t i = 0; i < nets->count; i++)
+		is_forwarded |= given[i].takes_clients;
 	for (; next < nets->count; next++) {
-		has_ingress |= !is_network_targeted(t->spec, given[next].network.id);
+		const int is_ingress = !is_network_targeted(t->spec, given[next].network.id);
+
+		if (is_ingress && is_forwarded)
+			continue;
+		has_ingress |= is_ingress;
 		all[count++] = given[next];
 	}
 	read_interface_options(t, all, count, has_ingress);

@@ -6,7 +6,12 @@
  * the names that it must not look up. Podman has no such server in our networks.
  *
  * Tasks with only internal networks get that file, too: for them, the server of Docker 20.10 asks
- * no other server. */
+ * no other server.
+ *
+ * Some resolver options would keep names from reaching dns, so the engine does not get them. With
+ * "ndots", Docker's server forwards no name without a dot; such a task gets the option in a file of
+ * its own, which names that server. With "rotate", a task on Podman would ask its own servers for
+ * the names of services. */
 #include "applets/worker/bridges/bridges.h"
 #include "applets/worker/network/known_names.h"
 #include <string.h>
@@ -15,6 +20,9 @@
 #include "applets/lib/model/run.h"
 
 #define RESOLV_CONF "/etc/resolv.conf"
+#define ENGINE_SERVER "127.0.0.11"
+/* A default. The engine would replace an empty list by its own options, or by the host's. */
+#define HARMLESS_OPTION "attempts:2"
 
 static int has_resolv_conf(const struct list *payloads)
 {
@@ -25,18 +33,94 @@ static int has_resolv_conf(const struct list *payloads)
 	return 0;
 }
 
-/* Returns 1 if the user has chosen how the task resolves names. */
-static int has_own_resolver(const struct container_spec *c)
+/* Returns 1 if the user mounts a resolv.conf. */
+static int has_own_file(const struct container_spec *c)
 {
-	const struct dns_config *dns = c->dns_config;
-
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		if (slice_is(slice_of(LIST_AT(&c->mounts, struct mount, i)->target), RESOLV_CONF))
 			return 1;
 	}
-	return (dns && dns->nameservers.count) || has_resolv_conf(&c->secrets) ||
-	       has_resolv_conf(&c->configs);
+	return has_resolv_conf(&c->secrets) || has_resolv_conf(&c->configs);
 }
+
+static int has_own_servers(const struct container_spec *c)
+{
+	return c->dns_config && c->dns_config->nameservers.count;
+}
+
+/* Returns 1 if the user has chosen how the task resolves names. */
+static int has_own_resolver(const struct container_spec *c)
+{
+	return has_own_servers(c) || has_own_file(c);
+}
+
+/* ---- resolver options ---- */
+
+static int has_swarm_names(const struct task *t)
+{
+	const struct network_attachment *n = t->networks_attachments.items;
+
+	for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
+		if (!n[i].is_outside)
+			return 1;
+	}
+	return 0;
+}
+
+struct strings resolver_safe_options(struct bridges *bridges, const struct dns_config *own)
+{
+	const int is_podman = bridges->engine->versions.is_podman;
+	struct strings lines = own ? own->options : (struct strings){ 0 }, safe = { 0 };
+	struct arena *a = bridges->step->arena;
+	int has_harmful = 0;
+
+	if (is_podman && !(own && own->nameservers.count))
+		return safe;
+	if (!lines.count && bridges->step->config.dns_options)
+		lines = strings_with(a, &lines, bridges->step->config.dns_options);
+	for (uint32_t i = 0; i < lines.count; i++) {
+		for (struct slice rest = slice_of(lines.items[i]); rest.len;) {
+			const struct slice word = slice_cut(&rest, ' ');
+
+			if (slice_has_prefix(word, is_podman ? "rotate" : "ndots:"))
+				has_harmful = 1;
+			else if (word.len)
+				safe = strings_with(a, &safe, arena_str(a, word));
+		}
+	}
+	if (!has_harmful)
+		return (struct strings){ 0 };
+	return safe.count ? safe : strings_with(a, &safe, HARMLESS_OPTION);
+}
+
+static void hide_harmful_option(struct bridges *bridges, struct task *t)
+{
+	const struct container_spec *before = t->spec.container_spec;
+	const struct strings safe = resolver_safe_options(bridges, before->dns_config);
+	struct arena *a = bridges->step->arena;
+
+	if (!safe.count || !has_swarm_names(t))
+		return;
+	struct container_spec *c = memcpy(arena_new(a, sizeof(*c)), before, sizeof(*c));
+	struct dns_config *dns = arena_new(a, sizeof(*dns));
+
+	if (c->dns_config)
+		*dns = *c->dns_config;
+	dns->options = safe;
+	c->dns_config = dns;
+	t->spec.container_spec = c;
+}
+
+/* Returns 1 if the task needs a file for the option that Docker does not get. */
+static int needs_options_file(struct bridges *bridges, const struct task *t)
+{
+	const struct container_spec *c = t->spec.container_spec;
+
+	return !bridges->engine->versions.is_podman && has_swarm_names(t) && !has_own_file(c) &&
+	       resolver_safe_options(bridges, c->dns_config).count;
+}
+
+/* ---- the file, and the names that the engine must not look up ---- */
 
 static void add_resolver_line(struct buf *text, const char *key, const struct strings *words)
 {
@@ -131,6 +215,7 @@ void resolver_hide_names(struct bridges *bridges, struct task *t)
 		all[i] = resolver_attachment(bridges, t, i);
 	t->networks_attachments.items = all;
 	list_own_address_first(bridges, t);
+	hide_harmful_option(bridges, t);
 }
 
 /* Returns the first network besides the ingress network, if the task needs a file; else NULL. */
@@ -156,11 +241,28 @@ static const struct network_attachment *find_name_network(struct bridges *bridge
 	return server;
 }
 
-const char *resolver_text(struct bridges *bridges, const struct task *t)
+const char *resolver_text(struct bridges *bridges, const struct worker_task *t)
 {
-	const struct network_attachment *n = find_name_network(bridges, t);
+	const struct network_attachment *n = find_name_network(bridges, t->spec);
 
-	return n && n->gateway ? text_for_server(bridges, t, n->gateway) : NULL;
+	if (n)
+		return n->gateway ? text_for_server(bridges, t->spec, n->gateway) : NULL;
+	/* A container keeps its mount, although the host may have lost the option. */
+	if (t->container[0] ? t->has_resolver : needs_options_file(bridges, t->spec))
+		return text_for_server(bridges, t->spec, ENGINE_SERVER);
+	return NULL;
+}
+
+/* From a container's first start on, Docker shows a mounted file as its resolv.conf. */
+void resolver_note_mount(const struct bridges *bridges, struct worker_task *t,
+			 const struct container *c)
+{
+	const char *folder = arena_printf(bridges->step->arena, "%s/%s/",
+					  bridges->step->config.files_dir, t->id);
+
+	if (t->spec && !has_own_file(t->spec->spec.container_spec) &&
+	    slice_has_prefix(slice_of(c->resolv_path), folder))
+		t->has_resolver = 1;
 }
 
 static void mount_file_of(struct bridges *bridges, struct task *t, const struct task *owner)
@@ -193,7 +295,10 @@ void resolver_mount(struct bridges *bridges, struct task *t)
  * its file, and its guests must not ask another. */
 void resolver_share(struct bridges *bridges, struct task *t, const struct task *owner)
 {
-	if (owner != t && find_name_network(bridges, owner) &&
-	    !has_own_resolver(t->spec.container_spec))
+	if (owner == t || has_own_resolver(t->spec.container_spec))
+		return;
+	const struct worker_task *known = task_get(bridges->tasks, slice_of(owner->meta.id));
+
+	if (find_name_network(bridges, owner) || (known && known->has_resolver))
 		mount_file_of(bridges, t, owner);
 }

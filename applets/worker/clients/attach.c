@@ -444,6 +444,19 @@ static int release_kept_address(struct attach_requests *attach, struct attach_re
 static void finish_attach(struct attach_requests *attach, struct attach_request *r,
 			  const struct event_engine_reply *ev);
 
+static struct strings choose_dns_options(struct attach_requests *attach, const struct json *body)
+{
+	const struct json *host = json_get(body, "HostConfig");
+	struct arena *a = attach->step->arena;
+	struct dns_config own = { 0 };
+
+	for (const struct json *s = json_first(json_get(host, "Dns")); s; s = json_next(s))
+		own.nameservers = strings_with(a, &own.nameservers, arena_str(a, json_string(s)));
+	for (const struct json *s = json_first(json_get(host, "DnsOptions")); s; s = json_next(s))
+		own.options = strings_with(a, &own.options, arena_str(a, json_string(s)));
+	return resolver_safe_options(attach->bridges, &own);
+}
+
 /* Passes the request on when every network has an address and exists in the engine. */
 static void pass_attach(struct attach_requests *attach, struct attach_request *r)
 {
@@ -470,6 +483,7 @@ static void pass_attach(struct attach_requests *attach, struct attach_request *r
 		return;
 	for (uint32_t i = 0; i < r->tasks.count; i++) {
 		items[i].asked = asked_endpoint(r, i);
+		items[i].has_one_mac = host_networks_has_one_mac(attach->bridges);
 		items[i].mac = granted_mac(attach, r, i, items[i].addresses.items[0]);
 		task_get(attach->tasks, slice_of(r->tasks.items[i]))->mac = items[i].mac;
 	}
@@ -480,7 +494,7 @@ static void pass_attach(struct attach_requests *attach, struct attach_request *r
 	r->passed = 1;
 	request = r->container ? container_connect_request(a, r->container, items) :
 		  container_attach_request(a, r->query, r->body, &attachments, &r->named,
-					   host_networks_has_one_mac(attach->bridges));
+					   choose_dns_options(attach, r->body));
 	if (r->splits) {
 		r->later = container_split_request(&r->arena, &request);
 		request.body = arena_copy(a, request.body);

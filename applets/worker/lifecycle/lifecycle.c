@@ -346,6 +346,7 @@ static void saw_container(struct lifecycle *life, struct worker_task *t, const s
 		return;
 	}
 	restarts_saw_start(life, t, c);
+	resolver_note_mount(life->bridges, t, c);
 	/* After a reboot, old versions of Podman call each container created. */
 	switch (c->state == CONTAINER_CREATED && t->restart.run.started_at ? CONTAINER_EXITED :
 									  c->state) {

@@ -76,7 +76,7 @@ static enum readiness need_networks(struct lifecycle *life, struct worker_task *
  * the manager must send everything again. */
 static enum readiness need_files(struct lifecycle *life, struct worker_task *t)
 {
-	const char *resolver = resolver_text(life->bridges, t->spec);
+	const char *resolver = resolver_text(life->bridges, t);
 	struct errmsg msg = { { 0 } };
 
 	if ((t->has_files && !t->has_outdated_files) || (!payloads_has(t) && !resolver))

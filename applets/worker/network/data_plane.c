@@ -291,6 +291,11 @@ static void count_member(struct data_plane *d, const struct member *m, int more)
 	uintptr_t count = (uintptr_t)map_get(&m->network->peers, key);
 
 	m->network->uses += more ? 1U : -1U;
+	if (m->forwarded_address) {
+		m->network->forwarded += more ? 1U : -1U;
+		if (m->network->forwarded == (more ? 1U : 0U))
+			m->network->is_due = d->nodes_due = 1;
+	}
 	if (!m->node)
 		return;
 	d->peers_due |= more ? count == 0 : count == 1;
@@ -306,7 +311,8 @@ static void add_record_use(struct data_plane *d, struct plane_record *r,
 	struct member *m = &r->members[r->member_count++];
 
 	*m = (struct member){ network, task && task->node ? task->node->address : 0,
-			      task && !task->closed ? task->address : 0 };
+			      task && !task->closed ? task->address : 0,
+			      task && (task->flags & NETMAP_FORWARDED) ? task->address : 0 };
 	count_member(d, m, 1);
 }
 

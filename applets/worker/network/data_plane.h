@@ -9,8 +9,8 @@
  * Each network is a bridge, which the engine creates. It gets a VXLAN device as a port, with an
  * entry for each task and node behind it (overlay.c). Nodes that are reached by IPv6 are behind a
  * second device. One nftables table for each family translates virtual IPs and published ports to
- * tasks (rules.c), and keeps the networks apart (isolation.c). If the kernel lacks VXLAN or
- * nftables, lb alone serves the ports. repair.c undoes other programs' changes.
+ * tasks (rules.c, forwarding.h), and keeps the networks apart (isolation.c). If the kernel lacks
+ * VXLAN or nftables, lb alone serves the ports. repair.c undoes other programs' changes.
  *
  * docs/reference/networks.md has the rules that users see.
  */

@@ -35,8 +35,6 @@ enum {
 
 /* Pairs (bridge, same bridge): a packet that stays in its network. */
 static const struct nft_set inside = { "inside", 0, NFT_TYPE_INTERFACE_PAIR, 0, 2 * NAME_BYTES, 0 };
-/* The addresses of other nodes' tasks in the ingress network. */
-static const struct nft_set afar = { "afar", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
 /* Each address of this node's tasks with NETMAP_INTERNAL: a program may send from any of them. */
 static const struct nft_set internal = { "internal", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
 static const struct nft_set route_ports = { "route_ports", 0, NFT_TYPE_PROTOCOL_PORT, 0, 8, 0 };
@@ -170,7 +168,7 @@ static void add_ingress_chain(struct buf *out, struct nft_table table)
 	nft_differs(&rule, NFT_REG_1, &(uint16_t){ 0 }, sizeof(uint16_t));
 	decide_and_go_on(&rule, NF_ACCEPT, INGRESS);
 	nft_address(&rule, NFT_SOURCE, NFT_REG_1);
-	nft_lookup(&rule, &afar, NFT_REG_1, 0);
+	nft_lookup(&rule, &plane_sets[SET_AFAR], NFT_REG_1, 0);
 	decide_and_go_on(&rule, NF_ACCEPT, INGRESS);
 	match_ct_bits(&rule, NFT_CT_STATE, STATE_NEW);
 	nft_verdict(&rule, NF_DROP);
@@ -182,7 +180,6 @@ void isolation_add(struct buf *out, struct nft_table table, const char *chain)
 	struct nft_rule rule;
 
 	nft_add_set(out, table, &inside);
-	nft_add_set(out, table, &afar);
 	nft_add_chain(out, table, ENTERING, NULL);
 	nft_add_chain(out, table, OUTSIDE,
 		      &(struct nft_hook){ "nat", NF_INET_POST_ROUTING, AFTER_ENGINE });
@@ -314,9 +311,10 @@ static void want_tasks_afar(struct data_plane *d, const struct netmap_network *n
 
 		if (!is_elsewhere(d, t->node))
 			continue;
-		want_address(d, &afar, ip_of_v4(t->address), out);
+		want_address(d, &plane_sets[SET_AFAR], ip_of_v4(t->address), out);
 		if (network->ipv6.bits)
-			want_address(d, &afar, ip_in_network(&network->ipv6, t->address), out);
+			want_address(d, &plane_sets[SET_AFAR],
+				     ip_in_network(&network->ipv6, t->address), out);
 	}
 }
 

@@ -88,8 +88,14 @@ static void set_task_refusal(struct worker_kernel *kernel, struct worker_task *t
 		task_changed(kernel->tasks, t);
 }
 
-static int is_ingress_address(const struct data_plane *d, struct ip address)
+/* Returns 1 if clients arrive at this address of one of the record's containers. */
+static int is_clients_address(const struct data_plane *d, const struct plane_record *r,
+			      struct ip address)
 {
+	for (const struct member *m = r->members; m < r->members + r->member_count; m++) {
+		if (m->forwarded_address && ip_equal(address, ip_of_v4(m->forwarded_address)))
+			return 1;
+	}
 	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
 		const struct plane_network *net = e->value;
 		const struct ip_subnet subnet = { ip_of_v4(net->subnet), net->subnet_bits };
@@ -100,8 +106,9 @@ static int is_ingress_address(const struct data_plane *d, struct ip address)
 	return 0;
 }
 
-static void add_task_question(const struct data_plane *d, const struct worker_task *t,
-			      const char *awaited, struct buf *question)
+static void add_task_question(const struct data_plane *d, const struct plane_record *r,
+			      const struct worker_task *t, const char *awaited,
+			      struct buf *question)
 {
 	const struct network_attachment *n = t->spec->networks_attachments.items;
 
@@ -111,7 +118,7 @@ static void add_task_question(const struct data_plane *d, const struct worker_ta
 		const struct slice text = slice_cut(&rest, '/');
 		struct ip address;
 
-		if (ip_parse(text, &address) == 0 && is_ingress_address(d, address))
+		if (ip_parse(text, &address) == 0 && is_clients_address(d, r, address))
 			buf_printf(question, " %.*s %s", SLICE_ARGS(text), awaited);
 	}
 	buf_add_char(question, '\n');
@@ -145,7 +152,7 @@ static void consider_task_look(struct worker_kernel *kernel, struct worker_task 
 	}
 	if (is_new || now_ms >= next_look_ms(n, t) ||
 	    (n->change != r->change && (is_named || t->refusal.stage))) {
-		add_task_question(kernel->plane, t, awaited, question);
+		add_task_question(kernel->plane, r, t, awaited, question);
 		(void)snprintf(n->awaited_ports, sizeof(n->awaited_ports), "%s", awaited);
 		kernel->holds_reports |= is_new && *awaited;
 		n->pid = t->pid;
@@ -190,14 +197,15 @@ int listeners_ask(struct worker_kernel *kernel)
 /* ---- what a task refuses ---- */
 
 /* Returns 1 if lb's connections reach this listener. */
-static int is_reached_listener(const struct data_plane *d, const struct named_task *n,
-			       const struct named_port *p, struct ip address)
+static int is_reached_listener(const struct data_plane *d, const struct plane_record *r,
+			       const struct named_task *n, const struct named_port *p,
+			       struct ip address)
 {
 	for (uint32_t i = 0; i < n->count && !d->nodes.is_routable; i++) {
 		if (n->ports[i].address == p->address && n->ports[i].port == p->port)
 			return 1;
 	}
-	return !ip_is_set(address) || is_ingress_address(d, address);
+	return !ip_is_set(address) || is_clients_address(d, r, address);
 }
 
 /* Adds a word to a list with commas, unless the list has it or is full. */
@@ -210,7 +218,8 @@ static void add_list_word(char *list, size_t size, const char *word)
 }
 
 /* Returns the awaited ports that the task refuses, as yet without a stage. Sets n->has_listener. */
-static struct seen_refusal read_task_refusal(struct worker_kernel *kernel, struct named_task *n,
+static struct seen_refusal read_task_refusal(struct worker_kernel *kernel,
+					     const struct plane_record *r, struct named_task *n,
 					     struct slice answer)
 {
 	struct slice lines = slice_cut(&answer, '!');
@@ -239,7 +248,7 @@ static struct seen_refusal read_task_refusal(struct worker_kernel *kernel, struc
 		add_list_word(seen.listeners, sizeof(seen.listeners),
 			      arena_printf(a, "%s%s", ip_format_port(address, p.port, text),
 					   lacks_ipv4 ? " without IPv4" : ""));
-		if (!lacks_ipv4 && is_reached_listener(kernel->plane, n, &p, address))
+		if (!lacks_ipv4 && is_reached_listener(kernel->plane, r, n, &p, address))
 			add_list_word(open, sizeof(open), port);
 	}
 	for (struct slice rest = slice_of(n->awaited_ports); rest.len && count < LISTENERS_MAX;) {
@@ -275,7 +284,7 @@ static void judge_task_ports(struct worker_kernel *kernel, struct worker_task *t
 {
 	const struct plane_record *r = find_task_record(kernel, t);
 	const int had_listened = n->has_listened;
-	struct seen_refusal seen = read_task_refusal(kernel, n, lines);
+	struct seen_refusal seen = read_task_refusal(kernel, r, n, lines);
 	const int is_same = strcmp(seen.ports, t->refusal.ports) == 0;
 	const int has_opened = t->has_check && n->has_listened && !had_listened;
 	const uint64_t now_ms = kernel->step->now_ms;

@@ -94,9 +94,15 @@ static int is_entered_port(const struct netmap *map, const struct named_port *p)
 	return is_entered;
 }
 
-/* Returns the network in which the task has this address, or NULL. */
+/* Returns true if the clients of ports and routes reach the container in this network. */
+static bool is_clients_network(const struct netmap_network *n, const struct netmap_task *t)
+{
+	return t->flags & NETMAP_FORWARDED ? !n->ingress : n->ingress;
+}
+
+/* Returns the network in which the task has this address, or NULL. *has_clients: as above. */
 static const struct netmap_network *find_tasks_network(const struct netmap *map, const char *id,
-						       uint32_t address)
+						       uint32_t address, bool *has_clients)
 {
 	for (uint32_t i = 0; i < map->network_count; i++) {
 		const struct netmap_network *n = &map->networks[i];
@@ -104,8 +110,10 @@ static const struct netmap_network *find_tasks_network(const struct netmap *map,
 		for (uint32_t k = 0; n->service_count && k < n->services->task_count; k++) {
 			const struct netmap_task *t = &n->services->tasks[k];
 
-			if (t->address == address && strcmp(t->id, id) == 0)
-				return n;
+			if (t->address != address || strcmp(t->id, id) != 0)
+				continue;
+			*has_clients = is_clients_network(n, t);
+			return n;
 		}
 	}
 	return NULL;
@@ -146,14 +154,15 @@ static void note_listeners(struct named_task *t, const struct netmap *map, const
 			if (!named_ports_parse(slice_cut(&rest, '\n'), &p, &address) ||
 			    (ip_family(address) == IP_V6 && ip_is_set(address)))
 				continue;
+			bool has_clients = false;
 			const struct netmap_network *n =
-				find_tasks_network(map, task->meta.id, p.address);
+				find_tasks_network(map, task->meta.id, p.address, &has_clients);
 			const uint32_t i = find_named_port(t, &p);
 
-			if (drops && i < t->count && (!p.address || (n && n->ingress))) {
+			if (drops && i < t->count && (!p.address || has_clients)) {
 				t->ports[i] = t->ports[--t->count];
 			} else if (!drops && i == t->count && i < NAMED_PORTS_MAX && n &&
-				   !n->ingress && is_entered_port(map, &p) &&
+				   !has_clients && is_entered_port(map, &p) &&
 				   !is_host_port(task, &p)) {
 				p.subnet = n->subnet;
 				p.subnet_bits = n->subnet_bits;
@@ -191,7 +200,7 @@ const struct named_task *named_ports_find(const struct data_plane *d,
 					  const struct netmap_network *network,
 					  const struct netmap_task *task)
 {
-	const struct named_task *t = network->ingress && !d->nodes.is_routable ?
+	const struct named_task *t = is_clients_network(network, task) && !d->nodes.is_routable ?
 					     map_get(&d->named_tasks, slice_of(task->id)) :
 					     NULL;
 
@@ -215,18 +224,18 @@ static void begin_named_rule(struct nft_rule *rule, struct buf *out, const char 
 }
 
 /* An ICMP error, as for a packet that is too large, must quote the server's address, too. */
-static void add_arrival_rules(struct buf *out, const char *chain, uint32_t ingress,
+static void add_arrival_rules(struct buf *out, const char *chain, uint32_t arrival,
 			      const struct named_port *p)
 {
 	const uint16_t port = htobe16(p->port);
 	struct nft_rule rule;
 
-	begin_named_rule(&rule, out, chain, NFT_DESTINATION, ingress);
+	begin_named_rule(&rule, out, chain, NFT_DESTINATION, arrival);
 	match_protocol(&rule, p->protocol);
 	match_transport_bytes(&rule, DESTINATION_PORT, &port, sizeof(port));
 	nft_set_address(&rule, NFT_DESTINATION, p->address);
 	nft_rule_end(&rule);
-	begin_named_rule(&rule, out, chain, NFT_DESTINATION, ingress);
+	begin_named_rule(&rule, out, chain, NFT_DESTINATION, arrival);
 	match_protocol(&rule, IPPROTO_ICMP);
 	match_transport_bytes(&rule, 0, &(uint8_t){ ICMP_UNREACHABLE }, 1);
 	match_transport_bytes(&rule, QUOTED_PROTOCOL, &p->protocol, 1);
@@ -236,7 +245,7 @@ static void add_arrival_rules(struct buf *out, const char *chain, uint32_t ingre
 }
 
 /* The answers to other tasks in the server's own network stay as they are. */
-static void add_departure_rule(struct buf *out, const char *chain, uint32_t ingress,
+static void add_departure_rule(struct buf *out, const char *chain, uint32_t arrival,
 			       const struct named_port *p)
 {
 	const uint32_t mask = (uint32_t)(UINT64_C(0xffffffff) << (32 - p->subnet_bits));
@@ -249,11 +258,11 @@ static void add_departure_rule(struct buf *out, const char *chain, uint32_t ingr
 	nft_address(&rule, NFT_DESTINATION, NFT_REG_1);
 	nft_mask(&rule, NFT_REG_1, htobe32(mask));
 	nft_differs(&rule, NFT_REG_1, &(uint32_t){ htobe32(p->subnet) }, sizeof(uint32_t));
-	nft_set_address(&rule, NFT_SOURCE, ingress);
+	nft_set_address(&rule, NFT_SOURCE, arrival);
 	nft_rule_end(&rule);
 }
 
-static void want_named_chain(struct data_plane *d, const struct named_task *t, uint32_t ingress,
+static void want_named_chain(struct data_plane *d, const struct named_task *t, uint32_t arrival,
 			     int is_arrival, struct buf *out)
 {
 	const struct nft_hook hook = { "filter",
@@ -263,12 +272,12 @@ static void want_named_chain(struct data_plane *d, const struct named_task *t, u
 	char chain[CHAIN_NAME_MAX];
 
 	(void)snprintf(chain, sizeof(chain), "%s", is_arrival ? "to-" : "from-"); /* it fits */
-	ipv4_format(ingress, chain + strlen(chain));
+	ipv4_format(arrival, chain + strlen(chain));
 	nft_add_chain(&d->rules.make, table, chain, &hook);
 	nft_flush_chain(&d->rules.make, table, chain);
 	for (uint32_t i = 0; i < t->count; i++)
 		(is_arrival ? add_arrival_rules : add_departure_rule)(&d->rules.make, chain,
-								      ingress, &t->ports[i]);
+								      arrival, &t->ports[i]);
 	nft_flush_chain(&d->rules.remove, table, chain);
 	nft_remove_chain(&d->rules.remove, table, chain);
 	wanted_add(&d->rules, chain, out);

@@ -1,13 +1,13 @@
 /* named_ports.h - leads published ports and routes to a server that listens at its name. Pure.
  *
- * Clients arrive at a task's address in the ingress network. The names of a task that restarts in
- * place stand for another address, which other tasks can reach. If its server listens only there,
- * the task's node exchanges the two addresses in each packet: after conntrack on the way in, and
- * before it on the way out. The packets keep their way through the ingress network, so other nodes
+ * Clients arrive at one address of a task: that of forwarding.h, or else the one in the ingress
+ * network. The names of a task that restarts in place may stand for another of its addresses. If
+ * its server listens only there, the task's node exchanges the two addresses in each packet: after
+ * conntrack on the way in, and before it on the way out. The packets keep their way, so other nodes
  * need to know nothing. Other servers' packets stay as they are.
  *
  * The node finds such a listener before a healthy replica gets clients, or at the pace of
- * listeners.c, and then sets `rp_filter` to 2 on the ingress network's bridge. This needs
+ * listeners.c, and then sets `rp_filter` to 2 on the bridge where clients arrive. This needs
  * nftables and a listener for IPv4. docs/reference/networks.md has the other limits.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_NAMED_PORTS_H
@@ -44,7 +44,7 @@ struct task;
 /* Reads a task's part of EVENT_SOCKETS. Returns 1 if its ports have changed. A closed listener
  * changes nothing: its connections may go on. */
 int named_ports_read(struct data_plane *d, const struct task *task, struct slice lines);
-/* Returns the ports of a task on this node in the ingress network; NULL if it has none. */
+/* Returns the ports of a task on this node, if its clients arrive in that network; else NULL. */
 const struct named_task *named_ports_find(const struct data_plane *d,
 					  const struct netmap_network *network,
 					  const struct netmap_task *task);

@@ -6,6 +6,7 @@
  * same IP address on every node's bridge, but its own MAC address, by which replies find the right
  * node (rules.c).
  */
+#include "applets/worker/network/forwarding.h"
 #include "applets/worker/network/host.h"
 #include "applets/worker/network/named_ports.h"
 #include "applets/worker/network/oversize.h"
@@ -122,9 +123,26 @@ static void want_service(const struct segment *s, const struct netmap_network *n
 {
 	if (service->vip)
 		want_vip_entries(s, service->vip);
-	for (uint32_t i = 0; i < service->task_count; i++)
-		want_task(s, &service->tasks[i],
-			  named_ports_find(s->d, network, &service->tasks[i]));
+	for (uint32_t i = 0; i < service->task_count; i++) {
+		const struct netmap_task *t = &service->tasks[i];
+
+		if (forwarding_is_virtual_address(s->d, network, t))
+			want_vip_entries(s, t->address);
+		else
+			want_task(s, t, named_ports_find(s->d, network, t));
+	}
+}
+
+/* The route and the neighbour share one setting, so a repair restores both. */
+static void want_stand_in(const struct segment *s, const struct netmap_node *node, struct mac mac)
+{
+	const uint32_t address = forwarding_stand_in(node);
+
+	link_neighbour(&s->d->entries.make, s->bridge, ip_of_v4(address), mac);
+	fib_add_next_hop(&s->d->entries.make, s->bridge, address);
+	fib_remove_next_hop(&s->d->entries.remove, s->bridge, address);
+	link_neighbour_remove(&s->d->entries.remove, s->bridge, ip_of_v4(address));
+	want_entry(s, s->bridge, "neighbour", address);
 }
 
 static int is_our_vxlan(const struct link *link)
@@ -243,17 +261,20 @@ static void run_segment(struct segment *s, int devices[IP_FAMILIES])
 	/* Only our table keeps containers away from the node's loopback addresses. */
 	link_set_bridge(&s->d->entries.make, s->bridge,
 			gateway_mac(s->d->own, s->network->is_made_for_tunnel), !s->d->no_vips);
-	if (!s->network->is_internal)
+	/* The answers to a route's requests leave an internal network, too. */
+	if (!s->network->is_internal || s->network->forwarded)
 		link_set_forwarding(&s->d->entries.make, s->bridge);
 	want_entry(s, s->bridge, "bridge", 0);
 	want_ports(s);
 	for (uint32_t i = 0; i < s->d->nodes.node_count; i++) {
 		const struct netmap_node *node = &s->d->nodes.nodes[i];
+		const struct mac mac = gateway_mac(node->address, s->network->is_made_for_tunnel);
 
-		if (is_elsewhere(s->d, node))
-			want_forward(s, "node", node->address,
-				     gateway_mac(node->address, s->network->is_made_for_tunnel),
-				     vxlan_address(s, node));
+		if (!is_elsewhere(s->d, node))
+			continue;
+		want_forward(s, "node", node->address, mac, vxlan_address(s, node));
+		if (s->network->is_ingress && s->network->forwarded)
+			want_stand_in(s, node, mac);
 	}
 }
 

@@ -4,7 +4,6 @@
 #include <linux/in.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
-#include <string.h>
 #include "applets/worker/network/rules.h"
 
 #define CHAIN "mss_clamp"
@@ -25,42 +24,52 @@ static uint16_t fitting_mss(const struct data_plane *d, const struct plane_netwo
 			    enum ip_family family)
 {
 	const uint32_t ip_header = IPV4_HEADER_BYTES + (family == IP_V6 ? IPV6_MORE_BYTES : 0);
+	uint32_t mtu = is_too_large(n) ? 0 : data_plane_engine_mtu(d, n->bridge_name);
 
-	return (uint16_t)(data_plane_mtu(d, n->path_mtu, 1, n->ipv6.bits) - ip_header -
-			  TCP_HEADER_BYTES);
+	if (!mtu)
+		mtu = data_plane_mtu(d, n->path_mtu, n->is_encrypted || n->is_made_for_tunnel,
+				     n->ipv6.bits);
+	return (uint16_t)(mtu - ip_header - TCP_HEADER_BYTES);
 }
 
-/* A SYN and its answer each leave by the bridge, if they cross the tunnel. */
-static void add_clamp_chain(struct data_plane *d, struct nft_table table)
+void oversize_add(struct buf *out, struct nft_table table, const char *chain)
 {
-	static const struct nft_hook hook = { "filter", NF_INET_POST_ROUTING, 0 };
-	struct buf *make = &d->rules.make;
 	struct nft_rule rule;
 
-	nft_add_chain(make, table, CHAIN, &hook);
-	nft_flush_chain(make, table, CHAIN);
-	nft_rule_begin(&rule, make, table, CHAIN);
-	nft_meta(&rule, NFT_META_L4PROTO, NFT_REG_1);
-	nft_equal(&rule, NFT_REG_1, &(uint8_t){ IPPROTO_TCP }, 1);
+	nft_add_chain(out, table, CHAIN, nullptr);
+	nft_rule_begin(&rule, out, table, chain);
+	match_protocol(&rule, IPPROTO_TCP);
 	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_AT, 1, NFT_REG_1);
 	nft_mask(&rule, NFT_REG_1, htole32(TCP_SYN));
-	nft_equal(&rule, NFT_REG_1, &(uint8_t){ 0 }, 1);
-	nft_verdict(&rule, NF_ACCEPT);
+	nft_differs(&rule, NFT_REG_1, &(uint8_t){ 0 }, 1);
+	nft_jump(&rule, CHAIN);
+	nft_rule_end(&rule);
+}
+
+/* key: NFT_META_IIFNAME or NFT_META_OIFNAME. */
+static void add_clamp_rule(struct data_plane *d, struct nft_table table,
+			   const struct plane_network *n, uint32_t key)
+{
+	struct nft_rule rule;
+
+	nft_rule_begin(&rule, &d->rules.make, table, CHAIN);
+	nft_meta(&rule, key, NFT_REG_1);
+	nft_equal(&rule, NFT_REG_1, n->bridge_name, sizeof(n->bridge_name));
+	nft_lower_mss(&rule, fitting_mss(d, n, table.family));
+	nft_rule_end(&rule);
+}
+
+static void add_clamp_rules(struct data_plane *d, struct nft_table table)
+{
+	nft_flush_chain(&d->rules.make, table, CHAIN);
 	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
 		const struct plane_network *n = e->value;
-		char name[LINK_NAME_MAX + 1] = "";
 
-		if (!is_too_large(n))
+		if (!n->bridge || (table.family == IP_V6 && !n->ipv6.bits))
 			continue;
-		memcpy(name, n->bridge_name, strlen(n->bridge_name));
-		nft_rule_next(&rule, CHAIN);
-		nft_meta(&rule, NFT_META_OIFNAME, NFT_REG_1);
-		nft_equal(&rule, NFT_REG_1, name, sizeof(name));
-		nft_lower_mss(&rule, fitting_mss(d, n, table.family));
+		add_clamp_rule(d, table, n, NFT_META_IIFNAME);
+		add_clamp_rule(d, table, n, NFT_META_OIFNAME);
 	}
-	nft_rule_end(&rule);
-	nft_flush_chain(&d->rules.remove, table, CHAIN);
-	nft_remove_chain(&d->rules.remove, table, CHAIN);
 }
 
 static bool has_too_large_network(const struct data_plane *d)
@@ -85,9 +94,7 @@ void oversize_widen_tunnel(const struct data_plane *d, struct buf *out)
 
 void oversize_clamp_mss(struct data_plane *d, struct buf *out)
 {
-	if (!has_too_large_network(d))
-		return;
 	for (int family = 0; family < d->tables; family++)
-		add_clamp_chain(d, plane_table(family));
+		add_clamp_rules(d, plane_table(family));
 	wanted_add(&d->rules, CHAIN, out);
 }

@@ -17,6 +17,8 @@ const struct nft_set plane_sets[PLANE_SETS] = {
 	[SET_SELF] = { "self", 0, NFT_TYPE_ADDRESS_PAIR, 0, 8, 0 },
 	/* Other nodes' tasks whose answers to a client's own address would not come back here. */
 	[SET_ASTRAY] = { "astray", 0, NFT_TYPE_ADDRESS, 0, 4, 0 },
+	/* The addresses of other nodes' tasks in the ingress network. */
+	[SET_AFAR] = { "afar", 0, NFT_TYPE_ADDRESS, 0, 4, 0 },
 	/* The other nodes' addresses, and the pairs (VXLAN id, UDP port) of the plain networks. */
 	[SET_NODES] = { "nodes", 0, NFT_TYPE_ADDRESS, 0, 4, 0 },
 	[SET_OVERLAYS] = { "overlays", 0, NFT_TYPE_VXLAN, 0, 8, 0 },

@@ -47,6 +47,7 @@ struct plane_network {
 	struct wanted_group entries;
 	struct map peers;	/* address of a node, 4 bytes -> number of its tasks here */
 	uint32_t uses;		/* by records: struct member */
+	uint32_t forwarded;	/* those of them with NETMAP_FORWARDED, on any node */
 };
 
 /* A record of the netmap. */
@@ -77,6 +78,7 @@ struct member {
 	struct plane_network *network;
 	uint32_t node;		/* address of the task's node */
 	uint32_t open_address;	/* the task's; 0: it takes no connections */
+	uint32_t forwarded_address;	/* the task's; 0: it lacks NETMAP_FORWARDED there */
 };
 
 /* ---- data_plane.c ---- */

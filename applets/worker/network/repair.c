@@ -104,20 +104,16 @@ int data_plane_rebuild(struct data_plane *d, const char *network_id, struct buf 
 /* An interface that is turned off loses its IPv6 addresses, too. */
 void repair_address(struct data_plane *d, const struct link_address *removed)
 {
-	const struct plane_network *n = network_of_bridge(d, removed->index);
+	struct plane_network *n = network_of_bridge(d, removed->index);
 	const enum ip_family family = ip_family(removed->address);
 
-	if (n && ip_equal(removed->address, address_in(&n->ipv6, family, n->gateway)))
-		fib_restore_address(&d->repairs, removed->index, removed->address,
-				    family == IP_V4 ? n->subnet_bits : n->ipv6.bits);
-}
-
-static void repair_route(struct data_plane *d, const struct fib_route *removed)
-{
-	const struct plane_network *n = network_of_bridge(d, removed->index);
-
-	if (n && removed->subnet == n->subnet && removed->bits == n->subnet_bits)
-		fib_restore(&d->repairs, removed);
+	if (!n || !ip_equal(removed->address, address_in(&n->ipv6, family, n->gateway)))
+		return;
+	fib_restore_address(&d->repairs, removed->index, removed->address,
+			    family == IP_V4 ? n->subnet_bits : n->ipv6.bits);
+	/* The kernel has removed the routes of forwarding.h, and sends no news of that. */
+	if (n->is_ingress && n->forwarded)
+		n->has_lost_entries = n->is_due = 1;
 }
 
 /* Our own removals come back as news, too: those entries are no longer wanted. */
@@ -138,6 +134,16 @@ static void repair_entry(struct data_plane *d, const struct link_entry *removed)
 	}
 	if (n)
 		n->has_lost_entries = n->is_due = 1;
+}
+
+static void repair_route(struct data_plane *d, const struct fib_route *removed)
+{
+	const struct plane_network *n = network_of_bridge(d, removed->index);
+
+	if (n && removed->subnet == n->subnet && removed->bits == n->subnet_bits)
+		fib_restore(&d->repairs, removed);
+	else if (n && removed->bits == 32)	/* as for the neighbour of that address */
+		repair_entry(d, &(struct link_entry){ removed->index, removed->subnet, 0 });
 }
 
 static void repair_port(struct data_plane *d, int index)

@@ -7,6 +7,7 @@
 #include <linux/netfilter/nf_tables.h>
 #include <stdio.h>
 #include <string.h>
+#include "applets/worker/network/forwarding.h"
 #include "applets/worker/network/named_ports.h"
 #include "applets/worker/network/vip_source.h"
 #include "applets/worker/network/oversize.h"
@@ -62,6 +63,7 @@ static void want_gateways(struct data_plane *d, uint8_t taken[ZONES / 8], int is
 		}
 		snprintf(key, sizeof(key), "node %08x %04x", node->address, zone);
 		wanted_add(w, key, out);
+		forwarding_want_node(d, node, zone, out);
 	}
 }
 
@@ -103,6 +105,7 @@ static void want_nodes(struct data_plane *d, struct buf *out)
 	isolation_networks(d, out);
 	vip_source_want_networks(d, out);
 	oversize_clamp_mss(d, out);
+	forwarding_want_ingress(d, out);
 	want_gateways(d, taken, 0, out);
 	if (has_network_for_tunnel(d))
 		want_gateways(d, taken, 1, out);
@@ -255,14 +258,17 @@ static uint32_t find_task_address(const struct netmap_network *n, const char *id
 	return 0;
 }
 
-/* Returns the address to which the kernel can lead the backend's clients; it may be not set. */
+/* Returns the address to which the kernel can lead the backend's clients; it may be not set.
+ * ipv6_entry: the record's netmap_ipv6_entry. */
 static struct ip usable_address(const struct data_plane *d, const struct netmap *map,
 				const struct netmap_backend *backend, enum ip_family family,
-				uint32_t *next)
+				const struct netmap_network *ipv6_entry, uint32_t *next)
 {
-	const struct netmap_network *n = family == IP_V4 ?
-		netmap_network_with(map, backend->address) : netmap_ipv6_entry(map);
-	uint32_t address = backend->address;
+	const uint32_t direct =
+		is_here(d, backend->node) ? netmap_forwarded_address(map, backend->task) : 0;
+	uint32_t address = direct ? direct : backend->address;
+	const struct netmap_network *n =
+		family == IP_V4 ? netmap_network_with(map, address) : ipv6_entry;
 
 	if (!n || !find_overlay(d, n) || (backend->closed && !is_here(d, backend->node)) ||
 	    is_node_silent(d, backend->node, n->encrypted))
@@ -330,8 +336,11 @@ static void want_port(struct data_plane *d, const struct netmap *map,
 		want_element(d, family, &plane_sets[SET_IDLE_PORTS], &key, out);
 		return;
 	}
+	const struct netmap_network *ipv6_entry = family == IP_V6 ? netmap_ipv6_entry(map) : NULL;
+
 	for (uint32_t i = 0; i < port->backend_count; i++) {
-		const struct ip to = usable_address(d, map, &port->backends[i], family, &next);
+		const struct ip to =
+			usable_address(d, map, &port->backends[i], family, ipv6_entry, &next);
 
 		if (ip_is_set(to) && !b.count)
 			begin_balancer(&b, d, family, port_set_id(port), protocol);
@@ -348,7 +357,8 @@ static void want_port(struct data_plane *d, const struct netmap *map,
 /*
  * A task answers a client by its default route. Docker puts that into a network with IPv6, or else
  * into the first by name (engine/bridge.h). If that is not the ingress network, the answer arrives
- * only if this node has that network, with the same MAC address.
+ * only if this node has that network, with the same MAC address. The node of a task with
+ * NETMAP_FORWARDED returns the answer itself.
  */
 static int may_answer_astray(const struct data_plane *d, const struct netmap *map,
 			     const struct netmap_network *ingress)
@@ -376,7 +386,7 @@ static void want_astray(struct data_plane *d, const struct netmap *map, struct b
 		for (uint32_t k = 0; k < n->services->task_count; k++) {
 			const struct netmap_task *t = &n->services->tasks[k];
 
-			if (is_here(d, t->node))
+			if (is_here(d, t->node) || (t->flags & NETMAP_FORWARDED))
 				continue;
 			want_address(d, &plane_sets[SET_ASTRAY], ip_of_v4(t->address), out);
 			if (n->ipv6.bits)
@@ -440,6 +450,7 @@ void rules_record(struct data_plane *d, struct plane_record *r, const struct net
 		for (uint32_t i = 0; i < map->port_count; i++)
 			want_port(d, map, &map->ports[i], f, out);
 	}
+	forwarding_want_tasks(d, map, out);
 	want_astray(d, map, out);
 	named_ports_want(d, map, out);
 	wanted_end(&d->rules, out);

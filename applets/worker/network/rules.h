@@ -36,6 +36,7 @@ enum plane_set {
 	SET_OVERLAYS,
 	SET_BOUND,
 	SET_ASTRAY,
+	SET_AFAR,
 	PLANE_SETS,
 };
 extern const struct nft_set plane_sets[PLANE_SETS];

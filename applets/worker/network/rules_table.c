@@ -14,6 +14,8 @@
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/rtnetlink.h>
+#include "applets/worker/network/forwarding.h"
+#include "applets/worker/network/oversize.h"
 #include "applets/worker/network/pace.h"
 #include "applets/worker/network/vip_source.h"
 
@@ -94,7 +96,8 @@ static void match_translated(struct nft_rule *rule)
 	nft_equal(rule, NFT_REG_1, &(uint32_t){ IPS_DST_NAT }, 4);
 }
 
-/* Adds the chains "enter", before the conntrack lookup (-200), and "back", after it. */
+/* Adds the chains "enter", before the conntrack lookup (-200), and "back", after it and after the
+ * translation (-100). */
 static void add_way_back(struct target to)
 {
 	struct nft_rule rule;
@@ -107,7 +110,10 @@ static void add_way_back(struct target to)
 	nft_lookup(&rule, &plane_sets[SET_ZONE_OF], NFT_REG_1, NFT_REG_1);
 	nft_ct_write(&rule, NFT_CT_ZONE, NFT_ORIGINAL, NFT_REG_1);
 	nft_rule_end(&rule);
-	begin_chain(&rule, to, "back", (struct nft_hook){ "filter", NF_INET_PRE_ROUTING, -150 });
+	nft_add_chain(to.out, to.table, "back",
+		      &(struct nft_hook){ "filter", NF_INET_PRE_ROUTING, -90 });
+	forwarding_add_before_routing(to.out, to.table, "back");
+	nft_rule_begin(&rule, to.out, to.table, "back");
 	match_bridge(&rule, NFT_META_IIFNAME);
 	match_ethernet(&rule);
 	nft_ct(&rule, NFT_CT_DIRECTION, NFT_BOTH_WAYS, NFT_REG_1);
@@ -274,7 +280,12 @@ static void add_masquerade(struct target to)
 static void begin_refusal(struct nft_rule *rule, struct target to, const char *chain,
 			  struct nft_hook hook)
 {
-	begin_chain(rule, to, chain, hook);
+	nft_add_chain(to.out, to.table, chain, &hook);
+	if (hook.hook == NF_INET_FORWARD) { /* before any rule that accepts */
+		forwarding_add_after_routing(to.out, to.table, chain);
+		oversize_add(to.out, to.table, chain);
+	}
+	nft_rule_begin(rule, to.out, to.table, chain);
 	if (hook.hook == NF_INET_FORWARD) {
 		nft_address(rule, NFT_DESTINATION, NFT_REG_1);
 		nft_lookup(rule, &plane_sets[SET_IDLE], NFT_REG_1, 0);
@@ -390,6 +401,7 @@ void rules_table_add(struct buf *out, struct nft_table table)
 	/* Before the engine's own translation (-100). */
 	add_translation(to, "translate", (struct nft_hook){ "nat", NF_INET_PRE_ROUTING, -101 });
 	add_translation(to, "translate_own", (struct nft_hook){ "nat", NF_INET_LOCAL_OUT, -101 });
+	forwarding_add_translation(out, table, "translate", "translate_own");
 	add_masquerade(to);
 	vip_source_add(out, table, "leave");
 	add_refusals(to);

@@ -59,12 +59,6 @@ check "  and removes them" each theirs down -v
 SOCKET=api
 check "a swarm of one" sb 1 init --advertise-addr "$(address 1)"
 check "  runs all projects" each ours up -d
-check "  the VPN's clients do not reach the project" exits 28 visit_vpn
-check "  as up has said" has 'eth0 is .*"mode: host", or write eth\+' cat "$LAB_TMP/vpn.said"
-DEVICE='eth*' check "  one remedy" ours vpn up -d
-check "    works" is_as_recorded vpn
-export MODE=host
-check "  the other ends the warning" not has eth0 ours vpn up -d --yes
 compare_all
 
 check "a second node joins" join 2 --token "$(token 1 worker)" "$(address 1)"

@@ -214,6 +214,17 @@ TEST(internal_networks_ask_nothing_outside)
 	names_done(&n);
 }
 
+TEST(a_known_name_with_a_search_domain_does_not_exist_for_a_task_without_outside_names)
+{
+	struct names n;
+
+	load_names(&n);
+	CHECK_STR(ask_names(&n, BACK, DB, "db.office.test", DNS_A), "no name");
+	CHECK_STR(ask_names(&n, BACK, DB, "printer.office.test", DNS_A), "outside");
+	CHECK_STR(ask_names(&n, FRONT, RR1, "web.office.test", DNS_A), "outside");
+	names_done(&n);
+}
+
 TEST(published_services_do_not_see_each_other_s_names)
 {
 	struct names n;

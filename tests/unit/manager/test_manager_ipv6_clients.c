@@ -57,3 +57,21 @@ TEST(ipv6_clients_pass_the_firewall_only_where_they_do_under_compose)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		check_forwarder(&cases[i]);
 }
+
+TEST(ipv6_clients_of_a_forwarded_task_enter_the_network_with_its_default_route)
+{
+	struct netmap_task plain = { .id = "T" };
+	struct netmap_task forwarded = { .id = "T", .flags = NETMAP_FORWARDED };
+	struct netmap_service with_plain = { .tasks = &plain, .task_count = 1 };
+	struct netmap_service with_forwarded = { .tasks = &forwarded, .task_count = 1 };
+	struct netmap_network networks[] = {
+		{ .ingress = 1, .ipv6.bits = 64, .services = &with_forwarded, .service_count = 1 },
+		{ .ipv6.bits = 64, .services = &with_plain, .service_count = 1 },
+		{ .ipv6.bits = 64, .services = &with_forwarded, .service_count = 1 },
+	};
+	const struct netmap map = { .networks = networks, .network_count = 3, .port_count = 1 };
+
+	CHECK(netmap_ipv6_entry(&map) == &networks[2]);
+	networks[1].ipv6.bits = networks[2].ipv6.bits = 0;
+	CHECK(!netmap_ipv6_entry(&map));
+}

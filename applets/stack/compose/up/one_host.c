@@ -10,24 +10,7 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/run.h"
 
-/* ---- eth0 ---- */
-
-static int may_configure_network(struct arena *a, const struct container_spec *c)
-{
-	const struct strings privileged = run_get(a, &c->labels, RUN_PRIVILEGED);
-
-	return strings_have(&privileged, "true") ||
-	       strings_have(&c->capability_add, "CAP_NET_ADMIN") ||
-	       strings_have(&c->capability_add, "ALL");
-}
-
-/* Its remedy eth+ does not show, so the warning comes once. */
-static int was_told_of_eth0(struct arena *a, const struct service *s)
-{
-	return s && labels_get(&s->spec.labels, PROJECT_PORTS_LABEL) &&
-	       labelled_joins_ingress(&s->spec) &&
-	       may_configure_network(a, s->spec.task_template.container_spec);
-}
+/* ---- the engine's bridge ---- */
 
 static int asks_for_bridge(const struct declared_service *d)
 {
@@ -37,29 +20,15 @@ static int asks_for_bridge(const struct declared_service *d)
 	       strcmp(LIST_AT(networks, struct network_target, 0)->target, "bridge") == 0;
 }
 
-void one_host_warn_of_eth0(const struct project *p)
+void one_host_warn_of_bridge(const struct project *p)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
-		const int has_routes = labelled_has_routes(d->spec);
-
-		if (!d->is_chosen || !labelled_joins_ingress(d->spec))
-			continue;
-		if (asks_for_bridge(d))
+		if (d->is_chosen && labelled_joins_ingress(d->spec) && asks_for_bridge(d))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s: with a port or a route, %s is in the ingress "
 				   "network instead of \"bridge\", apart from other containers: "
 				   "if it needs them, remove network_mode from all of them\n",
 				   d->details->place, d->details->key);
-		else if (may_configure_network(p->cli->arena, d->container) &&
-			 !was_told_of_eth0(p->cli->arena, d->stored))
-			cli_printf(p->cli, CLI_ERR,
-				   "warning: %s: eth0 is the swarm's ingress network, and not the "
-				   "project's: if %s names eth0, %swrite eth+ in its firewall "
-				   "rules\n",
-				   d->details->place, d->details->key,
-				   has_routes ? "" :
-						"constrain it to the host that clients "
-						"use and give its ports \"mode: host\", or ");
 	}
 }
 

@@ -5,9 +5,8 @@
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/compose/project/up_options.h"
 
-/* Warns of chosen services that may configure eth0, or expect the engine's bridge there, although
- * that is the ingress network. */
-void one_host_warn_of_eth0(const struct project *p);
+/* Warns of chosen services that expect the engine's bridge, and get the ingress network. */
+void one_host_warn_of_bridge(const struct project *p);
 /* Warns of routes whose port a chosen service newly publishes, and asks the user, except in a dry
  * run. Returns 0, or an error with msg, also without a yes. one_off: the service of `run`, or NULL.
  * routes: for struct stack_deploy. */
