@@ -4,11 +4,15 @@
  * Each run of a job has a number (struct job_status). The tasks of earlier runs stay in their slots
  * as history. */
 #include "applets/manager/orchestrate/loops.h"
+#include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/schedule.h"
 #include "applets/manager/state/sealed.h"
 
 /* A run that begins so much later than the schedule says was missed. */
 #define MISSED_NS (60 * SECOND_NS)
+
+/* The end of another service's task does not cause a check of the job. */
+#define MANUAL_RUN_POLL_NS (2 * SECOND_NS)
 
 /* Starts the next task of a slot; earlier NULL: its first one. */
 static void start_slot(struct service_pass *sc, uint64_t number, struct slot *earlier)
@@ -88,6 +92,35 @@ int64_t job_next_run(const struct pass *turn, const struct cron *cron, int64_t s
 	return due ? due + ahead : 0;
 }
 
+static bool has_running_container(const struct state *state, const struct service *s)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_is_active(t) && t->status.state == TASK_RUNNING && !t->is_lost &&
+		    !in_place_has_ended(t) && !in_place_is_stopped(t))
+			return true;
+	}
+	return false;
+}
+
+/* Returns true while `compose run` runs this job, as a one-off service of the same project. */
+static bool is_run_manually(const struct state *state, const struct service *job)
+{
+	const char *key = labels_get(&job->spec.labels, PROJECT_SERVICE_LABEL);
+	struct stacks_cursor it;
+
+	for (const struct service *s = stacks_first(&state->stacks, stacks_name_of(job), &it);
+	     s && key; s = stacks_next(&it)) {
+		if (project_labels_is_one_off(&s->spec.labels) &&
+		    slice_is(slice_of(labels_get(&s->spec.labels, PROJECT_SERVICE_LABEL)), key) &&
+		    has_running_container(state, s))
+			return true;
+	}
+	return false;
+}
+
 /* Returns when this schedule begins a run, or 0 if it must await the end of the present one.
  * changed: from last_change. */
 static int64_t find_due_time(const struct service_pass *sc, const struct schedule_entry *one,
@@ -136,6 +169,8 @@ int job_schedule(struct service_pass *sc)
 		return 1;	/* its end causes the next check */
 	if (due > now)
 		service_pass_wake(sc, due);
+	else if (due && is_run_manually(sc->turn->state, s))
+		service_pass_wake(sc, now + MANUAL_RUN_POLL_NS);
 	else if (due && service_pass_room(sc, 1) &&
 		 !txn_touches(sc->turn->txn, OBJECT_SERVICE, s->meta.id))
 		begin_run(sc);

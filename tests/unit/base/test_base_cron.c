@@ -4,6 +4,7 @@
 #include "unit.h"
 
 #define PARIS "CET-1CEST,M3.5.0,M10.5.0/3"
+#define CASABLANCA "<+01>-1 1801965600-1804989600=0"
 #define SYDNEY "AEST-10AEDT,M10.1.0,M4.1.0/3"
 
 /* Returns the next time after this one, or the error. */
@@ -56,6 +57,16 @@ TEST(a_schedule_names_its_next_time)
 		{ "30 2 * * *", PARIS, "2026-03-28T12:00:00Z", "2026-03-29T01:30:00Z" },
 		{ "30 2 * * *", PARIS, "2026-10-24T12:00:00Z", "2026-10-25T00:30:00Z" },
 		{ "30 2 * * *", PARIS, "2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z" },
+		/* The skipped 2:45 comes after 3:15, and Greenland's 23:30 on the next day. */
+		{ "15,45 2,3 * * *", PARIS, "2026-03-29T01:00:00Z", "2026-03-29T01:15:00Z" },
+		{ "30 23 * * *", "<-02>2<-01>,M3.5.0/-1,M10.5.0/0", "2026-03-29T01:10:00Z",
+		  "2026-03-29T01:30:00Z" },
+		/* Ireland's rule has its standard time in summer. */
+		{ "30 1 * * *", "IST-1GMT0,M10.5.0,M3.5.0/1", "2026-03-28T12:00:00Z",
+		  "2026-03-29T01:30:00Z" },
+		{ "0 3 * * *", CASABLANCA, "2027-02-01T00:00:00Z", "2027-02-01T02:00:00Z" },
+		{ "0 3 * * *", CASABLANCA, "2027-02-15T00:00:00Z", "2027-02-15T03:00:00Z" },
+		{ "0 3 * * *", CASABLANCA, "2027-03-14T00:00:00Z", "2027-03-14T02:00:00Z" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)

@@ -335,6 +335,21 @@ static int prepare_from_swarm(struct up *u, const struct strings *key, const cha
 	return status;
 }
 
+/* In a chain of jobs, only the first load prints the files' warnings. */
+static int load_for_run(struct cli *cli, const struct strings *key, struct slice typed,
+			struct up *u)
+{
+	const struct one_off_options *o = cli->options;
+	void (*write)(struct cli *, int, struct slice) = cli->write;
+
+	if (o->is_earlier_job)
+		cli->write = project_write_nothing;
+	const int err = project_load_typed(cli, PROJECT_WHOLE, key, typed, &u->project, &u->msg);
+
+	cli->write = write;
+	return err;
+}
+
 int compose_run_one_off(struct cli *cli)
 {
 	const struct one_off_options *o = cli->options;
@@ -360,7 +375,7 @@ int compose_run_one_off(struct cli *cli)
 	if (is_deployed > 0)
 		err = deployed_load(cli, &key, p, &u.msg);
 	else if (is_deployed == 0)
-		err = project_load_typed(cli, PROJECT_WHOLE, &key, typed, p, &u.msg);
+		err = load_for_run(cli, &key, typed, &u);
 	if (err < 0)
 		return cli_failed(cli, &u.msg);
 	p->is_quiet |= o->quiet > 0;

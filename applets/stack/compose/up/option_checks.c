@@ -44,7 +44,8 @@ int option_checks_apply_scales(struct up *u)
 
 		if (!d)
 			return ERR_NOT_FOUND;
-		if (!d->spec->mode.replicated || slice_to_u64(number, REPLICAS_MAX, replicas) < 0)
+		if (!d->spec->mode.replicated || labels_get(&d->spec->labels, PROJECT_JOB_LABEL) ||
+		    slice_to_u64(number, REPLICAS_MAX, replicas) < 0)
 			return errmsg_set(&u->msg, ERR_INVALID,
 					  "--scale %s: needs a replicated service and a number",
 					  u->o.scales.items[i]);
