@@ -6,8 +6,8 @@
  * @weekly, @monthly and @yearly stand for the usual expressions.
  *
  * A zone is the POSIX form of TZ (IEEE Std 1003.1, chapter 8.3) with rules of the form Mm.w.d:
- * "CET-1CEST,M3.5.0,M10.5.0/3". Periods that depart from the rule may follow, each after a blank, as
- * "FROM-TO=OFFSET": two Unix times, and the seconds east of UTC. When the clocks change, a time
+ * "CET-1CEST,M3.5.0,M10.5.0/3". Periods that depart from the rule may follow, each after a blank,
+ * as "FROM-TO=OFFSET": two Unix times, and the seconds east of UTC. When the clocks change, a time
  * that does not exist counts an hour later, and a time that exists twice counts once.
  */
 #ifndef SB_BASE_CRON_H

@@ -65,9 +65,9 @@ int job_keys_check(struct loader *l, const struct yaml *root)
 					 "only a job can have \"triggers\": move %.*s to \"jobs\"",
 					 SLICE_SHOWN(s->key));
 	}
-	if (jobs && !yaml_is_null(services) && services->type != YAML_MAP)
+	if (jobs && services && !yaml_is_null(services) && services->type != YAML_MAP)
 		return load_fail(l, services, "services: must be a mapping");
-	if (yaml_is_null(jobs))
+	if (!jobs || yaml_is_null(jobs))
 		return 0;
 	map_init(&names);
 	for (struct yaml *s = services ? services->first : nullptr; s; s = s->next)
@@ -143,7 +143,7 @@ static const struct key schedule_keys[] = {
 	{ "timezone", load_time_zone, PART(PART_ZONE), KEY_LOAD },
 	{ "concurrency", load_concurrency, PART(PART_OVERLAP), KEY_LOAD },
 	{ "missed_fires", load_missed_fires, PART(PART_MISSED), KEY_LOAD },
-	{ NULL },
+	{},
 };
 
 static int load_schedules(struct loader *l, const struct yaml *value, void *to)
@@ -167,7 +167,7 @@ static int load_schedules(struct loader *l, const struct yaml *value, void *to)
 static const struct key trigger_keys[] = {
 	{ "manual", value_bool, offsetof(struct triggers_draft, is_manual), KEY_LOAD },
 	{ "schedule", load_schedules, offsetof(struct triggers_draft, schedules), KEY_LOAD },
-	{ NULL },
+	{},
 };
 
 /* Returns a label's text: the schedules' common value, or else each one's. */

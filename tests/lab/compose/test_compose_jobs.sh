@@ -1,7 +1,7 @@
 #!/bin/bash
 # Top-level jobs on a real engine: a built job, a chain of jobs, Ctrl-C within that chain, a schedule
 # that fires, and time zones by their names.
-# shellcheck disable=SC2317,SC2329 # functions are called through check
+# shellcheck disable=SC2317,SC2329,SC2016 # functions are called through check
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -78,5 +78,10 @@ check "  before the next job" is "" notes
 check "  and no run is left" eventually 15 is "p_both p_db p_morocco p_tick" services
 
 check "the schedule fires" eventually 70 has fired compose logs tick
+check "an archive has the schedules" eval 'compose save | sb 1 compose -p copy --progress quiet load'
+check "  with their zones" is "$(due Africa/Casablanca)" \
+	sb 1 compose -p copy ps -a --format '{{.NextRunAt}}' morocco
+check "  as jobs" has '^jobs:' sb 1 compose -p copy config --deployed
+check "  which go without a file" sb 1 compose -p copy down
 check "down removes the schedules" eval 'compose down && is "" services'
 lab_end

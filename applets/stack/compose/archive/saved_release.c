@@ -8,6 +8,7 @@
 #include "applets/stack/compose/stored/as_compose_file.h"
 #include "applets/stack/import/unload.h"
 #include "applets/stack/load/config.h"
+#include "applets/stack/load/job_tree.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
 
@@ -308,8 +309,10 @@ static int save_compose_file(struct release_maker *m, struct errmsg *msg)
 
 	buf_reset(&text);
 	buf_printf(&text, "name: \"%s\"\n", m->release->project->name);
-	if (err >= 0)
+	if (err >= 0) {
+		job_tree_separate(m->arena, root);
 		config_write(root, 0, &text);
+	}
 	if (text.failed)
 		err = errmsg_set(msg, ERR_LIMIT, "the project's settings are too long");
 	add_file(m, (struct tar_entry){ TAR_FILE, SLICE(ARCHIVE_COMPOSE_FILE), .mode = 0600 },

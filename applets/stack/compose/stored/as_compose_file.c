@@ -10,7 +10,6 @@
 #include "applets/stack/compose/stored/stored_hooks.h"
 #include "applets/stack/compose/stored/stored_jobs.h"
 #include "applets/stack/import/unload.h"
-#include "applets/stack/load/job_tree.h"
 #include "codec/yaml.h"
 #include "applets/lib/model/projected.h"
 #include "applets/lib/model/settings.h"
@@ -418,7 +417,7 @@ static int describe_service(struct describer *describer, struct declared_service
 	put_omitted_aliases(describer, d, service);
 	if (rest->first)
 		tree_set(a, service, "x-service-spec", rest);
-	stored_jobs_describe(describer->project, d, describer->file);
+	stored_jobs_describe(describer->project, d, service);
 	for (uint32_t i = 0; i < d->container->env.count; i++)
 		d->details->env = strings_with(a, &d->details->env,
 					       unescape_braces(a, d->container->env.items[i]));
@@ -455,7 +454,6 @@ int as_compose_file_load(struct project *p, struct errmsg *msg)
 	const int err = yaml_parse(a, p->name, buf_slice(&text), &root, msg);
 
 	buf_done(&text);
-	job_tree_join(a, root);
 	p->stack.tree = root;
 	p->folder = labels_get(&p->declared[0].spec->labels, PROJECT_FOLDER_LABEL);
 	if (!p->folder)

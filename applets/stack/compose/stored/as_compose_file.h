@@ -8,7 +8,8 @@
 #include "applets/stack/compose/stored/stored_services.h"
 
 /* Returns the file, in the command's arena; or NULL with msg. The services' variables are not in
- * the file, but in each service's details->env. */
+ * the file, but in each service's details->env. Its jobs are among the services, until
+ * job_tree_separate moves them (load/job_tree.h). */
 struct tree *as_compose_file_describe(const struct project *p, struct errmsg *msg);
 /* The same, but sets p->stack.tree to the file. */
 [[nodiscard]] int as_compose_file_load(struct project *p, struct errmsg *msg);

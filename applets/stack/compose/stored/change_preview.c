@@ -329,10 +329,8 @@ static struct described_service find_description(const struct project_version *v
 {
 	if (!d)
 		return (struct described_service){};
-	const struct tree *job = find_member(tree_find(version->file, "jobs"), d->details->key);
-
 	return (struct described_service){
-		.keys = job ? job : find_member(tree_find(version->file, "services"), d->details->key),
+		.keys = find_member(tree_find(version->file, "services"), d->details->key),
 		.env = d->details->env,
 	};
 }

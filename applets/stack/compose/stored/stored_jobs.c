@@ -4,18 +4,17 @@
 #include "applets/stack/compose/project/project_jobs.h"
 #include "applets/stack/import/unload.h"
 
-/* Unlike tree_remove, takes a key with dots. Returns the member, or NULL. */
-static struct tree *take_member(struct tree *parent, const char *key)
+/* Unlike tree_remove, takes a key with dots. */
+static void remove_tree_member(struct tree *parent, const char *key)
 {
 	for (struct tree **link = &parent->first; *link; link = &(*link)->next) {
 		struct tree *member = *link;
 
 		if (slice_is(slice_of(member->key), key)) {
 			*link = member->next;
-			return member;
+			return;
 		}
 	}
-	return nullptr;
 }
 
 static bool fits_jobs_section(const struct service_spec *spec, const struct schedule *all)
@@ -68,7 +67,7 @@ static void remove_implied_keys(struct arena *a, struct tree *job)
 	struct tree *labels = unload_member(a, deploy, "labels");
 
 	for (size_t i = 0; i < sizeof(implied) / sizeof(*implied); i++)
-		(void)take_member(labels, implied[i]);
+		remove_tree_member(labels, implied[i]);
 	if (!labels->first)
 		tree_remove(deploy, "labels");
 	tree_remove(deploy, "mode");
@@ -100,16 +99,13 @@ static void put_earlier_jobs(const struct project *p, const struct declared_serv
 }
 
 void stored_jobs_describe(const struct project *p, const struct declared_service *d,
-			  struct tree *file)
+			  struct tree *job)
 {
 	const struct settings set = settings_of_service(d->spec);
 	struct arena *a = p->cli->arena;
 
 	if (!fits_jobs_section(d->spec, &set.schedule))
 		return;
-	struct tree *job = unload_member(a, unload_member(a, file, "jobs"), d->details->key);
-
-	job->first = take_member(unload_member(a, file, "services"), d->details->key)->first;
 	remove_implied_keys(a, job);
 	put_earlier_jobs(p, d, job);
 	put_triggers(a, &set, job);

@@ -5,9 +5,8 @@
 
 struct tree;
 
-/* If the service has come from `jobs`, moves its description from the file's `services` to that
- * section, with `triggers` in place of its mode and labels. A job that has got settings since which
- * `jobs` cannot express stays among the services. */
+/* If the service has come from `jobs`, gives its description `triggers` in place of its mode and
+ * labels. A job with later settings that `jobs` cannot express is still described as a service. */
 void stored_jobs_describe(const struct project *p, const struct declared_service *d,
-			  struct tree *file);
+			  struct tree *job);
 #endif

@@ -77,7 +77,7 @@ static bool skips_deploy(const struct up *u, const struct declared_service *d, b
 {
 	const struct service *s = d->stored;
 
-	/* Each update of a job is a new run, which --no-start forbids. A schedule awaits its time. */
+	/* Each update of a job without a schedule is a new run, which --no-start forbids. */
 	if (s->job_status && !up_starts_containers(u) && !project_jobs_is_scheduled(d))
 		return true;
 	if (u->o.no_recreate <= 0)
