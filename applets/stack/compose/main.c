@@ -212,6 +212,7 @@ static const int passed_signals[] = { SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2
 enum { PASSED_SIGNALS = sizeof(passed_signals) / sizeof(*passed_signals) };
 /* The handlers from before the guard: a command may go on after it, as with a chain of jobs. */
 static struct sigaction own_handlers[PASSED_SIGNALS];
+static bool passes_signals;
 
 static int set_process_guard(void (*take)(void *context, int signal), void *context,
 			     struct errmsg *msg)
@@ -220,10 +221,10 @@ static int set_process_guard(void (*take)(void *context, int signal), void *cont
 	unsigned char number;
 	int ends[2];
 
-	for (size_t i = 0; i < PASSED_SIGNALS; i++)
-		sigaction(passed_signals[i], take ? NULL : &own_handlers[i],
-			  take ? &own_handlers[i] : NULL);
 	if (!take) {
+		for (size_t i = 0; i < PASSED_SIGNALS && passes_signals; i++)
+			sigaction(passed_signals[i], &own_handlers[i], NULL);
+		passes_signals = false;
 		kill(guard, SIGKILL);
 		waitpid(guard, NULL, 0);
 		close(guard_input);
@@ -262,8 +263,9 @@ static void pass_signals_to_guard(void)
 {
 	const struct sigaction how = { .sa_handler = on_passed_signal, .sa_flags = SA_RESTART };
 
-	for (size_t i = 0; i < PASSED_SIGNALS; i++)
-		sigaction(passed_signals[i], &how, NULL);
+	for (size_t i = 0; i < PASSED_SIGNALS && !passes_signals; i++)
+		sigaction(passed_signals[i], &how, &own_handlers[i]);
+	passes_signals = true;
 }
 
 static void return_to_terminal(void)

@@ -45,7 +45,7 @@ jobs:
   after: {<<: *box, command: sh -c 'echo after >>/d/log', depends_on: [slow]}
   tick: {image: lab/box, command: echo fired, triggers: {schedule: ["* * * * *"]}}
   morocco:
-    image: lab/box
+    build: .
     triggers: {schedule: [{cron: "0 3 15 2 *", timezone: Africa/Casablanca}]}
   both:
     image: lab/box

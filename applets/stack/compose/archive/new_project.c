@@ -24,13 +24,17 @@ static void add_quoted(struct buf *out, const char *before, const char *text, co
 	buf_add_str(out, after);
 }
 
-static void override_images(const struct new_project *x, struct buf *out)
+/* file: the archive's compose file. */
+static void override_images(const struct new_project *x, const struct yaml *file,
+			    const char *section, struct buf *out)
 {
 	const struct archive_index *index = &x->reader->index;
 
-	buf_add_str(out, "services: {\n");
+	buf_printf(out, "%s: {\n", section);
 	OBJECTS_EACH(archive_part, part, &index->parts) {
 		for (uint32_t i = 0; i < part->users.count; i++) {
+			if (!yaml_get(yaml_get(file, section), part->users.items[i]))
+				continue;
 			add_quoted(out, "  ", part->users.items[i], ": ");
 			add_quoted(out, "{image: ", saved_images_rename(x->named, index, part),
 				   "},\n");
@@ -48,8 +52,8 @@ static int override_payload(struct new_project *x, const char *section,
 	struct arena *a = cli->arena;
 	const char *usual = arena_printf(a, "%s_%s", x->reader->index.origin.project, saved->key);
 	const bool is_own = slice_is(slice_of(saved->name), usual);
-	const char *name = is_own ? arena_printf(a, "%s_%s", x->named->name, saved->key) :
-				    saved->name;
+	const char *name =
+		is_own ? arena_printf(a, "%s_%s", x->named->name, saved->key) : saved->name;
 	const struct json *found = nullptr;
 
 	if (is_own && saved->has_value)
@@ -80,7 +84,41 @@ static int override_payloads(struct new_project *x, const char *section, const s
 	return 0;
 }
 
-static int extract_files(struct new_project *x, struct slice override)
+static int extract_files(struct new_project *x)
+{
+	const struct extractor *to = x->named->edge->extract;
+	struct errmsg *msg = &x->up.msg;
+
+	if (to->open(x->folder, msg) < 0)
+		return ERR_IO;
+	const bool is_whole = archive_reader_extract(x->reader, to, msg) == 0;
+
+	return to->close(is_whole, msg) < 0 || !is_whole ? ERR_IO : 0;
+}
+
+/* Only the extracted compose file tells whether an image's user is a service or a job. */
+static int override_all_images(struct new_project *x, struct buf *out)
+{
+	struct cli *cli = x->named->cli;
+	const char *path = arena_printf(cli->arena, "%s/" ARCHIVE_COMPOSE_FILE, x->folder);
+	struct yaml *file = nullptr;
+	struct buf text;
+
+	buf_init(&text, YAML_TEXT_MAX);
+	int err = cli->read_file(cli, path, YAML_TEXT_MAX, &text, &x->up.msg);
+
+	if (err == 0)
+		err = yaml_parse(cli->arena, ARCHIVE_COMPOSE_FILE, buf_slice(&text), &file,
+				 &x->up.msg);
+	buf_wipe(&text);
+	if (err < 0)
+		return err;
+	override_images(x, file, "services", out);
+	override_images(x, file, "jobs", out);
+	return 0;
+}
+
+static int write_override(struct new_project *x, struct slice override)
 {
 	const struct extractor *to = x->named->edge->extract;
 	const struct tar_entry e = { TAR_FILE, SLICE(OVERRIDE_FILE), .mode = 0600,
@@ -89,8 +127,7 @@ static int extract_files(struct new_project *x, struct slice override)
 
 	if (to->open(x->folder, msg) < 0)
 		return ERR_IO;
-	const bool is_whole = archive_reader_extract(x->reader, to, msg) == 0 &&
-			      to->add(&e, msg) == 0 && to->write(override, 0, msg) == 0;
+	const bool is_whole = to->add(&e, msg) == 0 && to->write(override, 0, msg) == 0;
 
 	return to->close(is_whole, msg) < 0 || !is_whole ? ERR_IO : 0;
 }
@@ -124,10 +161,11 @@ static int unpack_files(struct new_project *x)
 	struct buf text;
 
 	buf_init(&text, YAML_TEXT_MAX);
-	override_images(x, &text);
 	const bool is_unpacked = override_payloads(x, "secrets", &index->secrets, &text) == 0 &&
 				 override_payloads(x, "configs", &index->configs, &text) == 0 &&
-				 make_folder(x) == 0 && extract_files(x, buf_slice(&text)) == 0;
+				 make_folder(x) == 0 && extract_files(x) == 0 &&
+				 override_all_images(x, &text) == 0 &&
+				 write_override(x, buf_slice(&text)) == 0;
 
 	buf_done(&text);
 	return is_unpacked ? 0 : ERR_IO;
