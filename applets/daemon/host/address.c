@@ -1,5 +1,6 @@
 /* Implements address.h. */
 #include "applets/daemon/host/address.h"
+#include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -123,9 +124,54 @@ static struct ip routed_source(struct ip to)
 	return leads_there ? own : IP_ANY_V4;
 }
 
+static void list_host_routes(struct buf *routes)
+{
+	struct buf request;
+
+	buf_init(&request, 256);
+	buf_init(routes, LIST_BYTES_MAX);
+	fib_list(&request);
+	(void)netlink_list(NETLINK_LINKS, buf_slice(&request), routes, NULL);	/* or a part */
+	buf_done(&request);
+}
+
+/* A VPN's client leaves the default route as it is, and overrides it: OpenVPN by the two halves of
+ * all addresses, wg-quick by a table of its own. Returns the index of the default route's interface
+ * if the interface `used` does so; else 0. */
+static int find_overridden_interface(int used)
+{
+	struct netlink_message message;
+	struct fib_route route;
+	bool overrides = false;
+	struct buf routes;
+	int usual = 0, is_gone;
+
+	list_host_routes(&routes);
+	for (struct slice rest = buf_slice(&routes); netlink_next(&rest, &message);) {
+		if (fib_parse(&message, &route, &is_gone) < 0 || route.bits > 1)
+			continue;
+		if (route.bits > 0 || route.table != RT_TABLE_MAIN)
+			overrides |= route.index == used;
+		else if (!usual)	/* the lowest metric comes first */
+			usual = route.index;
+	}
+	buf_done(&routes);
+	return overrides && usual != used ? usual : 0;
+}
+
 static struct ip default_source(enum ip_family family)
 {
-	return lasting_source(family == IP_V4 ? ADDRESS_ANYWHERE : ADDRESS_ANYWHERE_V6);
+	const struct ip own = lasting_source(family == IP_V4 ? ADDRESS_ANYWHERE :
+							       ADDRESS_ANYWHERE_V6);
+	char name[IF_NAMESIZE];
+	struct link_address used;
+
+	if (family != IP_V4 || !find_by_address(own, &used) ||
+	    !if_indextoname((unsigned)find_overridden_interface(used.index), name))
+		return own;
+	const struct ip usual = address_of_interface(slice_of(name), IP_V4);
+
+	return ip_is_set(usual) ? usual : own;
 }
 
 /* Returns the name of the interface whose first address that is, or else the address as text. */
@@ -502,8 +548,8 @@ int address_follow(struct arena *a, struct manager_config *node, int has_waited)
 	else if (ip_is_set(to) && ip_family(to) == ip_family(old))
 		own = routed_source(to);
 	else
-		own = routed_source(ip_family(old) == IP_V4 ? ADDRESS_ANYWHERE :
-							      ADDRESS_ANYWHERE_V6);
+		own = ip_family(old) == IP_V4 ? default_source(IP_V4) :
+						routed_source(ADDRESS_ANYWHERE_V6);
 	if (!address_should_move(&(struct address_move){ old, own, to, state, has_waited }) ||
 	    !may_follow(node, own, has_waited))
 		return 0;
@@ -539,18 +585,14 @@ const char *address_other_pool(void)
 	static const char *const pools[] = { RARE_POOL, "10.176.0.0/12", "10.112.0.0/12",
 					     "10.48.0.0/12", "198.18.0.0/15" };
 	enum { POOLS = sizeof(pools) / sizeof(*pools) };
-	struct buf request, routes;
+	struct buf routes;
 	uint32_t subnet, i = 0;
 	uint8_t bits;
 
-	buf_init(&request, 256);
-	buf_init(&routes, LIST_BYTES_MAX);
-	fib_list(&request);
-	(void)netlink_list(NETLINK_LINKS, buf_slice(&request), &routes, NULL);	/* or a part */
+	list_host_routes(&routes);
 	while (i < POOLS && ipv4_parse_subnet(slice_of(pools[i]), &subnet, &bits) == 0 &&
 	       has_route_into(buf_slice(&routes), subnet, bits))
 		i++;
-	buf_done(&request);
 	buf_done(&routes);
 	return i == 0 || i == POOLS ? NULL : pools[i];
 }

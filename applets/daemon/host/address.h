@@ -9,6 +9,7 @@
  * lower case. A port needs the brackets. `::ffff:192.0.2.1` means 192.0.2.1.
  *
  * `init` takes the address of the default route as the node's main address, and prefers IPv4.
+ * Routes by which a VPN's client overrides the default route of IPv4 do not count.
  * `join` takes the family of the manager's address. For a host name, it uses the first address that
  * answers, and tries IPv4 first. A node never advertises a link-local, temporary or deprecated
  * address. It uses an address of 169.254.0.0/16 only if the user names it, or if the named
