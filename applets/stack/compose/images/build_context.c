@@ -1,7 +1,7 @@
-/* Streams a build's folder to the manager's engine as a tar archive (Engine API: ImageBuild). The
- * Dockerfile may lie elsewhere, so it goes under a name of its own, which an added line of
- * .dockerignore keeps out of the image. `cp` sends its files in the same way, but keeps
- * their owners, named pipes and hard links. */
+/* Streams a build's folder to the manager's engine as a tar archive (Engine API: ImageBuild). A
+ * Dockerfile that is not among the sent files goes under a name of its own, which an added line of
+ * .dockerignore keeps out of the image. `cp` sends its files in the same way, but keeps their
+ * owners, named pipes and hard links. */
 #include <string.h>
 
 #include "applets/lib/cli/stream.h"
@@ -19,7 +19,9 @@ struct packer {
 	struct project *project;
 	const char *folder;
 	const char *name; /* of the folder in the archive; NULL for a build */
-	struct slice dockerfile, ignore_text;
+	struct slice dockerfile;
+	const char *dockerfile_name; /* in the archive */
+	struct slice ignore_text; /* empty, unless the Dockerfile is added to the folder's files */
 	struct dockerignore rules;
 	struct strings stack; /* paths below the folder that are still to come; the last is next */
 	struct map linked; /* for `cp`: "DEVICE:INODE" -> the file's first name in the archive */
@@ -111,7 +113,7 @@ static int pack_next_entry(struct packer *x, struct buf *out, struct errmsg *msg
 	uint64_t size;
 
 	if ((is_ignored && !x->rules.has_exceptions) ||
-	    (!x->name && strcmp(below, IGNORE_NAME) == 0))
+	    (x->ignore_text.len && strcmp(below, IGNORE_NAME) == 0))
 		return 0;
 	err = x->project->edge->look(cli->arena, path, 0, &e, msg);
 	if (err == 0 && x->choose && !x->choose(x->context, below, &e))
@@ -163,7 +165,7 @@ static int give_context_piece(void *packer, struct buf *out, struct errmsg *msg)
 			return 1;
 		err = x->open ? pack_file_bytes(x, out, msg) : pack_next_entry(x, out, msg);
 	}
-	if (!x->name) {
+	if (x->ignore_text.len) {
 		put_text_entry(out, DOCKERFILE_NAME, x->dockerfile);
 		put_text_entry(out, IGNORE_NAME, x->ignore_text);
 	}
@@ -208,6 +210,27 @@ int build_context_read_dockerfile(struct cli *cli, const struct stack_build *b, 
 	return err;
 }
 
+/* Returns the name in the archive of a plain file that is sent with the folder; else NULL. */
+static const char *find_sent_name(const struct packer *x, const char *path)
+{
+	struct arena *a = x->project->cli->arena;
+	const size_t folder_len = strlen(x->folder);
+
+	if (strncmp(path, x->folder, folder_len) != 0 || path[folder_len] != '/')
+		return NULL;
+	const char *below = path + folder_len + 1;
+
+	/* The archive has a link, and not what lies behind it. */
+	for (const char *at = path; strlen(at) > folder_len; at = path_clean(a, at, SLICE(".."))) {
+		struct tar_entry e;
+
+		if (x->project->edge->look(a, at, 0, &e, NULL) < 0 ||
+		    e.kind != (at == path ? TAR_FILE : TAR_FOLDER))
+			return NULL;
+	}
+	return dockerignore_has(&x->rules, slice_of(below)) ? NULL : below;
+}
+
 static int read_build_files(struct packer *x, const struct stack_build *b, struct errmsg *msg)
 {
 	struct cli *cli = x->project->cli;
@@ -225,6 +248,10 @@ static int read_build_files(struct packer *x, const struct stack_build *b, struc
 	if (err < 0 && err != ERR_NOT_FOUND)
 		return err;
 	x->rules = dockerignore_parse(a, text);
+	x->dockerfile_name = b->dockerfile_text ? NULL : find_sent_name(x, path);
+	if (x->dockerfile_name)
+		return 0;
+	x->dockerfile_name = DOCKERFILE_NAME;
 	x->ignore_text = slice_of(arena_printf(a, "%.*s\n" DOCKERFILE_NAME "\n%s", SLICE_ARGS(text),
 					       err ? IGNORE_NAME "\n" : ""));
 	return 0;
@@ -322,7 +349,8 @@ int build_context_build(struct project *p, const struct stack_build *b, const ch
 		err = push_folder_names(&x, "", msg);
 	if (err < 0)
 		return err;
-	r.path = arena_printf(a, "/build?%s&dockerfile=" DOCKERFILE_NAME, query);
+	r.path = arena_printf(a, "/build?%s%s", query,
+			      cli_path(a, "&dockerfile=%s", x.dockerfile_name));
 	r.registry_config = logins_for_bases(p->cli, x.dockerfile);
 	upload_init(&upload);
 	err = engine_progress_post(p->cli, &r, &upload, quiet, msg);

@@ -29,29 +29,82 @@ struct dockerignore dockerignore_parse(struct arena *a, struct slice text)
 	return rules;
 }
 
-/* Returns the length of the pattern's first element that stands for one byte. */
+static bool is_continuation_byte(char c)
+{
+	return ((uint8_t)c & 0xc0) == 0x80;
+}
+
+/* Removes the first character of UTF-8 from a text that is not empty. Returns a number that sorts
+ * as the character does. */
+static uint32_t take_utf8_character(struct slice *text)
+{
+	uint32_t bytes = (uint8_t)text->data[0];
+	size_t n = 1;
+
+	while (n < text->len && n < sizeof(bytes) && is_continuation_byte(text->data[n]))
+		bytes = bytes << 8 | (uint8_t)text->data[n++];
+	*text = slice_skip(*text, n);
+	return bytes;
+}
+
+/* Returns the length of the pattern's first element that stands for one character. */
 static size_t element_length(const char *pattern)
 {
 	const char *end = *pattern == '[' && pattern[1] ? strchr(pattern + 2, ']') : NULL;
+	struct slice rest = slice_of(pattern + (*pattern == '\\' && pattern[1]));
 
-	return end ? (size_t)(end - pattern) + 1 : *pattern == '\\' && pattern[1] ? 2 : 1;
+	if (end)
+		return (size_t)(end - pattern) + 1;
+	(void)take_utf8_character(&rest); /* only its length counts */
+	return (size_t)(rest.data - pattern);
 }
 
-static int is_element_of(const char *element, size_t n, uint8_t c)
+/* members: what stands between [ and ]. */
+static bool is_in_class(struct slice members, uint32_t c)
 {
-	size_t first = n > 2 && element[1] == '^' ? 2 : 1;
-	int has = 0;
+	const bool is_negated = slice_has_prefix(members, "^");
+	bool has = false;
 
-	if (n <= 2)
-		return *element == '?' ? c != '/' : (uint8_t)element[n - 1] == c;
-	for (size_t i = first; i < n - 1; i++) {
-		uint8_t low = (uint8_t)element[i];
+	for (members = slice_skip(members, is_negated); members.len;) {
+		const uint32_t low = take_utf8_character(&members);
+		uint32_t high = low;
 
-		if (i + 2 < n - 1 && element[i + 1] == '-')
-			i += 2;
-		has |= low <= c && c <= (uint8_t)element[i];
+		if (members.len > 1 && members.data[0] == '-') {
+			members = slice_skip(members, 1);
+			high = take_utf8_character(&members);
+		}
+		has |= low <= c && c <= high;
 	}
-	return has != (first == 2);
+	return has != is_negated;
+}
+
+static bool is_element_of(struct slice element, uint32_t c)
+{
+	if (slice_is(element, "?"))
+		return c != '/';
+	if (element.data[0] == '[' && element.len > 2 && element.data[element.len - 1] == ']')
+		return is_in_class((struct slice){ element.data + 1, element.len - 2 }, c);
+	element = slice_skip(element, element.data[0] == '\\' && element.len > 1);
+	return take_utf8_character(&element) == c;
+}
+
+/* Moves each reached position over one character that matches. Returns true if any is left. */
+static bool pass_element(struct slice element, struct slice path, uint8_t *reached)
+{
+	bool is_alive = false;
+
+	for (size_t i = path.len + 1; i-- > 0;) {
+		struct slice rest = slice_skip(path, i);
+		const bool is_at_character =
+			reached[i] && rest.len && (i == 0 || !is_continuation_byte(rest.data[0]));
+
+		reached[i] = 0;
+		if (is_at_character && is_element_of(element, take_utf8_character(&rest))) {
+			reached[path.len - rest.len] = 1;
+			is_alive = true;
+		}
+	}
+	return is_alive;
 }
 
 /* Extends the reached positions over * or **, and returns the pattern's rest. */
@@ -88,13 +141,7 @@ static int is_matched_by(const char *pattern, struct slice path)
 			at = pass_stars(at, at == pattern, path, reached);
 			continue;
 		}
-		is_alive = 0;
-		for (size_t i = path.len; i > 0; i--) {
-			reached[i] =
-				reached[i - 1] && is_element_of(at, n, (uint8_t)path.data[i - 1]);
-			is_alive |= reached[i];
-		}
-		reached[0] = 0;
+		is_alive = pass_element((struct slice){ at, n }, path, reached);
 		at += n;
 	}
 	for (size_t i = 1; i <= path.len; i++)
