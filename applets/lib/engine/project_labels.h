@@ -40,7 +40,7 @@
 #define PROJECT_VERSION_LABEL PROJECT_LABELS "version"
 /* On a container: the config hashes of the services that it restarts with. */
 #define PROJECT_HASHES_LABEL "com.docker.compose.depends_on.hashes"
-/* Makers' scripts compare this with the oldest Compose that they support. */
+/* The value of PROJECT_VERSION_LABEL. It is in every spec, so a change would replace containers. */
 #define PROJECT_VERSION "5.5.0"
 
 /* Returns those of a service's labels that it passes on; borrowed. */

@@ -8,6 +8,10 @@
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/lib/model/version.h"
 
+/* The release of Compose whose files we read. Makers' scripts compare it with the oldest one that
+ * they support. */
+#define FOLLOWED_VERSION "5.8.1"
+
 enum counted_state { CREATED, EXITED, PAUSED, RESTARTING, RUNNING, WAITING, STATES };
 
 static enum counted_state counted_state_of(const struct task *t)
@@ -244,14 +248,14 @@ int compose_version_run(struct cli *cli)
 	const char *format = o->rows.format ? o->rows.format : "pretty";
 
 	if (o->is_short > 0)
-		cli_printf(cli, CLI_OUT, PROJECT_VERSION "\n");
+		cli_printf(cli, CLI_OUT, FOLLOWED_VERSION "\n");
 	else if (strcmp(format, "json") == 0)
 		cli_printf(cli, CLI_OUT,
-			   "{\"version\":\"v" PROJECT_VERSION "\",\"swarmbox\":\"%s\"}\n",
+			   "{\"version\":\"v" FOLLOWED_VERSION "\",\"swarmbox\":\"%s\"}\n",
 			   version_text);
 	else if (strcmp(format, "pretty") == 0)
 		cli_printf(cli, CLI_OUT,
-			   "Docker Compose version v" PROJECT_VERSION " (compatible: swarmbox)\n");
+			   "Docker Compose version v" FOLLOWED_VERSION " (compatible: swarmbox)\n");
 	else
 		return cli_usage(cli, "--format is pretty or json");
 	return 0;

@@ -48,6 +48,8 @@ static int load_build_paths(struct loader *l, const struct yaml *value, void *to
 	for (struct map_entry *e = map_first(&m); e; e = map_next(e)) {
 		const char *path = e->value, *text = arena_str(l->arena, e->key);
 
+		if (path && !*path && slice_is(value->key, "ssh"))
+			path = NULL; /* the agent's socket */
 		if (path && !strchr(path, ':'))
 			path = files_path(l, l->source->dir, slice_of(path));
 		load_string(l, to,
@@ -80,10 +82,21 @@ static int load_build_secret(struct loader *l, const struct yaml *item, struct s
 					 files_path(l, l->source->dir, file->text)));
 		return 0;
 	}
-	value = variable ? files_variable(l, arena_str(l->arena, variable->text)) : NULL;
-	if (!value)
-		return load_fail(l, item, "\"%.*s\" is no secret with a file or a set variable",
+	if (!variable)
+		return load_fail(l, item, "\"%.*s\" is no secret with a file or a variable",
 				 SLICE_SHOWN(slice_of(name)));
+	/* The running service does not use this variable. */
+	const struct variable_use **uses = l->uses;
+
+	l->uses = NULL;
+	value = payloads_variable(l, variable);
+	l->uses = uses;
+	if (!value) {
+		b->refusal =
+			arena_printf(l->arena, "the secret %.*s needs the variable %.*s: set it",
+				     SLICE_SHOWN(slice_of(name)), SLICE_SHOWN(variable->text));
+		return 0;
+	}
 	name = arena_printf(l->arena, "SWARMBOX_BUILD_SECRET_%u", (unsigned)b->secrets.count);
 	load_string(l, &b->secrets, arena_printf(l->arena, "id=%s,env=%s", id, name));
 	load_string(l, &b->variables, environment_join(l->arena, slice_of(name), slice_of(value)));

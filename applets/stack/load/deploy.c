@@ -161,11 +161,13 @@ int deploy_restart(struct loader *l, const struct yaml *value, int has_policy,
 		load_warn(l, value, "\"no\" means nothing in a stack, as with docker: to run a "
 			"task only once, set deploy.restart_policy.condition to none, or use "
 			LOAD_COMPOSE_UP);
-	if (value->text.len == 0 || slice_is(value->text, "no"))
+	if (value->text.len == 0 || slice_is(value->text, "no") ||
+	    (load_is_compose(l) && slice_is(value->text, "none")))
 		return 0;
 	*to = policy;
 	policy->condition = RESTART_ANY;
-	if (slice_is(value->text, "always") || slice_is(value->text, "unless-stopped"))
+	if (slice_is(value->text, "always") || slice_is(value->text, "unless-stopped") ||
+	    (load_is_compose(l) && slice_is(value->text, "any")))
 		return 0;
 	policy->condition = RESTART_ON_FAILURE;
 	if (!slice_is(name, "on-failure"))
@@ -315,4 +317,28 @@ int deploy_load(struct loader *l, const struct yaml *value, void *to)
 	int err = load_map(l, value, deploy_keys, to);
 
 	return err == 0 ? read_deploy_mode(l, to) : err;
+}
+
+void deploy_complete_restart(const struct yaml *service, const struct restart_policy *of_restart,
+			     struct restart_policy *policy)
+{
+	const struct yaml *given = yaml_get(yaml_get(service, "deploy"), "restart_policy");
+
+	if (!yaml_get(given, "condition"))
+		policy->condition = of_restart ? of_restart->condition : RESTART_NONE;
+	if (!yaml_get(given, "max_attempts") && of_restart &&
+	    of_restart->condition == policy->condition)
+		policy->max_attempts = of_restart->max_attempts;
+}
+
+bool deploy_restarts_always(const struct yaml *service)
+{
+	const struct yaml *policy = yaml_get(yaml_get(service, "deploy"), "restart_policy");
+	const struct yaml *condition = yaml_get(policy, "condition");
+	const struct yaml *restart = yaml_get(service, "restart");
+
+	/* The swarm's "any" says nothing about a stop by hand. */
+	if (condition && !slice_is(condition->text, "any"))
+		return slice_is(condition->text, "always");
+	return restart && (slice_is(restart->text, "always") || slice_is(restart->text, "any"));
 }

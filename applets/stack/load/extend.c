@@ -298,7 +298,10 @@ static void end_project(struct loader *l, struct includer *f)
 		merge_remove_tags(f->project);
 		add_build_contexts(l, f->project, f->folder);
 	}
-	merge_into(l, &f->all, f->project);
+	if (f->all && f->project)
+		merge_below(l, f->all, f->project);
+	else if (f->project)
+		f->all = f->project;
 	restore_variables(l, f);
 	f->project = NULL;
 	f->item = f->item->next;

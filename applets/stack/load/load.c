@@ -1,5 +1,6 @@
 /* Implements load.h: makes one tree of all files, and loads its sections. */
 #include <string.h>
+#include "applets/stack/load/empty_values.h"
 #include "applets/stack/load/job_keys.h"
 #include "applets/stack/load/job_tree.h"
 #include "applets/stack/load/private.h"
@@ -59,6 +60,8 @@ static void drop_profiles(struct loader *l, struct yaml *services)
 
 	map_init(&active);
 	map_init(&all);
+	if (!rest.len)		/* so `profiles: ["", full]` means "on by default" */
+		map_set(&active, SLICE(""), l);
 	while (rest.len)
 		map_set(&active, slice_trim(slice_cut(&rest, ',')), l);
 	for (uint32_t i = 0; i < l->source->named.count; i++)
@@ -174,10 +177,13 @@ static int read_all_files(struct loader *l, struct yaml **root)
 			merge_typed_options(l, *root, later);
 	}
 	l->file = source->file;
-	if (err == 0 && load_is_compose(l))
+	if (err == 0 && load_is_compose(l)) {
+		merge_remove_tags(*root);
+		empty_values_remove(l, *root);
 		merge_finish(*root);
-	else if (err == 0)
+	} else if (err == 0) {
 		err = extend_files(l, root);
+	}
 	if (err == 0)
 		err = job_keys_check(l, *root);
 	if (err < 0)

@@ -4,9 +4,8 @@
  * other dialect, as Compose (compose-spec/compose-go). Errors have line numbers. Tables define how
  * to handle each key of each mapping.
  *
- * `compose up` gives a container the same settings as Docker's Compose does, except for the keys
- * that cause a warning. It accepts a few files that Compose refuses, such as `labels: null`.
- * `bind.selinux` and the `:ro` of `volumes_from` also apply where Compose drops them.
+ * `compose up` gives a container the same settings as Docker's Compose 5.8 does, except for the keys
+ * that cause a warning and the differences in the manual.
  *
  * A key that restricts is applied or refused (lib/flags/key_class.h).
  *
@@ -105,6 +104,7 @@ struct stack_build {
 	struct strings tags, cache_from, cache_to;
 	struct strings secrets;	/* as docker's --secret takes them */
 	struct strings variables;	/* "NAME=value": what these secrets read */
+	const char *refusal;	/* an error that counts only if the image is built; or NULL */
 	struct strings platforms, uncached_stages, entitlements;
 	struct list ulimits;	/* struct ulimit */
 	const char *provenance, *sbom;

@@ -5,10 +5,12 @@
  * healthcheck.test differs: docker appends the list, and the result is not a command.
  *
  * Compose's rules (compose-spec/compose-go, the package override) differ: a null changes nothing,
- * networks and volumes merge, and merge_finish leaves the last of equal items.
+ * networks and volumes merge, a list gains no item that it has, and merge_finish leaves the last of
+ * the items with one identity.
  */
 #include <string.h>
 
+#include "applets/lib/cli/words.h"
 #include "applets/stack/load/job_tree.h"
 #include "applets/stack/load/private.h"
 
@@ -43,8 +45,13 @@ static const struct rule {
 	{ "args", MERGE_PAIRS, NULL }, { "additional_contexts", MERGE_PAIRS, NULL },
 	{ "networks", MERGE_PAIRS, NULL }, { "depends_on", MERGE_DEPENDENCIES, NULL },
 	{ "build", MERGE_BUILD, NULL }, { "config", MERGE_SUBNETS, "subnet" },
+	{ "ssh", MERGE_PAIRS, NULL },
 	{ NULL, MERGE_NORMAL, NULL },
 };
+
+/* Compose's lists whose items replace earlier ones: see put_identity. */
+#define LISTS_WITH_IDENTITY "aliases cap_add cap_drop configs devices dns dns_opt dns_search " \
+	"env_file expose extra_hosts link_local_ips links ports profiles secrets tags tmpfs volumes"
 
 /* A map of the first file, and what a later file has for it. */
 struct level {
@@ -240,6 +247,59 @@ static struct yaml *find_last_member(const struct yaml *map, struct slice key)
 	return last;
 }
 
+/* Compares two nodes without their children. */
+static bool is_same_node(const struct yaml *a, const struct yaml *b)
+{
+	if (!b || a->type != b->type)
+		return false;
+	if (a->type != YAML_SCALAR)
+		return a->count == b->count;
+	return yaml_is_null(a) == yaml_is_null(b) && slice_equal(a->text, b->text);
+}
+
+/* The order of a mapping's keys does not matter. */
+static bool is_same_tree(const struct yaml *a, const struct yaml *b)
+{
+	struct {
+		const struct yaml *next;	/* the next child in a */
+		const struct yaml *other;	/* its parent's counterpart in b */
+		const struct yaml *item;	/* in a list: its own counterpart */
+	} levels[YAML_DEPTH_MAX + 2];
+	unsigned depth = 0;
+
+	while (is_same_node(a, b)) {
+		levels[depth].next = a->first;
+		levels[depth].other = b;
+		levels[depth++].item = b->first;
+		while (depth && !levels[depth - 1].next)
+			depth--;
+		if (!depth)
+			return true;
+		auto level = &levels[depth - 1];
+
+		a = level->next;
+		b = level->other->type == YAML_MAP ? find_last_member(level->other, a->key) :
+						     level->item;
+		level->next = a->next;
+		level->item = level->item ? level->item->next : NULL;
+	}
+	return false;
+}
+
+/* Appends the items that the list lacks. So a file that arrives twice adds nothing. */
+static void merge_new_items(struct yaml *to, struct yaml *from)
+{
+	for (struct yaml *item = from->first, *next; item; item = next) {
+		const struct yaml *same = to->first;
+
+		next = item->next;
+		while (same && !is_same_tree(same, item))
+			same = same->next;
+		if (!same)
+			append_node(to, item);
+	}
+}
+
 /* The later file's items replace the list, and inherit the keys of an item with their subnet. */
 static void merge_subnets(struct yaml *to, const struct yaml *from, const char *member)
 {
@@ -303,6 +363,8 @@ static int merge_value(struct loader *l, struct yaml *to, struct yaml *from, int
 		return 1;
 	else if (rule->merging == MERGE_SUBNETS)
 		merge_subnets(to, from, rule->member);
+	else if (load_is_compose(l) && !words_have(LISTS_WITH_IDENTITY, from->key))
+		merge_new_items(to, from);
 	else
 		merge_items(to, from, rule->member ? rule->member : "");
 	return 0;
@@ -367,6 +429,29 @@ void merge_files(struct loader *l, struct yaml *to, struct yaml *from)
 	}
 }
 
+/* Exchanges the entries that have the same name in both sections. earlier may be NULL. */
+static void swap_namesakes(const struct yaml *earlier, const struct yaml *later)
+{
+	if (!earlier || later->type != YAML_MAP)
+		return;
+	for (struct yaml *entry = later->first; entry; entry = entry->next) {
+		struct yaml *namesake = find_last_member(earlier, entry->key);
+		const struct yaml own = *entry;
+
+		if (!namesake)
+			continue;
+		replace_node(entry, namesake);
+		replace_node(namesake, &own);
+	}
+}
+
+void merge_below(struct loader *l, struct yaml *to, struct yaml *from)
+{
+	for (const struct yaml *section = from->first; section; section = section->next)
+		swap_namesakes(find_last_member(to, section->key), section);
+	merge_files(l, to, from);
+}
+
 /* ---- Compose's last step ------------------------------------------------------- */
 
 void merge_remove_tags(struct yaml *root)
@@ -402,6 +487,10 @@ static void put_identity(const struct yaml *list, const struct yaml *item, struc
 
 	if (slice_is(list->key, "volumes") || slice_is(list->key, "devices"))
 		text = item_identity(item, "target");
+	if (slice_is(list->key, "dns_opt"))
+		text.len = slice_find(text, '=');
+	if (slice_is(list->key, "tmpfs"))
+		text.len = slice_find(text, ':');
 	if (slice_is(list->key, "env_file"))
 		text = item->type == YAML_MAP ? item_identity(item, "path") : item->text;
 	if (slice_has_prefix(text, folder))
@@ -441,32 +530,23 @@ static void remove_repeats(struct yaml *list)
 	map_done(&seen);
 }
 
-/* An unset variable gives an empty name of a DNS server, which Compose drops. */
-static void remove_empty_servers(struct yaml *service)
+/* map may be NULL. */
+static void remove_all_repeats(const struct yaml *map)
 {
-	struct yaml *dns = yaml_get(service, "dns");
-
-	for (const struct yaml *item = dns ? dns->first : NULL, *next; item; item = next) {
-		next = item->next;
-		if (item->type == YAML_SCALAR && !item->text.len)
-			merge_remove(dns, item);
-	}
-	if (dns && dns->type == YAML_SCALAR && !dns->plain && !dns->text.len)
-		merge_remove(service, dns);
+	for (struct yaml *child = map ? map->first : NULL; child; child = child->next)
+		if (words_have(LISTS_WITH_IDENTITY, child->key))
+			remove_repeats(child);
 }
 
 void merge_finish(struct yaml *root)
 {
-	static const char *const lists[] = {
-		"cap_add", "cap_drop", "configs", "devices", "dns", "dns_opt", "dns_search",
-		"env_file", "expose", "extra_hosts", "links", "ports", "profiles", "secrets",
-		"tmpfs", "volumes",
-	};
-
 	merge_remove_tags(root);
 	for (struct yaml *s = NULL; job_tree_next(root, &s);) {
-		remove_empty_servers(s);
-		for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
-			remove_repeats(yaml_get(s, lists[i]));
+		const struct yaml *networks = yaml_get(s, "networks");
+
+		remove_all_repeats(s);
+		remove_all_repeats(yaml_get(s, "build"));
+		for (const struct yaml *n = networks ? networks->first : NULL; n; n = n->next)
+			remove_all_repeats(n);
 	}
 }

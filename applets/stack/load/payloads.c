@@ -41,6 +41,17 @@ static const struct key payload_keys[] = {
 	{ NULL },
 };
 
+const char *payloads_variable(struct loader *l, const struct yaml *name)
+{
+	const char *value = files_variable(l, arena_str(l->arena, name->text));
+
+	if (value)
+		return value;
+	/* See keep_payload_variables. */
+	return map_get(&l->variables, slice_of(arena_printf(l->arena, "%s=%.*s", name->file,
+							    SLICE_ARGS(name->text))));
+}
+
 /* Reads the data from its one source, as base64. */
 static int read_payload(struct loader *l, const struct yaml *node, enum payload_kind kind,
 			const struct payload_draft *d, const char **data)
@@ -52,10 +63,7 @@ static int read_payload(struct loader *l, const struct yaml *node, enum payload_
 
 	if (d->environment) {
 		from = d->environment;
-		inline_text = files_variable(l, d->environment);
-		if (!inline_text)	/* see keep_payload_variables */
-			inline_text = map_get(&l->variables, slice_of(arena_printf(l->arena,
-				"%s=%s", yaml_get(node, "environment")->file, from)));
+		inline_text = payloads_variable(l, yaml_get(node, "environment"));
 		if (!inline_text)
 			return load_fail(l, node, "the environment has no variable %s", from);
 	}

@@ -96,7 +96,12 @@ static int load_short_port(struct loader *l, const struct yaml *item, struct lis
 
 static int load_protocol(struct loader *l, const struct yaml *value, void *to)
 {
-	return value_choice(l, value, ports_protocols, to);
+	struct yaml known = *value;
+
+	for (int i = 0; ports_protocols[i] && load_is_compose(l); i++)
+		if (slice_is_nocase(value->text, ports_protocols[i]))
+			known.text = slice_of(ports_protocols[i]);
+	return value_choice(l, &known, ports_protocols, to);
 }
 
 static int load_mode(struct loader *l, const struct yaml *value, void *to)
@@ -128,7 +133,8 @@ static int load_published(struct loader *l, const struct yaml *value, void *to)
 
 static int load_host_ip(struct loader *l, const struct yaml *value, void *to)
 {
-	if (value->type != YAML_SCALAR)
+	/* An unset variable must not open the port at all addresses. */
+	if (value->type != YAML_SCALAR || !value->text.len)
 		return load_fail(l, value, "must be an IP address");
 	if (ports_parse_address(l->arena, value->text, to, l->msg) < 0)
 		return load_placed(l, ERR_INVALID, value);

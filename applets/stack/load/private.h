@@ -277,6 +277,8 @@ int extend_services(struct loader *l, struct yaml *root);
 
 /* Merges the tree of a later file into that of the first one, as docker does; both are maps. */
 void merge_files(struct loader *l, struct yaml *to, struct yaml *from);
+/* The same, but where both define a service or resource, the first one wins. */
+void merge_below(struct loader *l, struct yaml *to, struct yaml *from);
 /* For Compose's dialect: removes what is left of `!reset`, and the items of a service's lists that
  * a later item replaces. */
 void merge_finish(struct yaml *root);
@@ -365,6 +367,8 @@ int configs_load(struct loader *l, const struct yaml *node);
 /* Appends a service's secrets or configs (NULL: none) to its container. */
 int payloads_attach(struct loader *l, const struct yaml *node, enum payload_kind kind,
 		    struct container_spec *c, struct stack_service *details);
+/* Returns the value of the variable that a secret's or config's `environment` names, or NULL. */
+const char *payloads_variable(struct loader *l, const struct yaml *name);
 /* Copies all secrets and configs of the top level to l->stack. */
 void payloads_finish(struct loader *l);
 
@@ -404,4 +408,9 @@ int deploy_load(struct loader *l, const struct yaml *value, void *to);	/* struct
  * has_policy: the service has that too. */
 int deploy_restart(struct loader *l, const struct yaml *value, int has_policy,
 		   struct restart_policy **to);
+/* Returns true if a container that was stopped by hand returns with its engine. */
+bool deploy_restarts_always(const struct yaml *service);
+/* In Compose, `restart` gives what deploy.restart_policy omits. of_restart: from deploy_restart. */
+void deploy_complete_restart(const struct yaml *service, const struct restart_policy *of_restart,
+			     struct restart_policy *policy);
 #endif

@@ -5,6 +5,7 @@
 #include "applets/lib/flags/profile.h"
 #include "applets/lib/flags/run_keys.h"
 #include "applets/stack/load/private.h"
+#include "base/timefmt.h"
 
 int run_keys_add(struct loader *l, const struct yaml *at, enum run_id id, const char *value)
 {
@@ -106,6 +107,14 @@ static int load_run_pairs(struct loader *l, const struct yaml *value, enum run_i
 	return err;
 }
 
+/* Returns true if a label may keep the file's spelling, such as 64m, for that many bytes. */
+static bool is_plain_size(struct slice text, int64_t bytes)
+{
+	int64_t parsed;
+
+	return size_parse(text, &parsed) == 0 && parsed == bytes;
+}
+
 static int load_run_scalar(struct loader *l, const struct yaml *value, enum run_id id)
 {
 	enum run_kind kind = run_options[id].kind;
@@ -119,9 +128,9 @@ static int load_run_scalar(struct loader *l, const struct yaml *value, enum run_
 	} else if (kind == RUN_AS_NUMBER || kind == RUN_AS_SIZE) {
 		err = (kind == RUN_AS_SIZE ? value_size : value_integer)(l, value, &number);
 		if (number)
-			text = kind == RUN_AS_SIZE ?
-				       value->text.data :
-				       arena_printf(l->arena, "%lld", (long long)number);
+			text = arena_printf(l->arena, "%lld", (long long)number);
+		if (number && kind == RUN_AS_SIZE && is_plain_size(value->text, number))
+			text = value->text.data;
 	} else {
 		err = id == RUN_PID && yaml_is_null(value) ? 0 :
 							     value_text(l, value, (void *)&text);

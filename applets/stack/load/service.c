@@ -471,7 +471,8 @@ static int forbids_restarts(const struct draft *d)
 {
 	if (d->deploy.restart_policy)
 		return d->deploy.restart_policy->condition == RESTART_NONE;
-	return d->restart && slice_is(d->restart->text, "no");
+	return d->restart &&
+	       (slice_is(d->restart->text, "no") || slice_is(d->restart->text, "none"));
 }
 
 /* Moves the options of model/run.h, and the limits of swap, into the spec. */
@@ -546,7 +547,7 @@ static int finish_for_compose(struct loader *l, const struct yaml *node, struct 
 		return errmsg_prefix(l->msg, ERR_INVALID, "DOCKER_DEFAULT_PLATFORM");
 	if (d->details.build && l->run[RUN_PLATFORM].count)
 		d->details.build->platform = l->run[RUN_PLATFORM].items[0];
-	d->details.restarts_always = d->restart && slice_is(d->restart->text, "always");
+	d->details.restarts_always = deploy_restarts_always(node);
 	for (uint32_t i = 0; i < d->details.hooks.at[HOOK_PRE_START].count; i++) {
 		struct hook *h = LIST_AT(&d->details.hooks.at[HOOK_PRE_START], struct hook, i);
 
@@ -595,6 +596,9 @@ static int load_service(struct loader *l, const struct yaml *node)
 		err = deploy_restart(l, d->restart, d->deploy.restart_policy != NULL,
 				     &spec->task_template.restart_policy);
 		load_leave(l);
+		if (d->deploy.restart_policy && d->restart->text.len && load_is_compose(l))
+			deploy_complete_restart(node, spec->task_template.restart_policy,
+						d->deploy.restart_policy);
 	}
 	if (err == 0)
 		err = check_endpoint_mode(l, node, d);

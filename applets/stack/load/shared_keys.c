@@ -57,6 +57,23 @@ static int add_host(struct loader *l, const struct yaml *at, struct slice text, 
 	return load_spend(l, at, text.len);
 }
 
+/* In Compose, an item may have several addresses, as in NAME=ADDRESS,ADDRESS. */
+static int add_listed_hosts(struct loader *l, const struct yaml *item, struct strings *out)
+{
+	struct slice rest = item->text;
+	int err = 0;
+
+	if (!load_is_compose(l) || slice_find(rest, ',') == rest.len)
+		return add_host(l, item, rest, out);
+	const struct slice name = slice_cut(&rest, slice_find(rest, '=') < rest.len ? '=' : ':');
+
+	do
+		err = add_host(l, item,
+			slice_of(environment_join(l->arena, name, slice_cut(&rest, ','))), out);
+	while (err == 0 && rest.data);
+	return err;
+}
+
 /* A name in a mapping has an address, or a list of addresses. */
 static int add_named_hosts(struct loader *l, const struct yaml *node, struct strings *out)
 {
@@ -90,7 +107,7 @@ int services_load_hosts(struct loader *l, const struct yaml *node, void *to)
 	for (const struct yaml *item = node->first; item && err == 0; item = item->next) {
 		if (item->type != YAML_SCALAR)
 			return load_fail(l, item, "must be NAME:ADDRESS");
-		err = add_host(l, item, item->text, out);
+		err = add_listed_hosts(l, item, out);
 	}
 	return err;
 }

@@ -1,7 +1,9 @@
 /* Loads single values of a compose file. The text counts, not YAML's type: 5 and "5" are the same
  * number, so a variable can replace either. */
+#include <stdckdint.h>
 #include <string.h>
 
+#include "applets/stack/load/command_words.h"
 #include "applets/stack/load/private.h"
 #include "applets/lib/cli/words.h"
 #include "base/ascii.h"
@@ -47,6 +49,15 @@ int value_bool(struct loader *l, const struct yaml *value, void *to)
 
 	if (read_scalar(l, value, "true or false", &s) < 0)
 		return ERR_INVALID;
+	if (load_is_compose(l)) {
+		char *word = arena_str(l->arena, s);
+
+		for (char *c = word; *c; c++)
+			*c = ascii_lower(*c);
+		plain.text = slice_of(word);
+		if (words_have("y n", plain.text))
+			plain.text = *word == 'y' ? SLICE("yes") : SLICE("no");
+	}
 	plain.plain = 1;
 	return yaml_to_bool(&plain, to) < 0 ? refuse_scalar(l, value, "true or false") : 0;
 }
@@ -92,10 +103,76 @@ static int parse_yaml_integer(struct slice s, int64_t *to)
 	return s.len ? 0 : ERR_INVALID;
 }
 
-/* A quoted number and the value of a variable are decimal. */
-static int parse_integer_of(const struct yaml *value, int64_t *to)
+/* Rewrites a number for Compose's dialect without its exponent, and with at most nine digits after
+ * the point and no zero at their end: 2.5e3k becomes 2500k. Returns any other text as it is. */
+static struct slice positional_number(struct loader *l, struct slice text)
 {
-	return value->plain ? parse_yaml_integer(value->text, to) : slice_to_i64(value->text, to);
+	enum { SHIFT_MAX = 30, FRACTION_DIGITS = 9 };
+	static const char digits[] = "0123456789";
+	const char *whole = arena_str(l->arena, text);
+	const int whole_len = (int)strspn(whole, digits);
+	const char *fraction = whole + whole_len + (whole[whole_len] == '.');
+	const int fraction_len = (int)strspn(fraction, digits);
+	const char *unit = fraction + fraction_len;
+	int64_t shift = 0;
+
+	if (!load_is_compose(l) || whole_len + fraction_len == 0 || text.len > SHIFT_MAX)
+		return text;
+	if (ascii_lower(*unit) == 'e') {
+		const char *power = unit + 1 + (unit[1] == '+');
+
+		unit = power + (*power == '-');
+		unit += strspn(unit, digits);
+		if (slice_to_i64((struct slice){ power, (size_t)(unit - power) }, &shift) < 0 ||
+		    shift < -SHIFT_MAX || shift > SHIFT_MAX)
+			return text;
+	}
+	const char *padded = arena_printf(l->arena, "%0*d%.*s%.*s%0*d", SHIFT_MAX + 1, 0, whole_len,
+		whole, fraction_len, fraction, SHIFT_MAX + FRACTION_DIGITS, 0);
+	const char *point = padded + SHIFT_MAX + 1 + whole_len + shift;
+	int kept = FRACTION_DIGITS;
+
+	while (padded + 1 < point && *padded == '0')
+		padded++;
+	while (kept && point[kept - 1] == '0')
+		kept--;
+	return slice_of(arena_printf(l->arena, "%.*s%s%.*s%s", (int)(point - padded), padded,
+				     kept ? "." : "", kept, point, unit));
+}
+
+/* A quoted number and the value of a variable are decimal. */
+static int parse_integer_of(struct loader *l, const struct yaml *value, int64_t *to)
+{
+	if (!value->plain)
+		return slice_to_i64(value->text, to);
+	if (parse_yaml_integer(value->text, to) == 0)
+		return 0;
+	return slice_to_i64(positional_number(l, value->text), to);
+}
+
+/* Parses a duration that may begin with weeks and days, as in 1w2d12h. */
+static int parse_long_duration(struct loader *l, struct slice text, int64_t *to)
+{
+	static const struct {
+		char letter;
+		int hours;
+	} units[] = { { 'w', 7 * 24 }, { 'd', 24 } };
+	int64_t sum = 0, part;
+
+	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
+		if (slice_find(text, units[i].letter) == text.len)
+			continue;
+		const struct slice count = slice_cut(&text, units[i].letter);
+		const char *hours = arena_printf(l->arena, "%.*sh", SLICE_SHOWN(count));
+
+		if (strspn(hours, "0123456789.") != count.len ||
+		    duration_parse(slice_of(hours), &part) < 0 ||
+		    ckd_mul(&part, part, units[i].hours) || ckd_add(&sum, sum, part))
+			return ERR_INVALID;
+		if (!text.len)
+			text = SLICE("0");
+	}
+	return duration_parse(text, &part) < 0 || ckd_add(to, sum, part) ? ERR_INVALID : 0;
 }
 
 int value_count(struct loader *l, const struct yaml *value, void *to)
@@ -105,7 +182,7 @@ int value_count(struct loader *l, const struct yaml *value, void *to)
 
 	if (read_scalar(l, value, "a number", &s) < 0)
 		return ERR_INVALID;
-	return parse_integer_of(value, n) < 0 || *n < 0 ?
+	return parse_integer_of(l, value, n) < 0 || *n < 0 ?
 		refuse_scalar(l, value, "a number, 0 or more") : 0;
 }
 
@@ -123,7 +200,7 @@ int value_integer(struct loader *l, const struct yaml *value, void *to)
 
 	if (read_scalar(l, value, "a number", &s) < 0)
 		return ERR_INVALID;
-	return parse_integer_of(value, to) < 0 ? refuse_scalar(l, value, "a number") : 0;
+	return parse_integer_of(l, value, to) < 0 ? refuse_scalar(l, value, "a number") : 0;
 }
 
 int value_duration(struct loader *l, const struct yaml *value, void *to)
@@ -132,7 +209,9 @@ int value_duration(struct loader *l, const struct yaml *value, void *to)
 
 	if (read_scalar(l, value, "a duration such as 1m30s", &s) < 0)
 		return ERR_INVALID;
-	return duration_parse(s, to) < 0 ? refuse_scalar(l, value, "a duration such as 1m30s") : 0;
+	if ((load_is_compose(l) ? parse_long_duration(l, s, to) : duration_parse(s, to)) < 0)
+		return refuse_scalar(l, value, "a duration such as 1m30s");
+	return 0;
 }
 
 int value_duration_opt(struct loader *l, const struct yaml *value, void *to)
@@ -149,7 +228,12 @@ int value_size(struct loader *l, const struct yaml *value, void *to)
 
 	if (read_scalar(l, value, "a size such as 64M", &s) < 0)
 		return ERR_INVALID;
-	return size_parse(s, to) < 0 ? refuse_scalar(l, value, "a size such as 64M") : 0;
+	if (load_is_compose(l) && value->plain && !slice_has_prefix(s, "-") &&
+	    parse_yaml_integer(s, to) == 0)
+		return 0;
+	if (size_parse(positional_number(l, s), to) < 0)
+		return refuse_scalar(l, value, "a size such as 64M");
+	return 0;
 }
 
 int value_nano(struct loader *l, const struct yaml *value, void *to)
@@ -159,7 +243,7 @@ int value_nano(struct loader *l, const struct yaml *value, void *to)
 
 	if (read_scalar(l, value, "a number such as 0.5", &s) < 0)
 		return ERR_INVALID;
-	if (slice_to_fixed(s, 9, nano) < 0 || *nano < 0)
+	if (slice_to_fixed(positional_number(l, s), 9, nano) < 0 || *nano < 0)
 		return refuse_scalar(l, value, "a number such as 0.5, with at most 9 digits after "
 				     "the point");
 	return 0;
@@ -167,9 +251,13 @@ int value_nano(struct loader *l, const struct yaml *value, void *to)
 
 int value_mode(struct loader *l, const struct yaml *at, void *to)
 {
+	struct slice text = at->text;
 	int64_t *mode = to;
 
-	return parse_yaml_integer(at->text, mode) < 0 || *mode < 0 || *mode > 07777 ?
+	/* In Compose, a quoted mode and the value of a variable are octal. */
+	if (load_is_compose(l) && !at->plain && !(text.len > 1 && ascii_is_letter(text.data[1])))
+		text = slice_of(arena_printf(l->arena, "0o%.*s", SLICE_SHOWN(text)));
+	return parse_yaml_integer(text, mode) < 0 || *mode < 0 || *mode > 07777 ?
 		refuse_scalar(l, at, "a mode such as 0440") : 0;
 }
 
@@ -222,6 +310,20 @@ int value_string_or_list(struct loader *l, const struct yaml *value, void *to)
 	return err;
 }
 
+static int split_compose_command(struct loader *l, const struct yaml *value, struct strings *to)
+{
+	struct command_words command;
+	const int err = command_words_split(l->arena, value->text, &command, l->msg);
+
+	if (err < 0)
+		return load_placed(l, err, value);
+	if (command.dropped.len)
+		load_warn(l, value, "the command ends before its first %c, as in Compose, because no "
+			  "shell runs it: write it as sh -c '...'", command.dropped.data[0]);
+	*to = command.words;
+	return 0;
+}
+
 int value_command(struct loader *l, const struct yaml *value, void *to)
 {
 	const char *text = NULL;
@@ -234,6 +336,8 @@ int value_command(struct loader *l, const struct yaml *value, void *to)
 	err = value_text(l, value, (void *)&text);
 	if (err < 0)
 		return err;
+	if (load_is_compose(l))
+		return split_compose_command(l, value, to);
 	err = words_split(l->arena, slice_of(text), to, l->msg);
 	return err < 0 ? load_placed(l, err, value) : 0;
 }
@@ -313,6 +417,8 @@ static int put_member(struct loader *l, const struct yaml *child, struct map *m)
 		load_warn(l, child, "\"%.*s\": %.*s is kept as it is written; docker's client "
 			"would change the number: write it in quotes",
 			SLICE_SHOWN(child->key), SLICE_SHOWN(value));
+	if (load_is_compose(l) && child->plain && words_have("True TRUE False FALSE", value))
+		value = value.data[0] == 'T' ? SLICE("true") : SLICE("false");
 	if (yaml_is_null(child))
 		value = (struct slice){ NULL, 0 };
 	else if (!value.data)

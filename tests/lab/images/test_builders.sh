@@ -92,12 +92,20 @@ sent=$(wire_bytes 2 tx)
 check "a context shows its bytes" has '^Sent [0-9.]+[kM]B$' laptop 2 build --builder manager
 check "  is compressed" test $(($(wire_bytes 2 tx) - sent)) -lt $(($(wc -c <numbers) / 2))
 check "  and arrives" gives "$(md5sum <numbers)" true
+printf '?.txt\nnumbers\ndockerfile\n*.yaml\n' >.dockerignore && touch é.txt ab.txt
+printf 'FROM lab/box\nCOPY . /site\nRUN (ls /site; cat /site/.dockerignore) >/result\n' >Dockerfile
+check "the manager gets the files as they are, and ? is a character" \
+	gives "$(printf 'Dockerfile\nab.txt\n'; cat .dockerignore)" build --builder manager
+rm .dockerignore ./*.txt
 printf 'numbers\n*.yaml\n*ockerfile*\n' >Dockerfile.dockerignore && touch page
 printf 'FROM lab/box\nCOPY . /site\nRUN ls /site >/result\n' >Dockerfile
 check "no rule for the context is ignored" fails 'without buildx ignores .*Dockerfile.dockerignore' classic build --builder docker
 check "  so the manager builds" gives page classic build
 echo '{services: {web: {build: {context: ., secrets: [s]}}}, secrets: {s: {file: Dockerfile}}}' >compose.yaml
 check "a secret needs BuildKit" needs_buildkit secrets classic build
+echo '{services: {web: {build: {context: ., secrets: [s]}}}, secrets: {s: {environment: TOKEN}}}' >compose.yaml
+check "only a build needs its secret's variable" laptop 2 config -q
+check "  and names it" fails 'the secret s needs the variable TOKEN' build
 printf 'FROM lab/box\nRUN echo fetched >/result\n' >Dockerfile && tar -cf context.tar Dockerfile
 check "a server has a context" d 2 run -d --network host -v "$PWD:/www" lab/box httpd -f -p 127.0.0.1:8099 -h /www
 echo 'services: {web: {build: {context: "http://127.0.0.1:8099/context.tar", network: none}}}' >compose.yaml

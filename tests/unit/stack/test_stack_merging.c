@@ -14,7 +14,8 @@
 #define SUBNET(keys) "networks: {default: {ipam: {config: [{" keys "}]}}}\n"
 #define CHAIN	     "services: {b: {extends: a, dns: [b]}, a: {image: i, dns: [a]}}"
 
-/* files: each as |PATH=TEXT, in /p. A result that begins with ! must be absent. */
+/* files: each as |PATH=TEXT, in /p. A result that begins with ! must be absent, and one that begins
+ * with ? is a part of the error. */
 struct project_case {
 	const char *files, *result;
 };
@@ -37,6 +38,8 @@ static const char *get_case_variable(void *context, const char *name)
 	if (strcmp(name, "DOCKER_DEFAULT_PLATFORM") == 0 &&
 	    slice_is(text_of_file(c->files, name), "linux/riscv64"))
 		return "linux/riscv64";
+	if (strcmp(name, "COMPOSE_PROFILES") == 0 && slice_is(text_of_file(c->files, name), "x"))
+		return "x";
 	return strcmp(name, "HOME") == 0 ? "/p/home" : NULL;
 }
 
@@ -64,11 +67,16 @@ static void describe_details(const struct stack_service *d, struct buf *out)
 	for (uint32_t i = 0; i < d->binds.count; i++)
 		if (LIST_AT(&d->binds, struct stack_bind, i)->may_create)
 			buf_add_str(out, " creates a folder;");
+	if (d->restarts_always)
+		buf_add_str(out, " returns;");
 	if (d->pull == PULL_ALWAYS)
 		buf_add_str(out, " pulls;");
+	buf_printf(out, " %u hooks;", (unsigned)d->hooks.at[HOOK_POST_START].count);
 	if (!d->build)
 		return;
 	buf_printf(out, " context %s;", d->build->context);
+	if (d->build->refusal)
+		buf_printf(out, " cannot build: %s;", d->build->refusal);
 	if (d->build->platform)
 		buf_printf(out, " for %s;", d->build->platform);
 	for (uint32_t i = 0; i < d->build->contexts.count; i++)
@@ -85,6 +93,8 @@ static void describe_project(const struct stack *s, struct buf *out)
 				out);
 	for (uint32_t i = 0; i < s->volumes.count; i++)
 		buf_printf(out, " owns %s;", s->volumes.items[i]);
+	for (uint32_t i = 0; i < s->warnings.count; i++)
+		buf_printf(out, " warns %s;", s->warnings.items[i]);
 	for (uint32_t i = 0; i < s->services.count; i++) {
 		const struct stack_service *d = LIST_AT(&s->details, struct stack_service, i);
 
@@ -120,7 +130,11 @@ static int has_wanted_result(struct project_case c)
 	is_good = stack_load(&a, "S", &source, &stack, &msg) == 0;
 	if (is_good)
 		describe_project(&stack, &out);
-	is_good = is_good && (strstr(buf_str(&out), c.result + is_absent) == NULL) == is_absent;
+	if (*c.result == '?')
+		is_good = !is_good && strstr(msg.text, c.result + 1);
+	else
+		is_good = is_good &&
+			  (strstr(buf_str(&out), c.result + is_absent) == NULL) == is_absent;
 	if (!is_good)
 		printf("%s\nwanted: %s\ngot: %s%s\n", c.files, c.result, msg.text, buf_str(&out));
 	buf_done(&out);
@@ -309,4 +323,175 @@ TEST(a_service_may_extend_an_empty_one)
 {
 	CHECK(has_wanted_result(
 		(struct project_case){ EXTENDS "|a/c=services: {w: }", "\"Image\":\"i" }));
+}
+
+TEST(the_empty_profile_is_active_until_another_is_chosen)
+{
+	static const struct project_case all[] = {
+		{ "|main=" W("profiles: ['', full]"), "\"S_w\"" },
+		{ "|main=" W("profiles: ['${P:-}']"), "\"S_w\"" },
+		{ "|COMPOSE_PROFILES=x|main=" W("profiles: ['', full]"), "!\"S_w\"" },
+		{ "|main=" W("profiles: [full]"), "!\"S_w\"" },
+		{ NULL, NULL },
+	};
+
+	CHECK_INT(count_wrong_results(all), 0);
+}
+
+TEST(only_a_build_needs_the_variable_of_its_secret)
+{
+#define BUILT W("build: {secrets: [k]}") "secrets: {k: {environment: T}}"
+	static const struct project_case all[] = {
+		{ "|main=" BUILT, "cannot build: the secret k needs the variable T" },
+		{ INCLUDE "|a/.env=T=t|a/c=" BUILT, "!cannot build" },
+		{ "|main=" W("build: {secrets: [k]}"), "?\"k\" is no secret" },
+		{ NULL, NULL },
+	};
+#undef BUILT
+
+	CHECK_INT(count_wrong_results(all), 0);
+}
+
+TEST(of_two_included_files_the_first_wins)
+{
+#define TWO "|main=include: [a, b]\n"
+	static const struct project_case all[] = {
+		{ TWO "|a=" W("user: a") "|b=" W("user: b, hostname: h"), "\"User\":\"a\"" },
+		{ TWO "|a=" W("user: a") "|b=" W("user: b, hostname: h"), "\"Hostname\":\"h\"" },
+		{ TWO "|a=" W("dns: [a]") "|b=" W("dns: [b]"), "[\"b\",\"a\"]" },
+		{ TWO W("volumes: ['vv:/d']") "|a=volumes: {vv: {name: x}}|b=volumes: {vv: {name: y}}",
+		  "owns x;" },
+		{ TWO W("user: m") "|a=" W("user: a") "|b=" W("user: b"), "\"User\":\"m\"" },
+		{ NULL, NULL },
+	};
+#undef TWO
+
+	CHECK_INT(count_wrong_results(all), 0);
+}
+
+TEST(a_merged_list_gains_no_item_that_it_has)
+{
+#define DIAMOND "|main=include: [a, b]|a=include: [c]|b=include: [c]|c="
+#define HOOK	"|main=" W("post_start: [{command: [a], user: u}]")
+	static const struct project_case all[] = {
+		{ DIAMOND W("post_start: [{command: a}]"), " 1 hooks;" },
+		{ DIAMOND W("post_start: [{command: a}, {command: a}]"), " 2 hooks;" },
+		{ DIAMOND W("group_add: [g]"), "\"Groups\":[\"g\"]" },
+		{ HOOK OVER("post_start: [{user: u, command: [a]}]"), " 1 hooks;" },
+		{ HOOK OVER("post_start: [{user: v, command: [a]}]"), " 2 hooks;" },
+		{ HOOK OVER("post_start: [{user: u, command: [a, b]}]"), " 2 hooks;" },
+		{ "|main=" W("volumes: ['/a:/d']") "---\n" W("volumes: ['/b:/d']")
+			  OVER("volumes: ['/a:/d']"),
+		  "\"/a\"" },
+		{ "|main=" W("networks: {default: {aliases: [x, x]}}"), "!\"x\",\"x\"" },
+		{ "|main=" W("dns_opt: [o=1]") OVER("dns_opt: [o=2]"), "[\"o=2\"]" },
+		{ "|main=" W("tmpfs: ['/t:size=1m']") OVER("tmpfs: ['/t:size=2m']"), "!size=1m" },
+		{ "|main=" W("build: {ssh: [default]}") OVER("build: {ssh: {k: key}}"),
+		  " default; k=/p/key;" },
+		{ NULL, NULL },
+	};
+#undef DIAMOND
+#undef HOOK
+
+	CHECK_INT(count_wrong_results(all), 0);
+}
+
+TEST(an_optional_value_may_come_out_empty)
+{
+	static const struct project_case all[] = {
+		{ "|main=" W("ports: [{target: 80, published: '${P:-}', protocol: '', mode: ''}]"),
+		  "\"TargetPort\":80" },
+		{ "|main=" W("volumes: [{type: volume, source: '${V:-}', target: /d}]"),
+		  "!\"Source\"" },
+		{ "|main=" W("labels: ['${T:+tls=true}', a=b]"), "\"a\":\"b\"" },
+		{ "|main=" W("labels: ['${T:+tls=true}']") OVER("labels: {a: b}"), "\"a\":\"b\"" },
+		{ "|main=" W("environment: ['', A=], sysctls: [''], build: {args: ['']}"),
+		  "[\"A=\"]" },
+		{ "|main=" W("environment: {mode: ''}, dns: '', deploy: {endpoint_mode: ''}"),
+		  "[\"mode=\"]" },
+		{ "|main=" W("secrets: [{source: k, target: ''}]") "secrets: {k: {file: main}}",
+		  "\"Name\":\"k\"" },
+		{ "|main=" W("build: {ssh: {default: '${K:-}'}}"), " default;" },
+		{ "|main=" W("mem_limit: '${M:-}'"), "?is not a size" },
+		{ "|main=" W("security_opt: ['${S:-}']"), "?is not an option" },
+		{ "|main=" W("ports: [{target: 80, host_ip: '${A:-}'}]"), "?host_ip" },
+		{ "|main=" W("volumes: [{type: bind, source: '', target: /d}]"),
+		  "?needs a source" },
+		{ NULL, NULL },
+	};
+
+	CHECK_INT(count_wrong_results(all), 0);
+}
+
+TEST(a_command_is_split_as_by_compose)
+{
+#define COMMAND(text) "|main=services:\n w:\n  image: i\n  command: >-\n   " text "\n"
+	static const struct project_case all[] = {
+		{ COMMAND("a #b c"), "\"Args\":[\"a\",\"#b\",\"c\"]" },
+		{ COMMAND("a\\tb \"c\\n\\\"\" 'd\\n' \"\""),
+		  "[\"a\\tb\",\"c\\n\\\"\",\"d\\\\n\",\"\"]" },
+		{ COMMAND("`a b` $$(c 'd;') \"e'&\""), "[\"`a b`\",\"$(c 'd;')\",\"e'&\"]" },
+		{ COMMAND("a b&& c"), "\"Args\":[\"a\",\"b\"]" },
+		{ COMMAND("a 2>b"), "\"Args\":[\"a\"]" },
+		{ COMMAND("a; b"), "the command ends before its first ;" },
+		{ COMMAND("a \\; b"), "!warns" },
+		{ COMMAND("a 'b"), "?a ' is not closed" },
+		{ COMMAND("a \\"), "?nothing follows" },
+		{ NULL, NULL },
+	};
+#undef COMMAND
+
+	CHECK_INT(count_wrong_results(all), 0);
+}
+
+TEST(a_value_may_have_each_spelling_of_compose)
+{
+	static const struct project_case all[] = {
+		{ "|main=" W("tty: y"), "\"TTY\":true" },
+		{ "|main=" W("read_only: 'tRue', init: N"), "\"Init\":false" },
+		{ "|main=" W("environment: {A: True, B: 'True', C: yes}"),
+		  "[\"A=true\",\"B=True\",\"C=yes\"]" },
+		{ "|main=" W("mem_limit: 2.5e7"), "\"MemoryBytes\":25000000" },
+		{ "|main=" W("mem_limit: 0x1000000"), "\"MemoryBytes\":16777216" },
+		{ "|main=" W("shm_size: 2.5e3"), "shm-size\":\"2500\"" },
+		{ "|main=" W("shm_size: 64m"), "shm-size\":\"64m\"" },
+		{ "|main=" W("secrets: [{source: k, mode: '099'}]") "secrets: {k: {file: main}}",
+		  "?is not a mode" },
+		{ "|main=" W("mem_limit: 1e99"), "?is not a size" },
+		{ "|main=" W("cpus: '0.33333333333333'"), "\"NanoCPUs\":333333333" },
+		{ "|main=" W("cpus: 25e-2"), "\"NanoCPUs\":250000000" },
+		{ "|main=" W("scale: 2.0"), "\"Replicas\":2" },
+		{ "|main=" W("scale: 2.5"), "?is not a number" },
+		{ "|main=" W("stop_grace_period: 1w1.5d1s"),
+		  "\"StopGracePeriod\":734401000000000" },
+		{ "|main=" W("stop_grace_period: 99999w"), "?is not a duration" },
+		{ "|main=" W("secrets: [{source: k, mode: '440'}]") "secrets: {k: {file: main}}",
+		  "\"Mode\":288" },
+		{ "|main=" W("ports: [{target: 53, protocol: UDP}]"), "\"udp\"" },
+		{ "|main=" W("extra_hosts: ['h=192.0.2.1,[::1]']"), "[\"192.0.2.1 h\",\"::1 h\"]" },
+		{ NULL, NULL },
+	};
+
+	CHECK_INT(count_wrong_results(all), 0);
+}
+
+TEST(restart_gives_what_the_restart_policy_omits)
+{
+#define POLICY(keys) "deploy: {restart_policy: {" keys "}}"
+	static const struct project_case all[] = {
+		{ "|main=" W("restart: on-failure, " POLICY("max_attempts: 3")), "\"on-failure\"" },
+		{ "|main=" W("restart: 'on-failure:4', " POLICY("condition: on-failure")),
+		  "\"MaxAttempts\":4" },
+		{ "|main=" W("restart: 'no', " POLICY("delay: 1s")), "\"Condition\":\"none\"" },
+		{ "|main=" W("restart: 'no', " POLICY("condition: any")), "\"Condition\":\"any\"" },
+		{ "|main=" W(POLICY("condition: always")), " returns;" },
+		{ "|main=" W("restart: always, " POLICY("condition: unless-stopped")),
+		  "! returns;" },
+		{ "|main=" W("restart: any"), "\"Condition\":\"any\"" },
+		{ "|main=" W("restart: none"), "\"Condition\":\"none\"" },
+		{ NULL, NULL },
+	};
+#undef POLICY
+
+	CHECK_INT(count_wrong_results(all), 0);
 }

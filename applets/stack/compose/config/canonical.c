@@ -8,6 +8,7 @@
 #include "applets/stack/compose/config/compose_config.h"
 #include "applets/lib/flags/mounts.h"
 #include "applets/lib/flags/ports.h"
+#include "applets/stack/load/command_words.h"
 #include "base/path.h"
 #include "base/timefmt.h"
 
@@ -248,11 +249,11 @@ static void expand_hook(const struct rewriter *r, struct yaml *item)
 {
 	struct yaml *command = yaml_get(item, "command");
 	struct errmsg ignored = { "" };
-	struct strings words;
+	struct command_words split;
 
 	if (is_final_text(r, command) &&
-	    words_split(r->arena, command->text, &words, &ignored) == 0)
-		expand_words(r, command, &words);
+	    command_words_split(r->arena, command->text, &split, &ignored) == 0)
+		expand_words(r, command, &split.words);
 	expand_pairs(r, yaml_get(item, "environment"));
 	expand_pairs(r, yaml_get(item, "labels"));
 	for (struct yaml *m = first_child_of(yaml_get(item, "volumes"), YAML_LIST); m; m = m->next)

@@ -691,6 +691,8 @@ static int build_one_image(struct project *p, const struct stack_build *file,
 
 	if (err == 0 && folder.kind != TAR_FOLDER)
 		err = errmsg_set(msg, ERR_INVALID, "%s is not a folder", b.context);
+	if (err == 0 && b.refusal)
+		err = errmsg_set(msg, ERR_INVALID, "%s", b.refusal);
 	if (err == 0 && p->is_dry) {
 		project_tell(p, "Image", name, "Built");
 		return 0;

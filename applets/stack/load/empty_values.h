@@ -1,0 +1,15 @@
+/* empty_values.h - removes the optional values of services that have come out empty. Pure.
+ *
+ * Files write `published: "${PORT:-}"` or `"${TLS:+tls=true}"` for a setting that a variable
+ * switches on. Only the keys that Compose treats so are removed: an empty `host_ip`, limit or
+ * security option stays an error, because its absence would loosen something.
+ */
+#ifndef SB_APPLETS_STACK_LOAD_EMPTY_VALUES_H
+#define SB_APPLETS_STACK_LOAD_EMPTY_VALUES_H
+
+struct loader;
+struct yaml;
+
+/* root: the merged files. A service still counts as a user of the removed values' variables. */
+void empty_values_remove(struct loader *l, struct yaml *root);
+#endif
