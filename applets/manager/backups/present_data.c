@@ -2,12 +2,13 @@
  * failure, which would delete the data that it has kept. So a kept volume never has that flag. */
 #include "applets/manager/backups/present_data.h"
 #include <string.h>
+#include "applets/manager/backups/drill_seal.h"
 #include "applets/manager/backups/dumps.h"
 #include "applets/manager/backups/private.h"
 #include "applets/manager/backups/restore_planner.h"
 #include "applets/manager/mounts/database.h"
 #include "applets/manager/placement/node_query.h"
-#include "applets/manager/backups/drill_seal.h"
+#include "applets/manager/state/sealed.h"
 
 /* Returns the volumes that the service's dump would empty, or be loaded into. */
 static struct strings list_database(struct arena *a, const struct state *s,
@@ -72,10 +73,12 @@ static void warn_of_kept(struct backup_pass *k, struct repository *r,
 	}
 	const char *text = arena_printf(
 		a,
-		"%s already has data on %s, and keeps it. To set it back to the backup: swarmbox "
+		"%s already has data on %s, and keeps it. %s set it back to the backup: swarmbox "
 		"offsite restore%s %s%s",
 		coverage_title(a, &(struct restic_part){ RESTIC_VOLUME, .name = name }, nullptr),
-		node_query_name(k->state, fetched->node_id), run,
+		node_query_name(k->state, fetched->node_id),
+		sealed_is_swarm(k->state) ? "Only if that is not the original's storage," : "To",
+		run,
 		fetched->part.kind == RESTIC_DUMP ? "dump:" : "",
 		volume_argument(a, fetched->part.name));
 

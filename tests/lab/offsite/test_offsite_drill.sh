@@ -55,6 +55,7 @@ END
 create() { sb 1 service create -q --stop-signal KILL --container-label swarmbox.backup.exclude=image,/cache --name "$@"; }
 deploy_all() {
 	sb 1 compose up --wait && in_task shop_web 'echo saved >/rows/note' &&
+		in_task shop_vpn 'echo key >/keys/key' &&
 		create plain --mount "type=bind,source=/srv/stack,target=/stack" lab/box sleep 999 &&
 		create cache --mount "type=bind,source=/srv/cache,target=/cache" lab/box sleep 999 &&
 		create mailer -d --mode replicated-job --schedule '* * * * *' lab/box \
@@ -80,6 +81,7 @@ iteration=$(mailer_runs) began=$SECONDS
 check "  says how to lift the seal" grep 'is sealed.*offsite unseal' "$LAB_TMP/recovered"
 check "  has the data" is $'saved\nok' eval 'in_task shop_web "cat /rows/note"; in_task plain "cat /stack/ok"'
 check "  leaves the NAS alone" is newer cat "$NAS/photos/cat"
+check "  and warns of it" grep "/srv/photos already has data.*the original.s storage" "$LAB_TMP/recovered"
 check "it starts no service on data that it has found" is_barred shop_photos "it can write to /srv/photos"
 check "  nor on a folder without a backup" is_barred cache "it can write to /srv/cache"
 check "  nor with the host's network" is_barred shop_vpn "it has the host's network"
@@ -90,8 +92,8 @@ check "  with a capability of the host" bars 'capability (CAP_)?SYS_ADMIN' --cap
 check "  with a remote log" bars 'log driver syslog' --log-driver syslog
 check "  or on NFS" bars 'volume far, which lies on other storage' \
 	--mount source=far,target=/far,volume-opt=type=nfs,volume-opt=device=:/far,volume-opt=o=addr=127.0.0.1
-check "a dump for such a service fails, and says why" fails 'was not restored: the drill is sealed' \
-	offsite restore --from dump --yes shop_vpn
+check "a dump for such a service fails" exits 1 said offsite restore --from dump --yes shop_vpn
+check "  and says why" grep 'was not restored: the drill is sealed' "$LAB_TMP/said"
 check "  which the user has seen" sb 1 offsite cancel
 check "health has only notices" eventually 30 sb 1 health
 check "a published port answers" eventually 10 has ok x 0 curl -s "http://$("$LAB" ip 1):8080/ok"
@@ -111,7 +113,7 @@ must "a node joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "  and is sealed" eventually 10 has sealed_to_outside x 2 nft list ruleset
 check "  until it leaves" eval 'sb 2 leave && not has sealed x 2 nft list ruleset'
 must "it joins again" join 2 --token "$(token 1 worker)" "$(address 1)"
-must "  and gets a service" create late --network shop_default --constraint node.hostname==h2 lab/box sleep 999
+must "  and gets a service" create late --network shop_default --constraint node.role==worker lab/box sleep 999
 check "  which reaches the other node's" eventually 30 reaches late web 80
 check "  but not the outside" is_refused late "$OUTSIDE" 8025
 
@@ -123,11 +125,12 @@ check "no schedule has fired" is "$iteration" mailer_runs
 check "no certificate is ordered" not runs_acme
 check "no container, job or alert has reached the outside" is "" cat "$LAB_TMP/outside.log"
 
-check "unseal asks" fails 'lifting the seal' sb 1 offsite unseal
+check "unseal needs a yes" exits 1 sb 1 offsite unseal
+check "  and changes nothing without it" is_refused shop_web "$OUTSIDE" 8025
 must "  and lifts the seal" has 'is lifted' sb 1 offsite unseal --yes
 check "  on both nodes" eventually 30 eval "reaches shop_web $OUTSIDE 8025 && reaches late $OUTSIDE 8025"
 check "  the other services start" eventually 60 eval 'runs shop_gallery && runs shop_vpn'
 check "  certificates are ordered" eventually 30 runs_acme
 check "  the schedule fires" eventually 90 visits mail
-check "  health no longer names it" not has sealed sb 1 health
+check "  health no longer names it" is 0 eval 'sb 1 health | grep -c sealed; :'
 lab_end

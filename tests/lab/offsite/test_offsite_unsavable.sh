@@ -17,7 +17,7 @@ mkdir -p "$LAB_TMP"/{notes,shop/disk} && cd "$LAB_TMP/notes" || exit
 cat >compose.yaml <<END
 services:
   app: {image: lab/box, stop_signal: KILL, command: sleep 999, volumes: ['./app.db:/app.db'],
-    labels: [swarmbox.backup.exclude=image, swarmbox.copy=2s]}
+    labels: [swarmbox.backup.exclude=image], deploy: {labels: [swarmbox.copy=2s]}}
 END
 folder_start
 check "a swarm" eval "restic_image 1 && sb 1 init --advertise-addr $(address 1) && x 2 mount -t tmpfs disk $PWD" || lab_end
@@ -46,7 +46,8 @@ check "  has a row" in_task shop_db "echo saved >$PG/rows"
 offsite run 2>/dev/null # the other project still fails
 in_task shop_db "echo newer >$PG/rows"
 before=$(d 1 ps -q --filter name=shop_db)
-check "its dump is refused" fails 'disk is a mount point.*set PGDATA' offsite restore --stack shop --from dump --yes
+check "its dump is refused" exits 1 eval 'offsite restore --stack shop --from dump --yes >../said 2>&1'
+check "  with advice" grep 'disk keeps its old data inside: set PGDATA.*volumes' ../said
 check "  before anything changes" is "$before"$'\nnewer' eval "d 1 ps -q --filter name=shop_db; in_task shop_db 'cat $PG/rows'"
 check "its files return" eval "offsite restore --stack shop --from volumes --yes && is saved in_task shop_db 'cat $PG/rows'"
 lab_end

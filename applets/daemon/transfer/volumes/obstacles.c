@@ -66,9 +66,8 @@ void obstacles_require_bare(struct job_volumes *volumes, const char *name)
 
 	if (path && obstacles_has_data(volumes, name) && fixed_folder_is(volumes->job, path))
 		job_fail(ERR_UNSUPPORTED,
-			 "%s is a mount point or lies directly in /, so it would keep its old data "
-			 "inside, and PostgreSQL would not initialise it: use '--from volumes', or "
-			 "set PGDATA to a subfolder",
+			 "PostgreSQL needs an empty folder, but %.80s keeps its old data inside: "
+			 "set PGDATA to a subfolder, or use '--from volumes'",
 			 path);
 }
 
