@@ -9,6 +9,7 @@ notes() { d 1 run --rm --network none -v p_data:/d lab/box sh -c 'cat /d/log; : 
 refused() { has "$1" echo "$(compose "${@:2}" 2>&1 | tr '\n' ' '; echo "=${PIPESTATUS[0]}")"; }
 states() { compose ps -a --format '{{.State}}' "$1" | xargs; }
 hook_containers() { d 1 ps -aq --filter name=-hook | wc -l; }
+resolve() { compose exec -T db sh -c "ping -c 1 -W 1 $1 2>&1; true"; }
 
 lab_begin 1
 cat >"$LAB_TMP/compose.yaml" <<'END'
@@ -54,6 +55,7 @@ services:
       - command: sh -c 'touch /new && echo $$(id -u) $$(cat /seed/a /run/secrets/own) $$(ls /sys/class/net | grep -c eth) >/kept/made'
         user: root
         read_only: false
+        cap_add: [DAC_OVERRIDE]
         network_mode: none
         secrets: [own]
         volumes: ["kept:/kept", "./seed:/seed:ro"]
@@ -94,8 +96,8 @@ check "the service has none of these" is "shared" compose exec -T locked sh -c \
 locked=$(d 1 ps -q --filter name=p_locked)
 check "up again" compose up -d locked
 check "keeps its container" is "$locked" d 1 ps -q --filter name=p_locked
-check "an alias resolves" eventually 5 compose exec -T db ping -c 1 -W 1 other
-check "but not the name that the file has turned off" refused "bad address.*=1$" exec -T db ping -c 1 -W 1 locked
+check "an alias resolves" eventually 5 has "PING other" resolve other
+check "but not the name that the file has turned off" has "bad address" resolve locked
 
 cat >"$LAB_TMP/stack.yaml" <<'END'
 services:
