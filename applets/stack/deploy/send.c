@@ -134,7 +134,7 @@ int send_plan(struct cli *cli, struct plan *plan, struct errmsg *msg)
 	return err < 0 ? err : send_batch(cli, plan->steps.items, plan->steps.count, plan, msg);
 }
 
-int send_rehearsal(struct cli *cli, struct plan *plan, struct errmsg *msg)
+static int rehearse_at(struct cli *cli, const char *path, struct plan *plan, struct errmsg *msg)
 {
 	int err = stage_large_payloads(cli, plan, msg);
 	struct buf body;
@@ -143,9 +143,19 @@ int send_rehearsal(struct cli *cli, struct plan *plan, struct errmsg *msg)
 		return err;
 	buf_init(&body, CLI_TEXT_MAX);
 	write_batch(plan->steps.items, plan->steps.count, &body);
-	err = cli_send(cli, "POST", "/swarm/batch?check=1", buf_slice(&body), msg);
+	err = cli_send(cli, "POST", path, buf_slice(&body), msg);
 	buf_wipe(&body);
 	return err;
+}
+
+int send_rehearsal(struct cli *cli, struct plan *plan, struct errmsg *msg)
+{
+	return rehearse_at(cli, "/swarm/batch?check=1", plan, msg);
+}
+
+int send_strict_rehearsal(struct cli *cli, struct plan *plan, struct errmsg *msg)
+{
+	return rehearse_at(cli, "/swarm/batch?check=1&free-routes=1", plan, msg);
 }
 
 int send_comparisons(struct cli *cli, struct plan *plan, struct errmsg *msg)

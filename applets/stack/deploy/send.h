@@ -22,6 +22,8 @@ int send_plan(struct cli *cli, struct plan *plan, struct errmsg *msg);
 int send_comparisons(struct cli *cli, struct plan *plan, struct errmsg *msg);
 /* Fails as send_plan would, and changes nothing. */
 int send_rehearsal(struct cli *cli, struct plan *plan, struct errmsg *msg);
+/* The same, but it also fails if another stack has the host or port of a route. */
+int send_strict_rehearsal(struct cli *cli, struct plan *plan, struct errmsg *msg);
 /* Prints the member "Warnings" of an answer. root may be NULL. */
 void send_print_warnings(struct cli *cli, const struct json *root);
 /* Prints the plan's own warnings. */

@@ -3,7 +3,11 @@
 # cloned on its swarm, and created on another one. test_sequence.sh has the awkward targets.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-lab_begin 2
+# shellcheck source=tests/lab/restic.sh
+. "$LAB_TREE/tests/lab/restic.sh"
+restic_find
+pinned_find COMPOSE docker-compose
+lab_begin 3
 export COMPOSE_PROGRESS=quiet
 TAR=$LAB_TMP/shop.tar
 
@@ -13,6 +17,8 @@ write_all() { inside "$1" "$2_web" "echo $3 | tee /rows/note /uploads/note /scra
 read_all() { inside "$1" "$2_web" 'cat /rows/note /uploads/note /scratch/note /note /other-note | uniq'; }
 release_of() { inside "$1" "$2_web" 'cat /etc/web.conf /etc/parts/a /large/link /c /built; echo "$TEXT"'; }
 container() { d "$1" ps -q --filter "name=^$2.web"; }
+# refuses REGEX CMD...: as `fails`, for a command that prints its plan first.
+refuses() { ! "${@:2}" >"$LAB_TMP/said" 2>&1 && has "^swarmbox: .*$1" cat "$LAB_TMP/said"; }
 clone() { compose 1 shop save | compose 1 "$@"; }
 RELEASE_TEXT=$'conf\npart\nlinked\nconfig\nbuilt\n$HOME {{x}}'
 
@@ -44,6 +50,9 @@ checkout() {
 		    stop_signal: KILL
 		    secrets: [password]
 		    volumes: [db:/var/lib/mysql]
+		    labels:
+		      swarmbox.backup.dump: cat /var/lib/mysql/rows
+		      swarmbox.backup.load: cat >/var/lib/mysql/rows
 		volumes: {rows: , db: }
 		secrets: {password: {file: ./password}}
 		configs: {c: {content: "config\n"}}
@@ -51,10 +60,12 @@ checkout() {
 }
 
 check "two swarms" eval 'sb 1 init --advertise-addr "$(address 1)" && sb 2 init --advertise-addr "$(address 2)"'
+check "the second has a worker" join 3 --token "$(token 2 worker)" "$(address 2)"
 check "shop runs in its checkout" eval 'checkout shop 8080 hush && compose 1 shop up -d'
 check "staging runs in its own folder" eval 'checkout staging 8081 other && compose 1 staging up -d --folders=swarm'
 cd "$LAB_TMP" || exit
 check "both have data" eval 'write_all 1 shop first && write_all 1 staging old'
+check "and the database has rows for several pieces" inside 1 shop_db 'seq 1500000 >/var/lib/mysql/rows'
 check "with a hard link and an owner" inside 1 shop_web 'ln /rows/note /rows/twin; chown 12:34 /rows/note'
 
 # ---- the archive ----
@@ -65,10 +76,12 @@ check "tar opens it" eval 'mkdir open && tar -C open -xf "$TAR"'
 check "it has the documented layout" is $'first\nfirst\nfirst\nfirst\nlinked\nconfig' \
 	cat open/{volumes/rows/twin,anonymous/web.scratch/note,files/uploads/note,files/note,files/large/link,configs/c}
 check "and the built image" test -s open/images/web/manifest.json
+check "and the dump" eval 'seq 1500000 | cmp - <(cat open/dumps/db/*)'
 check "but no secret's file" not test -e open/secrets/password
 check "--with-secrets adds it" eval 'compose 1 shop save --with-secrets >whole.tar && is hush tar -xOf whole.tar secrets/password'
 check "the audit log notes that" has 'with values' sb 1 audit
 check "--exclude omits a part" eval 'compose 1 shop save --exclude rows >less.tar && not has volumes/rows tar -tf less.tar'
+check "a save makes no volume of a release's folder" not has unused sb 1 volume ls
 check "a terminal gets no archive" has 'is a terminal' eval \
 	'x 1 script -qec "$SWARMBOX compose -p shop save" /dev/null </dev/null; :'
 
@@ -76,13 +89,13 @@ check "a terminal gets no archive" has 'is a terminal' eval \
 
 before=$(container 1 staging)
 is_unchanged() { is old read_all 1 staging && is "$before" container 1 staging; }
-check "a script needs --yes" fails 'needs a yes' compose 1 staging load -i "$TAR"
+check "a script needs --yes" refuses 'needs a yes' compose 1 staging load -i "$TAR"
 check "the database's passwords are named" has 'staging_db would get the users and passwords' \
 	eval 'compose 1 staging --dry-run load -i "$TAR" 2>&1'
 head -c -3000 "$TAR" >cut.tar
 LC_ALL=C sed 's/first$/worst/; s/\x00first/\x00worst/' "$TAR" >damaged.tar
-check "a truncated archive is refused" fails 'incomplete' compose 1 staging load -y -i cut.tar
-check "a damaged one, too" fails 'checksum is wrong' compose 1 staging load -y -i damaged.tar
+check "a truncated archive is refused" refuses incomplete compose 1 staging load -y -i cut.tar
+check "a damaged one, too" refuses 'checksum is wrong' compose 1 staging load -y -i damaged.tar
 check "nothing has changed" is_unchanged
 check "a pipe clones the data" clone staging load -y --exclude db
 check "all of it" is first read_all 1 staging
@@ -93,6 +106,12 @@ check "a second clone asks on the terminal" eval 'write_all 1 shop second && com
 	x 1 script -qec "$SWARMBOX compose -p shop save | $SWARMBOX compose -p staging load" /dev/null <<<y'
 check "a stopped project stays stopped" is '' container 1 staging
 check "and starts with the new data" eval 'compose 1 staging start && is second read_all 1 staging'
+check "the database's files have brought shop's password" is hush inside 1 staging_db 'cat /var/lib/mysql/password'
+check "backups are set up" eval 'folder_start && restic_image 1 && offsite_enable --schedule @yearly >/dev/null &&
+	eventually 200 offsite_is_idle'
+check "then the database gets the dump" has 'db gets its dump' eval 'clone staging load -y 2>&1'
+check "and has its own password, and all rows" is $'other\n1500000' \
+	inside 1 staging_db 'cat /var/lib/mysql/password; wc -l </var/lib/mysql/rows'
 check "a checkout gets its data back" eval 'compose 1 shop load -y <"$TAR" && is first read_all 1 shop'
 
 # ---- a new project ----
@@ -106,7 +125,7 @@ check "a taken host is refused" fails shop.example.com compose 2 copy load -i wh
 sb 2 service rm taken >/dev/null
 images=$(d 2 images -aq | sort)
 head -c -3000 whole.tar >cut.tar
-check "a truncated archive is refused there, too" fails incomplete compose 2 copy load -i cut.tar
+check "a truncated archive is refused there, too" refuses incomplete compose 2 copy load -i cut.tar
 check "none of these has left anything" eval 'has_nothing 1 copy && has_nothing 2 copy'
 check "not even an image" is "$images" eval 'd 2 images -aq | sort'
 check "with a secret of its own, the project is created" eval \
@@ -119,4 +138,44 @@ check "it can be saved again, and loaded with the secret" eval 'write_all 2 copy
 	compose 2 copy save --with-secrets -o copy.tar && compose 2 copy down && compose 2 renamed load -i copy.tar'
 check "under its new name" eval 'is third read_all 2 renamed && is "$RELEASE_TEXT" release_of 2 renamed'
 check "a checkout deploys over it" eval '(cd shop && compose 2 renamed up -d --keep-host-files) && is third read_all 2 renamed'
+
+# ---- several hosts ----
+
+mkdir -p wide/outside wide/checkout && cat >wide/checkout/compose.yaml <<-END
+	services:
+	  near: {image: lab/box, command: sleep 9999, stop_signal: KILL, volumes: ["near:/data", "$LAB_TMP/wide/outside:/outside"]}
+	  far:
+	    image: lab/box
+	    command: sleep 9999
+	    stop_signal: KILL
+	    volumes: [/data]
+	    deploy: {replicas: 2, placement: {constraints: [node.role==worker]}}
+	volumes: {near: }
+END
+check "a project has data on two hosts, in two slots and outside" eval '(cd wide/checkout && compose 2 wide up -d --home h2) &&
+	inside 2 wide_near "echo near | tee /data/note /outside/note" && inside 2 wide_far.1 "echo one >/data/note" &&
+	inside 2 wide_far.2 "echo two >/data/note" && compose 2 wide save -o wide.tar'
+check "a copy does not take its outside folder" refuses 'is shared with project wide' compose 2 twin load -y -i wide.tar
+check "the original goes" eval 'compose 2 wide down -v && sb 2 volume rm "$LAB_TMP/wide/outside" && rm -r wide/outside'
+check "a path outside the project needs a yes" refuses 'needs a yes' compose 2 twin load -i wide.tar
+check "then the copy is created" compose 2 twin load -y -i wide.tar
+check "each service has its data" is $'near\nnear\none\ntwo' eval 'inside 2 twin_near "cat /data/note /outside/note"
+	inside 2 twin_far.1 "cat /data/note"; inside 2 twin_far.2 "cat /data/note"'
+
+# ---- Docker Compose, with the commands of the manual ----
+
+cat >docker <<-END
+	#!/bin/sh
+	[ "\$1" != compose ] || { shift && exec $COMPOSE "\$@"; }
+	exec $(x 3 sh -c 'command -v docker') "\$@"
+END
+mkdir plain && chmod +x docker && mv docker plain/ && cp whole.tar plain/shop.tar
+sed -n '/^## Using an archive/,$ s/^    //p' "$LAB_TREE/docs/reference/archives.md" |
+	sed 's|db:/var/lib/postgresql/data|db:/var/lib/mysql|' >plain/steps
+check "Docker Compose runs the archive" eval 'compose 2 renamed down &&
+	x 3 sh -ec "cd $PWD/plain; export DOCKER_HOST=unix:///run/docker.sock PATH=$PWD/plain:\$PATH; . ./steps"'
+check "with its release" is "$RELEASE_TEXT" d 3 exec shop-web-1 sh -c \
+	'cat /etc/web.conf /etc/parts/a /large/link /c /built; echo "$TEXT"'
+check "and its data" is $'first\nfirst\n1500000' eval 'd 3 exec shop-web-1 cat /uploads/note /note
+	d 3 exec shop-db-1 tail -n 1 /var/lib/mysql/rows'
 lab_end

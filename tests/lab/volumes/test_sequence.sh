@@ -17,6 +17,7 @@ COMMAND HOST OTHERS empty  older   newer   mounted shared small   failing
 restore 1    newer  placed placed  placed  placed  asks   refused fails
 clone   1    newer  placed placed  placed  placed  asks   refused fails
 import  1    newer  placed placed  placed  placed  placed refused fails
+load    1    newer  placed placed  placed  placed  spared refused fails
 move    2    empty  placed refused refused placed  placed refused fails
 volume  2    empty  placed refused refused placed  placed refused fails
 recover 1    empty  placed kept    kept    placed  placed refused fails
@@ -40,6 +41,10 @@ export_target() {
 	sb 1 volume export -q "$(files "$1")" "$TOP/$1/files.tar" && sb 1 volume export -q "$1_rows" "$TOP/$1/rows.tar"
 }
 save_import() { for_all export_target; }
+
+put_load() { sb 1 compose -p "$1" load -qy -i "$TOP/$1/project.tar" "${@:2}"; }
+save_target() { sb 1 compose -p "$1" save -q -o "$TOP/$1/project.tar"; }
+save_load() { for_all save_target; }
 
 put_move() { sb 1 compose -p "$1" move -q h2; }
 put_volume() { sb 1 volume move -q "$1_rows" h2; }
@@ -164,6 +169,12 @@ refused() {
 }
 
 asks() { ended "$1" 1 && said "$1" 'is shared with project wiki' && is_untouched "$1" && put "$1" --yes && placed "$1"; }
+
+# Even --yes does not replace what another project uses.
+spared() {
+	ended "$1" 1 && said "$1" 'is shared with project wiki' && is_untouched "$1" || return
+	put "$1" --exclude rows && ended "$1" 0 && is $'saved\n'"$(before "$1")" content "$1"
+}
 
 # The printed commands are run as they are.
 run_printed() {

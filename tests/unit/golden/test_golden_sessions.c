@@ -204,6 +204,9 @@ TEST(each_order_has_its_golden_bytes)
 	ORDER("count-requests", .count_requests = 1);
 	ORDER("measure-volumes", .measure_volumes = 1);
 	ORDER("measure-logs", .measure_volumes = 1, .measure_logs = 1);
+	ORDER("exec-dump", .exec = &(struct session_exec){
+		.id = "exec1", .archive = &(struct transfer_message){
+		.action = TRANSFER_STAGE, .volumes = TEXTS("data"), .is_dump = 1 } });
 	ORDER("needed", .needed = &(struct session_needed){ 7, TEXTS("pushed-00", "pulled-11") });
 	ORDER("clone", .is_clone = 1);
 	ORDER("leave", .leave = 1);

@@ -152,7 +152,9 @@ static struct transfer *begin_backup_job(struct job *job)
 	struct transfer *x = transfer_clone(&job->arena, job->order.what);
 	const struct restic_order *order = x->backup;
 
-	if (!order->destination || !order->repository || !order->password)
+	/* A client may have staged the dump for a load. */
+	if (order->verb != RESTIC_LOAD &&
+	    (!order->destination || !order->repository || !order->password))
 		job_fail(ERR_INVALID, "the order names no repository");
 	/* To the code of copies, the job is that of an archive: it changes no mark. */
 	x->action = order->verb == RESTIC_FETCH ? TRANSFER_STAGE : TRANSFER_EXPORT;

@@ -91,9 +91,30 @@ static struct job_volume find_hidden_folder(struct job_volumes *volumes, const c
 	return v;
 }
 
+/* A project's export also reads paths that are no volumes, such as a release's version. A record
+ * would make volumes of them, so their links lie in the job's own folder, and go with that. */
+static const char *choose_place(struct job_volumes *volumes, const char *name)
+{
+	struct job *job = volumes->job;
+	const struct transfer *x = job->order.what;
+	const char *place = folders_place(volumes, name);
+	char id[ID_LEN + 1];
+
+	if (!x || x->action != TRANSFER_EXPORT || x->backup || !x->slot || *name != '/' ||
+	    lstat(place, &(struct stat){ 0 }) == 0)
+		return place;
+	volume_id(name, id);
+	const char *folder = arena_printf(&job->arena, "%s/%s/%s", job->folder, x->slot, id);
+
+	place = arena_printf(&job->arena, "%s/_data", folder);
+	if (file_mkdirs(folder, 0700, NULL) < 0 || (symlink(name, place) < 0 && errno != EEXIST))
+		job_fail(ERR_IO, "cannot write to %s: %s", job->folder, strerror(errno));
+	return place;
+}
+
 struct job_volume folders_find(struct job_volumes *volumes, const char *name)
 {
-	const char *place = folders_place(volumes, name);
+	const char *place = choose_place(volumes, name);
 	struct job_volume v = { .place = place, .root = place, .exists = 1 };
 	const int is_expected = strings_have(&volumes->expected_files, name);
 	struct stat st;

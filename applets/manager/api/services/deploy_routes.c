@@ -708,12 +708,29 @@ int deploy_routes_of_service(struct call *c, const struct service *stored, struc
 	return all ? guards_check_claims(c, all) : 0;
 }
 
+/* Returns a sentence about a route of the deploy that another service's route is in the way of, or
+ * NULL. */
+static const char *find_taken_route(const struct claims *all)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		for (const struct claims_finding *f = all->items[i].findings; f; f = f->next) {
+			if (all->items[i].is_deployed && f->weight == CLAIMS_WARNING)
+				return f->text;
+		}
+	}
+	return NULL;
+}
+
 int deploy_routes_of_batch(struct call *c, struct draft *draft)
 {
 	const struct claims *all = warn_of_deploy(c, &draft->state, NULL);
 
 	if (guards_check_claims(c, all) < 0)
 		return -1;
+	if (http_query_bool(c->query, "free-routes") && find_taken_route(all)) {
+		fail(c, 409, "a route is taken: %s", find_taken_route(all));
+		return -1;
+	}
 	for (uint32_t i = 0; i < all->count; i++)
 		if (all->items[i].is_deployed) {
 			struct service s = *state_service(&draft->state, all->items[i].id);

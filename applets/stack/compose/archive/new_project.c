@@ -7,7 +7,7 @@
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/stack/compose/up/anonymous_volumes.h"
 #include "applets/stack/compose/up/one_host.h"
-#include "applets/stack/compose/up/takeover.h"
+#include "applets/stack/deploy/send.h"
 #include "codec/yaml.h"
 
 #define OVERRIDE_FILE "override.yaml" /* has what depends on the new project and its swarm */
@@ -248,10 +248,19 @@ int new_project_check(struct new_project *x)
 		return ERR_INVALID;
 	anonymous_volumes_name(p, &u->host, u->containers, 0);
 	struct cli plain = p->edge->plain; /* a rehearsal is a POST that changes nothing */
-	struct project rehearsed = *p;
+	const struct stack stack = project_chosen_stack(p);
+	struct plan plan;
 
-	rehearsed.cli = &plain;
-	return takeover_rehearse(&rehearsed, 0, &u->msg);
+	if (plan_deploy(plain.arena, &stack, 0, &p->state, &plan, &u->msg) < 0)
+		return ERR_INVALID;
+	const int err = send_strict_rehearsal(&plain, &plan, &u->msg);
+
+	if (err == ERR_EXISTS || err == ERR_INVALID)
+		return errmsg_prefix(&u->msg, err,
+				     "%s cannot be created as it was saved, so deploy it with 'up' "
+				     "first",
+				     p->name);
+	return err;
 }
 
 int new_project_create(struct new_project *x, const char *home)
