@@ -65,7 +65,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	const struct extractor to = { .add = check_extracted_entry, .write = ignore_extracted_data };
+	const struct extractor to = { .add = check_extracted_entry,
+				      .write = ignore_extracted_data };
 	struct errmsg msg = { "" };
 	struct archive_reader r;
 	struct arena a;

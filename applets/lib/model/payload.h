@@ -2,8 +2,8 @@
  *
  * Both have the same form (Engine API: Secret, Config). Only their labels can be changed. New data
  * makes a new object with the same name; the old one has no name from then on, and remains until no
- * task uses it. The API never returns a secret's data: it reaches only nodes that run a task with
- * that secret.
+ * task uses it. A secret's data reaches only the nodes that run a task with that secret, and an
+ * archive of `compose save`.
  */
 #ifndef SB_MODEL_PAYLOAD_H
 #define SB_MODEL_PAYLOAD_H

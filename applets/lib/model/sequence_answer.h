@@ -24,7 +24,7 @@ struct sequence_part {
 	const char *volume; /* the name of the volume or folder that gets the data */
 	const char *node_id; /* in a request, also a host's name; absent: the volume's home */
 	const char *staged; /* the id of its archive on that node; absent before the fetch */
-	/* For a volume without a home: the node to take if it fits, and what its service asks for. */
+	/* For a volume without a home: the node to take if it fits, and its service's rules. */
 	const char *preferred;
 	struct strings constraints;
 	/* The part is a dump for the service with this name, and the managers choose `volume`. */

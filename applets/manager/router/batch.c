@@ -446,6 +446,8 @@ static enum api_outcome check_whole_batch(struct call *c, struct batch *b)
 			    TXN_CHANGES_MAX);
 	if (check_shared_volumes(c, draft, &sh) < 0)
 		return API_REPLIED;
+	if (http_query_bool(c->query, "free-routes") && deploy_routes_require_free(c, draft) < 0)
+		return API_REPLIED;
 	if (http_query_bool(c->query, "check"))
 		return reply_to_check(c);
 	logins_warn_of_tokens(c, &draft->state);

@@ -104,7 +104,7 @@ struct compose_edge {
 	/* Creates a private, temporary folder. Returns NULL with msg. */
 	const char *(*make_scratch)(struct arena *a, struct errmsg *msg);
 	void (*remove_scratch)(const char *path);
-	/* The project's files are in such a folder: no task may mount them, and it is no checkout. */
+	/* The project's files are in such a folder, which is no checkout: no task may mount it. */
 	bool has_unpacked_files;
 	struct compose_offsite offsite;
 	struct slice input; /* private to project.c: the text of `-f -`, once it has been read */

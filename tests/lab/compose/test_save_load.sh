@@ -122,14 +122,18 @@ check "a taken port is refused" fails 8080 compose 1 copy load -i whole.tar
 check "a service takes the host on the other swarm" sb 2 service create -q --name taken --stop-signal KILL \
 	-l swarmbox.http.host=shop.example.com -l swarmbox.http.port=80 lab/box sleep 9999
 check "a taken host is refused" fails shop.example.com compose 2 copy load -i whole.tar
-sb 2 service rm taken >/dev/null
+check "a service takes the port of the routes" eval 'sb 2 service rm taken &&
+	sb 2 service create -q --name holder --stop-signal KILL -p 80:80 lab/box sleep 9999'
+check "that is refused, too" fails 'needs port 80' compose 2 copy load -y -i whole.tar
+sb 2 service rm holder >/dev/null
 images=$(d 2 images -aq | sort)
 head -c -3000 whole.tar >cut.tar
 check "a truncated archive is refused there, too" refuses incomplete compose 2 copy load -i cut.tar
 check "none of these has left anything" eval 'has_nothing 1 copy && has_nothing 2 copy'
 check "not even an image" is "$images" eval 'd 2 images -aq | sort'
-check "with a secret of its own, the project is created" eval \
-	'echo mine | sb 2 secret create copy_password - && compose 2 copy load <"$TAR"'
+echo mine | sb 2 secret create copy_password - >/dev/null
+check "another password needs a yes" eval 'refuses "other secrets" compose 2 copy load -i "$TAR" && has_nothing 2 copy'
+check "then the project is created" eval 'compose 2 copy load -y <"$TAR"'
 check "it has the data" is first read_all 2 copy
 check "the release" is "$RELEASE_TEXT" release_of 2 copy
 check "and its own secret" is mine inside 2 copy_web 'cat /run/secrets/password'
@@ -141,9 +145,9 @@ check "a checkout deploys over it" eval '(cd shop && compose 2 renamed up -d --k
 
 # ---- several hosts ----
 
-mkdir -p wide/outside wide/checkout && cat >wide/checkout/compose.yaml <<-END
+x 2 mkdir -p /srv/outside && mkdir wide && cat >wide/compose.yaml <<-END
 	services:
-	  near: {image: lab/box, command: sleep 9999, stop_signal: KILL, volumes: ["near:/data", "$LAB_TMP/wide/outside:/outside"]}
+	  near: {image: lab/box, command: sleep 9999, stop_signal: KILL, volumes: ["near:/data", /srv/outside:/outside]}
 	  far:
 	    image: lab/box
 	    command: sleep 9999
@@ -152,11 +156,11 @@ mkdir -p wide/outside wide/checkout && cat >wide/checkout/compose.yaml <<-END
 	    deploy: {replicas: 2, placement: {constraints: [node.role==worker]}}
 	volumes: {near: }
 END
-check "a project has data on two hosts, in two slots and outside" eval '(cd wide/checkout && compose 2 wide up -d --home h2) &&
+check "a project has data on two hosts, in two slots and outside" eval '(cd wide && compose 2 wide up -d --home h2) &&
 	inside 2 wide_near "echo near | tee /data/note /outside/note" && inside 2 wide_far.1 "echo one >/data/note" &&
 	inside 2 wide_far.2 "echo two >/data/note" && compose 2 wide save -o wide.tar'
 check "a copy does not take its outside folder" refuses 'is shared with project wide' compose 2 twin load -y -i wide.tar
-check "the original goes" eval 'compose 2 wide down -v && sb 2 volume rm "$LAB_TMP/wide/outside" && rm -r wide/outside'
+check "the original goes" eval 'compose 2 wide down -v && sb 2 volume rm /srv/outside && x 2 rm -r /srv/outside'
 check "a path outside the project needs a yes" refuses 'needs a yes' compose 2 twin load -i wide.tar
 check "then the copy is created" compose 2 twin load -y -i wide.tar
 check "each service has its data" is $'near\nnear\none\ntwo' eval 'inside 2 twin_near "cat /data/note /outside/note"

@@ -92,15 +92,15 @@ static bool write_sample(const char *data)
 	struct archive_writer w;
 
 	archive_writer_init(&w, &sample, keep_bytes);
-	const bool is_written = archive_writer_add_index(&w, &msg) == 0 &&
-				add_text(&w, ARCHIVE_COMPOSE_FILE, "name: shop\n") == 0 &&
-				feed_source(&w, 1, "./ ./logo ./uploads/ ./uploads/old") == 0 &&
-				archive_writer_add_top(&w, &msg) == 0 &&
-				feed_source(&w, 0, "manifest.json") == 0 &&
-				archive_writer_add_top(&w, &msg) == 0 &&
-				add_text(&w, "dumps/db/00000001", "one ") == 0 &&
-				add_text(&w, "dumps/db/00000002", "two") == 0 &&
-				feed_source(&w, 3, data) == 0 && archive_writer_finish(&w, &msg) == 0;
+	const bool is_written =
+		archive_writer_add_index(&w, &msg) == 0 &&
+		add_text(&w, ARCHIVE_COMPOSE_FILE, "name: shop\n") == 0 &&
+		feed_source(&w, 1, "./ ./logo ./uploads/ ./uploads/old") == 0 &&
+		archive_writer_add_top(&w, &msg) == 0 && feed_source(&w, 0, "manifest.json") == 0 &&
+		archive_writer_add_top(&w, &msg) == 0 &&
+		add_text(&w, "dumps/db/00000001", "one ") == 0 &&
+		add_text(&w, "dumps/db/00000002", "two") == 0 && feed_source(&w, 3, data) == 0 &&
+		archive_writer_finish(&w, &msg) == 0;
 
 	archive_writer_done(&w);
 	return is_written;
@@ -115,7 +115,8 @@ static int read_sample(struct slice archive, uint32_t index, struct buf *content
 	int err = archive_reader_open(&r, &arena, give_bytes, &msg);
 
 	if (err == 0 && contents) {
-		const struct archive_part *part = LIST_AT(&r.index.parts, struct archive_part, index);
+		const struct archive_part *part =
+			LIST_AT(&r.index.parts, struct archive_part, index);
 
 		err = archive_reader_seek(&r, part, &msg);
 		if (err == 0)

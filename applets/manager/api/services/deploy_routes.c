@@ -708,17 +708,43 @@ int deploy_routes_of_service(struct call *c, const struct service *stored, struc
 	return all ? guards_check_claims(c, all) : 0;
 }
 
-/* Returns a sentence about a route of the deploy that another service's route is in the way of, or
- * NULL. */
-static const char *find_taken_route(const struct claims *all)
+/* Returns -1 after replying with an error if the service publishes a port of these routes. */
+static int refuse_held_port(struct call *c, const struct claims_ports *ports,
+			    const struct service *holder)
 {
+	for (uint32_t i = 0; i < holder->endpoint.ports.count; i++) {
+		const struct port_config *p =
+			LIST_AT(&holder->endpoint.ports, struct port_config, i);
+
+		if (!claims_has_port(ports, p))
+			continue;
+		fail(c, 409, "a route needs port %ju, which service %s publishes",
+		     p->published_port, holder->spec.name);
+		return -1;
+	}
+	return 0;
+}
+
+int deploy_routes_require_free(struct call *c, const struct draft *draft)
+{
+	const struct claims *all = warn_of_deploy(c, &draft->state, NULL);
+
 	for (uint32_t i = 0; i < all->count; i++) {
 		for (const struct claims_finding *f = all->items[i].findings; f; f = f->next) {
-			if (all->items[i].is_deployed && f->weight == CLAIMS_WARNING)
-				return f->text;
+			if (!all->items[i].is_deployed || f->weight != CLAIMS_WARNING)
+				continue;
+			fail(c, 409, "a route is taken: %s", f->text);
+			return -1;
 		}
 	}
-	return NULL;
+	for (struct map_entry *e = state_first(&draft->state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const bool is_deployed = is_of_batch(c, &draft->state, s);
+
+		if (refuse_held_port(c, is_deployed ? &all->ports : &all->deployed_ports, s) < 0)
+			return -1;
+	}
+	return 0;
 }
 
 int deploy_routes_of_batch(struct call *c, struct draft *draft)
@@ -727,10 +753,6 @@ int deploy_routes_of_batch(struct call *c, struct draft *draft)
 
 	if (guards_check_claims(c, all) < 0)
 		return -1;
-	if (http_query_bool(c->query, "free-routes") && find_taken_route(all)) {
-		fail(c, 409, "a route is taken: %s", find_taken_route(all));
-		return -1;
-	}
 	for (uint32_t i = 0; i < all->count; i++)
 		if (all->items[i].is_deployed) {
 			struct service s = *state_service(&draft->state, all->items[i].id);

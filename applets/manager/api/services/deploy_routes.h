@@ -24,10 +24,12 @@ const char *deploy_routes_excused_ports(const struct call *c, const struct servi
 					const struct service_spec *spec);
 /* Notes the claims of a service that returns to its previous spec, and lets its routes inherit. */
 void deploy_routes_of_rollback(struct call *c, struct service *service);
-/* Notes the claims of a batch's services in its draft, and adds the warnings. With
- * ?free-routes=1, a route that is taken is an error. Returns 0, or -1 after replying with an
- * error. */
+/* Notes the claims of a batch's services in its draft, and adds the warnings. Returns 0, or -1
+ * after replying with an error. */
 [[nodiscard]] int deploy_routes_of_batch(struct call *c, struct draft *draft);
+/* Returns 0; or -1 after replying with an error, if another service has the host or port of one of
+ * the batch's routes, or the batch publishes a route's port. */
+[[nodiscard]] int deploy_routes_require_free(struct call *c, const struct draft *draft);
 /* Checks Traefik's files, before a request changes the swarm's spec or gives a config new data; the
  * other pointer is NULL. Returns 0 and adds warnings, or -1 after replying with an error. */
 [[nodiscard]] int deploy_routes_check_configs(struct call *c, const struct cluster_spec *swarm,

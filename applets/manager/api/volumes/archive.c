@@ -164,7 +164,8 @@ enum api_outcome archive_stage(struct call *c)
 	x.as.stage.sources = (struct strings){ &from, *from != '\0' };
 	x.as.stage.is_dump = http_query_bool(c->query, "dump");
 	if (x.as.stage.is_dump && node_query_level(c->turn->state, node_id) < SEQUENCE_LEVEL)
-		return fail(c, 409, "a dump needs level %d: run 'swarmbox upgrade'", SEQUENCE_LEVEL);
+		return fail(c, 409, "a dump needs level %d: run 'swarmbox upgrade'",
+			    SEQUENCE_LEVEL);
 	return begin_archive(c, node_id, &x);
 }
 

@@ -141,7 +141,8 @@ static const char *find_other_user(struct call *c, const struct sequence_part *p
 
 	if (v && v->project && strcmp(v->project, c->ref) != 0)
 		return arena_printf(a, "project %s", v->project);
-	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e;
+	     e = map_next(e)) {
 		const struct service *s = state_entry(e);
 		const char *stack = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
 
@@ -168,7 +169,8 @@ static bool request_part(struct call *c, struct sequence_part *part, struct repo
 	if (!part->node_id)
 		return false;
 	const struct restic_part wanted = { part->database ? RESTIC_DUMP : RESTIC_VOLUME,
-					    .name = part->database ? part->database : part->volume };
+					    .name = part->database ? part->database :
+								     part->volume };
 
 	if (repository_find_request(r, wanted.kind, wanted.name)) {
 		fail(c, 400, "two parts are meant for %s", wanted.name);
@@ -180,9 +182,9 @@ static bool request_part(struct call *c, struct sequence_part *part, struct repo
 		     part->other_user);
 		return false;
 	}
-	struct restore_request *w = repository_request(
-		c->turn->arena, r, &wanted,
-		&(struct offsite_snapshot){ staged, .node_id = part->node_id });
+	struct restore_request *w =
+		repository_request(c->turn->arena, r, &wanted,
+				   &(struct offsite_snapshot){ staged, .node_id = part->node_id });
 
 	w->stage = OFFSITE_STAGED;
 	w->folder = is_trial ? "" : archive_find_staged(c, staged);

@@ -24,7 +24,7 @@ struct archive_reader {
 	struct buf path, link;
 };
 
-/* Reads the index into a. `read` is as in lib/cli/stream.h. Call archive_reader_done in any case. */
+/* Reads the index into a. `read` is as in lib/cli/stream.h. Always call archive_reader_done. */
 [[nodiscard]] int archive_reader_open(struct archive_reader *r, struct arena *a,
 				      int (*read)(size_t, struct slice *, struct errmsg *),
 				      struct errmsg *msg);

@@ -32,14 +32,28 @@ static void tell_step(const struct loader *l, const char *step)
 		cli_printf(l->project.cli, CLI_ERR, "%s: %s\n", l->project.name, step);
 }
 
-static int confirm_load(struct loader *l)
+static int confirm_replacement(struct loader *l)
 {
-	const char *step = arena_printf(l->project.cli->arena, "replacing the data of %s",
-					l->project.name);
+	const char *step =
+		arena_printf(l->project.cli->arena, "replacing the data of %s", l->project.name);
 
-	if (!loaded_data_tell(&l->data) && !l->project.service_count)
-		step = nullptr;
+	(void)loaded_data_tell(&l->data); /* an existing project always needs a yes */
 	return sequence_ask(&l->data.sequence, step, l->o->agrees > 0, &l->msg);
+}
+
+/* The managers know a database only once its service exists. But a new project has the archive's
+ * variables, so only a secret can differ, and the plan has a note for each that does. */
+static int confirm_creation(struct loader *l)
+{
+	struct sequence *s = &l->data.sequence;
+	const char *step = s->plan.notes.count ? "loading data under other secrets" : nullptr;
+
+	if (loaded_data_tell(&l->data))
+		step = "replacing that data";
+	const int err = sequence_ask(s, step, l->o->agrees > 0, &l->msg);
+
+	s->has_consent = err == 0;
+	return err;
 }
 
 /* Returns the exit status of a dry run. */
@@ -60,9 +74,11 @@ static int print_plan(const struct loader *l)
 static int load_images(struct loader *l)
 {
 	OBJECTS_EACH(archive_part, part, &l->reader.index.parts) {
-		if (part->kind != ARCHIVE_OF_IMAGE || project_parts_is_excluded(&l->o->excluded, part))
+		if (part->kind != ARCHIVE_OF_IMAGE ||
+		    project_parts_is_excluded(&l->o->excluded, part))
 			continue;
-		tell_step(l, arena_printf(l->project.cli->arena, "loading the image %s", part->name));
+		tell_step(l,
+			  arena_printf(l->project.cli->arena, "loading the image %s", part->name));
 		if (saved_images_load(&l->project, &l->reader, part, &l->images, &l->msg) < 0)
 			return ERR_IO;
 	}
@@ -116,7 +132,7 @@ static int load_into_existing(struct loader *l)
 		return cli_failed(p->cli, &l->msg);
 	if (p->is_dry)
 		return print_plan(l);
-	if (confirm_load(l) < 0)
+	if (confirm_replacement(l) < 0)
 		return cli_failed(p->cli, &l->msg);
 	if (fetch_to_end(l) < 0)
 		return fail_unchanged(l);
@@ -137,7 +153,7 @@ static int load_as_new(struct loader *l, struct new_project *x)
 		return cli_failed(cli, &l->msg);
 	if (l->project.is_dry)
 		return print_plan(l);
-	if (confirm_load(l) < 0)
+	if (confirm_creation(l) < 0)
 		return cli_failed(cli, &l->msg);
 	if (load_images(l) < 0 || fetch_to_end(l) < 0) {
 		saved_images_discard(cli, &l->images);

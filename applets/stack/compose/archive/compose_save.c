@@ -122,7 +122,7 @@ static int add_dumps(struct saver *s)
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		const struct archive_part dump = { ARCHIVE_OF_DUMP, d->details->key,
 						   .path = arena_printf(p->cli->arena, "dumps/%s",
-								d->details->key) };
+									d->details->key) };
 
 		if (!find_label(d, BACKUP_DUMP_LABEL) || !find_label(d, BACKUP_LOAD_LABEL))
 			continue;
@@ -174,7 +174,8 @@ static int read_project(struct saver *s)
 static int make_index(struct saver *s)
 {
 	s->index.format = ARCHIVE_FORMAT;
-	if (read_project(s) < 0 || add_mounted_parts(s) < 0 || add_images(s) < 0 || add_dumps(s) < 0)
+	if (read_project(s) < 0 || add_mounted_parts(s) < 0 || add_images(s) < 0 ||
+	    add_dumps(s) < 0)
 		return ERR_INVALID;
 	if (s->sources.count)
 		qsort(s->sources.items, s->sources.count, sizeof(struct part_source),
@@ -202,7 +203,8 @@ struct dump_cutter {
 
 static int write_dump_piece(struct dump_cutter *x, struct errmsg *msg)
 {
-	const char *path = arena_printf(x->saver->project.cli->arena, "%s/%08u", x->path, ++x->pieces);
+	const char *path =
+		arena_printf(x->saver->project.cli->arena, "%s/%08u", x->path, ++x->pieces);
 	const int err = archive_writer_add(
 		&x->saver->writer, (struct tar_entry){ TAR_FILE, slice_of(path), .mode = 0600 },
 		buf_slice(&x->piece), msg);
@@ -229,11 +231,13 @@ static int save_dump(struct saver *s, const struct part_source *dump)
 		.command = { { words, 3 }, .attach_stdout = 1, .attach_stderr = 1 }
 	};
 	struct dump_cutter x = { s, .path = dump->saved.path };
-	struct volume_tar_exchange e = {
-		dump->saved.path, cli_path(cli->arena, "/services/%s/exec", d->stored->meta.id),
-		plan_encode(cli->arena, &session_exec_table, &order), .context = &x,
-		.is_quiet = true, .write = take_dump_output
-	};
+	struct volume_tar_exchange e = { dump->saved.path,
+					 cli_path(cli->arena, "/services/%s/exec",
+						  d->stored->meta.id),
+					 plan_encode(cli->arena, &session_exec_table, &order),
+					 .context = &x,
+					 .is_quiet = true,
+					 .write = take_dump_output };
 
 	tell_step(s, "saving the dump of", dump->saved.name);
 	buf_init(&x.piece, DUMP_PIECE_BYTES + CLI_TEXT_MAX);

@@ -109,8 +109,8 @@ int loaded_data_check(struct loaded_data *x, const struct labels *folders, struc
 	struct cli plain = p->edge->plain; /* the check is a POST that changes nothing */
 
 	x->mounted = project_parts_list(p, folders);
-	x->sequence = (struct sequence){ &plain, p->name,
-					 .request.origin = &x->reader->index.origin };
+	x->sequence =
+		(struct sequence){ &plain, p->name, .request.origin = &x->reader->index.origin };
 	int err = 0;
 
 	OBJECTS_EACH(archive_part, saved, &x->reader->index.parts) {

@@ -21,7 +21,7 @@ struct loaded_data {
 };
 
 /* Finds the place of each part, and lets the managers check it. Refuses a part without a place, and
- * one that another project uses. folders: as for project_parts_list. Changes nothing. */
+ * a place that another project uses. folders: as for project_parts_list. Changes nothing. */
 [[nodiscard]] int loaded_data_check(struct loaded_data *x, const struct labels *folders,
 				    struct errmsg *msg);
 /* Prints which data is replaced, and which stays. Returns true if any part replaces a volume or

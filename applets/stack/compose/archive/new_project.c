@@ -43,6 +43,18 @@ static void override_images(const struct new_project *x, const struct yaml *file
 	buf_add_str(out, "  }\n");
 }
 
+/* The managers compare a secret with the digest that has its name. */
+static void rename_digest(const struct new_project *x, const char *was, const char *name)
+{
+	struct arena *a = x->named->cli->arena;
+	struct labels *digests = &x->reader->index.origin.secrets;
+	const char *digest = labels_get(digests, was);
+
+	*digests = labels_without(a, digests, was);
+	if (digest)
+		*digests = labels_with(a, digests, name, digest);
+}
+
 /* The project's own secret gets the archive's value, if there is one. Any other keeps its name, and
  * the value that this swarm has. */
 static int override_payload(struct new_project *x, const char *section,
@@ -56,6 +68,8 @@ static int override_payload(struct new_project *x, const char *section,
 		is_own ? arena_printf(a, "%s_%s", x->named->name, saved->key) : saved->name;
 	const struct json *found = nullptr;
 
+	if (slice_is(slice_of(section), "secrets"))
+		rename_digest(x, saved->name, name);
 	if (is_own && saved->has_value)
 		return 0;
 	const int err = cli_get(cli, a, cli_path(a, "/%s/%s", section, name), &found, &x->up.msg);

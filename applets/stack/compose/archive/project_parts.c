@@ -68,7 +68,8 @@ static const char *find_volume_obstacle(const struct part_lister *l, const struc
 
 	if (home)
 		return home->is_shared ? "it lies on other storage" : nullptr;
-	if (o && o->driver && (o->driver->options.count || !slice_is(slice_of(o->driver->name), "local")))
+	if (o && o->driver &&
+	    (o->driver->options.count || !slice_is(slice_of(o->driver->name), "local")))
 		return labels_get(&o->driver->options, "o") &&
 				       strstr(labels_get(&o->driver->options, "o"), "bind") ?
 			       nullptr :
@@ -78,7 +79,8 @@ static const char *find_volume_obstacle(const struct part_lister *l, const struc
 
 static bool is_in_memory(const struct mount *m)
 {
-	const struct driver_config *driver = m->volume_options ? m->volume_options->driver : nullptr;
+	const struct driver_config *driver =
+		m->volume_options ? m->volume_options->driver : nullptr;
 
 	return driver && slice_is(slice_of(labels_get(&driver->options, "type")), "tmpfs");
 }
@@ -110,7 +112,8 @@ static void add_volume(struct part_lister *l)
 	const struct mount *m = l->mount;
 	const bool is_of_slot = strstr(m->source, SLOT_TEMPLATE) != nullptr;
 	const uint64_t replicas = project_replicas(l->service->spec);
-	const bool is_own = m->volume_options && labels_get(&m->volume_options->labels, STACK_LABEL);
+	const bool is_own =
+		m->volume_options && labels_get(&m->volume_options->labels, STACK_LABEL);
 
 	for (uint64_t slot = 1; slot == 1 || (is_of_slot && slot <= replicas); slot++) {
 		const char *name = name_slot_volume(l, slot);
@@ -204,8 +207,8 @@ static void add_loose_bind(struct part_lister *l)
 	if (!path || l->mount->read_only || host_path_is_volatile(path))
 		return;
 	add_part(l,
-		 (struct project_part){ describe_path(l->arena, ARCHIVE_OF_FOLDER, path), path, path,
-					.obstacle = NO_SINGLE_HOST, .is_needed = true },
+		 (struct project_part){ describe_path(l->arena, ARCHIVE_OF_FOLDER, path), path,
+					path, .obstacle = NO_SINGLE_HOST, .is_needed = true },
 		 true);
 }
 
@@ -349,9 +352,10 @@ int project_parts_check_excluded(const struct strings *words, const struct list 
 				&(struct strings){ &words->items[i], 1 }, part);
 		}
 		if (!is_known)
-			return errmsg_set(msg, ERR_NOT_FOUND,
-					  "--exclude: there is no part %.200s: --dry-run lists them",
-					  words->items[i]);
+			return errmsg_set(
+				msg, ERR_NOT_FOUND,
+				"--exclude: there is no part %.200s: --dry-run lists them",
+				words->items[i]);
 	}
 	return 0;
 }

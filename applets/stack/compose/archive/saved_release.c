@@ -70,7 +70,8 @@ static int read_secrets(struct release_maker *m, struct errmsg *msg)
 static const char *find_payload_id(const struct project *p, bool is_secret, const char *name)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
-		const struct list *all = is_secret ? &d->container->secrets : &d->container->configs;
+		const struct list *all =
+			is_secret ? &d->container->secrets : &d->container->configs;
 
 		OBJECTS_EACH(payload_reference, r, all) {
 			if (strcmp(r->name, name) == 0)
@@ -116,7 +117,7 @@ static int save_payloads(struct release_maker *m, const char *section, struct li
 	for (struct tree *t = tree_items(m->file, section); t; t = t->next) {
 		const char *name = tree_text(t, "name");
 		const char *path = arena_printf(a, "%s/%s", section, t->key);
-		struct payload_spec spec;
+		struct payload_spec spec = {};
 
 		if (read_payload(m, listed == &m->release->index->secrets, name, &spec, msg) < 0)
 			return ERR_IO;

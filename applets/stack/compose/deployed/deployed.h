@@ -5,8 +5,8 @@
  *	deployed.c		makes a project of the stored services, and starts or scales them
  *
  * The services' specs are the only source, so rollbacks, scaling and `service update` count. The
- * compose and env files that the swarm keeps for backups never leave the managers, and neither do
- * secrets' contents. Errors are as in project/project.h.
+ * compose and env files that the swarm keeps for backups never leave the managers, and only `save`
+ * reads secrets' contents. Errors are as in project/project.h.
  *
  * docs/reference/projects.md has the rules that users see.
  */
