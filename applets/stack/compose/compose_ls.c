@@ -8,8 +8,8 @@
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/lib/model/version.h"
 
-/* The release of Compose whose files we read. Makers' scripts compare it with the oldest one that
- * they support. */
+/* The release of Compose whose files we read. Makers' scripts compare it with the oldest release
+ * that they support. */
 #define FOLLOWED_VERSION "5.8.1"
 
 enum counted_state { CREATED, EXITED, PAUSED, RESTARTING, RUNNING, WAITING, STATES };

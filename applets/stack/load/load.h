@@ -4,7 +4,7 @@
  * other dialect, as Compose (compose-spec/compose-go). Errors have line numbers. Tables define how
  * to handle each key of each mapping.
  *
- * `compose up` gives a container the same settings as Docker's Compose 5.8 does, except for the keys
+ * `compose up` gives a container the same settings as Compose 5.8 does, except for the keys
  * that cause a warning and the differences in the manual.
  *
  * A key that restricts is applied or refused (lib/flags/key_class.h).

@@ -318,8 +318,8 @@ static int split_compose_command(struct loader *l, const struct yaml *value, str
 	if (err < 0)
 		return load_placed(l, err, value);
 	if (command.dropped.len)
-		load_warn(l, value, "the command ends before its first %c, as in Compose, because no "
-			  "shell runs it: write it as sh -c '...'", command.dropped.data[0]);
+		load_warn(l, value, "the command ends before its first %c, as in Compose, because "
+			  "no shell runs it: write it as sh -c '...'", command.dropped.data[0]);
 	*to = command.words;
 	return 0;
 }

@@ -63,5 +63,5 @@ x 3 sh -ec 'ip link add tun0 type veth peer name tun1; ip addr add 198.51.100.6/
 	ip route add 0.0.0.0/1 dev tun0; ip route add 128.0.0.0/1 dev tun0'
 check "a host has OpenVPN's routes" has 'src 198.51.100.6' x 3 ip route get 203.0.113.1
 check "  and makes a swarm" sb 3 init
-check "  at the address of its default route" has " $(address 3):2377$" sb 3 swarm join-token worker
+check "  at the address of its default route" has " $(address 3)$" sb 3 swarm join-token worker
 lab_end

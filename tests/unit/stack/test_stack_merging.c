@@ -14,8 +14,8 @@
 #define SUBNET(keys) "networks: {default: {ipam: {config: [{" keys "}]}}}\n"
 #define CHAIN	     "services: {b: {extends: a, dns: [b]}, a: {image: i, dns: [a]}}"
 
-/* files: each as |PATH=TEXT, in /p. A result that begins with ! must be absent, and one that begins
- * with ? is a part of the error. */
+/* files: each as |PATH=TEXT, in /p. A result that begins with ! must be absent. A result that
+ * begins with ? is a part of the error. */
 struct project_case {
 	const char *files, *result;
 };
@@ -359,7 +359,8 @@ TEST(of_two_included_files_the_first_wins)
 		{ TWO "|a=" W("user: a") "|b=" W("user: b, hostname: h"), "\"User\":\"a\"" },
 		{ TWO "|a=" W("user: a") "|b=" W("user: b, hostname: h"), "\"Hostname\":\"h\"" },
 		{ TWO "|a=" W("dns: [a]") "|b=" W("dns: [b]"), "[\"b\",\"a\"]" },
-		{ TWO W("volumes: ['vv:/d']") "|a=volumes: {vv: {name: x}}|b=volumes: {vv: {name: y}}",
+		{ TWO W("volumes: ['vv:/d']") "|a=volumes: {vv: {name: x}}"
+					      "|b=volumes: {vv: {name: y}}",
 		  "owns x;" },
 		{ TWO W("user: m") "|a=" W("user: a") "|b=" W("user: b"), "\"User\":\"m\"" },
 		{ NULL, NULL },

@@ -3,6 +3,7 @@
  * form. */
 
 #include "applets/lib/cli/stream.h"
+#include "applets/lib/cli/words.h"
 #include "applets/stack/compose/config/compose_config.h"
 #include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/deployed/deployed.h"
@@ -45,6 +46,17 @@ static struct yaml *environment_node(struct arena *a, const struct strings *env)
 	return map;
 }
 
+/* Such a file wins over the service's env_file, but would not win over its `environment`. */
+static bool has_step_with_env_file(const struct yaml *service)
+{
+	const struct yaml *steps = yaml_get(service, "pre_start");
+
+	for (const struct yaml *step = steps ? steps->first : NULL; step; step = step->next)
+		if (yaml_get(step, "env_file"))
+			return true;
+	return false;
+}
+
 static struct yaml *resolved_services(const struct project *p)
 {
 	struct arena *a = p->cli->arena;
@@ -60,10 +72,12 @@ static struct yaml *resolved_services(const struct project *p)
 
 		if (!d->is_chosen)
 			continue;
+		const bool keeps_files = has_step_with_env_file(s);
+
 		for (const struct yaml *key = s->first; key; key = key->next)
-			if (!slice_is(key->key, "environment") && !slice_is(key->key, "env_file"))
+			if (keeps_files || !words_have("environment env_file", key->key))
 				append_yaml_child(one, &end, copy_yaml_node(a, key));
-		if (d->details->env.count)
+		if (d->details->env.count && !keeps_files)
 			append_yaml_child(one, &end, environment_node(a, &d->details->env));
 		append_yaml_child(all, &last, one);
 	}
