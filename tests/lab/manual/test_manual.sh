@@ -19,10 +19,11 @@ export LAB_INIT=systemd LAB_NET=192.0.2
 lab_begin 4
 . "$LAB_TREE/tests/lab/team.sh"
 . "$LAB_TREE/tests/lab/manual/steps.sh"
+. "$LAB_TREE/tests/lab/manual/postgres.sh"
 cd "$LAB_TMP" || exit 1
 SWARMBOX=$(version_new 0.9)
 pages=(docs/start.md docs/guides/remote.md docs/guides/password.md docs/guides/release.md
-	docs/guides/restore.md docs/guides/updates.md docs/guides/previews.md
+	docs/guides/restore.md docs/guides/previews.md
 	docs/guides/postgres.md docs/guides/stack.md
 	docs/guides/patching.md docs/guides/upgrade.md docs/guides/offline-site.md docs/guides/host-loss.md
 	docs/guides/retiring.md docs/guides/team.md docs/guides/recover.md docs/guides/from-docker-swarm.md)
@@ -31,32 +32,6 @@ join_token='' recovery_key='' cookie=''
 # These hosts have their own files.
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
 put() { x "$1" install -D -m 755 /dev/stdin "$2"; }
-
-postgres_images() {
-	local version
-	pack_programs "$PG_BIN"/{postgres,initdb,pg_dump,pg_restore,pg_isready,psql} \
-		"${PG_BIN%/bin}"/lib/{plpgsql,dict_snowball}.so &&
-		cp -rL --parents /usr/share/postgresql/*/{*.*,extension,timezonesets,tsearch_data} \
-			/usr/share/zoneinfo/UTC root &&
-		install -d -o nobody -m 700 root/var/lib/postgresql/data &&
-		install -d -o nobody root/var/run/postgresql || return
-	install -m 755 /dev/stdin root/start <<-'END'
-		#!/bin/sh -e
-		if [ ! -e "$PGDATA/major" ]; then
-			initdb -N -E UTF8 -U "${POSTGRES_USER:-postgres}"
-			echo "create database ${POSTGRES_USER:-unused}" | postgres --single postgres
-			echo "$PG_MAJOR" >"$PGDATA/major"
-		fi
-		grep -qx "$PG_MAJOR" "$PGDATA/major"
-		exec postgres -h '*'
-	END
-	tar -C root -cf postgres.tar . || return
-	for version in 16 17; do
-		d 1 import -c 'CMD ["/start"]' -c 'USER nobody' -c "ENV PG_MAJOR=$version" \
-			-c "ENV PATH=$PG_BIN:/bin PGDATA=/var/lib/postgresql/data" - "postgres:$version" <postgres.tar || return
-	done
-	d 1 save postgres:16 postgres:17 >postgres.tar
-}
 
 install_host() {
 	put "$1" /root/swarmbox <"$SWARMBOX" && x "$1" /root/swarmbox daemon install &&
