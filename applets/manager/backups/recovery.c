@@ -317,6 +317,11 @@ static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 	*own = (struct offsite_snapshot){ w->request->snapshot, RESTIC_STATE,
 					  .run_at = plan->run_at, .serial = plan->serial };
 	own->only = plan->only;
+	if (plan->only && w->request->notes)
+		buf_printf(w->request->notes,
+			   "note: this run has saved only the data of %s, so all other data "
+			   "returns from earlier runs\n",
+			   repository_stack(plan->only));
 	own->names = strings_with(&w->arena, &own->names, OFFSITE_SWARM);
 	for (struct map_entry *e = state_first(w->state, OBJECT_REPOSITORY); e; e = map_next(e))
 		own->is_partial |= repository_has_failure(state_entry(e), plan->run_at);

@@ -24,10 +24,11 @@ add_to_shop() {
 			-c 'CMD ["redis-server", "--dir", "/data", "--appendonly", "yes"]' - lab/redis || return
 	shop_edit "$checkout" "$MARK-image"
 	echo "$MARK-secret" >"$checkout/key"
-	echo "# $MARK-release" >>"$checkout/proxy/nginx.conf"
+	# A folder that is too large to travel as a config.
+	mkdir "$checkout/static" && { echo "$MARK-release"; head -c 2M /dev/urandom; } >"$checkout/static/video"
 	cat >"$checkout/compose.override.yaml" <<-'END'
 		services:
-		  web: {secrets: [key]}
+		  web: {secrets: [key], volumes: ["./static:/static:ro"]}
 		  cache: {image: lab/redis, restart: unless-stopped}
 		  db: {deploy: {labels: {swarmbox.copy: 5s}}}
 		secrets:
@@ -71,7 +72,7 @@ found_on() { find "$("$LAB" dir "$1")" -type f ! -path '*/rootfs/*' ! -path '*/m
 kinds_on() { found_on "$1" | xargs -rd'\n' grep -ohaE "$MARK-[a-z]+" | sed "s/$MARK-//" | sort -u | xargs; }
 left_on() {
 	found_on "$1"
-	x "$1" find /var/lib/swarmbox-projects /var/lib/swarmbox/copies -mindepth 1 ! -name '.*' 2>/dev/null
+	x "$1" find /var/lib/swarmbox-projects /var/lib/swarmbox/copies -mindepth 1 -maxdepth 3 ! -name '.*' 2>/dev/null
 	d "$1" volume ls -q && d "$1" image ls --format '{{.Repository}}' | sed -n '/-web/p'
 }
 
@@ -124,7 +125,7 @@ must "  on the second swarm, too" sb 3 compose -p shop destroy --yes
 check "  which has nothing left" is '' left_on 3
 check "the builder's cache is emptied" d 1 builder prune -af
 check "  h1 has nothing left" eventually 10 is '' left_on 1
-check "h2 returns" "$LAB" boot 2
+must "h2 returns" eval '"$LAB" boot 2 && start 2'
 check "  and deletes its part" eventually 90 is '' left_on 2
 check "all is well" eventually 30 has 'All is well: 2 nodes, 0 services' sb 1 health
 lab_end

@@ -22,8 +22,8 @@ install_host() {
 }
 
 take_start() {
-	sed '/^## Turn on backups/,$d' "$LAB_TREE/docs/start.md" >first.md &&
-		take_page "$(realpath --relative-to "$LAB_TREE" first.md)" && run_on 1 'cp -r /srv/shop ~/start'
+	mkdir pages && sed '/^## Turn on backups/,$d' "$LAB_TREE/docs/start.md" >pages/start.md &&
+		take_page "$(realpath --relative-to "$LAB_TREE" pages/start.md)" && run_on 1 'cp -r /srv/shop ~/start'
 }
 
 # A guide may have renamed or removed the shop.

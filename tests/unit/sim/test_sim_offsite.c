@@ -326,6 +326,36 @@ TEST(a_recovery_names_a_newer_dump_that_it_cannot_load)
 	scenario_free(s);
 }
 
+TEST(a_recovery_from_the_run_of_one_project_brings_back_the_others_too)
+{
+	struct scenario *s = new_saved_swarm();
+	struct state *state = &s->sim->checks.shadow;
+	const int64_t swarm_run_at = repository_plan(state)->run_at;
+	struct buf notes;
+
+	buf_init(&notes, 4096);
+	scenario_do(s, "host1$ swarmbox service create -q --name shop_db -l "
+		       "com.docker.stack.namespace=shop --mount source=rows,target=/a app0");
+	CHECK(strstr(scenario_do(s, "host1$ swarmbox offsite run --stack shop"), "is complete"));
+	const struct recovery_request request = { { .destination = "/b" },
+						  scenario_host(s, "host1")->node_id,
+						  "00",
+						  .wall_ns = state->time_ns,
+						  .notes = &notes };
+
+	CHECK_INT(recovery_begin(state, &request, NULL), 0);
+	const struct repository *wiki = repository_find(state, "service-wiki");
+	const struct offsite_snapshot *pages =
+		repository_newest(wiki, RESTIC_VOLUME, "pages", INT64_MAX);
+
+	CHECK_INT(pages->run_at, swarm_run_at);
+	CHECK_STR(repository_find_request(wiki, RESTIC_VOLUME, "pages")->snapshot, pages->id);
+	CHECK(repository_find_request(repository_find(state, "stack-shop"), RESTIC_VOLUME, "rows"));
+	CHECK(strstr(buf_str(&notes), "this run has saved only the data of shop"));
+	buf_done(&notes);
+	scenario_free(s);
+}
+
 /* The second run saves only one of the project's two hosts. */
 TEST(a_recovery_takes_all_parts_of_a_project_from_one_run)
 {
