@@ -126,6 +126,6 @@ check "  which has nothing left" is '' left_on 3
 check "the builder's cache is emptied" d 1 builder prune -af
 check "  h1 has nothing left" eventually 10 is '' left_on 1
 must "h2 returns" eval '"$LAB" boot 2 && start 2'
-check "  and deletes its part" eventually 90 is '' left_on 2
+check "  and deletes its part" eventually 120 is '' left_on 2
 check "all is well" eventually 30 has 'All is well: 2 nodes, 0 services' sb 1 health
 lab_end

@@ -243,6 +243,25 @@ int saved_images_load(struct project *p, struct archive_reader *r, const struct 
 	return 0;
 }
 
+/* Returns the moves whose name has meant the loaded image before, or those whose name has not. */
+static struct list select_moves(struct arena *a, const struct list *moves,
+				const struct list *loaded, bool was_there)
+{
+	struct project_image *chosen = arena_array(a, moves->count + 1, sizeof(*chosen));
+	uint32_t count = 0;
+
+	OBJECTS_EACH(project_image, before, moves) {
+		bool is_same = false;
+
+		OBJECTS_EACH(loaded_image, image, loaded)
+			is_same |= strcmp(reference_familiar(a, image->name), before->name) == 0 &&
+				   strcmp(image->id, before->id) == 0;
+		if (is_same == was_there)
+			chosen[count++] = *before;
+	}
+	return (struct list){ chosen, count };
+}
+
 int saved_images_name(struct project *p, const struct list *loaded, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
@@ -259,7 +278,12 @@ int saved_images_name(struct project *p, const struct list *loaded, struct errms
 			     SLICE(""), msg) < 0)
 			return errmsg_prefix(msg, ERR_IO, "cannot name the image %s", image->name);
 	}
-	return image_origins_end_move(p, &moves, true, msg);
+	/* An image that the engine had under its name is not the project's to destroy. */
+	const struct list found = select_moves(a, &moves, loaded, true);
+	const struct list brought = select_moves(a, &moves, loaded, false);
+	const int err = image_origins_end_move(p, &found, false, msg);
+
+	return err < 0 ? err : image_origins_end_move(p, &brought, true, msg);
 }
 
 void saved_images_discard(struct cli *cli, const struct list *loaded)
