@@ -156,7 +156,7 @@ struct offsite_plan {
 	struct list test_results; /* struct offsite_test_result */
 	int64_t sweep_asked_at; /* the next run deletes all expired snapshots */
 	/* A user may ask for a run that saves only one stack, and then the state. Such a run checks
-	 * and prunes nothing, and the schedule and retries go by the last run of the whole swarm. */
+	 * and prunes nothing, and the schedule and retries follow the last whole run. */
 	struct strings wanted_only; /* the repositories whose runs have yet to begin */
 	const char *only; /* the repository of the last run; NULL: it is of the whole swarm */
 	int64_t swarm_run_at, swarm_ended_at; /* with `only`: see offsite_last_swarm_run */

@@ -25,7 +25,7 @@ enum {
 	RETAINED_UNUSED_MS = 60000, /* an unneeded tag stays so long: the leader is faster */
 	RETAINED_LOADING_MS = 3600000, /* the same for an image that the engine may still unpack */
 	RETAINED_LIST_MS = 30000, /* between two lists, while the node has or needs such images */
-	RETAINED_DOOMED_MS = 2000, /* between two attempts, while a container keeps a doomed image */
+	RETAINED_DOOMED_MS = 2000, /* between two attempts to remove a doomed image */
 	RETAINED_NAME_SIZE = 512, /* a repository has at most 255 bytes, and a tag 128 */
 };
 

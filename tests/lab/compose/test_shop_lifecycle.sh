@@ -1,6 +1,7 @@
 #!/bin/bash
 # The shop (shop/shop.sh), with Redis in an anonymous volume and a secret, is saved while it takes orders. It is
-# loaded on a second swarm, and cloned to staging twice. After `destroy`, no disk has any of its content.
+# loaded on a second swarm, and cloned to staging twice. A backup undoes a `destroy`. After the last
+# `destroy`, no disk has any of its content.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/shop/shop.sh
@@ -101,6 +102,16 @@ check "  each order has its uploads" each_order_has_its_uploads 3 shop "$before"
 check "  Redis has its key" is "$MARK-cart" redis 3 shop get cart
 check "  web has its secret" is "$MARK-secret" inside 3 shop web cat /run/secrets/key
 
+must "a bucket" s3_start 0
+must "  for the second swarm" sb 3 offsite enable -q --schedule @yearly --image "$SHOP_RESTIC" \
+	--credentials "$CREDENTIALS" "$DESTINATION"
+must "  a later row" sql 3 shop 'insert into orders values (-1)'
+must "  and a backup of the project" sb 3 compose -p shop backup
+must "  which is destroyed" sb 3 compose -p shop destroy --yes
+must "  and restored" sb 3 compose -p shop restore --yes
+check "  with that row" eventually 30 is -1 sql 3 shop 'select min(id) from orders'
+check "  and its image" eventually 30 is "$MARK-image" shop_answers 3 version
+
 must "staging runs" shop_compose 1 -p staging -f compose.yaml -f compose.override.yaml -f staging.yaml \
 	up -d --wait --folders=swarm
 for round in first second; do
@@ -121,7 +132,7 @@ check "  the shop is as it was" each_order_has_its_uploads 1 shop "$(wc -l <take
 "$LAB" crash 2
 must "the shop's host is down" eventually 30 has 'h2 +Down' sb 1 node ls
 must "the shop is destroyed" sb 1 compose -p shop destroy --yes
-must "  on the second swarm, too" sb 3 compose -p shop destroy --yes
+must "  on the second swarm, too" sb 3 compose -p shop destroy --yes --backups
 check "  which has nothing left" is '' left_on 3
 check "the builder's cache is emptied" d 1 builder prune -af
 check "  h1 has nothing left" eventually 10 is '' left_on 1

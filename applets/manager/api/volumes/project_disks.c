@@ -56,7 +56,8 @@ static bool is_listed_anew(const struct state *s, const struct volume *v,
 		const struct volume_holder *heir = LIST_AT(&v->holders, struct volume_holder, i);
 		const struct node *is = state_node(s, heir->node_id);
 
-		if (heir != h && is && strcmp(holder_hostname(s, h), holder_hostname(s, heir)) == 0 &&
+		if (heir != h && is &&
+		    strcmp(holder_hostname(s, h), holder_hostname(s, heir)) == 0 &&
 		    (!was || node_query_has_rejoined(was, is)))
 			return true;
 	}
@@ -179,7 +180,8 @@ static struct disk_image *add_image(struct arena *a, struct list *all, const cha
 			return LIST_AT(all, struct disk_image, i);
 	}
 	all->items = arena_grow(a, all->items, all->count, sizeof(struct disk_image));
-	*LIST_AT(all, struct disk_image, all->count++) = (struct disk_image){ name, .marks = marks };
+	*LIST_AT(all, struct disk_image, all->count++) =
+		(struct disk_image){ name, .marks = marks };
 	return LIST_AT(all, struct disk_image, all->count - 1);
 }
 

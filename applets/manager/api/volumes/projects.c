@@ -343,7 +343,8 @@ enum api_outcome projects_deliver(struct call *c)
 	if (!n)
 		return API_REPLIED;
 	if (is_being_deleted(c->turn->state, folder, n))
-		return fail(c, 409, "%s is still deleting earlier files in %s: try again afterwards",
+		return fail(c, 409,
+			    "%s is still deleting earlier files in %s: try again afterwards",
 			    monitor_node_name(n), folder);
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);

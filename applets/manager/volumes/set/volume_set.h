@@ -144,7 +144,7 @@ struct set_event {
 	const struct task *task;
 	const char *folder;
 	struct strings spared; /* SET_REMOVE without a node: ids of nodes that keep their data */
-	struct strings copy_nodes; /* likewise: nodes that must delete a copy, even if they are down */
+	struct strings copy_nodes; /* likewise: nodes that must delete a copy, even if down */
 	bool deletes_files; /* SET_REMOVE: of a folder that the swarm owns; else it is forgotten */
 	const struct session_holding *holding;
 	uint64_t store; /* of the list with that holding */

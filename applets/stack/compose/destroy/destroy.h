@@ -12,7 +12,7 @@
  *
  * Each step stores its decision in the swarm, and the record goes only after all data is doomed. So
  * a host that is down deletes its part when it returns, and a second command finishes the work of
- * one that was interrupted.
+ * an interrupted command.
  *
  * docs/reference/projects.md has the rules that users see.
  */
