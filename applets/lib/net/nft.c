@@ -697,13 +697,24 @@ void nft_dnat(struct nft_rule *rule, int with_port)
 		{ with_port ? NFTA_NAT_REG_PROTO_MIN : 0, nft_after_address(rule) }, { 0 } });
 }
 
-void nft_snat(struct nft_rule *rule, struct ip address)
+static void add_source_translation(struct nft_rule *rule)
 {
-	nft_constant(rule, ip_packed(&address).data, ip_packed(&address).len);
 	add_numbers(rule, "nat", (const uint32_t[][2]){
 		{ NFTA_NAT_TYPE, NFT_NAT_SNAT },
 		{ NFTA_NAT_FAMILY, protocol_of_table(rule->table) },
 		{ NFTA_NAT_REG_ADDR_MIN, NFT_REG_1 }, { 0 } });
+}
+
+void nft_snat(struct nft_rule *rule, struct ip address)
+{
+	nft_constant(rule, ip_packed(&address).data, ip_packed(&address).len);
+	add_source_translation(rule);
+}
+
+void nft_keep_source(struct nft_rule *rule)
+{
+	nft_address(rule, NFT_SOURCE, NFT_REG_1);
+	add_source_translation(rule);
 }
 
 void nft_masquerade(struct nft_rule *rule)

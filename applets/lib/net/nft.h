@@ -158,6 +158,8 @@ void nft_count(struct nft_rule *rule, uint32_t modulus, uint32_t to);
 void nft_dnat(struct nft_rule *rule, int with_port);
 /* Translates the source to this address. Uses NFT_REG_1. */
 void nft_snat(struct nft_rule *rule, struct ip address);
+/* Translates the source to itself, so that no later chain translates it. Uses NFT_REG_1. */
+void nft_keep_source(struct nft_rule *rule);
 void nft_masquerade(struct nft_rule *rule);
 /* Rejects the packet: with a TCP reset, or else with ICMP port unreachable. */
 void nft_reject(struct nft_rule *rule, int is_tcp);

@@ -261,8 +261,8 @@ static void run_segment(struct segment *s, int devices[IP_FAMILIES])
 	/* Only our table keeps containers away from the node's loopback addresses. */
 	link_set_bridge(&s->d->entries.make, s->bridge,
 			gateway_mac(s->d->own, s->network->is_made_for_tunnel), !s->d->no_vips);
-	/* The answers to a route's requests leave an internal network, too. */
-	if (!s->network->is_internal || s->network->forwarded)
+	/* The answers to a route's requests leave an internal network. Our table stops the rest. */
+	if (!s->network->is_internal || (s->network->forwarded && !s->d->no_vips))
 		link_set_forwarding(&s->d->entries.make, s->bridge);
 	want_entry(s, s->bridge, "bridge", 0);
 	want_ports(s);

@@ -274,6 +274,18 @@ static void add_masquerade(struct target to)
 	nft_rule_end(&rule);
 }
 
+/* Podman would masquerade a broadcast to 255.255.255.255, as if it left the network. */
+static void add_broadcast_source(struct target to)
+{
+	struct nft_rule rule;
+
+	nft_rule_begin(&rule, to.out, to.table, "leave");
+	nft_in_subnet(&rule, NFT_DESTINATION, &(struct ip_subnet){ ip_of_v4(UINT32_MAX), 32 });
+	match_bridge(&rule, NFT_META_OIFNAME);
+	nft_keep_source(&rule);
+	nft_rule_end(&rule);
+}
+
 /* Adds a chain that refuses connections to an idle virtual IP. The caller completes the rule for
  * protocols other than TCP. Answers pass: a single service connects from its virtual IP also while
  * it starts or stops. */
@@ -403,6 +415,8 @@ void rules_table_add(struct buf *out, struct nft_table table)
 	add_translation(to, "translate_own", (struct nft_hook){ "nat", NF_INET_LOCAL_OUT, -101 });
 	forwarding_add_translation(out, table, "translate", "translate_own");
 	add_masquerade(to);
+	if (table.family == IP_V4)
+		add_broadcast_source(to);
 	vip_source_add(out, table, "leave");
 	add_refusals(to);
 	add_used_paths(to);

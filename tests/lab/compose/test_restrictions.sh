@@ -103,7 +103,7 @@ for service in db routed lodger; do
 		check "  an outside name there" is closed resolve 2 $service outside.test "$gateway"
 	done
 done
-check "the task with a route has two gateways" is 2 eval 'gateways 2 routed | wc -l'
+check "the task with a route has only its network's gateway" is 1 eval 'gateways 2 routed | wc -l'
 check "other tasks reach the routes" is open verdict 1 inside 2 both nc -w 2 "$(gateways 2 both | head -1)" 80 -e true
 one_off='wget -qO- http://both/cgi-bin/who >/dev/null && ! timeout 3 wget -qO- http://'$OUTSIDE':8099/ && echo inside'
 check "run stays inside, even with ports" has '^inside' ours run --rm -T -p 8030:80 routed sh -c "$one_off"
@@ -124,7 +124,11 @@ check "  and opens what the file opens" eventually 10 is open tcp 0 "$(v6 1)" 80
 exec {owner}> >(x 2 nft -i >/dev/null)
 echo 'delete table ip swarmbox; add table ip swarmbox { flags owner; }' >&$owner
 check "a node loses its rules" eventually 20 has nftables sb 1 health
-check "  and starts no task that needs them" has 'lacks nftables or VXLAN' ours up -d --wait --force-recreate routed
+check "  starts a task with a route" ours up -d --wait --force-recreate routed
+check "    which answers there" eventually 10 x 0 curl -fsS -m 3 -H 'Host: routed.test' "http://$(v4 2)/cgi-bin/who"
+check "    and has no way out" is closed fetch 2 routed "http://$OUTSIDE:8099/"
+check "  but with an interface in the ingress network" sb 1 swarm update --open-ingress
+check "    such a task does not start" has 'lacks nftables or VXLAN' ours up -d --wait --force-recreate routed
 exec {owner}>&-
 sed -i 's/  wide: {}/  wide: {driver_opts: {com.docker.network.bridge.enable_icc: "false"}}/' compose.yaml
 check "enable_icc is refused" fails 'enable_icc" restricts' ours up -d

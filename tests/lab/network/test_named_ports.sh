@@ -43,7 +43,8 @@ services:
     ports: ["8082:80"]
     deploy: {labels: {swarmbox.alert-after: 70s}}
 Y
-check "a swarm" sb 1 init --advertise-addr "$(address 1)"
+# With this option, clients arrive in the ingress network. test_project_network.sh has a server without it.
+check "a swarm" sb 1 init --advertise-addr "$(address 1)" --open-ingress
 check "  of two" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "  whose second host is strict about addresses" \
 	x 2 sysctl -w net.ipv4.conf.{all,default}.{rp_filter=1,arp_ignore=1}

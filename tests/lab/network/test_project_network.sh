@@ -33,7 +33,7 @@ cat >compose.yaml <<Y
 name: p
 x-here: &here {constraints: [node.hostname==h1]}
 services:
-  web: {image: lab/box, ports: ["8080:80", "8053:53/udp", "8090:90"], deploy: {placement: *here}}
+  web: {image: lab/box, ports: ["8080:80", "8053:53/udp"], deploy: {placement: *here}}
   peer: {image: lab/box, deploy: {placement: *here}}
   routed:
     image: lab/box
@@ -93,11 +93,16 @@ nested() {
 		"$@"' "$(pid_of web)" "$@"
 }
 download() { nested curl -sSf -m 10 "http://$CLIENT:8000/large" | wc -c; }
+# upload HOST: meanwhile, web leads its port to the nested server.
 upload() {
+	local count
+	count="http://$(bare_address "$1"):8080/cgi-bin/count"
 	rm -f uploaded
 	nested sh -c 'until [ -e uploaded ]; do sleep 0.1; done' &
-	eventually 5 x 0 curl -sSf -m 3 -o /dev/null "http://$(bare_address "$1"):8090/cgi-bin/count" -d '' &&
-		x 0 curl -sSf -m 10 -H Expect: --data-binary @www/large "http://$(bare_address "$1"):8090/cgi-bin/count"
+	within web nft add rule nest in tcp dport 80 dnat to 172.30.0.2:90 &&
+		eventually 5 x 0 curl -sSf -m 3 -o /dev/null -d '' "$count" &&
+		x 0 curl -sSf -m 10 -H Expect: --data-binary @www/large "$count"
+	within web nft flush chain nest in
 	touch uploaded
 	wait $!
 }
@@ -112,7 +117,7 @@ check "the outside receives no ICMP" x 0 nft 'add table deaf; add chain deaf in 
 	add rule deaf in meta l4proto icmp drop'
 check "web routes a nested network" within web sh -c 'sysctl -w net.ipv4.ip_forward=1 && nft "add table nest
 	add chain nest out { type nat hook postrouting priority 100; }; add rule nest out ip saddr 172.30.0.0/24 masquerade
-	add chain nest in { type nat hook prerouting priority -100; }; add rule nest in tcp dport 90 dnat to 172.30.0.2"'
+	add chain nest in { type nat hook prerouting priority -100; }"'
 check "  which downloads a large file" is 1000000 download
 check "  and receives one" is 1000000 upload 1
 
@@ -137,7 +142,7 @@ for host in 1 2; do
 done
 check "a client uses one port for both nodes" is "$CLIENT"$'\n'"$CLIENT" same_port_twice
 check "the nested network receives a large file through h2" is 1000000 upload 2
-check "the internal network has no way out" exits 7 within inner curl -s -m 3 "http://$CLIENT:8000/"
+check "the internal network has no way out" exits '7|28' within inner curl -s -m 3 "http://$CLIENT:8000/"
 check "nft loads the rules that it prints" x 1 sh -c 'nft list table ip swarmbox | unshare -n nft -f -'
 
 stranger() { sb 1 service exec stranger timeout 2 wget -qO- "$1/cgi-bin/who"; }
@@ -154,7 +159,7 @@ check "another program removes the way back" x 1 ip route flush table local root
 check "  which returns" eventually 10 is "$CLIENT" get 0 "$(bare_address 2)" 8080
 check "it removes the bridge's address" x 1 ip -4 address flush dev "$bridge"
 check "  which returns, too" eventually 10 is "$CLIENT" get 0 "$(bare_address 2)" 8080
-check "all is well" eventually 20 has 'All is well' sb 1 health
+check "health has no warning" eventually 20 sb 1 health
 
 # ---- a cluster whose members choose their own addresses ----
 
@@ -166,7 +171,7 @@ member() {
 serf() { c -f "$1.yaml" -p "$1" exec -T "$2" "$SERF" "${@:3}"; }
 members() { serf "$1" c members -status=alive | awk '{ print $1, $2 }' | sort; }
 own_addresses() { for name in a b c; do echo "$name $(c -f "$1.yaml" -p "$1" exec -T $name hostname -i):7946"; done; }
-import_serf() { tar -C root -c . | image_import "$1" -c 'STOPSIGNAL SIGKILL' - lab/serf; }
+import_serf() { tar -C root -c . | image_import "$1" - lab/serf; }
 { echo services: && member a 1 && member b 1 && member c 2; } >closed.yaml
 { echo services: && member a 1 7001:7373 && member b 1 7002:7373 && member c 2 7003:7373; } >open.yaml
 check "an image with Serf" eval 'pack_programs "$SERF" && import_serf 1 && import_serf 2'
