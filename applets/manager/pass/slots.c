@@ -262,7 +262,13 @@ static uint64_t task_level(const struct pass *turn, const struct service *servic
 	const uint32_t promised = state_level(turn->state);
 	const uint32_t level = needed < promised ? needed : promised;
 
-	return level > LEVEL_OLDEST ? level : 0;
+	if (level > LEVEL_OLDEST)
+		return level;
+	/* By any level, a node knows that only its rules keep the task in its internal networks. */
+	if (confinement_is_internal(turn->state, service, &service->spec.task_template) &&
+	    labelled_joins_ingress(&service->spec))
+		return LEVEL_OLDEST;
+	return 0;
 }
 
 static const struct driver_config *default_log_driver(const struct state *s)
