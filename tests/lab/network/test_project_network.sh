@@ -18,10 +18,12 @@ container() { d 1 ps -q --filter label=com.docker.compose.project=p --filter "la
 pid_of() { d 1 inspect -f '{{.State.Pid}}' "$(container "$1")"; }
 within() { x 1 nsenter -n -t "$(pid_of "$1")" "${@:2}"; }
 own_address() { d 1 exec "$(container "$1")" hostname -i; }
-# Prints a container's interfaces, default route and own address, without the last byte of each address.
+# Prints a container's interfaces, default route and own address, without the last byte of each address. With
+# several networks, Docker chooses the own address by chance.
 network_of() {
 	d 1 exec "$(container "$1")" sh -c 'ip -o -4 address | awk "{ print \$2, \$4 }" | sort
-		ip route | grep ^default; hostname -i | tr " " "\n" | sort' | sed -E 's/(10\.9.\.0)\.[0-9]+/\1/'
+		ip route | grep ^default; [ -e /sys/class/net/eth2 ] || [ -e /sys/class/net/outer ] || hostname -i' |
+		sed -E 's/(10\.9.\.0)\.[0-9]+/\1/'
 }
 # get FROM HOST PORT [ARG...]: a client in FROM asks for the address that the server sees.
 get() { x "$1" curl -sSf -m 10 "${@:4}" "http://$2:$3/cgi-bin/who" | cut -d' ' -f2; }
