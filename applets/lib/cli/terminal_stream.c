@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include "io/temporary.h"
 
-enum { READ_BYTES_MAX = 256 << 10, WRITE_BEHIND_BYTES = 4 << 20 };
+enum { READ_BYTES_MAX = 256 << 10, WRITE_BEHIND_BYTES = 4 << 20, PIPE_BYTES = 1 << 20 };
 
 static struct open_stream {
 	int fd;
@@ -94,6 +94,8 @@ static int open_cli_stream(const char *path, enum cli_stream_mode mode, uint64_t
 		return errmsg_set(msg, ERR_INVALID, "%s is a %s: give a file, or use a pipe",
 				  stream->name, S_ISDIR(st.st_mode) ? "folder" : "terminal");
 	}
+	if (S_ISFIFO(st.st_mode)) /* its two ends take fewer turns; the system may refuse */
+		(void)fcntl(stream->fd, F_SETPIPE_SZ, PIPE_BYTES);
 	*size = reads && S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0;
 	return 0;
 }

@@ -48,21 +48,21 @@ static int64_t find_last_failure(const struct progress_look *look)
 	return all.failed_ns;
 }
 
-static uint64_t count_working(const struct progress *p)
+static uint64_t count_left_by_user(const struct progress *p)
 {
-	const uint64_t left_by_user =
-		p->left_stopped + p->slots[SLOT_HALTED] + p->slots[SLOT_PAUSED];
-
-	return p->running + p->slots[SLOT_RESTING] + left_by_user;
+	return p->left_stopped + p->slots[SLOT_HALTED] + p->slots[SLOT_PAUSED];
 }
 
 static enum service_standing judge_service(const struct progress_look *look,
 					   const struct progress *p)
 {
-	const uint64_t working = count_working(p);
+	const uint64_t working = p->running + p->slots[SLOT_RESTING] + count_left_by_user(p);
 	const bool fits_no_node = look->service.spec.mode.global && !look->tasks.count;
 
 	if (look->service.job_status || p->is_one_off)
+		return STANDING_EXEMPT;
+	/* Nothing will start, so there is nothing to watch. */
+	if (p->desired && !p->running && count_left_by_user(p) >= p->desired)
 		return STANDING_EXEMPT;
 	if (working >= p->desired || fits_no_node)
 		return STANDING_UP;

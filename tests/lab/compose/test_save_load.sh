@@ -131,13 +131,18 @@ head -c -3000 whole.tar >cut.tar
 check "a truncated archive is refused there, too" refuses incomplete compose 2 copy load -i cut.tar
 check "none of these has left anything" eval 'has_nothing 1 copy && has_nothing 2 copy'
 check "not even an image" is "$images" eval 'd 2 images -aq | sort'
+scratch_folders() { x 2 find /tmp -maxdepth 1 -name 'swarmbox-??????'; }
+check "a killed load leaves no secret in a temporary folder" eval 'mkfifo stalled && exec {stalled}<>stalled &&
+	{ x 2 sh -c "echo \$\$ >$PWD/pid; exec $SWARMBOX compose -p copy load -i $PWD/stalled" & } &&
+	head -c 60000 whole.tar >&$stalled && eventually 10 has swarmbox scratch_folders &&
+	x 2 sh -c "kill -KILL $(cat pid)" && eventually 10 is "" scratch_folders'
 echo mine | sb 2 secret create copy_password - >/dev/null
 check "another password needs a yes" eval 'refuses "other secrets" compose 2 copy load -i "$TAR" && has_nothing 2 copy'
 check "then the project is created" eval 'compose 2 copy load -y <"$TAR"'
 check "it has the data" is first read_all 2 copy
 check "the release" is "$RELEASE_TEXT" release_of 2 copy
 check "and its own secret" is mine inside 2 copy_web 'cat /run/secrets/password'
-check "no temporary folder stays" is '' x 2 find /tmp -maxdepth 1 -name 'swarmbox-??????'
+check "no temporary folder stays" is '' scratch_folders
 check "it can be saved again, and loaded with the secret" eval 'write_all 2 copy third &&
 	compose 2 copy save --with-secrets -o copy.tar && compose 2 copy down && compose 2 renamed load -i copy.tar'
 check "under its new name" eval 'is third read_all 2 renamed && is "$RELEASE_TEXT" release_of 2 renamed'
@@ -165,6 +170,14 @@ check "a path outside the project needs a yes" refuses 'needs a yes' compose 2 t
 check "then the copy is created" compose 2 twin load -y -i wide.tar
 check "each service has its data" is $'near\nnear\none\ntwo' eval 'inside 2 twin_near "cat /data/note /outside/note"
 	inside 2 twin_far.1 "cat /data/note"; inside 2 twin_far.2 "cat /data/note"'
+mkdir lone && printf 'FROM lab/box\nRUN touch /lone\n' >lone/Dockerfile && cat >lone/compose.yaml <<-END
+	services:
+	  app: {build: ., command: sleep 9999, stop_signal: KILL, deploy: {placement: {constraints: [node.role==worker]}}}
+END
+check "only the worker has an image" eval '(cd lone && compose 2 lone up -d) && d 2 rmi -f "$(d 2 images -q lone-app)"'
+check "it is saved from there" eval 'compose 2 lone save -o lone.tar && tar -tf lone.tar images/app/manifest.json'
+check "and runs on the first swarm" eval 'tar -xOf lone.tar compose.yaml | grep -q lone-app &&
+	tar -xf lone.tar images && tar -C images/app -c . | d 1 load -q | sed "s/.* //" >id && d 1 run --rm "$(cat id)" ls /lone'
 
 # ---- Docker Compose, with the commands of the manual ----
 
