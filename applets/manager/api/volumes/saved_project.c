@@ -71,7 +71,6 @@ static bool may_export(struct call *c, const struct list *services, const char *
 
 enum api_outcome saved_project_export(struct call *c)
 {
-	const struct node *node = state_node(c->turn->state, query_text(c, "node"));
 	const struct list services = list_services(c);
 	struct project_export request;
 	struct errmsg msg = { "" };
@@ -83,9 +82,12 @@ enum api_outcome saved_project_export(struct call *c)
 		return fail_text(c, 400, "", &msg);
 	if (!request.volumes.count || request.volumes.count > EXPORTED_MAX)
 		return fail(c, 400, "give from 1 to %d volumes", EXPORTED_MAX);
+	int status = 0;
+	const struct node *node = resolve(c, OBJECT_NODE, query_text(c, "node"), &status, &msg);
+
 	if (!node)
-		return fail(c, 404, "the host of %.200s has left the swarm: see 'swarmbox health'",
-			    request.volumes.items[0]);
+		return fail(c, status, "cannot export %.200s: %s", request.volumes.items[0],
+			    msg.text);
 	if (node_query_level(c->turn->state, node->meta.id) < SEQUENCE_LEVEL)
 		return fail(c, 409, "saving a project needs level %d: run 'swarmbox upgrade'",
 			    SEQUENCE_LEVEL);
