@@ -260,7 +260,9 @@ static void plan_backup_job(struct transfer_plan *p, const struct state *s,
 
 	order.repository =
 		restic_is_restore(order.verb) && r->restore.source ? r->restore.source : r->name;
-	backup_jobs_complete(&p->arena, s, &order);
+	/* A dump that a client has staged needs no backups. */
+	if (!r->restore.is_staged || order.verb != RESTIC_LOAD)
+		backup_jobs_complete(&p->arena, s, &order);
 	if (order.verb == RESTIC_FETCH)
 		complete_fetch(&p->arena, s, r, &order);
 	if (order.verb == RESTIC_CHECK) {

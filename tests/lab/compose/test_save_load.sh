@@ -3,9 +3,6 @@
 # cloned on its swarm, and created on another one. test_sequence.sh has the awkward targets.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-# shellcheck source=tests/lab/restic.sh
-. "$LAB_TREE/tests/lab/restic.sh"
-restic_find
 pinned_find COMPOSE docker-compose
 lab_begin 3
 export COMPOSE_PROGRESS=quiet
@@ -91,7 +88,7 @@ before=$(container 1 staging)
 is_unchanged() { is old read_all 1 staging && is "$before" container 1 staging; }
 check "a script needs --yes" refuses 'needs a yes' compose 1 staging load -i "$TAR"
 check "the database's passwords are named" has 'staging_db would get the users and passwords' \
-	eval 'compose 1 staging --dry-run load -i "$TAR" 2>&1'
+	eval 'compose 1 staging --dry-run load --exclude dumps/db -i "$TAR" 2>&1'
 head -c -3000 "$TAR" >cut.tar
 LC_ALL=C sed 's/first$/worst/; s/\x00first/\x00worst/' "$TAR" >damaged.tar
 check "a truncated archive is refused" refuses incomplete compose 1 staging load -y -i cut.tar
@@ -103,13 +100,11 @@ check "with links and owners" is '2 12 34' inside 1 staging_web 'stat -c "%h %u 
 check "the release stays" is "$RELEASE_TEXT" release_of 1 staging
 check "and what is excluded" is other inside 1 staging_db 'cat /var/lib/mysql/password'
 check "a second clone asks on the terminal" eval 'write_all 1 shop second && compose 1 staging stop &&
-	x 1 script -qec "$SWARMBOX compose -p shop save | $SWARMBOX compose -p staging load" /dev/null <<<y'
+	x 1 script -qec "$SWARMBOX compose -p shop save | $SWARMBOX compose -p staging load --exclude dumps/db" /dev/null <<<y'
 check "a stopped project stays stopped" is '' container 1 staging
 check "and starts with the new data" eval 'compose 1 staging start && is second read_all 1 staging'
 check "the database's files have brought shop's password" is hush inside 1 staging_db 'cat /var/lib/mysql/password'
-check "backups are set up" eval 'folder_start && restic_image 1 && offsite_enable --schedule @yearly >/dev/null &&
-	eventually 200 offsite_is_idle'
-check "then the database gets the dump" has 'db gets its dump' eval 'clone staging load -y 2>&1'
+check "with its dump, the database begins afresh" has 'db gets its dump' eval 'clone staging load -y 2>&1'
 check "and has its own password, and all rows" is $'other\n1500000' \
 	inside 1 staging_db 'cat /var/lib/mysql/password; wc -l </var/lib/mysql/rows'
 check "a checkout gets its data back" eval 'compose 1 shop load -y <"$TAR" && is first read_all 1 shop'

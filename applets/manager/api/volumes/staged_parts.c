@@ -66,9 +66,6 @@ static struct strings list_emptied(struct call *c, const struct sequence_request
 	if (!db || !request->origin || !dumps_can_load(db) ||
 	    strcmp(coverage_repository(a, db), name_repository(c)) != 0)
 		return (struct strings){};
-	/* The order for a load is completed from the settings of the backups. */
-	if (!repository_plan(s))
-		return (struct strings){};
 	const struct strings emptied = dumps_emptied(a, s, db);
 	const struct settings_comparison both = { a, s, *request->origin, c->ref,
 						  .services = { (void *)&db, 1 } };
