@@ -185,7 +185,25 @@ static void note_retained_tag(struct retained *retained, struct slice key, struc
 		map_set(&retained->to_remove, key, NULL);
 }
 
-/* Removes all our tags of an image that no service needs, if one of them is doomed. */
+/* Returns the doomed name whose turn comes first, or NULL. Without a leader, a new project may have
+ * built the same image again. */
+static struct map_entry *find_next_doomed(const struct retained *retained)
+{
+	struct map_entry *next = NULL;
+
+	if (!retained->session->is_up || !retained->session->synced)
+		return NULL;
+	for (struct map_entry *e = map_first(&retained->doomed_names); e; e = map_next(e)) {
+		const struct sought_image *image = e->value, *best = next ? next->value : NULL;
+
+		if (!image->is_absent && (!best || image->due_ms < best->due_ms))
+			next = e;
+	}
+	return next;
+}
+
+/* Removes all our tags of an image that no service needs, if one of them is doomed. The doomed
+ * names go first, because a tag may be all that tells their image. */
 static void remove_if_doomed(struct retained *retained, const struct json *names)
 {
 	bool is_doomed = false;
@@ -195,7 +213,7 @@ static void remove_if_doomed(struct retained *retained, const struct json *names
 	for (const struct json *e = json_first(names); e && is_doomed; e = json_next(e)) {
 		const struct slice key = own_tags_key(json_string(e));
 
-		if (key.len)
+		if (key.len && !find_next_doomed(retained))
 			map_set(&retained->to_remove, key, NULL);
 		list_retained_within(retained, RETAINED_DOOMED_MS);
 	}
@@ -343,6 +361,19 @@ static void saw_sought_image(struct retained *retained, const struct event_engin
 	retained->is_due = 1;
 }
 
+/* An image that has returned from a backup may have another id, and our tag of the former one. */
+static bool is_image_of_id(struct arena *a, const struct json *about, struct slice id)
+{
+	const char *key = own_tags_of_id(a, OWN_TAG_PUSHED, arena_str(a, id));
+
+	for (const struct json *e = json_first(json_get(about, "RepoTags")); e && key;
+	     e = json_next(e)) {
+		if (slice_is(own_tags_key(json_string(e)), key))
+			return true;
+	}
+	return slice_equal(json_string(json_get(about, "Id")), id);
+}
+
 /* A build may have given the name to another image, which then keeps it. */
 static void saw_doomed_name(struct retained *retained, const struct event_engine_reply *ev)
 {
@@ -356,7 +387,7 @@ static void saw_doomed_name(struct retained *retained, const struct event_engine
 		return;
 	if (ev->status != 404 && (ev->status != 200 || json_parse(a, ev->body, &about, NULL) < 0))
 		return;
-	if (slice_equal(json_string(json_get(about, "Id")), id)) {
+	if (is_image_of_id(a, about, id)) {
 		ask_for_retained(retained, RETAINED_DOOMED_UNNAME, image_remove_request(a, name));
 		return;
 	}
@@ -436,23 +467,6 @@ static void inspect_due_name(struct retained *retained)
 				 image_inspect_request(retained->step->arena, retained->name));
 		return;
 	}
-}
-
-/* Returns the doomed name whose turn comes first, or NULL. Without a leader, a new project may have
- * built the same image again. */
-static struct map_entry *find_next_doomed(const struct retained *retained)
-{
-	struct map_entry *next = NULL;
-
-	if (!retained->session->is_up || !retained->session->synced)
-		return NULL;
-	for (struct map_entry *e = map_first(&retained->doomed_names); e; e = map_next(e)) {
-		const struct sought_image *image = e->value, *best = next ? next->value : NULL;
-
-		if (!image->is_absent && (!best || image->due_ms < best->due_ms))
-			next = e;
-	}
-	return next;
 }
 
 /* Returns false if none is due. */

@@ -71,9 +71,11 @@ clone() { (set -o pipefail && sb 1 compose -p shop save | sb 1 compose -p stagin
 # found_on I: the files on that host's disk that have the shop's content.
 found_on() { find "$("$LAB" dir "$1")" -type f ! -path '*/rootfs/*' ! -path '*/merged/*' -exec grep -lsF "$MARK" {} +; }
 kinds_on() { found_on "$1" | xargs -rd'\n' grep -ohaE "$MARK-[a-z]+" | sed "s/$MARK-//" | sort -u | xargs; }
+# left_on I: also lists what a search could not read. restic's cache is encrypted, and may stay.
 left_on() {
 	found_on "$1"
-	x "$1" find /var/lib/swarmbox-projects /var/lib/swarmbox/copies -mindepth 1 -maxdepth 3 ! -name '.*' 2>/dev/null
+	x "$1" find /var/lib/swarmbox-projects /var/lib/swarmbox/copies -mindepth 1 -maxdepth 3 ! -name '.*' \
+		! -path '*/copies/restic.*' 2>/dev/null
 	d "$1" volume ls -q && d "$1" image ls --format '{{.Repository}}' | sed -n '/-web/p'
 }
 

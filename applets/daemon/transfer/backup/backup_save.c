@@ -10,6 +10,7 @@
 #include "applets/daemon/transfer/backup/backup_job.h"
 #include "applets/daemon/transfer/backup/restic_client.h"
 #include "applets/daemon/transfer/backup/staging.h"
+#include "applets/daemon/transfer/blocks/stored_copies.h"
 #include "applets/daemon/transfer/capture/freezer.h"
 #include "applets/daemon/transfer/images/image_archive.h"
 #include "applets/daemon/transfer/job/measure.h"
@@ -126,7 +127,7 @@ static const char *choose_staging_folder(struct job_volumes *volumes, const char
 {
 	struct job *job = volumes->job;
 	struct arena *a = &job->arena;
-	const char *kept = staging_keep(job, "shadow", name);
+	const char *kept = staging_keep(job, STORED_SHADOW, name);
 	const char *root =
 		persistent_path(name) ?
 			NULL :
@@ -135,7 +136,7 @@ static const char *choose_staging_folder(struct job_volumes *volumes, const char
 	const char *folder = arena_printf(a, root ? "%s.backup" : "%s/own", root ? root : kept);
 
 	if (root && symlink(folder, arena_printf(a, "%s/link", kept)) == 0)
-		staging_keep(job, "shadow", name);
+		staging_keep(job, STORED_SHADOW, name);
 	return folder;
 }
 

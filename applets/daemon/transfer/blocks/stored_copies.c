@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "applets/daemon/transfer/blocks/blocks.h"
 #include "applets/daemon/transfer/job/measure.h"
+#include "applets/lib/model/volume.h"
 #include "base/bytes.h"
 #include "io/dir.h"
 
@@ -121,9 +122,12 @@ void stored_copies_free(struct job *job, const char *name)
 {
 	struct dir folders = dir_open(job->folder);
 	struct stored_slot s = { 0 };
+	char id[ID_LEN + 1];
 
 	while (next_slot(job, &folders, &s)) {
 		if (has_slot_volume(&s, name) && may_remove_slot(job->order.what, &s))
 			remove_slot(s.path);
 	}
+	volume_id(name, id);
+	remove_slot(arena_printf(&job->arena, "%s/" STORED_SHADOW ".%s", job->folder, id));
 }

@@ -3,10 +3,13 @@
 #define SB_APPLETS_DAEMON_TRANSFER_BLOCKS_STORED_COPIES_H
 #include "applets/lib/model/table.h"
 
+#define STORED_SHADOW "shadow" /* DATA/copies/shadow.ID has a volume's capture for backups */
+
 struct job;
 
 /* Adds to `sizes`, by measure_add, the room that the node's copies take for each volume. */
 void stored_copies_measure(struct job *job, struct list *sizes);
-/* Removes the copies that have the volume, unless they are newer or the order keeps them. */
+/* Removes the copies that have the volume, unless they are newer or the order keeps them. Also
+ * removes its last capture for a backup. */
 void stored_copies_free(struct job *job, const char *name);
 #endif

@@ -256,26 +256,29 @@ struct strings project_images_list_sharers(struct call *c, const struct project_
 	return names;
 }
 
-/* Adds the image that a build has named after the service, as each manager had it then. */
+/* Adds the service's image for each manager, if it has the name that a build gives by default. */
 static void add_default_images(struct call *c, const struct service *s, struct list *all)
 {
 	struct arena *a = c->turn->arena;
-	const struct labels *labels = &s->spec.labels;
-	const char *written = labels_get(labels, IMAGE_WRITTEN_LABEL);
+	const char *written = labels_get(&s->spec.labels, IMAGE_WRITTEN_LABEL);
+	const char *id = task_image_id_of(s->spec.task_template.container_spec);
 	const char *prefix = arena_printf(a, "%s_", c->ref);
 
-	if (!written || !slice_has_prefix(slice_of(s->spec.name), prefix) ||
-	    !slice_is_nocase(slice_of(written),
-			     arena_printf(a, "%s-%s", c->ref, s->spec.name + strlen(prefix))))
+	if (!written || !id || !slice_has_prefix(slice_of(s->spec.name), prefix))
 		return;
-	for (struct slice rest = slice_of(labels_get(labels, IMAGE_ENGINES_LABEL)); rest.len;) {
-		struct slice id = slice_cut(&rest, ',');
-		const char *node_id = arena_str(a, slice_cut(&id, '='));
-		const struct project_image x = { reference_familiar(a, written), node_id,
-						 arena_str(a, id), .is_built = 1, .is_newest = 1 };
+	const char *name = reference_familiar(a, written), *key = s->spec.name + strlen(prefix);
 
-		if (id.len && !find_given_image(all, x.name, node_id))
-			add_given_image(a, all, x);
+	if (!slice_is_nocase(slice_of(name), arena_printf(a, "%s-%s:latest", c->ref, key)))
+		return;
+	if (find_given_image(all, name, nullptr))
+		return;
+	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (n->spec.role == ROLE_MANAGER)
+			add_given_image(a, all,
+					(struct project_image){ name, n->meta.id, id, .is_built = 1,
+								.is_newest = 1 });
 	}
 }
 
@@ -290,7 +293,7 @@ struct list project_images_list_built(struct call *c)
 		if (x->is_built)
 			add_given_image(c->turn->arena, &all, *x);
 	}
-	/* A project that was last built by the release before has no record of that. */
+	/* The record lacks the builds of the release before, and those from before a restore. */
 	for (uint32_t i = 0; last && i < last->services.count; i++)
 		add_default_images(c, LIST_AT(&last->services, struct service, i), &all);
 	return all;
