@@ -186,6 +186,8 @@ static const struct option ps_rows[] = {
 	ROW_OF(ps_options, 0, "filter", LIST, "status=state", rows.filter, "The same as --status"),
 	ROWS_FORMAT,
 	ROWS_NO_TRUNC,
+	FLAG_OF(ps_options, 0, "orphans", orphans,
+		"Also list services that the files do not have (default: true)"),
 	FLAG_OF(ps_options, 'q', "quiet", rows.quiet, "Only print the IDs of the containers"),
 	FLAG_OF(ps_options, 0, "services", services, "Only print the names of the services"),
 	ROW_OF(ps_options, 0, "status", LIST, "state", states,
@@ -242,6 +244,7 @@ static const struct option stats_rows[] = {
 	ON('a', "all", FLAG, NULL, all, "Also list containers that do not run"),
 	ROWS_FORMAT,
 	ON(0, "no-stream", FLAG, NULL, no_stream, "Print the list once"),
+	ROWS_NO_TRUNC,
 	{ .name = NULL },
 };
 
@@ -284,7 +287,7 @@ static const struct option kill_rows[] = {
 
 static const struct option port_rows[] = {
 	ON(0, "index", COUNT, NULL, index, "The replica, from 1"),
-	ON(0, "protocol", STRING, NULL, protocol, "tcp (the default) or udp"),
+	ON(0, "protocol", STRING, NULL, protocol, "tcp or udp (default with a PORT: tcp)"),
 	{ .name = NULL },
 };
 
@@ -335,6 +338,7 @@ static const struct option run_rows[] = {
 	RUN('i', "interactive", FLAG, NULL, interactive, "Pass standard input on (default: true)"),
 	RUN('l', "label", LIST, "name=value", labels, "A label of the container"),
 	RUN(0, "name", STRING, "name", name, "The name of the one-off service"),
+	UP(0, "no-recreate", unused, "No effect: 'run' replaces no dependency"),
 	RUN('T', "no-tty", FLAG, NULL, no_tty, "Do not give the command a terminal"),
 	RUN(0, "no-TTY", FLAG, NULL, no_tty, "The same"),
 	RUN('p', "publish", LIST, "port", ports, "Publish a port on the task's node"),
@@ -400,8 +404,11 @@ static const struct option pull_rows[] = {
 	{ .name = NULL },
 };
 
-static const struct option push_rows[] = { REGISTRY_ROWS("ignore-push-failures"),
-					   { .name = NULL } };
+static const struct option push_rows[] = {
+	REGISTRY_ROWS("ignore-push-failures"),
+	REGISTRY(0, "ignore-missing", skips_missing, "Skip the images that the manager lacks"),
+	{ .name = NULL },
+};
 
 #define ONLY_NAMES FLAG_OF(ls_options, 'q', "quiet", rows.quiet, "Only print the names")
 
@@ -584,8 +591,9 @@ const struct command compose_commands[] = {
 	{ VERB(move, move, compose_move_run, "Move the project and its data to another node", "h2"),
 	  .arguments = "NODE", .args_max = 1 },
 	{ PLAIN(pause, compose_signal_pause, "Freeze the containers") },
-	{ VERB(port, containers, compose_port_run, "Print where a port is published", "web 80"),
-	  .arguments = "SERVICE PORT", .args_min = 2, .args_max = 2 },
+	{ VERB(port, containers, compose_port_run, "Print where a service's ports are published",
+	       "web 80"),
+	  .arguments = "SERVICE [PORT]", .args_min = 1, .args_max = 2 },
 	{ OF_SERVICES(ps, compose_ps_run, "List the project's tasks"), .example = "web",
 	  .shows = 1 },
 	{ VERB(pull, pull_push, compose_pull_run, "Pull the images for the next 'up'", "web"),

@@ -28,7 +28,7 @@ struct start_stop_options {
 /* ---- compose_build_pull_push.c ---- */
 
 struct pull_push_options {
-	int quiet, with_dependencies, forgives, skips_buildable, unused;
+	int quiet, with_dependencies, forgives, skips_buildable, skips_missing, unused;
 	struct option_number policy; /* enum stack_pull */
 };
 
@@ -80,7 +80,7 @@ struct down_options {
 
 struct ps_options {
 	struct rows_options rows;
-	int all, services;
+	int all, services, orphans;
 	struct strings states;
 };
 

@@ -125,7 +125,19 @@ int compose_pull_run(struct cli *cli)
 	return status;
 }
 
-static int push_tagged_image(struct project *p, const char *name, struct errmsg *msg)
+/* After another error, the push reports what is wrong. */
+static bool is_missing_image(const struct project *p, const char *image)
+{
+	struct arena *a = p->cli->arena;
+	struct errmsg ignored = { "" };
+	const struct json *found;
+
+	return cli_get(p->cli, a, arena_printf(a, "/images/%s/json", image), &found, &ignored) ==
+	       ERR_NOT_FOUND;
+}
+
+static int push_tagged_image(struct project *p, const char *name, bool skips_missing,
+			     struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 
@@ -139,6 +151,10 @@ static int push_tagged_image(struct project *p, const char *name, struct errmsg 
 		.registry_auth = login ? login : "e30=", /* the engine needs at least {} */
 	};
 
+	if (skips_missing && is_missing_image(p, image)) {
+		project_tell(p, "Image", name, "Skipped No local image");
+		return 0;
+	}
 	project_tell(p, "Image", name, "Pushing");
 	if (engine_progress_post(p->cli, &r, NULL, p->is_quiet, msg) < 0)
 		return ERR_IO;
@@ -147,7 +163,7 @@ static int push_tagged_image(struct project *p, const char *name, struct errmsg 
 }
 
 /* Returns the exit status. */
-static int push_chosen_services(struct project *p, int forgives)
+static int push_chosen_services(struct project *p, const struct pull_push_options *o)
 {
 	struct errmsg msg = { "" };
 
@@ -160,8 +176,8 @@ static int push_chosen_services(struct project *p, int forgives)
 		else if (d->is_chosen)
 			project_tell(p, "Image", d->container->image, "Skipped");
 		for (uint32_t i = 0; i < tags.count; i++)
-			if (push_tagged_image(p, tags.items[i], &msg) < 0 &&
-			    is_registry_fatal(p, d, forgives, &msg))
+			if (push_tagged_image(p, tags.items[i], o->skips_missing > 0, &msg) < 0 &&
+			    is_registry_fatal(p, d, o->forgives > 0, &msg))
 				return cli_failed(p->cli, &msg);
 	}
 	return 0;
@@ -175,7 +191,7 @@ int compose_push_run(struct cli *cli)
 
 	if (choose_registry_services(cli, &p, &msg) < 0)
 		return cli_failed(cli, &msg);
-	return push_chosen_services(&p, o->forgives > 0);
+	return push_chosen_services(&p, o);
 }
 
 int compose_build_run(struct cli *cli)
@@ -190,5 +206,5 @@ int compose_build_run(struct cli *cli)
 	    image_build_chosen(&p, o, &msg) < 0)
 		return cli_failed(cli, &msg);
 	p.is_quiet |= o->quiet > 0;
-	return o->pushes > 0 ? push_chosen_services(&p, 0) : 0;
+	return o->pushes > 0 ? push_chosen_services(&p, &(struct pull_push_options){}) : 0;
 }

@@ -497,8 +497,9 @@ int compose_ps_run(struct cli *cli)
 	if (complete_ps_options(cli, o, &msg) < 0 || rows_form(&o->rows, &form, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
 	prefetch_announce(cli, "/nodes");
-	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0 ||
-	    project_tasks(&p, cli->arena, TASKS_WITH_STAGED, &tasks, &msg) < 0 ||
+	err = o->orphans == OPTION_NO ? project_open(cli, &keys, &p, &services, &msg) :
+					project_open_lazily(cli, &keys, &p, &services, &msg);
+	if (err < 0 || project_tasks(&p, cli->arena, TASKS_WITH_STAGED, &tasks, &msg) < 0 ||
 	    objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (o->all > 0)

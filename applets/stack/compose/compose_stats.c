@@ -91,7 +91,7 @@ static uint64_t read_inactive_cache(const struct json *memory)
 }
 
 static void add_usage_row(struct rows *rows, struct arena *a, const struct chosen_container *x,
-			  const struct json *stats, struct cpu_sample *last)
+			  const struct json *stats, struct cpu_sample *last, int no_trunc)
 {
 	const struct json *net = json_get(stats, "networks");
 	const struct json *memory = json_get(stats, "memory_stats");
@@ -102,7 +102,7 @@ static void add_usage_row(struct rows *rows, struct arena *a, const struct chose
 	const uint64_t all = read_counter(memory, "usage"), limit = read_counter(memory, "limit");
 	const uint64_t used = all > cache ? all - cache : all;
 	const char *cells[] = {
-		rows_id(a, x->task->status.container_status->container_id, 0),
+		rows_id(a, x->task->status.container_status->container_id, no_trunc),
 		x->name,
 		cpu_percent_text(a, *last, now),
 		arena_printf(a, "%s / %s", memory_text(a, used), memory_text(a, limit)),
@@ -156,7 +156,8 @@ static int sample_containers(struct round *now, const struct round *before, enum
 
 		now->samples[i] = find_last_sample(before, &c->items[i]);
 		if (err == 0)
-			add_usage_row(&rows, a, &c->items[i], stats, &now->samples[i]);
+			add_usage_row(&rows, a, &c->items[i], stats, &now->samples[i],
+				      o->rows.no_trunc);
 		else if (err != ERR_NOT_FOUND && prints)
 			status = cli_fail(cli, "%s: %s", c->items[i].name, c->msg.text);
 	}
