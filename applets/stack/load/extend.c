@@ -182,6 +182,8 @@ static int read_other(struct loader *l, const struct yaml *at, const char *folde
 	buf_init(&text, YAML_TEXT_MAX);
 	if (err == 0)
 		err = files_read(l, at, other.file, &text);
+	if (err == ERR_NOT_FOUND && files_is_remote(at->text))
+		err = load_fail(l, at, FILES_REMOTE_REFUSAL, other.file);
 	other.text = buf_slice(&text);
 	l->folder = folder;
 	if (err == 0)

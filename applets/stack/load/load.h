@@ -205,6 +205,9 @@ int stack_check_name(const char *name, struct errmsg *msg);
 /* Returns a valid name of a service or network for any text, in a. A dot becomes a dash, and a name
  * that is too long ends with a hash. */
 const char *stack_fit_name(struct arena *a, const char *text);
-/* Returns 1 if a build's context is a URL. */
+/* Returns 1 if a build's context, or a compose file's name, is a URL. */
 int files_is_remote(struct slice context);
+/* The error for such a compose file; it takes the name. */
+#define FILES_REMOTE_REFUSAL \
+	"%s: only local compose files are read: clone or download it, and give that path"
 #endif

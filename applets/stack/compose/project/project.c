@@ -293,6 +293,8 @@ static int read_sources(struct search *s, struct stack_source *sources)
 			path += strlen(here) + 1;
 		buf_reset(&text);
 		err = read_project_file(s, is_input ? "/dev/stdin" : path, &text, s->msg);
+		if (err == ERR_NOT_FOUND && files_is_remote(slice_of(path)))
+			err = errmsg_set(s->msg, ERR_UNSUPPORTED, FILES_REMOTE_REFUSAL, path);
 		sources[i].file = is_input ? "stdin" : path;
 		sources[i].text = arena_copy(cli->arena, buf_slice(&text));
 		sources[i].over = i + 1 < s->files.count ? &sources[i + 1] : NULL;
