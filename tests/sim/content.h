@@ -32,6 +32,7 @@ struct content {
 	uint64_t created_us;
 	int is_shared;
 	uint64_t options; /* volume_digest */
+	char stack[64]; /* the label of the mount that has created it, or "" */
 	const struct displaced *displaced;
 	uint64_t returned_to; /* the generation of the last ARCHIVE_FORMER, plus 1 */
 	const struct memfs_tree *files; /* only in a copy, and if the run has files (compose/) */

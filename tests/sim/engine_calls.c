@@ -220,6 +220,10 @@ static void mount_volumes(struct answer *r, struct container *c)
 			continue;
 		contents_create(r->host, name)->is_shared = slice_is(type, "nfs");
 		contents_find(r->host, name)->options = digest_of_driver(driver);
+		const struct json *labels = json_get(json_get(m, "VolumeOptions"), "Labels");
+
+		COPY(contents_find(r->host, name)->stack,
+		     json_string(json_get(labels, VOLUME_STACK_LABEL)));
 	}
 	m = json_first(json_get(json_get(r->body, "HostConfig"), "Binds"));
 	for (; m && c->volume_count < CONTAINER_VOLUMES; m = json_next(m)) {
@@ -236,6 +240,19 @@ static void mount_volumes(struct answer *r, struct container *c)
 		c->is_read_only[c->volume_count] = slice_has_prefix(rest, "ro");
 		contents_create(r->host, c->volumes[c->volume_count++]);
 	}
+}
+
+static int volume_inspect(struct answer *r)
+{
+	const struct content *c = contents_find(r->host, arena_str(r->a, r->part));
+
+	if (!c)
+		return reply_message(r, 404, "no such volume:", r->part);
+	buf_printf(r->out, "{\"Name\":\"%s\",\"Labels\":{", c->name);
+	if (*c->stack)
+		buf_printf(r->out, "\"" VOLUME_STACK_LABEL "\":\"%s\"", c->stack);
+	buf_add_str(r->out, "}}");
+	return 200;
 }
 
 /* Returns the first device of the request that the host lacks, or the empty slice. */
@@ -666,6 +683,7 @@ static const struct route {
 	{ "POST", "/networks/{}/disconnect", network_disconnect, NULL },
 	{ "GET", "/networks/{}", reply_network_inspect, NULL },
 	{ "DELETE", "/networks/{}", network_delete, NULL },
+	{ "GET", "/volumes/{}", volume_inspect, NULL },
 };
 
 static int run_route(struct answer *r, const struct route *route)

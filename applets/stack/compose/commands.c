@@ -144,7 +144,7 @@ static const struct option up_rows[] = {
 	UP(0, "timestamps", timestamps, "Print the time of each line"),
 	UP(0, "wait", wait, "Return when the services run and are healthy"),
 	ROW_OF(up_options, 0, "wait-timeout", COUNT, "seconds", wait_timeout,
-	       "Fail if that takes longer"),
+	       "Fail if that, or the wait for dependencies, takes longer"),
 	UP(0, "with-registry-auth", with_logins,
 	   "Give the nodes your logins for the images' registries (default: true)"),
 	{ .name = NULL },

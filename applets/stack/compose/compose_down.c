@@ -443,10 +443,22 @@ static struct strings list_joined_networks(const struct project *p)
 	return names;
 }
 
+/* A service of the files keeps its volumes, even while it is not deployed. */
+static struct strings without_others_volumes(const struct project *p, const struct strings *names)
+{
+	struct strings rest = {};
+
+	for (uint32_t i = 0; i < names->count; i++) {
+		if (!strings_have(&p->stack.volumes_of_others, names->items[i]))
+			rest = strings_with(p->cli->arena, &rest, names->items[i]);
+	}
+	return rest;
+}
+
 int compose_down_project(struct project *p, const struct strings *keys,
 			 const struct down_options *o)
 {
-	struct strings volumes = keys->count ? (struct strings){ NULL, 0 } : p->stack.volumes;
+	struct strings volumes = keys->count ? p->stack.volumes_of_named : p->stack.volumes;
 	struct volume_owner owner = { .project = p };
 	struct list doomed = { NULL, 0 };
 	struct errmsg msg = { "" };
@@ -458,6 +470,8 @@ int compose_down_project(struct project *p, const struct strings *keys,
 	if (add_doomed_one_offs(p, keys, o, &doomed, &msg) < 0)
 		return cli_failed(cli, &msg);
 	compose_down_add_volumes(p, &doomed, VOLUMES_NAMED | VOLUMES_ANONYMOUS, &volumes);
+	if (keys->count)
+		volumes = without_others_volumes(p, &volumes);
 	if (o->volumes > 0)
 		add_resting_volumes(p, keys, &volumes);
 	if (o->volumes > 0 && compose_down_prepare_deletion(p, o, &owner, &msg) < 0)

@@ -179,7 +179,9 @@ struct stack {
 	struct strings profiles;	/* of all services */
 	struct strings spared;	/* for the caller: names of other services that a prune leaves */
 	struct strings volumes;	/* names of active services' volumes, except external */
-	/* Those of them that only mount something, such as a tmpfs or an export of NFS. Their
+	/* If the source names services: the volumes of these, and of all others, active or not. */
+	struct strings volumes_of_named, volumes_of_others;
+	/* Those of `volumes` that only mount something, such as a tmpfs or an export of NFS. Their
 	 * removal deletes no data elsewhere, as a plugin's might. */
 	struct strings mounting_volumes;
 	struct list networks;	/* struct network_spec: those that a service uses, with the stack's

@@ -49,6 +49,15 @@ struct yaml *volumes_bound_folder(const struct yaml *volume)
 		yaml_get(options, "device") : NULL;
 }
 
+/* Returns the source of an item of a service's `volumes`. */
+static struct slice source_of_item(const struct yaml *item)
+{
+	const struct yaml *source = yaml_get(item, "source");
+	struct slice rest = item->text;
+
+	return source ? source->text : slice_cut(&rest, ':');
+}
+
 /* Adds the sources of the active services' mounts to a set. */
 static void add_mount_sources(struct loader *l, struct map *set)
 {
@@ -57,12 +66,35 @@ static void add_mount_sources(struct loader *l, struct map *set)
 	for (const struct yaml *s = services ? services->first : NULL; s; s = s->next) {
 		const struct yaml *mounts = yaml_get(s, "volumes");
 
-		for (const struct yaml *m = mounts ? mounts->first : NULL; m; m = m->next) {
-			const struct yaml *source = yaml_get(m, "source");
-			struct slice rest = m->text;
+		for (const struct yaml *m = mounts ? mounts->first : NULL; m; m = m->next)
+			map_set(set, source_of_item(m), l);
+	}
+}
 
-			map_set(set, source ? source->text : slice_cut(&rest, ':'), l);
-		}
+/* Adds the declared volumes that a service or a pre_start step mounts, except external ones. */
+static void add_mounted_volumes(struct loader *l, const struct yaml *container, struct strings *to)
+{
+	const struct yaml *mounts = yaml_get(container, "volumes");
+
+	for (const struct yaml *m = mounts ? mounts->first : NULL; m; m = m->next) {
+		const struct volume_entry *entry = map_get(&l->volume_specs, source_of_item(m));
+
+		if (entry && !entry->external)
+			load_string(l, to, entry->name);
+	}
+}
+
+static void sort_volumes_by_user(struct loader *l)
+{
+	for (const struct map_entry *e = map_first(&l->service_nodes); e; e = map_next(e)) {
+		const struct yaml *steps = yaml_get(e->value, "pre_start");
+		const bool is_named = strings_have(&l->source->named, arena_str(l->arena, e->key));
+		struct strings *to =
+			is_named ? &l->stack->volumes_of_named : &l->stack->volumes_of_others;
+
+		add_mounted_volumes(l, e->value, to);
+		for (const struct yaml *step = steps ? steps->first : NULL; step; step = step->next)
+			add_mounted_volumes(l, step, to);
 	}
 }
 
@@ -121,6 +153,8 @@ int volumes_load(struct loader *l, const struct yaml *node)
 		load_leave(l);
 	}
 	map_done(&used);
+	if (err == 0 && l->source->named.count)
+		sort_volumes_by_user(l);
 	return err;
 }
 

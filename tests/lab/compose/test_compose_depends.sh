@@ -56,5 +56,18 @@ Y
 check "a migration" c -p q up --wait
 echo V=3 >.env
 check "  waits for its database's update" eval 'c -p q up --wait && has "\| 3$" c -p q logs migrate'
+
+cat >compose.yaml <<'Y'
+services:
+  db: {image: lab/box, stop_signal: KILL, healthcheck: {test: test -e /well, interval: 300ms, start_period: 1h}}
+  app: {image: lab/box, stop_signal: KILL, depends_on: {db: {condition: service_healthy}}}
+  brief: {image: lab/box, command: [sh, -c, 'sleep 4; exit 7']}
+Y
+for state in new stopped; do
+	check "in the foreground, --wait-timeout ends the wait of a $state service" \
+		ends 1 'app cannot start: timeout waiting for dependencies' -p r up --wait-timeout 1 db app
+	check "  and nothing runs" is "" c -p r ps -q --status running
+done
+check "it does not limit a service that runs" exits 7 c -p r up --wait-timeout 1 --exit-code-from brief brief
 cd / || exit 1
 lab_end

@@ -36,6 +36,20 @@ check "an import to the worker" eval 'sb 1 volume import --node h2 imported_data
 check "  needs no yes" eval 'near up -d --wait && is theirs inside "cat /data/rows"'
 check "  and goes with down -v" eval 'near down -v && is "" d 2 volume ls -q'
 
+# ---- volumes with names of their own, which others have created ----
+
+project borrower mine:/data theirs:/theirs plain:/plain
+echo "volumes: {mine: {name: mine}, theirs: {name: theirs}, plain: {name: plain}}" >>compose.yml
+check "volumes of another project, and of none" eval 'd 1 volume create --label com.docker.compose.project=lender theirs && d 1 volume create plain'
+check "a project uses them" eval 'near up -d --wait && inside "echo kept | tee /theirs/rows /plain/rows"'
+check "destroy would leave them" has "plain.*no project has created it" near destroy --dry-run
+check "down -v names their creator" has "theirs stays.*project lender has created it" near down -v
+check "  and deletes only its own" eventually 10 is "plain theirs" eval 'd 1 volume ls -q | xargs'
+check "  with their rows" eval 'is kept rows_on 1 theirs && is kept rows_on 1 plain'
+check "volume rm deletes them" sb 1 volume rm theirs plain
+check "a project creates them, and moves" eval 'near up -d --wait && inside "echo own >/data/rows" && near move h2'
+check "  down -v then deletes them on both hosts" eval 'near down -v && eventually 10 is "" d 1 volume ls -q && is "" d 2 volume ls -q'
+
 # ---- a folder of Docker's Compose on the manager ----
 
 project notes ./data:/data

@@ -173,8 +173,44 @@ bool volume_owner_has_holder(const struct volume_owner *o, const struct volume_a
 	return is_on_this_host(o, holder) || has_had_holder(o, volume, holder);
 }
 
-bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_answer *volume,
-			     const char **spared)
+/* An import into a new volume gives it no labels, so the project's prefix counts like them. */
+static bool is_named_for_project(const struct project *p, const struct volume_answer *volume)
+{
+	const struct volume *v = &volume->stored;
+
+	return slice_of(v->key).len || persistent_path(v->name) ||
+	       slice_has_prefix(slice_of(v->name), arena_printf(p->cli->arena, "%s_", p->name));
+}
+
+const char *volume_owner_explain_borrowed(const struct project *p,
+					  const struct volume_answer *volume)
+{
+	struct arena *a = p->cli->arena;
+	struct errmsg msg = { "" };
+	const struct json *found;
+
+	if (is_named_for_project(p, volume))
+		return NULL;
+	const char *path = cli_path(a, "/volumes/%s", volume->stored.name);
+	const int err = cli_get(p->cli, a, path, &found, &msg);
+
+	if (err == ERR_NOT_FOUND) /* at most copies are left */
+		return NULL;
+	if (err < 0)
+		return arena_printf(a, "its labels cannot be read: %s", msg.text);
+	const char *creator = json_text(a, json_get(found, "Labels"), STACK_PROJECT_LABEL);
+
+	if (!*creator)
+		creator = json_text(a, json_get(found, "Labels"), VOLUME_STACK_LABEL);
+	if (!*creator)
+		return "no project has created it";
+	return strcmp(creator, p->name) == 0 ? NULL :
+					       arena_printf(a, "project %s has created it", creator);
+}
+
+/* As volume_owner_may_delete, by the hosts on which the project has mounted the volume. */
+static bool has_data_to_delete(const struct volume_owner *o, const struct volume_answer *volume,
+			       const char **spared)
 {
 	struct cli *cli = o->project->cli;
 	struct arena *a = cli->arena;
@@ -200,6 +236,20 @@ bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_a
 		   volume_answer_title(volume), hosts, o->project->name);
 	/* A volume does not go without its home. */
 	return has_own && !spares_home;
+}
+
+bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_answer *volume,
+			     const char **spared)
+{
+	if (!has_data_to_delete(o, volume, spared))
+		return false;
+	const char *why = volume_owner_explain_borrowed(o->project, volume);
+
+	if (why)
+		cli_printf(o->project->cli, CLI_ERR,
+			   "warning: volume %s stays, and 'swarmbox volume rm' deletes it: %s\n",
+			   volume->stored.name, why);
+	return !why;
 }
 
 /* ---- taking over ---- */

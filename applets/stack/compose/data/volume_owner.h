@@ -1,12 +1,13 @@
 /* volume_owner.h - whether a project owns the data that a host has under a volume's name. Pure.
  *
- * The problem. Compose takes and deletes any volume of the right name, but only on its one host. In
+ * The problem. Compose takes any volume of the right name, but only on its one host. In
  * a swarm, another host may have that name from Docker's Compose, or from another swarm. `down -v`
  * would delete a stranger's data there, and a first `up` would start on it.
  *
  * The design. The name suffices only on the manager that answers. On any other host, the project
  * must have mounted the data. `down -v` spares the other hosts (has_had_holder), and `up` asks
- * before it takes their data (is_strange_holder).
+ * before it takes their data (is_strange_holder). As in Compose, a project only borrows a volume
+ * with a `name` of its own that somebody else has created, and deletes it on no host.
  *
  * A holder is a host that has data under its name.
  * Errors are as in project/project.h. docs/reference/volumes.md has the rules that users see.
@@ -34,6 +35,9 @@ bool volume_owner_has_mounted(const struct project *p, const struct volume_answe
 /* Returns true if the project may delete what that host has of the volume. */
 bool volume_owner_has_holder(const struct volume_owner *o, const struct volume_answer *volume,
 			     const struct holder_answer *holder);
+/* Asks the volume's engine who has created it. Returns why the project must leave it, or NULL. */
+const char *volume_owner_explain_borrowed(const struct project *p,
+					  const struct volume_answer *volume);
 /* Returns true if the project may delete the volume, and names the hosts where it stays.
  * *spared: their nodes' ids with commas, for volume_change_options.spared; or NULL. */
 bool volume_owner_may_delete(const struct volume_owner *o, const struct volume_answer *volume,

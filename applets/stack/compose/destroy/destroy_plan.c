@@ -86,7 +86,7 @@ static const char *explain_untouched(const struct planning *x, const struct disk
 		return "external";
 	if (volume_answer_home(v) && is_strange(x, v, volume_answer_home(v)))
 		return "never mounted by this project";
-	return nullptr;
+	return volume_owner_explain_borrowed(x->owner->project, v);
 }
 
 /* Returns why that host keeps its part of an item, or "". */

@@ -16,6 +16,7 @@ struct attachment {
 	struct map told; /* ends of tasks, and reasons for waiting */
 	struct strings lines; /* for the end, after the last logs */
 	struct dependency_order stop;
+	uint64_t deadline_ms; /* for the dependencies, from --wait-timeout; 0: none */
 	int must_stop, is_stopping, is_interrupted, status;
 	int is_placed; /* all chosen services have begun */
 };
@@ -153,6 +154,25 @@ static void check_dependencies(struct attachment *x, const struct fate *fates,
 	}
 }
 
+static void check_deadline(struct attachment *x, const struct fate *fates)
+{
+	const struct project *p = x->project;
+
+	if (!x->deadline_ms || p->cli->now_ms(p->cli) < x->deadline_ms)
+		return;
+	for (uint32_t i = 0; i < p->count; i++) {
+		const struct declared_service *d = &p->declared[i];
+
+		if (!d->is_chosen || !d->after->count)
+			continue;
+		if (fates[i].is_pending || dependency_order_is_open(&x->up->starts, d->stored))
+			abort_project(x, cli_fail(p->cli,
+						  "%s cannot start: timeout waiting for dependencies",
+						  d->details->key));
+	}
+	x->deadline_ms = 0; /* a later restart may wait again */
+}
+
 static void begin_project_stop(struct attachment *x, const struct fate *fates)
 {
 	const struct project *p = x->project;
@@ -203,6 +223,8 @@ static int look_at_services(struct attachment *x, struct arena *a)
 	x->is_placed |= is_placed;
 	if (!x->must_stop)
 		check_dependencies(x, fates, &tasks);
+	if (!x->must_stop)
+		check_deadline(x, fates);
 	if (x->must_stop && !x->is_stopping)
 		begin_project_stop(x, fates);
 	return has_live;
@@ -266,6 +288,9 @@ int foreground_run(struct up *u)
 					    .timeout = u->o.timeout,
 					    .is_final = 1,
 					    .goes_on = true };
+	const uint64_t timeout_ms = up_goal(p, &u->o.wait_timeout).timeout_ms;
+
+	x.deadline_ms = timeout_ms ? p->cli->now_ms(p->cli) + timeout_ms : 0;
 	map_init(&x.told);
 	/* Ends before this command do not count. */
 	for (uint32_t i = 0; i < u->before.count; i++)
