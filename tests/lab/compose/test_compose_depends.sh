@@ -61,6 +61,7 @@ cat >compose.yaml <<'Y'
 services:
   db: {image: lab/box, stop_signal: KILL, healthcheck: {test: test -e /well, interval: 300ms, start_period: 1h}}
   app: {image: lab/box, stop_signal: KILL, depends_on: {db: {condition: service_healthy}}}
+  crashing: {image: lab/box, command: [sh, -c, 'exit 1'], restart: unless-stopped}
   brief: {image: lab/box, command: [sh, -c, 'sleep 4; exit 7']}
 Y
 for state in new stopped; do
@@ -69,5 +70,14 @@ for state in new stopped; do
 	check "  and nothing runs" is "" c -p r ps -q --status running
 done
 check "it does not limit a service that runs" exits 7 c -p r up --wait-timeout 1 --exit-code-from brief brief
+# ends_by SERVICE STATE COMMAND: up in the foreground returns when the command has ended the service.
+ends_by() {
+	c -p r up "$1" &
+	eventually 10 has . c -p r ps -q --status "$2" "$1" && c -p r "$3" "$1" && wait $!
+}
+for verb in stop down; do
+	check "another terminal's $verb ends up" ends_by db running $verb
+	check "  also between two crashes" ends_by crashing restarting $verb
+done
 cd / || exit 1
 lab_end

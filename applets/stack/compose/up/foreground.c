@@ -106,6 +106,16 @@ struct fate {
 	int has_any, is_live, is_pending;
 };
 
+/* A service without tasks is about to get them, unless another command has removed it. */
+static bool is_service_removed(struct cli *cli, struct arena *a, const struct service *s)
+{
+	struct errmsg ignored = { "" };
+	const struct json *found;
+
+	return cli_get(cli, a, cli_path(a, "/services/%s", s->meta.id), &found, &ignored) ==
+	       ERR_NOT_FOUND;
+}
+
 static struct fate look_at_service(struct attachment *x, struct arena *a,
 				   const struct declared_service *d, const struct list *tasks)
 {
@@ -125,6 +135,8 @@ static struct fate look_at_service(struct attachment *x, struct arena *a,
 			tell_once(x, line, line, CLI_ERR);
 		}
 	}
+	if (!f.has_any && is_service_removed(x->project->cli, a, d->stored))
+		return f;
 	f.is_live |= !f.has_any || dependency_order_is_open(&x->up->starts, d->stored);
 	return f;
 }
