@@ -73,7 +73,7 @@ check "it does not limit a service that runs" exits 7 c -p r up --wait-timeout 1
 # ends_by SERVICE STATE COMMAND: up in the foreground returns when the command has ended the service.
 ends_by() {
 	c -p r up "$1" &
-	eventually 10 has . c -p r ps -q --status "$2" "$1" && c -p r "$3" "$1" && wait $!
+	eventually 10 has '^[0-9a-f]{12,}$' c -p r ps -q --status "$2" "$1" && c -p r "$3" "$1" && wait $!
 }
 for verb in stop down; do
 	check "another terminal's $verb ends up" ends_by db running $verb

@@ -204,8 +204,9 @@ const char *volume_owner_explain_borrowed(const struct project *p,
 		creator = json_text(a, json_get(found, "Labels"), VOLUME_STACK_LABEL);
 	if (!*creator)
 		return "no project has created it";
-	return strcmp(creator, p->name) == 0 ? NULL :
-					       arena_printf(a, "project %s has created it", creator);
+	if (strcmp(creator, p->name) == 0)
+		return NULL;
+	return arena_printf(a, "project %s has created it", creator);
 }
 
 /* As volume_owner_may_delete, by the hosts on which the project has mounted the volume. */

@@ -178,9 +178,10 @@ static void check_deadline(struct attachment *x, const struct fate *fates)
 		if (!d->is_chosen || !d->after->count)
 			continue;
 		if (fates[i].is_pending || dependency_order_is_open(&x->up->starts, d->stored))
-			abort_project(x, cli_fail(p->cli,
-						  "%s cannot start: timeout waiting for dependencies",
-						  d->details->key));
+			abort_project(x,
+				      cli_fail(p->cli,
+					       "%s cannot start: timeout waiting for dependencies",
+					       d->details->key));
 	}
 	x->deadline_ms = 0; /* a later restart may wait again */
 }
