@@ -66,7 +66,7 @@ check "up refuses" not said sb 1 compose up -d
 check "  names both binds" is 2 grep -cE 'web needs .*/(html|site.conf)$' "$LAB_TMP/said"
 check "  and has changed nothing" is "$before"$'\ncompose.yaml' eval 'd 1 ps -q; ls'
 cp -r "$LAB_TMP"/site/{html,site.conf} .
-must "with the files, it works" sb 1 compose up --wait
+must "with the files, it works" sb 1 compose up --wait --yes # from another folder
 
 must "a new anonymous volume" sb 1 compose up --wait -V --force-recreate web
 must "  the database's files get another version" in_task site_db 'touch /pg/data/old'
