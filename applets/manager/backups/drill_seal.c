@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 #include "applets/lib/model/interface.h"
+#include "applets/lib/model/pre_start.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/run.h"
 #include "applets/lib/model/share.h"
@@ -90,6 +91,41 @@ static const char *explain_log_driver(const struct seal_look *x)
 			return nullptr;
 	}
 	return arena_printf(x->arena, "its log driver %s sends to another server", driver->name);
+}
+
+/* A step's mounts are in its service's list, so only its other settings are judged here. */
+static const char *explain_hook(const struct seal_look *x, const struct hook *h, int stage)
+{
+	if (h->privileged)
+		return "it is privileged";
+	if (stage != HOOK_PRE_START)
+		return nullptr;
+	if (slice_is(slice_of(h->network), "host"))
+		return "it has the host's network";
+	const struct task step = { .spec = pre_start_spec(x->arena, &x->task->spec, h) };
+	const struct seal_look own = { x->arena, x->state, &step, step.spec.container_spec };
+
+	if (!own.container)
+		return nullptr; /* its node cannot create it either */
+	const char *why = explain_privileges(&own);
+
+	return why ? why : explain_log_driver(&own);
+}
+
+static const char *explain_hooks(const struct seal_look *x)
+{
+	const struct hooks all = hooks_of_spec(x->arena, &x->task->spec);
+
+	for (int stage = 0; stage < HOOK_STAGES; stage++) {
+		for (uint32_t i = 0; i < all.at[stage].count; i++) {
+			const char *why =
+				explain_hook(x, LIST_AT(&all.at[stage], struct hook, i), stage);
+
+			if (why)
+				return arena_printf(x->arena, "%s in a hook", why);
+		}
+	}
+	return nullptr;
 }
 
 /* ---- mounts ---- */
@@ -254,6 +290,7 @@ static const char *explain_own_settings(struct arena *a, const struct state *s,
 
 	why = why ? why : explain_privileges(&x);
 	why = why ? why : explain_log_driver(&x);
+	why = why ? why : explain_hooks(&x);
 	return why ? why : explain_mounts(&x);
 }
 

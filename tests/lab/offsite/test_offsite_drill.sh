@@ -30,8 +30,39 @@ bars() {
 	create barred -d "${@:2}" lab/box sleep 999 &&
 		eventually 10 has "$1" sb 1 service ps --no-trunc barred && sb 1 service rm barred
 }
+# bars_hook REASON KEY
+bars_hook() {
+	echo "services: {app: {$BOX, command: sleep 999, $2}}" >"$LAB_TMP/hook.yaml"
+	sb 1 compose -p hook -f "$LAB_TMP/hook.yaml" up -d & # it waits for a container
+	eventually 10 has "$1" sb 1 service ps --no-trunc hook_app || return
+	sb 1 compose -p hook down && { wait $! || :; }
+}
 runs_acme() { x 1 ps -eo args | grep -E '^[^ ]+ (lb )?acme'; }
 mailer_runs() { sb 1 service inspect --format '{{.JobStatus.JobIteration.Index}}' mailer; }
+# questions_of SERVICE: looks up an outside name, and prints how often the wire has been asked for it.
+questions_of() {
+	in_task "$1" "timeout 3 nslookup -type=a ${1/_/-}.example.org" >/dev/null 2>&1
+	grep -ci "${1/_/-}" "$LAB_TMP/questions.log" || :
+}
+is_forwarded() {
+	[ "$(questions_of "$1")" -gt 0 ] && return
+	tail -n 5 "$LAB_TMP/questions.log"
+	in_task "$1" 'timeout 3 nslookup -type=a a.example.org'
+	false
+}
+# The wire is each host's name server.
+serve_names() {
+	(host_enter 0 setpriv --pdeathsig KILL python3 -u -c 'import socket, sys
+s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+s.bind((sys.argv[1], 53))
+print("ready")
+while True:
+    question, client = s.recvfrom(512)
+    print(question)
+    s.sendto(question[:2] + bytes([0x81, 0x83]) + question[4:], client)  # no such name' "$OUTSIDE") >"$LAB_TMP/questions.log" 2>&1 &
+	disown
+	eventually 10 grep ready "$LAB_TMP/questions.log"
+}
 mount_nas() { x 1 mount --bind "$NAS" /srv; }
 serve() { destination_serve "$1" "$2" 8025 python3 -u -m http.server --bind :: -d "$LAB_TMP/www" 8025; }
 
@@ -73,7 +104,7 @@ must "  is saved" eventually 120 offsite_is_idle
 check "  with the bind of a service outside a project" has "/srv/stack" sb 1 offsite ls
 check "  and is not sealed" has 'not sealed' sb 1 offsite unseal
 
-must "a blank host" eval 'host_clean 1 && mount_nas && restic_image 1 && serve host 1'
+must "a blank host" eval 'host_clean 1 && mount_nas && restic_image 1 && serve host 1 && serve_names'
 rm -r data "$NAS/stack" && echo newer >"$NAS/photos/cat" && : >"$LAB_TMP/outside.log"
 must "a drill succeeds" said offsite recover --drill --key-file "$LAB_TMP/key" --advertise-addr "$(address 1)" "$DESTINATION"
 cp "$LAB_TMP/said" "$LAB_TMP/recovered"
@@ -90,6 +121,10 @@ check "  nor what depends on these" is_barred shop_gallery 'it needs shop_photos
 check "  nor a new one with privileges" bars 'it is privileged' --privileged
 check "  with a capability of the host" bars 'capability (CAP_)?SYS_ADMIN' --cap-add SYS_ADMIN
 check "  with a remote log" bars 'log driver syslog' --log-driver syslog
+check "  with a privileged hook" bars_hook 'privileged in a hook' 'post_start: [{command: "true", privileged: true}]'
+check "  with a step in the host's network" bars_hook "host's network in a hook" \
+	'pre_start: [{command: "true", network_mode: host}]'
+check "  with a step's own capability" bars_hook 'SYS_ADMIN in a hook' 'pre_start: [{command: "true", cap_add: [SYS_ADMIN]}]'
 check "  or on NFS" bars 'volume far, which lies on other storage' \
 	--mount source=far,target=/far,volume-opt=type=nfs,volume-opt=device=:/far,volume-opt=o=addr=127.0.0.1
 check "a dump for such a service fails" exits 1 said offsite restore --from dump --yes shop_vpn
@@ -104,7 +139,8 @@ check "  nor its host" is_refused shop_web "$("$LAB" ip 1)" 8025
 x 1 ip -6 address add fd77::1/128 dev lo && x 1 ip -6 route add fd78::/64 dev eth0
 check "  nor its host by IPv6" is_refused shop_web '[fd77::1]' 8025
 check "  nor the outside by IPv6" is_refused shop_web '[fd78::1]' 8025
-check "  nor outside names" has REFUSED in_task shop_web 'nslookup -type=a mail.example.org 2>&1; :'
+check "  nor the host's name server" is 0 questions_of shop_web
+check "    also from the default bridge" is 0 questions_of plain
 
 check "a route with ACME" create site --label=swarmbox.http.{host=a.test,port=80,certificate=acme} \
 	--label swarmbox.http.acme-url=https://127.0.0.1:14000/dir -d lab/box
@@ -129,6 +165,7 @@ check "unseal needs a yes" exits 1 sb 1 offsite unseal
 check "  and changes nothing without it" is_refused shop_web "$OUTSIDE" 8025
 must "  and lifts the seal" has 'is lifted' sb 1 offsite unseal --yes
 check "  on both nodes" eventually 30 eval "reaches shop_web $OUTSIDE 8025 && reaches late $OUTSIDE 8025"
+check "  names are forwarded" eventually 30 is_forwarded shop_web
 check "  the other services start" eventually 60 eval 'runs shop_gallery && runs shop_vpn'
 check "  certificates are ordered" eventually 30 runs_acme
 check "  the schedule fires" eventually 90 visits mail
