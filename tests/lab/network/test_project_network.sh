@@ -90,7 +90,7 @@ nested() {
 	x 1 unshare -n sh -ec 'ip link add nest type veth peer name "nest$$" netns "$0"
 		nsenter -n -t "$0" sh -ec "ip address add 172.30.0.1/24 dev nest$$; ip link set nest$$ up"
 		ip address add 172.30.0.2/24 dev nest; ip link set nest up; ip route add default via 172.30.0.1
-		busybox httpd -f -p 90 -h "$PWD/www" &
+		busybox httpd -f -p 90 -h "$PWD/www" >/dev/null 2>&1 &
 		trap "kill $!; ip link delete nest" EXIT
 		"$@"' "$(pid_of web)" "$@"
 }
