@@ -256,3 +256,19 @@ const char *image_load_error(struct arena *a, int status, struct slice body)
 	}
 	return is_loaded ? NULL : "no image was loaded";
 }
+
+const char *image_load_name(struct arena *a, struct slice body)
+{
+	const struct json *root;
+	struct slice name = SLICE("");
+
+	while (json_parse_first(a, body, &root, &body, NULL) >= 0) {
+		struct slice words = slice_trim(json_string(json_get(root, "stream")));
+
+		if (!slice_has_prefix(words, "Loaded image"))
+			continue;
+		while (words.len)
+			name = slice_cut(&words, ' ');
+	}
+	return arena_str(a, name);
+}

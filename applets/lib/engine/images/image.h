@@ -73,4 +73,6 @@ struct slice image_message_error(const struct json *root);
 const char *image_pull_error(struct arena *a, struct slice line);
 /* Returns why POST /images/load has failed, given its whole answer; else NULL. In a. */
 const char *image_load_error(struct arena *a, int status, struct slice body);
+/* Returns the name or id of the last image that this answer reports as loaded, or "". In a. */
+const char *image_load_name(struct arena *a, struct slice body);
 #endif

@@ -180,27 +180,6 @@ static int take_upload_answer(void *context, struct slice bytes)
 	return 0;
 }
 
-/* The engines end with a line such as "Loaded image ID: sha256:...". */
-static int read_loaded_id(struct arena *a, struct slice answer, const char **id, struct errmsg *msg)
-{
-	struct slice last = {};
-
-	while (answer.len) {
-		const struct json *line = nullptr;
-
-		if (json_parse(a, arena_copy(a, slice_cut(&answer, '\n')), &line, nullptr) < 0)
-			continue;
-		if (image_message_error(line).len)
-			return errmsg_set(msg, ERR_IO, "%.*s",
-					  SLICE_ARGS(slice_trim(image_message_error(line))));
-		for (struct slice words = slice_trim(json_string(json_get(line, "stream")));
-		     words.len;)
-			last = slice_cut(&words, ' ');
-	}
-	*id = arena_str(a, last);
-	return last.len ? 0 : errmsg_set(msg, ERR_IO, "the engine has not named the image");
-}
-
 static int upload_image(struct cli *cli, struct image_upload *x, const char **id,
 			struct errmsg *msg)
 {
@@ -217,8 +196,13 @@ static int upload_image(struct cli *cli, struct image_upload *x, const char **id
 
 	if (*x->why.text)
 		err = errmsg_set(msg, ERR_CORRUPT, "%s", x->why.text);
-	if (err == 0)
-		err = read_loaded_id(cli->arena, buf_slice(&x->answer), id, msg);
+	const char *error =
+		err < 0 ? nullptr :
+			  image_load_error(cli->arena, answer.status, buf_slice(&x->answer));
+
+	if (error)
+		err = errmsg_set(msg, ERR_IO, "%s", error);
+	*id = image_load_name(cli->arena, buf_slice(&x->answer));
 	buf_done(&x->piece);
 	buf_done(&x->answer);
 	return err;

@@ -33,3 +33,22 @@ TEST(a_load_succeeds_only_if_the_engine_names_the_image_and_reports_no_error)
 	}
 	arena_done(&a);
 }
+
+TEST(a_load_names_its_image_whatever_lines_follow)
+{
+	static const struct {
+		const char *body, *name;
+	} cases[] = {
+		{ "{'status':'Loading layer'}{'stream':'Loaded image ID: sha256:1\\n'}\r\n",
+		  "sha256:1" },
+		{ "{'stream':'Loaded image: sha256:2'}", "sha256:2" },
+		{ "{'stream':'Loaded image: a:1\\n'}\n{'stream':'Some other line\\n'}", "a:1" },
+		{ "", "" },
+	};
+	struct arena a;
+
+	arena_init(&a);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		CHECK_STR(image_load_name(&a, slice_of(quotes(&a, cases[i].body))), cases[i].name);
+	arena_done(&a);
+}
