@@ -40,6 +40,7 @@ static const struct field item_fields[] = {
 	ROW(disk_item, is_mounted, "Mounted", FIELD_BOOL, 0),
 	ROW(disk_item, other_users, "OtherUsers", FIELD_STRINGS, 0),
 	ROW_TABLE(disk_item, places, "Places", FIELD_LIST, 0, &place_table),
+	ROW(disk_item, device, "Device", FIELD_STRING, OMIT),
 	{},
 };
 static const struct table item_table = { "DiskItem", sizeof(struct disk_item), TABLE_NO_EXTRA,

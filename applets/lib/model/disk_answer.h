@@ -48,6 +48,7 @@ struct disk_item {
 	 * projects that have mounted it and are down. */
 	struct strings other_users;
 	struct list places; /* struct disk_place */
+	const char *device; /* the host's folder or device that a volume only mounts, or absent */
 };
 
 /* An image of a service or of a revision. */

@@ -131,6 +131,92 @@ static struct strings list_last_mounts(struct arena *a, const struct volume *v, 
 	return all;
 }
 
+/* ---- what the project's files say ---- */
+
+/* Names of volumes. */
+struct declarations {
+	struct strings own, external;
+};
+
+static void add_declarations(struct arena *a, const struct service *s, struct declarations *to)
+{
+	const struct container_spec *c = s->spec.task_template.container_spec;
+
+	for (uint32_t i = 0; revisions_stack_of(s) && i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (!m->source || !slice_is(slice_of(m->type), "volume"))
+			continue;
+		if (volume_is_declared(m))
+			to->own = strings_with(a, &to->own, m->source);
+		else if (volume_is_external(c, m))
+			to->external = strings_with(a, &to->external, m->source);
+	}
+}
+
+/* Returns struct declarations: those of each revision, and last those of the present services. */
+static struct list list_declarations(struct arena *a, const struct state *state,
+				     const char *project)
+{
+	struct declarations *all = arena_grow(a, nullptr, 0, sizeof(*all));
+	struct stacks_cursor it;
+	uint32_t last = 0;
+
+	all[last] = (struct declarations){};
+	for (const struct revision *r = revisions_next(state, project, 0); r;
+	     r = revisions_next(state, project, r->number)) {
+		for (uint32_t i = 0; i < r->services.count; i++)
+			add_declarations(a, LIST_AT(&r->services, struct service, i), &all[last]);
+		all = arena_grow(a, all, ++last, sizeof(*all));
+		all[last] = (struct declarations){};
+	}
+	for (const struct service *s = stacks_first(&state->stacks, project, &it); s;
+	     s = stacks_next(&it))
+		add_declarations(a, s, &all[last]);
+	return (struct list){ all, last + 1 };
+}
+
+enum declared_as { DECLARED_NOWHERE, DECLARED_OWN, DECLARED_EXTERNAL };
+
+/* The latest release that mounts the volume decides. */
+static enum declared_as find_declaration(const struct list *all, const char *name)
+{
+	for (uint32_t i = all->count; i-- > 0;) {
+		const struct declarations *d = LIST_AT(all, struct declarations, i);
+
+		if (strings_have(&d->own, name))
+			return DECLARED_OWN;
+		if (strings_have(&d->external, name))
+			return DECLARED_EXTERNAL;
+	}
+	return DECLARED_NOWHERE;
+}
+
+/* The managers do not follow who mounts a volume on other storage. */
+static bool may_have_mounted(const struct volume *v, const char *project)
+{
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		if (LIST_AT(&v->holders, struct volume_holder, i)->is_shared)
+			return true;
+	}
+	return strings_have(&v->stacks, project);
+}
+
+/* A volume without a home, such as that of a global service, has no labels. */
+static bool is_owned_by(struct arena *a, const struct volume *v, const char *project,
+			enum declared_as declared)
+{
+	const char *owner = project_inventory_owner(a, v);
+
+	if (declared == DECLARED_EXTERNAL)
+		return false;
+	if (owner)
+		return strcmp(owner, project) == 0;
+	return declared == DECLARED_OWN && may_have_mounted(v, project);
+}
+
+/* ---- the list ---- */
+
 static int compare_items(const void *left, const void *right)
 {
 	const struct inventory_item *a = left, *b = right;
@@ -140,11 +226,13 @@ static int compare_items(const void *left, const void *right)
 
 struct list project_inventory_list(struct arena *a, const struct state *s, const char *project)
 {
+	const struct list declarations = list_declarations(a, s, project);
 	struct list all = {};
 
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
-		const bool is_owner = slice_is(slice_of(project_inventory_owner(a, v)), project);
+		const bool is_owner =
+			is_owned_by(a, v, project, find_declaration(&declarations, v->name));
 
 		if (persistent_is_tie(v->name) || (!is_owner && !strings_have(&v->stacks, project)))
 			continue;

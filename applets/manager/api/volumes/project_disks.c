@@ -138,6 +138,16 @@ static struct strings list_other_users(struct call *c, const struct volume *v)
 	return names;
 }
 
+/* A volume without a home has no options, so only its nodes tell. */
+static const char *find_device(const struct volume *v)
+{
+	const char *device = labels_get(&v->options, "device");
+
+	for (uint32_t i = 0; !device && i < v->holders.count; i++)
+		device = LIST_AT(&v->holders, struct volume_holder, i)->device;
+	return device && *device == '/' ? device : nullptr;
+}
+
 static struct list list_items(struct call *c)
 {
 	const struct list found = project_inventory_list(c->turn->arena, c->turn->state, c->ref);
@@ -153,7 +163,8 @@ static struct list list_items(struct call *c)
 			.mounts = x->mounts,
 			.is_mounted = x->is_mounted,
 			.other_users = list_other_users(c, x->volume),
-			.places = list_places(c, x->volume)
+			.places = list_places(c, x->volume),
+			.device = find_device(x->volume)
 		};
 	}
 	return (struct list){ all, found.count };

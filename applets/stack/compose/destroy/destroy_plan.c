@@ -75,6 +75,16 @@ static bool is_strange(const struct planning *x, const struct volume_answer *v,
 	return !volume_owner_has_holder(x->owner, v, h);
 }
 
+/* The volume's driver might delete such data for all its users, also outside the swarm. */
+static bool is_on_other_storage(const struct volume_answer *v)
+{
+	OBJECTS_EACH(holder_answer, h, &v->holders) {
+		if (h->is_shared)
+			return true;
+	}
+	return false;
+}
+
 /* Returns why the item stays on all hosts, with its copies; or nullptr. */
 static const char *explain_untouched(const struct planning *x, const struct disk_item *item)
 {
@@ -86,6 +96,8 @@ static const char *explain_untouched(const struct planning *x, const struct disk
 		return "external";
 	if (volume_answer_home(v) && is_strange(x, v, volume_answer_home(v)))
 		return "never mounted by this project";
+	if (is_on_other_storage(v))
+		return "its data lies on other storage";
 	return volume_owner_explain_borrowed(x->owner->project, v);
 }
 
@@ -109,6 +121,10 @@ static const char *explain_kept_data(const struct planning *x, const struct disk
 			return "never mounted by this project";
 		if (h->node_state == HOLDER_NODE_REMOVED)
 			return "its host has left the swarm";
+		/* The engine removes such a volume, but leaves its files. */
+		if (slice_of(row->item->device).len &&
+		    (h->standing == HOLDER_LEFT || strcmp(row->type, "data") == 0))
+			return arena_printf(x->arena, "its files lie in %s", row->item->device);
 	}
 	return "";
 }
