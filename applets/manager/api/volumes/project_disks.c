@@ -114,26 +114,47 @@ static void add_other_user(struct call *c, const struct service *s, struct strin
 		*names = strings_with(c->turn->arena, names, s->spec.name);
 }
 
-static struct strings list_other_users(struct call *c, const struct volume *v)
+static void add_volumes_users(struct call *c, const struct volume *v, struct strings *names)
 {
 	const struct state *s = c->turn->state;
 	const struct list users = volume_use_shown_users(c->turn->arena, s, v);
-	struct strings names = {};
 
 	for (uint32_t i = 0; i < users.count; i++)
-		add_other_user(c, LIST_AT(&users, struct volume_user, i)->service, &names);
-	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e && projects_is_own(v->name);
-	     e = map_next(e)) {
-		if (binds_part_of(state_entry(e), v->name))
-			add_other_user(c, state_entry(e), &names);
-	}
+		add_other_user(c, LIST_AT(&users, struct volume_user, i)->service, names);
 	for (uint32_t i = 0; i < v->stacks.count; i++) {
 		const char *other = v->stacks.items[i];
 		const struct project_record *r = state_project(s, other);
 
 		if (strcmp(other, c->ref) != 0 && r && !projects_has_only_home(r) &&
-		    !revisions_has_services(s, other))
-			names = strings_with(c->turn->arena, &names, other);
+		    !revisions_has_services(s, other) && !strings_have(names, other))
+			*names = strings_with(c->turn->arena, names, other);
+	}
+}
+
+/* Returns true if v lies within or around that folder, and in a project's own folder. */
+static bool shares_files(const struct volume *v, const char *folder)
+{
+	const char *path = persistent_path(v->name);
+
+	return path && projects_is_own(path) &&
+	       (host_path_is_within(path, folder) || host_path_is_within(folder, path));
+}
+
+static struct strings list_other_users(struct call *c, const struct volume *v)
+{
+	const struct state *s = c->turn->state;
+	struct strings names = {};
+
+	add_volumes_users(c, v, &names);
+	if (!projects_is_own(v->name))
+		return names;
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		if (binds_part_of(state_entry(e), v->name))
+			add_other_user(c, state_entry(e), &names);
+	}
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		if (shares_files(state_entry(e), v->name))
+			add_volumes_users(c, state_entry(e), &names);
 	}
 	return names;
 }
