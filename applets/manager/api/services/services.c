@@ -413,6 +413,20 @@ static int check_unchangeable(struct call *c, const struct service_spec *old,
 	return 0;
 }
 
+/* A deploy forces an update only to deliver files, so a part of a batch asks for no run. */
+static int check_forced_run(struct call *c, const struct service_spec *old,
+			    const struct service_spec *new)
+{
+	const struct settings set = settings_of_service(new);
+
+	if (c->before || !set.schedule.is_set || !set.forbids_manual_runs ||
+	    new->task_template.force_update <= old->task_template.force_update)
+		return 0;
+	fail(c, 400, FAILED_PRECONDITION "job %s has manual: false, so only its schedule runs it: "
+	     "to run it now, first deploy it without that setting", new->name);
+	return -1;
+}
+
 static int has_node_of_platform(const struct state *s, const struct service_spec *spec)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
@@ -475,7 +489,8 @@ enum api_outcome service_update(struct call *c)
 	if (check_volumes(c, &service, !rollback) < 0 || read_start_order(c, &service) < 0 ||
 	    read_registry_auth(c, &service.registry_auth) < 0 || check_group(c, &service) < 0)
 		return API_REPLIED;
-	if (!rollback && guards_check(c, stored, &spec) < 0)
+	if (!rollback &&
+	    (check_forced_run(c, &stored->spec, &spec) < 0 || guards_check(c, stored, &spec) < 0))
 		return API_REPLIED;
 	if (http_query_bool(c->query, "rerun") &&
 	    desired_container_read(c, DESIRED_START, &service) < 0)
