@@ -569,6 +569,16 @@ static int finish_for_compose(struct loader *l, const struct yaml *node, struct 
 	return api_names_claim(l, node, "name", spec->name);
 }
 
+/* Without a quota, a period restricts nothing, and the engine would refuse it beside `cpus`. */
+static void drop_lone_cpu_period(struct loader *l, const struct yaml *node)
+{
+	if (!l->run[RUN_CPU_PERIOD].count || l->run[RUN_CPU_QUOTA].count)
+		return;
+	l->run[RUN_CPU_PERIOD].count = 0;
+	load_warn(l, yaml_get(node, "cpu_period"),
+		  "\"cpu_period\" is ignored: stacks apply it only with \"cpu_quota\"");
+}
+
 static int load_service(struct loader *l, const struct yaml *node)
 {
 	struct draft *d = arena_new(l->arena, sizeof(*d));
@@ -589,6 +599,8 @@ static int load_service(struct loader *l, const struct yaml *node)
 		err = load_fail(l, node, "must be a mapping");
 	if (err == 0)
 		err = load_map(l, node, service_keys, d);
+	if (err == 0 && !load_is_compose(l))
+		drop_lone_cpu_period(l, node);
 	if (err == 0)
 		err = finish_container(l, node, d);
 	if (err == 0 && d->restart) {

@@ -287,6 +287,7 @@ TEST(a_stack_applies_the_values_that_restrict)
 		{ WEB("blkio_config: {weight: 10}"), "run.blkio-weight\":\"10\"" },
 		{ WEB("cpu_quota: 5000, cpu_period: 50000"),
 		  "cpu-period\":\"50000\",\"swarmbox.run.cpu-quota\":\"5000\"" },
+		{ WEB("cpu_period: 50000, cpus: 1"), "\"cpu_period\" is ignored" },
 		{ WEB("cpu_shares: 512"), "run.cpu-shares\":\"512\"" },
 		{ WEB("cpuset: \"0\""), "run.cpuset-cpus\":\"0\"" },
 		{ WEB("annotations: {a: b}"), "run.annotation\":\"a=b\"" },

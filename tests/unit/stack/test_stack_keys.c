@@ -113,7 +113,7 @@ static const struct {
 	  "\"cpu_percent\" is ignored: use deploy.resources.limits.cpus" },
 	OPTION("cpu_shares", "1", "cpu-shares"),
 	OPTION("cpu_quota", "1", "cpu-quota"),
-	OPTION("cpu_period", "1", "cpu-period"),
+	{ "service", "cpu_period: 1", "\"cpu_period\" is ignored: stacks apply it only with" },
 	{ "service", "cpu_rt_period: 1",
 	  "\"cpu_rt_period\" is ignored: use deploy.resources.limits.cpus" },
 	{ "service", "cpu_rt_runtime: 1",
