@@ -72,6 +72,15 @@ static bool has_variable_of(const struct strings *all, const char *entry)
 	return false;
 }
 
+static bool has_all_variables(const struct strings *all, const struct strings *wanted)
+{
+	for (uint32_t i = 0; i < wanted->count; i++) {
+		if (!has_variable_of(all, wanted->items[i]))
+			return false;
+	}
+	return true;
+}
+
 static struct strings merge_variables(struct arena *a, const struct strings *inherited,
 				      const struct strings *own)
 {
@@ -215,7 +224,9 @@ void pre_start_store(struct arena *a, const struct task_spec *service,
 			step->env = merge_variables(a, &step->env,
 						    &(struct strings){ &c->env.items[i], 1 });
 	}
-	c->env = from.container_spec->env;
+	/* Only the patch can take a variable away. */
+	if (has_all_variables(&c->env, &from.container_spec->env))
+		c->env = from.container_spec->env;
 	c->image = from.container_spec->image;
 	buf_init(&patch, JSON_TEXT_MAX);
 	json_begin(&w, &patch);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "applets/stack/load/config.h"
+#include "applets/stack/load/private.h"
 #include "base/ascii.h"
 #include "codec/json.h"
 
@@ -67,8 +68,22 @@ static int is_plain_key(struct slice key)
 	return key.len > 0;
 }
 
+/* Only within a pre_start step does a tag still have a meaning (merge_remove_tags). */
+static const char *tag_to_write(const struct yaml *node, const struct yaml *const *parents,
+				unsigned depth)
+{
+	enum { STEPS_DEPTH = 3 };
+
+	if (depth <= STEPS_DEPTH || !slice_is(parents[STEPS_DEPTH]->key, "pre_start"))
+		return "";
+	if (node->merge == YAML_MERGE)
+		return "";
+	return node->merge == YAML_RESET ? " !reset" : " !override";
+}
+
 /* Writes a node without its children, and ends the line. */
-static void write_node_line(const struct yaml *node, unsigned depth, int style, struct buf *out)
+static void write_node_line(const struct yaml *node, const char *tag, unsigned depth, int style,
+			    struct buf *out)
 {
 	const int is_compose = style & CONFIG_COMPOSE;
 	const int plain = node->plain || (is_compose && needs_no_quotes(node->text));
@@ -85,9 +100,10 @@ static void write_node_line(const struct yaml *node, unsigned depth, int style, 
 		buf_add_char(out, ':');
 	} else {
 		buf_add_char(out, '-');
-		if (is_compose && node->first)
+		if (is_compose && node->first && !*tag)
 			return;
 	}
+	buf_add_str(out, tag);
 	if (node->type == YAML_SCALAR && !yaml_is_null(node)) {
 		buf_add_char(out, ' ');
 		if ((style & CONFIG_VARIABLES) || slice_find(node->text, '$') == node->text.len)
@@ -109,7 +125,8 @@ void config_write(const struct yaml *root, int style, struct buf *out)
 
 	for (;;) {
 		if (depth)
-			write_node_line(node, depth, style, out);
+			write_node_line(node, tag_to_write(node, parents, depth), depth, style,
+					out);
 		if (node->first) {
 			parents[depth++] = node;
 			node = node->first;
@@ -120,5 +137,17 @@ void config_write(const struct yaml *root, int style, struct buf *out)
 		if (depth == 0)
 			return;
 		node = node->next;
+	}
+}
+
+void config_remove_step_tags(const struct yaml *root)
+{
+	const struct yaml *services = yaml_get(root, "services");
+
+	for (const struct yaml *s = services ? services->first : NULL; s; s = s->next) {
+		const struct yaml *steps = yaml_get(s, "pre_start");
+
+		for (struct yaml *step = steps ? steps->first : NULL; step; step = step->next)
+			merge_remove_tags(step);
 	}
 }

@@ -40,6 +40,7 @@ static const struct yaml *keep_hook_keys(struct loader *l, const struct yaml *st
 {
 	struct yaml *kept = arena_new(l->arena, sizeof(*kept)), **end = &kept->first;
 
+	step = pre_start_steps_without_tags(l->arena, step);
 	*kept = *step;
 	for (const struct key *row = hook_keys; row->name && step->type == YAML_MAP; row++) {
 		const struct yaml *member = yaml_get(step, row->name);

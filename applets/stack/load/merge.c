@@ -456,6 +456,7 @@ void merge_below(struct loader *l, struct yaml *to, struct yaml *from)
 
 void merge_remove_tags(struct yaml *root)
 {
+	enum { STEP_DEPTH = 4 }; /* services, its name, pre_start, the list's item */
 	struct yaml *parents[YAML_DEPTH_MAX + 2] = { root };
 	struct yaml **links[YAML_DEPTH_MAX + 2] = { &root->first };
 	unsigned depth = 1;
@@ -471,6 +472,8 @@ void merge_remove_tags(struct yaml *root)
 		} else {
 			node->merge = YAML_MERGE;
 			links[depth - 1] = &node->next;
+			if (depth == STEP_DEPTH && slice_is(parents[depth - 1]->key, "pre_start"))
+				continue;
 			parents[depth] = node;
 			links[depth++] = &node->first;
 		}

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "applets/lib/cli/words.h"
 #include "applets/lib/model/pre_start.h"
+#include "applets/stack/load/config.h"
 #include "applets/stack/load/private.h"
 #include "base/path.h"
 
@@ -65,6 +66,14 @@ static struct yaml *copy_subtree(struct arena *a, const struct yaml *from)
 	return copy;
 }
 
+const struct yaml *pre_start_steps_without_tags(struct arena *a, const struct yaml *step)
+{
+	struct yaml *copy = copy_subtree(a, step);
+
+	merge_remove_tags(copy);
+	return copy;
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): at most YAML_DEPTH_MAX deep */
 static size_t measure_subtree(const struct yaml *node)
 {
@@ -95,8 +104,14 @@ static struct yaml *new_file_of_step(struct arena *a, const struct yaml *step, s
 }
 
 /* `deploy` has limits, which hold for the step, too. */
-static bool is_inherited_key(struct slice key)
+static bool is_inherited_key(const struct yaml *step, struct slice key)
 {
+	const struct yaml *omitted = yaml_get(step, CONFIG_NOT_INHERITED);
+
+	for (const struct yaml *e = omitted ? omitted->first : nullptr; e; e = e->next) {
+		if (slice_equal(e->text, key))
+			return false;
+	}
 	if (slice_is(key, "deploy"))
 		return true;
 	return pre_start_steps_allows(key) && !words_have(MOUNTED " " OF_TASK, key);
@@ -110,7 +125,7 @@ static const struct yaml *merge_step(struct loader *l, const struct yaml *servic
 	struct yaml *later = new_file_of_step(l->arena, step, service->key, &own);
 
 	for (const struct yaml *e = service->first; e; e = e->next) {
-		if (is_inherited_key(e->key))
+		if (is_inherited_key(step, e->key))
 			append_member(merged, copy_subtree(l->arena, e));
 	}
 	for (const struct yaml *e = step->first; e; e = e->next) {
@@ -143,6 +158,18 @@ static bool is_repetition(const struct yaml *part, const struct yaml *whole)
 	return true;
 }
 
+/* Returns true if a tag in the value takes away something that the step would inherit. */
+/* NOLINTNEXTLINE(misc-no-recursion): at most YAML_DEPTH_MAX deep */
+static bool removes_inherited(const struct yaml *value)
+{
+	bool removes = value->type == YAML_SCALAR ? value->merge == YAML_RESET :
+						    value->merge != YAML_MERGE;
+
+	for (const struct yaml *e = value->first; e && !removes; e = e->next)
+		removes = removes_inherited(e);
+	return removes;
+}
+
 /* Returns true if the step's value says something that the task of its service cannot have. */
 static bool changes_task(const struct yaml *value, const struct yaml *of_service)
 {
@@ -151,7 +178,9 @@ static bool changes_task(const struct yaml *value, const struct yaml *of_service
 
 	if (slice_is(value->key, "networks") && (!of_service || !of_service->first))
 		of_service = &default_networks;
-	if (is_repetition(value, of_service))
+	if (removes_inherited(value) && words_have(MOUNTED " " OF_TASK, value->key))
+		return of_service || words_have(OF_TASK, value->key);
+	if (!removes_inherited(value) && is_repetition(value, of_service))
 		return false;
 	if (words_have("ipc pid", value->key))
 		return shares_is_reference(value) || shares_is_reference(of_service);

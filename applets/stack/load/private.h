@@ -215,6 +215,8 @@ int hook_keys_load(struct loader *l, const struct yaml *value, void *to);
 
 /* Returns true if a step may have this key of a service. */
 bool pre_start_steps_allows(struct slice key);
+/* Returns a deep copy of a step, as merge_remove_tags leaves a service. */
+const struct yaml *pre_start_steps_without_tags(struct arena *a, const struct yaml *step);
 /* Calls files_rebase. A path in a step counts like the same key of its service. */
 int pre_start_steps_rebase(struct loader *l, struct yaml *node);
 /* Gives the steps in l->service their settings, and adds their files to the service's spec. */
@@ -282,7 +284,8 @@ void merge_below(struct loader *l, struct yaml *to, struct yaml *from);
 /* For Compose's dialect: removes what is left of `!reset`, and the items of a service's lists that
  * a later item replaces. */
 void merge_finish(struct yaml *root);
-/* Removes the values with `!reset` and the tags `!override`, so that they affect no other file. */
+/* Removes the values with `!reset` and the tags `!override`, so that they affect no other file.
+ * Those within a pre_start step stay, because they are about the step's service. */
 void merge_remove_tags(struct yaml *root);
 /* Removes a child from a map or list. node may be NULL. */
 void merge_remove(struct yaml *from, const struct yaml *node);

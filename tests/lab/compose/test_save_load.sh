@@ -174,6 +174,24 @@ check "it is saved from there" eval 'compose 2 lone save -o lone.tar && tar -tf 
 check "and runs on the first swarm" eval 'tar -xOf lone.tar compose.yaml | grep -q lone-app &&
 	tar -xf lone.tar images && tar -C images/app -c . | d 1 load -q | sed "s/.* //" >id && d 1 run --rm "$(cat id)" ls /lone'
 
+# ---- a step keeps what it does not inherit ----
+
+mkdir steps && cat >steps/compose.yaml <<-'END'
+	services:
+	  app:
+	    image: lab/box
+	    command: sleep 9999
+	    stop_signal: KILL
+	    shm_size: 32m
+	    environment: [TOKEN=1]
+	    pre_start:
+	      - {command: "sh -c 'df -k /dev/shm | grep -w 8192'", shm_size: 8m}
+	      - {command: "sh -c 'df -k /dev/shm | grep -w 65536'", shm_size: !reset null}
+	      - {command: "sh -c '! env | grep TOKEN'", environment: !reset null}
+END
+check "steps with other settings than their service's succeed" eval '(cd steps && compose 1 steps up --wait)'
+check "also in a clone" eval 'compose 1 steps save | compose 1 steps2 load --yes && compose 1 steps2 start --wait'
+
 # ---- Docker Compose, with the commands of the manual ----
 
 cat >docker <<-END

@@ -206,6 +206,30 @@ TEST(a_pre_start_step_is_merged_over_its_service_like_a_later_file)
 	arena_done(&a);
 }
 
+TEST(a_tag_in_a_pre_start_step_takes_away_what_it_would_inherit)
+{
+	static const char *const cases[][3] = {
+		{ "cap_add: [SYS_ADMIN]", "cap_add: !reset []", "x-no: key" },
+		{ "cap_add: [SYS_ADMIN]", "cap_add: !override [CHOWN]", "cap_add: [CHOWN]" },
+		{ "user: a, command: a", "user: !reset b, command: !reset null", "x-no: key" },
+		{ "privileged: true", "privileged: !reset null", "x-no: key" },
+		{ "environment: [A=a]", "environment: !reset {}", "x-no: key" },
+		{ "environment: [A=a]", "environment: !override [B=b]", "environment: [B=b]" },
+		{ "environment: [A=a, B=b]", "environment: {A: !reset a}", "environment: [B=b]" },
+		{ "cap_add: [KILL], environment: [A=a]",
+		  "cap_add: [CHOWN], x-not-inherited: [cap_add, environment]", "cap_add: [CHOWN]" },
+		{ "network_mode: host", "network_mode: !override none", "network_mode: none" },
+	};
+	struct arena a;
+
+	arena_init(&a);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+		CHECK_STR(request_of_keys(&a, arena_printf(&a, "%s, pre_start: [{%s}]", cases[i][0],
+							   cases[i][1])),
+			  request_of_keys(&a, cases[i][2]));
+	arena_done(&a);
+}
+
 /* Another label would replace the service's containers. */
 TEST(a_pre_start_step_that_only_inherits_keeps_the_label_of_the_oldest_level)
 {

@@ -4,6 +4,7 @@
 #include "applets/lib/model/run.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/share.h"
+#include "applets/stack/load/config.h"
 
 #define FIXED_ADDRESS "swarmbox.ip" /* an option of a service's interface */
 
@@ -48,6 +49,22 @@ static const char *take_member(struct tree *parent, const char *mapping, const c
 	return nullptr;
 }
 
+/* A step that has its own value of the label, or none, must not inherit the key in its place. */
+static void keep_option_from_steps(struct arena *a, struct tree *service, const char *label,
+				   const char *key)
+{
+	for (struct tree *step = tree_items(service, "pre_start"); step; step = step->next) {
+		const struct strings omitted = tree_list(a, step, CONFIG_NOT_INHERITED);
+		bool differs = strings_have(&omitted, "labels");
+
+		for (const struct tree *l = tree_items(step, "labels"); l; l = l->next)
+			differs |= strcmp(l->key, label) == 0;
+		if (differs)
+			tree_set_list(a, step, CONFIG_NOT_INHERITED,
+				      strings_with(a, &omitted, key));
+	}
+}
+
 static void restore_option(struct arena *a, const struct container_spec *c, struct tree *service,
 			   const struct plain_option *o)
 {
@@ -61,6 +78,7 @@ static void restore_option(struct arena *a, const struct container_spec *c, stru
 		*value == '[' ? tree_parse(a, slice_of(value), &(struct errmsg){ "" }) : nullptr;
 
 	(void)take_member(service, "labels", label); /* its text is `value` */
+	keep_option_from_steps(a, service, label, o->key);
 	if (list)
 		tree_set(a, service, o->key, list);
 	else if (o->is_list)

@@ -46,14 +46,18 @@ static struct yaml *environment_node(struct arena *a, const struct strings *env)
 	return map;
 }
 
-/* Such a file wins over the service's env_file, but would not win over its `environment`. */
-static bool has_step_with_env_file(const struct yaml *service)
+/* A step's env_file wins over the service's, but would not win over its `environment`. A tag takes
+ * only the service's `environment` away. */
+static bool needs_env_files_apart(const struct yaml *service)
 {
 	const struct yaml *steps = yaml_get(service, "pre_start");
 
-	for (const struct yaml *step = steps ? steps->first : NULL; step; step = step->next)
-		if (yaml_get(step, "env_file"))
+	for (const struct yaml *step = steps ? steps->first : NULL; step; step = step->next) {
+		const struct yaml *own = yaml_get(step, "environment");
+
+		if (yaml_get(step, "env_file") || (own && own->merge != YAML_MERGE))
 			return true;
+	}
 	return false;
 }
 
@@ -72,7 +76,7 @@ static struct yaml *resolved_services(const struct project *p)
 
 		if (!d->is_chosen)
 			continue;
-		const bool keeps_files = has_step_with_env_file(s);
+		const bool keeps_files = needs_env_files_apart(s);
 
 		for (const struct yaml *key = s->first; key; key = key->next)
 			if (keeps_files || !words_have("environment env_file", key->key))
@@ -226,6 +230,8 @@ static void write_project(const struct project *p, const struct strings *keys, s
 		o->no_normalize <= 0 && (o->normalizes ? o->normalizes > 0 : p->edge->is_stand_in);
 	struct yaml *root = resolved_tree(p);
 
+	if (o->format.value == FORMAT_JSON)
+		config_remove_step_tags(root);
 	if ((is_canonical || o->hash) && o->variables <= 0 && o->services <= 0)
 		canonical_apply(p, root);
 	if (o->variables <= 0 && !(o->hash && keys->count))

@@ -2,14 +2,16 @@
  * keeps the keys that differ. */
 #include "applets/stack/compose/stored/stored_hooks.h"
 #include <string.h>
+#include "applets/lib/cli/words.h"
 #include "applets/lib/model/pre_start.h"
 #include "applets/stack/import/unload.h"
+#include "applets/stack/load/config.h"
 
 void stored_hooks_put(struct arena *a, struct tree *to, const struct hook *h)
 {
 	if (h->cmd.count)
 		tree_set_list(a, to, "command", h->cmd);
-	if (h->env.count)
+	if (h->env.count && !tree_find(to, "environment"))
 		tree_set_list(a, to, "environment", h->env);
 	if (h->user)
 		tree_set_text(a, to, "user", h->user);
@@ -135,6 +137,55 @@ static void put_tree_member(struct arena *a, struct tree *to, const struct tree 
 	member->next = next;
 }
 
+static bool is_switched_on(const struct tree *value)
+{
+	return value->type == JSON_BOOL ? value->truth : slice_is(slice_of(value->text), "true");
+}
+
+/* Returns true if a merge of `own` over `inherited` would keep something that `own` lacks. */
+static bool lacks_inherited(struct arena *a, const struct tree *inherited, const struct tree *own)
+{
+	if (!own)
+		return !is_switched_on(inherited);
+	for (const struct tree *m = inherited->first; m; m = m->next) {
+		const struct tree *same = own->first;
+
+		if (inherited->type == JSON_OBJECT)
+			same = find_tree_member(own, m->key);
+		while (inherited->type == JSON_ARRAY && same &&
+		       strcmp(write_tree_text(a, same), write_tree_text(a, m)) != 0)
+			same = same->next;
+		if (!same)
+			return true;
+	}
+	return false;
+}
+
+/* Returns the keys for which the step's file had a tag, since a tree has no tags. */
+static struct strings list_uninherited(struct arena *a, const struct tree *inherited,
+				       const struct tree *own)
+{
+	struct strings keys = {};
+
+	for (const struct tree *m = inherited->first; m; m = m->next) {
+		const struct tree *value = find_tree_member(own, m->key);
+		const bool is_merged = !words_have("command entrypoint", slice_of(m->key));
+
+		if ((is_merged || !value) && lacks_inherited(a, m, value))
+			keys = strings_with(a, &keys, m->key);
+	}
+	return keys;
+}
+
+/* The written service may lack its variables, so only the patch tells this. */
+static bool replaces_variables(struct arena *a, const struct hook *step)
+{
+	const struct json *patch = nullptr;
+
+	return json_parse(a, step->overrides, &patch, nullptr) == 0 &&
+	       json_get(json_get(patch, "ContainerSpec"), "Env");
+}
+
 /* Writes the members of `own` that differ, and false for a switch that only `inherited` has. */
 static void put_differences(struct arena *a, struct tree *to, const struct tree *inherited,
 			    const struct tree *own)
@@ -147,10 +198,8 @@ static void put_differences(struct arena *a, struct tree *to, const struct tree 
 	}
 	for (const struct tree *m = inherited ? inherited->first : nullptr; m; m = m->next) {
 		struct tree off = { .key = m->key, .type = m->type, .text = "false" };
-		const bool is_on =
-			m->type == JSON_BOOL ? m->truth : slice_is(slice_of(m->text), "true");
 
-		if (is_on && !find_tree_member(own, m->key))
+		if (is_switched_on(m) && !find_tree_member(own, m->key))
 			put_tree_member(a, to, &off);
 	}
 }
@@ -171,11 +220,18 @@ void stored_hooks_put_overrides(struct arena *a, struct tree *file, struct tree 
 	plain.overrides = SLICE("{}");
 	struct tree *before = describe_container(a, file, pre_start_spec(a, step->service, &plain));
 	struct tree *after = describe_container(a, file, own), *labels = tree_new(a);
+	struct strings uninherited = list_uninherited(a, before, after);
+	const bool inherits_labels = !strings_have(&uninherited, "labels");
 
-	put_differences(a, labels, tree_find(before, "labels"), tree_find(after, "labels"));
+	if (replaces_variables(a, step->hook) && !strings_have(&uninherited, "environment"))
+		uninherited = strings_with(a, &uninherited, "environment");
+	put_differences(a, labels, inherits_labels ? tree_find(before, "labels") : nullptr,
+			tree_find(after, "labels"));
 	tree_remove(before, "labels");
 	tree_remove(after, "labels");
 	put_differences(a, to, before, after);
 	if (labels->first)
 		tree_set(a, to, "labels", labels);
+	if (uninherited.count)
+		tree_set_list(a, to, CONFIG_NOT_INHERITED, uninherited);
 }

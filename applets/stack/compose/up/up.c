@@ -596,6 +596,7 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 	if (up_check(u, keys) < 0)
 		return cli_failed(cli, &u->msg);
 	one_host_warn_of_bridge(p);
+	one_host_warn_of_step_images(p, &u->host);
 	if (one_host_confirm_routes(p, &u->o, nullptr, &u->routes, &u->msg) < 0)
 		return cli_failed(cli, &u->msg);
 	u->is_first = !p->service_count;
