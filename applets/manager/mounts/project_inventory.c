@@ -212,7 +212,10 @@ static bool is_owned_by(struct arena *a, const struct volume *v, const char *pro
 		return false;
 	if (owner)
 		return strcmp(owner, project) == 0;
-	return declared == DECLARED_OWN && may_have_mounted(v, project);
+	/* `load` also fills the volume of a job that has yet to run. */
+	const bool awaits_first_task = v->replaced && !v->stacks.count;
+
+	return declared == DECLARED_OWN && (may_have_mounted(v, project) || awaits_first_task);
 }
 
 /* ---- the list ---- */

@@ -43,6 +43,29 @@ static void override_images(const struct new_project *x, const struct yaml *file
 	buf_add_str(out, "  }\n");
 }
 
+/* The archive spells out the name of a volume for each slot, which begins with the project's. */
+static void override_slot_volumes(const struct new_project *x, const struct yaml *file,
+				  struct buf *out)
+{
+	struct arena *a = x->named->cli->arena;
+	const struct yaml *volumes = yaml_get(file, "volumes");
+
+	buf_add_str(out, "volumes: {\n");
+	for (const struct yaml *v = volumes ? volumes->first : nullptr; v; v = v->next) {
+		const struct yaml *name = yaml_get(v, "name");
+		const char *key = arena_str(a, v->key);
+		const char *ending = arena_printf(a, "_%s.{{" SLOT_TEMPLATE "}}", key);
+		const char *usual =
+			arena_printf(a, "%s%s", x->reader->index.origin.project, ending);
+
+		if (!name || yaml_get(v, "external") || !slice_is(name->text, usual))
+			continue;
+		add_quoted(out, "  ", key, ": ");
+		add_quoted(out, "{name: ", arena_printf(a, "%s%s", x->named->name, ending), "},\n");
+	}
+	buf_add_str(out, "  }\n");
+}
+
 /* The managers compare a secret with the digest that has its name. */
 static void rename_digest(const struct new_project *x, const char *was, const char *name)
 {
@@ -110,8 +133,8 @@ static int extract_files(struct new_project *x)
 	return to->close(is_whole, msg) < 0 || !is_whole ? ERR_IO : 0;
 }
 
-/* Only the extracted compose file tells whether an image's user is a service or a job. */
-static int override_all_images(struct new_project *x, struct buf *out)
+/* Adds what needs the extracted compose file, such as whether an image's user is a job. */
+static int override_names(struct new_project *x, struct buf *out)
 {
 	struct cli *cli = x->named->cli;
 	const char *path = arena_printf(cli->arena, "%s/" ARCHIVE_COMPOSE_FILE, x->folder);
@@ -129,6 +152,7 @@ static int override_all_images(struct new_project *x, struct buf *out)
 		return err;
 	override_images(x, file, "services", out);
 	override_images(x, file, "jobs", out);
+	override_slot_volumes(x, file, out);
 	return 0;
 }
 
@@ -178,7 +202,7 @@ static int unpack_files(struct new_project *x)
 	const bool is_unpacked = override_payloads(x, "secrets", &index->secrets, &text) == 0 &&
 				 override_payloads(x, "configs", &index->configs, &text) == 0 &&
 				 make_folder(x) == 0 && extract_files(x) == 0 &&
-				 override_all_images(x, &text) == 0 &&
+				 override_names(x, &text) == 0 &&
 				 write_override(x, buf_slice(&text)) == 0;
 
 	buf_done(&text);

@@ -512,7 +512,7 @@ int projection_check(const struct project *p, int is_one_off, struct errmsg *msg
 void projection_tell(const struct project *p, const struct host *host)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
-		if (!d->is_chosen || p->is_quiet)
+		if (!d->is_chosen || p->is_quiet || p->edge->has_unpacked_files)
 			continue;
 		for (uint32_t i = 0; i < d->copied_sources.count; i++)
 			if (!strings_have(&d->told_sources, d->copied_sources.items[i]))

@@ -59,12 +59,16 @@ static bool has_any_stack(const struct volume_answer *volume)
 bool volume_owner_has_mounted(const struct project *p, const struct volume_answer *volume)
 {
 	const struct slice key = slice_of(volume->stored.key);
+	const char *prefix = arena_printf(p->cli->arena, "%s_", p->name);
 
 	if (strings_have(&volume->stored.stacks, p->name))
 		return true;
+	/* `load` also fills the volume of a job that has yet to run. */
+	if (volume->stored.replaced && !has_any_stack(volume) &&
+	    slice_has_prefix(slice_of(volume->stored.name), prefix))
+		return true;
 	/* An anonymous volume has no labels, but its key begins with its service's name. */
-	return slice_is(stack_of_last_mount(volume), p->name) ||
-	       slice_has_prefix(key, arena_printf(p->cli->arena, "%s_", p->name));
+	return slice_is(stack_of_last_mount(volume), p->name) || slice_has_prefix(key, prefix);
 }
 
 /* Only a swarm marks a volume. */
