@@ -37,6 +37,8 @@ check "the original has data" eval 'compose wiki up -d --wait && compose wiki ru
 check "it is saved" eventually 10 eval 'compose wiki save -o ../wiki.tar && tar -tf ../wiki.tar volumes/reports/first'
 check "and loaded under another name" eval 'compose copy load -i ../wiki.tar 2>../said || ! cat ../said'
 check "without a word of temporary files" not grep /swarmbox- ../said
+check "and ls names none" not has /swarmbox- sb 1 compose ls
+check "but lists the copy" has '^copy ' sb 1 compose ls
 check "each slot has its data" is $'one\ntwo' notes_of copy
 check "in a volume of the copy" is 'copy_reports copy_shard.1 copy_shard.2 wiki_reports wiki_shard.1 wiki_shard.2' volumes
 check "which the checkout finds" eval 'compose copy up -d --wait && is "$(notes_of wiki)" notes_of copy'

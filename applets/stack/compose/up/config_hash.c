@@ -38,7 +38,8 @@ static void label_service(const struct project *p, struct declared_service *d)
 	const struct strings *followed = &d->details->restarts_with;
 	struct labels *labels = &d->spec->labels;
 	struct arena *a = p->cli->arena;
-	const struct label origin[] = { { PROJECT_FILES_LABEL, p->files },
+	const char *files = p->edge->has_unpacked_files ? "" : p->files; /* those are temporary */
+	const struct label origin[] = { { PROJECT_FILES_LABEL, files },
 					{ PROJECT_FOLDER_LABEL, p->folder },
 					{ PROJECT_LABELS "image", json_text(a, d->image, "Id") },
 					{ PROJECT_PORTS_LABEL, "True" },
