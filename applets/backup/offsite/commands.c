@@ -231,8 +231,8 @@ static void warn_of_unsaved_parts(struct cli *cli, const struct offsite_status *
 
 		if (has_backup && !*p->err)
 			continue;
-		cli_printf(cli, CLI_ERR, "warning: the last run has not saved %s: %s%s\n", p->title,
-			   p->omitted, p->err);
+		cli_printf(cli, CLI_ERR, "warning: the last run has not saved %s%s%s%s\n", p->title,
+			   *p->omitted || *p->err ? ": " : "", p->omitted, p->err);
 	}
 }
 
