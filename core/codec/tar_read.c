@@ -147,15 +147,15 @@ static int has_nonzero_digit(const char *field, size_t size)
 /* Some old programs add the bytes as signed numbers. */
 static int has_right_checksum(const struct tar_header *h)
 {
-	const size_t from = offsetof(struct tar_header, checksum);
-	int64_t stated, sum = 0, high = 0;
+	struct tar_header blank = *h; /* without branches, the compiler adds many bytes at once */
+	const unsigned char *bytes = (const unsigned char *)&blank;
+	int32_t sum = 0, high = 0;
+	int64_t stated;
 
-	for (size_t i = 0; i < sizeof(*h); i++) {
-		int is_field = i >= from && i < from + sizeof(h->checksum);
-		unsigned char c = is_field ? ' ' : ((const unsigned char *)h)[i];
-
-		sum += c;
-		high += c >= 0x80;
+	memset(blank.checksum, ' ', sizeof(blank.checksum));
+	for (size_t i = 0; i < sizeof(blank); i++) {
+		sum += bytes[i];
+		high += bytes[i] >> 7;
 	}
 	return parse_tar_number(h->checksum, sizeof(h->checksum), &stated) &&
 	       (stated == sum || stated == sum - 256 * high);

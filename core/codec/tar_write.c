@@ -123,7 +123,7 @@ static void add_tar_attribute(struct buf *records, struct slice name, struct sli
 
 static void add_tar_header(struct buf *out, struct tar_header *h)
 {
-	uint64_t sum = 0;
+	uint32_t sum = 0;
 
 	memcpy(h->magic, "ustar", sizeof(h->magic));
 	memset(h->version, '0', sizeof(h->version));

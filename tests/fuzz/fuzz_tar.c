@@ -1,19 +1,20 @@
-/* An archive for `volume import`: what is accepted becomes a valid manifest, whose export is
- * accepted and exports as the same bytes. The first byte chooses `strip` and the pieces' size. */
+/* An archive for `volume import`: no call to the sink breaks its rules, and what is accepted has an
+ * export that is accepted and exports as the same bytes. The first byte chooses `strip` and the
+ * pieces' size. */
 #include <stdio.h>
 #include "applets/daemon/transfer/archives/tar_tree.h"
 #include "applets/daemon/transfer/archives/tar_walk.h"
 #include "fuzz.h"
+#include "tar_model.h"
 
 enum { CHECKSUM_AT = 148, CHECKSUM_LEN = 8, MAGIC_AT = 257, EXPORTED_MAX = 4 << 20 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static struct slice store_nothing(void *context, struct slice block)
+static struct slice store_nothing(struct slice block)
 {
 	static const char hash[SHA256_LEN];
 
-	(void)context;
 	fuzz_require(block.len > 0 && block.len <= MANIFEST_BLOCK);
 	return (struct slice){ hash, sizeof(hash) };
 }
@@ -43,12 +44,17 @@ static int import_in_pieces(struct slice rest, uint8_t choice, struct buf *manif
 {
 	static struct tar_tree tree;
 	struct errmsg why = { "" };
+	struct arena a;
+	struct tar_model model = { &a, .store = store_nothing };
 	int err = 0;
 
+	arena_init(&a);
+	map_init(&model.names);
 	tar_tree_init(&tree, &(struct tar_tree_config){ .volume = "v",
 							.manifest_max = 32 << 20,
 							.strip = choice % 2,
-							.store = store_nothing,
+							.sink = &tar_model_sink,
+							.context = &model,
 							.keeps = keeps_all });
 	while (rest.len && err == 0) {
 		size_t n = choice > 1 && choice < rest.len ? choice : rest.len;
@@ -57,9 +63,13 @@ static int import_in_pieces(struct slice rest, uint8_t choice, struct buf *manif
 		rest = slice_skip(rest, n);
 	}
 	if (err == 0)
-		err = tar_tree_finish(&tree, manifest, &why);
+		err = tar_tree_finish(&tree, &why);
+	if (err == 0)
+		tar_model_describe(&model, &tree, manifest);
 	fuzz_require(!err == !why.text[0]);
 	tar_tree_done(&tree);
+	map_done(&model.names);
+	arena_done(&a);
 	return err;
 }
 

@@ -12,6 +12,7 @@
 #include "applets/daemon/transfer/restore/precopy.h"
 #include "applets/daemon/transfer/restore/unpack.h"
 #include "applets/daemon/transfer/inventory_job.h"
+#include "applets/daemon/transfer/archives/tar_import.h"
 #include "applets/daemon/transfer/archives/tar_jobs.h"
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/obstacles.h"
@@ -106,10 +107,15 @@ static void restore_data(struct job_run *run)
 		return;
 	}
 	job_enter_copies(&run->job);
-	if (transfer_as_restore(x)->is_precopy)
+	if (transfer_as_restore(x)->is_precopy) {
 		precopy_unpack(&run->volumes, &run->blocks);
-	else
-		unpack_volumes(&run->volumes, &run->blocks);
+		return;
+	}
+	blocks_enter(&run->blocks);
+	const struct slice manifest = blocks_open(&run->blocks);
+
+	if (!tar_import_place(&run->volumes))
+		unpack_volumes(&run->volumes, &run->blocks, manifest);
 }
 
 static void export_data(struct job_run *run)

@@ -80,11 +80,12 @@ static size_t allow_store(struct job *job, const char *volume, int only_reads,
 	return store != NULL;
 }
 
-/* Leaves the job the slot's folder and its volumes, and for a capture what freezer.c needs. */
-static void limit_to_volumes(struct job_volumes *volumes, int captures)
+/* Leaves the job the slot's folder and its volumes, and for a capture what freezer.c needs.
+ * other: a further folder, or NULL. */
+static void limit_to_volumes_and(struct job_volumes *volumes, int captures, const char *other)
 {
 	struct job *job = volumes->job;
-	enum { OTHER_FOLDERS = 4 };
+	enum { OTHER_FOLDERS = 5 };
 	uint32_t count = job->order.what->volumes.count;
 	const struct list tracked = transfer_tracked(job->order.what);
 	struct sandbox_folder *folders = arena_array(
@@ -93,6 +94,8 @@ static void limit_to_volumes(struct job_volumes *volumes, int captures)
 
 	if (job->is_in_slot)
 		folders[n++] = (struct sandbox_folder){ ".", SANDBOX_ALL };
+	if (other)
+		folders[n++] = (struct sandbox_folder){ other, SANDBOX_ALL };
 	for (uint32_t i = 0; i < count; i++) {
 		const char *root = volumes->items[i].place;
 		const char *target = root ? marks_link_target(volumes, root) : NULL;
@@ -121,6 +124,11 @@ static void limit_to_volumes(struct job_volumes *volumes, int captures)
 							SANDBOX_LINK };
 	}
 	sandbox_limit_files(folders, n);
+}
+
+static void limit_to_volumes(struct job_volumes *volumes, int captures)
+{
+	limit_to_volumes_and(volumes, captures, NULL);
 }
 
 void rights_capture(struct job_volumes *volumes)
@@ -159,6 +167,12 @@ void rights_restore(struct job_volumes *volumes)
 {
 	limit_to_volumes(volumes, 0);
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_RESTORE);
+}
+
+void rights_import(struct job_volumes *volumes, const char *place)
+{
+	limit_to_volumes_and(volumes, 0, place);
+	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE | SANDBOX_RESTORE);
 }
 
 void rights_mark(struct job_volumes *volumes)
@@ -209,6 +223,13 @@ void rights_move_blocks(struct job *job)
 	sandbox_confine(rights);
 }
 
+void rights_unpack(void)
+{
+	sandbox_limit_files(&(struct sandbox_folder){ ".", SANDBOX_ALL }, 1);
+	sandbox_enter();
+	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_RESTORE);
+}
+
 void rights_copy_source(struct job *job)
 {
 	const struct sandbox_folder folders[] = {
@@ -218,5 +239,5 @@ void rights_copy_source(struct job *job)
 
 	job_refuse_unseen(job_check_path(job, folders[1].path));
 	sandbox_limit_files(folders, sizeof(folders) / sizeof(*folders));
-	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE);
+	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE | SANDBOX_RESTORE);
 }

@@ -26,6 +26,8 @@ void rights_stream(struct job_volumes *volumes);
 void rights_remove(struct job *job);
 /* The slot's folder and the volumes, with files of any owner; likewise. */
 void rights_restore(struct job_volumes *volumes);
+/* The same, and the place of an unpacked archive, which it may have to copy. */
+void rights_import(struct job_volumes *volumes, const char *place);
 /* Only the folders of the order's volumes, with files of any owner. */
 void rights_mark(struct job_volumes *volumes);
 /* The same, and it may create files in the own folders of the order's `tracked`. */
@@ -34,6 +36,8 @@ void rights_fit(struct job_volumes *volumes);
 void rights_inventory(struct job_volumes *volumes, const struct job_volume *listed, size_t count);
 /* Only the slot's folder, which becomes the root directory. */
 void rights_move_blocks(struct job *job);
-/* The slot's folder; and it may read the order's source. */
+/* Only the working directory, which becomes the root directory, with files of any owner. */
+void rights_unpack(void);
+/* The working directory with files of any owner; and it may read the order's source. */
 void rights_copy_source(struct job *job);
 #endif

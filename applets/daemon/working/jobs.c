@@ -154,6 +154,32 @@ static void claim_archive(const struct jobs *j, const char *slot)
 	(void)close(open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));	/* else it stays longer */
 }
 
+/* Calls `visit` for the names in a folder that have this prefix, except hidden names. Returns 1
+ * if one of these calls has. */
+static int visit_folder(const struct jobs *j, const char *folder, const char *prefix,
+			int (*visit)(const struct jobs *j, const char *path))
+{
+	char path[JOB_PATH_MAX];
+	int found = 0;
+
+	for (struct dir d = dir_open(folder); dir_next(&d);) {
+		snprintf(path, sizeof(path), "%s/%s", folder, d.name);
+		if (*d.name != '.' && slice_has_prefix(slice_of(d.name), prefix))
+			found |= visit(j, path);
+	}
+	return found;
+}
+
+/* Restarts the time for which a staged archive waits for its import. */
+static int renew_archive(const struct jobs *j, const char *path)
+{
+	char file[JOB_PATH_MAX + sizeof("/manifest")];
+
+	(void)j;
+	snprintf(file, sizeof(file), "%s/manifest", path);
+	return utimensat(AT_FDCWD, file, NULL, 0) == 0;	/* or it expires earlier */
+}
+
 void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 {
 	const struct job_process *p = map_get(&j->running, map_id_key(&x->id));
@@ -166,6 +192,9 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 		(void)kill(p->child.pid, SIGKILL);
 	if (!x->what)
 		return;
+	/* A load that is busy with other nodes says so by a short job, which a sweep would miss. */
+	if (x->what->action == TRANSFER_STAGE)
+		visit_folder(j, j->copies_dir, ARCHIVE_FOLDER, renew_archive);
 	if ((x->what->action == TRANSFER_SEND || x->what->action == TRANSFER_FETCH) &&
 	    !x->what->address && j->asking)
 		tls = channel_detach(j->asking, &fd);
@@ -270,22 +299,6 @@ void jobs_asked(struct jobs *j, struct channel *c, struct slice request)
 	j->asking = NULL;
 }
 
-/* Calls `visit` for the names in a folder that have this prefix, except hidden names. Returns 1
- * if one of these calls has. */
-static int visit_folder(const struct jobs *j, const char *folder, const char *prefix,
-			int (*visit)(const struct jobs *j, const char *path))
-{
-	char path[JOB_PATH_MAX];
-	int found = 0;
-
-	for (struct dir d = dir_open(folder); dir_next(&d);) {
-		snprintf(path, sizeof(path), "%s/%s", folder, d.name);
-		if (*d.name != '.' && slice_has_prefix(slice_of(d.name), prefix))
-			found |= visit(j, path);
-	}
-	return found;
-}
-
 /* Returns 1 if a job uses that folder; for NULL, the folder of any archive. */
 static int has_archive_job(const struct jobs *j, const char *name)
 {
@@ -312,7 +325,7 @@ static int is_archive_needed(const struct jobs *j, const char *path)
 		return 0;
 	/* The next parts of the same load may take hours, so the waiting begins after them. */
 	if (has_archive_job(j, NULL))
-		(void)utimensat(AT_FDCWD, file, NULL, 0);	/* or it expires earlier */
+		(void)renew_archive(j, path);
 	snprintf(file, sizeof(file), "%s/claimed", path);
 	return worker_keeps_copy(j->working->worker, name) ||
 	       (access(file, F_OK) < 0 && time(NULL) - st.st_mtime <= STAGED_S);

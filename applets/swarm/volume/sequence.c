@@ -5,6 +5,8 @@
 #include "applets/lib/model/answer.h"
 #include "applets/swarm/volume/volume_tar.h"
 
+enum { SEQUENCE_KEEP_MS = 30000 };
+
 /* query: without the '?'. */
 static int post_parts(struct sequence *s, const char *query, struct cli_answer *answer,
 		      struct errmsg *msg)
@@ -101,6 +103,47 @@ int sequence_fetch(struct sequence *s, struct sequence_part *part,
 
 	part->staged = input->id;
 	return err;
+}
+
+static int read_no_input(void *context, size_t max, struct slice *bytes, struct errmsg *msg)
+{
+	(void)context, (void)max, (void)msg;
+	*bytes = SLICE("");
+	return 0;
+}
+
+static bool is_first_staged_on_node(const struct sequence *s, const struct sequence_part *part)
+{
+	for (const struct sequence_part *other = s->request.parts.items; other < part; other++) {
+		if (other->staged && strcmp(other->node_id, part->node_id) == 0)
+			return false;
+	}
+	return part->staged != nullptr;
+}
+
+/* Each new part renews all parts on its node, and the smallest part is an empty dump. */
+void sequence_keep(struct sequence *s)
+{
+	const uint64_t now_ms = s->cli->now_ms(s->cli);
+
+	if (!s->kept_ms)
+		s->kept_ms = now_ms;
+	if (now_ms - s->kept_ms < SEQUENCE_KEEP_MS)
+		return;
+	s->kept_ms = now_ms;
+	for (uint32_t i = 0; i < s->request.parts.count; i++) {
+		const struct sequence_part *part =
+			LIST_AT(&s->request.parts, struct sequence_part, i);
+		struct sequence_part empty = { part->volume, .node_id = part->node_id };
+		struct volume_tar_exchange input = { part->volume, .read = read_no_input,
+						     .is_quiet = 1 };
+		struct errmsg ignored = { "" };
+
+		empty.database = "";
+		if (is_first_staged_on_node(s,
+					    part)) /* after a failure, the next call may succeed */
+			(void)sequence_fetch(s, &empty, &input, &ignored);
+	}
 }
 
 static int look_at_swap(void *context, struct arena *a, struct errmsg *msg)

@@ -9,8 +9,9 @@
  *	check   obstacles_require_place (daemon/transfer/volumes/obstacles.h) looks at the target
  *	        on its node: what is there, who uses it, and whether it can be replaced. Before
  *	        that, the managers check what only they know, such as other projects
- *	fetch   the source's job stores the part in a slot of that node, as a manifest and blocks
- *	        (daemon/transfer/blocks/blocks.h). The services still run, and nothing has changed
+ *	fetch   the source's job stores the part in a slot of that node: as a manifest and blocks
+ *	        (daemon/transfer/blocks/blocks.h), or unpacked (restore/staged_tree.h there). The
+ *	        services still run, and nothing has changed
  *	stop    data_stop_find (manager/orchestrate/data_stop.h) ends the tasks of each volume, and
  *	        those of several parts stay stopped until the last part is in place
  *	swap    marks_replace (daemon/transfer/volumes/marks.h) exchanges the content, and keeps
@@ -26,6 +27,7 @@
  *	sequence_check      once, with all parts
  *	sequence_ask        after it has refused the parts that other projects use
  *	sequence_fetch      for each part that is used, in the order of the stream
+ *	sequence_keep       often, while it reads the stream
  *	sequence_swap       once, when the whole stream has proved to be sound
  *	sequence_judge
  *
@@ -45,6 +47,7 @@ struct sequence {
 	struct sequence_request request; /* the parts need only `volume`, and a node if it is new */
 	struct sequence_plan plan; /* the result of sequence_check */
 	bool has_consent; /* to plan.shared and plan.risks; sequence_ask sets it */
+	uint64_t kept_ms; /* private: when sequence_keep last told the nodes, or began to wait */
 };
 
 /* Reads the digests of a project's present secrets and variables, to be saved beside its data
@@ -62,9 +65,11 @@ void sequence_tell(const struct sequence *s);
 			       struct errmsg *msg);
 /* Lets the node check the target of one part, and sends it that part as a tar archive. The caller
  * sets `title`, `read`, `context`, `size` and `is_quiet` of the input. Changes nothing: the node
- * discards the part 10 minutes after its last fetch, unless sequence_swap follows. */
+ * discards the part after 10 minutes, unless sequence_keep or sequence_swap follows. */
 [[nodiscard]] int sequence_fetch(struct sequence *s, struct sequence_part *part,
 				 struct volume_tar_exchange *input, struct errmsg *msg);
+/* Tells the nodes that have parts to keep them, if it has not done so recently. */
+void sequence_keep(struct sequence *s);
 /* Has the managers stop the services, swap all parts and start the services, and waits for that.
  * After ERR_IO, each part has its former content again. */
 [[nodiscard]] int sequence_swap(struct sequence *s, struct errmsg *msg);

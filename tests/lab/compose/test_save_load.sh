@@ -165,6 +165,24 @@ check "a path outside the project needs a yes" refuses 'needs a yes' compose 2 t
 check "then the copy is created" compose 2 twin load -y -i wide.tar
 check "each service has its data" is $'near\nnear\none\ntwo' eval 'inside 2 twin_near "cat /data/note /outside/note"
 	inside 2 twin_far.1 "cat /data/note"; inside 2 twin_far.2 "cat /data/note"'
+staged_parts() { x "$1" sh -c 'ls /var/lib/swarmbox/copies/archive.*/manifest 2>/dev/null'; }
+# Sends the end of the last part so slowly that the other host's parts would become 10 minutes old.
+trickle() {
+	local at i
+	at=$(($(tar -tRf wide.tar | sed -n 's/^block \(.*\): checksum$/\1/p') * 512 - 100))
+	head -c "$at" wide.tar
+	for i in 2 3; do
+		eventually 20 has manifest staged_parts "$i" >&2
+	done
+	for i in 2 3; do
+		staged_parts "$i" | while read -r file; do x "$i" touch -c -d '-560 seconds' "$file" </dev/null; done
+	done
+	for i in {0..45}; do
+		dd if=wide.tar bs=1 skip=$((at + i)) count=1 status=none && sleep 1
+	done
+	tail -c +$((at + 47)) wide.tar
+}
+check "a host keeps its parts while another one gets its own" eval 'compose 2 twin stop && trickle | compose 2 twin load -y'
 mkdir lone && printf 'FROM lab/box\nRUN touch /lone\n' >lone/Dockerfile && cat >lone/compose.yaml <<-END
 	services:
 	  app: {build: ., command: sleep 9999, stop_signal: KILL, deploy: {placement: {constraints: [node.role==worker]}}}

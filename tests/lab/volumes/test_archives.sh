@@ -61,6 +61,15 @@ check "GNU tar unpacks it" unpacks tar --xattrs --xattrs-include='*'
 check "bsdtar unpacks it" unpacks bsdtar
 check "and so does an import" imports again "$PWD/ours.tar"
 check "bsdtar's archive" piped bsd bsdtar -C tree --format=pax -cf - .
+check "the holes stay" test "$(stat -c %b "$(volume_folder 1 again)/holes")" -lt 2048
+# No rename reaches another file system, so the import copies the unpacked files.
+mkdir far && x 1 sh -c "mount -t tmpfs none $PWD/far && mkdir $PWD/far/folder && touch $PWD/far/file"
+far=/proc/$("$LAB" pid 1)/root$PWD/far
+check "a folder on another disk" sb 1 volume import -q "$PWD/far/folder" "$PWD/ours.tar"
+check "  gets the same" same_as_tree "$far/folder"
+tar -C tree --sparse -cf single.tar holes
+check "a single file there" sb 1 volume import -q "$PWD/far/file" "$PWD/single.tar"
+check "  too" cmp tree/holes "$far/file"
 ATTRIBUTES=no TIME=%Ts
 check "GNU tar's own format" piped gnu tar -C tree --sparse -cf - .
 touch tree/nothing # busybox has no times before 1970

@@ -45,6 +45,7 @@ head -c 12000000 /dev/urandom >first/payload
 head -c 12000000 /dev/urandom >other/payload
 head -c 100000000 /dev/urandom >large/payload
 for name in first other large; do tar -C $name -cf $name.tar .; done
+head -c 5000000 other.tar >cut.tar
 SUM=$(cd first && md5sum payload)
 
 check "a new volume needs a host" fails "choose one with --node" sb 2 volume import data "$PWD/first.tar"
@@ -61,21 +62,27 @@ for i in 1 2 3; do
 	check "  and the small disk gets its room back" eventually 10 is "" staged 3
 done
 check "the generation is the same" is "$MARK" mark
-check "an import waits for no container outside the swarm" fails "import has failed.*guest" \
+check "an import waits for no container outside the swarm" fails "stop guest.*unchanged" \
 	sb 2 volume import -q data "$PWD/other.tar"
 d 3 rm -f guest >/dev/null
 check "and changes nothing" nothing_is_left
 check "another host does not get it" fails "is on h3" sb 2 volume import --node h1 data "$PWD/other.tar"
-check "a full disk" fails "h3: .*disk.*unchanged" sb 2 volume import -q data "$PWD/large.tar"
-check "changes nothing" nothing_is_left
-
 x 3 sh -c 'cd /var/lib/docker/volumes && mkdir small && mount -t tmpfs -o size=10m none small'
 mkdir little && echo old >little/f && tar -C little -cf little.tar .
 check "a volume on a small disk" sb 2 volume import --node h3 small "$PWD/little.tar"
-check "has no room to unpack" fails "import has failed.*(full|space|room)" sb 2 volume import -q small "$PWD/other.tar"
+check "has no room to unpack" fails "h3: .*disk.*unchanged" sb 2 volume import -q small "$PWD/other.tar"
 check "and keeps its content" is old cat "$(volume_folder 3 small)/f"
 check "and no archive" nothing_is_left
-check "a container uses that volume" d 3 run -d --rm -v small:/data lab/box sleep 1000
+# No rename reaches a mount point, so its files wait in the data folder, and the import copies them.
+x 3 sh -c "mkdir $PWD/mounted && mount -t tmpfs none $PWD/mounted"
+check "a full data folder" fails "h3: .*disk.*unchanged" sb 2 volume import -q --node h3 "$PWD/mounted" "$PWD/large.tar"
+check "changes nothing" nothing_is_left
+check "a volume needs no room there" sb 2 volume import -q --node h3 large "$PWD/large.tar"
+check "and is whole" cmp large/payload "$(volume_folder 3 large)/payload"
+unpacked() { x 3 find /var/lib/docker -maxdepth 3 -name 'swarmbox-archive.*'; }
+check "a truncated archive" fails "truncated.*unchanged" sb 2 volume import -q large "$PWD/cut.tar"
+check "leaves nothing in the engine's folder" eventually 10 is "" unpacked
+check "a container uses the small volume" d 3 run -d --rm -v small:/data lab/box sleep 1000
 check "exports without a pause do not put off the deletion" eventually 10 export_outlasts_folder
 check "and leave nothing" nothing_is_left
 

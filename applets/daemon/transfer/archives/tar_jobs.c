@@ -1,5 +1,5 @@
 /*
- * Exports a volume, or stages an archive as a copy. Implements tar_jobs.h.
+ * Exports a volume, or unpacks an archive for its import. Implements tar_jobs.h.
  *
  * Both jobs use a folder of their own, which the daemon removes (jobs.c). Their
  * connection leads to the daemon, and looks like that of a command in a container: plain input, and
@@ -18,12 +18,12 @@
 #include <unistd.h>
 #include "applets/daemon/transfer/capture/capture.h"
 #include "applets/daemon/transfer/capture/volume_reader.h"
-#include "applets/daemon/transfer/archives/tar_tree.h"
+#include "applets/daemon/transfer/archives/tar_unpacker.h"
 #include "applets/daemon/transfer/archives/tar_walk.h"
-#include "applets/daemon/transfer/copies/failover_room.h"
 #include "applets/daemon/transfer/job/peer.h"
 #include "applets/daemon/transfer/release/release_job.h"
 #include "applets/daemon/transfer/restore/discard.h"
+#include "applets/daemon/transfer/restore/staged_tree.h"
 #include "applets/daemon/transfer/rights.h"
 #include "applets/daemon/transfer/volumes/obstacles.h"
 #include "base/bytes.h"
@@ -108,25 +108,21 @@ struct fingerprints {
 };
 
 struct idle_export {
-	struct peer_connection *peer;
+	struct job *job;
+	struct peer_connection *peer; /* takes the archive, unless the next does */
+	struct tar_unpacker *unpacker;
 	struct tar_walk walk;
 	struct buf out;
 	struct fingerprints sent; /* of all entries */
-	struct tar_tree *tree; /* takes the archive in place of the client; may be NULL */
 };
 
 static void pass_when_full(struct idle_export *x, size_t bytes_min)
 {
-	struct errmsg why = { "" };
-
-	if (!x->tree || x->out.failed) {
+	if (!x->unpacker || x->out.failed) {
 		send_when_full(x->peer, &x->out, bytes_min);
 		return;
 	}
-	const int err = tar_tree_feed(x->tree, buf_slice(&x->out), &why);
-
-	if (err < 0)
-		job_fail(err, "%s", why.text);
+	tar_unpacker_feed(x->unpacker, buf_slice(&x->out));
 	buf_reset(&x->out);
 }
 
@@ -144,17 +140,16 @@ static void add_fingerprint(void *context, const struct volume_file *f)
 	e.numbers[ENTRY_STAMP] = (uint64_t)volume_reader_ctime_ns(&f->st);
 	manifest_hash((struct slice){ (char *)e.numbers, sizeof(e.numbers) }, hash);
 	all->sum += bytes_get_u64(hash);
-	close(f->fd);
 }
 
 static void send_idle_entry(void *context, const struct volume_file *f)
 {
 	struct idle_export *x = context;
-	struct manifest_entry e = volume_reader_describe(x->peer->job, f);
+	struct manifest_entry e = volume_reader_describe(x->job, f);
 
-	volume_reader_complete(x->peer->job, f, &e);
+	volume_reader_complete(x->job, f, &e);
 	if (tar_walk_next(&x->walk, &e, &x->out)) {
-		struct volume_reader r = volume_reader_open(x->peer->job, f, &(uint64_t){ 0 });
+		struct volume_reader r = volume_reader_open(x->job, f, &(uint64_t){ 0 });
 
 		for (struct slice b = volume_reader_next(&r);
 		     b.len && r.done <= e.numbers[ENTRY_SIZE]; b = volume_reader_next(&r)) {
@@ -167,21 +162,22 @@ static void send_idle_entry(void *context, const struct volume_file *f)
 	}
 	pass_when_full(x, PIECE_BYTES);
 	add_fingerprint(&x->sent, f);
+	close(f->fd);
 }
 
 /* A container may start meanwhile. The archive gets its end only if nothing has changed. */
-static void pass_idle_folders(struct peer_connection *peer, struct tar_tree *tree,
-			      const struct strings *names, const char *const *roots)
+static void pass_idle_folders(struct idle_export x, const struct strings *names,
+			      const char *const *roots)
 {
-	struct idle_export x = { .peer = peer, .sent.job = peer->job, .tree = tree };
-	struct fingerprints after = { .job = peer->job };
+	struct fingerprints after = { .job = x.job };
 
+	x.sent.job = x.job;
 	tar_walk_init(&x.walk);
 	buf_init(&x.out, OUTPUT_MAX);
 	for (uint32_t i = 0; i < names->count; i++)
-		volume_reader_walk(peer->job, names->items[i], roots[i], send_idle_entry, &x);
+		volume_reader_walk(x.job, names->items[i], roots[i], send_idle_entry, &x);
 	for (uint32_t i = 0; i < names->count; i++)
-		volume_reader_walk(peer->job, names->items[i], roots[i], add_fingerprint, &after);
+		volume_reader_list(x.job, names->items[i], roots[i], add_fingerprint, &after);
 	if (after.sum != x.sent.sum)
 		refuse_changed_volume();
 	tar_write_end(&x.out);
@@ -190,10 +186,10 @@ static void pass_idle_folders(struct peer_connection *peer, struct tar_tree *tre
 	tar_walk_done(&x.walk);
 }
 
-static void pass_idle_folder(struct peer_connection *peer, struct tar_tree *tree, const char *name,
-			     const char *root)
+void tar_jobs_copy_folder(struct tar_unpacker *to, const char *name, const char *root)
 {
-	pass_idle_folders(peer, tree, &(struct strings){ &name, 1 }, &root);
+	pass_idle_folders((struct idle_export){ to->job, .unpacker = to },
+			  &(struct strings){ &name, 1 }, &root);
 }
 
 /* A client tells the volumes apart by their order, so none may be missing. */
@@ -215,13 +211,17 @@ static void send_idle_volumes(struct capture *capture, struct peer_connection *p
 	const char **roots = require_roots(capture);
 
 	rights_stream(capture->volumes);
-	pass_idle_folders(peer, NULL, &capture->job->order.what->volumes, roots);
+	pass_idle_folders((struct idle_export){ peer->job, .peer = peer },
+			  &capture->job->order.what->volumes, roots);
 }
 
 void tar_jobs_send_folder(struct peer_connection *peer, const char *folder)
 {
+	const char *name = ".";
+
 	limit_stalls(peer);
-	pass_idle_folder(peer, NULL, ".", folder);
+	pass_idle_folders((struct idle_export){ peer->job, .peer = peer },
+			  &(struct strings){ &name, 1 }, &folder);
 }
 
 void tar_jobs_export(struct capture *capture, struct peer_connection *peer)
@@ -272,11 +272,14 @@ static void send_remark(struct peer_connection *peer, const char *text)
 	send_tar_frame(peer, FRAME_REMARK, slice_of(text));
 }
 
-static void tell_omissions(struct peer_connection *peer, const struct tar_tree *t)
+static void tell_omissions(struct peer_connection *peer, const struct tar_unpacker *u)
 {
+	const struct tar_tree *t = &u->tree;
 	struct slice wrapper = tar_tree_wrapper(t);
 	struct arena *a = &peer->job->arena;
 
+	if (u->warning)
+		send_remark(peer, arena_printf(a, "%s\n", u->warning));
 	if (t->devices)
 		send_remark(peer,
 			    arena_printf(a, "device files are not imported: %" PRIu64 " skipped\n",
@@ -296,46 +299,24 @@ static void tell_omissions(struct peer_connection *peer, const struct tar_tree *
 					 transfer_as_stage(peer->job->order.what)->strip + 1));
 }
 
-static void receive_tar_archive(struct peer_connection *peer, struct tar_tree *t,
-				struct buf *manifest)
+static void receive_tar_archive(struct peer_connection *peer, struct tar_unpacker *u)
 {
-	static char bytes[PIECE_BYTES];
-	struct errmsg why = { "" };
+	static char bytes[MANIFEST_BLOCK];
 	ssize_t n;
-	int err;
 
-	do {
-		n = read(peer->fd, bytes, sizeof(bytes));
-		if (n < 0)
-			lose_client();
-		err = n ? tar_tree_feed(t, (struct slice){ bytes, (size_t)n }, &why) :
-			  tar_tree_finish(t, manifest, &why);
-	} while (n && err == 0);
-	if (err < 0)
-		job_fail(err, "%s", why.text);
+	while ((n = read(peer->fd, bytes, sizeof(bytes))) > 0)
+		tar_unpacker_feed(u, (struct slice){ bytes, (size_t)n });
+	if (n < 0)
+		lose_client();
 }
 
-static void read_source_folder(struct peer_connection *peer, struct tar_tree *t,
-			       struct buf *manifest)
+static void read_source_folder(struct tar_unpacker *u, const char *source)
 {
-	const char *source = transfer_as_stage(peer->job->order.what)->sources.items[0];
-	struct errmsg why = { "" };
 	struct stat st;
 	const bool is_file = stat(source, &st) == 0 && S_ISREG(st.st_mode); /* a file's old data */
 
-	pass_idle_folder(peer, t, source,
-			 is_file ? source : arena_printf(&peer->job->arena, "%s/.", source));
-	const int err = tar_tree_finish(t, manifest, &why);
-
-	if (err < 0)
-		job_fail(err, "%s", why.text);
-}
-
-static struct slice store_tar_block(void *context, struct slice block)
-{
-	struct blocks *blocks = context;
-
-	return blocks_add(blocks, block);
+	tar_jobs_copy_folder(u, source,
+			     is_file ? source : arena_printf(&u->job->arena, "%s/.", source));
 }
 
 /* Leaves the slot as the fetch of a backup's dump does: beside the dump, it has a copy without
@@ -370,16 +351,10 @@ void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 	struct job *job = peer->job;
 	const struct transfer *x = job->order.what;
 	const struct transfer_stage *stage = transfer_as_stage(x);
-	struct tar_tree *t = arena_new(&job->arena, sizeof(*t));
+	struct tar_unpacker *u = arena_new(&job->arena, sizeof(*u));
 	struct tar_tree_config config = { .volume = x->volumes.items[0],
-					  .generation = ARCHIVE_GENERATION,
-					  .manifest_max = MANIFEST_MAX,
 					  .strip = stage->strip,
-					  .mode = NEW_VOLUME_MODE,
-					  .store = store_tar_block,
-					  .keeps = capture_keeps,
-					  .context = blocks };
-	struct buf manifest;
+					  .mode = NEW_VOLUME_MODE };
 
 	limit_stalls(peer);
 	obstacles_require_place(volumes, config.volume);
@@ -389,21 +364,28 @@ void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 		return;
 	}
 	job_volumes_find(volumes);
-	const struct failover_room *room =
-		volumes->items->device ? nullptr : failover_room_measure(volumes);
-
 	take_present_owner(volumes, &config);
 	config.kind = choose_tree_kind(config.volume, volumes->items);
-	(stage->sources.count ? rights_copy_source : rights_move_blocks)(job);
-	(void)blocks_open(blocks); /* the folder is new */
-	tar_tree_init(t, &config);
-	buf_init(&manifest, MANIFEST_MAX);
-	(stage->sources.count ? read_source_folder : receive_tar_archive)(peer, t, &manifest);
-	tell_omissions(peer, t);
-	tar_tree_done(t);
-	failover_room_require(room, blocks, buf_slice(&manifest));
-	blocks_commit(blocks, buf_slice(&manifest));
-	buf_done(&manifest);
+	const struct staged_tree_disk disk = staged_tree_enter(volumes);
+
+	if (stage->sources.count)
+		rights_copy_source(job);
+	else
+		rights_unpack();
+	u->job = job;
+	u->top = STAGED_TREE_TOP;
+	tar_unpacker_init(u, config);
+	if (stage->sources.count)
+		read_source_folder(u, stage->sources.items[0]);
+	else
+		receive_tar_archive(peer, u);
+	tar_unpacker_finish(u);
+	tell_omissions(peer, u);
+	staged_tree_require_room(job, &disk, u->taken_bytes);
+	const char *inner = arena_str(&job->arena, u->tree.single_file);
+
+	tar_unpacker_sync(u);
+	staged_tree_commit(inner);
 }
 
 void tar_jobs_release(struct peer_connection *peer)

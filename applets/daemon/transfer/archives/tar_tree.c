@@ -1,8 +1,7 @@
-/* Implements tar_tree.h. A NUL sorts before every other byte, so the sorted names have each folder
- * directly before its content, as the manifest needs it. */
+/* Implements tar_tree.h. A name's key is its path for the sink. The map has each folder before its
+ * content, and a folder never becomes anything else. */
 #include "applets/daemon/transfer/archives/tar_tree.h"
 #include <sys/stat.h>
-#include "base/mem_spill.h"
 
 enum {
 	NAME_BYTES_MAX = 255,
@@ -16,10 +15,9 @@ enum {
 struct tar_node {
 	uint32_t mode, uid, gid, mtime_ns; /* mode 0: a hard link whose target is still unknown */
 	int64_t mtime_s;
-	uint64_t size, links, inode;
+	uint64_t size;
 	struct slice attributes;
-	struct slice data; /* as in the manifest; for the mode 0, the target's key */
-	char *hashes; /* a file's data */
+	struct slice data; /* a symbolic link's target; for the mode 0, the target's key */
 };
 
 void tar_tree_init(struct tar_tree *t, const struct tar_tree_config *config)
@@ -28,6 +26,7 @@ void tar_tree_init(struct tar_tree *t, const struct tar_tree_config *config)
 	t->config = *config;
 	tar_read_init(&t->reader);
 	buf_init(&t->key, TAR_TREE_PATH_MAX);
+	buf_init(&t->target, TAR_TREE_PATH_MAX);
 	buf_init(&t->scratch, t->config.manifest_max);
 }
 
@@ -36,53 +35,84 @@ void tar_tree_done(struct tar_tree *t)
 	tar_read_done(&t->reader);
 	append_map_done(&t->names);
 	buf_done(&t->key);
+	buf_done(&t->target);
 	buf_done(&t->scratch);
+}
+
+static struct manifest_entry describe_tar_node(const struct tar_node *n)
+{
+	return (struct manifest_entry){
+		.attributes = n->attributes,
+		.data = n->data,
+		.numbers = { [ENTRY_MODE] = n->mode,
+			     [ENTRY_UID] = n->uid,
+			     [ENTRY_GID] = n->gid,
+			     [ENTRY_MTIME_S] = (uint64_t)n->mtime_s,
+			     [ENTRY_MTIME_NS] = n->mtime_ns,
+			     [ENTRY_SIZE] = n->size },
+	};
+}
+
+/* Returns false for a device, and for a hard link whose target is still unknown. */
+static bool has_file(const struct tar_node *n)
+{
+	return n && n->mode && !S_ISCHR(n->mode);
+}
+
+static void create_tar_node(struct tar_tree *t, struct slice key, const struct tar_node *n)
+{
+	const struct manifest_entry e = describe_tar_node(n);
+
+	t->config.sink->create(t->config.context, key, &e);
+}
+
+static void finish_tar_node(struct tar_tree *t, struct slice key, const struct tar_node *n)
+{
+	const struct manifest_entry e = describe_tar_node(n);
+
+	t->config.sink->finish(t->config.context, key, &e);
 }
 
 /* ---- the data of a file ---- */
 
-static void put_block_hash(struct tar_tree *t, const char *hash)
+/* Passes on the block that ends at t->filled. */
+static void pass_tar_block(struct tar_tree *t, struct slice block)
 {
-	memcpy(t->open->hashes + (t->filled - 1) / MANIFEST_BLOCK * SHA256_LEN, hash, SHA256_LEN);
-	mem_passed(SHA256_LEN);
+	if (*block.data || memcmp(block.data, block.data + 1, block.len - 1) != 0)
+		t->config.sink->write(t->config.context, block, t->filled - block.len);
 }
 
 /* Appends n bytes to the open file; zeros for bytes = NULL. */
 static void fill_open_file(struct tar_tree *t, const char *bytes, uint64_t n)
 {
 	while (n) {
-		size_t at = t->filled % MANIFEST_BLOCK;
-		size_t part = n < MANIFEST_BLOCK - at ? (size_t)n : MANIFEST_BLOCK - at;
-		int is_hole = !bytes && part == MANIFEST_BLOCK;
-		const char *hash;
+		const size_t at = t->filled % MANIFEST_BLOCK;
+		const size_t part = n < MANIFEST_BLOCK - at ? (size_t)n : MANIFEST_BLOCK - at;
 
-		t->filled += part;
-		n -= part;
-		if (is_hole && t->has_zero_hash) {
-			put_block_hash(t, t->zero_hash);
+		if (!bytes && part == MANIFEST_BLOCK) {
+			t->filled += n - n % MANIFEST_BLOCK;
+			n %= MANIFEST_BLOCK;
 			continue;
 		}
+		t->filled += part;
+		n -= part;
 		if (bytes) {
 			memcpy(t->block + at, bytes, part);
 			bytes += part;
 		} else {
 			memset(t->block + at, 0, part);
 		}
-		if (at + part < MANIFEST_BLOCK && t->filled < t->open->size)
-			return;
-		hash = t->config.store(t->config.context, (struct slice){ t->block, at + part })
-			       .data;
-		put_block_hash(t, hash);
-		if (is_hole)
-			memcpy(t->zero_hash, hash, SHA256_LEN);
-		t->has_zero_hash |= is_hole;
+		if (at + part == MANIFEST_BLOCK || t->filled == t->open->size)
+			pass_tar_block(t, (struct slice){ t->block, at + part });
 	}
 }
 
 static void close_open_file(struct tar_tree *t)
 {
-	if (t->open)
+	if (t->open) {
 		fill_open_file(t, NULL, t->open->size - t->filled);
+		finish_tar_node(t, buf_slice(&t->key), t->open);
+	}
 	t->open = NULL;
 	t->filled = 0;
 }
@@ -103,7 +133,7 @@ static struct slice keep_tar_bytes(struct tar_tree *t, struct slice bytes)
 
 static struct slice parent_of_key(struct slice key)
 {
-	while (key.data[--key.len])
+	while (key.data[--key.len] != '/')
 		;
 	return key;
 }
@@ -118,7 +148,7 @@ static uint64_t depth_of_key(struct slice key)
 	uint64_t depth = 0;
 
 	for (size_t i = 0; i < key.len; i++)
-		depth += !key.data[i];
+		depth += key.data[i] == '/';
 	return depth;
 }
 
@@ -149,7 +179,7 @@ static int make_tar_key(struct tar_tree *t, struct slice path, struct errmsg *ms
 		if (part.len && strip) {
 			strip--;
 		} else if (part.len && !slice_is(part, ".")) {
-			buf_add_char(&t->key, '\0');
+			buf_add_char(&t->key, '/');
 			buf_add_slice(&t->key, part);
 		}
 	}
@@ -187,40 +217,49 @@ static struct tar_node *new_tar_node(struct tar_tree *t, uint32_t mode)
 				.uid = e->uid,
 				.gid = e->gid,
 				.mtime_s = e->mtime_s,
-				.mtime_ns = e->mtime_ns,
-				.inode = ++t->nodes };
+				.mtime_ns = e->mtime_ns };
 	return n;
+}
+
+static int imply_folder(struct tar_tree *t, struct slice key, struct errmsg *msg)
+{
+	const int err = charge_tar_name(t, key, 0, msg);
+
+	if (err < 0)
+		return err;
+	struct tar_node *n = new_tar_node(t, S_IFDIR | (key.len ? IMPLIED_MODE : t->config.mode));
+
+	n->uid = t->config.uid;
+	n->gid = t->config.gid;
+	append_map_add(&t->names, key)->value = n;
+	create_tar_node(t, key, n);
+	return 0;
 }
 
 /* Adds the missing folders above the key. */
 static int imply_folders(struct tar_tree *t, struct slice key, struct errmsg *msg)
 {
-	while (key.len) {
-		struct tar_node *n;
-		int err;
+	const struct tar_node *found = NULL;
+	struct slice above = key;
+	int err = 0;
 
-		key = parent_of_key(key);
-		n = find_tar_node(t, key);
-		if (n && !S_ISDIR(n->mode))
-			return refuse_tar_name(t->reader.entry.path,
-					       "it lies below a link or a file, not in a folder",
-					       msg);
-		if (n)
-			return 0;
-		err = charge_tar_name(t, key, 0, msg);
-		if (err < 0)
-			return err;
-		n = new_tar_node(t, S_IFDIR | (key.len ? IMPLIED_MODE : t->config.mode));
-		n->uid = t->config.uid;
-		n->gid = t->config.gid;
-		append_map_add(&t->names, key)->value = n;
+	while (above.len && !found) {
+		above = parent_of_key(above);
+		found = find_tar_node(t, above);
 	}
-	return 0;
+	if (found && !S_ISDIR(found->mode))
+		return refuse_tar_name(t->reader.entry.path,
+				       "it lies below a link or a file, not in a folder", msg);
+	for (size_t end = found ? above.len + 1 : 0; end < key.len && err == 0; end++) {
+		if (key.data[end] == '/')
+			err = imply_folder(t, (struct slice){ key.data, end }, msg);
+	}
+	return err;
 }
 
 /* ---- entries ---- */
 
-/* Returns the target's node, or a placeholder for it; NULL after an error. Changes t->key. */
+/* Returns the target's node, or a placeholder for it; NULL after an error. Sets t->target. */
 static struct tar_node *node_for_hard_link(struct tar_tree *t, struct errmsg *msg)
 {
 	const struct tar_entry *e = &t->reader.entry;
@@ -228,6 +267,8 @@ static struct tar_node *node_for_hard_link(struct tar_tree *t, struct errmsg *ms
 
 	if (make_tar_key(t, e->link, msg) < 0)
 		return NULL;
+	buf_reset(&t->target);
+	buf_add_slice(&t->target, buf_slice(&t->key));
 	n = find_tar_node(t, buf_slice(&t->key));
 	if (n && S_ISDIR(n->mode)) {
 		refuse_tar_name(e->path, "a hard link cannot point to a folder", msg);
@@ -264,9 +305,8 @@ static struct tar_node *node_for_entry(struct tar_tree *t, struct errmsg *msg)
 					  [TAR_FIFO] = S_IFIFO };
 	const struct tar_entry *e = &t->reader.entry;
 	struct tar_node *n = new_tar_node(t, types[e->kind] | e->mode);
-	uint64_t blocks = e->size / MANIFEST_BLOCK + (e->size % MANIFEST_BLOCK != 0);
 
-	if (e->size > MANIFEST_DATA_MAX || blocks > t->config.manifest_max / SHA256_LEN) {
+	if (e->size > MANIFEST_DATA_MAX) {
 		refuse_large_archive(msg);
 		return NULL;
 	}
@@ -279,12 +319,39 @@ static struct tar_node *node_for_entry(struct tar_tree *t, struct errmsg *msg)
 	if (e->kind == TAR_SYMLINK) {
 		n->data = keep_tar_bytes(t, e->link);
 		n->size = e->link.len;
-	} else if (blocks) {
-		n->hashes = append_map_reserve(&t->names, (size_t)blocks * SHA256_LEN);
-		n->data = (struct slice){ n->hashes, (size_t)blocks * SHA256_LEN };
-		t->open = n;
 	}
 	return n;
+}
+
+/* Gives the name t->key to the node. old: the name's node so far, or NULL. */
+static void place_tar_node(struct tar_tree *t, struct tar_node *n, const struct tar_node *old)
+{
+	const struct slice key = buf_slice(&t->key);
+
+	append_map_add(&t->names, key)->value = n;
+	if (old == n || (old && S_ISDIR(old->mode)))
+		return;
+	if (has_file(old))
+		t->config.sink->remove(t->config.context, key);
+	if (!has_file(n))
+		return;
+	if (t->reader.entry.kind == TAR_HARD_LINK) {
+		t->config.sink->link(t->config.context, key, buf_slice(&t->target));
+		return;
+	}
+	create_tar_node(t, key, n);
+	if (S_ISREG(n->mode))
+		t->open = n;
+	else if (!S_ISDIR(n->mode))
+		finish_tar_node(t, key, n);
+}
+
+/* Returns the bytes of the node's attributes and data in a copy's manifest. */
+static uint64_t count_manifest_bytes(const struct tar_node *n)
+{
+	const uint64_t blocks = (n->size + MANIFEST_BLOCK - 1) / MANIFEST_BLOCK;
+
+	return n->attributes.len + (S_ISREG(n->mode) ? blocks * SHA256_LEN : n->data.len);
 }
 
 static int take_tar_entry(struct tar_tree *t, struct errmsg *msg)
@@ -311,8 +378,9 @@ static int take_tar_entry(struct tar_tree *t, struct errmsg *msg)
 		return refuse_tar_name(e->path, "the name is also that of a folder", msg);
 	got = imply_folders(t, key, msg);
 	if (got == 0)
-		got = charge_tar_name(t, key, n->attributes.len + n->data.len, msg);
-	append_map_add(&t->names, key)->value = n;
+		got = charge_tar_name(t, key, count_manifest_bytes(n), msg);
+	if (got == 0)
+		place_tar_node(t, n, old);
 	t->has_root |= !key.len;
 	return got;
 }
@@ -335,55 +403,50 @@ int tar_tree_feed(struct tar_tree *t, struct slice bytes, struct errmsg *msg)
 	return got < 0 ? got : 0;
 }
 
-/* ---- the manifest ---- */
+/* ---- the end ---- */
 
-/* Gives each hard link its target, and counts each node's names. */
+/* Creates the hard links that have preceded their targets. */
 static int resolve_hard_links(struct tar_tree *t, struct errmsg *msg)
 {
 	for (struct append_map_entry *x = t->names.entries; x < t->names.entries + t->names.count;
 	     x++) {
 		struct tar_node *n = x->value;
 
-		for (int hops = 0; n && !n->mode && hops < LINK_HOPS_MAX; hops++)
-			n = find_tar_node(t, n->data);
-		if (n != x->value && n && S_ISDIR(n->mode))
+		if (n->mode)
+			continue;
+		struct slice target = n->data;
+
+		for (int hops = 0; n && !n->mode && hops < LINK_HOPS_MAX; hops++) {
+			target = n->data;
+			n = find_tar_node(t, target);
+		}
+		if (n && S_ISDIR(n->mode))
 			return refuse_tar_name(name_of_key(x->key),
 					       "a hard link cannot point to a folder", msg);
 		if (!n || !n->mode)
 			return refuse_tar_name(name_of_key(x->key),
 					       "the hard link's target is missing", msg);
 		x->value = n;
-		n->links++;
+		if (has_file(n))
+			t->config.sink->link(t->config.context, x->key, target);
 	}
 	return 0;
 }
 
-static void add_tar_node(struct tar_tree *t, struct slice key, const struct tar_node *n,
-			 struct buf *manifest)
+/* A folder gets its metadata after its content, which would change or inherit it. */
+static void finish_tar_folders(struct tar_tree *t)
 {
-	const struct manifest_entry e = {
-		.name = key.len ? name_of_key(key) : slice_of(t->config.volume),
-		.attributes = n->attributes,
-		.data = n->data,
-		.numbers = { [ENTRY_DEPTH] = depth_of_key(key),
-			     [ENTRY_MODE] = n->mode,
-			     [ENTRY_UID] = n->uid,
-			     [ENTRY_GID] = n->gid,
-			     [ENTRY_MTIME_S] = (uint64_t)n->mtime_s,
-			     [ENTRY_MTIME_NS] = n->mtime_ns,
-			     [ENTRY_SIZE] = n->size,
-			     [ENTRY_LINKS] = n->links,
-			     [ENTRY_INODE] = n->inode },
-	};
+	for (uint32_t i = t->names.count; i-- > 0;) {
+		const struct tar_node *n = t->names.entries[i].value;
 
-	if (S_ISCHR(n->mode))
-		t->devices++;
-	else
-		manifest_add(manifest, &e);
+		t->devices += S_ISCHR(n->mode);
+		if (S_ISDIR(n->mode))
+			finish_tar_node(t, t->names.entries[i].key, n);
+	}
 }
 
-/* Returns the archive's file if that becomes the volume, else NULL. The names must be sorted. */
-static const struct tar_node *find_single_file(const struct tar_tree *t)
+/* Returns the archive's file if that becomes the volume, else NULL. */
+static const struct append_map_entry *find_single_file(const struct tar_tree *t)
 {
 	const struct append_map_entry *only = t->names.count == 2 ? &t->names.entries[1] : NULL;
 	const char *slash = strrchr(t->config.volume, '/');
@@ -394,35 +457,34 @@ static const struct tar_node *find_single_file(const struct tar_tree *t)
 	if (t->config.kind == TAR_TREE_EITHER &&
 	    (t->has_root || !slice_is(name_of_key(only->key), slash + 1)))
 		return NULL;
-	return only->value;
+	return only;
 }
 
-int tar_tree_finish(struct tar_tree *t, struct buf *manifest, struct errmsg *msg)
+int tar_tree_finish(struct tar_tree *t, struct errmsg *msg)
 {
 	int err = tar_read_end(&t->reader, msg);
 
 	if (err == 0 && !t->names.count)
 		err = errmsg_set(msg, ERR_INVALID,
 				 "--strip-components leaves nothing of the archive");
-	if (err == 0)
-		err = resolve_hard_links(t, msg);
 	if (err < 0)
 		return err;
 	close_open_file(t);
-	append_map_sort(&t->names);
-	const struct tar_node *file = find_single_file(t);
+	err = resolve_hard_links(t, msg);
+	if (err < 0)
+		return err;
+	const struct append_map_entry *file = find_single_file(t);
 
 	if (!file && t->config.kind == TAR_TREE_FILE)
 		return errmsg_set(msg, ERR_INVALID,
 				  "%.200s is a single file, so the archive must have exactly one "
 				  "file, in no folder",
 				  t->config.volume);
-	buf_add_uint(manifest, MANIFEST_HEAD, t->config.generation);
 	if (file)
-		add_tar_node(t, SLICE(""), file, manifest);
-	for (size_t i = 0; i < t->names.count && !file; i++)
-		add_tar_node(t, t->names.entries[i].key, t->names.entries[i].value, manifest);
-	return manifest->failed ? refuse_large_archive(msg) : 0;
+		t->single_file = file->key;
+	else
+		finish_tar_folders(t);
+	return 0;
 }
 
 struct slice tar_tree_wrapper(const struct tar_tree *t)

@@ -237,7 +237,7 @@ static int visit_source(void *context, const struct dir_entry *e)
 			 g->path);
 	const bool is_skipped = g || strcmp(e->name, OLD_DATA_FOLDER) == 0;
 
-	if (is_skipped && !e->error)
+	if (is_skipped && !e->error && e->fd >= 0)
 		close(e->fd);
 	if (is_skipped)
 		return DIR_SKIP;
@@ -247,10 +247,10 @@ static int visit_source(void *context, const struct dir_entry *e)
 	if (S_ISDIR(e->st.st_mode)) {
 		if (e->depth == MANIFEST_DEPTH_MAX)
 			job_fail(ERR_LIMIT, "%s: the folders are too deep", e->name);
-		v->is_in_memory[e->depth + 1] = volume_reader_is_in_memory(e->fd);
+		v->is_in_memory[e->depth + 1] = e->fd >= 0 && volume_reader_is_in_memory(e->fd);
 	} else if (!e->depth) {
 		volume_reader_check_top(v->volume, &e->st);
-		v->is_in_memory[0] = volume_reader_is_in_memory(e->fd);
+		v->is_in_memory[0] = e->fd >= 0 && volume_reader_is_in_memory(e->fd);
 	}
 	if (!e->depth)
 		f->volume_device = e->st.st_dev;
@@ -261,7 +261,7 @@ static int visit_source(void *context, const struct dir_entry *e)
 	(void)snprintf(f->name, sizeof(f->name), "%s", e->depth ? e->name : v->volume);
 	if (manifest_keeps(f->st.st_mode))
 		v->visit(v->context, f);
-	else
+	else if (f->fd >= 0)
 		close(f->fd);
 	return 0;
 }
@@ -272,4 +272,12 @@ void volume_reader_walk(struct job *job, const char *volume, const char *root,
 	struct source_visitor v = { job, volume, strlen(root), visit, .context = context };
 
 	(void)dir_walk(root, DIR_FOLLOW_TOP | DIR_PINNED, visit_source, &v); /* or the job fails */
+}
+
+void volume_reader_list(struct job *job, const char *volume, const char *root,
+			void (*visit)(void *context, const struct volume_file *f), void *context)
+{
+	struct source_visitor v = { job, volume, strlen(root), visit, .context = context };
+
+	(void)dir_walk(root, DIR_FOLLOW_TOP, visit_source, &v); /* or the job fails */
 }

@@ -27,6 +27,9 @@ struct volume_file {
  * close the file's descriptor. Omits what containers have mounted. */
 void volume_reader_walk(struct job *job, const char *volume, const char *root,
 			void (*visit)(void *context, const struct volume_file *f), void *context);
+/* The same, but faster: it opens no file, so `visit` can only call volume_reader_describe. */
+void volume_reader_list(struct job *job, const char *volume, const char *root,
+			void (*visit)(void *context, const struct volume_file *f), void *context);
 /* Fails unless a manifest can have that as the volume itself. */
 void volume_reader_check_top(const char *volume, const struct stat *st);
 /* Adds the file's size to *total_bytes, and fails if that exceeds MANIFEST_DATA_MAX. */

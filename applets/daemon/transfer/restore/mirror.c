@@ -14,8 +14,6 @@
 #include "applets/daemon/transfer/manifest/manifest_index.h"
 #include "base/mem_spill.h"
 
-enum { WRITE_BEHIND_BYTES = 32 * MANIFEST_BLOCK };
-
 /* The current entry, or a folder above it. */
 struct tree_level {
 	struct manifest_entry entry, old;
@@ -147,7 +145,7 @@ static void write_tree_file(struct mirror *t, const struct tree_level *l)
 			job_check(-1, t->path);
 		job_write(t->blocks->job, fd, block);
 		position = offset + (off_t)block.len;
-		if (position % WRITE_BEHIND_BYTES == 0) /* else the sync at the end does it all */
+		if (position % MIRROR_WRITE_BEHIND_BYTES == 0)
 			(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 	}
 	if (old.len || (uint64_t)position != l->entry.numbers[ENTRY_SIZE])
@@ -175,45 +173,58 @@ static int link_tree_file(struct mirror *t, const struct tree_level *l)
 	return 1;
 }
 
-static void create_tree_entry(struct mirror *t, const struct tree_level *l)
+void mirror_create_node(const char *path, const struct manifest_entry *e)
 {
-	const uint64_t mode = l->entry.numbers[ENTRY_MODE];
 	char target[PATH_MAX + 1]; /* the kernel refuses a text of that length */
 
-	if (S_ISDIR(mode)) {
-		job_check(mkdir(t->path, 0700), t->path);
-	} else if (S_ISLNK(mode)) {
+	if (S_ISDIR(e->numbers[ENTRY_MODE])) {
+		job_check(mkdir(path, 0700), path);
+	} else if (S_ISLNK(e->numbers[ENTRY_MODE])) {
 		(void)snprintf(target, sizeof(target), "%.*s",
-			       l->entry.data.len < PATH_MAX ? (int)l->entry.data.len : PATH_MAX,
-			       l->entry.data.data);
-		job_check(symlink(target, t->path), t->path);
-	} else if (S_ISFIFO(mode)) {
-		job_check(mkfifo(t->path, 0600), t->path);
-	} else if (t->pool >= 0) {
-		staging_pool_link(t->pool, &l->entry, t->path);
+			       e->data.len < PATH_MAX ? (int)e->data.len : PATH_MAX, e->data.data);
+		job_check(symlink(target, path), path);
 	} else {
+		job_check(mkfifo(path, 0600), path);
+	}
+}
+
+void mirror_drop_acls(const char *path)
+{
+	(void)lremovexattr(path, "system.posix_acl_access"); /* most files have neither */
+	(void)lremovexattr(path, "system.posix_acl_default");
+}
+
+static void create_tree_entry(struct mirror *t, const struct tree_level *l)
+{
+	if (!S_ISREG(l->entry.numbers[ENTRY_MODE]))
+		mirror_create_node(t->path, &l->entry);
+	else if (t->pool >= 0)
+		staging_pool_link(t->pool, &l->entry, t->path);
+	else
 		write_tree_file(t, l);
-	}
-	if (l == t->levels || l[-1].old.attributes.len) { /* it may have inherited these */
-		(void)lremovexattr(t->path, "system.posix_acl_access");
-		(void)lremovexattr(t->path, "system.posix_acl_default");
-	}
+	if (l == t->levels || l[-1].old.attributes.len)
+		mirror_drop_acls(t->path);
 }
 
 /* ---- metadata ---- */
 
 /* Data matters more than these. A unit of 7f8de1ea withholds the right to set them. */
-static void set_capability(struct mirror *t, const struct manifest_entry *e, struct slice value)
+static const char *set_capability(struct job *job, const char *path, struct slice value)
 {
-	if (lsetxattr(t->path, CAPTURE_CAPABILITY, value.data, value.len, 0) == 0 || t->warning)
-		return;
-	t->warning = arena_printf(
-		&t->blocks->job->arena,
-		"files such as %.*s have lost their capabilities: %s; set them with setcap",
-		e->name.len < 64 ? (int)e->name.len : 64, e->name.data,
-		errno == EPERM ? "swarmbox lacks CAP_SETFCAP, which this version's "
-				 "swarmbox.service grants" :
-				 strerror(errno));
+	static const char *warning; /* the first one, or the arena would grow with each file */
+
+	if (lsetxattr(path, CAPTURE_CAPABILITY, value.data, value.len, 0) == 0)
+		return NULL;
+	if (!warning)
+		warning = arena_printf(
+			&job->arena,
+			"files such as %.64s have lost their capabilities: %s; set them with "
+			"setcap",
+			strrchr(path, '/') ? strrchr(path, '/') + 1 : path,
+			errno == EPERM ? "swarmbox lacks CAP_SETFCAP, which this version's "
+					 "swarmbox.service grants" :
+					 strerror(errno));
+	return warning;
 }
 
 void mirror_set_owner(struct job *job, const char *path, uint32_t uid, uint32_t gid)
@@ -224,31 +235,30 @@ void mirror_set_owner(struct job *job, const char *path, uint32_t uid, uint32_t 
 }
 
 /* Attributes follow the owner, because chown removes capabilities. */
-static void set_metadata(struct mirror *t, const struct tree_level *l)
+static const char *apply_metadata(struct job *job, const char *path, const struct manifest_entry *e,
+				  bool maps_ids)
 {
 	static char mapped[64 << 10]; /* the kernel refuses a longer value */
-	const uint64_t *n = l->entry.numbers;
+	const uint64_t *n = e->numbers;
 	const struct timespec time = { .tv_sec = (time_t)n[ENTRY_MTIME_S],
 				       .tv_nsec = (long)n[ENTRY_MTIME_NS] };
-	struct slice rest = l->entry.attributes, name, value;
-	const char *path = t->path;
+	struct slice rest = e->attributes, name, value;
+	const char *warning = NULL;
 
-	if (t->pool >= 0) /* a backup has the manifest's ids */
-		job_check(lchown(path, (uid_t)n[ENTRY_UID], (gid_t)n[ENTRY_GID]), path);
+	if (maps_ids)
+		mirror_set_owner(job, path, (uint32_t)n[ENTRY_UID], (uint32_t)n[ENTRY_GID]);
 	else
-		mirror_set_owner(t->blocks->job, path, (uint32_t)n[ENTRY_UID],
-				 (uint32_t)n[ENTRY_GID]);
+		job_check(lchown(path, (uid_t)n[ENTRY_UID], (gid_t)n[ENTRY_GID]), path);
 	while (manifest_cut_string(&rest, &name) && manifest_cut_string(&rest, &value)) {
 		char text[NAME_MAX + 2] = ""; /* the kernel refuses a text of that length */
 
 		memcpy(text, name.data, name.len <= NAME_MAX ? name.len : NAME_MAX + 1);
-		if (t->pool < 0 && value.len && value.len <= sizeof(mapped)) {
+		if (maps_ids && value.len && value.len <= sizeof(mapped)) {
 			value.data = memcpy(mapped, value.data, value.len);
-			owners_map_attribute(&t->blocks->job->owners, OWNERS_TO_HOST, text, mapped,
-					     value.len);
+			owners_map_attribute(&job->owners, OWNERS_TO_HOST, text, mapped, value.len);
 		}
 		if (strcmp(text, CAPTURE_CAPABILITY) == 0)
-			set_capability(t, &l->entry, value);
+			warning = set_capability(job, path, value);
 		else if (capture_keeps(text))
 			job_check(lsetxattr(path, text, value.data, value.len, 0), path);
 	}
@@ -256,6 +266,20 @@ static void set_metadata(struct mirror *t, const struct tree_level *l)
 		job_check(chmod(path, n[ENTRY_MODE] & 07777), path);
 	job_check(utimensat(AT_FDCWD, path, (struct timespec[]){ time, time }, AT_SYMLINK_NOFOLLOW),
 		  path);
+	return warning;
+}
+
+const char *mirror_set_metadata(struct job *job, const char *path, const struct manifest_entry *e)
+{
+	return apply_metadata(job, path, e, true);
+}
+
+/* A backup's staging copy has the manifest's ids. */
+static void set_metadata(struct mirror *t, const struct tree_level *l)
+{
+	const char *warning = apply_metadata(t->blocks->job, t->path, &l->entry, t->pool < 0);
+
+	t->warning = t->warning ? t->warning : warning;
 }
 
 /* Attributes are set again, so that the last job has the warning. In a staging copy, restic would

@@ -10,11 +10,20 @@
 struct blocks;
 struct job;
 
+/* After so many bytes of a file, the disk begins to write. Else the last sync would do it all. */
+enum { MIRROR_WRITE_BEHIND_BYTES = 32 * MANIFEST_BLOCK };
+
 /* Writes, durably, only what differs from `old`: the manifest from which the folder was last
  * written. If that lacks the volume, the folder must not exist. from: at the volume's own entry.
  * pool: as from staging_pool. Returns a warning, or NULL. */
 const char *mirror_write(struct blocks *blocks, const char *root, struct manifest_reader from,
 			 struct slice old, int pool);
+/* Creates the entry's folder, symbolic link or FIFO, without its metadata. */
+void mirror_create_node(const char *path, const struct manifest_entry *e);
+/* Removes the ACLs that a new file may have inherited. */
+void mirror_drop_acls(const char *path);
+/* Gives a file the entry's owner, attributes, mode and time. Returns a warning, or NULL. */
+const char *mirror_set_metadata(struct job *job, const char *path, const struct manifest_entry *e);
 /* Gives a file the owner that has these ids in a manifest (owners.h). */
 void mirror_set_owner(struct job *job, const char *path, uint32_t uid, uint32_t gid);
 #endif

@@ -49,25 +49,49 @@ int unpack_is_needed(struct job_volumes *volumes, struct slice manifest)
 	return 0;
 }
 
-static void restore_volume(struct job_volumes *volumes, struct blocks *blocks,
-			   struct manifest_reader from, const char *name, const char *root)
+void unpack_find_target(struct job_volumes *volumes, const char *name)
+{
+	const struct labels options = bind_device_read_options(volumes->job, name);
+
+	restore_target_create(volumes, name, &transfer_as_restore(volumes->job->order.what)->labels,
+			      &options);
+	job_volumes_find(volumes);
+	bind_device_create_folder(volumes);
+}
+
+void unpack_settle_target(struct job_volumes *volumes)
+{
+	if (volumes->items->root && marks_settle(volumes, volumes->items->root))
+		marks_refuse_newer(volumes, volumes->items->root);
+}
+
+void unpack_replace(struct job_volumes *volumes, const char *root,
+		    const struct manifest_entry *file, const char *warning)
 {
 	struct job *job = volumes->job;
+	const char *name = job->order.what->volumes.items[0];
+
+	if (projects_is_releases(name))
+		release_versions_carry(job, root, marks_fresh(volumes, root));
+	if (!file)
+		release_store_arrive(job, name, marks_fresh(volumes, root));
+	job->note = arena_printf(&job->arena, "volume %s is restored", name);
+	if (file)
+		single_file_replace(volumes, root, file);
+	else
+		marks_replace(volumes, root);
+	if (warning)
+		job->note = arena_printf(&job->arena, "%s; %s", job->note, warning);
+}
+
+static void restore_volume(struct job_volumes *volumes, struct blocks *blocks,
+			   struct manifest_reader from, const char *root)
+{
 	const char *warning = precopy_finish(volumes, blocks, root, from);
 	struct manifest_entry top;
 
 	(void)blocks_next(&from, &top); /* the caller has read it */
-	if (projects_is_releases(name))
-		release_versions_carry(job, root, marks_fresh(volumes, root));
-	if (S_ISDIR(top.numbers[ENTRY_MODE]))
-		release_store_arrive(job, name, marks_fresh(volumes, root));
-	job->note = arena_printf(&job->arena, "volume %s is restored", name);
-	if (S_ISDIR(top.numbers[ENTRY_MODE]))
-		marks_replace(volumes, root);
-	else
-		single_file_replace(volumes, root, &top);
-	if (warning)
-		job->note = arena_printf(&job->arena, "%s; %s", job->note, warning);
+	unpack_replace(volumes, root, S_ISDIR(top.numbers[ENTRY_MODE]) ? NULL : &top, warning);
 }
 
 /* Fails with ERR_NO_COPY if the copy is older than the order's step. */
@@ -136,17 +160,14 @@ static void keep_present_content(struct job_volumes *volumes, const char *name)
 	job->note = arena_printf(&job->arena, "volume %s keeps the data that it has", name);
 }
 
-void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
+void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks, struct slice manifest)
 {
 	const struct transfer *x = volumes->job->order.what;
 	const char *name = x->volumes.items[0];
 	struct manifest_reader r;
 	struct manifest_entry e;
-	struct slice manifest;
 	int is_in_copy = 0;
 
-	blocks_enter(blocks);
-	manifest = blocks_open(blocks);
 	if (access(KEEPING_FILE, F_OK) == 0) {
 		keep_present_content(volumes, name);
 		return;
@@ -158,15 +179,10 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 	if (single_file_place(volumes, name) || direct_restore_place(volumes, name))
 		return;
 	require_wanted_copy(volumes, manifest);
-	const struct labels options = bind_device_read_options(volumes->job, name);
-
 	single_file_expect(volumes, name, manifest);
-	restore_target_create(volumes, name, &transfer_as_restore(x)->labels, &options);
-	job_volumes_find(volumes);
-	bind_device_create_folder(volumes);
+	unpack_find_target(volumes, name);
 	rights_restore(volumes);
-	if (volumes->items->root && marks_settle(volumes, volumes->items->root))
-		marks_refuse_newer(volumes, volumes->items->root);
+	unpack_settle_target(volumes);
 	r = blocks_reader(manifest);
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
 		if (!restore_target_of(volumes->job, &e))
@@ -175,7 +191,7 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 
 		is_in_copy = 1;
 		if (root)
-			restore_volume(volumes, blocks, at, name, root);
+			restore_volume(volumes, blocks, at, root);
 	}
 	if (!is_in_copy && transfer_as_restore(x)->copy_step)
 		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);

@@ -11,12 +11,23 @@
 
 struct blocks;
 struct job_volumes;
+struct manifest_entry;
 
 /* Returns 1 if the engine has lost a volume that has been copied. manifest: this node's last. */
 int unpack_is_needed(struct job_volumes *volumes, struct slice manifest);
 /* Notes in the working directory, a slot's folder, that a volume which is to get this slot keeps
  * its content, and only gets its mark. */
 void unpack_stage_keeping(void);
-/* Carries out TRANSFER_RESTORE: replaces the order's one volume by the last whole copy. */
-void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks);
+/* Carries out TRANSFER_RESTORE: replaces the order's one volume by the last whole copy.
+ * manifest: from blocks_open. */
+void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks, struct slice manifest);
+
+/* Three of its steps, for content from another source. The first creates and finds the volume,
+ * before the job is confined. The second then settles it, and refuses a newer one. */
+void unpack_find_target(struct job_volumes *volumes, const char *name);
+void unpack_settle_target(struct job_volumes *volumes);
+/* Makes that of marks_fresh the content. file: the entry of a single file, which only a copy needs
+ * to fill; NULL for a folder. warning: for the node's log, or NULL. */
+void unpack_replace(struct job_volumes *volumes, const char *root,
+		    const struct manifest_entry *file, const char *warning);
 #endif

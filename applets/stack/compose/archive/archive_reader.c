@@ -20,6 +20,8 @@ static int refuse_damage(const char *why, struct errmsg *msg)
 static int read_tar_event(struct archive_reader *r, struct errmsg *msg)
 {
 	for (;;) {
+		if (!r->input.len && r->on_read)
+			r->on_read(r->context);
 		if (!r->input.len && r->read(READ_BYTES, &r->input, msg) < 0)
 			return ERR_IO;
 		if (!r->input.len)

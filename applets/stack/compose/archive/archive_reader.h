@@ -13,6 +13,8 @@
 
 struct archive_reader {
 	struct archive_index index; /* read */
+	void (*on_read)(void *context); /* the caller may set it; it precedes each read */
+	void *context;
 	/* private: */
 	int (*read)(size_t max, struct slice *bytes, struct errmsg *msg);
 	struct tar_reader tar;

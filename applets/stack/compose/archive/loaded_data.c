@@ -272,10 +272,19 @@ static int fetch_part(struct loaded_data *x, const struct part_pair *first,
 	return err < 0 ? errmsg_prefix(msg, err, "%s", e.title) : 0;
 }
 
+static void keep_staged_parts(void *context)
+{
+	struct loaded_data *x = context;
+
+	sequence_keep(&x->sequence);
+}
+
 int loaded_data_fetch(struct loaded_data *x, struct errmsg *msg)
 {
 	const struct part_pair *all = x->pairs.items;
 
+	x->reader->on_read = keep_staged_parts;
+	x->reader->context = x;
 	for (uint32_t first = 0, end = 0; first < x->pairs.count; first = end) {
 		while (end < x->pairs.count && all[end].part == all[first].part)
 			end++;

@@ -29,7 +29,8 @@ struct loaded_data {
 bool loaded_data_tell(const struct loaded_data *x);
 /* Returns the node of the data of services without constraints, or NULL. */
 const char *loaded_data_find_home(const struct loaded_data *x);
-/* Reads the parts from the archive, and stages them on their nodes. Changes nothing. */
+/* Reads the parts from the archive, and stages them on their nodes. These keep them for as long as
+ * the reader goes on. Changes nothing. */
 [[nodiscard]] int loaded_data_fetch(struct loaded_data *x, struct errmsg *msg);
 /* Returns the names of the volumes that get other content. */
 struct strings loaded_data_list_volumes(const struct loaded_data *x);

@@ -1,9 +1,10 @@
-/* Archives on their way into a manifest and out of it. test_archives.sh has the archives
+/* Archives on their way into files and out of a manifest. test_archives.sh has the archives
  * of other programs. */
 #include <stdio.h>
 #include <sys/stat.h>
 #include "applets/daemon/transfer/archives/tar_tree.h"
 #include "applets/daemon/transfer/archives/tar_walk.h"
+#include "tar_model.h"
 #include "unit.h"
 
 enum { TEXT_MAX = 8 << 20, CHECKSUM_AT = 148, TYPE_AT = 156, SIZE_AT = 124 };
@@ -38,16 +39,14 @@ static void begin_tar_test(void)
 	unit_after_test(end_tar_test);
 }
 
-static struct slice store_in_map(void *context, struct slice block)
+static struct slice store_in_map(struct slice block)
 {
 	static uint8_t hash[SHA256_LEN];
 	struct slice *kept = arena_new(&arena, sizeof(*kept)), key = { (char *)hash, SHA256_LEN };
 
-	(void)context;
 	sha256(block, hash);
 	*kept = arena_copy(&arena, block);
 	map_set(&blocks, key, kept);
-	stored_count++;
 	return key;
 }
 
@@ -107,21 +106,27 @@ static void add_records(const char *records)
 static int import_split(size_t len, size_t split)
 {
 	const char *volume = tree_kind == TAR_TREE_FOLDER ? "v" : "/srv/db";
+	struct tar_model model = { &arena, .store = store_in_map };
 	const struct tar_tree_config config = {
-		volume, 1,	  32 << 20, strip, 0750, 70, 71, store_in_map, keeps_all_but_labels,
-		NULL,	tree_kind
+		volume, 32 << 20, strip, 0750, 70, 71, &tar_model_sink, keeps_all_but_labels,
+		&model, tree_kind
 	};
 	int err;
 
 	why.text[0] = '\0';
 	buf_reset(&manifest);
+	map_init(&model.names);
 	tar_tree_init(&tree, &config);
 	err = tar_tree_feed(&tree, (struct slice){ archive.data, split }, &why);
 	if (err == 0 && len > split)
 		err = tar_tree_feed(&tree, (struct slice){ archive.data + split, len - split },
 				    &why);
 	if (err == 0)
-		err = tar_tree_finish(&tree, &manifest, &why);
+		err = tar_tree_finish(&tree, &why);
+	if (err == 0)
+		tar_model_describe(&model, &tree, &manifest);
+	stored_count = model.write_count;
+	map_done(&model.names);
 	buf_reset(&listing);
 	buf_add_slice(&listing, tar_tree_wrapper(&tree));
 	tar_tree_done(&tree);
@@ -135,7 +140,13 @@ static struct manifest_reader read_imported(void)
 
 static struct slice block_of(const struct manifest_entry *e, size_t at)
 {
-	return *(struct slice *)map_get(&blocks, (struct slice){ e->data.data + at, SHA256_LEN });
+	static char zeros[MANIFEST_BLOCK];
+	const struct slice *block =
+		map_get(&blocks, (struct slice){ e->data.data + at, SHA256_LEN });
+	const uint64_t left = e->numbers[ENTRY_SIZE] - at / SHA256_LEN * MANIFEST_BLOCK;
+
+	return block ? *block :
+		       (struct slice){ zeros, left < sizeof(zeros) ? left : sizeof(zeros) };
 }
 
 /* Lists a file's content, with "<N>" for N zeros. */
@@ -238,7 +249,22 @@ TEST(the_last_entry_of_a_name_counts_and_a_hard_link_keeps_what_it_saw)
 	add_to_tar(TAR_HARD_LINK, "g", "f");
 	add_to_tar(TAR_FILE, "f", "new");
 	add_to_tar(TAR_FILE, "late", "x");
-	CHECK_STR(imported_tree(), "v/ 1early=x#5 1f=new 1g=old 1late=x#5");
+	CHECK_STR(imported_tree(), "v/ 1early=x#2 1f=new 1g=old 1late=x#2");
+}
+
+TEST(a_link_is_removed_before_a_file_or_a_folder_takes_its_name)
+{
+	begin_tar_test();
+	add_to_tar(TAR_SYMLINK, "d", "/etc");
+	add_to_tar(TAR_SYMLINK, "f", "/etc/passwd");
+	add_to_tar(TAR_HARD_LINK, "g", "f");
+	add_to_tar(TAR_FOLDER, "d", "");
+	add_to_tar(TAR_FILE, "d/passwd", "x");
+	add_to_tar(TAR_FILE, "f", "y");
+	add_to_tar(TAR_HARD_LINK, "g", "late");
+	add_to_tar(TAR_HARD_LINK, "late", "later");
+	add_to_tar(TAR_FILE, "later", "z");
+	CHECK_STR(imported_tree(), "v/ 1d/ 2passwd=x 1f=y 1g=z#5 1late=z#5 1later=z#5");
 }
 
 TEST(no_name_or_hard_link_leaves_the_volume)
@@ -302,7 +328,7 @@ TEST(stripping_makes_a_folder_the_volume_and_loses_no_file)
 	CHECK_INT(import_split(archive.len, 0), 0);
 	CHECK_STR(buf_str(&listing), "var");
 	strip = 2;
-	CHECK_STR(imported_tree(), "v/ 1f=x#3 1g=x#3");
+	CHECK_STR(imported_tree(), "v/ 1f=x#2 1g=x#2");
 	CHECK_INT(imported_entry(0).numbers[ENTRY_UID], 7);
 	strip = 3;
 	CHECK_SAYS(imported_tree(), "leaves it no name");
@@ -377,12 +403,12 @@ static void add_sparse_file(const char *map, const char *data)
 	memset(archive.data + at + strlen(map), 0, TAR_BLOCK - strlen(map));
 }
 
-TEST(the_holes_of_a_sparse_file_are_zeros_and_stored_once)
+TEST(the_holes_of_a_sparse_file_are_zeros_and_not_written)
 {
 	begin_tar_test();
 	add_sparse_file("2\n10\n2\n900000\n3\n", "abcde");
 	CHECK_STR(imported_tree(), "v/ 1holes=<10>ab<899988>cde<99997>");
-	CHECK_INT(stored_count, 4);
+	CHECK_INT(stored_count, 2);
 	begin_tar_test();
 	add_sparse_file("2\n10\n2\n11\n3\n", "abcde");
 	CHECK_SAYS(imported_tree(), "invalid map");

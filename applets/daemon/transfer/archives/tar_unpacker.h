@@ -1,0 +1,34 @@
+/* tar_unpacker.h - writes a tar archive to the disk as it arrives. I/O; an error ends the job.
+ *
+ * tar_tree.h checks each name first. Each file is then created exclusively, below a new folder that
+ * no container sees.
+ */
+#ifndef SB_APPLETS_DAEMON_TRANSFER_ARCHIVES_TAR_UNPACKER_H
+#define SB_APPLETS_DAEMON_TRANSFER_ARCHIVES_TAR_UNPACKER_H
+#include <limits.h>
+#include "applets/daemon/transfer/archives/tar_tree.h"
+
+struct job;
+
+/* The caller sets the first three members, and zeroes the others. */
+struct tar_unpacker {
+	struct job *job;
+	const char *top; /* the folder to create */
+	bool is_bare_file; /* the archive has only one file, which becomes `top` itself */
+	struct tar_tree tree; /* read, as are the next two */
+	uint64_t taken_bytes; /* about so much room on the disk */
+	const char *warning; /* or nullptr */
+	int disk_fd, file_fd; /* private, as are the following */
+	uint64_t position;
+	char path[PATH_MAX], target[PATH_MAX];
+};
+
+/* Of the config, it needs only `volume`, `strip`, `kind`, and the owner and mode. */
+void tar_unpacker_init(struct tar_unpacker *u, struct tar_tree_config config);
+/* Takes the archive's next bytes. */
+void tar_unpacker_feed(struct tar_unpacker *u, struct slice bytes);
+/* Fails unless the archive is whole, and completes the files. */
+void tar_unpacker_finish(struct tar_unpacker *u);
+/* Frees the memory, and makes the files durable. */
+void tar_unpacker_sync(struct tar_unpacker *u);
+#endif

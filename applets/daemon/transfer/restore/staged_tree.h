@@ -1,0 +1,50 @@
+/* staged_tree.h - the place in which an archive is unpacked until its import. I/O; an error ends
+ * the job.
+ *
+ * The files should be written only once, so they wait on the volume's own file system, from where a
+ * rename brings them in. But they never wait in or beside a user's folder, which a container may
+ * see, and which another part of the same load may replace. So the place is the first of these that
+ * a rename can leave for the volume: the slot's folder, the engine's folder, and the folder in
+ * which the engine has that volume. If there is none, the files wait in the slot, and the import
+ * copies them. The place is removed with the slot.
+ */
+#ifndef SB_APPLETS_DAEMON_TRANSFER_RESTORE_STAGED_TREE_H
+#define SB_APPLETS_DAEMON_TRANSFER_RESTORE_STAGED_TREE_H
+#include "base/slice.h"
+
+struct job;
+struct job_volumes;
+
+#define STAGED_TREE_TOP "tree" /* the folder to unpack into, in the place */
+
+/* The disk to which the import must copy the files. */
+struct staged_tree_disk {
+	const char *path; /* a folder on it; nullptr: a rename suffices, or we cannot tell */
+	uint64_t size_bytes, left_bytes;
+};
+
+/* In the slot's folder, after job_volumes_find: creates the place for the order's one volume, and
+ * makes it the working directory. */
+struct staged_tree_disk staged_tree_enter(struct job_volumes *volumes);
+/* Fails unless the import can copy so many bytes. */
+void staged_tree_require_room(struct job *job, const struct staged_tree_disk *disk, uint64_t bytes);
+/* Notes that the files, which must be durable, are whole. inner: the path within STAGED_TREE_TOP
+ * that becomes the volume; empty for that folder itself. */
+void staged_tree_commit(const char *inner);
+
+/* What a TRANSFER_RESTORE finds. */
+struct staged_tree {
+	const char *place; /* nullptr: the slot has no whole archive for the volume */
+	const char *content; /* the folder or file; nullptr: an earlier job has taken it */
+	bool is_file;
+};
+
+/* Call these in the slot's folder; the first one before the job is confined. */
+struct staged_tree staged_tree_find(struct job_volumes *volumes);
+/* Returns true if the content has become that of the volume at `root`. The managers may repeat the
+ * order with another generation. */
+bool staged_tree_is_in_place(struct job_volumes *volumes, const char *root);
+/* Renames the content to marks_fresh. Returns false if that is on another file system. */
+[[nodiscard]] bool staged_tree_move(struct job_volumes *volumes, const struct staged_tree *staged,
+				    const char *root);
+#endif
