@@ -54,6 +54,7 @@ static void write_terminal(struct cli *cli, int to, struct slice text)
 struct world {
 	struct api_client client;
 	struct api_client other;	/* for requests during a stream */
+	struct api_client unused;	/* the model for each further one */
 	struct prefetch ahead;
 	struct swarm_level level;
 	struct terminal_ssh ssh;
@@ -61,8 +62,29 @@ struct world {
 	struct web_trust trust;
 	struct remote_client page;	/* for an address with https:// */
 	int busy;	/* a stream is using it */
+	int is_other_busy;
 	pid_t user;	/* the process of the last request */
 };
+
+/* An upload's own requests get a connection each, because an import occupies both others. */
+static int send_beside_stream(struct world *w, struct api_client_exchange *x, struct errmsg *msg)
+{
+	if (w->is_other_busy) {
+		struct api_client once = w->unused;
+
+		once.host = w->client.host;
+		const int err = api_client_exchange(&once, x, msg);
+
+		api_client_done(&once);
+		return err;
+	}
+	w->other.host = w->client.host;
+	w->is_other_busy = 1;
+	const int err = api_client_exchange(&w->other, x, msg);
+
+	w->is_other_busy = 0;
+	return err;
+}
 
 /* Sends a request. Uses a second connection while a stream occupies the first one. */
 static int send_api_request(struct world *w, struct api_client_exchange *x, struct errmsg *msg)
@@ -82,10 +104,8 @@ static int send_api_request(struct world *w, struct api_client_exchange *x, stru
 		w->busy = 1;
 	}
 	w->user = getpid();
-	if (w->busy) {
-		w->other.host = w->client.host;
-		return api_client_exchange(&w->other, x, msg);
-	}
+	if (w->busy)
+		return send_beside_stream(w, x, msg);
 	w->busy = 1;
 	err = api_client_exchange(&w->client, x, msg);
 	w->busy = 0;
@@ -413,7 +433,7 @@ static int run_parsed(struct cli *cli, int argc, char **argv)
 		cli->host = CLI_HOST_DEFAULT;
 	if (prepare_clients(cli, &world, getenv("SWARMBOX_CERT_PATH"), &msg) < 0)
 		return cli_failed(cli, &msg);
-	world.other = world.client;
+	world.unused = world.other = world.client;
 	cli->world = &world;
 	prefetch_init(&world.ahead);
 	cli->ahead = &world.ahead;
