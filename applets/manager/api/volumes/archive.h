@@ -22,12 +22,12 @@ const char *archive_find_staged(struct call *c, const char *staged);
 
 /* POST /swarm/volumes/NAME/export */
 [[nodiscard]] enum api_outcome archive_export(struct call *c);
-/* POST /swarm/volumes/NAME/stage, also with ?strip: the node stores the input as a copy, or
+/* POST /swarm/volumes/NAME/stage, also with ?strip: the node unpacks the input, or
  * with ?from that folder of its own. With ?dump=1, the input is a database's dump. Changes neither
  * the volume nor the swarm's state. */
 [[nodiscard]] enum api_outcome archive_stage(struct call *c);
 /* POST /swarm/volumes/NAME/import?staged=ID: stores the request to replace the volume's content by
- * that copy. */
+ * those files. */
 [[nodiscard]] enum api_outcome archive_import(struct call *c);
 /* POST /swarm/volumes/NAME/discard?node=NODE: answers like an export, with TRANSFER_DISCARD. With
  * ?left=1, it also deletes a folder that was left behind there. With ?prune=1, it deletes
