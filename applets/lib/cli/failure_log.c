@@ -3,6 +3,7 @@
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/wording.h"
 #include "docker/logmux.h"
+#include "applets/lib/model/failure_line.h"
 #include "applets/lib/model/task.h"
 
 enum { ANSWER_MS = 5000, LAST_LINE_MAX = 1000, LINES_SHOWN = 40, LINES_READ = 300 };
@@ -76,19 +77,6 @@ static uint32_t count_lines_of_run(const struct strings *lines)
 	return lines->count;
 }
 
-/* The frames of a trace are indented. */
-static int looks_like_error(const char *line)
-{
-	static const char *const words[] = {
-		"rror", "ERROR", "Exception", "atal", "FATAL", "panic"
-	};
-
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words) && !strchr(" \t", *line); i++)
-		if (strstr(line, words[i]))
-			return 1;
-	return 0;
-}
-
 /* A long trace must not push its error out of sight. */
 static void print_last_lines(struct cli *cli, const char *who, const struct task *t)
 {
@@ -102,7 +90,7 @@ static void print_last_lines(struct cli *cli, const char *who, const struct task
 	const uint32_t first = lines.count - (of_run < LINES_SHOWN ? of_run : LINES_SHOWN);
 	uint32_t after_error = lines.count;
 
-	while (after_error && !looks_like_error(lines.items[after_error - 1]))
+	while (after_error && !failure_line_is_error(lines.items[after_error - 1]))
 		after_error--;
 	if (after_error && after_error <= first)
 		print_quoted_lines(cli, who, slice_of(lines.items[after_error - 1]));

@@ -232,6 +232,14 @@ static int is_needless_replacement(const struct condition *c, const struct task 
 	       condition_of_task(c->task) == SLOT_READY;
 }
 
+/* After a failed pre_start, the container exists but has never run. */
+static bool has_log(const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	return t->status.container_status && !(run && run->hook_error && !run->started_at);
+}
+
 /* Notes when the service has last changed, and when its current spec has last advanced. */
 static void note_progress(struct evidence *e, const struct condition *c, const struct task *t)
 {
@@ -240,7 +248,7 @@ static void note_progress(struct evidence *e, const struct condition *c, const s
 		e->advanced_ns = later_time(e->advanced_ns, t->running_at);
 	if (c->failed && c->failed->spec_version == e->service->spec_version) {
 		e->advanced_ns = later_time(e->advanced_ns, c->failed->running_at);
-		e->has_failed_container |= c->failed->status.container_status != NULL;
+		e->has_failed_container |= has_log(c->failed);
 	}
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "applets/worker/lifecycle/lifecycle.h"
 #include "applets/lib/engine/project_labels.h"
+#include "applets/lib/model/failure_line.h"
 #include "applets/lib/model/pre_start.h"
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/share.h"
@@ -240,7 +241,7 @@ static const char *login_for_hook(const struct task *t, const char *image)
 
 void hook_calls_go(struct lifecycle *life, struct worker_task *t)
 {
-	static const struct session_logs tail = { .stdout_too = 1, .stderr_too = 1, .tail = "1" };
+	static const struct session_logs tail = { .stdout_too = 1, .stderr_too = 1, .tail = "100" };
 	struct arena *a = life->step->arena;
 	const struct hook *h = find_due_hook(life, t);
 	const struct task task = task_of_hook(a, t);
@@ -303,14 +304,29 @@ void hook_calls_data(struct lifecycle *life, struct worker_task *t, struct slice
 	struct slice piece;
 
 	while (logmux_next(&p->mux, &input, &stream, &piece) > 0) {
-		if (p->step == HOOK_LOGS)
-			(void)slice_cut(&piece, ' '); /* the time */
 		const char *all =
 			arena_printf(life->step->arena, "%s %.*s", p->output, SLICE_ARGS(piece));
 
 		snprintf(p->output, sizeof(p->output), "%s",
 			 restartable_one_line(life->tasks, slice_of(all)));
 	}
+}
+
+/* Returns the cause of a pre_start's failure. Each frame of the log has a time and one line. */
+static const char *summarize_step_log(struct arena *a, struct slice log)
+{
+	struct strings lines = {};
+	enum logmux_stream stream;
+	struct slice piece;
+	struct logmux mux;
+
+	logmux_init(&mux, 0);
+	while (logmux_next(&mux, &log, &stream, &piece) > 0) {
+		(void)slice_cut(&piece, ' '); /* the time */
+		lines.items = arena_grow(a, lines.items, lines.count, sizeof(char *));
+		lines.items[lines.count++] = arena_str(a, slice_cut(&piece, '\n'));
+	}
+	return failure_line_summarize(a, &lines);
 }
 
 static void take_hook_answer(struct lifecycle *life, struct worker_task *t, struct slice body)
@@ -359,8 +375,7 @@ static void take_hook_answer(struct lifecycle *life, struct worker_task *t, stru
 		p->step = p->code ? HOOK_LOGS : HOOK_REMOVE;
 		break;
 	case HOOK_LOGS:
-		hook_calls_data(life, t, body);
-		fail_hook(life, t, p->code, p->output);
+		fail_hook(life, t, p->code, summarize_step_log(life->step->arena, body));
 		break;
 	case HOOK_REMOVE:
 		finish_hook(life, t);

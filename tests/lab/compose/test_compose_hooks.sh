@@ -36,6 +36,7 @@ services:
     command: sh -c 'echo run >>/d/log; sleep 999'
     pre_start: [{command: "sh -c 'sleep 2; echo once >>/d/log'"}]
   early: {<<: *box, pre_start: [{command: "true"}, {command: "sh -c 'cat /d/ok || exit 17'"}]}
+  wrong: {<<: *box, pre_start: [{command: [sh, -c, 'printf "ERROR: no table\nLINE 1: t\n  ^\n"; exit 1']}]}
   absent: {<<: *box, pre_start: [{image: lab/absent}]}
   unpulled: {<<: *box, pre_start: [{image: lab/absent, pull_policy: never}]}
   fresh: {<<: *box, pre_start: [{image: "lab/box:other", pull_policy: always, command: "true"}]}
@@ -112,6 +113,8 @@ check "a pre_start fails" refused 'status 17 \(pre_start\[1\]\): cat: .*=1$' up 
 check "its container is only created" is created states early
 check "the cause goes away" d 1 run --rm --network none -v p_data:/d lab/box touch /d/ok
 check "up tries again" compose up -d early
+check "a step's error is named" refused '\): ERROR: no table \.\.\. LINE 1: t .*=1$' up -d wrong
+check "and health points to no empty log" eventually 10 has "no table.*service ps --no-trunc p_wrong" sb 1 health
 check "a missing image is named" refused 'pre_start\[0\].*=1$' up -d absent
 check "and is not pulled if the step forbids that" refused 'pre_start\[0\]\): [Nn]o such image.*=1$' up -d unpulled
 check "an image that no registry has" d 1 tag lab/box lab/box:other
