@@ -23,6 +23,12 @@ struct sim_job {
 	struct slice input;		/* of TRANSFER_RELEASE, so far */
 };
 
+static bool has_client_input(const struct transfer *x)
+{
+	return x->action == TRANSFER_RELEASE ||
+	       (x->action == TRANSFER_STAGE && !x->backup && x->as.stage.dropped);
+}
+
 static struct sim_job *job_of_host(struct host *host, uint64_t id)
 {
 	struct sim *sim = host->sim;
@@ -249,9 +255,10 @@ static void delivery_ends(struct sim *sim, struct happening *h)
 		return;
 	buf_init(&out, RESULT_MAX);
 	buf_add(&out, "\1\0\0\0\0\0\0", 8);
-	done.transfer_done.err = job->what->action == TRANSFER_DISCARD ?
-		volume_jobs_discard(h->host, job->what, &why) :
-		deliveries_run(h->host, job->what, job->input, &out, &why);
+	if (job->what->action == TRANSFER_DISCARD)
+		done.transfer_done.err = volume_jobs_discard(h->host, job->what, &why);
+	else if (job->what->action == TRANSFER_RELEASE)	/* else a drop, and no part waits here */
+		done.transfer_done.err = deliveries_run(h->host, job->what, job->input, &out, &why);
 	done.transfer_done.why = slice_of(why.text);
 	sim_trace(sim, "%s: job %ju delivers: %s", h->host->name, h->id, why.text);
 	out.data[6] = (char)((out.len - 8) >> 8);
@@ -269,7 +276,7 @@ int transfers_flow(struct host *host, const struct effect_engine_flow *x)
 	struct sim_job *job = job_of_host(host, x->id);
 	struct event written = { .kind = EVENT_ENGINE_DATA, .engine_data.id = x->id };
 
-	if (!job->what || job->what->action != TRANSFER_RELEASE)
+	if (!job->what || !has_client_input(job->what))
 		return 0;
 	job->input = slice_of(arena_printf(&host->sim->data, "%.*s%.*s", SLICE_ARGS(job->input),
 					   SLICE_ARGS(x->input)));
@@ -294,7 +301,7 @@ void transfers_effect(struct host *host, const struct effect_transfer *x)
 	job->what = transfer_clone(&sim->data, x->what);
 	job->order = (struct effect_transfer){ .what = job->what, .measures = x->measures };
 	job->order.request = arena_str(&sim->data, slice_of(x->request));
-	if (x->what->action == TRANSFER_RELEASE)
+	if (has_client_input(x->what))
 		return;		/* transfers_flow brings its input */
 	if (x->what->action == TRANSFER_DISCARD) {
 		sim_at_host(host, 0, time_of_job(sim, 10 * MS), delivery_ends, NULL)->id = x->id;

@@ -180,6 +180,46 @@ static int renew_archive(const struct jobs *j, const char *path)
 	return utimensat(AT_FDCWD, file, NULL, 0) == 0;	/* or it expires earlier */
 }
 
+/* name: as transfer_stage.dropped. */
+static bool has_archive_owner(const struct jobs *j, const char *slot, const char *name)
+{
+	char path[JOB_PATH_MAX];
+	struct buf text;
+
+	snprintf(path, sizeof(path), "%s/%s/" ARCHIVE_OWNER, j->copies_dir, slot);
+	buf_init(&text, FILE_PATH_MAX);
+	(void)file_read(path, FILE_PATH_MAX, &text, NULL);	/* else it has no owner */
+	struct slice owner = buf_slice(&text);
+	const bool has_owner = slice_is(owner, name) || slice_is(slice_cut(&owner, '.'), name);
+
+	buf_done(&text);
+	return has_owner;
+}
+
+static void end_archive_jobs(const struct jobs *j, const char *slot)
+{
+	for (struct map_entry *e = map_first(&j->running); e; e = map_next(e)) {
+		const struct job_process *p = e->value;
+
+		if (strcmp(p->archive, slot) == 0)
+			(void)kill(p->child.pid, SIGKILL);
+	}
+}
+
+/* The next sweep removes them, unless an import has begun to use them. */
+static void drop_archives(const struct jobs *j, const char *name)
+{
+	for (struct dir d = dir_open(j->copies_dir); dir_next(&d);) {
+		if (!slice_has_prefix(slice_of(d.name), ARCHIVE_FOLDER) ||
+		    (strcmp(d.name + strlen(ARCHIVE_FOLDER), name) != 0 &&
+		     !has_archive_owner(j, d.name, name)))
+			continue;
+		claim_archive(j, d.name);
+		if (!worker_keeps_copy(j->working->worker, d.name))
+			end_archive_jobs(j, d.name);	/* one may still wait for its client */
+	}
+}
+
 void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 {
 	const struct job_process *p = map_get(&j->running, map_id_key(&x->id));
@@ -192,8 +232,10 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 		(void)kill(p->child.pid, SIGKILL);
 	if (!x->what)
 		return;
+	if (x->what->action == TRANSFER_STAGE && slice_of(x->what->as.stage.dropped).len)
+		drop_archives(j, x->what->as.stage.dropped);
 	/* A load that is busy with other nodes says so by a short job, which a sweep would miss. */
-	if (x->what->action == TRANSFER_STAGE)
+	else if (x->what->action == TRANSFER_STAGE)
 		visit_folder(j, j->copies_dir, ARCHIVE_FOLDER, renew_archive);
 	if ((x->what->action == TRANSFER_SEND || x->what->action == TRANSFER_FETCH) &&
 	    !x->what->address && j->asking)

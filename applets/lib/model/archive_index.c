@@ -36,6 +36,7 @@ static const struct field archive_index_fields[] = {
 	ROW_TABLE(archive_index, secrets, "Secrets", FIELD_LIST, OMIT, &archive_payload_table),
 	ROW_TABLE(archive_index, configs, "Configs", FIELD_LIST, OMIT, &archive_payload_table),
 	ROW(archive_index, specs, "Specs", FIELD_LABELS, OMIT),
+	ROW(archive_index, released, "Released", FIELD_LABELS, OMIT),
 	{},
 };
 const struct table archive_index_table = { "ArchiveIndex", sizeof(struct archive_index),

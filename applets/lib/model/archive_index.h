@@ -45,6 +45,8 @@ struct archive_index {
 	struct list parts; /* struct archive_part */
 	struct list secrets, configs; /* struct archive_payload */
 	struct labels specs; /* a service's key -> JSON of the settings that no key can express */
+	/* The name of a writable single file -> the digest (release.h) that its release had. */
+	struct labels released;
 };
 
 extern const struct table archive_index_table;

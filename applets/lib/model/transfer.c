@@ -61,6 +61,8 @@ static const struct field message_fields[] = {
 	ROW_TABLE(transfer_message, tracked, "Tracked", FIELD_LIST, OMIT, &tracked_folder_table),
 	ROW(transfer_message, deletes_files, "DeletesFiles", FIELD_BOOL, SINCE(8)),
 	ROW(transfer_message, is_dump, "Dump", FIELD_BOOL, SINCE(8)),
+	ROW(transfer_message, owner, "Owner", FIELD_STRING, SINCE(8)),
+	ROW(transfer_message, dropped, "Dropped", FIELD_STRING, SINCE(8)),
 	{ 0 },
 };
 const struct table transfer_message_table = {
@@ -350,6 +352,8 @@ static void carry_members(struct transfer *x, struct transfer_message *m, enum c
 	case DETAILS_STAGE:
 		CARRY(as.stage.strip, strip);
 		CARRY(as.stage.is_dump, is_dump);
+		CARRY(as.stage.owner, owner);
+		CARRY(as.stage.dropped, dropped);
 		CARRY(as.stage.sources, sources);
 		break;
 	case DETAILS_RELEASE:

@@ -16,11 +16,12 @@ struct restic_order;
 
 /* The folder of an archive's job in DATA/copies; the id of its struct session_exec follows. */
 #define ARCHIVE_FOLDER "archive."
+#define ARCHIVE_OWNER  "owner" /* the file in such a folder with transfer_stage.owner */
 /* Followed by a generation. This name is no folder: its import brings back what the
  * first import after that generation has displaced, and deletes the present content. */
-#define ARCHIVE_FORMER ARCHIVE_FOLDER "before-"
+#define ARCHIVE_FORMER	   ARCHIVE_FOLDER "before-"
 #define BACKUP_STAGED_DUMP "dump" /* the file in such a folder that has a database's dump */
-#define MOVE_FOLDER    "move." /* before a slot, in DATA/copies: a move to this node has begun */
+#define MOVE_FOLDER "move." /* before a slot, in DATA/copies: a move to this node has begun */
 
 /* A node refuses each action on data whose mark or copy is newer than the transfer's generation. */
 enum transfer_action {
@@ -128,6 +129,11 @@ struct transfer_stage {
 	uint64_t strip; /* so many parts are removed from each path */
 	struct strings sources; /* a folder on the node that takes the input's place, or none */
 	bool is_dump; /* the input is no archive, but a dump for RESTIC_LOAD */
+	/* "PROJECT" or "PROJECT.NUMBER", by which the part can be dropped; or NULL. */
+	const char *owner;
+	/* Nothing is staged. Instead, the parts go that wait for their import, and have this id,
+	 * owner or project. NULL for an ordinary job. */
+	const char *dropped;
 };
 
 struct transfer_release {
@@ -225,7 +231,7 @@ bool transfer_equal(const struct transfer *a, const struct transfer *b);
 struct transfer_message {
 	int action; /* enum transfer_action */
 	const char *task_id, *peer, *address, *slot;
-	const char *image, *image_id, *config, *lent_key;
+	const char *image, *image_id, *config, *lent_key, *owner, *dropped;
 	uint64_t level, generation, restores, step, every_ms, fence_ms, strip;
 	int is_trusted, is_second_copy, is_copied, is_final, is_move, may_reverse, deletes_files;
 	int is_dump;

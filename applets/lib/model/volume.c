@@ -129,6 +129,7 @@ static const struct field volume_fields[] = {
 	ROW(volume, writers, "Writers", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	ROW(volume, stacks, "Stacks", FIELD_STRINGS, OMIT),
 	ROW(volume, mounts, "Mounts", FIELD_LABELS, SINCE(8) | FIELD_INTERNAL),
+	ROW(volume, restored_from, "RestoredFrom", FIELD_STRING, SINCE(8)),
 	{ 0 },
 };
 const struct table volume_table = { "Volume", sizeof(struct volume), TABLE_NO_EXTRA,

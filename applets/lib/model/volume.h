@@ -182,6 +182,9 @@ struct volume {
 	struct strings stacks;
 	/* "STACK/SERVICE" -> the path at which that service has last mounted it. */
 	struct labels mounts;
+	/* The project from whose backup `restore --as` has made it, or NULL. It counts only until a
+	 * stack mounts the volume. */
+	const char *restored_from;
 };
 
 extern const struct table volume_table, volume_find_table, volume_former_table, volume_holder_table;

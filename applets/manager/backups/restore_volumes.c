@@ -8,12 +8,24 @@
 #include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/session.h"
 
+enum { ORIGIN_LEVEL = 8 }; /* from which a volume stores `restored_from` */
+
 #define REVERT_PAUSE_NS (10 * SECOND_NS) /* after an attempt that has failed */
 
 static struct set_event import_of_request(const struct restore_request *w)
 {
 	return (struct set_event){ SET_IMPORT, .volume = w->part.target, w->node_id,
 				   .folder = w->folder };
+}
+
+/* Returns the project if the request puts one of its volumes under another name, or nullptr. */
+static const char *find_origin_of_copy(const struct backup_pass *k, const struct repository *r,
+				       const struct restore_request *w)
+{
+	if (state_level(k->state) < ORIGIN_LEVEL || persistent_path(w->part.target) ||
+	    slice_is(slice_of(w->part.name), w->part.target))
+		return nullptr;
+	return repository_stack(r->name);
 }
 
 static int is_volume_at(const struct restore_request *w, int stage)
@@ -170,8 +182,11 @@ static struct import_outcome begin_imports(struct backup_pass *k, struct reposit
 		if (!is_volume_at(w, OFFSITE_STAGED) ||
 		    awaits_outer_folder(k, r, w, OFFSITE_RESTORED))
 			continue;
+		struct set_event event = import_of_request(w);
+
+		event.restored_from = find_origin_of_copy(k, r, w);
 		note_former_content(k, r, w);
-		w->generation = set_store_submit(&sets, import_of_request(w)).member->generation;
+		w->generation = set_store_submit(&sets, event).member->generation;
 		w->stage = OFFSITE_IMPORTING;
 	}
 	(void)set_store_write(&sets); /* follow_imports reads the outcome */

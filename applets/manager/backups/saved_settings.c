@@ -213,6 +213,24 @@ static const char *list_changed_variables(const struct settings_comparison *x,
 	return names;
 }
 
+/* A database that begins afresh with its dump takes its password from the present secret. */
+static bool is_of_dumped_database(const struct settings_comparison *x, const char *secret)
+{
+	for (uint32_t i = 0; i < x->requests.count; i++) {
+		const struct restore_request *w = LIST_AT(&x->requests, struct restore_request, i);
+
+		if (w->part.kind != RESTIC_DUMP || w->is_spare || w->had_data || !w->part.target)
+			continue;
+		const struct service *s = state_find_name(x->state, OBJECT_SERVICE, w->part.target);
+		const struct labels used = list_used_secrets(
+			x->arena, x->state, &(struct list){ (void *)&s, s != nullptr });
+
+		if (labels_get(&used, secret))
+			return true;
+	}
+	return false;
+}
+
 struct strings saved_settings_explain(const struct settings_comparison *x)
 {
 	struct arena *a = x->arena;
@@ -231,11 +249,12 @@ struct strings saved_settings_explain(const struct settings_comparison *x)
 		if (!change)
 			continue;
 		const char *line = arena_printf(
-			a,
-			"secret %s %s %s, and stays as it is: if it is a password, set it in the "
-			"restored data again",
-			secrets.items[i].key, other ? "has a value that is not used in" : change,
-			other ? other : "that backup");
+			a, "secret %s %s %s, and stays as it is%s", secrets.items[i].key,
+			other ? "has a value that is not used in" : change,
+			other ? other : "that backup",
+			is_of_dumped_database(x, secrets.items[i].key) ?
+				"" :
+				": if it is a password, set it in the restored data again");
 
 		lines = strings_with(a, &lines, line);
 	}

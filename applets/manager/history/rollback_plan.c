@@ -521,7 +521,12 @@ static void warn_of_stopped_tasks(struct rollback *x, const struct service *now)
 
 	while (t && condition_of_task(t) != SLOT_STOPPED && condition_of_task(t) != SLOT_HALTED)
 		t = state_tasks_next(&it);
-	if (t)
+	if (t && condition_of_task(t) == SLOT_STOPPED)
+		warnings_add(x->call,
+			     "%s stays stopped: once its data fits that release, run 'swarmbox "
+			     "compose start'",
+			     now->spec.name);
+	else if (t)
 		warnings_add(x->call,
 			     "%s has a container that was stopped by hand: "
 			     "'swarmbox compose restart --no-deps SERVICE' starts it",

@@ -212,6 +212,8 @@ static bool is_owned_by(struct arena *a, const struct volume *v, const char *pro
 		return false;
 	if (owner)
 		return strcmp(owner, project) == 0;
+	if (v->restored_from && !v->stacks.count && declared == DECLARED_NOWHERE)
+		return strcmp(v->restored_from, project) == 0;
 	/* `load` also fills the volume of a job that has yet to run. */
 	const bool awaits_first_task = v->replaced && !v->stacks.count;
 

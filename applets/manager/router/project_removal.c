@@ -105,6 +105,41 @@ static bool is_used_by_project(const struct call *c, enum object_kind kind, cons
 	return false;
 }
 
+static bool names_payload(const struct service *s, enum object_kind kind, const char *name)
+{
+	const struct container_spec *spec = s->spec.task_template.container_spec;
+
+	if (!spec)
+		return false;
+	const struct list *all = kind == OBJECT_SECRET ? &spec->secrets : &spec->configs;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (slice_is(slice_of(LIST_AT(all, struct payload_reference, i)->name), name))
+			return true;
+	}
+	return false;
+}
+
+/* Returns another project whose next `up` needs the secret or config, or nullptr. That goes by the
+ * name, because the value may have been replaced since its `down`. */
+static const char *find_resting_user(const struct call *c, enum object_kind kind, const char *name)
+{
+	const struct state *s = c->turn->state;
+
+	for (struct map_entry *e = state_first(s, OBJECT_REVISION); e && kind != OBJECT_NETWORK;
+	     e = map_next(e)) {
+		const struct revision *r = state_entry(e);
+
+		if (strcmp(r->stack, c->ref) == 0 || r != revisions_newest(s, r->stack))
+			continue;
+		for (uint32_t i = 0; i < r->services.count; i++) {
+			if (names_payload(LIST_AT(&r->services, struct service, i), kind, name))
+				return r->stack;
+		}
+	}
+	return nullptr;
+}
+
 static void add_shared_objects(struct call *c, struct list *all, enum object_kind kind,
 			       const char *type)
 {
@@ -117,10 +152,10 @@ static void add_shared_objects(struct call *c, struct list *all, enum object_kin
 			continue;
 		const struct service *user = find_user(c, kind, e->key.data, false);
 		struct project_object entry = { type, .name = scope_name_of(kind, object) };
+		const char *other = user ? user->spec.name : find_resting_user(c, kind, entry.name);
 
-		if (user)
-			entry.kept_for =
-				arena_printf(c->turn->arena, "used by %s", user->spec.name);
+		if (other)
+			entry.kept_for = arena_printf(c->turn->arena, "used by %s", other);
 		else if (!is_own)
 			entry.kept_for = "external";
 		add_object(c, all, entry);

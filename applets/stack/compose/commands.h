@@ -76,6 +76,7 @@ struct down_options {
 	int is_interim; /* the history stays as it is, for the next deploy */
 	int volumes, remove_orphans, agrees;
 	struct option_number timeout, images;
+	const struct list *kept_payloads; /* NULL, or as `payloads` of struct stack: these stay */
 };
 
 struct ps_options {

@@ -93,7 +93,7 @@ struct compose_edge {
 	/* Returns 1 if a program of this computer has the published port. */
 	int (*is_port_busy)(const struct port_config *port);
 	/* Starts a copy of the process, which calls `take` with 0 if this process dies; take = NULL
-	 * ends that copy. 0, or an error with msg. */
+	 * only ends the present copy, as each call does. 0, or an error with msg. */
 	int (*guard)(void (*take)(void *context, int signal), void *context, struct errmsg *msg);
 	/* From now on `take` gets our signals; but the third Ctrl-C ends this process. */
 	void (*pass_signals)(void);

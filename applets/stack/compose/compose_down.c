@@ -479,6 +479,8 @@ int compose_down_project(struct project *p, const struct strings *keys,
 	struct stack rest = stack_without(p, &doomed);
 
 	rest.joined = list_joined_networks(p);
+	for (int kind = 0; kind < PAYLOAD_KINDS && o->kept_payloads; kind++)
+		rest.payloads[kind] = o->kept_payloads[kind];
 	const struct down_options how = { .timeout = o->timeout, .is_interim = !keys->count };
 	int status = compose_down_services(p, &doomed, &how);
 

@@ -225,11 +225,15 @@ static int set_process_guard(void (*take)(void *context, int signal), void *cont
 		for (size_t i = 0; i < PASSED_SIGNALS && passes_signals; i++)
 			sigaction(passed_signals[i], &own_handlers[i], NULL);
 		passes_signals = false;
+	}
+	if (guard > 0) {
 		kill(guard, SIGKILL);
 		waitpid(guard, NULL, 0);
 		close(guard_input);
-		return 0;
+		guard = 0;
 	}
+	if (!take)
+		return 0;
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return fail_with_errno("pipe", msg);
 	guard = spawn_fork(&(struct spawn_copy){ .has_own_session = true }, msg);

@@ -58,6 +58,7 @@ int sequence_check(struct sequence *s, struct errmsg *msg)
 		return err;
 	if (model_decode_answer(s->cli->arena, &sequence_plan_table, json, &s->plan, msg) < 0)
 		return ERR_CORRUPT;
+	s->owner = arena_printf(s->cli->arena, "%s.%ju", s->project, s->cli->now_ms(s->cli));
 	if (s->plan.parts.count != s->request.parts.count)
 		return errmsg_set(msg, ERR_CORRUPT, "the managers have not checked all parts");
 	for (uint32_t i = 0; i < s->plan.parts.count; i++)
@@ -96,9 +97,9 @@ int sequence_fetch(struct sequence *s, struct sequence_part *part,
 {
 	struct arena *a = s->cli->arena;
 
-	input->path = cli_path(a, "/swarm/volumes/%s/stage?node=%s&dump=%s",
+	input->path = cli_path(a, "/swarm/volumes/%s/stage?node=%s&dump=%s&owner=%s",
 			       cli_path(a, "%s", part->volume), part->node_id,
-			       part->database ? "1" : "0");
+			       part->database ? "1" : "0", s->owner);
 	const int err = volume_tar_exchange(s->cli, input, msg);
 
 	part->staged = input->id;
@@ -143,6 +144,33 @@ void sequence_keep(struct sequence *s)
 		if (is_first_staged_on_node(s,
 					    part)) /* after a failure, the next call may succeed */
 			(void)sequence_fetch(s, &empty, &input, &ignored);
+	}
+}
+
+int sequence_drop_on_node(struct cli *cli, const char *node_id, const char *owner,
+			  struct errmsg *msg)
+{
+	struct volume_tar_exchange e = {
+		owner,
+		cli_path(cli->arena, "/swarm/volumes/%s/stage?node=%s&drop=1", owner, node_id),
+		.read = read_no_input, .is_quiet = 1
+	};
+
+	return volume_tar_exchange(cli, &e, msg);
+}
+
+void sequence_drop(const struct sequence *s)
+{
+	struct strings nodes = {};
+
+	for (uint32_t i = 0; i < s->request.parts.count; i++) {
+		const char *node_id = LIST_AT(&s->request.parts, struct sequence_part, i)->node_id;
+		struct errmsg ignored = { "" }; /* the parts then expire */
+
+		if (!node_id || strings_have(&nodes, node_id))
+			continue;
+		nodes = strings_with(s->cli->arena, &nodes, node_id);
+		(void)sequence_drop_on_node(s->cli, node_id, s->owner, &ignored);
 	}
 }
 

@@ -29,6 +29,7 @@
  *	sequence_fetch      for each part that is used, in the order of the stream
  *	sequence_keep       often, while it reads the stream
  *	sequence_swap       once, when the whole stream has proved to be sound
+ *	sequence_drop       instead, after a failure
  *	sequence_judge
  *
  * docs/reference/volumes.md has the rules that users see.
@@ -47,6 +48,7 @@ struct sequence {
 	struct sequence_request request; /* the parts need only `volume`, and a node if it is new */
 	struct sequence_plan plan; /* the result of sequence_check */
 	bool has_consent; /* to plan.shared and plan.risks; sequence_ask sets it */
+	const char *owner; /* private: tells this command's parts from others on a node */
 	uint64_t kept_ms; /* private: when sequence_keep last told the nodes, or began to wait */
 };
 
@@ -70,6 +72,11 @@ void sequence_tell(const struct sequence *s);
 				 struct volume_tar_exchange *input, struct errmsg *msg);
 /* Tells the nodes that have parts to keep them, if it has not done so recently. */
 void sequence_keep(struct sequence *s);
+/* Tells the nodes to delete the parts now. After sequence_check; never during a swap. */
+void sequence_drop(const struct sequence *s);
+/* Has one node delete the parts that wait there. owner: a project, or the id of a staged part. */
+[[nodiscard]] int sequence_drop_on_node(struct cli *cli, const char *node_id, const char *owner,
+					struct errmsg *msg);
 /* Has the managers stop the services, swap all parts and start the services, and waits for that.
  * After ERR_IO, each part has its former content again. */
 [[nodiscard]] int sequence_swap(struct sequence *s, struct errmsg *msg);

@@ -167,9 +167,9 @@ static int take_first_line(struct archive_run *x, struct slice line)
 	x->node_id = json_text(a, first, "NodeID");
 	x->host = json_text(a, first, "Host");
 	tell_stage(x, arena_printf(a, "%s %s",
-				   x->imports  ? "sending to" :
-				   fetches     ? "fetching on" :
-						 "capturing on",
+				   x->imports ? "sending to" :
+				   fetches    ? "fetching on" :
+						"capturing on",
 				   x->host));
 	return x->imports && !x->is_copy ? send_whole_input(x, line) : 0;
 }
@@ -358,6 +358,9 @@ static int import_staged(struct archive_run *x, struct errmsg *msg)
 				  volume_ref_of(cli, cli->arena, x->volume), x->node_id, x->id),
 			 SLICE(""), msg);
 
+	/* Without an answer, the import may have begun. If the node keeps the files, they expire. */
+	if (err < 0 && err != ERR_UNAVAILABLE && err != ERR_TIMEOUT)
+		(void)sequence_drop_on_node(cli, x->node_id, x->id, &(struct errmsg){ "" });
 	if (err < 0)
 		return err;
 	tell_stage(x, x->is_copy || x->exchange ?

@@ -104,7 +104,8 @@ check "a second clone asks on the terminal" eval 'write_all 1 shop second && com
 check "a stopped project stays stopped" is '' container 1 staging
 check "and starts with the new data" eval 'compose 1 staging start && is second read_all 1 staging'
 check "the database's files have brought shop's password" is hush inside 1 staging_db 'cat /var/lib/mysql/password'
-check "with its dump, the database begins afresh" has 'db gets its dump' eval 'clone staging load -y 2>&1'
+check "with its dump, the database begins afresh" has 'db gets its dump' eval 'clone staging load -y 2>&1 | tee said'
+check "so nobody is told to set its password again" eval 'has "secret staging_password" cat said && not grep "set it in" said'
 check "and has its own password, and all rows" is $'other\n1500000' \
 	inside 1 staging_db 'cat /var/lib/mysql/password; wc -l </var/lib/mysql/rows'
 check "a checkout gets its data back" eval 'compose 1 shop load -y <"$TAR" && is first read_all 1 shop'
@@ -141,7 +142,7 @@ check "no temporary folder stays" is '' scratch_folders
 check "it can be saved again, and loaded with the secret" eval 'write_all 2 copy third &&
 	compose 2 copy save --with-secrets -o copy.tar && compose 2 copy down && compose 2 renamed load -i copy.tar'
 check "under its new name" eval 'is third read_all 2 renamed && is "$RELEASE_TEXT" release_of 2 renamed'
-check "a checkout deploys over it" eval '(cd shop && compose 2 renamed up -d --keep-host-files) && is third read_all 2 renamed'
+check "a checkout deploys over it" eval '(cd shop && compose 2 renamed up -d) && is third read_all 2 renamed'
 
 # ---- several hosts ----
 
@@ -159,7 +160,8 @@ END
 check "a project has data on two hosts, in two slots and outside" eval '(cd wide && compose 2 wide up -d --home h2) &&
 	inside 2 wide_near "echo near | tee /data/note /outside/note" && inside 2 wide_far.1 "echo one >/data/note" &&
 	inside 2 wide_far.2 "echo two >/data/note" && compose 2 wide save -o wide.tar'
-check "a copy does not take its outside folder" refuses 'is shared with project wide' compose 2 twin load -y -i wide.tar
+check "a copy does not take its outside folder" eval 'refuses "shared data" compose 2 twin load -y -i wide.tar &&
+	has "is shared with project wide" cat "$LAB_TMP/said"'
 check "the original goes" eval 'compose 2 wide down -v && sb 2 volume rm /srv/outside && x 2 rm -r /srv/outside'
 check "a path outside the project needs a yes" refuses 'needs a yes' compose 2 twin load -i wide.tar
 check "then the copy is created" compose 2 twin load -y -i wide.tar

@@ -26,7 +26,9 @@
 #include "applets/daemon/transfer/restore/staged_tree.h"
 #include "applets/daemon/transfer/rights.h"
 #include "applets/daemon/transfer/volumes/obstacles.h"
+#include "applets/lib/model/project.h"
 #include "base/bytes.h"
+#include "io/file.h"
 
 enum {
 	STALLED_S = 600, /* a client that moves no byte for so long loses its job */
@@ -289,7 +291,8 @@ static void tell_omissions(struct peer_connection *peer, const struct tar_unpack
 					       "extended attributes that belong to a host are not "
 					       "imported: %" PRIu64 " skipped\n",
 					       t->attributes));
-	if (wrapper.len)
+	/* The only folder in a project's releases is a version, as it should be. */
+	if (wrapper.len && !projects_is_releases(t->config.volume))
 		send_remark(peer,
 			    arena_printf(a,
 					 "everything is in the folder %.*s: if that is the volume "
@@ -345,6 +348,14 @@ static void stage_dump(struct peer_connection *peer, struct blocks *blocks)
 	buf_done(&manifest);
 }
 
+static void note_stage_owner(const char *owner)
+{
+	struct errmsg why = { "" };
+
+	if (file_write(ARCHIVE_OWNER, slice_of(owner), 0600, FILE_VOLATILE, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+}
+
 void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 		    struct blocks *blocks)
 {
@@ -357,8 +368,16 @@ void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 					  .mode = NEW_VOLUME_MODE };
 
 	limit_stalls(peer);
+	/* The daemon has dropped the parts. The client's empty input ends the job. */
+	if (stage->dropped) {
+		if (read(peer->fd, &(char){}, 1) < 0)
+			lose_client();
+		return;
+	}
 	obstacles_require_place(volumes, config.volume);
 	blocks_enter(blocks);
+	if (stage->owner)
+		note_stage_owner(stage->owner);
 	if (stage->is_dump) {
 		stage_dump(peer, blocks);
 		return;

@@ -215,7 +215,8 @@ static struct settings_comparison compare_with_run(struct arena *a, const struct
 	const struct list services = restore_notes_services(a, state, query, chosen);
 	struct settings_comparison x = { a, state,
 					 saved_settings_of_run(chosen->source, chosen->run),
-					 .project = repository_stack(chosen->repository->name) };
+					 .project = repository_stack(chosen->repository->name),
+					 .requests = chosen->requests };
 
 	for (uint32_t i = 0; i < services.count; i++) {
 		const struct service *s = *LIST_AT(&services, const struct service *, i);

@@ -5,6 +5,7 @@
 #include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/mounts/nested.h"
 #include "applets/manager/mounts/holder.h"
+#include "applets/manager/mounts/project_inventory.h"
 #include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/sequence_answer.h"
@@ -149,11 +150,42 @@ const char *archive_choose_import_node(struct call *c, const char *named)
 	return NULL;
 }
 
+static enum api_outcome drop_staged_parts(struct call *c)
+{
+	const char *node_id = choose_archive_node(c, NULL, query_text(c, "node"));
+
+	if (!node_id)
+		return API_REPLIED;
+	if (!assignments_session(c->turn->dispatch, node_id).id)
+		return fail(c, 503, "%s is not connected",
+			    node_query_name(c->turn->state, node_id));
+	if (node_query_level(c->turn->state, node_id) < SEQUENCE_LEVEL)
+		return fail(c, 409, "dropping parts needs level %d: run 'swarmbox upgrade'",
+			    SEQUENCE_LEVEL);
+	return begin_archive(
+		c, node_id,
+		&(struct transfer){ .action = TRANSFER_STAGE, .as.stage.dropped = c->ref });
+}
+
+/* An import belongs to the project whose `destroy` would remove the volume. */
+static const char *choose_stage_owner(struct call *c, const char *node_id)
+{
+	const struct volume *v = state_volume(c->turn->state, c->ref);
+
+	if (node_query_level(c->turn->state, node_id) < SEQUENCE_LEVEL)
+		return NULL;
+	if (*query_text(c, "owner"))
+		return query_text(c, "owner");
+	return v ? project_inventory_owner(c->turn->arena, v) : NULL;
+}
+
 enum api_outcome archive_stage(struct call *c)
 {
 	struct transfer x = { .action = TRANSFER_STAGE };
 	const char *strip = query_text(c, "strip"), *from = query_text(c, "from"), *node_id;
 
+	if (http_query_bool(c->query, "drop"))
+		return drop_staged_parts(c);
 	if (*strip && slice_to_u64(slice_of(strip), STRIP_MAX, &x.as.stage.strip) < 0)
 		return fail(c, 400, "the number of components to strip must be 0 to %d", STRIP_MAX);
 	node_id = archive_choose_import_node(c, query_text(c, "node"));
@@ -162,6 +194,7 @@ enum api_outcome archive_stage(struct call *c)
 	if (*from && persistent_path(from) != from)
 		return fail(c, 400, "from: give an absolute path");
 	x.as.stage.sources = (struct strings){ &from, *from != '\0' };
+	x.as.stage.owner = choose_stage_owner(c, node_id);
 	x.as.stage.is_dump = http_query_bool(c->query, "dump");
 	if (x.as.stage.is_dump && node_query_level(c->turn->state, node_id) < SEQUENCE_LEVEL)
 		return fail(c, 409, "a dump needs level %d: run 'swarmbox upgrade'",

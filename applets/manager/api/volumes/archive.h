@@ -24,7 +24,8 @@ const char *archive_find_staged(struct call *c, const char *staged);
 [[nodiscard]] enum api_outcome archive_export(struct call *c);
 /* POST /swarm/volumes/NAME/stage, also with ?strip: the node unpacks the input, or
  * with ?from that folder of its own. With ?dump=1, the input is a database's dump. Changes neither
- * the volume nor the swarm's state. */
+ * the volume nor the swarm's state. ?owner names the part as in struct transfer_stage. With
+ * ?drop=1, the node instead deletes the waiting parts whose id, owner or project is NAME. */
 [[nodiscard]] enum api_outcome archive_stage(struct call *c);
 /* POST /swarm/volumes/NAME/import?staged=ID: stores the request to replace the volume's content by
  * those files. */

@@ -226,6 +226,22 @@ static int is_same_database(struct arena *a, const struct service *s, const stru
 	       writable_is_same_program(a, ours, theirs);
 }
 
+/* Returns what to do if the services are of two stacks, or else NULL. The other stack may be the
+ * production of which this one is a copy, so the advice names no command that removes it. */
+static const char *advise_other_stack(struct arena *a, const struct service *s,
+				      const struct service *other)
+{
+	const char *ours = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
+	const char *theirs = labels_get(&other->spec.labels, VOLUME_STACK_LABEL);
+
+	if (!ours || !theirs || strcmp(ours, theirs) == 0)
+		return NULL;
+	return arena_printf(a,
+			    "give %s its own data, as with a checkout of its own, unless it "
+			    "replaces %s",
+			    ours, theirs);
+}
+
 /* Our deploys refuse any rename that leaves two writers. Docker's client creates its services one
  * by one, so here only a database tells a rename from two workers that share a volume. */
 static const char *find_second_server(struct sharing *sh, const struct service *s)
@@ -238,14 +254,22 @@ static const char *find_second_server(struct sharing *sh, const struct service *
 	for (struct map_entry *e = state_first(sh->after, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *other = state_entry(e);
 
-		if (is_same_database(sh->arena, s, other) && has_running_task(sh->before, other))
-			return arena_printf(
-				sh->arena,
-				"service %s seems to be %s under a new name, and two servers would "
-				"damage the database in %s: first run 'swarmbox service rm %s'",
-				s->spec.name, other->spec.name,
-				writable_describe(sh->arena, database_mount_find(&s->spec)->source),
-				other->spec.name);
+		if (!is_same_database(sh->arena, s, other) || !has_running_task(sh->before, other))
+			continue;
+		const char *advice = advise_other_stack(sh->arena, s, other);
+
+		if (advice)
+			advice = arena_printf(sh->arena, "%s, which must then go first", advice);
+		else
+			advice = arena_printf(sh->arena, "first run 'swarmbox service rm %s'",
+					      other->spec.name);
+		return arena_printf(
+			sh->arena,
+			"service %s seems to be %s under a new name, and two servers would "
+			"damage the database in %s: %s",
+			s->spec.name, other->spec.name,
+			writable_describe(sh->arena, database_mount_find(&s->spec)->source),
+			advice);
 	}
 	return NULL;
 }
@@ -544,14 +568,20 @@ static const char *warn_of_twin(struct sharing *sh, const struct service *s,
 
 		if (place && !o->job_status &&
 		    writable_is_same_program(&scratch, &s->spec.task_template,
-					     &o->spec.task_template))
-			text = arena_printf(
-				sh->arena,
-				"service %s has the image and command of %s, and both may "
-				"write to %s: if it replaces that service, run "
-				"'swarmbox service rm %s'",
-				s->spec.name, o->spec.name, writable_describe(&scratch, place),
-				o->spec.name);
+					     &o->spec.task_template)) {
+			const char *advice = advise_other_stack(&scratch, s, o);
+
+			if (!advice)
+				advice = arena_printf(
+					&scratch,
+					"if it replaces that service, run 'swarmbox service rm %s'",
+					o->spec.name);
+			text = arena_printf(sh->arena,
+					    "service %s has the image and command of %s, and both "
+					    "may write to %s: %s",
+					    s->spec.name, o->spec.name,
+					    writable_describe(&scratch, place), advice);
+		}
 		arena_reset(&scratch);
 	}
 	arena_done(&scratch);

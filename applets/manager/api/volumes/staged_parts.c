@@ -238,8 +238,9 @@ static struct sequence_plan describe_plan(struct call *c, const struct sequence_
 	}
 	if (!request->origin)
 		return plan;
-	const struct settings_comparison both = { a, s, *request->origin, c->ref,
-						  coverage_services(a, s, r->name) };
+	const struct settings_comparison both = {
+		a, s, *request->origin, c->ref, coverage_services(a, s, r->name), r->requests
+	};
 	struct strings files = {};
 
 	for (uint32_t i = 0; i < volumes.count; i++) {

@@ -158,8 +158,10 @@ static const char *begin_import(struct set_step *x, struct volume *v)
 	else if (strcmp(home->node_id, node_id) != 0)
 		v->import_node = node_id;
 	/* A volume that the import creates is meant for a service. */
-	if (!v->meta.version)
+	if (!v->meta.version) {
 		v->is_released = false;
+		v->restored_from = x->event->restored_from;
+	}
 	v->err = nullptr;
 	v->failed_at = 0;
 	operation_import(x, v, x->event->folder);

@@ -143,6 +143,7 @@ struct set_event {
 	const char *node_id;
 	const struct task *task;
 	const char *folder;
+	const char *restored_from; /* SET_IMPORT: as in struct volume */
 	struct strings spared; /* SET_REMOVE without a node: ids of nodes that keep their data */
 	struct strings copy_nodes; /* likewise: nodes that must delete a copy, even if down */
 	bool deletes_files; /* SET_REMOVE: of a folder that the swarm owns; else it is forgotten */

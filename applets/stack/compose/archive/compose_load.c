@@ -18,6 +18,8 @@ struct loader {
 	struct archive_reader reader;
 	struct loaded_data data;
 	struct list images; /* struct loaded_image */
+	const struct new_project *created;
+	bool has_waiting_parts; /* the nodes may have parts that no swap will take */
 	struct errmsg msg;
 };
 
@@ -71,22 +73,45 @@ static int print_plan(const struct loader *l)
 	return 0;
 }
 
-static int load_images(struct loader *l)
+static int load_images(struct loader *l, const struct labels *names)
 {
 	OBJECTS_EACH(archive_part, part, &l->reader.index.parts) {
 		if (part->kind != ARCHIVE_OF_IMAGE ||
 		    project_parts_is_excluded(&l->o->excluded, part))
 			continue;
-		tell_step(l,
-			  arena_printf(l->project.cli->arena, "loading the image %s", part->name));
-		if (saved_images_load(&l->project, &l->reader, part, &l->images, &l->msg) < 0)
+		const char *name = labels_get(names, part->path);
+
+		tell_step(l, arena_printf(l->project.cli->arena, "loading the image %s", name));
+		if (saved_images_load(&l->project, &l->reader, part, name, &l->images, &l->msg) < 0)
 			return ERR_IO;
 	}
 	return 0;
 }
 
+/* Runs in the guard's process. */
+static void clean_up_after_death(void *context, int signal)
+{
+	struct loader *l = context;
+
+	if (signal)
+		return;
+	if (l->created->folder)
+		l->project.edge->remove_scratch(l->created->folder);
+	if (l->has_waiting_parts)
+		sequence_drop(&l->data.sequence);
+}
+
+/* The guard is a copy of this process, so each change needs a new one. */
+static int renew_guard(struct loader *l, bool has_waiting_parts)
+{
+	l->has_waiting_parts = has_waiting_parts;
+	return l->project.edge->guard(clean_up_after_death, l, &l->msg);
+}
+
 static int fetch_to_end(struct loader *l)
 {
+	if (renew_guard(l, true) < 0)
+		return ERR_IO;
 	const int err = loaded_data_fetch(&l->data, &l->msg);
 
 	return err < 0 ? err : archive_reader_finish(&l->reader, &l->msg);
@@ -97,7 +122,15 @@ static int swap_data(struct loader *l)
 	if (!l->data.sequence.request.parts.count)
 		return 0;
 	tell_step(l, "the archive is whole: putting the data in place");
-	return sequence_swap(&l->data.sequence, &l->msg);
+	/* The managers finish a swap without this process, and need the parts for that. */
+	if (renew_guard(l, false) < 0) {
+		l->has_waiting_parts = true;
+		return ERR_IO;
+	}
+	const int err = sequence_swap(&l->data.sequence, &l->msg);
+
+	l->has_waiting_parts = err < 0 && err != ERR_UNAVAILABLE;
+	return err;
 }
 
 /* replaced: the volumes whose old data is the way back. Returns the exit status. */
@@ -145,6 +178,9 @@ static int load_as_new(struct loader *l, struct new_project *x)
 {
 	struct cli *cli = l->project.cli;
 
+	if (saved_images_choose_names(&l->project, &l->reader.index, &l->o->excluded,
+				      &x->image_names, &l->msg) < 0)
+		return cli_failed(cli, &l->msg);
 	if (new_project_check(x) < 0)
 		return cli_failed(cli, &x->up.msg);
 	l->data.project = &x->up.project;
@@ -155,12 +191,11 @@ static int load_as_new(struct loader *l, struct new_project *x)
 		return print_plan(l);
 	if (confirm_creation(l) < 0)
 		return cli_failed(cli, &l->msg);
-	if (load_images(l) < 0 || fetch_to_end(l) < 0) {
+	if (load_images(l, &x->image_names) < 0 || fetch_to_end(l) < 0 ||
+	    saved_images_name(&l->project, &l->images, &l->msg) < 0) {
 		saved_images_discard(cli, &l->images);
 		return fail_unchanged(l);
 	}
-	if (saved_images_name(&l->project, &l->images, &l->msg) < 0)
-		return cli_failed(cli, &l->msg);
 	if (new_project_create(x, loaded_data_find_home(&l->data)) != 0)
 		return CLI_FAILED;
 	if (swap_data(l) < 0)
@@ -181,11 +216,14 @@ static int load_archive(struct loader *l)
 	    project_parts_check_excluded(&l->o->excluded, &l->reader.index.parts, &l->msg) < 0 ||
 	    project_read_swarm(p, &l->msg) < 0)
 		return cli_failed(p->cli, &l->msg);
-	if (p->service_count)
-		return load_into_existing(l);
-	const int status = load_as_new(l, &x);
+	l->created = &x;
+	const int status = p->service_count ? load_into_existing(l) : load_as_new(l, &x);
 
+	if (l->has_waiting_parts)
+		sequence_drop(&l->data.sequence);
 	new_project_done(&x);
+	(void)p->edge->guard(nullptr, nullptr, nullptr); /* it only ends the guard */
+	l->created = nullptr;
 	return status;
 }
 

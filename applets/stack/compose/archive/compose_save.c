@@ -168,6 +168,13 @@ static int read_project(struct saver *s)
 	    project_record_get(p, &record, &s->msg) < 0)
 		return ERR_IO;
 	s->mounted = project_parts_list(p, &record.folders);
+	OBJECTS_EACH(project_part, part, &s->mounted) {
+		const char *digest = labels_get(&record.files, part->saved.name);
+
+		if (part->saved.kind == ARCHIVE_OF_FILE && digest)
+			s->index.released = labels_with(p->cli->arena, &s->index.released,
+							part->saved.name, digest);
+	}
 	return sequence_read_origin(p->cli, p->name, &s->index.origin, &s->msg);
 }
 

@@ -89,18 +89,25 @@ static int pair_data(struct loaded_data *x, const struct archive_part *saved, st
 	return 0;
 }
 
+/* The list may be too long for one message, so each part gets a line. */
 static int refuse_shared_parts(const struct loaded_data *x, struct errmsg *msg)
 {
+	struct cli *cli = x->project->cli;
+	uint32_t count = 0;
+
 	OBJECTS_EACH(part_pair, pair, &x->pairs) {
 		const struct sequence_part *part = find_sequence_part(x, pair);
 
-		if (part->other_user)
-			return errmsg_set(msg, ERR_IN_USE,
-					  "%s is shared with %s, so it is not replaced: add "
-					  "--exclude %s to load the rest",
-					  part->volume, part->other_user, pair->saved->path);
+		if (!part->other_user)
+			continue;
+		cli_printf(cli, CLI_ERR, "%s is shared with %s: --exclude %s\n", part->volume,
+			   part->other_user, pair->saved->path);
+		count++;
 	}
-	return 0;
+	if (!count)
+		return 0;
+	return errmsg_set(msg, ERR_IN_USE, "shared data is not replaced: add %s to load the rest",
+			  count == 1 ? "that option" : "these options");
 }
 
 int loaded_data_check(struct loaded_data *x, const struct labels *folders, struct errmsg *msg)
@@ -138,6 +145,15 @@ static bool is_replaced(const struct loaded_data *x, const struct project_part *
 	return false;
 }
 
+/* The volumes of a service's slots have one name. */
+static const char *describe_place(struct arena *a, const struct project_part *place)
+{
+	const struct archive_part *part = &place->saved;
+
+	return part->slot ? arena_printf(a, "%s (replica %ju)", part->name, part->slot) :
+			    part->name;
+}
+
 bool loaded_data_tell(const struct loaded_data *x)
 {
 	const struct project *p = x->project;
@@ -146,7 +162,7 @@ bool loaded_data_tell(const struct loaded_data *x)
 	OBJECTS_EACH(part_pair, pair, &x->pairs) {
 		if (pair->place && pair->place->known)
 			names = arena_printf(p->cli->arena, "%s%s%s", names, *names ? ", " : "",
-					     pair->place->saved.name);
+					     describe_place(p->cli->arena, pair->place));
 		if (!pair->place && !find_sequence_part(x, pair)->is_unused)
 			cli_printf(p->cli, CLI_ERR,
 				   "note: %s gets its dump, and so keeps its own users and "
@@ -155,7 +171,8 @@ bool loaded_data_tell(const struct loaded_data *x)
 	}
 	OBJECTS_EACH(project_part, place, &x->mounted) {
 		if (archive_index_is_data(&place->saved) && place->known && !is_replaced(x, place))
-			cli_printf(p->cli, CLI_ERR, "note: %s stays as it is\n", place->saved.name);
+			cli_printf(p->cli, CLI_ERR, "note: %s stays as it is\n",
+				   describe_place(p->cli->arena, place));
 	}
 	if (*names)
 		cli_printf(p->cli, CLI_ERR, "The archive of %s replaces this data of %s: %s\n",

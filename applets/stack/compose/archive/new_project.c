@@ -3,7 +3,6 @@
  * Easy to get wrong: the temporary folder may have secrets, so a guard removes it if this process
  * dies. */
 #include "applets/stack/compose/archive/new_project.h"
-#include "applets/stack/compose/archive/saved_images.h"
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/stack/compose/up/anonymous_volumes.h"
 #include "applets/stack/compose/up/one_host.h"
@@ -32,11 +31,11 @@ static void override_images(const struct new_project *x, const struct yaml *file
 
 	buf_printf(out, "%s: {\n", section);
 	OBJECTS_EACH(archive_part, part, &index->parts) {
-		for (uint32_t i = 0; i < part->users.count; i++) {
+		for (uint32_t i = 0; part->kind == ARCHIVE_OF_IMAGE && i < part->users.count; i++) {
 			if (!yaml_get(yaml_get(file, section), part->users.items[i]))
 				continue;
 			add_quoted(out, "  ", part->users.items[i], ": ");
-			add_quoted(out, "{image: ", saved_images_rename(x->named, index, part),
+			add_quoted(out, "{image: ", labels_get(&x->image_names, part->path),
 				   "},\n");
 		}
 	}
@@ -301,6 +300,21 @@ int new_project_check(struct new_project *x)
 	return err;
 }
 
+/* The next `up` then knows whether its checkout has changed a writable file. */
+static void note_released_files(struct new_project *x)
+{
+	struct release_plan *r = &x->up.release;
+
+	RELEASE_EACH_ROOT(r, root)
+	{
+		const char *digest = labels_get(&x->reader->index.released, root->path);
+
+		if (root->is_file && release_is_file(digest))
+			root->noted = labels_with(x->named->cli->arena, &(struct labels){},
+						  root->path, digest);
+	}
+}
+
 int new_project_create(struct new_project *x, const char *home)
 {
 	struct up *u = &x->up;
@@ -313,6 +327,7 @@ int new_project_create(struct new_project *x, const char *home)
 	if (one_host_confirm_routes(&u->project, &u->o, nullptr, &u->routes, &u->msg) < 0)
 		return cli_failed(cli, &u->msg);
 	u->is_first = 1;
+	note_released_files(x);
 	return up_deploy(u);
 }
 
@@ -331,8 +346,6 @@ int new_project_start(struct new_project *x)
 
 void new_project_done(struct new_project *x)
 {
-	if (!x->folder)
-		return;
-	x->named->edge->remove_scratch(x->folder);
-	(void)x->named->edge->guard(nullptr, nullptr, nullptr); /* it only ends the guard */
+	if (x->folder)
+		x->named->edge->remove_scratch(x->folder);
 }

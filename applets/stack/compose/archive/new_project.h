@@ -9,13 +9,15 @@
 #include "applets/stack/compose/archive/archive_reader.h"
 #include "applets/stack/compose/up/up.h"
 
-/* The caller sets the first three members, and zeroes the others. */
+/* The caller sets the first four members, and zeroes the others. */
 struct new_project {
 	const struct project *named; /* has only the name */
 	struct archive_reader *reader;
 	bool has_yes;
+	struct labels image_names; /* from saved_images_choose_names */
 	struct up up; /* after new_project_check: the services as they will be */
-	const char *folder; /* private */
+	const char
+		*folder; /* the temporary one, or NULL; a guard removes it if this process dies */
 };
 
 /* Reads the archive up to its images. Refuses if a secret is missing, or the managers would refuse
@@ -25,6 +27,6 @@ struct new_project {
 [[nodiscard]] int new_project_create(struct new_project *x, const char *home);
 /* Starts them all. Returns an exit status. */
 [[nodiscard]] int new_project_start(struct new_project *x);
-/* Removes the temporary folder. */
+/* Removes the temporary folder. The caller then ends the guard. */
 void new_project_done(struct new_project *x);
 #endif

@@ -3,10 +3,11 @@
 #include <string.h>
 #include "applets/lib/engine/images/image.h"
 #include "applets/lib/engine/own_tags.h"
+#include "applets/stack/compose/archive/project_parts.h"
 #include "applets/stack/compose/images/image_origins.h"
 #include "docker/reference.h"
 
-enum { PIECE_BYTES = 64 << 10, UPLOAD_MAX = 4 * TAR_EXTENSION_MAX };
+enum { PIECE_BYTES = 64 << 10, UPLOAD_MAX = 4 * TAR_EXTENSION_MAX, SHORT_ID_DIGITS = 12 };
 
 /* ---- saving ---- */
 
@@ -131,8 +132,8 @@ int saved_images_export(struct cli *cli, const char *path, struct archive_writer
 
 /* ---- loading ---- */
 
-const char *saved_images_rename(const struct project *p, const struct archive_index *index,
-				const struct archive_part *image)
+static const char *follow_project_name(const struct project *p, const struct archive_index *index,
+				       const struct archive_part *image)
 {
 	struct arena *a = p->cli->arena;
 
@@ -143,6 +144,98 @@ const char *saved_images_rename(const struct project *p, const struct archive_in
 			return name_built_image(a, p->name, key);
 	}
 	return image->name;
+}
+
+/* Fails with ERR_EXISTS if the name would then mean another image to anybody but the project.
+ * id: of the loaded image in the manager's engine, or NULL if that lacks it. */
+static int check_name_is_free(struct project *p, const char *name, const char *id,
+			      struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	const struct json *image = nullptr;
+	struct image_origins origins;
+	struct errmsg why = { "" };
+	const int err = cli_get(p->cli, a, arena_printf(a, "/images/%s/json", name), &image, &why);
+
+	if (err < 0 && err != ERR_NOT_FOUND)
+		return errmsg_set(msg, ERR_IO, "cannot look up the image %s: %s", name, why.text);
+	const char *present = err < 0 ? nullptr : json_text(a, image, "Id");
+
+	if (present && slice_is(slice_of(id), present))
+		return 0;
+	if (image_origins_read(p, reference_familiar(a, name), ORIGINS_ALL, &origins, msg) < 0)
+		return ERR_IO;
+	const struct project_image *own = origins.own;
+	const bool is_own_build =
+		own && own->is_built && own->holds_name && slice_is(slice_of(present), own->id);
+
+	return origins.users.count || (present && !is_own_build) ? ERR_EXISTS : 0;
+}
+
+static bool is_chosen_name(const struct labels *names, const char *name)
+{
+	for (uint32_t i = 0; i < names->count; i++) {
+		if (strcmp(names->items[i].value, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Returns NULL with msg. */
+static const char *choose_free_name(struct project *p, const struct archive_part *image,
+				    const char *wanted, const struct labels *names,
+				    struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	const char *id = find_in_engine(p->cli, "", image->id);
+	const char *key = image->users.count ? image->users.items[0] : "image";
+	struct slice digits = slice_of(image->id);
+
+	(void)slice_cut(&digits, ':');
+	const char *const choices[] = {
+		wanted,
+		name_built_image(a, p->name, key),
+		name_built_image(a, p->name,
+				 arena_printf(a, "%s:%.*s", key, SHORT_ID_DIGITS, digits.data)),
+	};
+
+	for (size_t i = 0; i < sizeof(choices) / sizeof(*choices); i++) {
+		const int err = is_chosen_name(names, choices[i]) ?
+					ERR_EXISTS :
+					check_name_is_free(p, choices[i], id, msg);
+
+		if (err != ERR_EXISTS)
+			return err < 0 ? nullptr : choices[i];
+	}
+	errmsg_set(msg, ERR_EXISTS,
+		   "each name for the image %s is taken: choose another name for the project",
+		   wanted);
+	return nullptr;
+}
+
+int saved_images_choose_names(struct project *p, const struct archive_index *index,
+			      const struct strings *excluded, struct labels *names,
+			      struct errmsg *msg)
+{
+	*names = (struct labels){};
+	OBJECTS_EACH(archive_part, image, &index->parts) {
+		if (image->kind != ARCHIVE_OF_IMAGE)
+			continue;
+		const char *wanted = follow_project_name(p, index, image);
+		const char *name = project_parts_is_excluded(excluded, image) ?
+					   wanted :
+					   choose_free_name(p, image, wanted, names, msg);
+
+		if (!name)
+			return ERR_IO;
+		if (strcmp(name, wanted) != 0)
+			cli_printf(p->cli, CLI_ERR,
+				   "note: %s is another image here, so the archive's gets the name "
+				   "%s\n",
+				   wanted, name);
+		*names = labels_with(p->cli->arena, names, image->path, name);
+	}
+	return 0;
 }
 
 struct image_upload {
@@ -209,10 +302,9 @@ static int upload_image(struct cli *cli, struct image_upload *x, const char **id
 }
 
 int saved_images_load(struct project *p, struct archive_reader *r, const struct archive_part *image,
-		      struct list *loaded, struct errmsg *msg)
+		      const char *name, struct list *loaded, struct errmsg *msg)
 {
-	struct loaded_image one = { saved_images_rename(p, &r->index, image),
-				    .id = find_in_engine(p->cli, "", image->id) };
+	struct loaded_image one = { name, .id = find_in_engine(p->cli, "", image->id) };
 
 	one.is_new = !one.id;
 	if (one.is_new) {
@@ -253,6 +345,14 @@ int saved_images_name(struct project *p, const struct list *loaded, struct errms
 	struct list moves;
 
 	OBJECTS_EACH(loaded_image, image, loaded) {
+		const int err = check_name_is_free(p, image->name, image->id, msg);
+
+		if (err == ERR_EXISTS)
+			return errmsg_set(msg, err,
+					  "another image has got the name %s meanwhile: load again",
+					  image->name);
+		if (err < 0)
+			return err;
 		names = strings_with(a, &names, image->name);
 	}
 	if (image_origins_begin_move(p, &names, &moves, msg) < 0)

@@ -23,15 +23,17 @@ struct loaded_image {
 	bool is_new; /* that engine did not have it */
 };
 
-/* Returns the name for the image in project p: that of a build follows the project's name. */
-const char *saved_images_rename(const struct project *p, const struct archive_index *index,
-				const struct archive_part *image);
+/* Gives each image's path its name in project p. That of a build follows the project's name. A name
+ * under which others get another image is replaced by one of the project's own. */
+[[nodiscard]] int saved_images_choose_names(struct project *p, const struct archive_index *index,
+					    const struct strings *excluded, struct labels *names,
+					    struct errmsg *msg);
 /* Gives the image to the manager's engine, unless that has it, and adds it to *loaded. */
 [[nodiscard]] int saved_images_load(struct project *p, struct archive_reader *r,
-				    const struct archive_part *image, struct list *loaded,
-				    struct errmsg *msg);
+				    const struct archive_part *image, const char *name,
+				    struct list *loaded, struct errmsg *msg);
 /* Both take a list of struct loaded_image. The first gives them their names, as a build of the
- * project would. The second removes the new ones. */
+ * project would, unless a name has been taken meanwhile. The second removes the new ones. */
 [[nodiscard]] int saved_images_name(struct project *p, const struct list *loaded,
 				    struct errmsg *msg);
 void saved_images_discard(struct cli *cli, const struct list *loaded);

@@ -1,9 +1,11 @@
 /* Implements destroy.h. */
 #include "applets/stack/compose/destroy/destroy.h"
+#include <string.h>
 #include "applets/lib/cli/waiting.h"
 #include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/destroy/destroy_plan.h"
 #include "applets/stack/compose/project/removal_guard.h"
+#include "applets/swarm/volume/sequence.h"
 #include "applets/swarm/volume/volume_change.h"
 
 enum { IMAGES_PATIENCE_MS = 30000 };
@@ -95,7 +97,28 @@ static int remove_records(struct destruction *x)
 
 static int remove_leftovers(struct destruction *x)
 {
-	return stack_prune(x->project.cli, &(struct stack){ .name = x->project.name });
+	struct stack rest = { .name = x->project.name };
+
+	memcpy(rest.payloads, x->plan.kept, sizeof(rest.payloads));
+	return stack_prune(x->project.cli, &rest);
+}
+
+/* A load or import whose client has vanished may have left them. They expire, so a failure does not
+ * stop the command. */
+static int drop_waiting_parts(struct destruction *x)
+{
+	const struct project *p = &x->project;
+
+	for (uint32_t i = 0; i < x->plan.ready_nodes.count; i++) {
+		struct errmsg msg = { "" };
+
+		if (sequence_drop_on_node(p->cli, x->plan.ready_nodes.items[i], p->name, &msg) < 0)
+			cli_printf(p->cli, CLI_ERR,
+				   "warning: %s, so any data of an unfinished load stays there for "
+				   "up to 10 minutes\n",
+				   msg.text);
+	}
+	return 0;
 }
 
 static int look_at_images(void *context, struct arena *a, struct errmsg *msg)
@@ -131,8 +154,8 @@ static int await_images(struct destruction *x)
 static int take_steps(struct destruction *x)
 {
 	static int (*const steps[])(struct destruction *) = {
-		revoke_logins,	remove_services,  remove_volumes, forget_backups,
-		remove_records, remove_leftovers, await_images,
+		revoke_logins,	remove_services,  remove_volumes,     forget_backups,
+		remove_records, remove_leftovers, drop_waiting_parts, await_images,
 	};
 	struct cli *cli = x->project.cli;
 
@@ -156,7 +179,8 @@ static int read_project(struct cli *cli, struct destruction *x, struct errmsg *m
 
 	x->down = (struct down_options){ .remove_orphans = OPTION_YES,
 					 .agrees = o->agrees,
-					 .timeout = o->timeout };
+					 .timeout = o->timeout,
+					 .kept_payloads = x->plan.kept };
 	if (removal_guard_check(cli, msg) < 0 ||
 	    project_load(cli, PROJECT_NAME, &(struct strings){}, p, msg) < 0 ||
 	    project_read_swarm(p, msg) < 0 ||
@@ -183,7 +207,7 @@ int destroy_run(struct cli *cli)
 		cli_printf(cli, CLI_ERR,
 			   "warning: the swarm has nothing of the project %s to remove\n",
 			   x.project.name);
-		return 0;
+		return x.project.is_dry ? 0 : drop_waiting_parts(&x);
 	}
 	for (uint32_t i = 0; i < x.plan.silent_hosts.count; i++)
 		cli_printf(cli, CLI_ERR,

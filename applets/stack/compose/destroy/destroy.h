@@ -9,6 +9,7 @@
  *	backups			as `offsite forget` does, and only with --backups
  *	history and record	in one transaction, which also dooms the images
  *	networks, secrets and configs that the history has kept
+ *	staged parts		of a load or import that has not ended in order
  *
  * Each step stores its decision in the swarm, and the record goes only after all data is doomed. So
  * a host that is down deletes its part when it returns, and a second command finishes the work of

@@ -39,9 +39,22 @@ static void add_entry(struct planning *x, const char *host, struct project_objec
 	x->plan->has_work |= !*what.kept_for;
 }
 
+static void keep_payload(struct planning *x, int kind, const char *name)
+{
+	struct list *all = &x->plan->kept[kind];
+
+	all->items = arena_grow(x->arena, all->items, all->count, sizeof(struct stack_payload));
+	*LIST_AT(all, struct stack_payload, all->count++) =
+		(struct stack_payload){ .spec.name = name };
+}
+
 static void add_object(struct planning *x, const struct project_object *object)
 {
 	add_entry(x, "", *object);
+	if (strcmp(object->type, "secret") == 0 && *object->kept_for)
+		keep_payload(x, PAYLOAD_SECRET, object->name);
+	if (strcmp(object->type, "config") == 0 && *object->kept_for)
+		keep_payload(x, PAYLOAD_CONFIG, object->name);
 	if (strcmp(object->type, "login") == 0 || strcmp(object->type, "token") == 0)
 		x->plan->has_logins = x->plan->has_work = true;
 	if (strcmp(object->type, "backups") == 0 && !*object->kept_for)
@@ -66,12 +79,20 @@ static const struct volume_answer *find_volume(const struct planning *x, const c
 	return nullptr;
 }
 
+/* The inventory lists such a volume only for the project from whose backup it has come. */
+static bool is_restored_copy(const struct volume_answer *v)
+{
+	return slice_of(v->stored.restored_from).len && !v->stored.stacks.count;
+}
+
 /* Returns true if the host has data under the volume's name that the project has never had. */
 static bool is_strange(const struct planning *x, const struct volume_answer *v,
 		       const struct holder_answer *h)
 {
 	if (h->standing == HOLDER_DOOMED || persistent_path(v->stored.name))
 		return false;
+	if (is_restored_copy(v))
+		return h->standing != HOLDER_HOME;
 	return !volume_owner_has_holder(x->owner, v, h);
 }
 
@@ -98,7 +119,7 @@ static const char *explain_untouched(const struct planning *x, const struct disk
 		return "never mounted by this project";
 	if (is_on_other_storage(v))
 		return "its data lies on other storage";
-	return volume_owner_explain_borrowed(x->owner->project, v);
+	return is_restored_copy(v) ? nullptr : volume_owner_explain_borrowed(x->owner->project, v);
 }
 
 /* Returns why that host keeps its part of an item, or "". */
@@ -192,6 +213,10 @@ int destroy_plan_read(const struct volume_owner *owner, bool has_backups, struct
 		add_row(&x, row);
 	OBJECTS_EACH(disk_item, item, &usage.answer.items)
 		add_volume(&x, item);
+	OBJECTS_EACH(disk_host, host, &usage.answer.hosts) {
+		if (host->is_ready && !strings_have(&usage.silent_hosts, host->host))
+			out->ready_nodes = strings_with(x.arena, &out->ready_nodes, host->node_id);
+	}
 	out->silent_hosts = usage.silent_hosts;
 	return 0;
 }

@@ -24,6 +24,8 @@ struct destroy_plan {
 	struct list entries; /* struct destroy_entry */
 	struct list volumes; /* struct destroy_volume */
 	struct strings silent_hosts; /* as in struct disk_usage */
+	struct list kept[PAYLOAD_KINDS]; /* struct stack_payload: secrets and configs that stay */
+	struct strings ready_nodes; /* ids */
 	bool has_work; /* some entry is removed */
 	bool has_logins, has_built_images;
 	const char *repository; /* of the backups to remove, or NULL */
