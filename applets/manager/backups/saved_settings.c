@@ -219,9 +219,10 @@ static bool is_of_dumped_database(const struct settings_comparison *x, const cha
 	for (uint32_t i = 0; i < x->requests.count; i++) {
 		const struct restore_request *w = LIST_AT(&x->requests, struct restore_request, i);
 
-		if (w->part.kind != RESTIC_DUMP || w->is_spare || w->had_data || !w->part.target)
+		if (w->part.kind != RESTIC_DUMP || w->is_spare || w->had_data)
 			continue;
-		const struct service *s = state_find_name(x->state, OBJECT_SERVICE, w->part.target);
+		const char *database = w->part.target ? w->part.target : w->part.name;
+		const struct service *s = state_find_name(x->state, OBJECT_SERVICE, database);
 		const struct labels used = list_used_secrets(
 			x->arena, x->state, &(struct list){ (void *)&s, s != nullptr });
 
