@@ -135,13 +135,17 @@ struct netview shown_networks_view(const struct bridges *bridges, struct arena *
 /* Returns the options that the engine should get for a container with these settings, which may be
  * NULL, if an option would keep names from reaching dns. Otherwise the list is empty. */
 struct strings resolver_safe_options(struct bridges *bridges, const struct dns_config *own);
-/* Returns the file's text, valid in this step; NULL: the task uses the engine's file. */
-const char *resolver_text(struct bridges *bridges, const struct worker_task *t);
+/* Returns the texts of the task's file and then of each pre_start step's, valid in this step. An
+ * item is NULL if that container has no file of its own, and the list is empty if none has. */
+struct strings resolver_texts(struct bridges *bridges, const struct worker_task *t);
 /* Sets has_resolver if the inspected container mounts that file, as after the daemon's restart. */
 void resolver_note_mount(const struct bridges *bridges, struct worker_task *t,
 			 const struct container *c);
 /* Adds the file to the mounts of t, a shallow copy of the task for its create request. */
 void resolver_mount(struct bridges *bridges, struct task *t);
+/* Does that for the owner's pre_start step with this index, if it needs its own file. */
+void resolver_mount_for_step(struct bridges *bridges, struct task *t,
+			     const struct worker_task *owner, uint32_t index);
 /* Returns one network of the task, with the names that the engine must not look up there. */
 struct network_attachment resolver_attachment(struct bridges *bridges, const struct task *t,
 					      uint32_t i);

@@ -11,12 +11,16 @@
  * Some resolver options would keep names from reaching dns, so the engine does not get them. With
  * "ndots", Docker's server forwards no name without a dot; such a task gets the option in a file of
  * its own, which names that server. With "rotate", a task on Podman would ask its own servers for
- * the names of services. */
+ * the names of services.
+ *
+ * A pre_start step gets the mounts of its task's container, and with them that file. So a step with
+ * other DNS settings or another network needs a file of its own. */
 #include "applets/worker/bridges/bridges.h"
 #include "applets/worker/network/known_names.h"
 #include <string.h>
 #include "codec/dns_message.h"
 #include "applets/lib/engine/hostname.h"
+#include "applets/lib/model/pre_start.h"
 #include "applets/lib/model/run.h"
 
 #define RESOLV_CONF "/etc/resolv.conf"
@@ -131,7 +135,8 @@ static void add_resolver_line(struct buf *text, const char *key, const struct st
 		buf_add_char(text, '\n');
 }
 
-/* Returns the task's own settings. The daemon adds those of the engine and the host. */
+/* Returns the task's own settings. The daemon adds those of the engine and the host. server: NULL
+ * for the task's own servers. */
 static const char *text_for_server(struct bridges *bridges, const struct task *t,
 				   const char *server)
 {
@@ -140,7 +145,11 @@ static const char *text_for_server(struct bridges *bridges, const struct task *t
 	struct buf text;
 
 	buf_init(&text, RESOLV_CONF_MAX);
-	buf_printf(&text, "nameserver %s\n", server);
+	if (server)
+		buf_printf(&text, "nameserver %s\n", server);
+	for (uint32_t i = 0; !server && dns && i < dns->nameservers.count; i++)
+		add_resolver_line(&text, "nameserver",
+				  &(struct strings){ &dns->nameservers.items[i], 1 });
 	if (dns) {
 		add_resolver_line(&text, "search", &dns->search);
 		add_resolver_line(&text, "options", &dns->options);
@@ -241,7 +250,7 @@ static const struct network_attachment *find_name_network(struct bridges *bridge
 	return server;
 }
 
-const char *resolver_text(struct bridges *bridges, const struct worker_task *t)
+static const char *text_for_task(struct bridges *bridges, const struct worker_task *t)
 {
 	const struct network_attachment *n = find_name_network(bridges, t->spec);
 
@@ -252,6 +261,72 @@ const char *resolver_text(struct bridges *bridges, const struct worker_task *t)
 		return text_for_server(bridges, t->spec, ENGINE_SERVER);
 	return NULL;
 }
+
+/* ---- the files of pre_start steps ---- */
+
+static bool has_same_dns(const struct container_spec *a, const struct container_spec *b)
+{
+	return model_equal(&container_spec_table,
+			   &(struct container_spec){ .dns_config = a->dns_config },
+			   &(struct container_spec){ .dns_config = b->dns_config });
+}
+
+/* Returns true if the step with this index has a file, and then sets *out to the task with the
+ * step's settings. The answer depends on no setting of the host, since those may change between
+ * writing the file and mounting it. */
+static bool find_step_with_file(struct bridges *bridges, const struct task *t, uint32_t index,
+				struct task *out)
+{
+	struct arena *a = bridges->step->arena;
+	const struct list steps = hooks_of_spec(a, &t->spec).at[HOOK_PRE_START];
+	const struct hook *h = LIST_AT(&steps, struct hook, index);
+	const struct container_spec *of_task = t->spec.container_spec;
+	struct task step = *t;
+
+	if (bridges->engine->versions.is_podman || !has_swarm_names(t) || has_own_file(of_task))
+		return false;
+	step.spec = pre_start_spec(a, &t->spec, h);
+	struct container_spec *c = step.spec.container_spec;
+
+	if (!c || (!h->network && has_same_dns(c, of_task)))
+		return false;
+	c->mounts = pre_start_mounts_in(a, pre_start_folder(a, index), &of_task->mounts);
+	if (has_own_file(c))
+		return false;
+	if (h->network)
+		step.networks_attachments.count = 0;
+	*out = step;
+	return true;
+}
+
+static const char *text_for_step(struct bridges *bridges, const struct task *step)
+{
+	if (!step->networks_attachments.count)
+		return text_for_server(bridges, step, NULL);
+	const struct network_attachment *n = find_name_network(bridges, step);
+
+	return text_for_server(bridges, step, n && n->gateway ? n->gateway : ENGINE_SERVER);
+}
+
+struct strings resolver_texts(struct bridges *bridges, const struct worker_task *t)
+{
+	struct arena *a = bridges->step->arena;
+	const uint32_t steps = hooks_of_spec(a, &t->spec->spec).at[HOOK_PRE_START].count;
+	struct strings texts = { arena_array(a, steps + 1, sizeof(char *)), 0 };
+	struct task step;
+
+	texts.items[0] = text_for_task(bridges, t);
+	texts.count = texts.items[0] != NULL;
+	for (uint32_t i = 0; i < steps; i++) {
+		if (!find_step_with_file(bridges, t->spec, i, &step))
+			continue;
+		texts.items[i + 1] = text_for_step(bridges, &step);
+		texts.count = i + 2;
+	}
+	return texts;
+}
+
+/* ---- mounts ---- */
 
 /* From a container's first start on, Docker shows a mounted file as its resolv.conf. */
 void resolver_note_mount(const struct bridges *bridges, struct worker_task *t,
@@ -265,7 +340,9 @@ void resolver_note_mount(const struct bridges *bridges, struct worker_task *t,
 		t->has_resolver = 1;
 }
 
-static void mount_file_of(struct bridges *bridges, struct task *t, const struct task *owner)
+/* number: the file's place in resolver_texts. */
+static void mount_file_of(struct bridges *bridges, struct task *t, const struct task *owner,
+			  uint32_t number, const char *target)
 {
 	const struct container_spec *of = owner->spec.container_spec;
 	struct arena *a = bridges->step->arena;
@@ -277,10 +354,11 @@ static void mount_file_of(struct bridges *bridges, struct task *t, const struct 
 		mounts[i] = *LIST_AT(&c->mounts, struct mount, i);
 	mounts[c->mounts.count] = (struct mount){
 		.type = "bind",
-		.target = RESOLV_CONF,
+		.target = target,
 		.read_only = c->read_only,
 		.source = arena_printf(a, "%s/%s/%u", bridges->step->config.files_dir,
-				       owner->meta.id, of->secrets.count + of->configs.count),
+				       owner->meta.id,
+				       of->secrets.count + of->configs.count + number),
 	};
 	c->mounts = (struct list){ mounts, c->mounts.count + 1 };
 	t->spec.container_spec = c;
@@ -288,7 +366,21 @@ static void mount_file_of(struct bridges *bridges, struct task *t, const struct 
 
 void resolver_mount(struct bridges *bridges, struct task *t)
 {
-	mount_file_of(bridges, t, t);
+	mount_file_of(bridges, t, t, 0, RESOLV_CONF);
+}
+
+void resolver_mount_for_step(struct bridges *bridges, struct task *t,
+			     const struct worker_task *owner, uint32_t index)
+{
+	struct arena *a = bridges->step->arena;
+	struct task step;
+
+	if (!find_step_with_file(bridges, owner->spec, index, &step))
+		return;
+	if (owner->has_resolver || find_name_network(bridges, &step) ||
+	    needs_options_file(bridges, &step))
+		mount_file_of(bridges, t, owner->spec, index + 1,
+			      arena_printf(a, "%s" RESOLV_CONF, pre_start_folder(a, index)));
 }
 
 /* The engine would give the guest the file that the owner's hides. A VPN writes its own server into
@@ -300,5 +392,5 @@ void resolver_share(struct bridges *bridges, struct task *t, const struct task *
 	const struct worker_task *known = task_get(bridges->tasks, slice_of(owner->meta.id));
 
 	if (find_name_network(bridges, owner) || (known && known->has_resolver))
-		mount_file_of(bridges, t, owner);
+		mount_file_of(bridges, t, owner, 0, RESOLV_CONF);
 }

@@ -202,6 +202,7 @@ static int create_hook_request(struct lifecycle *life, struct worker_task *t, co
 	c->secrets = own->secrets;
 	c->configs = own->configs;
 	lend_shares(life, t, &task);
+	resolver_mount_for_step(life->bridges, &task, t, t->restart.hook.index);
 	if (h->network) {
 		t->attached = task.networks_attachments.count;
 		task.networks_attachments.count = 0;

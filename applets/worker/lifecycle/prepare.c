@@ -76,12 +76,12 @@ static enum readiness need_networks(struct lifecycle *life, struct worker_task *
  * the manager must send everything again. */
 static enum readiness need_files(struct lifecycle *life, struct worker_task *t)
 {
-	const char *resolver = resolver_text(life->bridges, t);
+	const struct strings resolvers = resolver_texts(life->bridges, t);
 	struct errmsg msg = { { 0 } };
 
-	if ((t->has_files && !t->has_outdated_files) || (!payloads_has(t) && !resolver))
+	if ((t->has_files && !t->has_outdated_files) || (!payloads_has(t) && !resolvers.count))
 		return NEED_IS_READY;
-	const int err = payloads_write(life->payloads, t, resolver, &msg);
+	const int err = payloads_write(life->payloads, t, &resolvers, &msg);
 
 	if (err == ERR_NOT_FOUND && (t->tries < PAYLOAD_TRIES || t->ran)) {
 		lifecycle_retry(life, t, PHASE_PREPARE);

@@ -248,12 +248,13 @@ static int fill_files(struct task_payloads *payloads, const struct worker_task *
 	return 0;
 }
 
-int payloads_write(struct task_payloads *payloads, struct worker_task *t, const char *resolver,
-		   struct errmsg *msg)
+int payloads_write(struct task_payloads *payloads, struct worker_task *t,
+		   const struct strings *resolvers, struct errmsg *msg)
 {
 	const struct container_spec *c = t->spec->spec.container_spec;
 	uint32_t count = c->secrets.count + c->configs.count;
-	struct task_file *files = arena_array(payloads->step->arena, count + 1, sizeof(*files));
+	struct task_file *files =
+		arena_array(payloads->step->arena, count + resolvers->count + 1, sizeof(*files));
 	const struct list sent = projected_list(payloads->step->arena, c);
 	const struct strings users = run_get(payloads->step->arena, &c->labels, RUN_USERNS);
 	int err = fill_files(payloads, t, &c->secrets, files, msg);
@@ -264,10 +265,10 @@ int payloads_write(struct task_payloads *payloads, struct worker_task *t, const 
 		mem_wipe((char *)(uintptr_t)files[i].content.data, files[i].content.len);
 	if (err < 0)
 		return err;
-	t->has_resolver = resolver != NULL;
-	if (resolver)
-		files[count++] = (struct task_file){ .content = slice_of(resolver), .mode = 0644,
-						     .is_resolver = 1 };
+	t->has_resolver = resolvers->count && resolvers->items[0];
+	for (uint32_t i = 0; i < resolvers->count; i++)
+		files[count++] = (struct task_file){ .content = slice_of(resolvers->items[i]),
+						     .mode = 0644, .is_resolver = 1 };
 	effects_add(payloads->step->fx, EFFECT_TASK_FILES)->task_files = (struct effect_task_files){
 		.task_id = arena_copy(payloads->step->arena, slice_of(t->id)), .files = files,
 		.count = count, .sent = sent.items, .sent_count = sent.count,

@@ -26,9 +26,9 @@ int payloads_has(const struct worker_task *t);
 void payloads_reassign(struct worker_task *t, const struct task *next);
 /* Writes the task's files; EVENT_TASK_FILES reports the result. 0; ERR_NOT_FOUND: the manager must
  * send the data again; ERR_INVALID or ERR_LIMIT with msg: an owner is not a number, or an error in
- * a template. resolver: the text of its resolv.conf, or NULL. */
+ * a template. resolvers: the texts of its resolv.conf files (resolver_texts). */
 [[nodiscard]] int payloads_write(struct task_payloads *payloads, struct worker_task *t,
-				 const char *resolver, struct errmsg *msg);
+				 const struct strings *resolvers, struct errmsg *msg);
 /* Removes the files of a task that has ended. */
 void payloads_remove_files(struct task_payloads *payloads, struct worker_task *t);
 #endif

@@ -17,6 +17,7 @@ resolve() {
 			'mount --bind task.conf /etc/resolv.conf && getent ahostsv4 "$0" "$0" "$0" "$0" >found' "$2" &&
 		awk '{ print $1 }' found | sort -u
 }
+note_of() { d 1 exec "$(container "$1")" cat "/notes/$2"; }
 engine_resolves() { d 1 exec "$(container "$1")" nslookup -type=a db. 127.0.0.11; }
 set_options() { x 1 sh -c 'printf "nameserver %s\noptions %s\n" "$0" "$1" >/etc/resolv.conf' "$OUTSIDE" "$1"; }
 
@@ -30,6 +31,28 @@ services:
   servers: {image: lab/box, dns_opt: ["ndots:2", rotate], dns: [$OUTSIDE]}
   inner: {image: lab/box, dns_opt: ["ndots:5"], dns_search: [office.test], networks: [closed]}
   plain: {image: lab/box, restart: always, environment: [VERSION]}
+  ported:
+    image: lab/box
+    ports: ["8081:80"]
+    dns_opt: ["ndots:1"]
+    depends_on: [db]
+    volumes: ["notes:/notes"]
+    pre_start:
+      - {command: sh -c 'nslookup -type=a db. && nslookup -type=a nas.lan >/notes/server && cat /etc/resolv.conf >>/notes/server', dns: [$OUTSIDE]}
+      - {command: sh -c 'nslookup -type=a db. && cp /etc/resolv.conf /notes/search', dns_search: [step.test], dns_opt: [edns0]}
+      - {command: cp /etc/resolv.conf /notes/bridge, network_mode: bridge, dns: [$OUTSIDE]}
+  stepped:
+    image: lab/box
+    depends_on: [db]
+    volumes: ["own:/notes"]
+    pre_start: [{command: sh -c 'nslookup -type=a db. && cp /etc/resolv.conf /notes/dots', dns_opt: ["ndots:2"]}]
+  hidden:
+    image: lab/box
+    depends_on: [db]
+    networks: [closed]
+    volumes: ["apart:/notes"]
+    pre_start: [{command: sh -c 'nslookup -type=a db. && cp /etc/resolv.conf /notes/search', dns_search: [step.test]}]
+volumes: {notes: , own: , apart: }
 networks: {closed: {internal: true}}
 Y
 x 0 timeout 900 sh -c 'echo $$ >server.pid; exec dnsmasq -d -C /dev/null --no-resolv --no-hosts --bind-interfaces \
@@ -40,6 +63,13 @@ trap 'kill "$(cat server.pid)"; lab_leave' EXIT
 check "the host has a server" set_options timeout:2
 check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 check "  runs the project" c up -d --wait || lab_end
+check "a step with a server of its own finds db and an outside name" has 192.0.2.2 note_of ported server
+check "  through the server that asks its own" has "^nameserver (127.0.0.11|$OUTSIDE)" note_of ported server
+check "a step has its own search domain" has '^search .*step.test' note_of ported search
+check "  also in an internal network" has '^search .*step.test' note_of hidden search
+check "  and its own option" has '^options .*edns0' note_of ported search
+check "  also ndots" has '^options .*ndots:2' note_of stepped dots
+check "  and its own server in another network" has "^nameserver $OUTSIDE" note_of ported bridge
 db=$(resolve plain db)
 for service in dots guest many servers; do check "$service finds db" is "${db:?}" resolve $service db; done
 check "inner finds db" has '^10\.' resolve inner db
