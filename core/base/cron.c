@@ -109,6 +109,7 @@ static int parse_expression(struct slice text, struct cron *c, struct errmsg *ms
 		if (parse_field(&cron_fields[i], word, bits[i]) < 0)
 			return errmsg_set(msg, ERR_INVALID, "\"%.*s\" is not a valid %s",
 					  SLICE_SHOWN(word), cron_fields[i].what);
+		c->any_hour |= i == 1 && word.data[0] == '*';
 		c->any_day |= i == 2 && word.data[0] == '*';
 		c->any_weekday |= i == 4 && word.data[0] == '*';
 	}
@@ -368,8 +369,12 @@ static int64_t next_of_day(const struct cron *c, int64_t day, int64_t after, int
 
 	for (int64_t hour = 0; hour < 24; hour++) {
 		for (int64_t minute = 0; minute < 60 && (c->hours >> hour & 1); minute++) {
-			const int64_t utc = utc_of(&offsets, day * DAY + hour * HOUR + minute * 60);
+			const int64_t local = day * DAY + hour * HOUR + minute * 60;
+			const int64_t repeated = local - offsets.after;
+			int64_t utc = utc_of(&offsets, local);
 
+			if (c->any_hour && utc <= after && repeated >= offsets.change)
+				utc = repeated;
 			if ((c->minutes >> minute & 1) && utc > after && utc < first)
 				first = utc;
 		}

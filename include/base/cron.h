@@ -8,7 +8,8 @@
  * A zone is the POSIX form of TZ (IEEE Std 1003.1, chapter 8.3) with rules of the form Mm.w.d:
  * "CET-1CEST,M3.5.0,M10.5.0/3". Periods that depart from the rule may follow, each after a blank,
  * as "FROM-TO=OFFSET": two Unix times, and the seconds east of UTC. When the clocks change, a time
- * that does not exist counts an hour later, and a time that exists twice counts once.
+ * that does not exist counts an hour later, and a time that exists twice counts once. But if the
+ * hour begins with a star, such a time counts twice, so that the schedule does not pause.
  */
 #ifndef SB_BASE_CRON_H
 #define SB_BASE_CRON_H
@@ -24,7 +25,7 @@ struct zone_rule {
 
 struct cron {				/* private: a bit for each value */
 	uint64_t minutes, hours, days, months, weekdays;
-	int any_day, any_weekday;	/* the field is not restricted */
+	int any_hour, any_day, any_weekday;	/* the field begins with a star */
 	int64_t standard, summer;	/* seconds east of UTC */
 	struct zone_rule begin, end;	/* of summer time; month 0: the zone has no summer time */
 	struct slice periods;		/* that depart from the rule */
