@@ -62,8 +62,7 @@ static const struct field variables_fields[] = {
 	ROW(project_variables, service, "Service", FIELD_STRING, OMIT),
 	ROW(project_variables, set, "Set", FIELD_STRINGS, OMIT),
 	ROW(project_variables, unset, "Unset", FIELD_STRINGS, OMIT),
-	ROW(project_variables, lost, "Lost", FIELD_STRINGS, OMIT),
-	ROW(project_variables, lost_hash, "LostHash", FIELD_STRING, OMIT),
+	ROW(project_variables, hashes, "Hashes", FIELD_STRINGS, OMIT),
 	{},
 };
 static const struct table variables_table = { "ProjectVariables", sizeof(struct project_variables),

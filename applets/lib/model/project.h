@@ -82,14 +82,12 @@ struct project_image {
 	int is_newest; /* of the project's images of that name, on all managers */
 };
 
-/* The variables that a service used at its last `up`. No value is stored. */
+/* The variables that a service used at an `up`. No value is stored. A service has one entry for
+ * each recent combination, and that of its last `up` comes first. */
 struct project_variables {
 	const char *service; /* its key in the file */
 	struct strings set, unset; /* sorted names; an empty variable counts as unset */
-	/* The last confirmed loss, which a rollback undoes: the variables, and the configuration
-	 * hash of the service that still had their values. */
-	struct strings lost;
-	const char *lost_hash;
+	struct strings hashes; /* how the configuration hashes of these releases begin */
 };
 
 struct project_record {

@@ -343,7 +343,7 @@ struct comparison {
 	struct list changes; /* struct object_change */
 };
 
-/* Looks at the variables of the last `up`, and at those of the command's files. */
+/* Looks at the variables of recent releases, and at those of the command's files. */
 static bool interpolates_secret(const struct comparison *x, const char *key)
 {
 	const struct declared_service *d = project_find_key(x->preview->project, slice_of(key));
@@ -351,7 +351,7 @@ static bool interpolates_secret(const struct comparison *x, const char *key)
 	OBJECTS_EACH(project_variables, v, &x->record.variables) {
 		if (!slice_is(slice_of(v->service), key))
 			continue;
-		if (key_changes_has_secret_name(&v->set) || key_changes_has_secret_name(&v->lost))
+		if (key_changes_has_secret_name(&v->set))
 			return true;
 	}
 	return d && (key_changes_has_secret_name(&d->details->set_variables) ||

@@ -4,18 +4,47 @@
 #include "applets/lib/cli/swarm_level.h"
 #include "codec/yaml.h"
 
-static const struct project_variables *find_recorded_variables(const struct list *all,
-							       const char *key)
+/* The record keeps this many entries for a service, hashes in an entry, and digits of a hash. */
+enum { ENTRIES_MAX = 4, HASHES_MAX = 8, HASH_DIGITS = 12 };
+
+/* Returns the start of the configuration hash, or "". */
+static const char *shorten_config_hash(const struct project *p, const struct service_spec *spec)
 {
-	OBJECTS_EACH(project_variables, v, all)
-		if (slice_is(slice_of(v->service), key))
-			return v;
+	return arena_printf(p->cli->arena, "%.*s", HASH_DIGITS,
+			    objects_label(&spec->labels, PROJECT_HASH_LABEL));
+}
+
+static const struct service *find_running_service(const struct project *p, const char *key)
+{
+	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
+		if (strcmp(project_key_of(p, s), key) == 0)
+			return s;
 	return nullptr;
 }
 
-static const char *hash_of_stored(const struct declared_service *d)
+static const char *find_running_hash(const struct project *p, const char *key)
 {
-	return d->stored ? objects_label(&d->stored->spec.labels, PROJECT_HASH_LABEL) : "";
+	const struct service *s = find_running_service(p, key);
+
+	return s ? shorten_config_hash(p, &s->spec) : "";
+}
+
+/* Returns the entry of the release that runs, or else that of the last `up`, or NULL. */
+static const struct project_variables *find_running_variables(const struct release_plan *r,
+							      const char *key)
+{
+	const char *hash = find_running_hash(r->project, key);
+	const struct project_variables *last = nullptr;
+
+	OBJECTS_EACH(project_variables, v, &r->stored.variables) {
+		if (!slice_is(slice_of(v->service), key))
+			continue;
+		if (strings_have(&v->hashes, hash))
+			return v;
+		if (!last)
+			last = v;
+	}
+	return last;
 }
 
 static bool gives_value(const struct strings *env, struct slice name)
@@ -43,13 +72,9 @@ static bool had_value(const struct release_plan *r, const struct declared_servic
 		      const char *name)
 {
 	const struct list *all = &r->stored.variables;
-	const struct project_variables *own = find_recorded_variables(all, d->details->key);
+	const struct project_variables *own = find_running_variables(r, d->details->key);
 
 	if (own && strings_have(&own->set, name))
-		return true;
-	/* A rollback has brought the value back. */
-	if (own && strings_have(&own->lost, name) &&
-	    slice_is(slice_of(own->lost_hash), hash_of_stored(d)))
 		return true;
 	if (own && strings_have(&own->unset, name))
 		return false;
@@ -60,7 +85,8 @@ static bool had_value(const struct release_plan *r, const struct declared_servic
 	if (strchr(name, ' '))
 		return false;
 	OBJECTS_EACH(project_variables, other, all)
-		if (strings_have(&other->set, name))
+		if (other->service && strings_have(&other->set, name) &&
+		    other == find_running_variables(r, other->service))
 			return true;
 	return strings_have(&r->env_file_names, name);
 }
@@ -76,8 +102,7 @@ static bool is_missing_entry(const struct declared_service *d, const char *name)
 
 static struct strings list_vanished(const struct release_plan *r, const struct declared_service *d)
 {
-	const struct project_variables *own =
-		find_recorded_variables(&r->stored.variables, d->details->key);
+	const struct project_variables *own = find_running_variables(r, d->details->key);
 	const struct strings *unset = &d->details->unset_variables;
 	struct arena *a = r->project->cli->arena;
 	struct strings names = {};
@@ -128,35 +153,95 @@ int vanished_variables_confirm(struct up *u)
 				   u->o.agrees > 0, &u->msg);
 }
 
-static struct project_variables describe_variables(const struct release_plan *r,
-						   const struct declared_service *d)
-{
-	const struct project_variables *old =
-		find_recorded_variables(&r->stored.variables, d->details->key);
-	struct project_variables next = { d->details->key, d->details->set_variables,
-					  d->details->unset_variables,
-					  .lost = list_vanished(r, d) };
+/* The next entries of one service. */
+struct entries {
+	struct arena *arena;
+	struct project_variables *items;
+	uint32_t count;
+};
 
-	if (next.lost.count && d->stored &&
-	    !slice_is(slice_of(labels_get(&d->spec->labels, PROJECT_HASH_LABEL)),
-		      hash_of_stored(d))) {
-		next.lost_hash = hash_of_stored(d);
-	} else if (!next.lost.count && old) {
-		next.lost = old->lost;
-		next.lost_hash = old->lost_hash;
-	} else { /* no rollback can tell the two versions apart */
-		next.lost = (struct strings){};
-	}
-	return next;
+static bool has_same_names(const struct strings *a, const struct strings *b)
+{
+	for (uint32_t i = 0; i < a->count; i++)
+		if (!strings_have(b, a->items[i]))
+			return false;
+	return a->count == b->count;
+}
+
+static bool has_noted_hash(const struct entries *all, const char *hash)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		if (strings_have(&all->items[i].hashes, hash))
+			return true;
+	return false;
+}
+
+/* Notes that the release with this hash has used those variables. Call it for the newest release
+ * first, because the first note for a hash counts, and the last ones may find no room. */
+static void note_release(struct entries *all, const struct project_variables *used,
+			 const char *hash)
+{
+	struct project_variables *v = all->items, *end = all->items + all->count;
+
+	if (all->count && (!*hash || has_noted_hash(all, hash)))
+		return;
+	while (v < end &&
+	       !(has_same_names(&v->set, &used->set) && has_same_names(&v->unset, &used->unset)))
+		v++;
+	if (v == all->items + ENTRIES_MAX)
+		return;
+	if (v == end)
+		all->items[all->count++] = (struct project_variables){ used->service, used->set,
+								       .unset = used->unset };
+	if (*hash && v->hashes.count < HASHES_MAX)
+		v->hashes = strings_with(all->arena, &v->hashes, hash);
+}
+
+/* Returns the variables of the release that runs. Without an entry, it is safe to assume that it
+ * has all values of the next one. */
+static struct project_variables describe_running(const struct release_plan *r,
+						 const struct declared_service *d)
+{
+	const struct project_variables *own = find_running_variables(r, d->details->key);
+	const struct strings vanished = list_vanished(r, d);
+	struct project_variables running = { d->details->key, .set = d->details->set_variables };
+
+	if (own)
+		running = *own;
+	for (uint32_t i = 0; i < vanished.count; i++)
+		if (!strings_have(&running.set, vanished.items[i]))
+			running.set = strings_with(r->project->cli->arena, &running.set,
+						   vanished.items[i]);
+	return running;
+}
+
+/* Writes the service's entries, at most ENTRIES_MAX, and returns their number. */
+static uint32_t describe_variables(const struct release_plan *r, const struct declared_service *d,
+				   struct project_variables *out)
+{
+	const struct project *p = r->project;
+	const char *key = d->details->key;
+	const struct project_variables next = { key, d->details->set_variables,
+						.unset = d->details->unset_variables };
+	const struct project_variables running = describe_running(r, d);
+	struct entries all = { p->cli->arena, .items = out };
+
+	/* An entry may become empty, but stays: the managers ignore an empty list. */
+	if (!next.set.count && !next.unset.count && !find_running_variables(r, key))
+		return 0;
+	note_release(&all, &next, shorten_config_hash(p, d->spec));
+	note_release(&all, &running, find_running_hash(p, key));
+	OBJECTS_EACH(project_variables, v, &r->stored.variables)
+		for (uint32_t i = 0; i < v->hashes.count; i++)
+			if (slice_is(slice_of(v->service), key))
+				note_release(&all, v, v->hashes.items[i]);
+	return all.count;
 }
 
 /* Returns true if the files or the swarm still have the service. */
 static bool is_known_service(const struct project *p, const char *key)
 {
-	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
-		if (strcmp(project_key_of(p, s), key) == 0)
-			return true;
-	return strings_have(&p->stack.inactive, key);
+	return find_running_service(p, key) || strings_have(&p->stack.inactive, key);
 }
 
 void vanished_variables_note(struct up *u)
@@ -165,19 +250,16 @@ void vanished_variables_note(struct up *u)
 	struct release_plan *r = &u->release;
 	const struct list *old = &r->stored.variables;
 	struct project_variables *all =
-		arena_array(p->cli->arena, p->count + old->count + 1, sizeof(*all));
+		arena_array(p->cli->arena, (p->count * ENTRIES_MAX) + old->count + 1, sizeof(*all));
 	struct project_record next = r->next;
 	uint32_t count = 0;
 
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
-		const struct project_variables *had = find_recorded_variables(old, d->details->key);
-
-		/* An entry may become empty, but stays: the managers ignore an empty list. */
-		if (d->is_chosen &&
-		    (had || d->details->set_variables.count || d->details->unset_variables.count))
-			all[count++] = describe_variables(r, d);
-		else if (!d->is_chosen && had)
-			all[count++] = *had;
+		if (d->is_chosen)
+			count += describe_variables(r, d, all + count);
+		OBJECTS_EACH(project_variables, v, old)
+			if (!d->is_chosen && slice_is(slice_of(v->service), d->details->key))
+				all[count++] = *v;
 	}
 	OBJECTS_EACH(project_variables, v, old)
 		if (v->service && !project_find_key(p, slice_of(v->service)) &&
