@@ -423,7 +423,8 @@ static int check_endpoint_mode(struct loader *l, const struct yaml *node, const 
 	for (uint32_t i = 0; i < d->ports.count && d->deploy.endpoint_mode == ENDPOINT_DNSRR; i++)
 		if (LIST_AT(&d->ports, struct port_config, i)->publish_mode == PUBLISH_INGRESS)
 			return load_fail(l, node, "port published with ingress mode can't be used "
-				"with dnsrr mode");
+				"with dnsrr mode: give each port \"mode: host\", or remove "
+				"\"endpoint_mode\"");
 	return 0;
 }
 

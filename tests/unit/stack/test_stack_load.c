@@ -183,7 +183,8 @@ static const char *const errors[][2] = {
 	{ WEB "    ports: [\"80:80\"]\n  b:\n    image: i\n    ports: [\"80:80\"]\n",
 	  "F:7:13: services.b.ports: port 80/tcp is already published by service \"web\"" },
 	{ WEB "    ports: [80]\n    deploy: {endpoint_mode: dnsrr}\n",
-	  "F:2:3: services.web: port published with ingress mode can't be used with dnsrr mode" },
+	  "F:2:3: services.web: port published with ingress mode can't be used with dnsrr mode: "
+	  "give each port \"mode: host\", or remove \"endpoint_mode\"" },
 	{ WEB "    ports: [\"1-20000:1\"]\n",
 	  "F:4:13: services.web.ports: more than 10000 ports" },
 	/* networks */

@@ -434,7 +434,8 @@ static int check_port_config(const struct endpoint_spec *e, const struct port_co
 		return 0;
 	if (e->mode == ENDPOINT_DNSRR)
 		return INVALID(msg, "EndpointSpec: port published with ingress mode can't be "
-				   "used with dnsrr mode");
+				   "used with dnsrr mode: publish it with mode=host, or use the "
+				   "endpoint mode vip");
 	if (p->protocol == PROTOCOL_SCTP)
 		return errmsg_set(msg, 501,
 				  UNIMPLEMENTED "EndpointSpec: sctp ports can only be published "

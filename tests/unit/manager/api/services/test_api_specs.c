@@ -154,7 +154,8 @@ static const struct {
 	{ PORTS("{\"TargetPort\":80,\"Protocol\":\"sctp\"}"), 501,
 	  UNIMPLEMENTED "EndpointSpec: sctp ports can only be published in host mode" },
 	{ SPEC("\"EndpointSpec\":{\"Mode\":\"dnsrr\",\"Ports\":[{\"TargetPort\":80}]},"), 400,
-	  INVALID "EndpointSpec: port published with ingress mode can't be used with dnsrr mode" },
+	  INVALID "EndpointSpec: port published with ingress mode can't be used with dnsrr mode: "
+		  "publish it with mode=host, or use the endpoint mode vip" },
 	/* wrong types */
 	{ TASK("\"Resources\":{\"Limits\":{\"NanoCPUs\":\"x\"}},"), 400,
 	  INVALID "TaskTemplate.Resources.Limits.NanoCPUs: must be an integer" },
