@@ -9,47 +9,6 @@
 #include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/run.h"
-#include "docker/reference.h"
-
-/* ---- the images of steps ---- */
-
-/* Returns the service that builds the step's image, or NULL; also if that is d's own image. */
-static const struct declared_service *find_step_builder(const struct project *p,
-							const struct declared_service *d,
-							const struct hook *step)
-{
-	if (!step->image || !reference_is_valid(slice_of(step->image)))
-		return nullptr;
-	const char *name = reference_familiar(p->cli->arena, step->image);
-
-	if (strcmp(name, d->container->image) == 0)
-		return nullptr;
-	for (const struct declared_service *b = p->declared; b < p->declared + p->count; b++)
-		if (b->details->build && strcmp(b->container->image, name) == 0)
-			return b;
-	return nullptr;
-}
-
-void one_host_warn_of_step_images(const struct project *p, const struct host *host)
-{
-	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
-		if (!d->is_chosen || host->is_alone)
-			continue;
-		OBJECTS_EACH(hook, step, &d->details->hooks.at[HOOK_PRE_START]) {
-			const struct declared_service *builder = find_step_builder(p, d, step);
-
-			if (!builder)
-				continue;
-			cli_printf(p->cli, CLI_ERR,
-				   "warning: %s: a pre_start step uses the image of %s, but "
-				   "only %s gets that build for a step, and other nodes pull "
-				   "%s: push it to a registry, or make the step a service "
-				   "that %s depends on\n",
-				   d->details->place, builder->details->key, host->name,
-				   step->image, d->details->key);
-		}
-	}
-}
 
 /* ---- the engine's bridge ---- */
 

@@ -7,9 +7,6 @@
 
 /* Warns of chosen services that expect the engine's bridge, and get the ingress network. */
 void one_host_warn_of_bridge(const struct project *p);
-/* Warns of pre_start steps whose image another service builds, since no node is sent that image
- * for a step. */
-void one_host_warn_of_step_images(const struct project *p, const struct host *host);
 /* Warns of routes whose port a chosen service newly publishes, and asks the user, except in a dry
  * run. Returns 0, or an error with msg, also without a yes. one_off: the service of `run`, or NULL.
  * routes: for struct stack_deploy. */

@@ -50,6 +50,7 @@
 #include "applets/stack/compose/up/recreation.h"
 #include "applets/stack/compose/up/renamed_project.h"
 #include "applets/stack/compose/up/service_groups.h"
+#include "applets/stack/compose/up/step_images.h"
 #include "applets/stack/compose/up/summary.h"
 #include "applets/stack/compose/up/takeover.h"
 #include "applets/stack/compose/up/vanished_variables.h"
@@ -351,6 +352,8 @@ static int prepare_release(struct up *u)
 {
 	if (removes_anything(u) && removal_guard_check(u->project.cli, &u->msg) < 0)
 		return ERR_DENIED;
+	if (step_images_check(u) < 0)
+		return ERR_INVALID;
 	if (vanished_variables_confirm(u) < 0)
 		return ERR_DENIED;
 	if (confirm_takeover(u) < 0)
@@ -596,7 +599,6 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 	if (up_check(u, keys) < 0)
 		return cli_failed(cli, &u->msg);
 	one_host_warn_of_bridge(p);
-	one_host_warn_of_step_images(p, &u->host);
 	if (one_host_confirm_routes(p, &u->o, nullptr, &u->routes, &u->msg) < 0)
 		return cli_failed(cli, &u->msg);
 	u->is_first = !p->service_count;
