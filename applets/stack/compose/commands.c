@@ -293,6 +293,8 @@ static const struct option port_rows[] = {
 
 static const struct option config_rows[] = {
 	DEPLOYED(config_options),
+	FLAG_OF(config_options, 0, "environment", environment,
+		"Print the environment for interpolation, with its values"),
 	CHOICE_OF(config_options, "format", format, format_names, "The form of the output"),
 	ROW_OF(config_options, 0, "hash", STRING, "services", hash,
 	       "Print the label config-hash that 'up' would give these services (a,b or *)"),

@@ -86,7 +86,7 @@ struct ps_options {
 };
 
 struct config_options {
-	int quiet, services, volumes, networks, images, profiles, models, variables;
+	int quiet, services, volumes, networks, images, profiles, models, variables, environment;
 	int no_interpolate, is_unchecked, normalizes, no_normalize, keeps_paths, is_deployed;
 	const char *output, *hash;
 	struct option_number format;

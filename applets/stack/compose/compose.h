@@ -64,6 +64,7 @@ struct compose_offsite {
 struct compose_edge {
 	struct compose_globals globals;
 	int is_stand_in; /* the program runs under the name docker-compose */
+	const char *const *environment; /* NAME=VALUE, up to a NULL; NULL if it cannot be listed */
 	/* The user's $SWARMBOX_HOST, if it has overridden docker's variables; else NULL or "". */
 	const char *overriding;
 	/* Sends a request to where one of docker's contexts leads; "default" is $DOCKER_HOST.

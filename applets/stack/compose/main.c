@@ -432,6 +432,7 @@ int compose_main(struct compose_offsite offsite, const char *overriding, int arg
 	};
 	struct compose_edge edge = {
 		.is_stand_in = strstr(program_invocation_short_name, "docker-compose") != NULL,
+		.environment = (const char *const *)environ,
 		.ask_context = ask_docker_context,
 		.look = look_at_path,
 		.identify = identify_path,

@@ -240,6 +240,8 @@ static void write_project(const struct project *p, const struct strings *keys, s
 		variables_write(p, out);
 		if (o->format.value == FORMAT_JSON)
 			indent_whole_json(p->cli->arena, out);
+	} else if (o->environment > 0) {
+		variables_write_environment(p, out);
 	} else if (o->hash) {
 		write_service_hashes(p, yaml_get(root, "services"), keys, out);
 	} else if (o->models > 0) {
@@ -304,6 +306,8 @@ static const char *find_files_option(const struct config_options *o)
 		return "--no-interpolate";
 	if (o->variables > 0)
 		return "--variables";
+	if (o->environment > 0)
+		return "--environment";
 	return o->profiles > 0 ? "--profiles" : NULL;
 }
 

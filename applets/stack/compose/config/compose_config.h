@@ -17,4 +17,6 @@ void canonical_apply(const struct project *p, struct yaml *root);
 
 /* Appends the variables that the project's tree uses: a table, unless --format is given. */
 void variables_write(const struct project *p, struct buf *out);
+/* Appends NAME=VALUE for each variable that the files could use, sorted by name. */
+void variables_write_environment(const struct project *p, struct buf *out);
 #endif

@@ -1,4 +1,5 @@
-/* `compose config --variables`. Of a variable's uses, the first with a default counts. */
+/* `compose config --variables` and `--environment`. Of a variable's uses, the first with a default
+ * counts. */
 #include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/config/compose_config.h"
 
@@ -110,5 +111,29 @@ void variables_write(const struct project *p, struct buf *out)
 		write_variables_json(&all, out);
 	else
 		write_variables_yaml(&all, out);
+	map_done(&all);
+}
+
+void variables_write_environment(const struct project *p, struct buf *out)
+{
+	struct map all;
+
+	/* A later source wins. */
+	map_init(&all);
+	OBJECTS_EACH(label, v, &p->env_file_values)
+		map_set(&all, slice_of(v->key), (void *)(uintptr_t)v->value);
+	map_set(&all, SLICE("PWD"), (void *)(uintptr_t)p->cli->folder(p->cli));
+	for (const char *const *entry = p->edge->environment; entry && *entry; entry++) {
+		struct slice value = slice_of(*entry);
+		const struct slice name = slice_cut(&value, '=');
+
+		if (value.data)
+			map_set(&all, name, (void *)(uintptr_t)value.data);
+	}
+	for (uint32_t i = 0; i < p->variables.count; i++)
+		map_set(&all, slice_of(p->variables.items[i].key),
+			(void *)(uintptr_t)p->variables.items[i].value);
+	for (struct map_entry *e = map_first(&all); e; e = map_next(e))
+		buf_printf(out, "%.*s=%s\n", SLICE_ARGS(e->key), (const char *)e->value);
 	map_done(&all);
 }

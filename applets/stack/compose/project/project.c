@@ -118,6 +118,18 @@ static void keep_used_variables(struct search *s)
 	}
 }
 
+static void keep_env_file_values(struct search *s)
+{
+	struct arena *a = s->project->cli->arena;
+	struct list *all = &s->project->env_file_values;
+
+	for (struct map_entry *e = map_first(&s->values); e; e = map_next(e)) {
+		all->items = arena_grow(a, all->items, all->count, sizeof(struct label));
+		*LIST_AT(all, struct label, all->count++) =
+			(struct label){ arena_str(a, e->key), arena_str(a, slice_of(e->value)) };
+	}
+}
+
 static int look_at_project_file(void *context, const char *path, struct tar_entry *out)
 {
 	const struct project *p = ((struct search *)context)->project;
@@ -432,6 +444,7 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 	if (err == 0) {
 		list_services(p);
 		keep_used_variables(s);
+		keep_env_file_values(s);
 	}
 	return err;
 }

@@ -66,6 +66,7 @@ struct project {
 	int has_files; /* 0: only -p or a variable has named the project */
 	struct labels sources; /* the compose and env files: absolute path -> base64 */
 	struct labels variables; /* from env files and options */
+	struct list env_file_values; /* struct label: all that the env files set */
 	struct stack stack;
 	struct declared_service *declared; /* one for each of stack.services */
 	uint32_t count;
