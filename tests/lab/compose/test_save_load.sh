@@ -142,7 +142,7 @@ check "no temporary folder stays" is '' scratch_folders
 check "it can be saved again, and loaded with the secret" eval 'write_all 2 copy third &&
 	compose 2 copy save --with-secrets -o copy.tar && compose 2 copy down && compose 2 renamed load -i copy.tar'
 check "under its new name" eval 'is third read_all 2 renamed && is "$RELEASE_TEXT" release_of 2 renamed'
-check "a checkout deploys over it" eval '(cd shop && compose 2 renamed up -d) && is third read_all 2 renamed'
+check "a checkout deploys over it" eval '(cd shop && compose 2 renamed up -d --keep-host-files) && is third read_all 2 renamed'
 
 # ---- several hosts ----
 
