@@ -17,6 +17,11 @@ before() { x "$1" sh -c '{ iptables-save; ip6tables-save; } | grep -E "^(-A|:.* 
 for i in 1 2 3; do
 	x $i iptables -P FORWARD DROP
 	x $i ip6tables -P FORWARD DROP
+	# Docker adds some rules of its own with its first IPv6 network, and keeps them.
+	if [ $WIRE = 6 ]; then
+		d $i network create --ipv6 --subnet fd00:f1::/64 first >/dev/null
+		d $i network rm first >/dev/null
+	fi
 	before $i >"$LAB_TMP/before$i"
 done
 
