@@ -101,7 +101,7 @@ check "  the log goes on" eventually 30 is "$(printf 'run %s\n' 1 2 3 4)" head -
 check "  compose ps" eventually 30 has '"ExitCode":3,.*"Restarts":[1-9].*"State":"restarting"' c ps --format json crash
 check "  stack ps" has 'p_crash.1 .* [1-9][0-9]* +3$' sb 1 stack ps p
 check "  events" has 'p_crash.1.* restarts=.* exitcode=3' cat changes
-ask_api() { x 1 curl -sS --unix-socket /run/swarmbox/docker.sock "http://swarm/$1"; }
+ask_api() { x 1 curl -sS -H 'X-Swarmbox-Level: 8' --unix-socket /run/swarmbox/docker.sock "http://swarm/$1"; }
 check "  metrics" has '^swarm_task_restarts_total.*p_crash.* [1-9][0-9]*$' ask_api metrics
 check "  with the status" has '^swarm_service_last_exit_code.*p_crash.* 3$' ask_api metrics
 check "  the page" has '"restarts":[1-9][0-9]*,"exit":3' ask_api 'swarm/view?tasks=1'

@@ -74,7 +74,7 @@ run_of() { echo "unix:///proc/$("$LAB" pid "$1")/root/run"; }
 # at_engine HOST ARG...: `docker compose` for that host's engine, while SWARMBOX_HOST names the manager.
 at_engine() {
 	SWARMBOX_HOST=$(run_of 1)/swarmbox/docker.sock DOCKER_HOST=$(run_of "$1")/docker.sock DOCKER_CONFIG=$PWD \
-		docker compose -p p "${@:2}"
+		docker compose -f compose.yaml -p p "${@:2}"
 }
 containers=$(d 1 ps -q)
 for way in 'down -v' 'rm -sf' 'up -d --remove-orphans' 'create --remove-orphans' 'run -T --remove-orphans db true' \

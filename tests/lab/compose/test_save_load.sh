@@ -127,7 +127,8 @@ head -c -3000 whole.tar >cut.tar
 check "a truncated archive is refused there, too" refuses incomplete compose 2 copy load -i cut.tar
 check "none of these has left anything" eval 'has_nothing 1 copy && has_nothing 2 copy'
 check "not even an image" is "$images" eval 'd 2 images -aq | sort'
-scratch_folders() { x 2 find /tmp -maxdepth 1 -name 'swarmbox-??????'; }
+mkdir scratch && export TMPDIR=$PWD/scratch # other labs share /tmp
+scratch_folders() { x 2 find "$TMPDIR" -maxdepth 1 -name 'swarmbox-??????'; }
 check "a killed load leaves no secret in a temporary folder" eval 'mkfifo stalled && exec {stalled}<>stalled &&
 	{ x 2 sh -c "echo \$\$ >$PWD/pid; exec $SWARMBOX compose -p copy load -i $PWD/stalled" & } &&
 	head -c 60000 whole.tar >&$stalled && eventually 10 has swarmbox scratch_folders &&

@@ -42,7 +42,7 @@ check "a second up asks nothing, and replaces nothing" has "Keeping service shop
 
 inside 'echo production >/data/db/table && echo changed >/redis.conf'
 check "the option sends nothing over the data" has "so it is not sent" up --untracked=send
-check "  also after the swarm has forgotten the folder" eval 'far down && sb 1 volume rm $OWN/shop/project/data && up --untracked=send'
+check "  also after the swarm has forgotten the folder" eval 'far down && sb 1 volume rm --yes $OWN/shop/project/data && up --untracked=send'
 check "  which still has its content" is "production changed" inside 'cat /data/db/table /redis.conf | xargs'
 check "a tracked file is still delivered" eval 'echo second >data/README && up && is second inside "cat /data/README"'
 check "down" far down
