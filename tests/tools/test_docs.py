@@ -36,8 +36,9 @@ class Scratch(unittest.TestCase):
                        f"<!-- tools/docs: {name.replace('routes', 'routes *')} -->\n"
                        "<!-- end -->\nThe end.\n")
         self.write("docs/reference/containers.md", "# All options\n")
-        self.write("docs/README.md", "".join(f"[a](reference/{page}.md)\n"
-                                             for page in (*pages.values(), "containers")))
+        self.write("docs/reference/projects.md", "# Lifecycle hooks\n")
+        listed = (*pages.values(), "containers", "projects")
+        self.write("docs/README.md", "".join(f"[a](reference/{page}.md)\n" for page in listed))
 
     def write(self, path, text):
         (self.tree / path).parent.mkdir(parents=True, exist_ok=True)

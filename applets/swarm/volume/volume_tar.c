@@ -358,7 +358,7 @@ static int import_staged(struct archive_run *x, struct errmsg *msg)
 				  volume_ref_of(cli, cli->arena, x->volume), x->node_id, x->id),
 			 SLICE(""), msg);
 
-	/* Without an answer, the import may have begun. If the node keeps the files, they expire. */
+	/* Without an answer, the import may have begun. Files that the node keeps will expire. */
 	if (err < 0 && err != ERR_UNAVAILABLE && err != ERR_TIMEOUT)
 		(void)sequence_drop_on_node(cli, x->node_id, x->id, &(struct errmsg){ "" });
 	if (err < 0)
