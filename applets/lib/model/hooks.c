@@ -72,7 +72,7 @@ int hooks_check(struct arena *a, const struct task_spec *spec, struct errmsg *ms
 		for (uint32_t i = 0; i < all.at[stage].count; i++, count++) {
 			const struct hook *h = LIST_AT(&all.at[stage], struct hook, i);
 
-			usable += is_usable_hook(stage, h);
+			usable += is_usable_hook((enum hook_stage)stage, h);
 		}
 	}
 	if (count && usable == count)

@@ -106,7 +106,7 @@ const struct key top_keys[] = {
 	{ "configs", value_node, offsetof(struct top, configs), KEY_LOAD },
 	/* The services that use them cause a warning. */
 	{ "models", NULL, 0, KEY_VOID(CLASS_HARMLESS(NULL)) },
-	{ NULL },
+	{},
 };
 
 static int load_document(struct loader *l, struct yaml *root)

@@ -208,7 +208,7 @@ mkdir steps && cat >steps/compose.yaml <<-'END'
 	    pre_start:
 	      - {command: "sh -c 'df -k /dev/shm | grep -w 8192'", shm_size: 8m}
 	      - {command: "sh -c 'df -k /dev/shm | grep -w 65536'", shm_size: !reset null}
-	      - {command: "sh -c '! env | grep TOKEN'", environment: !reset null}
+	      - {command: "sh -c 'test -z $$TOKEN'", environment: !reset null}
 END
 check "steps with other settings than their service's succeed" eval '(cd steps && compose 1 steps up --wait)'
 check "also in a clone" eval 'compose 1 steps save | compose 1 steps2 load --yes && compose 1 steps2 start --wait'

@@ -169,5 +169,5 @@ check "  names are forwarded" eventually 30 is_forwarded shop_web
 check "  the other services start" eventually 60 eval 'runs shop_gallery && runs shop_vpn'
 check "  certificates are ordered" eventually 30 runs_acme
 check "  the schedule fires" eventually 90 visits mail
-check "  health no longer names it" is 0 eval 'sb 1 health | grep -c sealed; :'
+check "  health no longer names it" not has sealed sb 1 health
 lab_end
