@@ -417,7 +417,7 @@ static int inspects_nodes_image(struct arena *a, const struct state *state, stru
 
 	if (http_path_match(path, "/nodes/{}/images/{}/json", parts) && is_full_id(parts[1]))
 		return 1;
-	if (http_path_match(path, "/nodes/{}/images/{}/get", parts))	/* needs the id's prefix */
+	if (http_path_match(path, "/nodes/{}/images/{}/get", parts)) /* needs the id's prefix */
 		return slice_has_prefix(parts[1], "sha256:") &&
 		       is_full_id(slice_after(parts[1], "sha256:"));
 	if (!http_path_match(path, "/nodes/{}/images/{}/...", parts))

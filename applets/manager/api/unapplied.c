@@ -314,8 +314,9 @@ static void warn_of_networks(struct call *c, const struct service_spec *spec)
 			warn_if(c, has_settings, "TaskTemplate.Networks: a network's second entry",
 				"put all aliases and options into the first");
 		} else {
-			warn_of_interface(c, n, labelled_joins_ingress(spec) &&
-					  !client_network_suits(c->turn->state, spec));
+			warn_of_interface(c, n,
+					  labelled_joins_ingress(spec) &&
+						  !client_network_suits(c->turn->state, spec));
 			map_set(&seen, slice_of(n->target), NULL);
 		}
 	}

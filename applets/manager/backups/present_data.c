@@ -78,8 +78,7 @@ static void warn_of_kept(struct backup_pass *k, struct repository *r,
 		coverage_title(a, &(struct restic_part){ RESTIC_VOLUME, .name = name }, nullptr),
 		node_query_name(k->state, fetched->node_id),
 		sealed_is_swarm(k->state) ? "Only if that is not the original's storage," : "To",
-		run,
-		fetched->part.kind == RESTIC_DUMP ? "dump:" : "",
+		run, fetched->part.kind == RESTIC_DUMP ? "dump:" : "",
 		volume_argument(a, fetched->part.name));
 
 	if (!strings_have(&r->restore_warnings, text))

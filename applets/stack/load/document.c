@@ -16,7 +16,7 @@ static int is_read_otherwise(struct loader *l, struct slice text, const struct b
 		return 0;
 	buf_init(&out, l->text_left);
 	differs = interpolate(&vars, text, &out, &unset, NULL) == 0 &&
-		(!value || !slice_equal(buf_slice(&out), buf_slice(value)));
+		  (!value || !slice_equal(buf_slice(&out), buf_slice(value)));
 	buf_done(&out);
 	return differs;
 }
@@ -42,19 +42,20 @@ static int interpolate_text(struct loader *l, struct yaml *node)
 		err = load_placed(l, err, node);
 	else if (out.failed)
 		err = load_error(l, ERR_LIMIT, node, "the texts add up to more than %d bytes",
-			STACK_TEXT_MAX);
+				 STACK_TEXT_MAX);
 	else
 		err = load_spend(l, node, out.len);
 	if (err == 0 && is_read_otherwise(l, node->text, &out))
-		load_warn(l, node, "a $ or { in a variable's default is read as in docker's "
-			"stacks; " LOAD_COMPOSE_UP " gives another value");
+		load_warn(l, node,
+			  "a $ or { in a variable's default is read as in docker's "
+			  "stacks; " LOAD_COMPOSE_UP " gives another value");
 	if (err == 0) {
 		node->text = arena_copy(l->arena, buf_slice(&out));
 		/* The value of a variable is always a text, never null or a boolean. */
 		node->plain = 0;
 		if (unset.len)
 			load_warn(l, node, "variable %.*s is not set: taken as empty",
-				SLICE_SHOWN(unset));
+				  SLICE_SHOWN(unset));
 	}
 	buf_done(&out);
 	return err;
@@ -136,7 +137,9 @@ int load_file(struct loader *l, const struct stack_source *source, struct yaml *
 		**root = (struct yaml){ .type = YAML_MAP, .line = 1, .column = 1 };
 	}
 	if (*root && (*root)->next && !load_is_compose(l))
-		return load_error(l, ERR_UNSUPPORTED, (*root)->next, "a further document may "
+		return load_error(
+			l, ERR_UNSUPPORTED, (*root)->next,
+			"a further document may "
 			"restrict, but a stack would drop it: make it a file of its own for a "
 			"further -c, or deploy with " LOAD_COMPOSE_UP);
 	err = load_document(l, *root);

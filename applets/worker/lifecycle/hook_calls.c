@@ -187,9 +187,9 @@ static int create_hook_request(struct lifecycle *life, struct worker_task *t, co
 {
 	struct arena *a = life->step->arena;
 	const struct container_spec *own = t->spec->spec.container_spec;
-	const struct container_files files = {
-		.step_folder = pre_start_folder(a, t->restart.hook.index), .task_id = t->id
-	};
+	const struct container_files files = { .step_folder =
+						       pre_start_folder(a, t->restart.hook.index),
+					       .task_id = t->id };
 	struct task task = task_of_hook(a, t);
 
 	task.spec = pre_start_spec(a, &t->spec->spec, h);

@@ -202,7 +202,7 @@ void data_plane_note_mtu(struct data_plane *d, const char *network_id, uint32_t 
 	char name[BRIDGE_INTERFACE_MAX + 1];
 
 	name_bridge_link(d, network_id, name);
-	d->nodes_due |= mtu != data_plane_engine_mtu(d, name);	/* TCP's segment size follows it */
+	d->nodes_due |= mtu != data_plane_engine_mtu(d, name); /* TCP's segment size follows it */
 	if (mtu)
 		map_set(&d->engine_mtus, slice_of(name), (void *)(uintptr_t)mtu);
 	else

@@ -142,7 +142,7 @@ static void repair_route(struct data_plane *d, const struct fib_route *removed)
 
 	if (n && removed->subnet == n->subnet && removed->bits == n->subnet_bits)
 		fib_restore(&d->repairs, removed);
-	else if (n && removed->bits == 32)	/* as for the neighbour of that address */
+	else if (n && removed->bits == 32) /* as for the neighbour of that address */
 		repair_entry(d, &(struct link_entry){ removed->index, removed->subnet, 0 });
 }
 
