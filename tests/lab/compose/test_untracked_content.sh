@@ -42,8 +42,10 @@ check "a second up asks nothing, and replaces nothing" has "Keeping service shop
 
 inside 'echo production >/data/db/table && echo changed >/redis.conf'
 check "the option sends nothing over the data" has "so it is not sent" up --untracked=send
-check "  also after the swarm has forgotten the folder" eval 'far down && sb 1 volume rm --yes $OWN/shop/project/data && up --untracked=send'
 check "  which still has its content" is "production changed" inside 'cat /data/db/table /redis.conf | xargs'
+check "a deleted folder is sent again" eval 'far down && sb 1 volume rm --yes $OWN/shop/project/data && up --untracked=send'
+check "  whole" is "$(sum_of data/db/table)" inside 'sha256sum </data/db/table'
+check "  but not the single file" is changed inside 'cat /redis.conf'
 check "a tracked file is still delivered" eval 'echo second >data/README && up && is second inside "cat /data/README"'
 check "down" far down
 
