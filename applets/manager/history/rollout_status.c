@@ -165,12 +165,14 @@ static enum refusal_stage judge_port(const struct evaluation *x, const struct se
 	return REFUSAL_AWAITED;
 }
 
-/* Returns 1 if a stop after the deploy only hides that the slot cannot run. */
+/* Returns 1 if a stop after the deploy only hides that the slot cannot run. No stop mends a
+ * revision that has failed. */
 static int was_stopped_in_trouble(const struct evaluation *x, const struct condition *c)
 {
 	return c->is == SLOT_STOPPED &&
 	       c->task->wish->serial > (uint64_t)(x->revision->meta.created_at / MS_NS) &&
-	       (c->task->status.state == TASK_PENDING || condition_has_failed(c));
+	       (c->task->status.state == TASK_PENDING || condition_has_failed(c) ||
+		x->revision->outcome == REVISION_FAILED);
 }
 
 /* Returns true if the slot has no work left: its program is done, or a user has stopped it. */
