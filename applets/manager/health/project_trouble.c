@@ -6,6 +6,7 @@
 #include "applets/manager/api/volumes/move_targets.h"
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/api/volumes/volume_use.h"
+#include "applets/manager/backups/repository.h"
 #include "applets/manager/backups/restore_plan.h"
 #include "applets/manager/mounts/data_writers.h"
 #include "applets/manager/mounts/holder.h"
@@ -361,6 +362,8 @@ static const char *describe_lost_data(const struct wording *w, const char *headl
 					 headline, w->host, word_node_state(w),
 					 lost.delay ? ", and " : "", lost.delay ? lost.delay : "");
 
+	if (repository_is_any_advancing(w->state))
+		return arena_printf(w->arena, "%s The swarm is returning from its backup.", cause);
 	if (lost.fails_over && copy)
 		return arena_printf(w->arena, "%s The project fails over to its copy on %s.", cause,
 				    node_query_name(w->state, copy->peer));
