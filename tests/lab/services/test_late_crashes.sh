@@ -32,18 +32,20 @@ check "a good release" deploy 'exec sleep 999' s
 check "one that crashes after its monitor period" deploy 'sleep 12; exit 1' --rollback-on-failure s
 check "  is withdrawn, and not undone" eventually 50 is 'succeeded failed' outcomes s
 check "a third one fails" exits 1 deploy 'exit 1' --rollback-on-failure s
-check "  and returns to the first" has 'rollback to 1;' sb 1 stack history s
-check "  which runs" has 'sleep 999' d 1 ps --no-trunc --format '{{.Command}}'
+check "  and returns to what ran before it" has 'rollback to 2;' sb 1 stack history s
+check "  which runs" eventually 10 has 'sleep 12' d 1 ps --no-trunc --format '{{.Command}}'
 check "a deploy awaits the verdict on a new service" \
 	ends 'revision 1 has failed: t_web: task: non-zero exit \(1\)' deploy 'sleep 2; exit 1' t
 check "  the stacks go" sb 1 stack rm s t
 
+failures=() # the history outlasts `down`
 for status in 1 0; do
+	failures+=(failed)
 	check "a dependency exits with $status" \
 		ends "dependency failed to start: container p-db-1 exited \($status\)" \
 		with "exit $status" compose up -d web
 	check "  and its dependent is only created" is created state web
-	check "  the revision has failed" eventually 5 is failed outcomes p
+	check "  the revision has failed" eventually 5 is "${failures[*]}" outcomes p
 	check "  also after a start" ends 'dependency failed to start' with "exit $status" compose start
 	check "  down" with true compose down
 done

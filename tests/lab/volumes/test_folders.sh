@@ -37,7 +37,7 @@ kept h1
 check "the folder is listed" has "^$DATA +h1 +[0-9.]+k?B +shop_db" sb 2 volume ls
 check "  but not for scripts" not has / sb 2 volume ls -q
 check "  and has no mark" is rows x 1 ls -A "$DATA"
-check "up on another manager names the host" has "db uses $DATA on h1" at 2 compose up -d
+check "up on another manager names the host" has "db uses $DATA on h1" at 2 compose up -d --yes
 check "scaling up" at 2 compose up -d --scale db=2 --scale web=2
 kept h1
 check "  the second replica has a volume of its own" is "" sb 2 service exec shop_web.2 ls /data
@@ -72,7 +72,7 @@ x 3 rm -rf "$TOP" && x 3 mv "$TOP.disk" "$TOP"
 kept h3
 
 check "the host leaves" sb 3 leave
-check "  and node rm names the folder" has "$DATA is on h3: shop_db waits" sb 2 node rm --force h3
+check "  and node rm names the project" has "project shop: its data is on h3.*forget --stack shop" sb 2 node rm --force h3
 x 3 sh -c 'rm -rf /var/lib/swarmbox/*'
 check "  it joins with a new data directory" join 3 --token "$(token 1 worker)" "$(address 1)"
 kept h3

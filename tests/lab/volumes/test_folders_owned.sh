@@ -76,8 +76,9 @@ check "down" compose -p staging down
 STAGED=$OWN/staging/project/uploads
 check "a container outside the swarm" d 1 create --name other -v $STAGED:/u lab/box true
 check "  keeps the folder" fails "another container uses" sb 1 volume rm --yes $STAGED
-d 1 rm other >/dev/null
+# A container's removal makes the node list its folders, so the link must be there by then.
 x 1 sh -c "mv $OWN/staging/project /var/lib/docker/moved && ln -s /var/lib/docker/moved $OWN/staging/project"
+d 1 rm other >/dev/null
 check "a link on the way is refused" fails "is a symbolic link" sb 1 volume rm --yes $STAGED
 check "  and its target stays" x 1 test -s /var/lib/docker/moved/uploads/photo
 lab_end

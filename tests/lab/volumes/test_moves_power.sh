@@ -30,7 +30,9 @@ cut_during() {
 	check "the $1 loses power at $2" halt_at "$to" "$2"
 	"$LAB" crash "$victim"
 	[ "$1" = target ] || sb_signal "$to" CONT .
-	wait "$mover" || check "  the move says why it has failed" has "undone: .*is down" cat "$LAB_TMP/said"
+	# If the data has arrived before the cut, the move fails because the service does not run.
+	wait "$mover" || check "  the move says why it has failed" \
+		has "(undone|is on h$to, but service db does not run): .*is down" cat "$LAB_TMP/said"
 	check "  the host returns" eval '"$LAB" boot $victim && start $victim'
 	check "  both are ready" eventually 30 not has Down sb 1 node ls
 	check "  the task has all files" eventually 60 is "$sums" sums
