@@ -185,11 +185,27 @@ const struct project_service *home_rules_find_watcher(struct pass *turn,
 	return found;
 }
 
+const struct project_service *home_rules_find_owner(struct pass *turn,
+						    const struct project_service *r)
+{
+	for (uint32_t i = 1; i < r->group.count; i++) {
+		const struct group_member *member = &r->group.members[i];
+		const struct project_service *o = project_service_find(turn, member->service);
+
+		if (o && !member->shares.count && strcmp(o->project, r->project) != 0)
+			return o;
+	}
+	return nullptr;
+}
+
 /* Returns a neighbour in another project that cannot come to r, or was there first; or nullptr. */
 static const struct project_service *find_neighbour(struct pass *turn, struct project_service *r)
 {
+	const struct project_service *owner = home_rules_find_owner(turn, r);
 	const struct neighbours *p = neighbours_find(turn, r);
 
+	if (owner && project_service_place(turn->state, owner))
+		return owner;
 	for (uint32_t i = 0; i < p->count && project_service_is_with_home(turn, r); i++) {
 		const struct project_service *o = p->members[i];
 

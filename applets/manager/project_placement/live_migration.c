@@ -24,6 +24,9 @@ static int is_free_group(struct pass *turn, const struct project_service *r, con
 {
 	if (!project_service_is_with_home(turn, r) || !r->group.count || r->volumes.count)
 		return 0;
+	/* A guest stays with its owner, whose own project decides the host. */
+	if (home_rules_find_owner(turn, r))
+		return 0;
 	for (uint32_t i = 0; i < r->group.count; i++) {
 		struct project_service *member =
 			project_service_find(turn, r->group.members[i].service);

@@ -174,6 +174,9 @@ uint32_t home_rules_count_awaited(struct pass *turn, struct project_service *fir
 bool home_rules_is_awaiting(const struct pass *turn, const struct stored_home *home);
 /* Returns the open node that has r's fixed address or the originals of its files, or NULL. */
 const char *home_rules_find_preferred(struct pass *turn, const struct project_service *r);
+/* Returns another project's service whose namespaces or volumes r's group shares, or NULL. */
+const struct project_service *home_rules_find_owner(struct pass *turn,
+						    const struct project_service *r);
 /* Returns the service with the engine's socket that r must run beside, or NULL. */
 const struct project_service *home_rules_find_watcher(struct pass *turn,
 						      const struct project_service *r);
