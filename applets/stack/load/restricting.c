@@ -61,11 +61,10 @@ const struct yaml *restricting_keep_items(struct loader *l, const struct key_cla
 	list->count = 0;
 	for (const struct yaml *item = value->first; item; item = item->next) {
 		if (!is_restricting_item(class, item)) {
-			load_warn(
-				l, item,
-				"\"%.*s\" is ignored: stacks do not apply this value; " LOAD_COMPOSE_UP
-				" applies it",
-				SLICE_SHOWN(item->text));
+			load_warn(l, item,
+				  "\"%.*s\" is ignored: stacks do not apply "
+				  "this value; " LOAD_COMPOSE_UP " applies it",
+				  SLICE_SHOWN(item->text));
 			continue;
 		}
 		*end = arena_new(l->arena, sizeof(**end));
