@@ -169,5 +169,7 @@ check "  names are forwarded" eventually 30 is_forwarded shop_web
 check "  the other services start" eventually 60 eval 'runs shop_gallery && runs shop_vpn'
 check "  certificates are ordered" eventually 30 runs_acme
 check "  the schedule fires" eventually 90 visits mail
-check "  health no longer names it" not has sealed sb 1 health
+sb 1 health >"$LAB_TMP/health" # exits with 1, for the host that has left
+check "  health answers" has "node h2 is down" cat "$LAB_TMP/health"
+check "  and no longer names the seal" not has sealed cat "$LAB_TMP/health"
 lab_end
