@@ -30,8 +30,8 @@ struct settings_comparison {
 	struct data_origin origin;
 	const char *project; /* that gets the data, or NULL */
 	struct list services; /* those of the project that use the data */
-	struct list
-		requests; /* struct restore_request: the parts; only for saved_settings_explain */
+	/* struct restore_request: the parts. Only saved_settings_explain reads them. */
+	struct list requests;
 };
 
 /* Returns a sentence for each secret that differs, and for each service whose variables do. Without

@@ -141,8 +141,8 @@ void sequence_keep(struct sequence *s)
 		struct errmsg ignored = { "" };
 
 		empty.database = "";
-		if (is_first_staged_on_node(s,
-					    part)) /* after a failure, the next call may succeed */
+		/* After a failure, the next call may succeed. */
+		if (is_first_staged_on_node(s, part))
 			(void)sequence_fetch(s, &empty, &input, &ignored);
 	}
 }

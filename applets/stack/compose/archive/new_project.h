@@ -16,8 +16,8 @@ struct new_project {
 	bool has_yes;
 	struct labels image_names; /* from saved_images_choose_names */
 	struct up up; /* after new_project_check: the services as they will be */
-	const char
-		*folder; /* the temporary one, or NULL; a guard removes it if this process dies */
+	/* The temporary folder, or NULL. A guard removes it if this process dies. */
+	const char *folder;
 };
 
 /* Reads the archive up to its images. Refuses if a secret is missing, or the managers would refuse
