@@ -275,9 +275,9 @@ static void finish_firewall(struct host *host)
 /* Simulated tasks have no connections. */
 static void finish_search(struct host *host, const struct effect_connections *x)
 {
-	for (uint32_t i = 0; i < x->count && x->action == CONNECTIONS_REPORT; i++) {
+	for (uint32_t i = 0; i < x->count && x->action >= CONNECTIONS_REPORT; i++) {
 		struct event idle = { .kind = EVENT_CONNECTED,
-				      .connected = { x->addresses[i], 1 } };
+				      .connected = { x->addresses[i], CONNECTION_NONE } };
 
 		host_deliver(host, 0, WORKER, &idle);
 	}

@@ -6,7 +6,8 @@
 #include "applets/lib/io/netlink.h"
 #include "applets/daemon/network/conntrack.h"
 
-enum { IS_CONNECTED = 1 << 8 };	/* beside the actions: the result of CONNECTIONS_REPORT */
+/* Beside the actions: a gateway, and the results for a report. */
+enum { IS_GATEWAY = 1 << 8, HAS_CLOSED = 1 << 9, HAS_OPEN = 1 << 10 };
 
 /* Returns 1 for a flow whose server would go on sending to a client that has ended, and so never
  * reach the next task behind that address. TCP ends by itself, and the next task may already have
@@ -16,6 +17,17 @@ static int has_lost_client(const struct map *wanted, const struct conntrack *ent
 	const struct slice key = { (const char *)&entry->client, sizeof(entry->client) };
 
 	return !entry->is_tcp && ((uintptr_t)map_get(wanted, key) & CONNECTIONS_REMOVE);
+}
+
+static bool is_for_report(const struct map *wanted, uintptr_t actions, const struct conntrack *entry)
+{
+	const struct slice key = { (const char *)&entry->client, sizeof(entry->client) };
+
+	if (!entry->is_tcp)
+		return false;
+	if (actions & CONNECTIONS_REPORT_NODES)
+		return (uintptr_t)map_get(wanted, key) & IS_GATEWAY;
+	return actions & CONNECTIONS_REPORT;
 }
 
 /* Handles one piece of the list. */
@@ -36,8 +48,9 @@ static void check_connections(struct map *wanted, struct slice rest)
 		if (actions & CONNECTIONS_REMOVE || has_lost_client(wanted, &entry) ||
 		    (actions & CONNECTIONS_REMOVE_UNANSWERED && !entry.answered))
 			conntrack_remove(&removals, &entry);
-		else if (actions & CONNECTIONS_REPORT && entry.established)
-			map_set(wanted, key, (void *)(actions | IS_CONNECTED));
+		else if (is_for_report(wanted, actions, &entry))
+			map_set(wanted, key,
+				(void *)(actions | (entry.established ? HAS_OPEN : HAS_CLOSED)));
 	}
 	if (removals.len)	/* fails for connections that have ended meanwhile */
 		(void)netlink_send_buf(NETLINK_RULES, &removals, NULL);
@@ -77,15 +90,17 @@ static void begin_search(struct connections *c)
 	map_done(&c->now);
 }
 
-static void report_addresses(struct connections *c, int is_idle)
+static void report_addresses(struct connections *c, enum connection_use use)
 {
-	struct event_connected answer = { .is_idle = is_idle };
+	struct event_connected answer = { .use = use };
 
 	for (struct map_entry *e = map_first(&c->now); e; e = map_next(e)) {
 		uintptr_t actions = (uintptr_t)e->value;
+		const enum connection_use found = actions & HAS_OPEN ? CONNECTION_OPEN :
+			actions & HAS_CLOSED ? CONNECTION_CLOSED : CONNECTION_NONE;
 
 		memcpy(&answer.address, e->key.data, sizeof(answer.address));
-		if (actions & CONNECTIONS_REPORT && ((actions & IS_CONNECTED) == 0) == is_idle)
+		if (actions & (CONNECTIONS_REPORT | CONNECTIONS_REPORT_NODES) && found == use)
 			c->found(c->context, &answer);
 	}
 }
@@ -95,8 +110,9 @@ static void report_connected(void *context, int err)
 	struct connections *c = context;
 
 	(void)err;	/* then nothing is connected */
-	report_addresses(c, 1);
-	report_addresses(c, 0);
+	report_addresses(c, CONNECTION_OPEN);
+	report_addresses(c, CONNECTION_CLOSED);
+	report_addresses(c, CONNECTION_NONE);
 	map_done(&c->now);
 	begin_search(c);
 }
@@ -111,13 +127,20 @@ void connections_init(struct connections *c, struct loop *loop,
 	map_init(&c->next);
 }
 
+static void mark_addresses(struct map *wanted, const uint32_t *addresses, uint32_t count,
+			   uintptr_t mark)
+{
+	for (uint32_t i = 0; i < count; i++) {
+		struct slice key = { (const char *)&addresses[i], sizeof(addresses[i]) };
+
+		map_set(wanted, key, (void *)((uintptr_t)map_get(wanted, key) | mark));
+	}
+}
+
 void connections_search(struct connections *c, const struct effect_connections *x)
 {
-	for (uint32_t i = 0; i < x->count; i++) {
-		struct slice key = { (const char *)&x->addresses[i], sizeof(x->addresses[i]) };
-
-		map_set(&c->next, key, (void *)((uintptr_t)map_get(&c->next, key) | x->action));
-	}
+	mark_addresses(&c->next, x->addresses, x->count, x->action);
+	mark_addresses(&c->next, x->gateways, x->gateway_count, IS_GATEWAY);
 	begin_search(c);
 }
 

@@ -17,7 +17,7 @@ struct connections {
 	struct map now, next;	/* address, 4 bytes -> set of enum connections_action */
 };
 
-/* found: for CONNECTIONS_REPORT, once for each address. loop and context: borrowed. */
+/* found: for a report, once for each address. loop and context: borrowed. */
 void connections_init(struct connections *c, struct loop *loop,
 		      void (*found)(void *context, const struct event_connected *ev),
 		      void *context);

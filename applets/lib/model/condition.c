@@ -66,7 +66,7 @@ static enum condition_kind condition_of_container(const struct task *t)
 	case ACTIVITY_PAUSED:
 		return SLOT_PAUSED;
 	case ACTIVITY_RESTARTING:
-		return condition_in_delay(t, t);
+		return in_place_awaits_start(t) ? SLOT_STARTING : condition_in_delay(t, t);
 	case ACTIVITY_HELD:
 		return SLOT_PREPARED;
 	case ACTIVITY_STOPPED:
@@ -137,7 +137,8 @@ static int is_restart_of(const struct task *t, const struct task *ended)
 
 const struct task *condition_find_ended(const struct task *tasks, size_t n, const struct task *t)
 {
-	if (t->status.run && t->status.run->activity == ACTIVITY_RESTARTING && is_meant_to_run(t))
+	if (t->status.run && t->status.run->activity == ACTIVITY_RESTARTING && is_meant_to_run(t) &&
+	    !in_place_awaits_start(t))
 		return t;
 	for (const struct task *o = tasks; o < tasks + n; o++)
 		if (is_restart_of(t, o) && condition_shares_slot(o, t))

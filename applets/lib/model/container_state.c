@@ -28,6 +28,7 @@ const char *container_state_word(const struct task *t)
 	case ACTIVITY_STOPPED:
 		return run->started_at ? "stopped" : "created";
 	case ACTIVITY_RESTARTING:
+		return in_place_awaits_start(t) ? "starting" : "restarting";
 	case ACTIVITY_PAUSED:
 		break;
 	}

@@ -65,6 +65,17 @@ int in_place_is_pending(const struct task *t)
 	return t->wish && (!t->status.run || t->status.run->fulfilled < t->wish->serial);
 }
 
+bool in_place_must_halt(const struct task *t)
+{
+	return in_place_is_pending(t) && t->wish->kind != DESIRED_START;
+}
+
+bool in_place_awaits_start(const struct task *t)
+{
+	return t->status.run && t->status.run->activity == ACTIVITY_RESTARTING &&
+	       in_place_is_pending(t) && !in_place_is_stopped(t);
+}
+
 int in_place_is_stopped(const struct task *t)
 {
 	return t->wish && t->wish->kind == DESIRED_STOP;

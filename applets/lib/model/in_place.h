@@ -85,6 +85,11 @@ const struct desired_container *in_place_newer_state(const struct desired_contai
 						     const struct desired_container *b);
 /* Returns 1 if the task has a desired state that its node has yet to carry out. */
 int in_place_is_pending(const struct task *t);
+/* Returns true if its node has yet to carry out a stop or a restart. */
+bool in_place_must_halt(const struct task *t);
+/* Returns true if the container is down only until its node carries out a user's start or restart.
+ * That is no crash, although it has the same activity. */
+bool in_place_awaits_start(const struct task *t);
 /* Returns 1 if the task's last desired state is to stop. */
 int in_place_is_stopped(const struct task *t);
 /* Returns 1 if the task's container has ended for good, and no desired state starts it again. */

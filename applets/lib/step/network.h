@@ -22,9 +22,16 @@ struct event_firewall { /* the answer to EFFECT_FIREWALL */
 	bool forwards_ipv6; /* the engine translates IPv6 clients itself, before the chain INPUT */
 };
 
-struct event_connected { /* an answer to CONNECTIONS_REPORT */
-	uint32_t address; /* one event for each; those with connections come last */
-	int is_idle; /* 0: it has an open TCP connection, as its server */
+/* What the kernel's table knows of the TCP connections to a server. */
+enum connection_use {
+	CONNECTION_NONE,
+	CONNECTION_CLOSED, /* within about two minutes, or not yet established */
+	CONNECTION_OPEN,
+};
+
+struct event_connected { /* an answer to CONNECTIONS_REPORT and CONNECTIONS_REPORT_NODES */
+	uint32_t address; /* one event for each; those with the highest use come first */
+	enum connection_use use;
 };
 
 struct event_sockets { /* the answer to EFFECT_SOCKETS */
@@ -53,7 +60,10 @@ struct effect_connections {
 		CONNECTIONS_REMOVE = 1,
 		CONNECTIONS_REMOVE_UNANSWERED = 2,
 		CONNECTIONS_REPORT = 4, /* with EVENT_CONNECTED */
+		CONNECTIONS_REPORT_NODES = 8, /* likewise, but only for clients at a gateway */
 	} action;
+	const uint32_t *gateways; /* the nodes' own addresses in the networks */
+	uint32_t gateway_count;
 };
 
 struct effect_sockets { /* ask the kernel where these tasks listen */

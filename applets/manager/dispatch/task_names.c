@@ -130,6 +130,9 @@ void task_names_fill(struct arena *a, const struct task *t, const struct node *h
 	to->names[to->name_count++] = task_name(a, t);
 	if (hostname && *hostname && strlen(hostname) <= TASK_NAMES_HOST_MAX)
 		to->names[to->name_count++] = hostname;
+	/* Its node is about to drain and stop it. An absent node would not. */
+	if (in_place_must_halt(t) && home->status.state == NODE_READY)
+		to->closed = 1;
 	if (awaits_own_health(t) && task_is_active(t) && home->status.state != NODE_DOWN)
 		to->flags |= NETMAP_STARTING;
 	if (spec && spec->dns_config && spec->dns_config->nameservers.count)

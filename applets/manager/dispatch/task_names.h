@@ -12,7 +12,8 @@ struct task;
 enum { TASK_NAMES_SHORT_ID = 12, TASK_NAMES_HOST_MAX = 64 };
 
 /* Sets the names, in the arena, the flags and the MAC address of a task that has been assigned to
- * `home`. to->address must be set. */
+ * `home`. to->address must be set. A user's stop or restart closes the task, and so takes even a
+ * service's last task out of its names and routes. */
 void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
 		     struct netmap_task *to);
 /* Returns 1 for a project's service or job with one replica, from its first deploy under

@@ -6,6 +6,7 @@
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/state/dependencies.h"
 #include "applets/manager/pass/update_state.h"
+#include "applets/lib/model/condition.h"
 
 /* ---- the desired state ---- */
 
@@ -112,6 +113,59 @@ static void lift_stop(struct service_pass *sc, struct slot *slot, const struct t
 	txn_put(sc->turn->txn, OBJECT_SERVICE, &service);
 }
 
+/* ---- a restart in turns ---- */
+
+/* Returns true if the task has got this restart, and will serve again without anybody's help. */
+static bool is_restart_under_way(const struct service_pass *sc, const struct task *t,
+				 const struct desired_container *restart)
+{
+	if (!t->wish || t->wish->serial != restart->serial || !task_occupies_node(t))
+		return false;
+	const struct node *n = state_node(sc->turn->state, t->node_id);
+
+	/* The others must not wait for an absent node, a hanging stop or a crash loop. */
+	if (!n || n->status.state != NODE_READY || (t->status.causes & CAUSE_STOP_HANGS))
+		return false;
+	if (in_place_is_pending(t))
+		return true;
+	if (t->status.run->restarts)
+		return false;
+	return condition_of_task(t) == SLOT_STARTING || condition_of_port(t) == REFUSAL_AWAITED;
+}
+
+static uint32_t count_restarts_left(const struct service_pass *sc,
+				    const struct desired_container *restart)
+{
+	uint32_t replicas = 0, under_way = 0;
+
+	for (const struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
+		const struct task *t = slot_active(slot);
+		const bool is_restarting = t && is_restart_under_way(sc, t, restart);
+
+		under_way += is_restarting;
+		replicas += is_restarting || (t && condition_is_serving(t));
+	}
+	const uint32_t at_once = replicas > 1 ? replicas / 2 : 1;
+
+	return at_once > under_way ? at_once - under_way : 0;
+}
+
+/* Returns true if t may begin the service's restart now, and counts it then. A replica that does
+ * not serve needs no turn. */
+static bool take_restart_turn(struct service_pass *sc, const struct task *t,
+			      const struct desired_container *restart)
+{
+	if (!condition_is_serving(t))
+		return true;
+	if (!sc->has_counted_restarts)
+		sc->restarts_left = count_restarts_left(sc, restart);
+	sc->has_counted_restarts = true;
+	if (!sc->restarts_left)
+		return false;
+	sc->restarts_left--;
+	return true;
+}
+
 /* ---- what the node is told ---- */
 
 static int must_be_held(struct service_pass *sc, const struct task *t)
@@ -150,7 +204,9 @@ static bool takes_desired_state(struct service_pass *sc, const struct slot *slot
 	if (!is_desired_state_due(sc, slot, desired, t))
 		return false;
 	/* While a restore needs the task at rest, only a stop gets through. */
-	return desired->kind == DESIRED_STOP || !restore_holds_find(sc->turn, t).must_rest;
+	if (desired->kind != DESIRED_STOP && restore_holds_find(sc->turn, t).must_rest)
+		return false;
+	return desired->kind != DESIRED_RESTART || take_restart_turn(sc, t, desired);
 }
 
 /* Fills in what the node of t needs to know to restart it. */

@@ -5,7 +5,8 @@
  * its container, whether it may restart alone (autonomy.h), and the services that it waits for.
  *
  * A user's stop or start is stored only in the service, which may have more tasks than one
- * transaction can change. Each pass copies it to the tasks for which it is due.
+ * transaction can change. Each pass copies it to the tasks for which it is due. A restart is due
+ * for at most half of the serving replicas at a time, so that the service stays up.
  *
  * A slot rests if a user has stopped it, or if its container has ended for good. If its task must
  * leave its node, it gets no replacement until the next start.

@@ -33,6 +33,8 @@ struct service_pass {
 	int64_t wake_ns;	/* check again then even if nothing changes; 0 = no need */
 	int cut;		/* the transaction had no room for all changes */
 	int is_held;		/* private to start_order_holds */
+	bool has_counted_restarts;	/* private to in_place_slot.c, as the next */
+	uint32_t restarts_left;	/* so many more replicas may begin their restart */
 	int64_t shown_at;	/* private to last_good_shown_at */
 	const char *awaited;	/* id of the service that its update waits for; NULL: none */
 };

@@ -1,16 +1,25 @@
 /* Gives the clients of a healthy task time to leave before the task is stopped. See lifecycle.h.
  *
- * Each report of an open connection postpones the stop, and so does a search that has not ended: a
- * busy host needs long for it. Neither keeps a task running for longer than stop_time.h says. */
+ * The managers close a task in the netmap before they order any stop, and all nodes get that record
+ * at about the same moment. The task's node then searches the kernel's table until the task has no
+ * open connection, but no longer than stop_time.h says.
+ *
+ * While another task serves, nobody waits for this one, so all of its connections count. The wait
+ * for a service's last task prolongs an outage, so only lb's connections count then: lb closes its
+ * idle ones at once, whereas a pool keeps those to a database forever. */
 #include "applets/worker/lifecycle/lifecycle.h"
+#include "base/timefmt.h"
 #include "applets/lib/model/stop_time.h"
 
 enum {
-	/* All nodes learn at the same moment that a task will stop. Within this time they stop
-	 * sending it connections. */
-	DRAIN_MS = 500,
-	DRAIN_CHECK_MS = DRAIN_MS / 2,
-	DRAIN_LATE_MS = 50,	/* between two looks while the search is late */
+	/* Within this time, all nodes stop sending new connections. */
+	SPREAD_MS = 500,
+	/* The same for the last task. lb holds a request that a later node cannot deliver. */
+	LAST_SPREAD_MS = 100,
+	/* The pause between two searches is a part of the drain so far, within these limits. */
+	PAUSE_PARTS = 8,
+	PAUSE_MIN_MS = 20,
+	PAUSE_MAX_MS = 250,
 };
 
 /* Returns the task's address in its network number i, or 0. */
@@ -24,88 +33,149 @@ static uint32_t address_in_network(const struct task *t, uint32_t i)
 	return address;
 }
 
+/* at: the task whose addresses t's clients use, or NULL. */
+static enum drain_scope choose_scope(const struct task_drain *drain, const struct worker_task *t,
+				     const struct task *at)
+{
+	if (!at || !at->networks_attachments.count)
+		return DRAIN_NOTHING;
+	/* The task cannot serve, or must not. */
+	if (drain->session->leaving || t->unhealthy || task_has_failed(t) || t->restart.is_fenced)
+		return DRAIN_NOTHING;
+	/* No other node knows of a stop that this node has decided alone. */
+	if (!task_must_stop(t) && !restartable_find_desired_state(t))
+		return DRAIN_NOTHING;
+	if (data_plane_has_other_open(drain->plane, at->service_id, at->meta.id))
+		return DRAIN_ALL;
+	return data_plane_has_routes(drain->plane, at->service_id) ? DRAIN_ROUTES : DRAIN_NOTHING;
+}
+
+/* A user's timeout for the stop, as in `stop -t 0`, also limits the drain. */
+static uint64_t find_limit_ms(const struct worker_task *t, enum drain_scope scope)
+{
+	const struct desired_container *desired = restartable_find_desired_state(t);
+
+	if (desired && desired->timeout && *desired->timeout / MS_NS < STOP_TIME_DRAIN_MS)
+		return (uint64_t)(*desired->timeout / MS_NS);
+	return STOP_TIME_DRAIN_MS + (scope == DRAIN_ALL ? stop_time_longer_drain_ms(t->spec) : 0);
+}
+
+static void begin_drain(struct task_drain *drain, struct worker_task *t, const struct task *at)
+{
+	const enum drain_scope scope = choose_scope(drain, t, at);
+	const uint64_t now_ms = drain->step->now_ms;
+
+	if (scope == DRAIN_NOTHING)
+		return;
+	t->drain = (struct drain_state){
+		.stage = DRAIN_PAUSES,
+		.scope = scope,
+		.began_ms = now_ms,
+		.spread_ms = now_ms + (scope == DRAIN_ALL ? SPREAD_MS : LAST_SPREAD_MS),
+		.search_ms = now_ms + (scope == DRAIN_ALL ? SPREAD_MS : 0),
+		.end_ms = now_ms + find_limit_ms(t, scope),
+	};
+}
+
 int drain_must_wait(struct task_drain *drain, struct worker_task *t)
 {
 	const struct task *at = t->spec ? group_members_addressee(drain->tasks, t->spec) : NULL;
+	const uint64_t now_ms = drain->step->now_ms;
+	struct drain_state *d = &t->drain;
 
-	if (drain->session->leaving || t->unhealthy || task_has_failed(t) || !at ||
-	    !at->networks_attachments.count)
+	if (d->stage == DRAIN_NOT_BEGUN)
+		begin_drain(drain, t, at);
+	if (d->stage == DRAIN_NOT_BEGUN || d->stage == DRAIN_OVER)
 		return 0;
-	if (t->restart.halt && !task_must_stop(t) &&
-	    !(restartable_find_desired_state(t) &&
-	      data_plane_has_other_open(drain->plane, at->service_id, at->meta.id)))
-		return 0;
-	if (!t->stop_ms) {
-		/* Without another task, waiting would only make the service's outage longer. */
-		if (data_plane_is_closed(drain->plane, at->service_id))
-			return 0;
-		t->stop_ms = drain->step->now_ms + DRAIN_MS;
-		if (data_plane_has_open_task(drain->plane, at->service_id))
-			t->drain_end_ms = drain->step->now_ms + STOP_TIME_DRAIN_MS +
-					  stop_time_longer_drain_ms(t->spec);
-	}
 	/* The successor has ended, too, as at `down`. */
-	if (t->drain_end_ms > drain->step->now_ms + STOP_TIME_DRAIN_MS &&
-	    !data_plane_has_open_task(drain->plane, at->service_id))
-		t->drain_end_ms = drain->step->now_ms + STOP_TIME_DRAIN_MS;
-	if (drain->step->now_ms >= t->stop_ms &&
-	    (!t->may_be_connected || drain->step->now_ms >= t->drain_end_ms))
+	if (d->end_ms > now_ms + STOP_TIME_DRAIN_MS &&
+	    !data_plane_has_other_open(drain->plane, at->service_id, at->meta.id))
+		d->end_ms = now_ms + STOP_TIME_DRAIN_MS;
+	if (now_ms >= d->end_ms || t->restart.is_fenced) {
+		d->stage = DRAIN_OVER;
 		return 0;
-	t->retry_ms = t->stop_ms;
-	if (drain->step->now_ms >= t->stop_ms) {
-		t->retry_ms = drain->step->now_ms + DRAIN_LATE_MS;
-		drain->is_due = 1;
-	} else if (t->stop_ms < t->drain_end_ms &&
-		   drain->step->now_ms + DRAIN_CHECK_MS / 2 < t->stop_ms) {
-		t->retry_ms = drain->step->now_ms + DRAIN_CHECK_MS;
-		t->may_be_connected = drain->is_due = 1;
 	}
+	if (d->stage == DRAIN_PAUSES && now_ms >= d->search_ms) {
+		d->stage = DRAIN_ASKS;
+		drain->is_due = 1;
+	}
+	t->retry_ms = d->stage == DRAIN_PAUSES ? d->search_ms : now_ms + PAUSE_MAX_MS;
+	if (t->retry_ms > d->end_ms)
+		t->retry_ms = d->end_ms;
 	worker_retry_at(drain->step, t->retry_ms);
 	return 1;
 }
 
-static int is_draining(const struct worker_task *t)
+static void search_for_scope(struct task_drain *drain, enum drain_scope scope)
 {
-	return t->phase == PHASE_RUNNING && t->stop_ms < t->drain_end_ms;
+	struct effect_connections x = { .action = CONNECTIONS_REPORT };
+	struct arena *a = drain->step->arena;
+	uint32_t *addresses = NULL;
+
+	for (struct map_entry *e = map_first(&drain->tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (t->drain.stage != DRAIN_ASKS || t->drain.scope != scope)
+			continue;
+		const struct task *at = group_members_addressee(drain->tasks, t->spec);
+
+		t->drain.stage = DRAIN_AWAITS_ANSWER;
+		t->drain.search_ms = drain->step->now_ms;
+		for (uint32_t i = 0; i < at->networks_attachments.count; i++) {
+			addresses = arena_grow(a, addresses, x.count, sizeof(*addresses));
+			addresses[x.count++] = address_in_network(at, i);
+		}
+	}
+	if (!x.count)
+		return;
+	x.addresses = addresses;
+	if (scope == DRAIN_ROUTES) {
+		x.action = CONNECTIONS_REPORT_NODES;
+		x.gateways = data_plane_gateways(drain->plane, a, &x.gateway_count);
+	}
+	effects_add(drain->step->fx, EFFECT_CONNECTIONS)->connections = x;
 }
 
 void drain_run(struct task_drain *drain)
 {
-	uint32_t *addresses = NULL, count = 0;
-
 	if (!drain->is_due)
 		return;
 	drain->is_due = 0;
-	for (struct map_entry *e = map_first(&drain->tasks->all); e; e = map_next(e)) {
-		const struct worker_task *t = e->value;
-		const struct task *at =
-			is_draining(t) ? group_members_addressee(drain->tasks, t->spec) : NULL;
-		uint32_t networks = at ? at->networks_attachments.count : 0;
+	search_for_scope(drain, DRAIN_ALL);
+	search_for_scope(drain, DRAIN_ROUTES);
+}
 
-		for (uint32_t i = 0; i < networks; i++) {
-			addresses = arena_grow(drain->step->arena, addresses, count,
-					       sizeof(*addresses));
-			addresses[count++] = address_in_network(at, i);
-		}
-	}
-	effects_add(drain->step->fx, EFFECT_CONNECTIONS)->connections =
-		(struct effect_connections){ addresses, count, CONNECTIONS_REPORT };
+/* Takes the first answer for one of the task's addresses, which is that of its busiest. */
+static void take_search_answer(struct drain_state *d, enum connection_use use, uint64_t now_ms)
+{
+	const uint64_t pause_ms = PAUSE_MIN_MS + (now_ms - d->began_ms) / PAUSE_PARTS;
+
+	d->stage = DRAIN_PAUSES;
+	if (use == CONNECTION_OPEN)
+		d->search_ms = now_ms + (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
+	else if (use == CONNECTION_CLOSED && d->search_ms < d->spread_ms)
+		d->search_ms = d->spread_ms; /* more of its recent clients may be on their way */
+	else
+		d->stage = DRAIN_OVER;
 }
 
 void drain_connected(struct task_drain *drain, const struct event_connected *ev)
 {
 	for (struct map_entry *e = map_first(&drain->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
-		const struct task *at =
-			is_draining(t) ? group_members_addressee(drain->tasks, t->spec) : NULL;
-		uint32_t networks = at ? at->networks_attachments.count : 0;
 
-		for (uint32_t i = 0; i < networks; i++) {
-			if (address_in_network(at, i) != ev->address)
-				continue;
-			t->may_be_connected = !ev->is_idle;
-			if (!ev->is_idle)
-				t->stop_ms = drain->step->now_ms + DRAIN_MS;
-		}
+		if (t->drain.stage != DRAIN_AWAITS_ANSWER)
+			continue;
+		const struct task *at = group_members_addressee(drain->tasks, t->spec);
+		uint32_t i = 0;
+
+		while (i < at->networks_attachments.count && address_in_network(at, i) != ev->address)
+			i++;
+		if (i == at->networks_attachments.count)
+			continue;
+		take_search_answer(&t->drain, ev->use, drain->step->now_ms);
+		if (t->phase == PHASE_RUNNING)
+			t->retry_ms = 0;
+		task_run(drain->tasks, t);
 	}
 }

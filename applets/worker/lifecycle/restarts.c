@@ -277,6 +277,11 @@ static void note_new_end(struct lifecycle *life, struct worker_task *t, const st
 		k->backoff_ms = 0;
 	k->run.activity = (int)plan_after_end(life, t);
 	assert(restartable_is_waiting(t) || restartable_is_at_rest(t));
+	/* The signal of a user's restart is no crash, and the count of crashes begins again. */
+	if (k->end == END_ORDERED && is_start_desired(t) && restartable_is_waiting(t)) {
+		k->run.exit_code = 0;
+		k->run.restarts = k->forgiven = 0;
+	}
 	/* A task that restarts in place does not fail, so only its status tells of a crash. */
 	if (k->is_in_place && has_crashed && k->run.activity != ACTIVITY_STOPPED)
 		errmsg_set(&t->err, 0, "%s", container_end_describe(life, c));
@@ -306,7 +311,8 @@ int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const str
 	}
 	k->halt = END_NONE;
 	k->run.is_in_hook = 0;
-	t->signalled_ms = t->check_ms = t->stop_ms = t->drain_end_ms = 0;
+	t->signalled_ms = t->check_ms = 0;
+	t->drain = (struct drain_state){};
 	task_observe(life->tasks, t, TASK_STARTING);
 	/* Any other task ends with a container that will not start again. */
 	return k->is_in_place || restartable_is_waiting(t);

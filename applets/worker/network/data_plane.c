@@ -527,18 +527,21 @@ int data_plane_has_ports(const struct data_plane *d, const char *service_id)
 	return r && r->has_ports;
 }
 
-int data_plane_has_open_task(const struct data_plane *d, const char *service_id)
+bool data_plane_has_routes(const struct data_plane *d, const char *service_id)
 {
 	const struct plane_record *r = map_get(&d->records, slice_of(service_id));
 
-	return r && r->has_open_task;
+	return r && r->has_routes;
 }
 
-int data_plane_is_closed(const struct data_plane *d, const char *service_id)
+const uint32_t *data_plane_gateways(const struct data_plane *d, struct arena *a, uint32_t *count)
 {
-	const struct plane_record *r = map_get(&d->records, slice_of(service_id));
+	uint32_t *all = arena_array(a, d->networks.count, sizeof(*all));
 
-	return r && !r->has_open_task;
+	*count = 0;
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e))
+		all[(*count)++] = ((const struct plane_network *)e->value)->gateway;
+	return all;
 }
 
 int data_plane_has_other_open(const struct data_plane *d, const char *service_id,

@@ -107,13 +107,13 @@ void data_plane_record(struct data_plane *d, struct slice text);
 void data_plane_records(const struct data_plane *d, struct buf *out);
 /* Returns 1 if the service has published ports. */
 int data_plane_has_ports(const struct data_plane *d, const char *service_id);
-/* Returns 1 if a task of the service accepts new connections. */
-int data_plane_has_open_task(const struct data_plane *d, const char *service_id);
-/* The same apart from one task, whose order to stop may have come before its netmap. */
+/* Returns true if the service has routes. */
+bool data_plane_has_routes(const struct data_plane *d, const char *service_id);
+/* Returns the networks' gateways, from which the lb of every node connects; in the arena. */
+const uint32_t *data_plane_gateways(const struct data_plane *d, struct arena *a, uint32_t *count);
+/* Returns 1 if another task of the service than this one accepts new connections. */
 int data_plane_has_other_open(const struct data_plane *d, const char *service_id,
 			      const char *task_id);
-/* Returns 1 if the netmap has the service, and none of its tasks accepts new connections. */
-int data_plane_is_closed(const struct data_plane *d, const char *service_id);
 /* Returns an address in the subnet that an interface other than our bridges has, or NULL. */
 const struct link_address *data_plane_address_in(const struct data_plane *d,
 						 const struct ip_subnet *subnet);

@@ -75,6 +75,27 @@ struct task_writes {
 	enum stop_pace awaited_pace;
 };
 
+/* Which connections postpone a task's stop: none, those of lb, or all. */
+enum drain_scope { DRAIN_NOTHING, DRAIN_ROUTES, DRAIN_ALL };
+
+enum drain_stage {
+	DRAIN_NOT_BEGUN,
+	DRAIN_PAUSES, /* until search_ms */
+	DRAIN_ASKS, /* the step's search will include the task */
+	DRAIN_AWAITS_ANSWER,
+	DRAIN_OVER,
+};
+
+/* lifecycle/drain.c changes this, and the container's end zeroes it. */
+struct drain_state {
+	enum drain_stage stage;
+	enum drain_scope scope;
+	uint64_t began_ms;
+	uint64_t spread_ms; /* by then, all nodes know that the task will stop */
+	uint64_t search_ms; /* of the next search for its connections, or of the one in progress */
+	uint64_t end_ms; /* open connections postpone the stop no longer */
+};
+
 /* As struct task_refusal. */
 struct seen_refusal {
 	int stage;
@@ -122,10 +143,7 @@ struct worker_task {
 	/* The engine or a user has told it to end; if it still runs at this time, it has ignored
 	 * that. 0: no signal. */
 	uint64_t signalled_ms;
-	/* When to stop it: set once all nodes know that it will stop; 0: not yet. */
-	uint64_t stop_ms;
-	int may_be_connected; /* the kernel has not reported it idle since we asked */
-	uint64_t drain_end_ms; /* open connections postpone stop_ms until then */
+	struct drain_state drain;
 	uint64_t check_ms; /* when a health check is due, on Podman; 0: never */
 	char checked[64]; /* start of the last check, in the engine's format */
 	/* It may have files of secrets and configs, also from an earlier daemon. */

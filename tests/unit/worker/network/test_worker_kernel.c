@@ -170,31 +170,51 @@ TEST(only_a_refused_setting_that_stays_wanted_is_logged)
 	close_bare_worker(w);
 }
 
-TEST(a_stopping_task_waits_for_a_slow_search_of_its_connections)
+/* Lets the drain search now, and gives it this answer. Returns 1 if the task still waits. */
+static int answer_drain(struct worker *w, struct worker_task *t, enum connection_use use)
+{
+	(void)drain_must_wait(&w->drain, t);
+	drain_run(&w->drain);
+	drain_connected(&w->drain, &(struct event_connected){ 0x0a000103, use });
+	return drain_must_wait(&w->drain, t);
+}
+
+TEST(a_stopping_task_waits_for_a_slow_search_and_for_its_connections)
 {
 	const char *address = "10.0.1.3/24";
 	struct network_attachment network = { .addresses = { &address, 1 } };
-	struct task spec = { .networks_attachments = { &network, 1 } };
+	struct task spec = { .service_id = "web",
+			     .desired_state = TASK_SHUTDOWN,
+			     .networks_attachments = { &network, 1 } };
 	struct worker *w = open_refused_worker();
-	struct worker_task t = { .spec = &spec,
-				 .phase = PHASE_RUNNING,
-				 .stop_ms = w->step.now_ms + 500,
-				 .drain_end_ms = w->step.now_ms + 5000 };
+	struct worker_task t = { .spec = &spec, .phase = PHASE_RUNNING, .queued = 1 };
 
 	map_init(&w->tasks.all);
 	map_set(&w->tasks.all, SLICE("t"), &t);
+	CHECK(!drain_must_wait(&w->drain, &t));	/* the last task, without routes */
+	data_plane_record(&w->plane, SLICE("{\"id\":\"web\",\"routes\":[\"name=web\"]}"));
 	CHECK(drain_must_wait(&w->drain, &t));
+	drain_run(&w->drain);
+	w->step.now_ms += 1000;	/* the search is late */
+	CHECK(drain_must_wait(&w->drain, &t));
+	CHECK(answer_drain(w, &t, CONNECTION_OPEN));
 	w->step.now_ms += 1000;
-	CHECK(drain_must_wait(&w->drain, &t));
-	drain_connected(&w->drain, &(struct event_connected){ .address = 0x0a000103 });
-	w->step.now_ms += 1000;	/* the daemon itself is late */
-	CHECK(drain_must_wait(&w->drain, &t));
-	w->step.now_ms = t.drain_end_ms;
+	CHECK(!answer_drain(w, &t, CONNECTION_CLOSED));
+
+	t.drain = (struct drain_state){};	/* a connection that never ends */
+	CHECK(answer_drain(w, &t, CONNECTION_OPEN));
+	w->step.now_ms += 4999;
+	CHECK(answer_drain(w, &t, CONNECTION_OPEN));
+	w->step.now_ms += 1;
 	CHECK(!drain_must_wait(&w->drain, &t));
-	w->step.now_ms -= 1000;
-	drain_connected(&w->drain,
-			&(struct event_connected){ .address = 0x0a000103, .is_idle = 1 });
-	CHECK(!drain_must_wait(&w->drain, &t));
+
+	t.drain = (struct drain_state){};	/* recent clients, whose node may be late */
+	CHECK(answer_drain(w, &t, CONNECTION_CLOSED));
+	w->step.now_ms += 100;
+	CHECK(!answer_drain(w, &t, CONNECTION_CLOSED));
+
+	t.drain = (struct drain_state){};	/* no clients, and so no delay */
+	CHECK(!answer_drain(w, &t, CONNECTION_NONE));
 	map_done(&w->tasks.all);
 	close_bare_worker(w);
 }
