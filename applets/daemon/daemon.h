@@ -7,8 +7,8 @@
  *   request. engine_proxy.c carries one to another node's engine, and authors.c finds who has sent
  * it.
  * - managing/: all calls of the manager: its log on the disk, other managers, backups, the page's
- *   port. releases.c carries out a deploy token's request, and compose_runs.c the page's commands
- *   for a project.
+ *   port. releases.c carries out a deploy token's request, and command_runs.c the page's commands
+ *   for a project or a node.
  * - working/: carries out the worker's effects: tasks' files, transfers, DNS settings.
  * - cluster/, ports/: joining, sessions and renewal of certificates; TLS at the cluster port.
  * - network/: netlink, the host's firewall, probes between nodes, the netmap's file.

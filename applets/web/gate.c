@@ -34,6 +34,7 @@ static const struct gate_route {
 	{ "/swarm/offsite/run", CHANGES_ALL, OPERATOR },
 	{ "/swarm/audit", READS, PEOPLE },
 	{ "/swarm/projects/{}/compose", CHANGES_STACK, OPERATOR },
+	{ "/swarm/nodes/{}/availability", CHANGES_ALL, OPERATOR },
 	{ "/swarm/usage/{}", READS, PEOPLE },
 	{ "/swarm/changes", READS, PEOPLE },
 	{ "/services/{}/logs", READS, PEOPLE },

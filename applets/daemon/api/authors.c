@@ -117,7 +117,7 @@ static int find_author(struct authors *all, struct arena *a, int fd, struct auth
 
 	(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) });
 	(void)uname(&host); /* it cannot fail */
-	const struct author *of_run = compose_runs_author(all->runs, peer.pid);
+	const struct author *of_run = command_runs_author(all->runs, peer.pid);
 
 	if (of_run) {
 		*author = *of_run;

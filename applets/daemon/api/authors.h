@@ -2,7 +2,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_API_AUTHORS_H
 #define SB_APPLETS_DAEMON_API_AUTHORS_H
-#include "applets/daemon/managing/compose_runs.h"
+#include "applets/daemon/managing/command_runs.h"
 #include "applets/daemon/ports/tls_port.h"
 
 /* The caller zeroes the struct, and sets the first four fields. */
@@ -10,7 +10,7 @@ struct authors {
 	struct api_server *server;
 	struct event_queue *queue;
 	const struct tls_port *port; /* of the API */
-	const struct compose_runs *runs;
+	const struct command_runs *runs;
 	uid_t known_user; /* private, as all below: the last name that was looked up, and when */
 	char known_name[AUTHOR_NAME_MAX + 1];
 	uint64_t known_ms;

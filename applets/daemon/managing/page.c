@@ -92,8 +92,8 @@ static void pass_page_request(struct page *p, struct arena *a, struct event *ev,
 		ev->request.target = author_mark(a, &v->author, v->target);
 	if (slice_is(v->target, "/metrics"))
 		p->metrics(p->context, &p->server, ev->request.id);
-	else if (compose_runs_wants(&ev->request))
-		compose_runs_take(&p->runs, &ev->request, &v->author);
+	else if (command_runs_wants(&ev->request))
+		command_runs_take(&p->runs, &ev->request, &v->author);
 	else if (v->is_change && slice_has_prefix(v->target, "/swarm/stacks/"))
 		releases_take(&p->releases, &p->server, &ev->request);
 	else
@@ -278,7 +278,7 @@ void page_follow(struct page *p, int is_due)
 void page_done(struct page *p)
 {
 	releases_done(&p->releases);
-	compose_runs_done(&p->runs);
+	command_runs_done(&p->runs);
 	close_page_port(p);
 	if (p->server.loop)
 		api_server_done(&p->server);

@@ -3,7 +3,7 @@
 #ifndef SB_APPLETS_DAEMON_MANAGING_PAGE_H
 #define SB_APPLETS_DAEMON_MANAGING_PAGE_H
 #include "applets/daemon/managing/alerter.h"
-#include "applets/daemon/managing/compose_runs.h"
+#include "applets/daemon/managing/command_runs.h"
 #include "applets/daemon/managing/releases.h"
 
 struct page {
@@ -19,7 +19,7 @@ struct page {
 	struct alerter alerter;
 	struct api_server server;	/* read: answers the ids from SERVER_PUBLIC_IDS on */
 	struct releases releases;	/* also for the clients of the API's socket */
-	struct compose_runs runs;	/* read */
+	struct command_runs runs;	/* read */
 	struct errmsg why;		/* read: why the port or a new certificate fails, or "" */
 	struct api_server_handler handler;	/* private, as all below */
 	uint64_t version;		/* of the cluster when the settings were last applied */

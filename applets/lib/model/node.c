@@ -185,6 +185,7 @@ static const struct field node_fields[] = {
 		  &manager_status_table),
 	ROW(node, join_key, "JoinKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(node, lifts_needs, "LiftsNeeds", FIELD_BOOL, OMIT | FIELD_INTERNAL),
+	ROW(node, down_at, "DownAt", FIELD_TIME, SINCE(8) | FIELD_INTERNAL),
 	ROW(node, counted_era, "CountedEra", FIELD_U64, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

@@ -111,6 +111,7 @@ struct node {
 	/* Internal: during this drain, services that need the host may leave
 	 * (model/affinity_label.h). */
 	int lifts_needs;
+	int64_t down_at;	/* internal: Unix ns when it was declared down; else 0 */
 };
 
 struct orchestration_config {

@@ -523,6 +523,7 @@ static const struct field update_status_fields[] = {
 	ROW(update_status, started_at, "StartedAt", FIELD_TIME, OMIT),
 	ROW(update_status, completed_at, "CompletedAt", FIELD_TIME, OMIT),
 	ROW(update_status, message, "Message", FIELD_STRING, OMIT),
+	ROW(update_status, paused_at, "PausedAt", FIELD_TIME, SINCE(8) | FIELD_INTERNAL),
 	ROW(update_status, unprepared, "Unprepared", FIELD_STRING, OMIT),
 	{ 0 },
 };
@@ -564,6 +565,7 @@ static const struct field service_fields[] = {
 	ROW_TABLE(service, update_status, "UpdateStatus", FIELD_POINTER, OMIT,
 		  &update_status_table),
 	ROW(service, spec_version, "SpecVersion", FIELD_U64, OMIT | FIELD_INTERNAL),
+	ROW(service, changed_at, "ChangedAt", FIELD_TIME, SINCE(8) | FIELD_INTERNAL),
 	ROW(service, is_good, "Good", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(service, good_version, "GoodVersion", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(service, good_spec, "GoodSpec", FIELD_POINTER, OMIT | FIELD_INTERNAL,
@@ -606,3 +608,10 @@ static const struct field service_fields[] = {
 const struct table service_table = {
 	"Service", sizeof(struct service), TABLE_NO_EXTRA, service_fields,
 };
+
+int64_t service_changed_at(const struct service *s)
+{
+	if (s->changed_at)
+		return s->changed_at;
+	return s->previous_spec ? s->meta.updated_at : s->meta.created_at;
+}

@@ -328,6 +328,8 @@ extern const char *const update_state_names[];
 /* Docker's message for UPDATE_UPDATING. Any other message of that state says what it waits for. */
 #define UPDATE_USUAL_MESSAGE "update in progress"
 
+enum { EVENT_TIMES_LEVEL = 8 };	/* has paused_at, changed_at and a node's down_at */
+
 struct update_status {
 	int state;		/* enum update_state */
 	int64_t started_at, completed_at;
@@ -335,6 +337,7 @@ struct update_status {
 	/* Of an update that has paused or was rolled back before any failed task had taken the
 	 * place of an old one: why the new task could not be prepared. Else NULL. */
 	const char *unprepared;
+	int64_t paused_at;	/* internal: Unix ns; 0 unless it is paused */
 };
 
 /* A volume with this template in its name belongs to one slot. */
@@ -353,6 +356,7 @@ struct service {
 	struct update_status *update_status;
 	uint64_t spec_version;	/* internal: log index of the last change of spec; 0 in a proposal
 				 * stands for that proposal's own index */
+	int64_t changed_at;	/* internal: see service_changed_at */
 	/* internal: the last version that has run (applets/manager/state/retained_specs.h) */
 	int is_good;		/* it is the spec */
 	uint64_t good_version;	/* or else its spec_version; 0: none is known */
@@ -417,6 +421,10 @@ struct service {
 	 * entry does not contain it again */
 	int replaces_spec;
 };
+
+/* Returns when the service's settings last changed, in Unix ns. A restart, a job's run and the
+ * progress of an update change only meta.updated_at. */
+int64_t service_changed_at(const struct service *s);
 
 extern const struct table service_table, service_spec_table, task_spec_table,
 	container_spec_table, endpoint_spec_table, port_config_table, update_config_table,

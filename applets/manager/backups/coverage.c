@@ -846,6 +846,19 @@ const char *coverage_title(struct arena *a, const struct restic_part *part, cons
 			    part->name);
 }
 
+/* A pushed image never changes, so later runs reuse its snapshot. Such a run counts only if it has
+ * reached the destination, which its snapshot of the state proves. p may be NULL. */
+static int64_t find_saved_time(const struct state *s, const struct offsite_part *p,
+			       const struct offsite_snapshot *last)
+{
+	if (!p || p->kind != RESTIC_OWN_IMAGE || p->err)
+		return last->run_at;
+	const struct offsite_snapshot *run = repository_newest(
+		repository_find(s, OFFSITE_STATE), RESTIC_STATE, OFFSITE_SWARM, p->run_at);
+
+	return run && run->run_at > last->run_at ? run->run_at : last->run_at;
+}
+
 struct backup_standing coverage_standing(const struct state *s, const struct covered *c)
 {
 	const struct repository *r = c->omission ? NULL : repository_find(s, c->repository);
@@ -867,8 +880,7 @@ struct backup_standing coverage_standing(const struct state *s, const struct cov
 	if (is.err && repository_plan(s)->outage)
 		is.err = repository_plan(s)->outage;
 	if (last) {
-		is.saved_at =
-			c->part.kind == RESTIC_OWN_IMAGE && p && !p->err ? p->run_at : last->run_at;
+		is.saved_at = find_saved_time(s, p, last);
 		is.bytes = last->bytes;
 	}
 	return is;

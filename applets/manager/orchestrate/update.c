@@ -430,6 +430,9 @@ static void put_status(struct update *u, struct service *changed, int state, con
 		status.unprepared = arena_printf(u->scene->turn->arena, "%.300s", u->obstacle);
 	if (state == UPDATE_COMPLETED || state == UPDATE_ROLLBACK_COMPLETED)
 		status.completed_at = u->scene->turn->wall_ns;
+	if ((state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED) &&
+	    state_level(u->scene->turn->state) >= EVENT_TIMES_LEVEL)
+		status.paused_at = u->scene->turn->wall_ns;
 	changed->update_status = &status;
 	txn_put(txn, OBJECT_SERVICE, changed);
 }
@@ -475,6 +478,8 @@ static void put_rollback(struct update *u)
 		changed.wish = NULL;
 	changed.previous_spec = NULL;
 	changed.spec_version = 0;
+	if (state_level(turn->state) >= EVENT_TIMES_LEVEL)
+		changed.changed_at = turn->wall_ns;
 	u->started_at = turn->wall_ns;
 	put_status(u, &changed, UPDATE_ROLLBACK_STARTED, text);
 }

@@ -332,6 +332,11 @@ static int node_wanted(const struct reports *t, const struct api_context *view,
 		netmap_set_address(view->arena, node, slice_of(config->data_path_addr));
 	}
 	merge_news(view->state, news, node);
+	if (node->status.state != NODE_DOWN)
+		node->down_at = 0;
+	else if (stored && stored->status.state != NODE_DOWN &&
+		 state_level(view->state) >= EVENT_TIMES_LEVEL)
+		node->down_at = view->wall_ns;
 	addr = address_news(view->arena, manager, news);
 	if (addr)
 		node->status.addr = addr;

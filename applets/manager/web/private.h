@@ -26,8 +26,11 @@ void view_note(struct monitor *m, enum object_kind kind, const char *id);
 void view_lose_all(struct monitor *m);
 void view_free_all(struct monitor *m);
 
-/* POST /swarm/act/SERVICE?do=restart, rollback, or scale&replicas=N; POST /swarm/act/NODE?do=drain,
- * pause, or active. A restart runs a job. */
+/* POST /swarm/act/SERVICE?do=restart, start, rollback, or scale&replicas=N; POST
+ * /swarm/act/NODE?do=drain, pause, or active. A restart runs a job.
+ *
+ * With ?check= in the place of ?do=, a service's act changes nothing. The answer is its refusal, or
+ * a change as in history/rollback_plan.h, with "ReplacesTasks" and "Warnings". */
 enum api_outcome acts_run(struct call *c);
 
 /* GET /swarm/usage/SERVICE,...: {TASK-ID: {"memory": bytes, "cpu": thousandths of a CPU}} of the

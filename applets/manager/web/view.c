@@ -67,6 +67,8 @@ static void put_node_row(struct call *c, struct json_writer *w, const struct nod
 		    n->status.message, n->status.addr, n->description.engine.engine_version,
 		    n->description.resources.nano_cpus / SECOND_NS);
 	model_write_labels(w, "labels", &n->spec.labels);
+	if (n->down_at)
+		json_put_i64(w, "down", n->down_at / MS_NS);
 	if (!l)
 		return;
 	json_printf(w, "'memory':%ju,'disk':%ju,'reports':%ju", l->last.memory_bytes,
@@ -170,6 +172,7 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 		    s->job_status ? n.active : n.desired, n.completed + n.succeeded,
 		    s->previous_spec != NULL);
 	json_put_u64(w, "ready", n.well);
+	json_put_i64(w, "edited", service_changed_at(s) / MS_NS);
 	if (n.stopped)
 		json_put_u64(w, "stopped", n.stopped);
 	if (s->wish && in_place_is_set(t))	/* a new replica inherits it */
@@ -185,6 +188,8 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 		json_printf(w, "'update':%s,'message':%s,'started':%jd,'ended':%jd",
 			    update_state_names[u->state], u->message, u->started_at / MS_NS,
 			    u->completed_at / MS_NS);
+	if (u && u->paused_at)
+		json_put_i64(w, "paused", u->paused_at / MS_NS);
 	json_put_array(w, "ports");
 	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 		model_encode(w, &port_config_table, MODEL_API,

@@ -64,6 +64,7 @@ TEST(each_role_may_send_only_its_own_requests)
 		{ "GET /swarm/usage/web", 1, 1, 0 }, { "GET /swarm/changes", 1, 1, 0 },
 		{ "GET /swarm/stacks/shop/history", 1, 1, 0 },
 		{ "POST /swarm/stacks/shop/rollback", 0, 1, 0 },
+		{ "POST /swarm/nodes/h2/availability?do=drain", 0, 1, 0 },
 		{ "POST /swarm/stacks/shop/images", 0, 0, 0 },
 	};
 

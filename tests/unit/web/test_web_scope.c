@@ -106,6 +106,7 @@ TEST(a_login_for_one_stack_gets_no_action_shell_log_or_config_of_another)
 		{ "GET", "/swarm/view?placement=%s_web" },
 		{ "GET", "/swarm/stacks/%s/history" },
 		{ "GET", "/swarm/stacks/%s/history?only-stacks=other" },
+		{ "POST", "/swarm/act/%s_web?check=restart" },
 		{ "POST", "/swarm/act/%s_web?do=restart" },
 		{ "POST", "/swarm/act/%s_ill?do=scale&replicas=0" },
 		{ "POST", "/swarm/stacks/%s/rollback?to=1" },
@@ -138,6 +139,7 @@ TEST(a_login_for_one_stack_gets_no_action_shell_log_or_config_of_another)
 TEST(a_login_for_one_stack_cannot_act_on_nodes_or_on_the_whole_swarm)
 {
 	static const char *const paths[] = { "/swarm/act/host3?do=drain", "/swarm/offsite/run",
+					     "/swarm/nodes/host3/availability?do=drain",
 					     "/swarm/act/other_alone?do=restart" };
 
 	begin_two_stacks();

@@ -102,6 +102,67 @@ TEST(a_view_and_the_api_have_the_last_and_next_run_of_a_job)
 	scenario_free(s);
 }
 
+/* Returns a member of the object with that name in a new view; 0 if it is absent. */
+static int64_t number_in_view(const char *name, const char *member)
+{
+	struct slice rest = slice_of(ask_host("host1", "GET", "/swarm/view", ""));
+	int64_t number = 0;
+
+	while (rest.len) {
+		const struct json *o;
+
+		if (json_parse(&s->arena, slice_cut(&rest, '\n'), &o, NULL) == 0 &&
+		    slice_is(json_string(json_get(o, "name")), name))
+			(void)json_to_i64(json_get(o, member), &number);	/* else 0 */
+	}
+	return number;
+}
+
+TEST(a_view_keeps_the_time_at_which_a_node_was_lost)
+{
+	begin_watched_swarm();
+	scenario_do(s, "host3 loses power");
+	scenario_do(s, "after 120 s");
+	const int64_t down_ms = number_in_view("host3", "down");
+
+	CHECK(down_ms > number_in_view("host3", "created"));
+	scenario_do(s, "host1$ swarmbox node update --availability drain host3");
+	CHECK_INT(number_in_view("host3", "down"), down_ms);
+	CHECK(number_in_view("host3", "changed") > down_ms);
+	scenario_do(s, "host3 starts");
+	scenario_do(s, "after 60 s");
+	CHECK_INT(number_in_view("host3", "down"), 0);
+	scenario_free(s);
+}
+
+TEST(only_new_settings_change_the_time_of_a_service_in_a_view)
+{
+	begin_watched_swarm();
+	scenario_do(s, "host1$ swarmbox service create -d --name tick --schedule @hourly app1");
+	const int64_t created_ms = number_in_view("tick", "created");
+
+	scenario_do(s, "after 3700 s");
+	CHECK(number_in_view("tick", "changed") > created_ms);
+	CHECK_INT(number_in_view("tick", "edited"), created_ms);
+	scenario_do(s, "host1$ POST /swarm/act/tick?do=restart");
+	CHECK_INT(number_in_view("tick", "edited"), created_ms);
+	scenario_do(s, "host1$ swarmbox service update -d --env-add A=1 tick");
+	CHECK(number_in_view("tick", "edited") > created_ms + 3700000);
+	scenario_free(s);
+}
+
+TEST(a_view_has_the_time_at_which_an_update_has_paused)
+{
+	begin_watched_swarm();
+	scenario_do(s, "host1$ swarmbox service update -d --image app6 web");	/* it does not exist */
+	scenario_do(s, "after 60 s");
+	CHECK(number_in_view("web", "paused") > number_in_view("web", "started"));
+	scenario_do(s, "host1$ POST /swarm/act/web?do=rollback");
+	scenario_do(s, "after 60 s");
+	CHECK_INT(number_in_view("web", "paused"), 0);
+	scenario_free(s);
+}
+
 TEST(a_view_hides_the_credentials_of_routes)
 {
 	const char *view;

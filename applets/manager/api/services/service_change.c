@@ -88,6 +88,7 @@ static void put_unchanged(struct call *c, const struct service *before, struct s
 	const enum update_state state = update_state_of(before);
 
 	service->spec_version = before->spec_version;
+	service->changed_at = before->changed_at;
 	service->previous_spec = before->previous_spec;
 	last_good_keep(before, service);
 	service->replaces_spec = 0;
@@ -104,6 +105,17 @@ static void put_unchanged(struct call *c, const struct service *before, struct s
 	/* A batch leaves out what is equal after its last part (draft_write). */
 	if (c->before || !model_equal(&service_table, before, service))
 		txn_put(c->turn->txn, OBJECT_SERVICE, service);
+}
+
+/* A forced update changes no setting. before may be NULL. */
+static int64_t find_change_time(const struct call *c, const struct service *before,
+				struct service_spec spec)
+{
+	if (!before)
+		return c->turn->wall_ns;
+	spec.task_template.force_update = before->spec.task_template.force_update;
+	return model_equal(&service_spec_table, &spec, &before->spec) ? service_changed_at(before) :
+									c->turn->wall_ns;
 }
 
 /* An earlier request of the same batch may have changed the service, too: then the spec before the
@@ -131,6 +143,8 @@ void service_change(struct call *c, const struct service *stored, const struct s
 	} else if (before) {
 		service.spec_version = before->spec_version;
 	}
+	if (state_level(c->turn->state) >= EVENT_TIMES_LEVEL)
+		service.changed_at = find_change_time(c, before, *spec);
 	service.previous_spec = &previous;
 	service.replaces_spec = 1;
 	service.rebalancing_since = 0;
