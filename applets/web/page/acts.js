@@ -1,7 +1,9 @@
-// What operators can do to nodes, services and stacks. A project's buttons run `swarmbox compose`.
+// What operators can do to services and stacks. A project's buttons run `swarmbox compose`.
 
-/* global h, confirmed, count, dated, isJob, login, post, shortImage, stackOf, tasksOf */
-/* global authorOfRevision, request, sleep */
+/* global h, confirmed, count, dated, isJob, nameOf, nodeOf, post, shortImage, stackOf, swarm, tasksOf */
+/* global authorOfRevision, awaitAudited, awaitReplicas, awaitRun, withCommands */
+
+const TASKS_LISTED = 10;
 
 function isOneOff(service) {
 	return service.labels["com.docker.compose.oneoff"] === "True";
@@ -11,15 +13,8 @@ function projectOf(service) {
 	return !isOneOff(service) && service.labels["com.docker.compose.project"];
 }
 
-function actButton(object, label, what, ...explanation) {
-	return confirmed(label, object.name, () => ({
-		path: `swarm/act/${object.id}?do=${what}`,
-		explanation: explanation.map(part => (part.tag ? part : h("p", part)))
-	}));
-}
-
 function warningList(texts) {
-	return texts.map(text => h("p.card.banner.busy", text));
+	return texts.map(text => h("p.card.banner.busy", withCommands(text)));
 }
 
 const COMPOSE_VERBS = {
@@ -28,9 +23,25 @@ const COMPOSE_VERBS = {
 	start: "These containers start in this order, with their files."
 };
 
+function isSuspended(service) {
+	return service.job?.state === "suspended";
+}
+
+function hasSchedule(service) {
+	return service.job?.next > 0;
+}
+
+// Between its runs a job has no container, so the dry run does not mention it.
+function scheduleLines(verb, members) {
+	if (verb === "stop")
+		return members.filter(hasSchedule).map(s => h("p", "The schedule of ", h("b", s.name), " is suspended until a start."));
+	return members.filter(isSuspended).map(s => h("p", "The suspended job ", h("b", s.name), " is resumed."));
+}
+
 // A dry run prints "DRY-RUN MODE - Container NAME Stopping" as each container's turn comes.
-function composeButton(label, project, service) {
+function composeButton(label, members, service) {
 	const verb = label.toLowerCase(),
+		project = projectOf(members[0]),
 		key = service?.labels["com.docker.compose.service"];
 	const path =
 		`swarm/projects/${encodeURIComponent(project)}/compose?do=${verb}` +
@@ -38,12 +49,14 @@ function composeButton(label, project, service) {
 	return confirmed(label, service?.name ?? project, async () => {
 		const {Output} = await (await post(`${path}&dry-run=1`)).json();
 		const names = [...Output.matchAll(/Container (\S+) \w+ing$/gm)].map(found => found[1]);
+		const schedules = scheduleLines(verb, members),
+			hasEffect = names.length + schedules.length > 0;
 		return {
-			path: names.length > 0 && path,
-			isAwaited: true,
+			path: hasEffect && path,
 			explanation: [
-				h("p", names.length ? COMPOSE_VERBS[verb] : `There is no container to ${verb}.`),
-				names.length > 0 && h("ol", names.map(name => h("li", name))),
+				names.length > 0 && [h("p", COMPOSE_VERBS[verb]), h("ol", names.map(name => h("li", name)))],
+				schedules,
+				!hasEffect && h("p", `There is no container to ${verb}.`),
 				warningList(Output.match(/^warning: .*/gm) ?? []),
 				h("code", `swarmbox compose -p ${project} ${verb} ${key ?? ""}`)
 			]
@@ -51,16 +64,21 @@ function composeButton(label, project, service) {
 	});
 }
 
+function canStart(s) {
+	if (isJob(s)) return isSuspended(s);
+	return s.stopped > 0 || s.completed > 0 || tasksOf(s).some(t => /^(exited|created)$/.test(t.state));
+}
+
+function canStop(s) {
+	return isJob(s) ? hasSchedule(s) || s.running > 0 : s.desired > (s.stopped ?? 0);
+}
+
 // members: the services that the buttons are about. only: the service, if not the whole project.
 function projectButtons(members, only) {
-	const project = projectOf(members[0]);
-	const rests = s =>
-		s.stopped > 0 || s.completed > 0 || tasksOf(s).some(t => /^(exited|created)$/.test(t.state));
-	const kept = members.filter(s => !isJob(s));
 	return [
-		composeButton("Restart", project, only),
-		kept.some(s => s.desired > (s.stopped ?? 0)) && composeButton("Stop", project, only),
-		kept.some(rests) && composeButton("Start", project, only)
+		!(only && isJob(only)) && composeButton("Restart", members, only),
+		members.some(canStop) && composeButton("Stop", members, only),
+		members.some(canStart) && composeButton("Start", members, only)
 	];
 }
 
@@ -81,7 +99,7 @@ async function planRollback(revisions, to) {
 	const {From, To, Changes, Warnings} = await (await post(`${path}check=1`)).json();
 	const target = revisions.find(r => r.Revision === To);
 	return {
-		path: `${path}from=${From}&detach=1`,
+		path: `${path}from=${From}`,
 		explanation: [
 			h(
 				"p",
@@ -112,50 +130,87 @@ function rollbackButton(revisions, to) {
 	);
 }
 
-function scaleButton(s) {
-	const field = {name: "replicas", type: "number", min: 0, max: 10000, required: true};
-	const effect =
-		s.wish === "stop"
-			? "It is stopped, and stays so: new replicas run only after its next start."
-			: "Tasks start or are removed to reach the new number.";
-	return actButton(
-		s,
-		"Scale",
-		"scale",
-		`The service has ${count(s.desired, "replica")}. ${effect}`,
-		h("label", "Replicas", h("input", {...field, value: s.desired}))
+// Promises the managers' dry run of an act on a service, with the `path` that carries it out.
+async function checkAct(service, act) {
+	const path = `swarm/act/${service.id}`;
+	return {...(await (await post(`${path}?check=${act}`)).json()), path: `${path}?do=${act}`};
+}
+
+// heading: what becomes of the service's tasks, if it has any.
+function taskList(service, heading) {
+	const tasks = tasksOf(service).filter(t => t.active && nodeOf(t)).sort((a, b) => a.slot - b.slot);
+	return (
+		tasks.length > 0 && [
+			h("p", heading),
+			h(
+				"ul",
+				tasks.slice(0, TASKS_LISTED).map(t => h("li", `${nameOf(t)} on ${nodeOf(t).name}`)),
+				tasks.length > TASKS_LISTED && h("li", `and ${tasks.length - TASKS_LISTED} more`)
+			)
+		]
 	);
 }
 
-const OUTCOME_POLL_MS = 1000,
-	OUTCOME_WAIT_MS = 3600000; // then the leader adds no outcome either
+const REPLACED_WORDS = "A rolling update replaces these tasks. Their files outside volumes are lost.";
 
-// Returns the word for the restart's end once the audit log has it, or throws its failure.
-async function awaitRestart(s) {
-	const filters = encodeURIComponent(JSON.stringify({object: [s.name], action: ["service "]}));
-	for (const end = Date.now() + OUTCOME_WAIT_MS; Date.now() < end; await sleep(OUTCOME_POLL_MS)) {
-		const entries = await request(`swarm/audit?tail=50&filters=${filters}`)
-			.then(answer => answer.json())
-			.catch(() => undefined); // as during an election
-		if (!entries) continue;
-		const last = entries.findLast(e => e.Object === s.name && /^service (restart|rm)$/.test(e.Action));
-		if (last?.Action !== "service restart") break;
-		if (last.Result.startsWith("done")) return "done";
-		if (last.Result.startsWith("failed"))
-			throw Object.assign(Error(last.Result.replace(/^failed: /, "")), {status: 409});
-	}
-	return "accepted";
+function replicasPlan(service, {path, Warnings}, ...explanation) {
+	const before = swarm.service.get(service.id),
+		tasks = tasksOf(service);
+	return {path, awaitOutcome: () => awaitReplicas(before, tasks), explanation: [explanation, warningList(Warnings)]};
 }
 
+function scaleEffect(s, from, to) {
+	if (to === from) return "Enter the new number.";
+	if (to > from) return s.wish === "stop" ? "" : `This starts ${count(to - from, "task")}.`;
+	return `This stops and removes ${to ? count(from - to, "task") : "all of them"}. Their files outside volumes are lost.`;
+}
+
+function scaleButton(s) {
+	const field = {label: "Replicas", type: "number", min: 0, max: 10000, required: true, value: s.desired};
+	async function plan(replicas) {
+		const check = await checkAct(s, `scale&replicas=${replicas}`);
+		return replicasPlan(
+			s,
+			{...check, path: check.Replicas !== replicas && check.path},
+			h("p", `The service has ${count(check.Replicas, "replica")}. ${scaleEffect(s, check.Replicas, replicas)}`),
+			s.wish === "stop" && h("p", "It is stopped, and stays so: new replicas run only after its next start.")
+		);
+	}
+	return confirmed("Scale", s.name, plan, field);
+}
+
+async function planServiceRollback(s) {
+	const check = await checkAct(s, "rollback");
+	return replicasPlan(
+		s,
+		check,
+		h("p", "The service returns to the version before its last change. ", check.What ? "This changes:" : "That was a restart, so no setting changes."),
+		check.What && h("ul", changeLine(check)),
+		check.ReplacesTasks && taskList(s, REPLACED_WORDS)
+	);
+}
+
+function actButton(s, label, act, explain, awaitOutcome) {
+	return confirmed(label, s.name, async () => {
+		const {path, Warnings} = await checkAct(s, act);
+		const before = swarm.service.get(s.id);
+		return {path, awaitOutcome: () => awaitOutcome(before), explanation: [explain(), warningList(Warnings)]};
+	});
+}
+
+function runButton(job) {
+	const explain = () => [h("p", "The job runs now."), job.job.state !== "idle" && taskList(job, "The new run replaces these tasks:")];
+	return !isSuspended(job) && actButton(job, "Run", "restart", explain, awaitRun);
+}
+
+// For a service that is not of a project.
 function restartButtons(s) {
-	if (isJob(s))
-		return actButton(s, "Run", "restart", "The job runs now, and replaces a run that has not ended.");
-	if (projectOf(s)) return projectButtons([s], s);
-	return confirmed("Restart", s.name, () => ({
-		path: `swarm/act/${s.id}?do=restart`,
-		awaitOutcome: () => awaitRestart(s),
-		explanation: h("p", "A rolling update replaces all tasks. Their files outside volumes are lost.")
-	}));
+	const start = () => h("p", isJob(s) ? "The suspended job is resumed." : "The stopped containers start, with their files.");
+	const restart = () => taskList(s, REPLACED_WORDS) || h("p", "The service has no task to replace.");
+	return [
+		!isJob(s) && actButton(s, "Restart", "restart", restart, () => awaitAudited(s, "restart")),
+		(isSuspended(s) || s.stopped > 0) && actButton(s, "Start", "start", start, () => awaitAudited(s, "start"))
+	];
 }
 
 // The service of a `compose run` belongs to the command that waits for it.
@@ -164,34 +219,9 @@ function serviceButtons(s, revisions) {
 	return (
 		!isOneOff(s) && [
 			s.mode === "replicated" && !s.labels["swarmbox.autoscale"] && scaleButton(s),
-			restartButtons(s),
-			stackOf(s)
-				? rollbackButton(revisions)
-				: s.previous > 0 &&
-					actButton(
-						s,
-						"Roll back",
-						"rollback",
-						"The service returns to its settings before the last change.",
-						"Scaling and restarts count as changes: after them, this undoes no release."
-					)
-		]
-	);
-}
-
-// eslint-disable-next-line no-unused-vars -- as above
-function nodeButtons(n) {
-	return (
-		!login.stacks && [
-			n.availability !== "active" &&
-				actButton(n, "Activate", "active", "The node may get tasks again."),
-			n.availability !== "drain" &&
-				actButton(
-					n,
-					"Drain",
-					"drain",
-					"The node's tasks move to other nodes. A task that needs this host, or whose volume has no copy, waits for it."
-				)
+			isJob(s) && runButton(s),
+			projectOf(s) ? projectButtons([s], s) : restartButtons(s),
+			stackOf(s) ? rollbackButton(revisions) : s.previous > 0 && confirmed("Roll back", s.name, () => planServiceRollback(s))
 		]
 	);
 }

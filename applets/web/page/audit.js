@@ -1,7 +1,7 @@
 // The audit log (GET /swarm/audit): who has changed what.
 
-/* global h, dated, filter, matches, polled, request, showRows */
-/* global stackLink, table, title, toast */
+/* global h, dated, filter, polled, request, showRows */
+/* global stackLink, table, title, toast, whenLoaded */
 
 const AUDIT_NEWEST = 50,
 	AUDIT_EARLIER = 500;
@@ -36,11 +36,6 @@ function authorOfEntry({Author, Via, Claimed}) {
 }
 
 function auditTable() {
-	const found = audit.entries
-		.filter(e =>
-			matches(dated(Date.parse(e.Time)), e.Author, e.Claimed, e.Action, e.Object, e.Stack, e.Result)
-		)
-		.reverse();
 	const entries = audit.entries.length === 1 ? "1 entry" : `${audit.entries.length} entries`;
 	const scope = audit.isWhole
 		? `the whole log, ${entries}`
@@ -48,14 +43,14 @@ function auditTable() {
 	const onclick = () => readEarlierEntries().catch(error => toast(error.message));
 	return h(
 		".stack",
-		table(found, {
+		table(audit.entries.toReversed(), {
 			Action: e => e.Action,
 			Time: e => h("time", {title: e.Time}, dated(Date.parse(e.Time))),
 			Author: authorOfEntry,
 			Object: e => h("span.name", e.Object),
 			Stack: e => stackLink(e.Stack),
 			Result: e => e.Result
-		}),
+		}, e => dated(Date.parse(e.Time))),
 		h(
 			".row",
 			h("small", filter ? `The filter has searched ${scope}.` : `This is ${scope}.`),
@@ -66,11 +61,6 @@ function auditTable() {
 
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script
 function auditView() {
-	const {poller, value, error} = polled(`swarm/audit?tail=${AUDIT_NEWEST}`, undefined, readNewestEntries);
-	return [
-		poller,
-		title({name: "Audit log"}),
-		error && h("p.card.banner.bad", error),
-		value ? auditTable() : !error && h("p.card.empty", "Loading…")
-	];
+	const poll = polled(`swarm/audit?tail=${AUDIT_NEWEST}`, {what: "The audit log", read: readNewestEntries});
+	return [poll.poller, title({name: "Audit log"}), whenLoaded(poll, auditTable)];
 }

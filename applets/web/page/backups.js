@@ -1,7 +1,7 @@
 // The backups off site: the last run, what it covers (GET /swarm/offsite), and all snapshots.
 
 /* global h, ago, backupOf, badge, confirmed, count, dated, diskSize, facts, login, matches */
-/* global polled, section, table, title */
+/* global awaitBackup, polled, section, table, title, whenLoaded */
 
 function verificationOf(plan, repository) {
 	const verdict = plan.Verdicts?.find(v => v.Repository === repository);
@@ -28,7 +28,7 @@ function trialSection({Verdicts = []}) {
 
 function partTable({Parts, Plan}) {
 	return table(
-		Parts.filter(part => matches(part.Title, part.Repository)),
+		Parts,
 		{
 			What: part => h("span.name", part.Title),
 			Repository: part => part.Repository,
@@ -49,7 +49,6 @@ function snapshotTable(repositories) {
 		.flatMap(({Name, Snapshots = []}) =>
 			Snapshots.map(s => ({Names: [], ...s, Name, time: Date.parse(s.RunAt) || 0}))
 		)
-		.filter(s => matches(s.Name, s.Kind, s.ID, dated(s.time), ...s.Names))
 		.sort((a, b) => b.time - a.time);
 	return table(snapshots, {
 		Time: s => dated(s.time),
@@ -58,14 +57,14 @@ function snapshotTable(repositories) {
 		Names: s => s.Names.map(name => h("span.name", name.replace(/([\da-f]{12})[\da-f]{52}$/, "$1"))),
 		Size: s => diskSize(s.Bytes ?? 0),
 		Snapshot: s => h("code", s.ID.slice(0, 12))
-	});
+	}, s => [s.ID, ...s.Names].join(" "));
 }
 
 function isBackupRunning(plan) {
 	return Boolean(plan.Wanted || (plan.RunAt && !plan.EndedAt));
 }
 
-function runBanner({Plan, Parts, Repositories}) {
+function outcomeOfRun({Plan, Parts, Repositories}) {
 	const failures = [
 		Plan.Outage && `The destination does not work: ${Plan.Outage}`,
 		...Parts.map(part => !Plan.Outage && part.Err && `${part.Title}: ${part.Err}`),
@@ -74,6 +73,12 @@ function runBanner({Plan, Parts, Repositories}) {
 	const gaps = Parts.filter(part => part.Gap || part.Excused).map(
 		part => `${part.Title}: ${part.Excused || part.Omitted}`
 	);
+	return {failures, gaps};
+}
+
+function runBanner(status) {
+	const {Plan, Repositories} = status,
+		{failures, gaps} = outcomeOfRun(status);
 	const ended = gaps.length
 		? ["warning", "The last backup lacks data", gaps]
 		: ["ok", "The last backup is complete", []];
@@ -102,6 +107,7 @@ function backupButton({Plan, Parts}) {
 		!isBackupRunning(Plan) &&
 		confirmed("Back up", "the whole swarm", () => ({
 			path: "swarm/offsite/run",
+			awaitOutcome: awaitBackup,
 			explanation: h(
 				"p",
 				`A run saves ${count(saved.length, "part")} to ${Plan.Settings.Destination}, as a scheduled run does. `,
@@ -111,29 +117,32 @@ function backupButton({Plan, Parts}) {
 	);
 }
 
+function backupStatus(status) {
+	const {Plan: plan, Drill, NextRun} = status;
+	if (!plan?.On) return h("p.card.empty", `Backups are off: ${Drill ?? "see 'swarmbox offsite enable --help'"}.`);
+	return [
+		runBanner(status),
+		facts({
+			Destination: plan.Settings?.Destination,
+			"Last run": ago(Date.parse(plan.RunAt)),
+			"Next run": NextRun && dated(Date.parse(NextRun)),
+			Keep: plan.Settings?.Keep
+		}),
+		section("What is saved", partTable(status)),
+		trialSection(plan)
+	];
+}
+
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script
 function backupView() {
-	const {poller, value, error} = polled("swarm/offsite");
-	const list = polled("swarm/offsite/repositories");
-	const plan = value?.Plan;
-	const off = `Backups are off: ${value?.Drill ?? "see 'swarmbox offsite enable --help'"}.`;
+	const status = polled("swarm/offsite", {what: "The backups"});
+	const list = polled("swarm/offsite/repositories", {what: "The snapshots"});
+	const hasList = list.value?.length > 0 || (list.error && status.value?.Plan?.On);
 	return [
-		poller,
+		status.poller,
 		list.poller,
-		title({name: "Backups off site"}, false, plan?.On && backupButton(value)),
-		plan?.On
-			? [
-					runBanner(value),
-					facts({
-						Destination: plan.Settings?.Destination,
-						"Last run": ago(Date.parse(plan.RunAt)),
-						"Next run": value.NextRun && dated(Date.parse(value.NextRun)),
-						Keep: plan.Settings?.Keep
-					}),
-					section("What is saved", partTable(value)),
-					trialSection(plan)
-				]
-			: h("p.card.empty", error ?? (value ? off : "Loading…")),
-		list.value?.length > 0 && section("Snapshots", snapshotTable(list.value))
+		title({name: "Backups off site"}, false, status.value?.Plan?.On && backupButton(status.value)),
+		whenLoaded(status, backupStatus),
+		hasList && section("Snapshots", whenLoaded(list, snapshotTable))
 	];
 }

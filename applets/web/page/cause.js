@@ -1,11 +1,18 @@
 // Why a service fails: a failed task with its last lines, the last change, and the health's findings.
 
-/* global h, ago, health, link, lookOfLine, plainText, polled, readLogLines, LOG_QUERY, serviceTone */
-/* global authorOfRevision, count, predecessorOf, stackLink, stateOf, taskTone */
+/* global h, ago, link, lookOfLine, plainText, polled, readLogLines, LOG_QUERY, serviceTone */
+/* global authorOfRevision, count, hasProblem, predecessorOf, problemText, problemsOf, stackLink */
+/* global now, stateOf, taskTone */
 
-// Between two crashes, a container runs for a moment.
+const BRIEF_WAIT_MS = 10000;
+
 function isFailingTask(task) {
-	return taskTone(task) === "bad" || (task.active && (task.error || (task.restarts > 0 && task.exit > 0)));
+	if (taskTone(task) === "bad") return true;
+	if (!task.active) return false;
+	// In a planned change, a new task's "error" may only say that it waits for its turn.
+	if (task.error) return task.started > 0 || now() - task.created > BRIEF_WAIT_MS;
+	// Between two crashes, a container runs for a moment.
+	return task.restarts > 0 && task.exit > 0;
 }
 
 const isErrorLine = line => lookOfLine(line) === "span.c1";
@@ -38,11 +45,11 @@ function scrolledLines(lines) {
 
 // A problem's text may already quote the task's error.
 function failureOfTask(task, problems) {
-	const hasLog = task.started > 0 || task.restarts >= 0 || task.state === "failed";
+	const hasLog = stateOf(task) !== "orphaned" && (task.started > 0 || task.restarts >= 0 || task.state === "failed");
 	const {poller, value: lines = [], error} = hasLog
-		? polled(`tasks/${task.id}/logs?${LOG_QUERY}&tail=300`, undefined, readLastLines)
+		? polled(`tasks/${task.id}/logs?${LOG_QUERY}&tail=300`, {read: readLastLines})
 		: {};
-	const hasExited = task.exit > 0 && (!task.error || task.error.startsWith("task: non-zero exit"));
+	const hasExited = hasLog && task.exit > 0 && (!task.error || task.error.startsWith("task: non-zero exit"));
 	const isTold = !task.error || problems.some(p => p.text.includes(task.error));
 	const end = hasExited ? ` exited with status ${task.exit}` : `: ${isTold ? stateOf(task) : task.error}`;
 	const old = predecessorOf(task);
@@ -73,17 +80,13 @@ function lastChangeOf(service, revision) {
 	);
 }
 
-function problemsOf(service) {
-	return health.problems.filter(p => p.services?.includes(service.name));
-}
-
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script
 function noticeBanner(service) {
-	const notices = problemsOf(service).filter(p => p.severity === "notice");
+	const notices = problemsOf([service]).filter(p => p.tone === "notice");
 	return h(
 		"section.card.banner.stack.notice",
 		{hidden: !notices.length, "aria-label": "Notices"},
-		notices.map(p => h("p.mark.notice", p.text))
+		notices.map(p => h(".problem.mark.notice", problemText(p)))
 	);
 }
 
@@ -91,21 +94,23 @@ function noticeBanner(service) {
 // revision: the stack's newest, or undefined.
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script
 function causeBanner(service, tasks, revision) {
-	const problems = problemsOf(service).filter(p => p.severity !== "notice");
+	const problems = problemsOf([service]).filter(p => p.tone !== "notice");
 	const failed = tasks.filter(isFailingTask).sort((a, b) => b.active - a.active || b.since - a.since);
 	const isLacking = ["bad", "busy"].includes(serviceTone(service));
 	// An old failure explains no problem of a service whose tasks all run, except a stopped roll-out.
 	const culprit =
-		(isLacking || problems.some(p => ["update", "replicas"].includes(p.rule))) &&
+		(isLacking || hasProblem(service, p => p.severity !== "notice" && ["update", "replicas"].includes(p.rule))) &&
 		failed.find(t => t.active || t.created >= (service.started ?? 0));
 	const isShown = problems.length > 0 || Boolean(culprit);
+	// A lost host is not the fault of a release.
+	const isHostLost = problems.some(p => p.project) || (culprit && stateOf(culprit) === "orphaned");
 	return h(
 		"section.card.banner.stack.bad",
 		{hidden: !isShown, "aria-label": "Cause"},
 		isShown && [
 			h(".stack", {hidden: !culprit}, culprit && failureOfTask(culprit, problems)),
-			revision && lastChangeOf(service, revision),
-			[...new Set(problems.map(p => p.text))].map(text => h("p.mark.bad", text))
+			revision && !isHostLost && lastChangeOf(service, revision),
+			[...new Map(problems.map(p => [p.text, p])).values()].map(p => h(".problem.mark.bad", problemText(p)))
 		]
 	);
 }

@@ -1,31 +1,39 @@
 // Buttons that say what will happen before they change the swarm, and the banners of their commands.
 
-/* global $, count, h, login, patch, post, render, toast */
+/* global $, count, h, login, patch, post, render, toast, withCommands */
+
+const TYPING_PAUSE_MS = 250,
+	FAILURE_LINES = 20;
 
 // The commands that still run, or whose failure or warnings have not been dismissed:
-// {name, error, warnings}.
+// {name, state, error, warnings}.
 const commands = new Set();
 
-// The API lists its warnings, and `compose` prints them. Some answers have no body.
+// The API lists its warnings, and a command prints them. Some answers have no body.
 async function readWarnings(answer) {
 	const {Warnings, Output} = JSON.parse((await answer.text()) || "{}");
 	return Warnings ?? [...(Output ?? "").matchAll(/^(?:swarmbox: )?warning: (.*)/gm)].map(m => m[1]);
 }
 
-async function runCommand(name, {path, isAwaited, awaitOutcome}, input) {
-	const command = {name};
-	if (isAwaited || awaitOutcome) commands.add(command);
+// The lines before a command's error may say what it has left undone. Indented lines are progress.
+function wordsOfFailure({status, message, Output}) {
+	if (!status) return "The manager does not answer. The command may have had its effect: see the audit log.";
+	return Output?.match(/^\S.*/gm)?.slice(-FAILURE_LINES).join("\n") ?? message;
+}
+
+async function runCommand(name, {path, awaitOutcome, failureWords = "has failed"}) {
+	const command = {name, state: "is running…", warnings: []};
+	commands.add(command);
 	render();
 	try {
-		const answer = await post(path + (input ? `&${input.name}=${input.value}` : ""));
-		const warnings = await readWarnings(answer);
-		toast(`${name}: ${isAwaited ? "done" : "accepted"}`);
-		if (awaitOutcome) toast(`${name}: ${await awaitOutcome()}`);
-		command.warnings = warnings;
+		command.warnings = await readWarnings(await post(path));
+		render();
+		command.warnings.push(...((await awaitOutcome?.())?.warnings ?? []));
+		command.state = `has ${count(command.warnings.length, "warning")}`;
+		toast(`${name}: done`);
 	} catch (error) {
-		command.error = error.status
-			? error.message
-			: "The manager does not answer. The command may have had its effect: see the audit log.";
+		command.state = error.status ? failureWords : "has an unknown outcome";
+		command.error = wordsOfFailure(error);
 	}
 	if (command.error || command.warnings.length) {
 		commands.add(command);
@@ -34,11 +42,6 @@ async function runCommand(name, {path, isAwaited, awaitOutcome}, input) {
 		commands.delete(command);
 	}
 	render();
-}
-
-function outcomeOfCommand({error, warnings}) {
-	if (error) return " has failed";
-	return warnings ? ` has ${count(warnings.length, "warning")}` : " is running…";
 }
 
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script
@@ -50,31 +53,28 @@ function commandBanners() {
 		[...commands].map(command =>
 			h(
 				`.card.banner.stack.${command.error ? "bad" : "busy"}`,
-				h(
-					".row",
-					h("b", command.name, outcomeOfCommand(command)),
-					(command.error || command.warnings) &&
-						h("button.push", {onclick: dismiss(command)}, "Dismiss")
-				),
-				command.error ? h("pre", command.error) : command.warnings?.map(text => h("p", text))
+				h(".row", h("b", `${command.name} ${command.state}`), h("button.push", {onclick: dismiss(command)}, "Dismiss")),
+				command.error && h("pre", command.error),
+				command.warnings.map(text => h("p", withCommands(text)))
 			)
 		)
 	);
 }
 
-async function askFirst(label, name, prepare) {
+// Counts the dry runs, since a late answer must not replace that of a later question.
+let questionCount = 0;
+
+function askFirst(label, name, prepare, field) {
 	const dialog = $("dialog"),
 		key = {};
+	const {label: fieldLabel, ...attributes} = field ?? {};
 	const show = plan =>
 		patch(dialog, [
 			h(
 				"form.stack",
-				{
-					method: "dialog",
-					key,
-					onsubmit: () => void runCommand(`${label} ${name}`, plan, $("dialog input"))
-				},
+				{method: "dialog", key, onsubmit: () => void runCommand(`${label} ${name}`, plan)},
 				h("h2", {id: "question"}, `${label} ${name}?`),
+				field && h(`label.${field.type}`, fieldLabel, h("input", {...attributes, oninput: () => ask(TYPING_PAUSE_MS)})),
 				h(".stack", {"aria-live": "polite"}, plan.explanation),
 				h(
 					".row",
@@ -83,27 +83,32 @@ async function askFirst(label, name, prepare) {
 				)
 			)
 		]);
-	show({explanation: h("p.empty", "Asking what would happen…")});
-	dialog.showModal();
-	let plan;
-	try {
-		plan = await prepare();
-	} catch (error) {
-		plan = {explanation: h("p.card.banner.bad", error.message)};
+	function ask(pauseMs) {
+		const question = ++questionCount;
+		show({explanation: h("p.empty", "Asking what would happen…")});
+		setTimeout(async () => {
+			if (question !== questionCount) return;
+			const input = $("dialog input");
+			let plan;
+			try {
+				if (input?.validationMessage) throw Error(input.validationMessage);
+				plan = await prepare(field?.type === "checkbox" ? input.checked : input?.valueAsNumber);
+			} catch (error) {
+				plan = {explanation: h("p.card.banner.bad", withCommands(error.message))};
+			}
+			if (question === questionCount) show(plan);
+		}, pauseMs);
 	}
-	// A late answer must not replace the next question.
-	if (dialog.firstChild.given.key !== key) return;
-	show(plan);
-	$("dialog input")?.focus();
+	ask(0);
+	dialog.showModal();
 	$("dialog input")?.select();
 }
 
-// prepare() returns or promises {explanation, path, isAwaited}. Without a path, the dialog cannot be
-// confirmed. An input in the explanation adds its parameter. isAwaited: the answer comes at the end.
-// Else the plan may have awaitOutcome(), which promises the word for that end.
+// prepare(value) returns or promises the plan {explanation, path}. Without a path, the dialog cannot
+// be confirmed. The answer to that path is the outcome, unless the plan has awaitOutcome() from
+// outcomes.js. The plan's failureWords replace "has failed".
+// field: the label and the attributes of a number or a checkbox. Each new value gets a new plan.
 // eslint-disable-next-line no-unused-vars -- acts.js is in the same script
-function confirmed(label, name, prepare) {
-	return (
-		login.role === "operator" && h("button", {onclick: () => askFirst(label, name, prepare)}, label)
-	);
+function confirmed(label, name, prepare, field) {
+	return login.role === "operator" && h("button", {onclick: () => askFirst(label, name, prepare, field)}, label);
 }

@@ -1,7 +1,7 @@
 // The swarm's recent events: its changes (GET /swarm/changes), and what the objects' times tell.
 
 /* global h, ago, all, count, empty, lastChange, link, matches, more, nameOf, nodeOf, polled */
-/* global rowsMax, swarm, taskMatches, tones */
+/* global filter, rowsMax, swarm, tones */
 
 const UPDATES = {
 	updating: "began an update",
@@ -12,6 +12,10 @@ const UPDATES = {
 	rollback_paused: "paused its rollback"
 };
 
+function isPresentPause(service, update, time) {
+	return /paused/.test(update) && service?.update === update && time >= service.started;
+}
+
 // Returns the events in a line of /swarm/changes. Each object has its own creation.
 function eventsOfChange({Type, Action, Actor: {ID, Attributes: facts = {}}, timeNano}) {
 	const object = swarm[Type]?.get(ID);
@@ -20,7 +24,8 @@ function eventsOfChange({Type, Action, Actor: {ID, Attributes: facts = {}}, time
 		[Action === "remove" && "was removed", "idle"],
 		[image && `got the image ${image.split("@")[0]}`],
 		[facts["replicas.old"] && `was scaled from ${facts["replicas.old"]} to ${facts["replicas.new"]}`],
-		[UPDATES[update], tones[update]],
+		// The message of a paused update says why.
+		[isPresentPause(object, update, timeNano / 1e6) ? object.message : UPDATES[update], tones[update]],
 		[state && `is ${state}`, tones[state]],
 		[facts["role.new"] && `is now a ${facts["role.new"]}`],
 		[facts["availability.new"] && `was set to ${facts["availability.new"]}`]
@@ -55,11 +60,12 @@ function eventsOfTask(task) {
 // An event is [time, object, text, tone].
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script
 function eventList(max) {
-	const {poller, value: changes = []} = polled(
-		"swarm/changes",
-		round => (!round || Date.now() - lastChange < 10000) && "",
-		async answer => JSON.parse(`[${(await answer.text()).split("\n").filter(Boolean)}]`)
-	);
+	const {poller, value: changes = [], error} = polled("swarm/changes", {
+		what: "The events",
+		moreOf: (round, hasFailed) => Boolean(!round || hasFailed || Date.now() - lastChange < 10000) && "",
+		read: async answer => JSON.parse(`[${(await answer.text()).split("\n").filter(Boolean)}]`)
+	});
+	const isFound = ([, object, text]) => !filter || matches(nameOf(object), text);
 	const events = changes.flatMap(eventsOfChange);
 	const updated = new Set(
 		changes.filter(c => c.Actor.Attributes?.["updatestate.new"]).map(c => c.Actor.ID)
@@ -71,10 +77,9 @@ function eventList(max) {
 				object,
 				type === "node" ? "joined the swarm" : `is a new ${type}`
 			]);
-			// The message of a paused update says why.
-			if (object.update && (!updated.has(object.id) || /paused/.test(object.update)))
+			if (object.update && !updated.has(object.id))
 				events.push([
-					object.ended || object.started,
+					object.ended || object.paused || object.started,
 					object,
 					object.message,
 					tones[object.update]
@@ -82,16 +87,17 @@ function eventList(max) {
 		}
 	}
 	for (const task of all("task")
-		.filter(t => (t.started || t.ended || TASK_ENDS[t.state]) && taskMatches(t))
+		.filter(t => (t.started || t.ended || TASK_ENDS[t.state]) && (!filter || eventsOfTask(t).some(isFound)))
 		.sort((a, b) => b.since - a.since)
 		.slice(0, max + 1))
 		events.push(...eventsOfTask(task));
 	const found = events
-		.filter(([, object, text]) => matches(nameOf(object), text))
+		.filter(isFound)
 		.sort((a, b) => b[0] - a[0]);
 	return h(
 		".card.flush",
 		poller,
+		error && !changes.length && h("p.empty", `Some events are missing. ${error}`),
 		h(
 			"ul.events",
 			found

@@ -1,14 +1,14 @@
 // A stack's page: its services, and its revisions (GET /swarm/stacks/NAME/history).
 
 /* global h, ago, badge, polled, projectButtons, projectOf, rollbackButton, section, serviceTable */
-/* global shortImage, sorted, stackOf, table, title */
+/* global imageCode, problemBanner, problemsOf, shortImage, sorted, stackOf, table, title, whenLoaded */
 
 const OUTCOME_TONES = {deploying: "busy", succeeded: "ok", failed: "bad", superseded: "idle"};
 
 function imagesOfRevision(revision) {
 	return [...new Set(Object.values(revision.Images))]
 		.sort()
-		.map(image => h("code", {title: image}, shortImage(image)));
+		.map(image => imageCode(shortImage(image), image));
 }
 
 function changesOfRevision(revision) {
@@ -41,11 +41,11 @@ function revisionTable(revisions) {
 		Images: r => imagesOfRevision(r).map(image => h("", image)),
 		Changes: changesOfRevision,
 		Action: r => r !== newest && rollbackButton(revisions, r.Revision)
-	});
+	}, r => Object.values(r.Images).join(" "));
 }
 
 function pollHistory(stack) {
-	return stack ? polled(`swarm/stacks/${encodeURIComponent(stack)}/history`) : {};
+	return stack ? polled(`swarm/stacks/${encodeURIComponent(stack)}/history`, {what: "The history"}) : {};
 }
 
 // id: the name as in the page's address. Returns false if the stack has no service.
@@ -55,16 +55,17 @@ function stackView(id) {
 	if (!services.length) return false;
 	const name = stackOf(services[0]);
 	const members = services.filter(projectOf);
-	const {poller, value, error} = pollHistory(name);
+	const history = pollHistory(name);
 	return [
-		poller,
+		history.poller,
 		title(
 			{type: members.length ? "project" : "stack", name},
 			false,
 			members.length > 0 && projectButtons(members),
-			rollbackButton(value)
+			rollbackButton(history.value)
 		),
+		problemBanner(problemsOf(services)),
 		section("Services", serviceTable(services)),
-		section("History", value && !error ? revisionTable(value) : h("p.card.empty", error ?? "Loading…"))
+		section("History", whenLoaded(history, revisionTable))
 	];
 }

@@ -18,10 +18,10 @@ function loadOf(tasks, usage) {
 	return {CPU: cpuShare(total("cpu")), Memory: total("memory") > 0 && size(total("memory"))};
 }
 
-// Returns {poller, usage: by task id}. The figures before a failed request are outdated.
+// Returns {poller, usage: by task id}.
 function pollUsage(id, moreOf) {
-	const {poller, value = {}, error} = polled(`swarm/usage/${id}`, moreOf);
-	return {poller, usage: error ? {} : value};
+	const {poller, value = {}} = polled(`swarm/usage/${id}`, {moreOf});
+	return {poller, usage: value};
 }
 
 // The poller outlasts a change of the list, so that the figures stay while one types a filter.

@@ -34,6 +34,24 @@ const hasWords = (words, text) =>
 		.split(" ")
 		.every(word => text.toLowerCase().includes(word));
 const matches = (...texts) => !filter || hasWords(filter, texts.join(" "));
+// The text of a description from h(), without its buttons and its times.
+const textOf = part =>
+	Array.isArray(part)
+		? part.map(textOf).join("")
+		: part?.tag
+			? /^(time|button)$/.test(part.tag)
+				? ""
+				: textOf(part.children)
+			: part || part === 0
+				? `${part}`
+				: "";
+// A row must not come and go with these figures.
+const MEASURED = ["CPU", "Memory", "Requests", "5xx errors", "Latency"];
+// The filter finds whatever a row shows, and also hiddenTextOf(row).
+function matching(rows, columns, hiddenTextOf) {
+	const cells = Object.keys(columns).flatMap(heading => (MEASURED.includes(heading) ? [] : columns[heading]));
+	return filter ? rows.filter(row => matches(hiddenTextOf?.(row), ...cells.map(cell => textOf(cell(row))))) : rows;
+}
 const count = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
 const size = bytes =>
 	bytes >= 2 ** 30
@@ -94,12 +112,33 @@ const stateOf = task =>
 					: "stopping";
 const taskTone = task =>
 	task.state === "exited" && !task.exit ? "idle" : (tones[stateOf(task)] ?? "busy");
-const restartsOf = task => task.exit >= 0 && `${task.restarts}, last exit status ${task.exit}`;
+// When a task's state began. The managers know only the start of a task that is in these states.
+const sinceOf = task =>
+	["stopping", "unhealthy", "paused"].includes(stateOf(task))
+		? [h("small", "started"), ago(task.since)]
+		: ago(lostAt(task) ?? task.since);
+// Returns undefined unless the task's node is down, and 0 if the time is not known.
+const lostAt = task => (stateOf(task) === "orphaned" && nodeOf(task)?.state === "down" ? (nodeOf(task).down ?? 0) : undefined);
+const restartsOf = task =>
+	(task.restarts > 0 || task.exit > 0) && task.exit >= 0 && `${task.restarts}, last exit status ${task.exit}`;
 // Stopped replicas need not run, nor the completed ones of a one-off service.
 const dueOf = s =>
 	Math.max(0, s.desired - (s.stopped ?? 0) - (s.mode === "replicated" ? s.completed : 0));
+// The tasks by their services' ids; each drawing finds them once, if it needs them.
+let tasksByService;
+// A service whose tasks are on their way is not down, unless one of them has failed or is late.
+function isComingUp(s) {
+	tasksByService ??= groups(all("task"), t => t.service);
+	const tasks = tasksByService.get(s.id) ?? [];
+	const isRecent = t => t.active || now() - t.since < 30000;
+	return (
+		!tasks.some(t => isRecent(t) && isFailingTask(t)) &&
+		!tasks.some(t => t.active && t.state === "exited") &&
+		!hasProblem(s, p => p.severity !== "notice" && OUTAGE_RULES.includes(p.rule))
+	);
+}
 const serviceTone = s =>
-	health.problems.some(p => p.object === s.id && ["job", "unhealthy", "restarts"].includes(p.rule))
+	hasProblem(s, p => ["job", "unhealthy", "restarts"].includes(p.rule))
 		? "bad"
 		: s.job
 			? toneOfJob(s.job)
@@ -107,7 +146,7 @@ const serviceTone = s =>
 				? "idle"
 				: s.ready >= dueOf(s)
 					? "ok"
-					: s.running
+					: s.running || isComingUp(s)
 						? "busy"
 						: "bad";
 
@@ -116,7 +155,7 @@ const link = object => object && h("a", {href: hrefOf(object)}, nameOf(object));
 const stackLink = (stack, text = stack) =>
 	stack && h("a", {href: `#/stacks/${encodeURIComponent(stack)}`}, text);
 const badge = (text, tone = tones[text] ?? "busy") =>
-	text && h(`span.badge.${tone}`, text.replace("_", " "));
+	text && h(`span.badge.${tone}`, text.replace(/^rollback_/, "rollback "));
 const section = (title, ...content) => h("section", h("h2", title), content);
 const empty = () => h("p.empty", filter ? "Nothing matches the filter." : "Nothing here yet.");
 function progressOf(s) {
@@ -127,9 +166,6 @@ function progressOf(s) {
 	if (isJob(s) && !s.desired) return "not run yet";
 	return `${s.running} / ${dueOf(s)}`;
 }
-// Such a service has all its replicas, and still fails its users.
-const hasRouteErrors = s =>
-	health.problems.some(p => p.object === s.id && p.rule === "route_errors" && p.severity !== "notice");
 const replicas = s => [badge(progressOf(s), serviceTone(s)), hasRouteErrors(s) && badge("5xx errors", "bad")];
 
 // Compose gives each service many labels, so these are folded.
@@ -170,8 +206,10 @@ const more = list =>
 	list.length > rowsMax &&
 	h("p.empty", h("button", {onclick: showMore}, `Show more of ${list.length}`));
 
-// columns: {heading: function that gives a row's cell}
-const table = (rows, columns) =>
+// columns: {heading: function that gives a row's cell}. Shows the rows that are matching().
+const table = (rows, columns, hiddenTextOf) => wholeTable(matching(rows, columns, hiddenTextOf), columns);
+
+const wholeTable = (rows, columns) =>
 	h(
 		".card.flush",
 		!rows.length
@@ -254,9 +292,9 @@ const addressesOf = ({hosts, paths, listens}) =>
 			)
 		);
 const routesOf = service => [...new Set(service.routes?.flatMap(addressesOf))];
-const routeLink = address =>
+const routeLink = (address, hidden = /^http:../) =>
 	/^https?:\/\/[^*]+$/.test(address)
-		? h("a", {href: address, target: "_blank"}, `${address.replace(/^http:../, "")} ↗`)
+		? h("a", {href: address, target: "_blank"}, `${address.replace(hidden, "")}\u00a0↗`)
 		: h("span", address);
 
 // When the last certificate for an address expires.
@@ -272,66 +310,39 @@ function expiryOf(service, address) {
 	return ends.length ? new Date(Math.max(...ends)).toISOString().slice(0, 10) : "no certificate";
 }
 
-const routeTable = () =>
-	table(
-		sorted("service")
-			.flatMap(s => [
-				...routesOf(s).map(address => [s, routeLink(address), "load balancer", address]),
-				...ports(s).map((shown, i) => {
-					const {PublishedPort, PublishMode, TargetPort} = s.ports[i];
-					const way = PublishMode === "host" ? "its tasks' nodes" : "every node";
-					return [s, shown, `${way}, to port ${TargetPort}`, PublishedPort];
-				})
-			])
-			.filter(([s, , way, address]) => matches(s.name, way, address)),
-		{
-			Address: row => row[1],
-			Replicas: ([s]) => replicas(s),
-			Service: ([s]) => link(s),
-			Through: row => row[2],
-			"Certificate expires": ([s, , way, address]) =>
-				way === "load balancer" && expiryOf(s, address)
-		}
-	);
-
 function serviceTable(services) {
-	const found = services.filter(s => matches(s.name, s.image, s.mode, s.update, ...routesOf(s)));
+	const columns = {
+		Service: link,
+		Replicas: s => [
+			replicas(s),
+			!/completed/.test(s.update) && badge(s.update),
+			s.mode !== "replicated" && h("small", isJob(s) ? "job" : "global"),
+			s.job && h("small.runs", runsOf(s))
+		],
+		CPU: s => loads.get(s.id)?.CPU,
+		Memory: s => loads.get(s.id)?.Memory,
+		Image: s => imageCode(imageOf(s)),
+		Addresses: s => [
+			routesOf(s).slice(0, 3).map(address => routeLink(address, /^https?:../)),
+			routesOf(s).length > 3 && h("small", `and ${routesOf(s).length - 3} more`),
+			ports(s)
+		],
+		Changed: s => ago(s.edited)
+	};
+	const found = matching(services, columns, s => [s.image, s.mode, s.update, ...routesOf(s)].join(" "));
 	const {poller, loads} = pollLoads(found.slice(0, rowsMax));
-	return h(
-		"",
-		poller,
-		table(found, {
-			Service: link,
-			Replicas: s => [
-				replicas(s),
-				!/completed/.test(s.update) && badge(s.update),
-				s.mode !== "replicated" && h("small", isJob(s) ? "job" : "global"),
-				s.job && h("small.runs", runsOf(s))
-			],
-			CPU: s => loads.get(s.id)?.CPU,
-			Memory: s => loads.get(s.id)?.Memory,
-			Image: s => h("code.cut", imageOf(s)),
-			Addresses: s => [
-				routesOf(s).slice(0, 3).map(routeLink),
-				routesOf(s).length > 3 && h("small", `and ${routesOf(s).length - 3} more`),
-				ports(s)
-			],
-			Changed: s => ago(s.changed)
-		})
-	);
+	return h("", poller, wholeTable(found, columns));
 }
 
 // usage: the answer to /swarm/usage, if the table has those columns.
 const taskTable = (tasks, usage) =>
 	table(
-		tasks
-			.filter(taskMatches)
-			.sort(
-				(a, b) =>
-					b.active - a.active ||
-					(a.active && (a.slot - b.slot || isSuccessor(a) - isSuccessor(b))) ||
-					b.created - a.created
-			),
+		tasks.toSorted(
+			(a, b) =>
+				b.active - a.active ||
+				(a.active && (a.slot - b.slot || isSuccessor(a) - isSuccessor(b))) ||
+				b.created - a.created
+		),
 		{
 			Task: link,
 			State: t => badge(stateOf(t)),
@@ -340,11 +351,12 @@ const taskTable = (tasks, usage) =>
 				CPU: t => loadOf([t], usage).CPU,
 				Memory: t => loadOf([t], usage).Memory
 			}),
-			Image: t => h("code.cut", imageOf(t)),
+			Image: t => imageCode(imageOf(t)),
 			...(tasks.some(restartsOf) && {Restarts: restartsOf}),
-			Since: t => ago(t.since),
+			Since: sinceOf,
 			Error: t => t.error && h("span.error.tone.bad", t.error)
-		}
+		},
+		t => t.image
 	);
 
 const loadLines = node =>
@@ -419,7 +431,7 @@ function nodeCards(max) {
 		t => t.node
 	);
 	const nodes = sorted("node").filter(
-		node => tasks.has(node.id) || matches(node.name, node.role, node.state, node.address)
+		node => tasks.has(node.id) || matches(node.name, node.role, node.state, node.availability, node.address, node.message)
 	);
 	if (nodes.length > max) nodes.sort((a, b) => (a.state === "ready") - (b.state === "ready"));
 	return [
@@ -438,7 +450,7 @@ function nodeCards(max) {
 							h(".row.push", nodeBadges(node))
 						),
 						loadLines(node),
-						node.message && h("small", node.message),
+						node.message && h("small", node.message, node.down > 0 && [", ", ago(node.down)]),
 						taskTiles(node, tasks.get(node.id) ?? [])
 					)
 				)
@@ -451,7 +463,7 @@ function nodeCards(max) {
 }
 
 // One lane for each slot, and one for its successors. A dotted line leads from a task's creation to its start.
-// The active task lies on top, since one on a lost node has no end.
+// The active task lies on top. The axis ends at the present at the latest.
 function timeLine(service, tasks) {
 	const begin = service.started || tasks.reduce((first, t) => Math.min(first, t.created), now());
 	const last =
@@ -462,14 +474,14 @@ function timeLine(service, tasks) {
 		);
 	const margin = Math.max(last - begin, 2000) / 5,
 		from = begin - margin,
-		to = last + 3 * margin;
+		to = Math.max(last, Math.min(last + 3 * margin, now()));
 	const x = ms => Math.max(0, Math.min(100, ((ms - from) / (to - from)) * 100));
 	const span = (start, end) => `left:${x(start)}%;width:${x(end) - x(start)}%`;
 	const endOf = t =>
-		LIVING.includes(t.state) || (t.active && taskTone(t) === "busy") ? to : t.since;
+		lostAt(t) || (LIVING.includes(t.state) || (t.active && taskTone(t) === "busy") ? to : t.since);
 	const lanes = [
 		...groups(
-			tasks.filter(t => endOf(t) > from && t.created < to),
+			tasks.filter(t => endOf(t) > from && t.created <= to),
 			t => slotOf(t) + isSuccessor(t)
 		)
 	].sort(([, [a]], [, [b]]) => a.slot - b.slot || collator.compare(slotOf(a), slotOf(b)) || isSuccessor(a) - isSuccessor(b));
@@ -480,7 +492,7 @@ function timeLine(service, tasks) {
 				".row",
 				badge(service.update),
 				h("span", service.message),
-				ago(service.ended || service.started)
+				ago(service.ended || service.paused || service.started)
 			),
 		lanes.slice(0, rowsMax).map(([, same]) =>
 			h(
@@ -495,9 +507,9 @@ function timeLine(service, tasks) {
 							{
 								href: hrefOf(t),
 								style: span(t.started || t.since, endOf(t)),
-								title: `${stateOf(t)} since ${clock(t.since)}`
+								title: `${imageOf(t)}: ${stateOf(t)}`
 							},
-							imageOf(t)
+							imageOf(t).split("/").at(-1)
 						)
 					)
 				)
@@ -508,7 +520,9 @@ function timeLine(service, tasks) {
 			h("span"),
 			h(
 				".row",
-				[from, (from + to) / 2, to].map(ms => h("time", clock(ms)))
+				[from, (from + to) / 2, to].map(ms =>
+					h("time", {datetime: new Date(ms).toISOString()}, (to - from > 86400000 ? dated : clock)(ms))
+				)
 			)
 		)
 	);
@@ -614,3 +628,6 @@ function graph(services) {
 const shortImage = image => image.replace(/@sha256:(.{12}).*/, "@$1");
 // Tells the versions of one tag apart.
 const imageOf = x => (x.digest ? `${x.image}@${x.digest}` : x.image);
+// A table leaves out the registry and the path, so that the name and the tag stay in sight.
+const imageCode = (image, title = image) =>
+	h("code.image", {title}, image.replace(/.*\//, "…/").split(/(?=[:@])/).map((part, i) => [i > 0 && h("wbr"), part]));

@@ -1,5 +1,14 @@
 // A shell in a task, on a terminal with the part of ECMA-48 that shells, top, less and vi use.
 
+// Returns the class of the nearest of the six colours, all of which can be read on the screen.
+// numbers: [5, index in the table of 256] or [2, red, green, blue].
+function nearestColour([kind, ...values]) {
+	const cube = values[0] - 16;
+	if (kind === 5 && cube < 0) return `c${values[0] % 8}`;
+	const parts = kind === 5 ? (cube < 216 ? [cube / 36, (cube / 6) % 6, cube % 6].map(Math.floor) : []) : values.slice(-3);
+	return `c${parts.reduce((bits, part, i) => bits | ((part > Math.max(...parts) * 0.6) << i), 0)}`;
+}
+
 function terminal(height, width, answer) {
 	const blank = n => Array(n).fill([" ", ""]);
 	const rows = Array.from({length: height}, () => blank(width)),
@@ -21,6 +30,17 @@ function terminal(height, width, answer) {
 	}
 	const lineFeed = () => (y === bottom ? scroll(top, bottom) : (y = Math.min(y + 1, height - 1)));
 	const erase = mode => rows[y].fill([" ", ""], mode ? 0 : x, mode === 1 ? x + 1 : width);
+
+	// 38, 48 and 58 are followed by the numbers of a colour. Backgrounds and underlines are not shown.
+	function setLook(numbers) {
+		while (numbers.length) {
+			const n = numbers.shift();
+			const values = [38, 48, 58].includes(n) && numbers.splice(0, numbers[0] === 5 ? 2 : 4);
+			if ([0, 7, 27].includes(n)) isInverse = n === 7;
+			if (n === 38) colour = nearestColour(values);
+			else if (!n || /^[39].$/.test(n)) colour = `c${n % 10}`;
+		}
+	}
 
 	function control(letter, numbers) {
 		const [mode, second] = numbers,
@@ -52,11 +72,7 @@ function terminal(height, width, answer) {
 			r: () =>
 				([top, bottom] = [Math.min(n, height) - 1, Math.min(second || height, height) - 1]),
 			n: () => mode === 6 && answer(`\x1b[${y + 1};${x + 1}R`),
-			m: () =>
-				numbers.forEach(n => {
-					if ([0, 7, 27].includes(n)) isInverse = n === 7;
-					if (!n || /^[39].$/.test(n)) colour = `c${n % 10}`;
-				})
+			m: () => setLook(numbers)
 		})[letter]?.();
 		if (letter !== "m") x = Math.max(0, Math.min(x, width - 1));
 		y = Math.max(0, Math.min(y, height - 1));
@@ -152,6 +168,7 @@ async function runShell(task, element, signal) {
 			"aria-label": "Shell input",
 			autocapitalize: "off",
 			oninput: () => {
+				show("", true);
 				send(input.value);
 				input.value = "";
 			},
@@ -163,16 +180,24 @@ async function runShell(task, element, signal) {
 						: !shiftKey && keyCodes[key];
 				if (!code) return;
 				event.preventDefault();
+				show("", true);
 				send(code);
 			}
 		})
 	]);
 	const [screen, input] = element.children,
 		draw = terminal(Height, Width, send);
-	const show = text => {
-		patch(screen, draw(text));
+	// The screen holds still while the reader has scrolled back.
+	const isAtEnd = () => screen.scrollHeight - screen.scrollTop - screen.clientHeight < 4;
+	let isBehind = false;
+	const show = (text, jumps) => {
+		const lines = draw(text);
+		isBehind = !jumps && !isAtEnd();
+		if (isBehind) return;
+		patch(screen, lines);
 		screen.scrollTop = screen.scrollHeight;
 	};
+	screen.onscroll = () => isBehind && isAtEnd() && show("");
 	let end = "the connection has ended";
 	show("");
 	input.focus();

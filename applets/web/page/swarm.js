@@ -17,6 +17,7 @@ let swarm = emptySwarm(),
 	trouble = "",
 	clockOffset = 0,
 	lastChange = 0,
+	viewedAt = 0,
 	stream;
 const now = () => Date.now() + clockOffset;
 
@@ -27,9 +28,8 @@ localStorage.secret ??= crypto.randomUUID();
 async function request(path, options) {
 	const answer = await fetch(path, {headers: {"X-Key": localStorage.secret}, ...options});
 	if (answer.ok) return answer;
-	throw Object.assign(Error((await answer.json()).message.replace(/^rpc.*desc = /, "")), {
-		status: answer.status
-	});
+	const {message, Output} = await answer.json();
+	throw Object.assign(Error(message.replace(/^rpc.*desc = /, "")), {status: answer.status, Output});
 }
 
 const post = (path, body, signal) =>
@@ -38,30 +38,6 @@ const post = (path, body, signal) =>
 async function readPieces(body, take) {
 	const reader = body.getReader();
 	for (let piece; !(piece = await reader.read()).done;) take(piece.value);
-}
-
-// Repeats a request as long as `poller` is in the document, and returns {poller, value, error} of
-// its last answer. moreOf(round): further parameters; false if the last answer still holds.
-const polls = new Map();
-function polled(path, moreOf = () => "", read = answer => answer.json()) {
-	async function mount(_, signal) {
-		for (let round = 0; !signal.aborted; await sleep(round > 2 ? 3000 : 1000)) {
-			const more = !document.hidden && moreOf(round);
-			if (more === false) continue;
-			round++;
-			const result = await request(path + more, {signal})
-				.then(read)
-				.then(
-					value => ({value}),
-					error => ({...polls.get(path), error: error.message})
-				);
-			if (signal.aborted) break;
-			polls.set(path, result);
-			render();
-		}
-	}
-	if (polls.size > 20) polls.delete(polls.keys().next().value);
-	return {poller: h("span", {key: path, hidden: "", mount}), ...polls.get(path)};
 }
 
 // Passes the objects of a stream of JSON lines on, as lists.
@@ -122,7 +98,9 @@ async function readView(query) {
 					else if (object.type === "ready") next.isWhole = true;
 					else store(next, (whole = object));
 				if (next.isWhole || (isFirst && health && swarm !== next)) {
+					if (swarm !== next) lastChange = Date.now(); // an object may be gone
 					swarm = next;
+					viewedAt = Date.now();
 					trouble = "";
 					render();
 				}

@@ -9,73 +9,13 @@ const traits = network =>
 		name => network[name] > 0 && badge(name, "info")
 	);
 const objectTable = (type, columns) =>
-	table(
-		sorted(type).filter(o => matches(o.name, o.subnet)),
-		{Name: link, ...columns, "Used by": o => usersOf(o).map(link), Created: o => ago(o.created)}
-	);
+	table(sorted(type), {Name: link, ...columns, "Used by": o => usersOf(o).map(link), Created: o => ago(o.created)});
 const payloadView = (object, ...content) => [
 	title(object, traits(object)),
 	facts({ID: h("code", object.id), Subnet: object.subnet, Created: ago(object.created)}),
 	content,
 	section("Used by", serviceTable(usersOf(object)))
 ];
-
-function healthBanner() {
-	const rank = p => ["critical", "warning", "notice"].indexOf(p.severity);
-	const alerts = health.problems.filter(p => rank(p) < 2).length;
-	const stopped = sorted("service").filter(s => s.stopped && !dueOf(s));
-	const calm = stopped.length
-		? h("a", {href: stopped.length > 1 ? "#/services" : hrefOf(stopped[0])}, count(stopped.length, "stopped service"))
-		: "All is well";
-	const tone = !alerts && (health.problems.length || stopped.length) ? "notice" : health.status;
-	return h(
-		`.card.banner.${tone}`,
-		h(
-			".row",
-			h(
-				`h1.mark.${tone}`,
-				{"aria-live": "polite"},
-				alerts
-					? count(alerts, "problem")
-					: health.problems.length
-						? count(health.problems.length, "notice")
-						: calm
-			),
-			h(
-				"span",
-				`${health.summary}, ${count(
-					all("service").reduce((sum, s) => sum + s.running, 0),
-					"running task"
-				)}`
-			)
-		),
-		h(
-			"ul",
-			health.problems
-				.sort((a, b) => rank(a) - rank(b) || collator.compare(a.text, b.text))
-				.slice(0, rowsMax / 10)
-				.map(p => {
-					const only = (p.project || (p.subject && p.services?.length === 1)) && p.services[0];
-					const named = name => all("service").find(s => s.name === name);
-					const object = named(only) ?? swarm.node.get(p.object) ?? swarm.service.get(p.object);
-					const list = p.rule.startsWith("backup") ? "#/backups" : "#/nodes";
-					return h(
-						"li",
-						badge(p.severity, p.severity),
-						h("a", {href: object ? hrefOf(object) : list}, p.text)
-					);
-				}),
-			stopped.length > 0 &&
-				h(
-					"li",
-					badge("stopped"),
-					h(".row", stopped.slice(0, rowsMax / 5).map(link), stopped.length > rowsMax / 5 && "…")
-				),
-			health.problems.length > rowsMax / 10 &&
-				h("li", h("button", {onclick: showMore}, "Show more"))
-		)
-	);
-}
 
 const lists = {
 	Overview: () => [
@@ -92,7 +32,9 @@ const lists = {
 	Stacks() {
 		const stacks = [
 			...groups(
-				sorted("service").filter(s => matches(s.name, stackOf(s))),
+				sorted("service").filter(s =>
+					matches(s.name, stackOf(s), ...s.ports.map(p => p.PublishedPort), ...usedBy(s).map(nameOf))
+				),
 				stackOf
 			)
 		].sort((a, b) => !a[0] - !b[0]);
@@ -120,7 +62,7 @@ const details = {
 		const tasks = tasksOf(s);
 		const history = pollHistory(stackOf(s));
 		const {poller, usage} = pollUsage(s.id);
-		const placement = s.labels["swarmbox.needs"] ? polled(`swarm/view?placement=${s.id}`) : {};
+		const placement = s.labels["swarmbox.needs"] ? polled(`swarm/view?placement=${s.id}`, {what: "The placement"}) : {};
 		const {Home, HomeID, HomeReason, Hold, WayOut, Apart} = placement.value?.SwarmboxPlacement ?? {};
 		return [
 			poller,
@@ -140,13 +82,13 @@ const details = {
 				Affinity: Hold,
 				"Way out": WayOut,
 				Apart,
-				Routes: routesOf(s).map(routeLink),
 				Ports: ports(s),
 				Uses: usedBy(s).map(link),
-				Changed: ago(s.changed),
+				Changed: ago(s.edited),
 				Labels: labelsOf(s),
 				...loadOf(tasks, usage)
 			}),
+			routesOfService(s),
 			section("Roll-out", timeLine(s, tasks)),
 			section("Tasks", taskTable(tasks, usage)),
 			h("", {hidden: !s.volumes}, volumesOfService(s)),
@@ -179,6 +121,7 @@ const details = {
 				Image: h("code", imageOf(t)),
 				Created: ago(t.created),
 				Started: ago(t.started),
+				"Node lost": ago(lostAt(t)),
 				Restarts: restartsOf(t),
 				ID: h("code", t.id)
 			})
@@ -189,7 +132,9 @@ const details = {
 	],
 	node: n => [
 		title(n, nodeBadges(n), nodeButtons(n)),
+		problemBanner(problemsOfNode(n, all("task").filter(t => t.node === n.id))),
 		facts({
+			"Down since": n.down > 0 && [h("span", dated(n.down)), ago(n.down)],
 			Role: n.role,
 			Address: n.address,
 			Engine: n.engine,
@@ -275,7 +220,13 @@ function page() {
 		(id ? "Services" : "Overview");
 	const hasOwnTitle = ["Overview", "Backups", "Audit"].includes(current);
 	const object = Object.hasOwn(details, type) && swarm[type].get(id);
-	document.title = `${health.status === "ok" ? "" : "(!) "}${object ? nameOf(object) : current} · swarmbox`;
+	document.title = `${health.status === "ok" && !outageWords() && !isViewOld() ? "" : "(!) "}${object ? nameOf(object) : current} · swarmbox`;
+	const content = object
+		? details[type](object)
+		: id
+			? (type === "stack" && stackView(id)) || absent()
+			: [!hasOwnTitle && h("h1", current), lists[current]()];
+	const outdated = outdatedBanner();
 	return [
 		h(
 			"header",
@@ -321,26 +272,18 @@ function page() {
 			)
 		),
 		h(
-			"main",
+			outdated.attributes.hidden ? "main" : "main.stale",
 			{tabindex: -1, "aria-busy": !swarm.isWhole},
-			h(
-				"p.card.banner.bad",
-				{role: "alert", hidden: !trouble},
-				trouble && `${trouble}. This page may be out of date, and keeps trying.`
-			),
+			outdated,
 			commandBanners(),
-			object
-				? details[type](object)
-				: id
-					? (type === "stack" && stackView(id)) || absent()
-					: [!hasOwnTitle && h("h1", current), lists[current]()]
+			content
 		)
 	];
 }
 
 function draw() {
 	isRenderDue = false;
-	activeTasks = undefined;
+	activeTasks = tasksByService = undefined;
 	if (!login) $("dialog").close();
 	patch($("#app"), [page()]);
 	unmountRemoved();
@@ -355,6 +298,7 @@ function showLocation() {
 	if (location.hash.startsWith("#login=")) return location.reload();
 	if (location.hash === shownHash) return;
 	[shownHash, filter, rowsMax, hasShell] = [location.hash, "", PAGE_ROWS, false];
+	$("dialog").close();
 	draw();
 	$("main")?.focus();
 	scrollTo(0, 0);
@@ -385,7 +329,10 @@ onkeydown = event => {
 
 document.onvisibilitychange = () => {
 	if (document.hidden) stream?.abort();
+	else noteVisible();
 	draw();
 };
 
+// Data also grows old while no answer arrives.
+setInterval(render, 5000);
 follow();

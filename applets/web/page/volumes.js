@@ -1,6 +1,6 @@
 // The swarm's volumes (GET /swarm/volumes), in the list of all and on a service's page.
 
-/* global h, ago, all, badge, collator, link, matches, polled, section, swarm, table */
+/* global h, ago, all, badge, collator, link, matching, polled, section, swarm, table, whenLoaded */
 
 const VOLUME_TONES = {
 	"in use": "ok",
@@ -112,25 +112,22 @@ function remarksOf(volume) {
 	];
 }
 
+const VOLUME_COLUMNS = {
+	Volume: v => [h("span.name", v.Alias ?? v.Name), !v.Alias && v.Key && h("small", v.Key)],
+	State: stateOfVolume,
+	"Host and size": v => v.Holders.filter(o => !isLeft(v, o)).map(o => holderLine(o)),
+	"Used by": usersOfVolume,
+	Copy: copyOf,
+	Backup: v => (v.Backup ? backupOf(v.Backup) : h("a", {href: "#/backups"}, badge("off"))),
+	"Old data": v => v.OldData.map(old => oldDataLine(v, old))
+};
+
 function volumeTable(volumes) {
-	const shown = volumes
-		.filter(v =>
-			matches(v.Name, v.Alias ?? "", v.State, ...v.Holders.map(o => o.Host), ...v.Users.map(u => u.Name))
-		)
-		.sort((a, b) => collator.compare(a.Alias ?? a.Name, b.Alias ?? b.Name));
-	return h(
-		".stack",
-		shown.map(remarksOf),
-		table(shown, {
-			Volume: v => [h("span.name", v.Alias ?? v.Name), !v.Alias && v.Key && h("small", v.Key)],
-			State: stateOfVolume,
-			"Host and size": v => v.Holders.filter(o => !isLeft(v, o)).map(o => holderLine(o)),
-			"Used by": usersOfVolume,
-			Copy: copyOf,
-			Backup: v => (v.Backup ? backupOf(v.Backup) : h("a", {href: "#/backups"}, badge("off"))),
-			"Old data": v => v.OldData.map(old => oldDataLine(v, old))
-		})
+	const storedName = v => v.Name;
+	const shown = matching(volumes, VOLUME_COLUMNS, storedName).toSorted((a, b) =>
+		collator.compare(a.Alias ?? a.Name, b.Alias ?? b.Name)
 	);
+	return h(".stack", shown.map(remarksOf), table(shown, VOLUME_COLUMNS, storedName));
 }
 
 // Changes when data has arrived somewhere, a host is back, or a new leader lacks the sizes.
@@ -151,22 +148,19 @@ function pollVolumes(filters) {
 		return volumes;
 	}
 	const query = `filters=${encodeURIComponent(JSON.stringify(filters))}`;
-	return polled(`swarm/volumes?${query}`, round => (hasChanged || round % 100 === 0 ? "&measure=1" : ""), read);
+	const moreOf = round => (hasChanged || round % 100 === 0 ? "&measure=1" : "");
+	return polled(`swarm/volumes?${query}`, {what: "The volumes", moreOf, read});
 }
 
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script
 function volumeList() {
-	const {poller, value, error} = pollVolumes({});
-	const volumes = value ? volumeTable(value) : h("p.card.empty", error ?? "Loading…");
-	return [poller, volumes];
+	const poll = pollVolumes({});
+	return [poll.poller, whenLoaded(poll, volumeTable)];
 }
 
 // eslint-disable-next-line no-unused-vars -- as above
 function volumesOfService(service) {
 	if (!service.volumes) return false;
-	const {poller, value, error} = pollVolumes({service: [service.id]});
-	return [
-		poller,
-		section("Volumes", value ? volumeTable(value) : h("p.card.empty", error ?? "Loading…"))
-	];
+	const poll = pollVolumes({service: [service.id]});
+	return [poll.poller, section("Volumes", whenLoaded(poll, volumeTable))];
 }

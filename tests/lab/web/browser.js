@@ -22,7 +22,7 @@ async function act(label, replicas) {
 		await look("dialog");
 	}
 	await page.getByRole("dialog").getByRole("button", {name: label}).click();
-	await see(RegExp(`${label} .*accepted`));
+	await see(RegExp(`^${label} .*: done$`));
 }
 
 const parts = {
@@ -94,7 +94,9 @@ const parts = {
 		await role("link", "shop_web").waitFor({state: "detached"});
 		for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
 		await role("heading", "shop_db").waitFor();
-		for (const key of ["Tab", "Enter", "2", "Enter"]) await page.keyboard.press(key);
+		for (const key of ["Tab", "Enter", "2"]) await page.keyboard.press(key);
+		await see("This starts 1 task.");
+		await page.keyboard.press("Enter");
 		await see("2 / 2");
 
 		// A busy browser delivers keys before it draws, and before it reports the new address.
@@ -143,7 +145,12 @@ const parts = {
 		await act("Run");
 		await see("1 completed");
 		await go("Nodes", "h3");
-		await act("Drain");
+		await role("button", "Drain").click();
+		await page.getByRole("dialog").getByRole("listitem").filter({hasText: /^goes on elsewhere .*shop_/}).waitFor();
+		await role("button", "Cancel").click();
+		await role("button", "Drain").click();
+		await page.getByRole("dialog").getByRole("button", {name: "Drain"}).click();
+		await see(/^Drain h3(: done| is incomplete)$/); // shop_db may have its data there
 		await go("Nodes");
 		await role("article", "Node h3").getByText("No tasks").waitFor();
 		await go("h3");

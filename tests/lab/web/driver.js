@@ -7,7 +7,7 @@ const [labPath, swarmbox, screenshots, part] = process.argv.slice(2);
 const lab = (...words) => execFileSync(labPath, words.map(String), {encoding: "utf8", stdio: "pipe"}).trim();
 const sb = (...words) => lab("x", 2, swarmbox, ...words);
 const sleep = ms => new Promise(wake => setTimeout(wake, ms));
-const site = `https://${lab("ip", 2)}:2378`, errors = [];
+const site = labPath && `https://${lab("ip", 2)}:2378`, errors = [];
 let browser, page;
 
 const role = (kind, name) => page.getByRole(kind, {name, exact: true}).first();

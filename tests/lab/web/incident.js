@@ -69,7 +69,7 @@ const parts = {
 		assert.deepEqual(await ask("Roll back"), ["store_web: env SCHEMA"]);
 		await picture("rollback");
 		assert.equal(answer(), "");
-		await confirm("Roll back", ": accepted");
+		await confirm("Roll back", ": done");
 		await until("the store is open", () => answer() === "the store is open");
 		await cause.waitFor({state: "hidden"});
 		await role("button", "Roll back").waitFor({state: "detached"});
@@ -126,6 +126,14 @@ const parts = {
 		assert(hasFiles());
 		await go("Events");
 		await see("store_web.1 started again on h1");
+
+		// A planned restart never looks like a crash.
+		await go("Stacks", "store", "store_db");
+		await page.evaluate(() => new MutationObserver(() => (window.alarm ??= document.querySelector("main .bad:not([hidden])")?.textContent))
+			.observe(document, {childList: true, subtree: true, attributes: true}));
+		await ask("Restart");
+		await confirm("Restart", ": done");
+		assert.equal(await page.evaluate("window.alarm"), undefined);
 	},
 
 	// The engine cannot start a container: first a project's, then a stack's.
@@ -194,9 +202,10 @@ const parts = {
 				"--label", `swarmbox.http.host=${stack}.test`, "--label", "swarmbox.http.port=80", "--label", "swarmbox.alert-after=0s",
 				"--mount", `src=${stack}_files,dst=/files`, "--stop-signal", "KILL", "lab/box", "httpd", "-f", "-p", "127.0.0.1:80");
 		await go("store_deaf");
-		await ask("Scale");
+		await role("button", "Scale").click();
 		await dialog().getByRole("spinbutton").fill("2");
-		await confirm("Scale", " has 1 warning");
+		await dialog().getByText(/service store_deaf has several replicas/).waitFor();
+		await confirm("Scale", " has (1 warning|failed)"); // the nodes may find the fault first
 		await see(/service store_deaf has several replicas/);
 		await role("region", "Cause").getByText(/store_deaf refuse connections to their port 80/).waitFor({timeout: 180000});
 		await picture("warnings");
@@ -205,7 +214,7 @@ const parts = {
 
 		await until("the other stack has the problem", () => /payroll_deaf refuse/.test(lab("x", 2, "sh", "-c", `${swarmbox} health; true`)));
 		await go("Overview");
-		await see("2 problems"); // the other is that the swarm has two managers
+		await see(/2 problems$/); // the other is that the swarm has two managers
 		assert.equal(await page.getByText("payroll").count(), 0);
 		await page.getByRole("link", {name: /store_deaf refuse/}).click();
 		await role("region", "Cause").waitFor();
@@ -271,8 +280,9 @@ const parts = {
 		page = await openTab(sb("web"), viewport);
 		await go("Backups");
 		await ask("Back up");
-		await confirm("Back up", ": accepted");
+		await confirm("Back up", " is running");
 		await see("A backup is running");
+		await see("Back up the whole swarm: done");
 		await see("The last backup is complete");
 		assert(snapshots().some(id => !before.includes(id)));
 		for (const id of snapshots()) await see(id);
@@ -280,7 +290,7 @@ const parts = {
 		const folder = sb("offsite", "status").match(/Destination: (\S+)/)[1];
 		fs.renameSync(folder, `${folder}.away`);
 		await ask("Back up");
-		await confirm("Back up", ": accepted");
+		await confirm("Back up", " has failed");
 		await see("The last backup has failed");
 		await see(/lacks the folder .*: mount the destination/);
 		await picture("backups");

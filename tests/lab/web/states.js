@@ -46,10 +46,12 @@ const parts = {
 		await role("spinbutton", "Replicas").fill("2");
 		await dialog().getByRole("button", {name: "Scale"}).click();
 		await shows(cell("hungry.2", "State"), "created");
-		sb("service", "start", "hungry");
+		await role("button", "Start").click();
+		await dialog().getByRole("button", {name: "Start"}).click();
+		await see("Start hungry: done");
 		await see("2 / 2");
 		await role("button", "Scale").click();
-		await shows(dialog(), "Tasks start or are removed");
+		await shows(dialog(), /The service has 2 replicas. Enter the new number.Cancel/);
 		sb("service", "rm", "hungry");
 	},
 
@@ -121,6 +123,7 @@ const parts = {
 		await dialog().getByRole("button", {name: "Run"}).click();
 		await shows(fact("Last run"), /^failed with status 3 /);
 		await shows(fact("Next run"), /^in \d+ (h|min|s)$/);
+		await see("Run nightly has failed");
 		await look("job");
 		await go("Services");
 		await shows(cell("nightly", "Replicas"), /^failed.*last: failed with status 3 .*next: in /);
@@ -158,6 +161,48 @@ const parts = {
 		await lookTwice("https");
 		sb("service", "rm", "safe");
 		sb("secret", "rm", "safe_cert");
+	},
+
+	// A project has its data on h3. The page comes from h2.
+	async drain() {
+		lab("x", 2, "sh", "-c", `echo '{services: {db: {image: lab/box, restart: always, stop_signal: KILL, volumes: ["rows:/rows"]},
+			tick: {image: lab/box, command: ["true"], deploy: {mode: replicated-job, labels: {swarmbox.schedule: "@yearly"}}}}, volumes: {rows: {}}}' >/run/wiki.yml`);
+		sb("compose", "-p", "wiki", "-f", "/run/wiki.yml", "up", "--wait", "--home", "h3");
+		const confirm = label => dialog().getByRole("button", {name: label}).click();
+		await go("wiki_tick");
+		for (const [label, text] of [["Stop", "The schedule of wiki_tick is suspended"], ["Start", "wiki_tick is resumed"]]) {
+			await role("button", label).click();
+			await shows(dialog(), text);
+			await confirm(label);
+			await see(`${label} wiki_tick: done`);
+		}
+		await shows(fact("Next run"), /^in /);
+
+		await go("Nodes", "h3");
+		await role("button", "Drain").click();
+		await shows(dialog().getByRole("listitem"), /^stops wiki_db.*copy/);
+		await look("drain");
+		assert.equal(sb("node", "inspect", "-f", "{{.Spec.Availability}}", "h3"), "active");
+		await confirm("Drain");
+		await see("Drain h3 is incomplete");
+		await shows(role("region", "Problems"), /project wiki is down.*swarmbox compose -p wiki move/);
+		await lookTwice("drained");
+		await role("button", "Dismiss").click();
+		await role("button", "Activate").click();
+		await confirm("Activate");
+		await see("Activate h3: done");
+
+		await shows(page.getByRole("row"), /^wiki_db.1running/);
+		await role("button", "Drain").click();
+		await dialog().getByRole("checkbox").check();
+		await shows(dialog().getByRole("listitem"), /^moves to h[12] project wiki$/);
+		await confirm("Drain");
+		await see("Drain h3: done");
+		assert.match(sb("service", "ps", "-f", "desired-state=running", "--format", "{{.Node}} {{.CurrentState}}", "wiki_db"), /^h[12] Running/);
+		assert.match(sb("audit", "-f", "object=h3", "--format", "{{.Via}} {{.Result}}"), /login done: drain$/);
+		sb("node", "update", "--availability", "active", "h3");
+		sb("compose", "-p", "wiki", "down", "-v");
+		excuse(/status of 409/);
 	},
 
 	// A volume gets a copy, moves, and fails over when its node is lost. The page comes from h2.

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The web page in Chromium, against three managers. Keeps screenshots in $BUILD/screenshots.
+# The web page in Chromium, against three managers. PARTS chooses parts. Keeps screenshots in $BUILD/screenshots.
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/web/chromium.sh"
 . "$LAB_TREE/tests/lab/restic.sh"
@@ -12,7 +12,7 @@ check "a job" sb 1 service create -d --name backup --schedule @yearly lab/box tr
 check "a one-off service" sb 1 service create -q --name migrate --restart-condition none lab/box true
 # A part is in browser.js, unless it names its script.
 for part in ${PARTS:-views $(echo reading/{busy,flood,hits,names,codes} states/{load,successor,rollback,revoked,graph,jobs,errors,https}) \
-	backups keyboard acts shell attacks failures states/copies crowd large}; do
+	states/drain backups keyboard acts shell attacks failures states/copies crowd large}; do
 	script=browser
 	[[ $part != */* ]] || script=${part%/*}
 	[ "$part" != backups ] || check "a backup" back_up
