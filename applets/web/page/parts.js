@@ -475,6 +475,7 @@ function timeLine(service, tasks) {
 	const margin = Math.max(last - begin, 2000) / 5,
 		from = begin - margin,
 		to = Math.max(last, Math.min(last + 3 * margin, now()));
+	const isLong = to - from > 86400000;
 	const x = ms => Math.max(0, Math.min(100, ((ms - from) / (to - from)) * 100));
 	const span = (start, end) => `left:${x(start)}%;width:${x(end) - x(start)}%`;
 	const endOf = t =>
@@ -517,11 +518,11 @@ function timeLine(service, tasks) {
 		),
 		h(
 			".lane",
-			h("span"),
+			h("small", !isLong && dayFormat.format(from) !== dayFormat.format(now()) && dayFormat.format(from)),
 			h(
 				".row",
-				[from, (from + to) / 2, to].map(ms =>
-					h("time", {datetime: new Date(ms).toISOString()}, (to - from > 86400000 ? dated : clock)(ms))
+				(isLong ? [from, to] : [from, (from + to) / 2, to]).map(ms =>
+					h("time", {datetime: new Date(ms).toISOString()}, isLong ? dayFormat.format(ms) : clock(ms))
 				)
 			)
 		)

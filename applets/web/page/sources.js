@@ -79,10 +79,10 @@ function outdatedLine(what, {at, error}) {
 	const time = at + now() - Date.now();
 	return h(
 		"p",
-		h("b", `${what}: out of date.`),
-		` This is the state of ${clock(time)} (`,
+		h("b", `${what} may be out of date: `),
+		`${error || "The manager has not answered for a while"}. You see the state of ${clock(time)} (`,
 		ago(time),
-		`). ${error || "The manager has not answered since"}. The page keeps trying.`
+		"), and the page keeps trying."
 	);
 }
 

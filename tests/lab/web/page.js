@@ -71,7 +71,7 @@ const parts = {
 			answers[path] = refusal(503, "the swarm has no leader");
 			change("oslo");
 			send();
-			await shows(alert(), RegExp(`^The ${what}: out of date\\. This is the state of [\\d:]{8} .*the swarm has no leader`));
+			await shows(alert(), RegExp(`^The ${what} may be out of date: the swarm has no leader. You see the state of [\\d:]{8} `));
 			if (links[0] === "Volumes") {
 				assert.equal(await green(), "#8591a5");
 				await lookTwice("outdated");
@@ -85,7 +85,7 @@ const parts = {
 		await see("shop_rows");
 		assert.equal(await green(), "#12b76a");
 		answers["/swarm/volumes"] = () => undefined;
-		await shows(alert(), "The manager has not answered since");
+		await shows(alert(), "The manager has not answered for a while");
 		await go("Overview");
 		await shows(cell("shop_web", "CPU"), "%");
 		await go("Volumes");
@@ -100,7 +100,7 @@ const parts = {
 		await shows(alert(), "The swarm has no leader");
 		answers["/swarm/view"] = (_, response) => void response.destroy();
 		for (const view of views) view.destroy();
-		await shows(alert(), /This page: out of date.*The manager does not answer/);
+		await shows(alert(), /This page may be out of date: The manager does not answer/);
 		await shows(heading(), "All was well");
 		excuse(/status of 503|net::ERR/);
 	},
