@@ -1,5 +1,6 @@
 """Measures and prints the tables of tests/bench/compose, which has made the lab and describes the
-variables: compose.py SWARMBOX DOCKER_COMPOSE DAEMON_PID. Runs on the manager, in $LAB_TMP."""
+variables: compose.py SWARMBOX DOCKER_COMPOSE DAEMON_PID. Runs on the manager, in $LAB_TMP.
+Descriptor 9 is the worker's /run."""
 
 import os
 import re
@@ -8,6 +9,7 @@ import sys
 import time
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from commands import Cycle, Project, Row
 from growth import Growth
@@ -19,6 +21,9 @@ SIZE = float(os.environ.get("SIZE", 1))
 ROUNDS = int(os.environ.get("ROUNDS", 3))
 MANAGER = Place("manager", "h1", "/run/docker.sock", "unix:///run/docker.sock", ("sh", "-c"))
 WORKER = Place("worker", "h2", "worker.sock", "ssh://root@h2", ("ssh", "h2"))
+WORKER_ITSELF = replace(
+    WORKER, title="worker-itself", docker_host=f"unix:///proc/{os.getpid()}/fd/9/docker.sock"
+)
 BEGIN = time.monotonic()
 
 Figures = tuple[float, float]
@@ -144,10 +149,10 @@ def print_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
 
 
 def main() -> int:
-    known = {place.title: place for place in (MANAGER, WORKER)}
-    titles = os.environ.get("PLACES", " ".join(known)).split()
+    known = {place.title: place for place in (MANAGER, WORKER, WORKER_ITSELF)}
+    titles = os.environ.get("PLACES", "manager worker").split()
     if not titles or set(titles) - set(known):
-        sys.exit("PLACES takes manager, worker, or both")
+        sys.exit(f"PLACES takes one or more of: {' '.join(known)}")
     columns = [measure_commands(known[title]) for title in titles]
     rows = dict.fromkeys(row for column in columns for row in column)
     print_table(
