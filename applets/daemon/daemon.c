@@ -48,6 +48,7 @@
 #include "applets/daemon/working/working.h"
 #include "applets/daemon/transfer/job/selinux.h"
 #include "applets/daemon/store/assignment_file.h"
+#include "applets/lib/model/window.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -351,7 +352,8 @@ static void step_and_act(void *context, enum who who, struct event *ev, struct e
 	struct daemon *d = context;
 
 	/* The message may bring a task, and the host's resolv.conf can change at any time. */
-	if (who == WORKER && ev->kind == EVENT_SESSION_MESSAGE)
+	if (who == WORKER && ev->kind == EVENT_SESSION_MESSAGE &&
+	    !window_is_piece(ev->session_message.body))
 		dns_settings_options(d->config->run_dir, d->working.dns_options);
 	if (who == MANAGER)
 		managing_step(&d->managing.machine, ev, fx);

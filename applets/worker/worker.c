@@ -3,8 +3,8 @@
 #include "applets/worker/clients/container_names.h"
 #include "applets/worker/private.h"
 #include "applets/lib/engine/netview.h"
+#include "applets/lib/model/window.h"
 #include "base/mem.h"
-#include "applets/lib/engine/netview.h"
 
 /* The previous process may have ended after it wrote a task's secrets, and before it created the
  * container. If the task was removed since, only these files tell of it: treats them like a
@@ -607,11 +607,23 @@ static void continue_work(struct worker *w)
 	status_flush(&w->status);
 	problems_report(&w->status);
 	route_answers_report(&w->meter.answers);
-	set_worker_timer(w);
+}
+
+/* A command's input and output come thousands of times a second, and concern nothing else. */
+static bool is_command_data(struct worker *w, const struct event *ev)
+{
+	if (ev->kind == EVENT_SESSION_MESSAGE)
+		return window_is_piece(ev->session_message.body);
+	const struct engine_request *c =
+		ev->kind == EVENT_ENGINE_DATA ? call_find(&w->engine, ev->engine_data.id) : NULL;
+
+	return c && (c->kind == CALL_COMMAND || c->kind == CALL_ARCHIVE);
 }
 
 void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 {
+	const bool is_data = is_command_data(w, ev);
+
 	w->step.fx = fx;
 	w->step.arena = &fx->arena;
 	w->step.now_ms = ev->now_ms;
@@ -678,7 +690,11 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 	default:		/* for the manager */
 		return;
 	}
-	continue_work(w);
+	if (is_data)
+		commands_pump(&w->commands);
+	else
+		continue_work(w);
+	set_worker_timer(w);
 }
 
 const struct task *worker_next_running(const struct worker *w, const char *after,

@@ -16,6 +16,7 @@ struct agent_session_end {
 	uint64_t id;
 	struct ip address;
 	uint32_t period_ms;		/* of the last 'H' */
+	uint32_t confirmations;		/* short reports that are free: one for each piece sent */
 	int closing;			/* we are closing it: ignore everything that it sends */
 	int restarting;			/* ignore everything that it sends before it repeats 'R' */
 	int is_full;			/* it is in the list `full` */
@@ -93,19 +94,22 @@ static void begin_next_session(struct agent_session_end *e)
 	tell_up(e);
 }
 
-static uint64_t cost_of_text_us(struct slice message, uint64_t kb_us)
+/* The leader only copies a full piece, which takes no longer than its encryption here. */
+static bool is_full_piece(struct slice message)
 {
-	return message.len / 1024 * (window_is_piece(message) ? AGENTS_PIECE_KB_US : kb_us);
+	return message.len >= WINDOW_PIECE_FULL && window_is_piece(message);
 }
 
-/* A piece causes no pass, so its two costs are only limits: the stricter one counts. */
-static uint64_t cost_of_report_us(struct slice message)
+static void charge_report(struct agent_session_end *e, struct slice message)
 {
-	const uint64_t text_us = cost_of_text_us(message, AGENTS_KB_US);
+	if (is_full_piece(message))
+		return;
+	const uint64_t text_us = window_is_piece(message) ? 0 : message.len / 1024 * AGENTS_KB_US;
 
-	if (!window_is_piece(message))
-		return AGENTS_MESSAGE_US + text_us;
-	return text_us > AGENTS_MESSAGE_US ? text_us : AGENTS_MESSAGE_US;
+	if (e->confirmations && !text_us)
+		e->confirmations--;
+	else
+		loop_charge(e->agents->loop, LANE_SESSIONS, AGENTS_MESSAGE_US + text_us);
 }
 
 static int on_agent_frame(struct channel *c, struct slice body)
@@ -124,7 +128,7 @@ static int on_agent_frame(struct channel *c, struct slice body)
 		return errmsg_set(&c->why, ERR_CORRUPT, "it sent an invalid message");
 	}
 	channel_expect(c, (uint64_t)AGENTS_PERIODS * (e->period_ms ? e->period_ms : a->period_ms));
-	loop_charge(a->loop, LANE_SESSIONS, cost_of_report_us(slice_skip(body, 1)));
+	charge_report(e, slice_skip(body, 1));
 	if (kind == 'R')
 		begin_next_session(e);
 	else if (kind == 'M' && !e->restarting)
@@ -186,7 +190,10 @@ void agent_server_send(struct agent_server *a, uint64_t id, struct slice body)
 	assert(body.len < AGENTS_MESSAGE_MAX);
 	if (!e || e->closing || e->restarting)
 		return;
-	loop_charge(a->loop, LANE_SESSIONS, cost_of_text_us(body, AGENTS_SENT_KB_US));
+	if (is_full_piece(body))
+		e->confirmations += e->confirmations < WINDOW_INPUTS_MAX;
+	else
+		loop_charge(a->loop, LANE_SESSIONS, body.len / 1024 * AGENTS_SENT_KB_US);
 	send_kind(e, 'M', body);
 }
 

@@ -18,7 +18,8 @@
  * All agents together have a limited share of the loop's time (LANE_SESSIONS) and of memory for
  * incomplete messages; what exceeds it waits in the sockets. Each message also costs
  * AGENTS_MESSAGE_US and AGENTS_KB_US of the lane's time, for the work that it causes at the leader,
- * and each answer AGENTS_SENT_KB_US: an agent may ask for all its assignments.
+ * and each answer AGENTS_SENT_KB_US: an agent may ask for all its assignments. A full piece of a
+ * stream (model/window.h) and its confirmation cause no pass, so only their CPU time counts.
  *
  * An idle connection needs 2 KB, and CHANNEL_MEMORY while a record is under way; the agent needs
  * 17 KB. An iteration of the loop handles only the connections that have something to send.
@@ -41,7 +42,6 @@ enum {
 					 * second */
 	AGENTS_KB_US = 40,		/* and 25 MB a second */
 	AGENTS_SENT_KB_US = 20,		/* to write and encrypt assignments */
-	AGENTS_PIECE_KB_US = 1,		/* in place of both, for a command's data: only copied */
 	AGENTS_MESSAGE_MAX = 8 << 20,	/* to an agent: as between managers, because managers
 					 * forward these messages. Agents' own messages have
 					 * SESSION_REPORT_MAX */

@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "io/log.h"
 #include "applets/lib/model/node.h"
+#include "applets/lib/model/window.h"
 
 enum { LOST_MS = 3000 };	/* longer than an election, or the change to another manager */
 
@@ -167,7 +168,8 @@ static void agent_session_send_up(struct own_session *s, const struct effect_ses
 		return;
 	if (!s->node->is_manager)
 		agent_client_send(&s->agent, x->body);
-	manager_hears(s, x->body);
+	if (s->node->is_manager || !window_is_piece(x->body))	/* local_node.h needs no piece */
+		manager_hears(s, x->body);
 }
 
 static void agent_session_send_down(struct own_session *s, const struct effect_session_send *x)

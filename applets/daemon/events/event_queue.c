@@ -28,8 +28,9 @@ static void step_machine(struct event_queue *q, enum who who, struct event *ev)
 
 static void enqueue_event(struct event_queue *q, enum who who, const struct event *ev)
 {
-	struct queued *item = mem_new(sizeof(*item) + event_bytes(ev));
+	struct queued *item = mem_resize(NULL, sizeof(*item) + event_bytes(ev));
 
+	item->next = NULL;
 	item->who = who;
 	event_copy(&item->ev, ev, item + 1);
 	*q->last = item;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "base/word.h"
 
 enum { SLICES_MAX = 4 };
 
@@ -164,6 +165,17 @@ void effects_log(struct effects *e, enum log_level level, const char *format, ..
 
 void effects_send(struct effects *e, struct address session, struct slice body)
 {
+	effects_send_piece(e, session, body, SLICE(""));
+}
+
+void effects_send_piece(struct effects *e, struct address session, struct slice object,
+			struct slice bytes)
+{
+	const size_t len = object.len + (bytes.len ? 1 + bytes.len : 0);
+	char *body = arena_new(&e->arena, len + 1);
+
+	word_copy(body, object.data, object.len);
+	word_copy(body + object.len + 1, bytes.data, bytes.len);
 	effects_add(e, EFFECT_SESSION_SEND)->session_send =
-		(struct effect_session_send){ session, arena_copy(&e->arena, body) };
+		(struct effect_session_send){ session, { body, len } };
 }

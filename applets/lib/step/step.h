@@ -276,4 +276,7 @@ void effects_log(struct effects *e, enum log_level level, const char *format, ..
 	__attribute__((format(printf, 3, 4)));
 /* Adds EFFECT_SESSION_SEND with a copy of body. */
 void effects_send(struct effects *e, struct address session, struct slice body);
+/* The same for an object that a NUL and bytes follow, unless these are empty (model/session.h). */
+void effects_send_piece(struct effects *e, struct address session, struct slice object,
+			struct slice bytes);
 #endif

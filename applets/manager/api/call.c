@@ -142,9 +142,8 @@ void order_node(struct effects *fx, struct address session, const struct session
 
 	body_begin(&b);
 	model_encode(&b.w, &session_order_table, MODEL_STORE, order);
-	if (order->exec)
-		session_add_bytes(&b.text, order->exec->bytes);
-	effects_send(fx, session, buf_slice(&b.text));
+	effects_send_piece(fx, session, buf_slice(&b.text),
+			   order->exec ? order->exec->bytes : SLICE(""));
 	buf_done(&b.text);
 }
 

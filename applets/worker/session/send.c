@@ -14,6 +14,13 @@ static void add_exit_reason(const struct worker_session *session, struct session
 	report->gave_up |= session->is_vacating;
 }
 
+static struct slice find_report_bytes(const struct session_report *report)
+{
+	if (report->output)
+		return report->output->bytes;
+	return report->log ? report->log->bytes : SLICE("");
+}
+
 /* Returns ERR_LIMIT if the report must be sent in several parts. */
 static int send_report(const struct worker_session *session, struct session_report *report)
 {
@@ -32,11 +39,10 @@ static int send_report(const struct worker_session *session, struct session_repo
 	buf_init(&b, SESSION_REPORT_MAX);
 	json_begin(&writer, &b);
 	model_encode(&writer, &session_report_table, MODEL_STORE, report);
-	if (report->output)
-		session_add_bytes(&b, report->output->bytes);
-	if (report->log)
-		session_add_bytes(&b, report->log->bytes);
-	fits = !b.failed && session_report_fits(buf_slice(&b));
+	const struct slice bytes = find_report_bytes(report);
+
+	fits = !b.failed && session_report_fits(buf_slice(&b)) &&
+	       (!bytes.len || b.len + bytes.len < SESSION_REPORT_MAX);
 	if (!fits && report->statuses.count > 1)
 		err = ERR_LIMIT;
 	else if (!fits)
@@ -44,8 +50,8 @@ static int send_report(const struct worker_session *session, struct session_repo
 			    "a report of more than %d bytes or %d values is dropped",
 			    SESSION_REPORT_MAX, SESSION_VALUES_MAX);
 	else
-		effects_send(session->step->fx, (struct address){ .id = session->id },
-			     buf_slice(&b));
+		effects_send_piece(session->step->fx, (struct address){ .id = session->id },
+				   buf_slice(&b), bytes);
 	buf_done(&b);
 	return err;
 }

@@ -62,6 +62,12 @@ check "bsdtar unpacks it" unpacks bsdtar
 check "and so does an import" imports again "$PWD/ours.tar"
 check "bsdtar's archive" piped bsd bsdtar -C tree --format=pax -cf - .
 check "the holes stay" test "$(stat -c %b "$(volume_folder 1 again)/holes")" -lt 2048
+# The daemon's count includes its jobs that have ended.
+written_mb() { x 1 awk '/^wchar/ { print int($2 / 1000000) }' "/proc/$(daemon 1)/io"; }
+head -c 20000000 /dev/urandom >large && tar --remove-files -cf large.tar large
+before_mb=$(written_mb)
+check "an archive of 20 MB" sb 1 volume import -q large "$PWD/large.tar"
+check "  is written once" has '^2[01]$' echo $(($(written_mb) - before_mb))
 # No rename reaches another file system, so the import copies the unpacked files.
 mkdir far && x 1 sh -c "mount -t tmpfs none $PWD/far && mkdir $PWD/far/folder && touch $PWD/far/file"
 far=/proc/$("$LAB" pid 1)/root$PWD/far

@@ -9,6 +9,7 @@
 #include "io/sock.h"
 #include "io_nodes.h"
 #include "applets/lib/model/session.h"
+#include "applets/lib/model/window.h"
 #include "unit.h"
 
 #define STORY(s, i) buf_str(&(s)->managers[i].story)
@@ -317,6 +318,36 @@ TEST(a_piece_of_output_costs_the_sessions_no_more_time_than_a_heartbeat)
 	agent_client_send(&s->agent, (struct slice){ piece, sizeof(piece) });
 	NODES_WAIT(s, s->managers[0].story.len > story_len);
 	CHECK_INT(s->loop.lanes[LANE_SESSIONS].debt_us, AGENTS_MESSAGE_US);
+	nodes_close(s);
+}
+
+/* Returns what the sessions' lane is charged for the report, beyond its CPU time. */
+static uint64_t charge_for_report(struct nodes *s, struct slice report)
+{
+	const size_t story_len = s->managers[0].story.len;
+	struct channel *channel = s->managers[0].agents.memory.first;
+
+	channel_enter(channel, LANE_NONE); /* then only charges count */
+	s->loop.lanes[LANE_SESSIONS].debt_us = 0;
+	agent_client_send(&s->agent, report);
+	NODES_WAIT(s, s->managers[0].story.len > story_len);
+	return s->loop.lanes[LANE_SESSIONS].debt_us;
+}
+
+TEST(full_pieces_and_one_confirmation_of_each_cost_the_sessions_only_their_cpu_time)
+{
+	static const char output[WINDOW_PIECE_FULL] = "{\"Output\":{}}";
+	static const char input[WINDOW_PIECE_FULL] = "{\"Exec\":{}}";
+	static const char other[WINDOW_PIECE_FULL] = "{\"Statuses\":[]}";
+	struct nodes *s = nodes_with_agent();
+
+	CHECK_INT(charge_for_report(s, (struct slice){ output, sizeof(output) }), 0);
+	agent_server_send(&s->managers[0].agents, 1, (struct slice){ input, sizeof(input) });
+	CHECK_INT(s->loop.lanes[LANE_SESSIONS].debt_us, 0);
+	CHECK_INT(charge_for_report(s, (struct slice){ other, sizeof(other) }),
+		  AGENTS_MESSAGE_US + sizeof(other) / 1024 * AGENTS_KB_US);
+	CHECK_INT(charge_for_report(s, SLICE("written")), 0);
+	CHECK_INT(charge_for_report(s, SLICE("written")), AGENTS_MESSAGE_US);
 	nodes_close(s);
 }
 
