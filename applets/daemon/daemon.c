@@ -8,6 +8,7 @@
  *	ports/      the TCP ports, and TLS between nodes
  *	node/       the data folder, its lock, the certificate
  *	working/    the worker, its engine, tasks' files, transfers
+ *	requests/   the request log
  *	managing/   the manager, its disk, its peers, the web page
  *	processes/  helpers, standby, upgrades, SIGTERM
  *	network/    the kernel's network, firewalls, the netmap
@@ -42,6 +43,7 @@
 #include "applets/daemon/ports/ports.h"
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/processes/program.h"
+#include "applets/daemon/requests/request_keeper.h"
 #include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/working/resolver_line.h"
 #include "applets/daemon/working/task_files.h"
@@ -110,6 +112,7 @@ struct daemon {
 	struct address_watch address_watch;
 	struct own_problems own_problems;
 	struct exporter exporter;
+	struct request_keeper *requests;	/* NULL unless the node runs */
 	struct managing_parts managing;
 	struct cluster_parts cluster;
 	struct api_parts api;
@@ -183,6 +186,7 @@ static void end_turn(void *context)
 	recycle_memory(loop_now_ms(&d->loop));
 	log_settle();
 	helpers_check_api(&d->helpers);
+	request_keeper_review(d->requests);
 	exporter_time_commits(&d->exporter);
 	page_follow(&d->managing.page, 0);
 	for (int i = 0; !d->queue.ended; i++) {
@@ -261,6 +265,7 @@ static void daemon_left(void *context)
 
 	(void)assignment_file_wipe(&d->node.dir.folder, NULL);	/* disk_wipe reports a failure */
 	jobs_wipe(&d->jobs);
+	request_keeper_wipe(d->requests, d->config);
 	disk_wipe(&d->managing.disk);
 	stop_serving_tasks(d);
 	api_server_hold(&d->server);
@@ -317,6 +322,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_ENGINE_FLOW: working_engine_flow(&d->working, &x->engine_flow); break;
 	case EFFECT_ENGINE_VERSIONS: meet_engine(d, &x->engine_versions); break;
 	case EFFECT_TRAFFIC: network_traffic(&d->network); break;
+	case EFFECT_REQUESTS: request_keeper_read(d->requests, &x->requests); break;
 	case EFFECT_PROCESSES: working_processes(&d->working, &x->processes); break;
 	case EFFECT_TASK_FILES: write_task_files(d, &x->task_files); break;
 	case EFFECT_RESOLVER: resolver_line_change(&x->resolver); break;
@@ -497,6 +503,7 @@ static void begin_machines(struct daemon *d)
 		daemon_tell(&d->process, "ready\n");
 	projected_sources_start(&d->managing.sources);
 	managing_begin(&d->managing.machine, &start);
+	d->requests = request_keeper_new(&d->working, d->helpers.lb.netmap);
 	/* Deliver all four before their effects: both ends must know the session before the first
 	 * message arrives. */
 	event_queue_begin(&d->queue);
@@ -522,6 +529,8 @@ static void end_daemon(struct daemon *d)
 	engine_client_done(&d->working.engine);
 	if (!d->process.restart)
 		helpers_leave(&d->helpers, d->stopping.reason);
+	request_keeper_free(d->requests);
+	d->requests = NULL;
 	agent_session_end(&d->cluster.session);
 	renewal_done(&d->cluster.renewal);
 	backup_done(&d->managing.backup);

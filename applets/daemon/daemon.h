@@ -13,6 +13,7 @@
  * - cluster/, ports/: joining, sessions and renewal of certificates; TLS at the cluster port.
  * - network/: netlink, the host's firewall, probes between nodes, the netmap's file.
  * - processes/: starts lb, dns and the tunnel; program.c tries a new binary.
+ * - requests/: the request log on the disk.
  * - node/, host/, metrics/: the node's identity and autolock; the host's addresses, sockets and
  *   service manager; /metrics.
  */

@@ -518,6 +518,7 @@ static void dispatch_event(struct step *s)
 	case EVENT_PROCESSES:
 	case EVENT_PORTS_STATUS:
 	case EVENT_TRAFFIC:
+	case EVENT_REQUESTS:
 	case EVENT_TASK_FILES:
 	case EVENT_PUBLISHED:
 	case EVENT_LINKS:

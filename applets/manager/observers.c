@@ -14,6 +14,7 @@ void monitor_init(struct monitor *m)
 	map_init(&m->absences);
 	map_init(&m->stopped);
 	map_init(&m->usages);
+	map_init(&m->figures);
 	map_init(&m->viewers);
 	view_health_init(&m->health);
 }
@@ -26,6 +27,7 @@ void monitor_reset(struct monitor *m)
 		mem_free(map_remove(&m->usages, map_first(&m->usages)->key));
 	while (m->absences.count)
 		mem_free(map_remove(&m->absences, map_first(&m->absences)->key));
+	map_done_with_values(&m->figures);
 	node_problems_done(&m->problems);
 	failing_routes_done(&m->failing);
 	m->catalog_index = 0;
@@ -84,6 +86,7 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 		node_problems_forget(&m->problems, change->id);
 		map_remove(&m->restarts, slice_of(change->id));
 		mem_free(map_remove(&m->loads, slice_of(change->id)));
+		mem_free(map_remove(&m->figures, slice_of(change->id)));
 	}
 	if (change->kind == OBJECT_SERVICE)
 		service_id = change->id;

@@ -433,6 +433,10 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 			take_node_condition(s, r->node_id, &report);
 		return;
 	}
+	if (report.figures) {
+		monitor_figures(m->api.monitor, r->node_id, report.figures, s->ev->now_ms);
+		return;
+	}
 	if (report.output) {
 		report.output->bytes = bytes;
 		api_output(&m->api, s->fx, r->at, report.output);

@@ -36,6 +36,8 @@ static const struct gate_route {
 	{ "/swarm/projects/{}/compose", CHANGES_STACK, OPERATOR },
 	{ "/swarm/nodes/{}/availability", CHANGES_ALL, OPERATOR },
 	{ "/swarm/usage/{}", READS, PEOPLE },
+	{ "/swarm/traffic", READS, PEOPLE },
+	{ "/swarm/requests", READS, PEOPLE },
 	{ "/swarm/changes", READS, PEOPLE },
 	{ "/services/{}/logs", READS, PEOPLE },
 	{ "/tasks/{}/logs", READS, PEOPLE },

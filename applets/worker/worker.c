@@ -368,6 +368,8 @@ static void session_message(struct worker *w, const struct event_session_message
 		binary_order(&w->upgrade, order.upgrade);
 	if (order.count_requests)
 		usage_order_traffic(&w->meter);
+	if (order.measure_routes)
+		route_answers_send_figures(&w->meter.answers);
 	if (order.watch)
 		route_answers_watch(&w->meter.answers, &order.watch->service_ids);
 	if (order.measure.count)
@@ -652,6 +654,7 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 		engine_data(w, &ev->engine_data);
 		break;
 	case EVENT_TRAFFIC: usage_traffic(&w->meter, ev->traffic.lines); break;
+	case EVENT_REQUESTS: log_stream_requests(&w->logs, &ev->requests); break;
 	case EVENT_PROCESSES:
 		task_runner_take_processes(&w->life, ev->processes.living);
 		break;
@@ -719,6 +722,11 @@ int worker_is_settled(const struct worker *w)
 {
 	return w->session.settled && w->engine.state == ENGINE_UP && !w->engine.quick &&
 	       !w->tasks.quick_run.first;
+}
+
+bool worker_has_whole_netmap(const struct worker *w)
+{
+	return w->session.synced && w->session.netmap_settled && !w->session.is_recalled;
 }
 
 int worker_is_recalled(const struct worker *w)

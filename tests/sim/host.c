@@ -646,6 +646,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_ENGINE_CANCEL: engine_cancel_sim(host, x->engine_cancel.id); break;
 	case EFFECT_ENGINE_FLOW: pass_flow_on(host, &x->engine_flow); break;
 	case EFFECT_ENGINE_VERSIONS: break;
+	case EFFECT_REQUESTS: balancer_read_requests(host, &x->requests); break;
 	case EFFECT_TRAFFIC: balancer_tell_requests(host); break;
 	case EFFECT_PROCESSES: engine_processes(host, x->processes.lines); break;
 	case EFFECT_TASK_FILES: finish_task_files(host, &x->task_files); break;

@@ -684,6 +684,7 @@ static const struct {
 	{ "each host gets * requests a second for *", balancer_set_load },
 	{ "* gets * requests a minute for * with * percent errors", balancer_send_requests },
 	{ "* also gets * requests a minute for * that no task answers", balancer_send_unserved },
+	{ "* keeps a request for * to *", balancer_keep_request },
 	{ "the lb of * restarts", balancer_restart },
 	{ "the messages about answers are counted", balancer_show_messages },
 	{ "* * restore volumes", host_cannot_restore },

@@ -27,7 +27,7 @@
 enum {
 	SCRAPE_CLIENTS_MAX = 16,
 	SCRAPE_CONTAINERS_MAX = 500,	/* 5 KB each */
-	SCRAPE_BYTES_MAX = 4 << 20,
+	SCRAPE_BYTES_MAX = 10 << 20,	/* half of it for lb: about 2,000 routes */
 	SCRAPE_AT_ONCE = 4,		/* containers: about a millisecond */
 	SCRAPE_ENGINE_MS = 3000,	/* Prometheus waits 10 s */
 	KERNEL_FILE_MAX = 1 << 20,

@@ -50,6 +50,7 @@ static const struct {
 	{ DATADIR_RECOVERY, LIFE_HOST },
 	{ DATADIR_FOLDERS, LIFE_HOST },	/* marks stay with their data, as those of volumes do */
 	{ DATADIR_COPIES, LIFE_HOST },	/* `leave` empties it, but it may be a mount point */
+	{ DATADIR_REQUESTS, LIFE_HOST },	/* likewise */
 	{ "lost+found", LIFE_HOST },	/* in the root of every ext file system */
 };
 /* An entry also stands for the temporary files of file_write and folder_create. */

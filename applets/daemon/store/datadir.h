@@ -16,6 +16,7 @@
  *	docker-socket	says that the host answers at Docker's socket (docker_socket.h)
  *	copies/		copies of volumes, and the work of transfers
  *	folders/	the marks of users' folders (volumes/folders.h)
+ *	requests/	the request log (requests/request_store.h)
  *	offsite-recovery/	the state that `offsite recover` is fetching
  *
  * Each entry needs a name here and a row in datadir.c, which says whether it outlives the node.
@@ -36,6 +37,7 @@
 #define DATADIR_DOCKER_SOCKET "docker-socket"
 #define DATADIR_COPIES "copies"
 #define DATADIR_FOLDERS "folders"
+#define DATADIR_REQUESTS "requests"
 #define DATADIR_RECOVERY "offsite-recovery"
 
 /* The advice for a damaged data folder. Deleting it would also delete the copies of volumes. */

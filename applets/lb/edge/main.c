@@ -1,9 +1,6 @@
 /* `swarmbox lb`: opens the ports of the configuration, and runs until its connections have
  * ended. */
-#include <fcntl.h>
-#include <limits.h>
 #include <netinet/tcp.h>
-#include <poll.h>
 #include <stdio.h>
 #include <sys/resource.h>
 #include <sys/sysinfo.h>
@@ -14,7 +11,9 @@
 #include "applets/lb/tls/site_certificates.h"
 #include "applets/lb/report/foreign.h"
 #include "applets/lb/edge/relay.h"
+#include "applets/lb/report/kept_requests.h"
 #include "applets/lb/report/traffic.h"
+#include "applets/lib/routes/request_log.h"
 #include "base/mem.h"
 #include "crypt/seal.h"
 #include "io/entropy.h"
@@ -22,8 +21,6 @@
 #include "io/log.h"
 #include "io/sock.h"
 #include "io/spawn.h"
-
-enum { LOG_WAITING_MAX = 1 << 20 };
 
 static const char kind_names[][8] = { "http", "tcp", "udp", "https", "metrics", "control" };
 
@@ -262,7 +259,8 @@ static void on_lb_tick(struct loop_timer *t)
 	struct lb_app *app = t->context;
 
 	lb_sweep_upstreams(app);
-	if (app->unused || app->log.len)
+	lb_tell_dropped(app, loop_now_ms(&app->loop));
+	if (app->unused || app->log.len || app->has_dropped)
 		loop_timer_set(&app->loop, t, loop_now_ms(&app->loop) + LB_TICK_MS);
 	if (!app->options.netmap || app->drain_end_ms ||
 	    (!app->has_stats && !app->lb.router.members.count))
@@ -270,40 +268,6 @@ static void on_lb_tick(struct loop_timer *t)
 	app->has_stats = app->lb.router.members.count > 0;
 	write_counters(app, 0);
 	write_counters(app, 1);
-}
-
-/* In a swarm, clients must not fill the runtime folder, or push the node's own lines out of its
- * log. So the access log has two files of a limited size. */
-static void rotate_access_log(struct lb_app *app)
-{
-	char path[FILE_PATH_MAX], old[FILE_PATH_MAX + 2];
-
-	snprintf(path, sizeof(path), "%s.access", app->netmap.path);
-	snprintf(old, sizeof(old), "%s.1", path);
-	(void)rename(path, old);	/* it is missing at first */
-	if (app->log_fd != STDOUT_FILENO)
-		close(app->log_fd);
-	app->log_fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
-	app->log_room = app->log_fd < 0 ? 0 : LOG_FILE_MAX;
-}
-
-/* Writes as many whole lines as the log's reader takes without blocking us. */
-static void flush_access_log(struct lb_app *app)
-{
-	struct pollfd out = { .fd = app->log_fd, .events = POLLOUT };
-	struct slice rest = buf_slice(&app->log);
-
-	while (rest.len && poll(&out, 1, 0) == 1) {
-		size_t n = rest.len < PIPE_BUF ? rest.len : PIPE_BUF;
-		const char *end = memrchr(rest.data, '\n', n);
-		ssize_t written = write(out.fd, rest.data, end ? (size_t)(end + 1 - rest.data) : n);
-
-		if (written <= 0)
-			break;
-		rest = slice_skip(rest, (size_t)written);
-		app->log_room -= written;
-	}
-	buf_consume(&app->log, app->log.len - rest.len);
 }
 
 static void stay_awake(struct loop_timer *t)
@@ -320,9 +284,8 @@ static void before_lb_sleeps(void *context)
 		lb_free_memory(app);
 	if (app->jobs.next != &app->jobs)
 		lb_wake_by(app, &app->no_sleep, 0);
-	if (app->log.len && app->options.netmap && app->log_room <= 0)
-		rotate_access_log(app);
-	flush_access_log(app);
+	if (app->log.len)
+		lb_flush_log(app);
 	if (app->drain_end_ms && !app->totals.connections)
 		loop_stop(&app->loop);
 }
@@ -415,14 +378,13 @@ static int init_lb_app(struct lb_app *app, struct errmsg *msg)
 	relay_init_host(app);
 	app->control = (struct lb_port){ .at.kind = LB_CONTROL, .pool = pool_new() };
 	app->has_stats = 1;
-	app->log_fd = STDOUT_FILENO;
 	map_init(&app->inherited);
 	map_init(&app->sources);
 	map_init(&app->trusts);
 	map_init(&app->certificates);
 	buf_init(&app->out, LB_TEXT_MAX);
 	buf_init(&app->cipher, LB_TEXT_MAX);
-	buf_init(&app->log, LOG_WAITING_MAX);
+	buf_init(&app->log, KEPT_WAITING_MAX);
 	buf_init(&app->thumbprint, ROUTE_NAME_MAX);
 	splice_pool_init(&app->pool, &app->loop);
 	share_descriptors(app);
@@ -487,8 +449,8 @@ static void confine_lb(struct lb_app *app)
 
 static int start_lb_app(struct lb_app *app, struct cli *cli, struct errmsg *msg)
 {
-	static const char *const outputs[] = { ".status", ".stats", ".metrics", ".access",
-					       ".access.1", NULL };
+	static const char *const outputs[] = { ".status", ".stats", ".metrics", REQUEST_LOG_SPOOL,
+					       NULL };
 	int err = init_lb_app(app, msg);
 	pid_t old;
 
@@ -569,6 +531,7 @@ static int run_lb(struct cli *cli)
 	}
 	if (start_lb_app(app, cli, &msg) < 0 || loop_run(&app->loop, &msg) < 0)
 		return cli_failed(cli, &msg);
+	lb_end_log(app);
 	return 0;
 }
 

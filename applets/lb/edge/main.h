@@ -130,8 +130,9 @@ struct lb_app {
 	struct http1_scratch http1;	/* the piece that is being read */
 	struct buf out, cipher;		/* for the bytes of one send */
 	struct buf log;			/* lines of the access log that wait */
-	int log_fd;
-	int64_t log_room;		/* bytes until the next file, in a swarm */
+	uint64_t spool_ms;		/* when they may go to the spool again, in a swarm */
+	size_t spool_left;		/* bytes that the last write has left */
+	bool has_dropped;		/* the log has yet to mention dropped requests */
 
 	struct map certificates;	/* name -> struct lb_certificate */
 	struct loop_timer dates;	/* for judging them again */
@@ -243,6 +244,19 @@ struct lb_request lb_new_request(struct lb_app *app, const struct lb_pool *pool,
 void lb_add_origin(const struct lb_route *route, struct origin *from, int fd, struct buf *out);
 /* Counts a finished request or connection, and logs it. pool: NULL if it had no route. */
 void lb_account(struct lb_client *c, struct lb_pool *pool, struct lb_access *a);
+
+/* ---- access_log.c ---- */
+
+/* Logs a request that is notable (kept_requests.h), or whose route has access-log. route: of its
+ * pool, or else of its port. m: the route that has counted it, or NULL. */
+void lb_log_access(struct lb_app *app, const struct lb_route *route, struct lb_member *m,
+		   struct lb_access *a);
+/* Writes the lines that wait, if that is due and possible. */
+void lb_flush_log(struct lb_app *app);
+/* Adds the lines about dropped requests that are due at that time. */
+void lb_tell_dropped(struct lb_app *app, uint64_t now_ms);
+/* Writes the rest, before the process ends. */
+void lb_end_log(struct lb_app *app);
 
 /* ---- deferred_jobs.c ---- */
 

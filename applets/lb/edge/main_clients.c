@@ -1,7 +1,7 @@
 /* What all clients' connections have in common: their list, limits and counters. */
 #include "applets/lb/edge/main.h"
+#include "applets/lb/report/kept_requests.h"
 #include "base/mem.h"
-#include "io/clock.h"
 #include "io/log.h"
 #include "io/sock.h"
 
@@ -166,21 +166,14 @@ void lb_account(struct lb_client *c, struct lb_pool *pool, struct lb_access *a)
 {
 	const struct lb_route *route = (pool ? pool : c->port->pool)->route;
 	struct lb_app *app = c->app;
-	size_t before = app->log.len;
+	struct lb_member *m =
+		pool ? router_count(pool, a->backend, a->status, a->is_served, a->duration_ms) : NULL;
 
 	app->totals.errors[a->reason]++;
 	app->totals.retries += a->tries > 1;
-	if (pool)
-		router_count(pool, a->backend, a->status, a->is_served, a->duration_ms);
+	if (m)
+		latency_observe(&m->latency, a->response_ms);
+	if (route->set.access_log.value || kept_requests_is_notable(a))
+		lb_log_access(app, route, m, a);
 	lb_wake_by(app, &app->tick, loop_now_ms(&app->loop) + LB_TICK_MS);
-	if (!route->set.access_log.value)
-		return;
-	a->wall_ns = clock_wall_ns();
-	a->route = pool ? route->set.name : "";
-	report_access((enum lb_log)route->set.access_log.value, a, &app->log);
-	if (app->log.failed) {
-		buf_reset(&app->log);
-		app->log.len = before;
-		app->totals.errors[LB_LOG_LOST]++;
-	}
 }

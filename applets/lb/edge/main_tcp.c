@@ -20,6 +20,7 @@ struct lb_connection {
 	struct lb_backend *backend;
 	struct lb_request request;
 	struct origin from;
+	uint64_t begin_ms, connected_ms;	/* the second: 0 until a backend has accepted */
 	uint16_t tries;
 	int fd;				/* the client's socket while we connect to a backend; then
 					 * the relay owns it, and this is -1 */
@@ -42,11 +43,14 @@ static struct lb_connection *new_lb_connection(struct lb_app *app)
 static void free_lb_connection(struct lb_connection *c, enum lb_reason reason)
 {
 	struct lb_app *app = c->client.app;
+	const uint64_t now_ms = loop_now_ms(&app->loop);
 
 	lb_account(&c->client, c->pool, &(struct lb_access){ .from = &c->from, .id = "",
 		.backend = c->backend, .tries = c->tries, .reason = reason,
 		.bytes = c->relay.side[BACKEND].bytes,
-		.duration_ms = loop_now_ms(&app->loop) - c->request.now_ms });
+		.duration_ms = now_ms - c->begin_ms,
+		.response_ms = (c->connected_ms ? c->connected_ms : now_ms) - c->begin_ms,
+		.held_ms = (c->tries ? c->request.now_ms : now_ms) - c->begin_ms });
 	loop_timer_clear(&app->loop, &c->limit);
 	if (c->backend)
 		pool_close(c->backend);
@@ -126,7 +130,7 @@ static void on_backend_connected(struct loop_watch *w, uint32_t events)
 		loop_timer_set(&app->loop, &c->limit, 0);
 	else
 		loop_timer_clear(&app->loop, &c->limit);
-	c->relay.moved_ms = loop_now_ms(&app->loop);
+	c->relay.moved_ms = c->connected_ms = loop_now_ms(&app->loop);
 	pool_succeeded(c->pool, c->backend);
 	buf_reset(&app->out);
 	lb_add_origin(c->pool->route, &c->from, c->fd, &app->out);
@@ -196,6 +200,7 @@ void lb_serve_tcp(const struct lb_client *client, struct lb_pool *pool, int fd,
 	c->fd = fd;
 	c->from = *from;
 	c->request = lb_new_request(client->app, c->pool, from->address[0]);
+	c->begin_ms = c->request.now_ms;
 	if (c->pool->elsewhere)
 		c->request.passes = lb_passes(sock_dscp(fd, ip_family(from->address[0])));
 	c->limit.call = on_tcp_limit;

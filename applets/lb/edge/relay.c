@@ -89,7 +89,6 @@ void relay_begin(struct lb_relay *r, struct http_stream *stream, const struct ht
 		.stream = stream,
 		.from = r->from,
 		.at = c->port->at,
-		.logs_unrouted = c->port->pool->route->set.access_log.value != LB_LOG_OFF,
 	};
 
 	exchange_begin(&r->exchange, &caller, first, fault, loop_now_ms(&c->app->loop));

@@ -38,7 +38,6 @@ void exchange_init(struct lb_exchange *x)
 {
 	message_init(&x->request);
 	buf_init(&x->body, SIZE_MAX / 2); /* at most a piece more than ROUTE_BUFFER_MAX */
-	buf_init(&x->logged, MESSAGE_BYTES_MAX);
 	x->phase = EXCHANGE_OVER;
 }
 
@@ -46,7 +45,6 @@ void exchange_done(struct lb_exchange *x)
 {
 	message_done(&x->request);
 	buf_done(&x->body);
-	buf_done(&x->logged);
 }
 
 static unsigned state_of_stream(struct http_stream *s)
@@ -83,6 +81,14 @@ static const struct lb_middleware *first_middleware(const struct lb_exchange *x)
 	static const struct lb_middleware none;
 
 	return x->has_hooks ? x->caller.host->middlewares : &none;
+}
+
+/* Leaves the time in which lb reads the client's body out of the response time. */
+static void discount_upload(struct lb_exchange *x)
+{
+	if (x->upload_ms)
+		x->waiting_ms += x->now_ms - x->upload_ms;
+	x->upload_ms = x->now_ms;
 }
 
 /* ---- the end ---- */
@@ -158,14 +164,23 @@ static void drop_inner_exchange(struct lb_exchange *x)
 
 static void close_exchange(struct lb_exchange *x, enum lb_reason reason, enum stream_end how)
 {
+	if (!x->status) {
+		if (!x->is_up_done)
+			discount_upload(x);
+		x->response_ms = x->now_ms - x->waiting_ms;
+	}
 	struct lb_access access = { .from = x->caller.from,
 				    .id = x->id,
-				    .request = buf_slice(&x->logged),
+				    .request = &x->request,
+				    .host = x->sent_host,
+				    .target = x->sent_target,
 				    .backend = x->backend,
 				    .status = x->status ? x->status : report_reasons[reason].status,
 				    .tries = x->tries,
 				    .reason = reason,
 				    .bytes = x->bytes,
+				    .response_ms = x->response_ms,
+				    .held_ms = x->tries ? x->held_ms : x->response_ms,
 				    .duration_ms = x->now_ms - x->begin_ms };
 
 	/* Once a backend is chosen, lb gives only the status of a reason. */
@@ -197,8 +212,10 @@ static void deliver_piece(struct lb_exchange *x, struct http_piece *piece)
 		if (m->body)
 			m->body(x, piece);
 	}
-	if (piece->head)
+	if (piece->head) {
 		x->status = piece->head->status;
+		x->response_ms = x->now_ms - x->waiting_ms;
+	}
 	x->bytes += piece->data.len;
 	x->is_down_done = (uint8_t)piece->is_last;
 	if (piece->head || piece->data.len || piece->is_last)
@@ -299,6 +316,7 @@ static int choose_backend(struct lb_exchange *x)
 	}
 	err = x->caller.host->connect(x, x->tries ? 0 : age_ms, &x->upstream);
 	x->tries++;
+	x->held_ms = x->now_ms - x->waiting_ms;
 	if (err == 0) {
 		struct http_piece all = { head, buf_slice(&x->body), x->is_up_done, x->trailers };
 
@@ -480,6 +498,7 @@ static int pass_request_body(struct lb_exchange *x)
 
 	if (state & (STREAM_BLOCKED | STREAM_BROKEN))
 		return 0;
+	discount_upload(x);
 	const int got = x->caller.stream->kind->read(x->caller.stream, &piece);
 
 	if (got == 0)
@@ -740,10 +759,9 @@ static void open_exchange(struct lb_exchange *x, const struct exchange_caller *c
 
 	memset((char *)x + kept, 0, offsetof(struct lb_exchange, id) + 1 - kept);
 	buf_reset(&x->body);
-	buf_reset(&x->logged);
 	x->caller = *caller;
 	x->phase = EXCHANGE_HOOKS;
-	x->now_ms = x->begin_ms = x->since_ms = now_ms;
+	x->now_ms = x->begin_ms = x->since_ms = x->waiting_ms = now_ms;
 	x->source = origin_source(caller->from->address[0]);
 	x->failure = LB_NO_BACKEND;
 	x->has_all_sent = 1;
@@ -798,8 +816,8 @@ void exchange_begin(struct lb_exchange *x, const struct exchange_caller *caller,
 	if (first->head) {
 		message_swap(&x->request, first->head);
 		refusal = route_exchange(x);
-		if (x->pool ? x->pool->route->set.access_log.value : caller->logs_unrouted)
-			report_request(&x->request, &x->logged);
+		x->sent_host = x->request.parts[HTTP_AUTHORITY];
+		x->sent_target = x->request.parts[HTTP_TARGET];
 	}
 	if (!fault && !refusal && x->pool)
 		refusal = exchange_hooks_normalise_path(x);

@@ -78,7 +78,6 @@ struct exchange_caller {
 	struct http_stream *stream;
 	const struct origin *from;
 	struct lb_listen at;
-	int logs_unrouted; /* the port's own route has an access log */
 };
 
 /* The response to exchange_ask. */
@@ -95,7 +94,7 @@ enum exchange_phase { EXCHANGE_OVER, EXCHANGE_HOOKS, EXCHANGE_FORWARD };
  * and the three about headers. */
 struct lb_exchange {
 	struct http_message request;
-	struct buf body, logged; /* private: the body so far, for each try; for the access log */
+	struct buf body; /* private: the body so far, for each try */
 	struct exchange_caller caller;
 	struct lb_pool *pool; /* NULL: no route */
 	struct lb_backend *backend; /* of the present try, or NULL */
@@ -121,6 +120,11 @@ struct lb_exchange {
 	struct lb_request choice;
 	uint64_t begin_ms, since_ms; /* since_ms: the time limit counts from here */
 	uint64_t written_ms; /* of the last piece for the backend, or of its last progress */
+	/* The visitor has waited since this time: begin_ms, plus the time of its own upload. */
+	uint64_t waiting_ms;
+	uint64_t upload_ms; /* up to when the upload is counted there; 0: it has not begun */
+	uint64_t held_ms, response_ms; /* as in struct lb_access */
+	struct message_place sent_host, sent_target; /* in `request`, before any rewrite */
 	uint64_t bytes, body_bytes; /* to the client, and from it */
 	size_t held;
 	enum lb_reason failure; /* of the last try */

@@ -37,11 +37,14 @@ enum http_part {
 	HTTP_PARTS,
 };
 
+/* Where a part's text is. A copy stays valid when the part is set anew. */
+struct message_place {
+	uint32_t at, len;
+};
+
 struct http_message {
 	struct buf bytes;
-	struct {
-		uint32_t at, len;
-	} parts[HTTP_PARTS]; /* private */
+	struct message_place parts[HTTP_PARTS]; /* read */
 	uint64_t length; /* Content-Length, if has_length; after HEAD and in 304 without a body */
 	uint16_t status; /* 0: a request, or trailers */
 	uint8_t version; /* as received: 10, 11 or 20 */
@@ -68,6 +71,11 @@ static inline struct slice message_part(const struct http_message *m, enum http_
 	if (!m->parts[part].len)
 		return SLICE("");
 	return (struct slice){ m->bytes.data + m->parts[part].at, m->parts[part].len };
+}
+
+static inline struct slice message_text_at(const struct http_message *m, struct message_place p)
+{
+	return p.len ? (struct slice){ m->bytes.data + p.at, p.len } : SLICE("");
 }
 
 /* Sets a part to both texts, one after the other. */

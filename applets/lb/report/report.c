@@ -2,10 +2,11 @@
 #include "applets/lb/report/report.h"
 #include <inttypes.h>
 #include <stdio.h>
+#include "applets/lib/routes/request_log.h"
 #include "base/timefmt.h"
 #include "codec/json.h"
 
-enum { TARGET_SHOWN = 1024 };	/* bytes of a target in the log */
+enum { TARGET_SHOWN = 1024, TEXT_SHOWN = 256 };	/* bytes in the log; the second of other texts */
 
 const struct report_reason report_reasons[] = {
 #define X(name, status, text) { status, text },
@@ -33,8 +34,10 @@ static void write_member_stats(const struct lb_member *m, struct buf *out)
 		   ",\"responses\":", m->service, m->route->set.name, m->requests);
 	for (int i = 0; i < 5; i++)
 		buf_printf(out, "%c%" PRIu64, i ? ',' : '[', m->responses[i]);
-	buf_printf(out, "],\"unserved\":%" PRIu64 ",\"duration_ms\":%" PRIu64 ",\"backends\":[",
+	buf_printf(out, "],\"unserved\":%" PRIu64 ",\"duration_ms\":%" PRIu64 ",\"latency\":\"",
 		   m->unserved, m->duration_ms);
+	latency_build(&m->latency, out);
+	buf_add_str(out, "\",\"backends\":[");
 	for (uint32_t i = 0; i < m->pool->backend_count; i++) {
 		const struct lb_backend *b = m->pool->backends[i];
 
@@ -77,8 +80,9 @@ enum family {
 	REQUESTS,
 	RESPONSES,
 	SECONDS,
+	LATENCY,
 	UP,
-	FAMILIES = 11
+	FAMILIES = 12
 };
 
 static const char *const families[FAMILIES][2] = {
@@ -89,11 +93,35 @@ static const char *const families[FAMILIES][2] = {
 	{ "requests_total", "Finished requests" },
 	{ "responses_total", "Responses by status" },
 	{ "request_seconds_total", "Duration of the finished requests" },
+	{ "response_seconds", "Time until the response began" },
 	{ "backend_up", "1 if the backend works" },
 	{ "backend_active", "Requests in progress" },
 	{ "backend_requests_total", "Requests sent" },
 	{ "backend_failures_total", "Requests that failed" },
 };
+
+static void write_member_latency(const struct lb_member *m, struct buf *out)
+{
+	static const char name[] = "swarmbox_lb_response_seconds";
+	const char *route = m->route->set.name;
+	uint64_t count = 0;
+
+	for (int i = 0; i < LATENCY_BUCKETS; i++) {
+		struct json_writer w;
+
+		count += m->latency.counts[i];
+		buf_printf(out, "%s_bucket{route=\"%s\",le=\"", name, route);
+		json_begin(&w, out);
+		if (i < LATENCY_BUCKETS - 1)
+			json_write_nano(&w, latency_bounds_ms[i] * MS_NS);
+		else
+			buf_add_str(out, "+Inf");
+		buf_printf(out, "\"} %" PRIu64 "\n", count);
+	}
+	buf_printf(out, "%s_sum{route=\"%s\"} %" PRIu64 ".%03u\n%s_count{route=\"%s\"} %" PRIu64 "\n",
+		   name, route, m->latency.sum_ms / 1000, (unsigned)(m->latency.sum_ms % 1000), name,
+		   route, count);
+}
 
 static void write_member_metric(const struct lb_member *m, int family, struct buf *out)
 {
@@ -103,6 +131,8 @@ static void write_member_metric(const struct lb_member *m, int family, struct bu
 		 m->route->set.name);
 	if (family == REQUESTS)
 		buf_printf(out, "%s} %" PRIu64 "\n", start, m->requests);
+	if (family == LATENCY)
+		write_member_latency(m, out);
 	if (family == SECONDS)
 		buf_printf(out, "%s} %" PRIu64 ".%03u\n", start, m->duration_ms / 1000,
 			   (unsigned)(m->duration_ms % 1000));
@@ -125,9 +155,10 @@ void report_metrics(const struct lb_router *r, const struct lb_totals *t, struct
 
 	for (int f = 0; f < FAMILIES; f++) {
 		const char *name = families[f][0];
+		const char *type = strstr(name, "_total") ? "counter" : "gauge";
 
 		buf_printf(out, "# HELP swarmbox_lb_%s %s.\n# TYPE swarmbox_lb_%s %s\n", name,
-			   families[f][1], name, strstr(name, "_total") ? "counter" : "gauge");
+			   families[f][1], name, f == LATENCY ? "histogram" : type);
 		if (f < ERRORS)
 			buf_printf(out, "swarmbox_lb_%s %" PRIu64 "\n", name, totals[f]);
 		for (int i = LB_FINE + 1; f == ERRORS && i < LB_REASON_COUNT; i++)
@@ -141,59 +172,74 @@ void report_metrics(const struct lb_router *r, const struct lb_totals *t, struct
 
 /* ---- the access log ---- */
 
-void report_request(const struct http_message *request, struct buf *out)
+/* Appends a client's text in printable ASCII that needs no escapes between quotes. */
+static void add_client_text(struct slice text, size_t max, struct buf *out)
 {
-	struct slice host = message_find(request, "host");
-	struct slice method = message_part(request, HTTP_METHOD);
-	struct slice target = message_part(request, HTTP_TARGET);
+	const size_t end = out->len + max;
 
-	buf_printf(out, "%.*s ", SLICE_SHOWN(method));
-	for (size_t i = 0; i < target.len && i < TARGET_SHOWN; i++) {
-		uint8_t c = (uint8_t)target.data[i];
+	for (size_t i = 0; i < text.len && out->len < end; i++) {
+		uint8_t c = (uint8_t)text.data[i];
 
-		if (c == '"' || c == '\\' || c > '~')
-			buf_printf(out, "%%%X", c);
+		if (c == '"' || c == '\\' || c < ' ' || c > '~')
+			buf_printf(out, "%%%02X", c);
 		else
 			buf_add_char(out, (char)c);
 	}
-	buf_printf(out, " HTTP/%d.%d\n%.*s", request->version / 10, request->version % 10,
-		   SLICE_SHOWN(host));
 }
 
 /* Writes the Common Log Format: httpd.apache.org/docs/2.4/logs.html#common */
-static void write_common_line(const struct lb_access *a, const char *time, struct buf *out)
+static void write_common_line(const struct lb_access *a, const struct http_message *request,
+			      struct buf *out)
 {
-	struct slice rest = a->request.len ? a->request : SLICE("-"), line = slice_cut(&rest, '\n');
-	int month = (time[5] - '0') * 10 + time[6] - '1';
+	char time[TIME_TEXT_MAX];
+
+	time_format(a->wall_ns, time);
+	const int month = (time[5] - '0') * 10 + time[6] - '1';
 
 	origin_add_address(a->from, 0, out);
-	buf_printf(out, " - - [%.2s/%.3s/%.4s:%.8s +0000] \"%.*s\" %d %" PRIu64 "\n", time + 8,
-		   &"JanFebMarAprMayJunJulAugSepOctNovDec"[3 * month], time, time + 11,
-		   SLICE_ARGS(line), a->status, a->bytes);
+	buf_printf(out, " - - [%.2s/%.3s/%.4s:%.8s +0000] \"", time + 8,
+		   &"JanFebMarAprMayJunJulAugSepOctNovDec"[3 * month], time, time + 11);
+	if (a->target.len) {
+		add_client_text(message_part(request, HTTP_METHOD), TEXT_SHOWN, out);
+		buf_add_char(out, ' ');
+		add_client_text(message_text_at(request, a->target), TARGET_SHOWN, out);
+		buf_printf(out, " HTTP/%d.%d", request->version / 10, request->version % 10);
+	} else {
+		buf_add_char(out, '-');
+	}
+	buf_printf(out, "\" %d %" PRIu64 "\n", a->status, a->bytes);
+}
+
+static void add_client_member(const char *key, struct slice text, size_t max, struct buf *out)
+{
+	buf_printf(out, "\",\"%s\":\"", key);
+	add_client_text(text, max, out);
 }
 
 void report_access(enum lb_log format, const struct lb_access *a, struct buf *out)
 {
-	struct slice host = a->request, line = slice_cut(&host, '\n');
-	struct slice method = slice_cut(&line, ' '), target = slice_cut(&line, ' ');
-	char time[TIME_TEXT_MAX], backend[REPORT_ADDRESS_MAX] = "";
-	struct json_writer w;
+	const struct http_message *request = a->request ? a->request : &(struct http_message){};
+	struct slice target = message_text_at(request, a->target);
+	char backend[REPORT_ADDRESS_MAX] = "";
 
-	time_format(a->wall_ns / MS_NS * MS_NS, time);
 	if (format == LB_LOG_COMMON) {
-		write_common_line(a, time, out);
+		write_common_line(a, request, out);
 		return;
 	}
+	if (format == LB_LOG_OFF)
+		target.len = slice_find(target, '?');
 	if (a->backend)
 		report_address(a->backend->address, a->backend->port, backend);
-	buf_printf(out, "{\"time\":\"%s\",\"client\":\"", time);
+	request_log_begin_entry(a->wall_ns, out);
+	buf_add_str(out, ",\"client\":\"");
 	origin_add_address(a->from, 0, out);
-	buf_printf(out, "\",\"method\":\"%.*s\",\"target\":\"%.*s\",\"host\":", SLICE_ARGS(method),
-		   SLICE_ARGS(target));
-	json_begin(&w, out);
-	json_write_string(&w, host);
-	buf_printf(out, ",\"status\":%d,\"bytes\":%" PRIu64 ",\"duration_ms\":%" PRIu64
-		   ",\"route\":\"%s\",\"backend\":\"%s\",\"tries\":%d,\"id\":\"%s\","
-		   "\"error\":\"%s\"}\n", a->status, a->bytes, a->duration_ms, a->route,
-		   backend, a->tries, a->id, report_reasons[a->reason].text);
+	add_client_member("method", message_part(request, HTTP_METHOD), TEXT_SHOWN, out);
+	add_client_member("target", target, TARGET_SHOWN, out);
+	add_client_member("host", message_text_at(request, a->host), TEXT_SHOWN, out);
+	add_client_member("agent", message_find(request, "user-agent"), TEXT_SHOWN, out);
+	buf_printf(out, "\",\"status\":%d,\"bytes\":%" PRIu64 ",\"duration_ms\":%" PRIu64
+		   ",\"response_ms\":%" PRIu64 ",\"held_ms\":%" PRIu64 ",\"route\":\"%s\","
+		   "\"backend\":\"%s\",\"tries\":%d,\"id\":\"%s\",\"error\":\"%s\"}\n", a->status,
+		   a->bytes, a->duration_ms, a->response_ms, a->held_ms, a->route, backend, a->tries,
+		   a->id, report_reasons[a->reason].text);
 }

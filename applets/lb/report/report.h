@@ -61,8 +61,8 @@ struct lb_totals {
  * Appends one JSON object a line: the totals, then each route. The daemon reads these lines.
  * {"connections":3,"accepted":9,"retries":0,"errors":{"no_route":1}}
  * {"service":"ID","route":"shop_web","requests":8,"responses":[0,7,0,1,0],"unserved":1,
- *  "duration_ms":20,"backends":[{"task":"ID","address":"10.0.0.3:80","state":"up","active":1,
- *  "requests":9,"failures":0}]}
+ *  "duration_ms":20,"latency":"18 7 1 0 ...","backends":[{"task":"ID","address":"10.0.0.3:80",
+ *  "state":"up","active":1,"requests":9,"failures":0}]}
  */
 void report_stats(const struct lb_router *r, const struct lb_totals *t, struct buf *out);
 /* Appends the same in Prometheus' text format. */
@@ -74,18 +74,19 @@ const char *report_address(struct ip address, uint16_t port, char out[REPORT_ADD
 
 struct lb_access {
 	const struct origin *from;
-	struct slice request;	/* from report_request; empty: a TCP connection */
+	const struct http_message *request;	/* NULL: a TCP connection */
+	struct message_place host, target;	/* in the request, before any rewrite */
 	const char *id, *route;
 	const struct lb_backend *backend;	/* or NULL */
 	int status, tries;
 	bool is_served;		/* the status is the backend's, not lb's own */
 	enum lb_reason reason;
 	uint64_t bytes, duration_ms;
+	uint64_t response_ms;	/* see routes/latency.h; of TCP, until a backend has accepted */
+	uint64_t held_ms;	/* the part of that time before the last try */
 	int64_t wall_ns;
 };
 
-/* Appends what the access log needs to know of a request's head. */
-void report_request(const struct http_message *request, struct buf *out);
-/* Appends a line of the access log. */
+/* Appends a line of the access log. With LB_LOG_OFF it is JSON, without the target's query. */
 void report_access(enum lb_log format, const struct lb_access *a, struct buf *out);
 #endif

@@ -1,8 +1,9 @@
 /* Implements traffic.h. Rates are the differences between two answers, a second apart. */
 #include "applets/lb/report/traffic.h"
+#include "applets/lb/report/kept_requests.h"
 #include "base/map.h"
 
-enum { ROUTE, STATE, ACTIVE, RATE, LATENCY, REQUESTS, REFUSED, FAILED, COLUMNS };
+enum { ROUTE, STATE, ACTIVE, RATE, LATENCY, REQUESTS, REFUSED, FAILED, SLOW, COLUMNS };
 
 static const char *const formats[] = { "table", "json", NULL };
 
@@ -37,24 +38,47 @@ static const char *traffic_cell(struct screen *s, uint64_t n)
 }
 
 /* Returns how much a counter of a route, or of one of its backends, has grown. */
-static uint64_t growth_of(struct screen *s, const char *route, const struct json *of,
-			  const char *key)
+static uint64_t growth_of(struct screen *s, const char *route, const char *counter, uint64_t value)
 {
 	/* With 32 bits, the map keeps the lower half. */
-	uintptr_t now = (uintptr_t)traffic_number(json_get(of, key));
+	uintptr_t now = (uintptr_t)value;
 	uintptr_t before = (uintptr_t)map_set(&s->before, slice_of(arena_printf(&s->arena,
-		"%d %s %s %s", s->process, route, json_text(&s->arena, of, "address"), key)),
-		(void *)now);
+		"%d %s %s", s->process, route, counter)), (void *)now);
 
 	return now >= before ? now - before : now;
+}
+
+/* of: a route, or one of its backends. */
+static const char *rate_cell(struct screen *s, const char *route, const struct json *of)
+{
+	const uint64_t requests = growth_of(s, route, json_text(&s->arena, of, "address"),
+					    traffic_number(json_get(of, "requests")));
+
+	return traffic_cell(s, (requests * 1000 + 500) / s->elapsed_ms);
+}
+
+/* The average is that of the last second; without a request in it, that since lb's start. */
+static void add_latency_cells(struct screen *s, const struct json *route, const char **row)
+{
+	const struct latency all = latency_parse(json_string(json_get(route, "latency")));
+	uint64_t count = growth_of(s, row[ROUTE], "count", latency_count(&all));
+	uint64_t sum_ms = growth_of(s, row[ROUTE], "sum", all.sum_ms), slow = 0;
+
+	if (!count) {
+		count = latency_count(&all);
+		sum_ms = all.sum_ms;
+	}
+	for (int i = 1; i < LATENCY_BUCKETS; i++)
+		slow += latency_bounds_ms[i - 1] >= KEPT_SLOW_MS ? all.counts[i] : 0;
+	row[LATENCY] = count ? traffic_cell(s, sum_ms / count) : "-";
+	row[SLOW] = traffic_cell(s, slow);
 }
 
 static void add_route_rows(struct screen *s, const struct json *route)
 {
 	const struct json *backends = json_get(route, "backends"), *b;
 	const char *name = json_text(&s->arena, route, "route"), **row = rows_add(&s->rows);
-	uint64_t requests = growth_of(s, name, route, "requests"), active = 0;
-	uint64_t duration_ms = growth_of(s, name, route, "duration_ms");
+	uint64_t active = 0;
 	unsigned up = 0, class = 1;
 
 	for (b = json_first(backends); b; b = json_next(b)) {
@@ -65,8 +89,8 @@ static void add_route_rows(struct screen *s, const struct json *route)
 	row[ROUTE] = name;
 	row[STATE] = arena_printf(&s->arena, "%u/%zu up", up, json_count(backends));
 	row[ACTIVE] = traffic_cell(s, active);
-	row[RATE] = traffic_cell(s, (requests * 1000 + 500) / s->elapsed_ms);
-	row[LATENCY] = requests ? traffic_cell(s, duration_ms / requests) : "-";
+	row[RATE] = rate_cell(s, name, route);
+	add_latency_cells(s, route, row);
 	row[REQUESTS] = traffic_cell(s, traffic_number(json_get(route, "requests")));
 	for (b = json_first(json_get(route, "responses")); b; b = json_next(b), class++)
 		row[class < 5 ? REFUSED : FAILED] = traffic_cell(s, traffic_number(b));
@@ -77,8 +101,7 @@ static void add_route_rows(struct screen *s, const struct json *route)
 				     json_text(&s->arena, b, "task"));
 		row[STATE] = json_text(&s->arena, b, "state");
 		row[ACTIVE] = traffic_cell(s, traffic_number(json_get(b, "active")));
-		row[RATE] = traffic_cell(s, (growth_of(s, name, b, "requests") * 1000 + 500) /
-					 s->elapsed_ms);
+		row[RATE] = rate_cell(s, name, b);
 		row[REQUESTS] = traffic_cell(s, traffic_number(json_get(b, "requests")));
 		row[FAILED] = traffic_cell(s, traffic_number(json_get(b, "failures")));
 	}
@@ -106,7 +129,8 @@ static void draw_traffic(struct screen *s, struct slice lines, int as_json)
 	static const struct column columns[COLUMNS] = { { "ROUTE", "" },  { "STATE", "" },
 							{ "ACTIVE", "" }, { "REQ/S", "" },
 							{ "AVG MS", "" }, { "REQUESTS", "" },
-							{ "4XX", "" },	  { "FAILED", "" } };
+							{ "4XX", "" },	  { "FAILED", "" },
+							{ "SLOW", "" } };
 	const struct json *root;
 
 	rows_init(&s->rows, &s->arena, columns, COLUMNS);

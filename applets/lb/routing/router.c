@@ -755,17 +755,18 @@ int router_has_acme(const struct lb_router *r, struct slice host)
 	return 0;
 }
 
-void router_count(struct lb_pool *p, const struct lb_backend *b, int status, bool is_served,
-		  uint64_t duration_ms)
+struct lb_member *router_count(struct lb_pool *p, const struct lb_backend *b, int status,
+			       bool is_served, uint64_t duration_ms)
 {
 	struct lb_member *m = b && b->member ? b->member : p->members;
 
 	if (!m)
-		return;
+		return NULL;
 	m->requests++;
 	m->duration_ms += duration_ms;
 	if (!status)
-		return;
+		return m;
 	m->responses[status < 600 ? status / 100 - 1 : 4]++;
 	m->unserved += !is_served && status < 500;
+	return m;
 }

@@ -17,8 +17,15 @@
 #include "applets/lb/routing/pool.h"
 #include "base/map.h"
 #include "applets/lib/net/netmap.h"
+#include "applets/lib/routes/latency.h"
 #include "applets/lb/http/message.h"
 #include "http/parse.h"
+
+/* How many of a route's requests the log may still take (report/kept_requests.h). */
+struct lb_log_budget {
+	uint64_t failed_ms, slow_ms, ordinary_ms;	/* when each kind has its whole burst again */
+	uint64_t dropped, told_ms;	/* requests that the log does not mention yet; its last note */
+};
 
 /* A route in its pool, with its counters, which outlive changes of the route. */
 struct lb_member {
@@ -31,6 +38,8 @@ struct lb_member {
 	int is_stale;			/* private */
 	uint64_t requests, responses[5], duration_ms;	/* totals; responses: 1xx to 5xx */
 	uint64_t unserved;		/* the responses below 500 that no backend gave, also 499 */
+	struct latency latency;
+	struct lb_log_budget log;
 };
 
 enum { ROUTER_ADDRESSES_MAX = 48 };	/* of one name: as many as musl returns */
@@ -89,7 +98,7 @@ struct lb_pool *router_find_passthrough(const struct lb_router *r, struct slice 
 /* Returns 1 if a route with this host wants automatic certificates. */
 int router_has_acme(const struct lb_router *r, struct slice host);
 /* Counts a finished request; status 0: a connection of TCP or UDP. b: its backend, or NULL.
- * is_served: the status is that backend's. */
-void router_count(struct lb_pool *p, const struct lb_backend *b, int status, bool is_served,
-		  uint64_t duration_ms);
+ * is_served: the status is that backend's. Returns the route that has counted it, or NULL. */
+struct lb_member *router_count(struct lb_pool *p, const struct lb_backend *b, int status,
+			       bool is_served, uint64_t duration_ms);
 #endif

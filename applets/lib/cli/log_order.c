@@ -12,7 +12,7 @@ struct held_line {
 
 void log_order_init(struct log_order *o, struct cli *cli)
 {
-	*o = (struct log_order){ .cli = cli };
+	*o = (struct log_order){ .tail = SIZE_MAX, .cli = cli };
 	buf_init(&o->text, 4 * (size_t)LOG_ORDER_BYTES_MAX);
 	buf_init(&o->due, 4 * (size_t)LOG_ORDER_BYTES_MAX);
 	buf_init(&o->lines, 2 * (size_t)LOG_ORDER_BYTES_MAX);
@@ -53,9 +53,11 @@ static void print_held_lines(struct log_order *o)
 		sorted++;
 	if (sorted < count)
 		qsort(all, count, sizeof(*all), compare_held_lines);
-	for (size_t i = 0; i < count; i++)
-		add_due_text(o, all[i].to,
-			     (struct slice){ o->text.data + all[i].offset, all[i].len });
+	for (size_t i = 0; i < count; i++) {
+		if (count - i <= o->tail || all[i].to != CLI_OUT)
+			add_due_text(o, all[i].to,
+				     (struct slice){ o->text.data + all[i].offset, all[i].len });
+	}
 	write_due_text(o);
 	buf_done(&o->text);
 	buf_done(&o->lines);

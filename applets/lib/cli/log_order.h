@@ -14,7 +14,8 @@ enum {
 };
 
 struct log_order {
-	struct cli *cli; /* private, as all fields */
+	size_t tail; /* the caller may set it: only so many of the held lines of CLI_OUT are printed */
+	struct cli *cli; /* private, as are the following */
 	struct buf text, lines; /* held */
 	struct buf due; /* for the next write */
 	int due_to;

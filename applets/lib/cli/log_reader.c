@@ -87,6 +87,8 @@ static void take_line_text(struct reading *x, const struct log_line *line, struc
 		rest->to = x->reader->begin_line(x->reader->context, line, &x->prefix);
 	if (!rest->to)
 		return;
+	if (x->reader->replaces_text)
+		text = SLICE("");
 	if (!was_open && !rest->is_open) {
 		log_order_add(&x->order, t->order_ns, rest->to, buf_slice(&x->prefix), text);
 		return;
@@ -111,6 +113,7 @@ static void take_frame(struct reading *x, enum logmux_stream stream, struct slic
 		return;
 	}
 	line.task = x->task;
+	line.text = text;
 	take_line_text(x, &line, text);
 }
 
@@ -188,6 +191,8 @@ int log_reader_print(struct log_reader *r, const char *path, bool follows, struc
 	buf_init(&x.frame, FRAME_MAX);
 	buf_init(&x.prefix, FRAME_MAX);
 	log_order_init(&x.order, cli);
+	if (r->tail)
+		x.order.tail = r->tail;
 	int err = cli_call(cli, &request, cli->arena, &answer, msg);
 
 	end_open_lines(&x);
@@ -214,4 +219,15 @@ int log_reader_check_tail(const char *tail, struct errmsg *msg)
 	    slice_to_u64(slice_of(tail), INT64_MAX, &lines) == 0)
 		return 0;
 	return errmsg_set(msg, ERR_INVALID, "--tail: \"%s\" is not a number or all", tail);
+}
+
+int log_reader_parse_until(struct cli *cli, const char *text, int64_t *ns, struct errmsg *msg)
+{
+	const char *seconds;
+
+	if (cli_time(cli, text, &seconds, NULL) < 0 || slice_to_fixed(slice_of(seconds), 9, ns) < 0)
+		return errmsg_set(msg, ERR_INVALID,
+				  "--until: \"%s\" is not a time such as 2026-01-02T13:23:37Z or 42m",
+				  text);
+	return 0;
 }

@@ -29,6 +29,7 @@ struct log_line {
 	int64_t time_ns;
 	struct slice stamp; /* that time, as the engine wrote it */
 	struct slice attributes; /* "a=b,c=d" from log options such as `labels`; may be empty */
+	struct slice text; /* or its first part */
 };
 
 struct log_reader {
@@ -38,6 +39,8 @@ struct log_reader {
 	int (*begin_line)(void *context, const struct log_line *line, struct buf *out);
 	/* True ends a followed stream. Called at least every LOG_READER_IDLE_MS; may be NULL. */
 	bool (*is_over)(void *context);
+	bool replaces_text; /* begin_line appends the whole line, not only a prefix */
+	size_t tail; /* of all tasks' past together, print only so many lines; 0: all */
 	struct map tasks; /* private; at first zeroed */
 };
 
@@ -50,4 +53,7 @@ enum { LOG_READER_IDLE_MS = 200 };
 void log_reader_done(struct log_reader *r);
 /* Checks the value of --tail, which may be NULL. 0, or ERR_INVALID with msg. */
 [[nodiscard]] int log_reader_check_tail(const char *tail, struct errmsg *msg);
+/* Converts the value of --until, a time or a duration before now. 0, or ERR_INVALID with msg. */
+[[nodiscard]] int log_reader_parse_until(struct cli *cli, const char *text, int64_t *ns,
+					 struct errmsg *msg);
 #endif

@@ -138,6 +138,7 @@ static const struct field logs_fields[] = {
 	ROW(session_logs, task_id, "TaskID", FIELD_STRING, OMIT),
 	ROW(session_logs, check, "Check", FIELD_BOOL, OMIT),
 	ROW(session_logs, metrics, "Metrics", FIELD_BOOL, OMIT),
+	ROW(session_logs, requests_of, "RequestsOf", FIELD_STRING, SINCE(8)),
 	ROW(session_logs, cancel, "Cancel", FIELD_BOOL, OMIT),
 	ROW(session_logs, stdout_too, "Stdout", FIELD_BOOL, OMIT),
 	ROW(session_logs, stderr_too, "Stderr", FIELD_BOOL, OMIT),
@@ -280,6 +281,7 @@ static const struct field order_fields[] = {
 	ROW_TABLE(session_order, payload, "Payload", FIELD_POINTER, OMIT, &payload_table),
 	ROW(session_order, measure, "Measure", FIELD_STRINGS, OMIT),
 	ROW(session_order, count_requests, "CountRequests", FIELD_BOOL, OMIT),
+	ROW(session_order, measure_routes, "MeasureRoutes", FIELD_BOOL, SINCE(8)),
 	ROW_TABLE(session_order, watch, "Watch", FIELD_POINTER, OMIT, &watch_table),
 	ROW(session_order, measure_volumes, "MeasureVolumes", FIELD_BOOL, OMIT),
 	ROW(session_order, measure_logs, "MeasureLogs", FIELD_BOOL, SINCE(8)),
@@ -350,6 +352,27 @@ static const struct table answers_table = {
 	"SessionAnswers", sizeof(struct session_answers), TABLE_NO_EXTRA, answers_fields,
 };
 
+static const struct field figure_fields[] = {
+	ROW(session_figure, service_id, "ServiceID", FIELD_STRING, SINCE(8)),
+	ROW(session_figure, route, "Route", FIELD_STRING, SINCE(8)),
+	ROW(session_figure, requests, "Requests", FIELD_U64, SINCE(8)),
+	ROW(session_figure, errors, "Errors", FIELD_U64, SINCE(8)),
+	ROW(session_figure, latency, "Latency", FIELD_STRING, SINCE(8)),
+	{ 0 },
+};
+static const struct table figure_table = {
+	"SessionFigure", sizeof(struct session_figure), TABLE_NO_EXTRA, figure_fields,
+};
+
+static const struct field figures_fields[] = {
+	ROW_TABLE(session_figures, items, "Items", FIELD_LIST, SINCE(8), &figure_table),
+	ROW(session_figures, is_partial, "Partial", FIELD_BOOL, SINCE(8)),
+	{ 0 },
+};
+static const struct table figures_table = {
+	"SessionFigures", sizeof(struct session_figures), TABLE_NO_EXTRA, figures_fields,
+};
+
 static const struct field load_fields[] = {
 	ROW(session_load, cpu_percent, "CPU", FIELD_U64, OMIT),
 	ROW(session_load, memory_used, "MemoryUsed", FIELD_U64, OMIT),
@@ -400,6 +423,7 @@ static const struct field report_fields[] = {
 	ROW(session_report, asks_images, "AsksImages", FIELD_U64, OMIT),
 	ROW_TABLE(session_report, traffic, "Traffic", FIELD_LIST, OMIT, &traffic_table),
 	ROW_TABLE(session_report, answers, "Answers", FIELD_LIST, OMIT, &answers_table),
+	ROW_TABLE(session_report, figures, "Figures", FIELD_POINTER, SINCE(8), &figures_table),
 	ROW_TABLE(session_report, load, "Load", FIELD_POINTER, OMIT, &load_table),
 	ROW_TABLE(session_report, problems, "Problems", FIELD_POINTER, OMIT, &problems_table),
 	ROW_TABLE(session_report, attach, "Attach", FIELD_LIST, OMIT, &task_table),

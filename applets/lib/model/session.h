@@ -176,6 +176,7 @@ struct session_logs {
 	const char *task_id;
 	int check;		/* no log, but the problems that the node finds */
 	int metrics;		/* no log, but the node's metrics */
+	const char *requests_of;	/* no task's log, but the request log of this service's id */
 	int cancel;		/* the client has disconnected: stop */
 	int stdout_too, stderr_too, follow;
 	int details;		/* each line begins with what log options such as `labels` add */
@@ -277,6 +278,24 @@ struct session_traffic {
 	uint64_t requests;	/* HTTP requests that this node's lb has received since its start */
 };
 
+enum {
+	SESSION_FIGURES_MS = 60000,
+	SESSION_FIGURES_MAX = 500,	/* routes: so many fit into a report */
+};
+
+/* What a node's lb has counted for a route in the last SESSION_FIGURES_MS. */
+struct session_figure {
+	const char *service_id, *route;
+	uint64_t requests, errors;	/* the errors are 5xx */
+	const char *latency;		/* as from latency_build (routes/latency.h) */
+};
+
+/* In answer to `measure_routes`. */
+struct session_figures {
+	struct list items;	/* struct session_figure, of the routes that have had requests */
+	int is_partial;		/* there are more than SESSION_FIGURES_MAX */
+};
+
 /* What a node's lb has answered for a route that fails there, or that the leader watches. Times are
  * ages, because the clocks differ. */
 struct session_answers {
@@ -309,6 +328,7 @@ struct session_order {
 	struct session_payload *payload;
 	struct strings measure;	/* ids of this node's tasks whose usage the manager wants */
 	int count_requests;	/* the manager wants `traffic` */
+	int measure_routes;	/* the manager wants `figures` */
 	struct session_watch *watch;
 	int measure_volumes;	/* the manager wants `holdings` with their sizes */
 	int measure_logs;	/* with measure_volumes: and with their `logs` */
@@ -369,6 +389,7 @@ struct session_report {
 	struct session_problems *problems;	/* likewise */
 	struct session_output *output;		/* likewise */
 	struct list answers;			/* likewise; struct session_answers */
+	struct session_figures *figures;	/* likewise */
 	struct session_usage *usage;
 	struct session_copied *copied;
 	struct restic_report *backup;

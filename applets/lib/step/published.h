@@ -1,11 +1,40 @@
 /* published.h - events and effects between a worker and its lb and dns. Pure. */
 #ifndef SB_STEP_PUBLISHED_H
 #define SB_STEP_PUBLISHED_H
+#include "base/id.h"
 #include "base/slice.h"
 
 /* Comes at the start, after EFFECT_TRAFFIC, and within SESSION_LOAD_MS after each change. */
 struct event_traffic {
 	struct slice lines;	/* lb's counters, as from report_stats (lb/report/report.h) */
+};
+
+/* A node keeps two series of each service's requests, so that a busy site with `access-log` does not
+ * push out its errors. */
+enum request_series { REQUESTS_NOTABLE, REQUESTS_ORDINARY, REQUEST_SERIES };
+
+/* A place in a service's request log. Zeroed, it is the start; only the driver interprets it. */
+struct request_cursor {
+	uint64_t places[REQUEST_SERIES];
+};
+
+/* Read the next page of a service's request log. Answered by EVENT_REQUESTS. */
+struct effect_requests {
+	uint64_t id;
+	char service_id[ID_LEN + 1];
+	bool has_tail;		/* begin with the last `tail` entries of each series */
+	bool is_past;		/* the reader has not reached the end before */
+	uint64_t tail;
+	int64_t since_ns;	/* leave out older entries */
+	struct request_cursor at;
+};
+
+struct event_requests {
+	uint64_t id;		/* as in the effect; 0: no page, but new entries have been stored */
+	struct slice frames;	/* the entries in order of time, as a log with timestamps */
+	struct slice why;	/* why the log cannot be read, or empty */
+	struct request_cursor next;
+	bool is_end;		/* there are no further entries at present */
 };
 
 struct event_ports_status {

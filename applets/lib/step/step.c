@@ -50,6 +50,10 @@ static size_t list_slices(struct event *ev, struct slice *slices[SLICES_MAX])
 		break;
 	case EVENT_ENGINE_DATA: slices[n++] = &ev->engine_data.body; break;
 	case EVENT_TRAFFIC: slices[n++] = &ev->traffic.lines; break;
+	case EVENT_REQUESTS:
+		slices[n++] = &ev->requests.frames;
+		slices[n++] = &ev->requests.why;
+		break;
 	case EVENT_PROCESSES: slices[n++] = &ev->processes.living; break;
 	case EVENT_TASK_FILES:
 		slices[n++] = &ev->task_files.task_id;

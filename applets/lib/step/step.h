@@ -63,6 +63,7 @@ enum event_kind {
 	/* worker: lb */
 	EVENT_PORTS_STATUS,
 	EVENT_TRAFFIC,
+	EVENT_REQUESTS,
 	EVENT_PUBLISHED,
 	/* worker: the kernel's network */
 	EVENT_LINKS,
@@ -112,6 +113,7 @@ struct event {
 		struct event_engine_data engine_data;
 		struct event_processes processes;
 		struct event_traffic traffic;
+		struct event_requests requests;
 		struct event_task_files task_files;
 		struct event_ports_status ports_status;
 		struct event_published published;
@@ -165,6 +167,7 @@ enum effect_kind {
 	EFFECT_ENGINE_VERSIONS,
 	EFFECT_PROCESSES,
 	EFFECT_TRAFFIC,		/* no data: read lb's counters, and answer with EVENT_TRAFFIC */
+	EFFECT_REQUESTS,
 	EFFECT_TASK_FILES,
 	EFFECT_RESOLVER,
 	EFFECT_PUBLISH,
@@ -231,6 +234,7 @@ struct effect {
 		struct effect_task_files task_files;
 		struct effect_resolver resolver;
 		struct effect_publish publish;
+		struct effect_requests requests;
 		struct effect_network network;
 		struct effect_firewall firewall;
 		struct effect_probe probe;

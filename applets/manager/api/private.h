@@ -409,6 +409,7 @@ enum api_outcome service_rebalance(struct call *c);
 enum api_outcome service_remove(struct call *c);
 enum api_outcome service_logs(struct call *c);
 enum api_outcome swarm_logs(struct call *c);
+enum api_outcome swarm_requests(struct call *c);
 enum api_outcome task_list(struct call *c);
 enum api_outcome task_inspect(struct call *c);
 enum api_outcome task_logs(struct call *c);

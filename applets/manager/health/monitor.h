@@ -50,6 +50,7 @@ struct monitor {
 	struct map absences;	/* node id -> int64_t of monitor_absent */
 	struct map stopped;	/* ids of tasks: see monitor_stopped */
 	struct map usages;	/* id of a task that a page has shown -> what it uses */
+	struct map figures;	/* node id -> its routes' figures, once a page has asked for them */
 	struct map viewers;	/* struct address -> struct viewer */
 	uint64_t catalog_index;	/* log index of the catalog's last change; 0: not known */
 	struct view_health health;	/* of the viewers that see all stacks */
@@ -79,6 +80,9 @@ void monitor_stopped(struct monitor *m, const struct state *state,
 		     const struct session_report *report);
 /* Stores what a task uses, if a page has asked for it. */
 void monitor_usage(struct monitor *m, const struct session_usage *usage, uint64_t now_ms);
+/* Stores the figures of a node's routes, if a page has asked for them. */
+void monitor_figures(struct monitor *m, const char *node_id, const struct session_figures *report,
+		     uint64_t now_ms);
 /* Writes the metrics of the swarm as a whole. ahead_ns: how far the swarm's time is ahead of this
  * host's clock, by which the times are written. */
 void monitor_metrics(const struct monitor *m, const struct state *state, int64_t ahead_ns,

@@ -37,6 +37,9 @@ enum api_outcome acts_run(struct call *c);
  * tasks whose programs run, as far as it is known. Each request makes the nodes measure for the
  * next request. */
 enum api_outcome activity_usage(struct call *c);
+/* GET /swarm/traffic: each route's requests, errors and response times in the last minute, summed
+ * over the nodes (docs/reference/api.md). Each request makes the nodes report for the next one. */
+enum api_outcome route_traffic_read(struct call *c);
 /* GET /swarm/changes: the lines that GET /events has of the past. */
 enum api_outcome activity_changes(struct call *c);
 

@@ -109,6 +109,7 @@ static void put_route_row(const struct state *state, struct json_writer *w, stru
 					       [LB_UDP] = "udp", [LB_HTTPS] = "https" };
 
 	json_open_object(w);
+	json_put_str(w, "name", route->set.name);
 	put_words(w, "hosts", &route->set.host);
 	put_words(w, "paths", &route->set.path);
 	json_write_key(w, "chains");	/* for each host, or for all if it names none */

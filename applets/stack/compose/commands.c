@@ -1,5 +1,6 @@
 /* The tables of `swarmbox compose`. Options have the names and meanings of Docker's Compose. */
 #include "applets/stack/compose/commands.h"
+#include "applets/lib/cli/request_printer.h"
 #include "applets/stack/compose/archive/compose_archive.h"
 #include "applets/stack/compose/compose_move.h"
 #include "applets/stack/compose/compose_offsite.h"
@@ -197,9 +198,12 @@ static const struct option ps_rows[] = {
 
 static const struct option logs_rows[] = {
 	FLAG_OF(logs_options, 'f', "follow", follow, "Follow the log output"),
+	CHOICE_OF(logs_options, "format", format, request_printer_formats,
+		  REQUEST_PRINTER_FORMAT_HELP),
 	ROW_OF(logs_options, 0, "index", COUNT, NULL, index, "Print only this replica's lines"),
 	NO_COLOR(logs_options),
 	NO_PREFIX(logs_options),
+	FLAG_OF(logs_options, 0, "requests", requests, REQUEST_PRINTER_HELP),
 	ROW_OF(logs_options, 0, "since", STRING, "time", since,
 	       "Print lines since a time (2026-01-02T13:23:37Z) or duration (42m)"),
 	ROW_OF(logs_options, 'n', "tail", STRING, "number", tail,

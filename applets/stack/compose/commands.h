@@ -53,9 +53,9 @@ struct ls_options {
 /* ---- compose_logs.c ---- */
 
 struct logs_options {
-	int follow, timestamps, no_prefix, unused;
+	int follow, timestamps, no_prefix, unused, requests;
 	const char *since, *until, *tail;
-	struct option_number index;
+	struct option_number index, format;
 };
 
 struct logs_watch {

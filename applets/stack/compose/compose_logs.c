@@ -3,6 +3,7 @@
 
 #include "applets/lib/cli/absent_logs.h"
 #include "applets/lib/cli/log_reader.h"
+#include "applets/lib/cli/request_printer.h"
 #include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/project/project.h"
 #include "applets/lib/model/in_place.h"
@@ -125,17 +126,6 @@ static bool is_watch_over(void *context)
 	return x->is_over;
 }
 
-static int read_log_time(struct cli *cli, const char *text, int64_t *ns, struct errmsg *msg)
-{
-	const char *seconds;
-
-	if (cli_time(cli, text, &seconds, msg) < 0)
-		return ERR_INVALID;
-	return slice_to_fixed(slice_of(seconds), 9, ns) < 0 ?
-		       errmsg_set(msg, ERR_INVALID, "--until: \"%s\" is out of range", text) :
-		       0;
-}
-
 /* Returns the path of the services' stream. Sets the printer's width, and gives the filters that
  * select the services' tasks. */
 static const char *choose_stream(struct printer *x, const struct list *services, const char *since,
@@ -205,7 +195,7 @@ int compose_logs_print(struct project *p, const struct list *services, const str
 
 	if (o->since && cli_time(p->cli, o->since, &since, msg) < 0)
 		return ERR_INVALID;
-	if (o->until && read_log_time(p->cli, o->until, &x.until_ns, msg) < 0)
+	if (o->until && log_reader_parse_until(p->cli, o->until, &x.until_ns, msg) < 0)
 		return ERR_INVALID;
 	const char *path = choose_stream(&x, services, since, &filters);
 
@@ -234,6 +224,19 @@ static int check_log_index(const struct project *p, const struct list *services,
 			  index);
 }
 
+static int print_project_requests(const struct project *p, const struct list *services)
+{
+	const struct logs_options *o = p->cli->options;
+	struct request_choice choice = { "", p->cli->arg_count ? nullptr : p->name, o->since, o->until,
+					 o->tail, o->follow > 0, o->format.value != 0 };
+
+	for (uint32_t i = 0; i < services->count; i++)
+		choice.service_ids =
+			arena_printf(p->cli->arena, "%s%s%s", choice.service_ids, i ? "," : "",
+				     (*LIST_AT(services, const struct service *, i))->meta.id);
+	return request_printer_run(p->cli, &choice);
+}
+
 int compose_logs_run(struct cli *cli)
 {
 	const struct logs_options *o = cli->options;
@@ -244,8 +247,15 @@ int compose_logs_run(struct cli *cli)
 
 	if (log_reader_check_tail(o->tail, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0 ||
-	    (o->index.value &&
+	if (o->format.given && o->requests <= 0)
+		return cli_usage(cli, "--format needs --requests");
+	if (o->index.value && o->requests > 0)
+		return cli_usage(cli, "--requests shows the requests of all replicas: omit --index");
+	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0)
+		return cli_failed(cli, &msg);
+	if (o->requests > 0 && services.count)
+		return print_project_requests(&p, &services);
+	if ((o->index.value &&
 	     check_log_index(&p, &services, (uint64_t)o->index.value, &msg) < 0) ||
 	    (services.count && compose_logs_print(&p, &services, o, NULL, &msg) < 0))
 		return cli_failed(cli, &msg);

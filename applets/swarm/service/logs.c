@@ -2,6 +2,7 @@
 #include "applets/lib/cli/absent_logs.h"
 #include "applets/lib/cli/log_reader.h"
 #include "applets/lib/cli/objects.h"
+#include "applets/lib/cli/request_printer.h"
 #include "applets/lib/cli/rows.h"
 #include "applets/swarm/service/service.h"
 #include "docker/docker.h"
@@ -14,10 +15,13 @@
 const struct option service_logs_options[] = {
 	FLAG(0, "details", details, "Also print what log options such as labels and env add"),
 	FLAG('f', "follow", follow, "Follow the log output"),
+	{ "format", 0, OPTION_CHOICE, NULL, NULL, REQUEST_PRINTER_FORMAT_HELP,
+	  offsetof(struct service_logs_flags, format), request_printer_formats },
 	FLAG(0, "no-resolve", no_resolve, "Print IDs instead of names"),
 	FLAG(0, "no-task-ids", no_task_ids, "Do not print task IDs"),
 	FLAG(0, "no-trunc", no_trunc, "Do not truncate the output"),
 	FLAG(0, "raw", raw, "Print only the lines"),
+	FLAG(0, "requests", requests, REQUEST_PRINTER_HELP),
 	{ "since", 0, OPTION_STRING, "time", NULL,
 	  "Print lines since a time (2026-01-02T13:23:37Z) or duration (42m)",
 	  offsetof(struct service_logs_flags, since), NULL },
@@ -25,6 +29,8 @@ const struct option service_logs_options[] = {
 	  "Number of lines from the end, for each task",
 	  offsetof(struct service_logs_flags, tail), NULL },
 	FLAG('t', "timestamps", timestamps, "Print the time of each line"),
+	{ "until", 0, OPTION_STRING, "time", NULL, "Print lines before such a time",
+	  offsetof(struct service_logs_flags, until), NULL },
 	{ .name = NULL },
 };
 
@@ -32,6 +38,7 @@ struct logs {
 	struct cli *cli;
 	const struct service_logs_flags *flags;
 	const char *service;		/* its name */
+	int64_t until_ns;		/* 0: no limit */
 };
 
 /* Returns the object at path, for printing; NULL on any error. */
@@ -79,6 +86,8 @@ static int begin_service_line(void *context, const struct log_line *line, struct
 	struct logs *l = context;
 	struct log_task *t = line->task;
 
+	if (l->until_ns && line->time_ns >= l->until_ns)
+		return 0;
 	if (l->flags->timestamps > 0)
 		add_word(out, line->stamp);
 	if (l->flags->raw <= 0) {
@@ -100,6 +109,7 @@ struct source {
 	const char *path;	/* of its logs, before further parameters */
 	const char *filter;	/* for its tasks: "service=ID" */
 	const char *name;
+	const char *service_id;	/* NULL: it is a task */
 };
 
 static int find_source(struct cli *cli, struct source *from, struct errmsg *msg)
@@ -114,6 +124,7 @@ static int find_source(struct cli *cli, struct source *from, struct errmsg *msg)
 		from->path = arena_printf(a, "/swarm/logs?services=%s&", s.meta.id);
 		from->filter = arena_printf(a, "service=%s", s.meta.id);
 		from->name = s.spec.name;
+		from->service_id = s.meta.id;
 		return 0;
 	}
 	/* If it is not a task either, keep the message about the service. */
@@ -134,16 +145,24 @@ int service_logs_run(struct cli *cli)
 	const struct service_logs_flags *f = cli->options;
 	struct logs l = { .cli = cli, .flags = f };
 	struct log_reader reader = { .cli = cli, .context = &l, .begin_line = begin_service_line };
-	struct source from = { NULL, NULL, NULL };
+	struct source from = {};
 	struct errmsg msg = { "" };
 	const char *since = "", *path;
 	int err;
 
 	if (log_reader_check_tail(f->tail, &msg) < 0 ||
-	    (f->since && cli_time(cli, f->since, &since, &msg) < 0))
+	    (f->since && cli_time(cli, f->since, &since, &msg) < 0) ||
+	    (f->until && log_reader_parse_until(cli, f->until, &l.until_ns, &msg) < 0))
 		return cli_usage(cli, "%s", msg.text);
+	if (f->format.given && f->requests <= 0)
+		return cli_usage(cli, "--format needs --requests");
 	if (find_source(cli, &from, &msg) < 0)
 		return cli_failed(cli, &msg);
+	if (f->requests > 0 && !from.service_id)
+		return cli_usage(cli, "--requests needs a service, and %s is a task", cli->args[0]);
+	if (f->requests > 0)
+		return request_printer_run(cli, &(struct request_choice){ from.service_id, NULL,
+			f->since, f->until, f->tail, f->follow > 0, f->format.value != 0 });
 	l.service = from.name;
 	path = arena_printf(cli->arena, "%s%s", from.path,
 		cli_path(cli->arena, "since=%s&tail=%s", since, f->tail ? f->tail : ""));

@@ -24,7 +24,8 @@ int service_logs_run(struct cli *cli);
 extern const struct option service_logs_options[];
 
 struct service_logs_flags {
-	int details, follow, timestamps, raw, no_task_ids, no_trunc, no_resolve;
-	const char *since, *tail;
+	int details, follow, timestamps, raw, no_task_ids, no_trunc, no_resolve, requests;
+	const char *since, *until, *tail;
+	struct option_number format;
 };
 #endif

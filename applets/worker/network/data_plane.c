@@ -474,6 +474,7 @@ void data_plane_record(struct data_plane *d, struct slice text)
 		snprintf(r->excused_ports, sizeof(r->excused_ports), "%.*s",
 			 SLICE_ARGS(slice_of(map.excused_ports)));
 		r->deadline_s = map.deadline_s;
+		snprintf(r->stack, sizeof(r->stack), "%.*s", SLICE_ARGS(slice_of(map.stack)));
 		mem_free(r->names);
 		r->names = known_names_of_record(&map);
 		set_members(d, r, &map);
@@ -517,6 +518,16 @@ void data_plane_records(const struct data_plane *d, struct buf *out)
 
 		if (r->bytes)
 			add_record_line(d, r->id, (struct slice){ r->text, r->bytes }, out);
+	}
+}
+
+void data_plane_list_stacks(const struct data_plane *d, struct arena *a, struct map *out)
+{
+	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e)) {
+		const struct plane_record *r = e->value;
+
+		if (r->bytes)
+			map_set(out, e->key, arena_str(a, *r->stack ? slice_of(r->stack) : e->key));
 	}
 }
 

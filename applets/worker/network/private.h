@@ -63,6 +63,7 @@ struct plane_record {
 	int has_ports, has_routes, has_open_task, is_traefik, is_unprobed;
 	char awaited_ports[NETMAP_AWAITED_MAX], excused_ports[NETMAP_AWAITED_MAX];
 	uint64_t deadline_s;		/* these three as in struct netmap */
+	char stack[NAME_MAX_LEN + 1];	/* "": none */
 	char only_open[ID_LEN + 1];	/* that task's id; "": there are several */
 	struct wanted_group entries, rules;
 	struct member *members;

@@ -1,6 +1,7 @@
 /* Implements route_answers.h. lb's counters begin again at 0 when lb restarts. */
 #include "applets/worker/reports/route_answers.h"
 #include "applets/lib/routes/route.h"
+#include "applets/worker/reports/route_figures.h"
 #include "base/id.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -26,11 +27,20 @@ struct route_record {
 	uint64_t good_ms; /* the start of the last period that was no part of a streak; 0: none */
 	uint64_t mixed_ms; /* the end of that period, if it had errors, too; else 0 */
 	bool is_known; /* the leader has got the route's past, and gets each further period */
+	struct route_window *window; /* from its first request on */
 };
+
+static void free_route_record(struct route_record *r)
+{
+	mem_free(r->window);
+	mem_free(r);
+}
 
 void route_answers_done(struct route_answers *all)
 {
-	map_done_with_values(&all->routes);
+	for (struct map_entry *e = map_first(&all->routes); e; e = map_next(e))
+		free_route_record(e->value);
+	map_done(&all->routes);
 	map_done(&all->watched);
 }
 
@@ -106,6 +116,21 @@ static void add_route_period(const struct route_answers *all, struct route_recor
 	r->unsent = period;
 }
 
+static void count_route_figures(const struct route_answers *all, struct route_record *r,
+				const struct json *route)
+{
+	struct route_figures totals = {
+		.errors = r->counters.errors,
+		.latency = latency_parse(json_string(json_get(route, "latency"))),
+	};
+
+	(void)json_to_u64(json_get(route, "requests"), &totals.requests); /* else 0 */
+	if (!r->window && totals.requests)
+		r->window = mem_new(sizeof(*r->window));
+	if (r->window)
+		route_figures_take(r->window, &totals, all->step->now_ms, all->readings == 1);
+}
+
 static void count_route_answers(struct route_answers *all, const struct json *route)
 {
 	const struct slice service = json_string(json_get(route, "service"));
@@ -127,6 +152,7 @@ static void count_route_answers(struct route_answers *all, const struct json *ro
 	if (!is_baseline && !is_explained && !r->was_explained)
 		add_route_period(all, r, now);
 	r->counters = now;
+	count_route_figures(all, r, route);
 	r->was_explained = is_explained;
 	r->reading = all->readings;
 }
@@ -138,7 +164,7 @@ static void forget_removed_routes(struct route_answers *all)
 
 		next = map_next(e);
 		if (r->reading != all->readings)
-			mem_free(map_remove(&all->routes, e->key));
+			free_route_record(map_remove(&all->routes, e->key));
 	}
 }
 
@@ -226,6 +252,46 @@ static void send_route_answers(const struct route_answers *all, struct list *due
 	if (due->count)
 		status_usage(all->session, &(struct session_report){ .answers = *due });
 	*due = (struct list){};
+}
+
+static struct session_figure describe_figures(struct arena *a, struct slice key,
+					      const struct route_figures *sum)
+{
+	struct buf text;
+
+	buf_init(&text, SESSION_REPORT_MAX);
+	latency_build(&sum->latency, &text);
+	const char *latency = arena_str(a, buf_slice(&text));
+
+	buf_done(&text);
+	return (struct session_figure){ arena_str(a, service_of_key(key)), key.data + ID_LEN + 1,
+					sum->requests, sum->errors, latency };
+}
+
+void route_answers_send_figures(const struct route_answers *all)
+{
+	struct session_figures figures = {};
+	struct list *items = &figures.items;
+	struct arena *a = all->step->arena;
+
+	for (struct map_entry *e = map_first(&all->routes); e; e = map_next(e)) {
+		const struct route_record *r = e->value;
+
+		if (!r->window)
+			continue;
+		const struct route_figures sum = route_figures_sum(r->window, all->step->now_ms);
+
+		if (!sum.requests)
+			continue;
+		figures.is_partial = items->count == SESSION_FIGURES_MAX;
+		if (figures.is_partial)
+			break;
+		items->items =
+			arena_grow(a, items->items, items->count, sizeof(struct session_figure));
+		*LIST_AT(items, struct session_figure, items->count++) =
+			describe_figures(a, e->key, &sum);
+	}
+	status_usage(all->session, &(struct session_report){ .figures = &figures });
 }
 
 void route_answers_report(struct route_answers *all)

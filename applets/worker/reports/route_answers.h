@@ -27,6 +27,8 @@ void route_answers_count(struct route_answers *all, struct slice lines);
 void route_answers_watch(struct route_answers *all, const struct strings *service_ids);
 /* Forgets that list, and what the leader knows. */
 void route_answers_new_session(struct route_answers *all);
+/* Sends the figures of all routes (route_figures.h), which the leader has asked for. */
+void route_answers_send_figures(const struct route_answers *all);
 /* Sends the reports that are due. */
 void route_answers_report(struct route_answers *all);
 #endif

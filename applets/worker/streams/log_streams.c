@@ -2,7 +2,9 @@
  * network in the same way, and get its result as a log (struct session_logs).
  *
  * The engine's frames wait in a queue until their flow has credit. While a queue has a whole piece,
- * the engine's connection is not read: so a log needs little memory, whatever its size. */
+ * the engine's connection is not read: so a log needs little memory, whatever its size. A
+ * request log comes from the disk in pages, at the same pace. */
+#include <stdio.h>
 #include "applets/worker/streams/streams.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -38,6 +40,8 @@ struct log_stream {
 	uint64_t served;		/* its last piece, as the flow counts */
 	int is_paused;
 	struct session_log last;	/* with `end`: it follows the queue */
+	struct effect_requests page;	/* of a request log: the next one; with an id, it is awaited */
+	bool is_page_due;		/* the log may have further entries */
 };
 
 static struct slice log_key(uint64_t id, char out[8])
@@ -271,6 +275,53 @@ void log_stream_checked(struct log_streams *logs, const struct event_checked *ev
 	buf_done(&text);
 }
 
+static void begin_request_log(struct log_stream *l)
+{
+	struct effect_requests *page = &l->page;
+
+	snprintf(page->service_id, sizeof(page->service_id), "%s", l->order.requests_of);
+	page->has_tail = slice_to_u64(slice_of(l->order.tail), UINT64_MAX, &page->tail) == 0;
+	(void)slice_to_fixed(slice_of(l->order.since), 9, &page->since_ns);	/* else all */
+	page->is_past = true;
+	l->is_page_due = true;
+}
+
+static void ask_for_page(struct log_streams *logs, struct log_stream *l)
+{
+	if (!l->is_page_due || l->page.id || l->last.end || l->queue.len >= LOG_PIECE_MAX)
+		return;
+	l->is_page_due = false;
+	l->page.id = ++logs->pages;
+	effects_add(logs->step->fx, EFFECT_REQUESTS)->requests = l->page;
+}
+
+static void take_page(struct log_streams *logs, struct log_stream *l,
+		      const struct event_requests *ev)
+{
+	l->page.id = 0;
+	l->page.at = ev->next;
+	l->page.has_tail = false;
+	l->page.is_past &= !ev->is_end;
+	l->is_page_due |= !ev->is_end;
+	buf_add_slice(&l->queue, ev->frames);
+	if (ev->why.len)
+		refuse_log(logs, l, arena_str(logs->step->arena, ev->why));
+	else if (ev->is_end && !l->order.follow)
+		end_log(logs, l, (struct session_log){ .err = NULL });
+}
+
+void log_stream_requests(struct log_streams *logs, const struct event_requests *ev)
+{
+	for (struct map_entry *e = map_first(&logs->all); e; e = map_next(e)) {
+		struct log_stream *l = e->value;
+
+		if (!ev->id)
+			l->is_page_due |= l->order.requests_of != NULL;
+		else if (l->page.id == ev->id)
+			take_page(logs, l, ev);
+	}
+}
+
 static void steer_flow(struct log_streams *logs, const struct session_logs *order)
 {
 	if (order->cancel)
@@ -306,6 +357,8 @@ void log_stream_order(struct log_streams *logs, const struct session_logs *order
 	else if (logs->all.count >= ORDERS_MAX)
 		status_log(logs->session, &(struct session_log){
 			.id = order->id, .end = 1, .is_broken = 1, .err = NO_PLACE });
+	else if (order->requests_of)
+		begin_request_log(add_log(logs, order));
 	else
 		add_log(logs, order)->is_waiting = 1;
 }
@@ -377,6 +430,7 @@ void log_stream_pump(struct log_streams *logs)
 
 		next = map_next(e);
 		pace_engine(logs, l);
+		ask_for_page(logs, l);
 		if (l->last.end && !l->queue.len) {
 			status_log(logs->session, &l->last);
 			forget_log(logs, l);

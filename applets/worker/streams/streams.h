@@ -18,6 +18,7 @@ struct log_streams {
 	struct worker_tasks *tasks;
 	struct map all; /* by id, 8 bytes big-endian */
 	struct map flows; /* likewise */
+	uint64_t pages; /* of request logs that it has asked for */
 };
 
 struct task_commands {
@@ -43,6 +44,8 @@ void log_stream_data(struct log_streams *logs, struct log_stream *l, struct slic
 void log_stream_hook(struct log_streams *logs, const struct worker_task *t, struct slice piece);
 /* Handles EVENT_CHECKED. is_blocked: the host's firewall cannot be opened. */
 void log_stream_checked(struct log_streams *logs, const struct event_checked *ev, int is_blocked);
+/* Handles EVENT_REQUESTS. */
+void log_stream_requests(struct log_streams *logs, const struct event_requests *ev);
 /* Sends what the flows have credit for, and pauses the engine's logs that must wait. */
 void log_stream_pump(struct log_streams *logs);
 /* Ends a stream with the engine's answer, or with status 0. */

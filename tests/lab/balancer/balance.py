@@ -190,4 +190,4 @@ class Balance(Stage):
         self.assertLessEqual({"target": "/api/%22", "status": 502, "route": "api"}.items(), json.loads(line).items())
         self.assertIn(b'swarmbox_lb_responses_total{route="api",code="5xx"} 1\n', get("/metrics", port=99).body)
         self.assertEqual(get("/sockets", port=99).status, 404)
-        self.assertRegex(sh(f"{SWARMBOX} lb top"), r"web +1/1 up +0 +0 +- +1 +0 +0")
+        self.assertRegex(sh(f"{SWARMBOX} lb top"), r"web +1/1 up +0 +0 +\d+ +1 +0 +0 +0")

@@ -270,12 +270,12 @@ class Protocol(Stage):
         self.assertGreater(errors()["log_line_lost"], 0)
 
     def test_the_log_of_a_swarm_has_a_limit(self):
-        write("map", r'{"id":"s","routes":["host=x\naccess-log=json\n"]}')
+        write("map", r'{"id":"s","routes":["host=h\naccess-log=json\nredirect-scheme=https\n"]}')
         self.lb("--netmap map")
-        for _ in range(30):
+        for _ in range(50):
             raw(wire(f"GET /{'a' * 999} HTTP/1.1|Host: h||") * 100)
-        self.assertAlmostEqual(os.path.getsize("map.access.1"), 1 << 20, delta=200000)
-        self.assertLess(os.path.getsize("map.access") + os.path.getsize("log"), 1300000)
+        self.assertAlmostEqual(os.path.getsize("map.requests"), 7 << 19, delta=1 << 19)
+        self.assertLess(os.path.getsize("log"), 10000)
 
     @slow
     def test_websockets_of_npm_survive_a_restart(self):

@@ -92,7 +92,7 @@ for i in 1 2; do
 	check "    not the tunnel" is "" look $i tunnel holders "site LS0t"
 done
 serves
-check "the access log has its documented name" eventually 10 has cgi-bin/who x 2 cat /run/swarmbox/netmap.json.access
+check "the request log is kept" eventually 10 has " h2 web 200 .*cgi-bin/who" sb 1 service logs --requests web
 check "a port below 1024 is published later" sb 1 service update -q --publish-add 81:80 web
 check "  lb opens it" eventually 10 has '"swarmbox-lb"' x 2 ss -Hltnp sport :81
 check "  and reports it" eventually 10 has '\b81\b' x 2 cat /run/swarmbox/netmap.json.status

@@ -3,11 +3,14 @@
 #include <string.h>
 #include "../compose/programs.h"
 #include "../scenario.h"
+#include "applets/lib/routes/request_log.h"
 #include "applets/lib/routes/route.h"
 #include "base/mem.h"
 #include "applets/lib/net/netmap.h"
 
 enum { PERIODS_A_MINUTE = 60000 / SESSION_LOAD_MS, PERIOD_US = SESSION_LOAD_MS * MS };
+
+enum { GOOD_MS = 2, ERROR_MS = 2000 }; /* response times: in the first bucket, and in the ninth */
 
 struct route_clients {
 	uint64_t rate, percent; /* requests a minute; the share that fails anyway */
@@ -20,7 +23,14 @@ struct route_counters {
 	uint64_t unserved; /* times PERIODS_A_MINUTE */
 };
 
+struct kept_request {
+	const char *service_id, *entry; /* in the scenario's arena */
+	int64_t time_ns;
+};
+
 struct host_balancer {
+	struct kept_request *kept; /* likewise */
+	uint32_t kept_count;
 	struct map clients; /* a name -> struct route_clients */
 	struct map counters; /* a route's name -> struct route_counters */
 	uint64_t requests, counted_us; /* of balancer_set_load, and when they were last read */
@@ -114,9 +124,12 @@ static void serve_service_routes(struct host *host, const char *text, struct buf
 
 		buf_printf(lines,
 			   "{\"service\":\"%s\",\"route\":\"%s\",\"requests\":%ju,"
-			   "\"responses\":[0,%ju,0,%ju,%ju],\"unserved\":%ju,\"backends\":[%s]}\n",
+			   "\"responses\":[0,%ju,0,%ju,%ju],\"unserved\":%ju,"
+			   "\"latency\":\"%ju %ju 0 0 0 0 0 0 0 %ju\",\"backends\":[%s]}\n",
 			   record.id, route->set.name, c->good + unserved + c->errors, c->good,
-			   unserved, c->errors, unserved, backends.count ? "{}" : "");
+			   unserved, c->errors, unserved,
+			   c->good * GOOD_MS + c->errors * ERROR_MS, c->good, c->errors,
+			   backends.count ? "{}" : "");
 		route_free(route);
 	}
 	arena_done(&a);
@@ -224,6 +237,54 @@ void balancer_tell_requests(struct host *host)
 	if (host->sim->scenario)
 		ev.traffic.lines = count_service_requests(host->sim->scenario, host);
 	host_deliver(host, 0, WORKER, &ev);
+}
+
+void balancer_keep_request(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+	const struct service *service =
+		state_find_name(&s->sim->checks.shadow, OBJECT_SERVICE, args[2]);
+
+	if (!host || !service) {
+		errmsg_set(&s->error, 0, "no such host or service");
+		return;
+	}
+	struct host_balancer *lb = &find_balancers(s)->hosts[host->number];
+	const int64_t time_ns = host_wall_ns(host);
+	struct buf entry;
+
+	buf_init(&entry, REQUEST_LOG_ENTRY_MAX);
+	request_log_begin_entry(time_ns, &entry);
+	buf_printf(&entry, ",\"method\":\"GET\",\"target\":\"%s\",\"status\":502,\"route\":\"%s\"}",
+		   args[1], args[2]);
+	lb->kept = arena_grow(&s->arena, lb->kept, lb->kept_count, sizeof(*lb->kept));
+	lb->kept[lb->kept_count++] =
+		(struct kept_request){ arena_str(&s->arena, slice_of(service->meta.id)),
+				       arena_str(&s->arena, buf_slice(&entry)), time_ns };
+	buf_done(&entry);
+	if (host->up && host->worker)
+		host_deliver(host, 0, WORKER, &(struct event){ .kind = EVENT_REQUESTS });
+}
+
+/* It ignores the tail, so the command must cut the log itself. */
+void balancer_read_requests(struct host *host, const struct effect_requests *x)
+{
+	struct scenario *s = host->sim->scenario;
+	const struct host_balancer *lb = s ? &find_balancers(s)->hosts[host->number] : nullptr;
+	struct event ev = { .kind = EVENT_REQUESTS, .requests = { x->id, .next = x->at } };
+	struct buf frame;
+
+	buf_init(&frame, 2 * (size_t)REQUEST_LOG_ENTRY_MAX);
+	ev.requests.is_end = !lb || x->at.places[0] == lb->kept_count;
+	if (!ev.requests.is_end) {
+		const struct kept_request *r = &lb->kept[ev.requests.next.places[0]++];
+
+		if (strcmp(r->service_id, x->service_id) == 0 && r->time_ns >= x->since_ns)
+			request_log_add_frame(r->time_ns, slice_of(r->entry), &frame);
+	}
+	ev.requests.frames = buf_slice(&frame);
+	host_deliver(host, 0, WORKER, &ev);
+	buf_done(&frame);
 }
 
 void balancer_restart(struct scenario *s, char *const *args)

@@ -8,6 +8,7 @@
 #define SB_TESTS_SIM_TRAFFIC_BALANCER_H
 #include "base/slice.h"
 
+struct effect_requests;
 struct host;
 struct scenario;
 
@@ -21,6 +22,10 @@ void balancer_send_unserved(struct scenario *s, char *const *args);
 void balancer_set_load(struct scenario *s, char *const *args);
 /* Answers EFFECT_TRAFFIC with the requests of that step. */
 void balancer_tell_requests(struct host *host);
+/* The step "HOST keeps a request for PATH to SERVICE": adds an entry to its request log. */
+void balancer_keep_request(struct scenario *s, char *const *args);
+/* Answers EFFECT_REQUESTS, with one entry in each page. */
+void balancer_read_requests(struct host *host, const struct effect_requests *x);
 /* The step "the lb of HOST restarts": its counters begin at 0. */
 void balancer_restart(struct scenario *s, char *const *args);
 /* The step "the messages about answers are counted": shows those since the last such step. */

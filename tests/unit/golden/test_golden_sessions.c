@@ -204,6 +204,10 @@ TEST(each_order_has_its_golden_bytes)
 	ORDER("count-requests", .count_requests = 1);
 	ORDER("measure-volumes", .measure_volumes = 1);
 	ORDER("measure-logs", .measure_volumes = 1, .measure_logs = 1);
+	ORDER("measure-routes", .measure_routes = 1);
+	ORDER("logs-requests", .logs = &(struct session_logs){
+		.id = 2, .flow = 1, .credit = 4, .requests_of = "service1", .follow = 1,
+		.since = "5.000000000", .tail = "10" });
 	ORDER("exec-dump", .exec = &(struct session_exec){
 		.id = "exec1", .archive = &(struct transfer_message){
 		.action = TRANSFER_STAGE, .volumes = TEXTS("data"), .is_dump = 1 } });
@@ -304,6 +308,8 @@ TEST(each_report_has_its_golden_bytes)
 		.task_id = "task1", .generation = 7, .age_ms = 250, .is_final = 1, .err = "why" });
 	REPORT("traffic", .traffic = { &(struct session_traffic){
 		.service_id = "service1", .requests = 12 }, 1 });
+	REPORT("figures", .figures = &(struct session_figures){ { &(struct session_figure){
+		"service1", "web", 3, 1, "2004 2 0 0 0 0 0 0 0 1 0 0 0 0" }, 1 }, .is_partial = 1 });
 	REPORT("answers", .answers = { &(struct session_answers){
 		.service_id = "service1", .route = "web", .answers = 21, .errors = 20,
 		.first_ms = 9000, .last_ms = 1, .is_past = 1, .good_ms = 14000 }, 1 });

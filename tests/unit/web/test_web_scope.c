@@ -194,6 +194,34 @@ TEST(no_list_of_a_login_for_one_stack_names_another)
 	scenario_free(s);
 }
 
+TEST(a_login_for_one_stack_gets_only_its_own_requests_and_figures)
+{
+	begin_two_stacks();
+	for (int i = 0; i < 2; i++) {
+		const char *stack = i ? "shop" : "other";
+
+		scenario_do(s, arena_printf(&s->arena,
+					    "host1$ swarmbox service update -d --label-add "
+					    "swarmbox.http.host=%s.test --label-add swarmbox.http.port=80 %s_web",
+					    stack, stack));
+		scenario_do(s, arena_printf(&s->arena,
+					    "host3 gets 60 requests a minute for %s with 0 percent errors",
+					    stack));
+	}
+	scenario_do(s, "after 30 s");
+	ask_as_bob("GET", "/swarm/requests?services=shop_web", "");
+	CHECK_INT(status, 200);
+	ask_as_bob("GET", "/swarm/requests?services=shop_web,other_web", "");
+	CHECK_INT(status, 403);
+	ask_as_bob("GET", "/swarm/traffic", "");
+	scenario_do(s, "after 1 s");
+	CHECK(strstr(ask_as_root("GET", "/swarm/traffic", ""), "other_web"));
+	const char *answer = ask_as_bob("GET", "/swarm/traffic", "");
+
+	CHECK(strstr(answer, "shop_web") && !strstr(answer, "other"));
+	scenario_free(s);
+}
+
 TEST(the_view_of_a_login_for_one_stack_follows_only_that_stack)
 {
 	begin_two_stacks();

@@ -5,6 +5,7 @@
  * lines, and log_flow.h paces the nodes.
  *
  * /swarm/check is such a stream, too: its parts are the nodes' results. So are a node's metrics.
+ * /swarm/requests has a part for each service on each node, because every node's lb serves it.
  */
 #include <stdio.h>
 #include <string.h>
@@ -17,6 +18,8 @@
 #include "codec/base64.h"
 #include "codec/metrics.h"
 #include "applets/lib/engine/project_labels.h"
+#include "applets/lib/routes/labelled.h"
+#include "applets/lib/routes/request_log.h"
 
 enum {
 	STREAMS_MAX = 96,	/* simultaneous streams: each needs connections to engines */
@@ -26,7 +29,7 @@ enum {
 	UNPACED_MAX = 32 << 20,
 };
 
-enum stream_kind { STREAM_LOGS, STREAM_CHECK, STREAM_METRICS };
+enum stream_kind { STREAM_LOGS, STREAM_REQUESTS, STREAM_CHECK, STREAM_METRICS };
 
 /* A task in a stream. The engine ends a log with its container, so a followed task needs another
  * part after a restart in place, and after its node's return. */
@@ -44,7 +47,7 @@ struct stream {
 	struct log_output output;
 	struct client_log_flow flow;
 	uint32_t open;		/* number of parts that have not ended */
-	struct map seen;	/* task id -> struct log_source */
+	struct map seen;	/* task id, or NODE-ID/SERVICE-ID -> struct log_source */
 	int64_t since_ns;	/* the client wants no older lines, */
 	char tail[24];		/* and at most so many of each task's past; or "" */
 	struct map absent;	/* ids of the tasks whose nodes were away at the start */
@@ -408,30 +411,38 @@ static int has_log_details(const struct driver_config *driver)
 	return has;
 }
 
+/* Continues the source of that name in a new part. */
+static void open_part_source(struct api_context *turn, struct part *p, const char *service_id,
+			     const char *name, bool has_attributes)
+{
+	struct stream *s = p->stream;
+	const char *details = arena_printf(turn->arena,
+		"com.docker.swarm.node.id=%s,com.docker.swarm.service.id=%s,"
+		"com.docker.swarm.task.id=%s ", p->node_id, service_id, name);
+
+	p->source = map_get(&s->seen, slice_of(name));
+	if (!p->source) {
+		p->source = mem_new(sizeof(*p->source));
+		for (int i = 0; i < LOGMUX_STREAMS; i++)
+			p->source->position.sent[i].time_ns = s->since_ns;
+		map_set(&s->seen, slice_of(name), p->source);
+	}
+	p->lines = log_lines_new(&s->output, &p->source->position, details, has_attributes);
+	p->source->is_open = 1;
+	p->source->is_cut = 0;
+}
+
 /* since, tail: NULL = everything. */
 static void begin_part(struct api *api, struct api_context *turn, struct stream *s,
 		       const struct task *t, const char *since, const char *tail)
 {
-	const char *details = arena_printf(turn->arena,
-		"com.docker.swarm.node.id=%s,com.docker.swarm.service.id=%s,"
-		"com.docker.swarm.task.id=%s ", t->node_id, t->service_id ? t->service_id : "",
-		t->meta.id);
 	const int has_attributes = s->output.details && has_log_details(task_log_driver(t));
 	struct part *p = add_part(api, turn, s, t->node_id, &(struct session_logs){
 		.task_id = t->meta.id, .stdout_too = s->stdout_too, .stderr_too = s->stderr_too,
 		.follow = s->follow, .details = has_attributes, .since = since, .tail = tail,
 	});
 
-	p->source = map_get(&s->seen, slice_of(t->meta.id));
-	if (!p->source) {
-		p->source = mem_new(sizeof(*p->source));
-		for (int i = 0; i < LOGMUX_STREAMS; i++)
-			p->source->position.sent[i].time_ns = s->since_ns;
-		map_set(&s->seen, slice_of(t->meta.id), p->source);
-	}
-	p->lines = log_lines_new(&s->output, &p->source->position, details, has_attributes);
-	p->source->is_open = 1;
-	p->source->is_cut = 0;
+	open_part_source(turn, p, t->service_id ? t->service_id : "", t->meta.id, has_attributes);
 	p->source->started_at = t->status.run ? t->status.run->started_at : 0;
 }
 
@@ -520,18 +531,14 @@ static void miss_absent_node(const struct api_context *turn, struct stream *s,
 		     "that node or its engine does not answer; see 'swarmbox health'");
 }
 
-static enum api_outcome start_stream(struct call *c, const struct sources *from, int is_tty)
+/* Begins a stream with the options of the query, and still without parts. */
+static struct stream *begin_log_stream(struct call *c, enum stream_kind kind,
+				       const struct sources *from, int is_tty)
 {
 	const char *since = query_or_null(c, "since"), *tail = query_or_null(c, "tail");
 	const int is_brief = http_query_bool(c->query, "lines");
-	struct stream *s;
+	struct stream *s = begin_stream(c, kind, is_tty && !is_brief);
 
-	if (!http_query_bool(c->query, "stdout") && !http_query_bool(c->query, "stderr"))
-		return fail(c, 500, "Bad parameters: you must choose at least one stream");
-	if (admit_stream(c, STREAMS_MAX) < 0 ||
-	    (http_query_bool(c->query, "follow") && admit_followed_tasks(c, from) < 0))
-		return API_REPLIED;
-	s = begin_stream(c, STREAM_LOGS, is_tty && !is_brief);
 	s->stdout_too = http_query_bool(c->query, "stdout");
 	s->stderr_too = http_query_bool(c->query, "stderr");
 	s->follow = http_query_bool(c->query, "follow");
@@ -548,6 +555,20 @@ static enum api_outcome start_stream(struct call *c, const struct sources *from,
 		map_set(&s->absent, slice_of(from->absent_tasks.items[i]), NULL);
 	for (uint32_t i = 0; i < from->services.count; i++)
 		map_set(&s->services, slice_of(from->services.items[i]), NULL);
+	return s;
+}
+
+static enum api_outcome start_stream(struct call *c, const struct sources *from, int is_tty)
+{
+	const char *since = query_or_null(c, "since"), *tail = query_or_null(c, "tail");
+
+	if (!http_query_bool(c->query, "stdout") && !http_query_bool(c->query, "stderr"))
+		return fail(c, 500, "Bad parameters: you must choose at least one stream");
+	if (admit_stream(c, STREAMS_MAX) < 0 ||
+	    (http_query_bool(c->query, "follow") && admit_followed_tasks(c, from) < 0))
+		return API_REPLIED;
+	struct stream *s = begin_log_stream(c, STREAM_LOGS, from, is_tty);
+
 	for (uint32_t i = 0; i < from->count; i++)
 		begin_part(c->api, c->turn, s, from->tasks[i], since, tail);
 	if (from->absent && !s->follow)
@@ -669,6 +690,139 @@ enum api_outcome node_metrics(struct call *c)
 	return API_REPLIED;
 }
 
+/* ---- the request log ---- */
+
+enum request_reach { REQUESTS_READABLE, REQUESTS_AWAY, REQUESTS_NOT_KEPT };
+
+static enum request_reach classify_request_node(const struct api_context *turn,
+						const struct node *node)
+{
+	/* Only the description of the present session tells the node's level. */
+	if (!assignments_is_described(turn->dispatch, node->meta.id))
+		return REQUESTS_AWAY;
+	return node_level(node) < REQUEST_LOG_LEVEL ? REQUESTS_NOT_KEPT : REQUESTS_READABLE;
+}
+
+/* Begins the part of a service on a node, or continues it after the node's return. */
+static void read_node_requests(struct api *api, struct api_context *turn, struct stream *s,
+			       const struct node *node, const char *service_id)
+{
+	const char *name = arena_printf(turn->arena, "%s/%s", node->meta.id, service_id);
+	const struct log_source *from = map_get(&s->seen, slice_of(name));
+
+	if (from && from->is_cut && node->status.state == NODE_DOWN)
+		break_stream(turn, s, node->meta.id, "that node is down; see 'swarmbox health'");
+	if ((from && !from->is_cut) || classify_request_node(turn, node) != REQUESTS_READABLE)
+		return;
+	if (s->open >= PARTS_MAX) {
+		break_stream(turn, s, NULL, "it has too many services and nodes; name a service");
+		return;
+	}
+	const int64_t since_ns = from ? log_lines_resume_s(&from->position) * SECOND_NS : s->since_ns;
+	struct session_logs order = {
+		.requests_of = service_id, .follow = s->follow, .tail = from ? NULL : s->tail,
+		.since = arena_printf(turn->arena, "%jd.%09jd", since_ns / SECOND_NS,
+				      since_ns % SECOND_NS),
+	};
+
+	open_part_source(turn, add_part(api, turn, s, node->meta.id, &order), service_id, name,
+			 false);
+}
+
+static void read_all_requests(struct api *api, struct api_context *turn, struct stream *s)
+{
+	for (struct map_entry *id = map_first(&s->services); id; id = map_next(id)) {
+		const struct service *service = state_service(turn->state, id->key.data);
+
+		if (!service || !labelled_needs_ingress(service))
+			continue;
+		for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e;
+		     e = map_next(e)) {
+			if (s->follow && effects_room(turn->fx) < EFFECTS_MAX / 4)
+				return;
+			read_node_requests(api, turn, s, state_entry(e), id->key.data);
+		}
+	}
+}
+
+/* Returns a message that names the nodes whose requests are missing; "" without any. */
+static const char *name_missing_requests(const struct api_context *turn)
+{
+	static const char *const causes[] = {
+		[REQUESTS_AWAY] = "no connection; see 'swarmbox health'",
+		[REQUESTS_NOT_KEPT] = "an older swarmbox keeps none; run 'swarmbox upgrade'",
+	};
+	const char *text = "";
+
+	for (enum request_reach why = REQUESTS_AWAY; why <= REQUESTS_NOT_KEPT; why++) {
+		const char *names = "";
+
+		for (struct map_entry *e = state_first(turn->state, OBJECT_NODE);
+		     e && strlen(names) < ERRMSG_MAX; e = map_next(e)) {
+			if (classify_request_node(turn, state_entry(e)) == why)
+				names = arena_printf(turn->arena, "%s%s%s", names, *names ? ", " : "",
+						     monitor_node_name(state_entry(e)));
+		}
+		if (*names)
+			text = arena_printf(turn->arena, "%s%sthe requests on %s are missing: %s", text,
+					    *text ? "; " : "", names, causes[why]);
+	}
+	return text;
+}
+
+/* A followed stream waits for such nodes, and begins with a warning on its stderr. */
+static void tell_missing_requests(const struct api_context *turn, struct stream *s)
+{
+	const char *text = name_missing_requests(turn);
+	struct log_position at = { .has_begun = false };
+
+	if (!*text || s->is_broken)
+		return;
+	if (!s->follow) {
+		s->is_broken = 1;
+		errmsg_set(&s->why, ERR_UNAVAILABLE, "%s", text);
+		return;
+	}
+	struct log_lines *lines = log_lines_new(&s->output, &at, "com.docker.swarm.task.id= ", false);
+
+	log_lines_feed_text(lines, LOGMUX_STDERR,
+			    slice_of(arena_printf(turn->arena, "warning: %s\n", text)));
+	log_lines_free(lines);
+}
+
+/* Not in Docker's API: ?services=a,b, and the other parameters of /swarm/logs. */
+enum api_outcome swarm_requests(struct call *c)
+{
+	struct slice rest = slice_of(query_text(c, "services"));
+	/* No check of a login's stacks would apply to the services that join later. */
+	struct sources from = { .project = c->author.stacks.count ? NULL : query_text(c, "project") };
+	size_t routed = 0;
+
+	while (rest.len) {
+		if (from.services.count == PARTS_MAX)
+			return fail(c, 400, INVALID_ARGUMENT "more than %d services", PARTS_MAX);
+		c->ref = arena_str(c->turn->arena, slice_cut(&rest, ','));
+		const struct service *service = find_object(c, OBJECT_SERVICE);
+
+		if (!service)
+			return API_REPLIED;
+		from.services = strings_with(c->turn->arena, &from.services, service->meta.id);
+		routed += labelled_needs_ingress(service) != 0;
+	}
+	if (!routed)
+		return fail(c, 400, "only requests to routes are logged, and %s no route: add the "
+			    "label swarmbox.http.host",
+			    from.services.count == 1 ? "this service has" : "these services have");
+	if (admit_stream(c, STREAMS_MAX) < 0)
+		return API_REPLIED;
+	struct stream *s = begin_log_stream(c, STREAM_REQUESTS, &from, 0);
+
+	tell_missing_requests(c->turn, s);
+	read_all_requests(c->api, c->turn, s);
+	run_stream(c->api, c->turn->fx, s, c->turn->now_ms);
+	return API_REPLIED;
+}
+
 /* ---- new tasks of followed services ---- */
 
 /* Forgets tasks that no longer exist, so that a stream can follow a service forever. */
@@ -773,6 +927,10 @@ void api_follow(struct api *api, struct api_context *turn)
 			continue;
 		if (*s->project && s->searched != turn->state->applied)
 			follow_project(turn->state, s);
+		if (s->kind == STREAM_REQUESTS) {
+			read_all_requests(api, turn, s);
+			continue;
+		}
 		resume_sources(api, turn, s);
 		for (struct map_entry *id = map_first(&s->services); id; id = map_next(id))
 			follow_service(api, turn, s, id->key.data);

@@ -29,6 +29,7 @@ static struct {
 	unsigned backend_state; /* of each new stream */
 	size_t held;
 	enum lb_reason reason;
+	struct lb_access access;
 	uint64_t now_ms;
 } t;
 
@@ -104,6 +105,7 @@ static void count_exchange(struct lb_exchange *x, struct lb_access *access)
 	if (x->pool)
 		router_count(x->pool, access->backend, access->status, access->is_served, 0);
 	t.reason = access->reason;
+	t.access = *access;
 }
 
 static void end_exchange_test(void)
@@ -147,7 +149,7 @@ static void begin_routed(const char *routes, const struct lb_middleware *middlew
 			 unsigned state, const char *text)
 {
 	struct exchange_caller caller = { &t.host, NULL,	   &t.client.stream,
-					  &t.from, { .port = 80 }, 0 };
+					  &t.from, { .port = 80 } };
 	struct http_piece first = { .head = &t.scratch.head };
 	struct http1_reader reader = { 0 };
 	struct slice in = slice_of(text);
@@ -251,6 +253,66 @@ TEST(a_client_that_leaves_during_the_answer_is_served)
 	t.client.state = STREAM_BROKEN;
 	run_for(1);
 	CHECK(have_stats("[0,1,0,0,0],\"unserved\":0,"));
+}
+
+TEST(the_response_time_ends_with_the_head_of_a_long_stream)
+{
+	begin_request(middleware_table, 0, GET);
+	run_for(30);
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n", "a", 0);
+	run_for(HOUR_MS);
+	offer_piece(t.backends, NULL, "b", 1);
+	CHECK_INT(t.access.response_ms, 30);
+	CHECK_INT(t.access.duration_ms, HOUR_MS + 30);
+}
+
+TEST(the_response_time_leaves_out_a_slow_upload)
+{
+	begin_request(middleware_table, 0, POST "\r\n");
+	run_for(20000);
+	offer_piece(&t.client, NULL, "abcd", 1);
+	run_for(40);
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", "", 1);
+	CHECK_INT(t.access.response_ms, 40);
+}
+
+TEST(a_client_that_abandons_its_upload_has_not_waited)
+{
+	begin_request(middleware_table, 0, POST "\r\n");
+	t.client.state = STREAM_BROKEN;
+	run_for(20000);
+	CHECK_INT(t.access.status, 499);
+	CHECK_INT(t.access.response_ms, 0);
+}
+
+TEST(a_client_that_gives_up_has_waited_until_then)
+{
+	begin_request(middleware_table, 0, GET);
+	t.client.state = STREAM_BROKEN;
+	run_for(20000);
+	CHECK_INT(t.access.response_ms, 20000);
+}
+
+TEST(the_time_before_the_last_try_is_held)
+{
+	begin_request(middleware_table, 0, GET);
+	t.backends[0].next_result = ERR_IO;
+	run_for(700);
+	run_for(50);
+	offer_piece(&t.backends[1], "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", "", 1);
+	CHECK_INT(t.access.held_ms, 700);
+	CHECK_INT(t.access.response_ms, 750);
+}
+
+TEST(the_log_gets_the_target_that_the_client_has_sent)
+{
+	begin_routed(TWO_BACKENDS "add-prefix=/inner\n", middleware_table, 0,
+		     "GET /a?b HTTP/1.1\r\nHost: h\r\n\r\n");
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", "", 1);
+	const struct slice target = message_text_at(t.access.request, t.access.target);
+
+	CHECK(has_got(t.backends, "GET /inner/a?b "));
+	CHECK_MEM(target.data, target.len, "/a?b");
 }
 
 TEST(a_redirect_by_lb_is_unserved)

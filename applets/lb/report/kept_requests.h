@@ -1,0 +1,40 @@
+/* kept_requests.h - chooses the requests for a swarm's request log (routes/request_log.h). Pure.
+ *
+ * Failed, slow and ordinary requests each have their own limit for each route, so a flood of one
+ * kind hides no other kind, and no other route's requests. The log says how many were dropped.
+ */
+#ifndef SB_APPLETS_LB_REPORT_KEPT_REQUESTS_H
+#define SB_APPLETS_LB_REPORT_KEPT_REQUESTS_H
+#include "applets/lb/report/report.h"
+
+enum {
+	KEPT_SLOW_MS = 1000, /* a request with a longer response time is slow */
+	/* Of failed requests, and of slow ones. At this rate, a project's space lasts a day. */
+	KEPT_NOTABLE_BURST = 500,
+	KEPT_NOTABLE_EVERY_MS = 5000,
+	KEPT_ORDINARY_BURST = 20000, /* with access-log: most of a project's space */
+	KEPT_ORDINARY_EVERY_MS = 1,
+	KEPT_TELL_MS = 5000, /* between two entries about a route's dropped requests */
+	KEPT_WAITING_MAX = 1 << 20, /* bytes of lines that wait for the spool */
+};
+
+/* Returns true for a 5xx, and for a response or a connection that broke by no fault of its client. */
+static inline bool kept_requests_has_failed(const struct lb_access *a)
+{
+	return a->status >= 500 || (a->reason && report_reasons[a->reason].status >= 500);
+}
+
+/* Returns true if the log keeps the request even without access-log. */
+static inline bool kept_requests_is_notable(const struct lb_access *a)
+{
+	return kept_requests_has_failed(a) || a->response_ms > KEPT_SLOW_MS;
+}
+
+/* Appends a line of the spool for a request that is notable, or whose route has access-log. Returns
+ * false if it drops the request instead. */
+[[nodiscard]] bool kept_requests_add(struct lb_member *m, const struct lb_access *a,
+				     uint64_t now_ms, struct buf *out);
+/* Appends the lines about dropped requests that are due. Returns true if others must wait. */
+bool kept_requests_tell_dropped(const struct lb_router *r, uint64_t now_ms, int64_t wall_ns,
+				struct buf *out);
+#endif
