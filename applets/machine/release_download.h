@@ -1,7 +1,9 @@
 /* release_download.h - finds the swarmbox that runs on a host's processor. Pure.
  *
- * docs/reference/machines.md lists the places in their order. The signature is not checked, and
- * nothing is downloaded.
+ * The candidates are, in this order: the files and folders in `--swarm-binary`, this program,
+ * `swarmbox-linux-ARCH` beside this program, and the host's own /usr/local/bin/swarmbox. The last
+ * two must have this program's version. A file in a folder must match that folder's SHA256SUMS, if
+ * it is listed there. The signature is not checked, and nothing is downloaded.
  */
 #ifndef SB_APPLETS_MACHINE_RELEASE_DOWNLOAD_H
 #define SB_APPLETS_MACHINE_RELEASE_DOWNLOAD_H

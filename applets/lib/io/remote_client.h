@@ -2,8 +2,9 @@
  *
  * For cloud providers, certificate authorities and web hooks. Each request has its own connection.
  *
- * The client follows no redirect. docs/reference/machines.md has the versions of TLS and the
- * certificates that it accepts.
+ * The client uses TLS 1.2 with ECDHE and AES-GCM or ChaCha20; with OpenSSL it also supports TLS
+ * 1.3. It accepts RSA up to 4096 bits and ECDSA, with intermediate certificates in any order, and
+ * enforces their name constraints. It follows no redirect, and does not check revocation.
  */
 #ifndef SB_IO_REMOTE_CLIENT_H
 #define SB_IO_REMOTE_CLIENT_H

@@ -7,6 +7,10 @@
  * restore test for each service with data (restore_test.h). Its requests belong to
  * RESTORE_TEST_REPOSITORY, and change only scratch volumes. All progress is in the state, so a new
  * leader cleans up after an earlier one.
+ *
+ * A service that does not start is `untried` only if its test lacks something that the service has:
+ * a dependency, a hook, privileges, a device, or a mount whose content is unavailable. If the
+ * service has passed before with the same settings, it has failed instead.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_VERIFICATION_H
 #define SB_APPLETS_MANAGER_BACKUPS_VERIFICATION_H

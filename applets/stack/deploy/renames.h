@@ -5,7 +5,9 @@
  * cannot object, because neither container is told to end. The same holds for a service that hands
  * its volume to another, if its own update may come late or be undone.
  *
- * docs/reference/volumes.md says what counts as either case.
+ * A new service is considered renamed if it has the command, the image and a writable volume of an
+ * orphan. Handing a volume over is refused if the old user has `depends_on`, `start-first` or an
+ * automatic rollback, because its container may then outlast the deploy.
  */
 #ifndef SB_APPLETS_STACK_RENAMES_H
 #define SB_APPLETS_STACK_RENAMES_H

@@ -1,7 +1,11 @@
 /* volume_tar.h - `volume export` and `volume import`. Pure.
  *
  * An archive passes through the leader. Over `ssh://`, OpenSSH passes at most 2 MiB in each round
- * trip. docs/reference/volumes.md has the limits.
+ * trip.
+ *
+ * An export is a pax archive. An import accepts pax, ustar and GNU archives. It refuses
+ * compression, "..", absolute names, names below a symbolic link, and hard links without their
+ * target.
  */
 #ifndef SB_APPLETS_SWARM_VOLUME_VOLUME_TAR_H
 #define SB_APPLETS_SWARM_VOLUME_VOLUME_TAR_H

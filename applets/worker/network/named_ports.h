@@ -8,7 +8,8 @@
  *
  * The node finds such a listener before a healthy replica gets clients, or at the pace of
  * listeners.c, and then sets `rp_filter` to 2 on the bridge where clients arrive. This needs
- * nftables and a listener for IPv4. docs/reference/networks.md has the other limits.
+ * nftables and a listener for IPv4. It does not work with `--routable`, or for a port that is also
+ * published with `mode: host`.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_NAMED_PORTS_H
 #define SB_APPLETS_WORKER_NETWORK_NAMED_PORTS_H

@@ -5,7 +5,7 @@
  *
  * Whatever the heartbeat, each change of a service or of the host's firewall costs some tens of KB.
  *
- * docs/reference/health.md and nodes.md have the resulting times.
+ * docs/reference/health.md has the resulting times.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_PACE_H
 #define SB_APPLETS_WORKER_NETWORK_PACE_H

@@ -1,6 +1,9 @@
 /* rules.h - shared by the files that write the nftables rules. Pure.
  *
- * docs/reference/networks.md says which address a task sees for each kind of client.
+ * A task sees the real address of an outside client. A task that connects to a service's name
+ * appears with its own address, or with the network's gateway if it reaches itself (see also
+ * vip_source.h). A node that connects to a published port appears with its address, or with the
+ * gateway for 127.0.0.1. A container that does so appears with the gateway or its node's address.
  */
 #ifndef SB_APPLETS_WORKER_RULES_H
 #define SB_APPLETS_WORKER_RULES_H

@@ -3,7 +3,13 @@
  * If a file cannot be read, the job deletes its snapshot. At the disk's reserve (room.h), it frees
  * what it has taken. The job has the daemon's rights, and the engine must run as root.
  *
- * docs/reference/restic.md has the rules for locks, and the rights of restic's container.
+ * restic's container has the host's network, a read-only root, and only the job's files, which a
+ * backup mounts read-only. It has the capability DAC_OVERRIDE, and for a restore also CHOWN,
+ * FOWNER, FSETID, SETFCAP and MKNOD. The password and the credentials are passed on its standard
+ * input, so they appear neither in `docker inspect` nor on the worker's disk.
+ *
+ * A lock that a power cut has left is removed when the same host next writes to the repository, or
+ * by another host after 30 minutes. A restore ignores locks.
  */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_BACKUP_RESTIC_CLIENT_H
 #define SB_APPLETS_DAEMON_TRANSFER_BACKUP_RESTIC_CLIENT_H

@@ -11,7 +11,8 @@
  * A bind of a single file is copied whole each time. A backup of live files deletes the staging
  * copy.
  *
- * docs/reference/restic.md says where a staging copy lies, and for how long.
+ * A staging copy is kept for eight days, or until its volume is removed. It is stored in
+ * `_data.backup` beside a volume's folder, or for a project's folder in /var/lib/swarmbox/copies.
  */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_BACKUP_STAGING_H
 #define SB_APPLETS_DAEMON_TRANSFER_BACKUP_STAGING_H

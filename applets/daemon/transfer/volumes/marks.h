@@ -10,7 +10,9 @@
  * beside the volume as *displaced* content, until a user discards it. For a mount point, and a
  * folder such as /data, "beside" means in a store within the folder (fixed_folder.h).
  *
- * docs/reference/volumes.md has the rules for a `_data` that is a symbolic link.
+ * If `_data` is a symbolic link, the link stays. New content replaces the link's target, which must
+ * exist, and the older content is kept in TARGET.before-GENERATION. Removing the volume deletes
+ * neither folder. The `device` of a volume with `o: bind` is replaced in the same way.
  */
 #ifndef SB_APPLETS_TRANSFER_MARKS_H
 #define SB_APPLETS_TRANSFER_MARKS_H

@@ -5,6 +5,9 @@
  *
  * A plain or gzip layer must be a tar archive with its diff id. There is no decoder for zstd, so
  * such a layer must have the digest that a trusted manifest gives it (manifest_chain.h).
+ *
+ * A layer is also refused if its files exceed the free space, or if it unpacks to more than 4 GB
+ * plus 100 times its own size.
  */
 #ifndef SB_DOCKER_LAYER_CHECK_H
 #define SB_DOCKER_LAYER_CHECK_H
