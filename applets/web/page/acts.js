@@ -18,7 +18,8 @@ function warningList(texts) {
 }
 
 const COMPOSE_VERBS = {
-	restart: "These containers restart in this order. They keep their files, image and settings.",
+	restart:
+		"These containers restart, and keep their files, image and settings. Dependencies go first, and the replicas of a service take turns.",
 	stop: "These containers stop in this order. They keep their files, and stay stopped until a start.",
 	start: "These containers start in this order, with their files."
 };
