@@ -518,7 +518,7 @@ function timeLine(service, tasks) {
 		),
 		h(
 			".lane",
-			h("small", !isLong && dayFormat.format(from) !== dayFormat.format(now()) && dayFormat.format(from)),
+			h("time", !isLong && dayFormat.format(from) !== dayFormat.format(now()) && dayFormat.format(from)),
 			h(
 				".row",
 				(isLong ? [from, to] : [from, (from + to) / 2, to]).map(ms =>
