@@ -2,11 +2,10 @@
 
 /* global $, count, h, login, patch, post, render, toast, withCommands */
 
-const TYPING_PAUSE_MS = 250,
-	FAILURE_LINES = 20;
+const TYPING_PAUSE_MS = 250;
 
 // The commands that still run, or whose failure or warnings have not been dismissed:
-// {name, state, error, warnings}.
+// {name, state, error, output, warnings}.
 const commands = new Set();
 
 // The API lists its warnings, and a command prints them. Some answers have no body.
@@ -15,11 +14,7 @@ async function readWarnings(answer) {
 	return Warnings ?? [...(Output ?? "").matchAll(/^(?:swarmbox: )?warning: (.*)/gm)].map(m => m[1]);
 }
 
-// The lines before a command's error may say what it has left undone. Indented lines are progress.
-function wordsOfFailure({status, message, Output}) {
-	if (!status) return "The manager does not answer. The command may have had its effect: see the audit log.";
-	return Output?.match(/^\S.*/gm)?.slice(-FAILURE_LINES).join("\n") ?? message;
-}
+const NO_ANSWER = "The manager does not answer. The command may have had its effect: see the audit log.";
 
 async function runCommand(name, {path, awaitOutcome, failureWords = "has failed"}) {
 	const command = {name, state: "is running…", warnings: []};
@@ -33,7 +28,8 @@ async function runCommand(name, {path, awaitOutcome, failureWords = "has failed"
 		toast(`${name}: done`);
 	} catch (error) {
 		command.state = error.status ? failureWords : "has an unknown outcome";
-		command.error = wordsOfFailure(error);
+		command.error = error.status ? error.message : NO_ANSWER;
+		command.output = error.Output;
 	}
 	if (command.error || command.warnings.length) {
 		commands.add(command);
@@ -55,6 +51,7 @@ function commandBanners() {
 				`.card.banner.stack.${command.error ? "bad" : "busy"}`,
 				h(".row", h("b", `${command.name} ${command.state}`), h("button.push", {onclick: dismiss(command)}, "Dismiss")),
 				command.error && h("pre", command.error),
+				command.output && h("details", h("summary", "The command's output"), h("pre", command.output)),
 				command.warnings.map(text => h("p", withCommands(text)))
 			)
 		)

@@ -629,6 +629,13 @@ function graph(services) {
 const shortImage = image => image.replace(/@sha256:(.{12}).*/, "@$1");
 // Tells the versions of one tag apart.
 const imageOf = x => (x.digest ? `${x.image}@${x.digest}` : x.image);
-// A table leaves out the registry and the path, so that the name and the tag stay in sight.
+// A table leaves out the registry and the path of a long image, so that the name and the tag stay in sight.
 const imageCode = (image, title = image) =>
-	h("code.image", {title}, image.replace(/.*\//, "…/").split(/(?=[:@])/).map((part, i) => [i > 0 && h("wbr"), part]));
+	h(
+		"code.image",
+		{title},
+		image
+			.replace(/^.{16,}\//, "…/")
+			.split(/(?=[:@])/)
+			.map((part, i) => [i > 0 && h("wbr"), part])
+	);

@@ -222,12 +222,18 @@ const parts = {
 		lab("cut", 1);
 		await see("node h1 is down");
 		await look("node-down");
+		await go("h1");
+		await role("region", "Problems").getByText("node h1 is down").waitFor();
+		await see("Down since");
+		await look("lost-node-view");
+		await go("Overview");
 		await go("agent");
 		await see("Logs are missing from h1");
 		await go("Overview");
 		await heard("node h1 is down");
 		lab("cut", 3);
 		await see("the swarm accepts no changes");
+		await page.getByRole("alert").getByText("The swarm has no leader.").waitFor();
 		await look("no-quorum");
 		await go("shop_api");
 		await see(/^The log cannot be read now.*leader/);

@@ -146,7 +146,7 @@ const parts = {
 		await go("store_web");
 		await ask("Restart");
 		await confirm("Restart", " has failed");
-		await page.locator(".banner.bad pre").getByText(reason).waitFor();
+		await page.locator(".banner.bad > pre").getByText(reason).waitFor();
 		excuse(/status of 409/);
 		await role("button", "Dismiss").click();
 		await until("the audit log has the reason", () => /^failed: .*executable file not found/.test(lastResult("store_web")));

@@ -140,6 +140,16 @@ const parts = {
 			lab("x", 2, "curl", "-s", "--noproxy", "*", "-H", "Host: faulty.test", "http://127.0.0.1/cgi-bin/x?[1-10]");
 			return /^1 \/ 1\s*5xx errors$/.test(await cell("faulty", "Replicas").textContent());
 		});
+		await go("Routes");
+		await until("the route has its figures", async () => {
+			lab("x", 2, "curl", "-s", "--noproxy", "*", "-H", "Host: faulty.test", "http://127.0.0.1/cgi-bin/x?[1-10]");
+			return /^\d[\d.]*%$/.test(await cell("faulty", "5xx errors").textContent());
+		});
+		assert(parseFloat(await cell("faulty", "5xx errors").textContent()) > 90);
+		await shows(cell("faulty", "Requests"), /^[1-9][\d.]*\/(s|min)$/);
+		await shows(cell("faulty", "Latency"), /ms.*p95 ≤/);
+		await shows(cell("shop_web", "Requests"), "0/min");
+		await look("traffic");
 		await go("Overview");
 		await look("route-errors");
 		await page.getByRole("link", {name: /faulty\.test .* answers with errors/}).click();

@@ -12,7 +12,7 @@ check "a job" sb 1 service create -d --name backup --schedule @yearly lab/box tr
 check "a one-off service" sb 1 service create -q --name migrate --restart-condition none lab/box true
 # A part is in browser.js, unless it names its script.
 for part in ${PARTS:-views $(echo reading/{busy,flood,hits,names,codes} states/{load,successor,rollback,revoked,graph,jobs,errors,https}) \
-	states/drain backups keyboard acts shell attacks failures states/copies crowd large}; do
+	backups keyboard acts shell attacks failures states/copies states/drain crowd large}; do
 	script=browser
 	[[ $part != */* ]] || script=${part%/*}
 	[ "$part" != backups ] || check "a backup" back_up
