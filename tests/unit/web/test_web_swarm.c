@@ -154,7 +154,7 @@ TEST(only_new_settings_change_the_time_of_a_service_in_a_view)
 TEST(a_view_has_the_time_at_which_an_update_has_paused)
 {
 	begin_watched_swarm();
-	scenario_do(s, "host1$ swarmbox service update -d --image app6 web");	/* it does not exist */
+	scenario_do(s, "host1$ swarmbox service update -d --image app6 web"); /* a missing image */
 	scenario_do(s, "after 60 s");
 	CHECK(number_in_view("web", "paused") > number_in_view("web", "started"));
 	scenario_do(s, "host1$ POST /swarm/act/web?do=rollback");
