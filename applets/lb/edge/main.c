@@ -207,7 +207,9 @@ static void settle_listeners(struct lb_app *app)
 		(void)lb_load_certificates(app, &msg);	/* sets msg */
 		lb_forget_trusts(app);
 		(void)lb_load_users(app, NULL);		/* the next call tells */
+		(void)lb_load_error_pages(app, &msg);	/* sets msg */
 	}
+	router_review_queues(&app->lb.router, loop_now_ms(&app->loop));
 	lb_judge_protection(app);
 	lb_find_names(app);
 	if (conflict.text[0])
@@ -297,6 +299,8 @@ static void look_at_drain(struct loop_timer *t)
 	struct lb_app *app = t->context;
 	uint32_t busy = app->totals.connections - app->resting;
 
+	/* Held requests get their answers before the last look. */
+	app->host.holding.is_closed = loop_now_ms(&app->loop) + 2 * LB_TICK_MS > app->drain_end_ms;
 	if (busy && loop_now_ms(&app->loop) < app->drain_end_ms) {
 		loop_timer_set(&app->loop, t, loop_now_ms(&app->loop) + LB_TICK_MS);
 		return;
@@ -356,6 +360,8 @@ static void share_descriptors(struct lb_app *app)
 	app->connections_max = at_most(n / 2, at_most(memory / LB_CONNECTION_BYTES,
 						      LB_CONNECTIONS_MAX));
 	app->held_max = at_most(memory / 8, 1 << 30);
+	app->host.holding.count_max = at_most(app->connections_max / 2, QUEUE_HELD_MAX);
+	app->host.holding.bytes_max = at_most(app->held_max / 2, QUEUE_BYTES_MAX);
 }
 
 static int init_lb_app(struct lb_app *app, struct errmsg *msg)
@@ -442,7 +448,7 @@ static void confine_lb(struct lb_app *app)
 		return;
 	}
 	if (!o->config && !o->certificate.count && !o->acme_dir && !o->backend_ca &&
-	    !o->basic_auth.count && !o->forward_auth_ca && sandbox_may_signal())
+	    !o->basic_auth.count && !o->forward_auth_ca && !o->error_page && sandbox_may_signal())
 		sandbox_become(SANDBOX_LB);
 	sandbox_confine(rights);
 }
@@ -454,7 +460,8 @@ static int start_lb_app(struct lb_app *app, struct cli *cli, struct errmsg *msg)
 	int err = init_lb_app(app, msg);
 	pid_t old;
 
-	if (err < 0 || lb_load_certificates(app, msg) < 0 || lb_load_users(app, msg) < 0)
+	if (err < 0 || lb_load_certificates(app, msg) < 0 || lb_load_users(app, msg) < 0 ||
+	    lb_load_error_pages(app, msg) < 0)
 		return ERR_IO;
 	old = succeed_running_lb(app, cli);
 	if (app->options.netmap) {

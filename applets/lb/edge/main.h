@@ -20,7 +20,7 @@
  * - edge/: connections, files and threads. Also opens the published ports, and relays them if the
  *   kernel cannot.
  * - exchange/: takes one request from a client to a backend, and its answer back.
- * - routing/: normalises the path, and chooses the route and the backend.
+ * - routing/: normalises the path, chooses the route and the backend, and has the queue.
  * - middleware/: access.c applies a route's guards, and passwords.c checks its passwords, which
  *   edge/password_checker.c hashes in a thread; redirects, limits, headers, gzip.
  * - http/, tls/: HTTP/1.1 and HTTP/2 as streams; the choice of a certificate.
@@ -199,6 +199,11 @@ void lb_judge_protection(struct lb_app *app);
 /* Start the thread for passwords before lb is confined, and confine the thread afterwards. */
 void lb_start_checker(struct lb_app *app);
 void lb_confine_checker(struct lb_app *app);
+
+/* ---- page_loader.c ---- */
+
+/* Reads the routes' error pages. Returns the last error, with msg; such a route has lb's page. */
+int lb_load_error_pages(struct lb_app *app, struct errmsg *msg);
 
 /* ---- main_accept.c ---- */
 

@@ -11,14 +11,15 @@ enum {
 	SPARE_MAX = 64,			/* freed connections kept: 30 KiB */
 };
 
-/* Takes some 450 bytes; the sockets in the kernel take 15 KiB. */
+/* Takes some 550 bytes; the sockets in the kernel take 15 KiB. */
 struct lb_connection {
 	struct lb_client client;	/* `next` also links app->spare */
 	struct splice relay;
-	struct loop_timer limit;	/* for connecting, then for silence */
+	struct loop_timer limit;	/* for the queue, for connecting, then for silence */
 	struct lb_pool *pool;
 	struct lb_backend *backend;
 	struct lb_request request;
+	struct lb_waiter waiter;
 	struct origin from;
 	uint64_t begin_ms, connected_ms;	/* the second: 0 until a backend has accepted */
 	uint16_t tries;
@@ -54,6 +55,8 @@ static void free_lb_connection(struct lb_connection *c, enum lb_reason reason)
 	loop_timer_clear(&app->loop, &c->limit);
 	if (c->backend)
 		pool_close(c->backend);
+	queue_leave(c->pool, &c->waiter);
+	queue_wake(c->pool);
 	pool_release(c->pool);
 	lb_leave(&c->client);
 	if (app->spare_count < SPARE_MAX) {
@@ -107,7 +110,9 @@ static void on_tcp_limit(struct loop_timer *t)
 	struct loop *l = &c->client.app->loop;
 	const struct option_number *idle = &c->pool->route->set.idle_timeout;
 
-	if (c->fd >= 0)
+	if (c->waiter.is_queued)
+		try_backend(c);
+	else if (c->fd >= 0)
 		backend_failed(c);
 	else if (idle->given && c->relay.moved_ms + (uint64_t)idle->value <= loop_now_ms(l))
 		reset_lb_connection(c, LB_SLOW_CLIENT);
@@ -132,6 +137,8 @@ static void on_backend_connected(struct loop_watch *w, uint32_t events)
 		loop_timer_clear(&app->loop, &c->limit);
 	c->relay.moved_ms = c->connected_ms = loop_now_ms(&app->loop);
 	pool_succeeded(c->pool, c->backend);
+	if (c->waiter.is_probe)
+		queue_note_return(c->pool, &c->waiter, c->backend, c->relay.moved_ms);
 	buf_reset(&app->out);
 	lb_add_origin(c->pool->route, &c->from, c->fd, &app->out);
 	if (splice_give(&c->relay, CLIENT, buf_slice(&app->out)) < 0 ||
@@ -145,6 +152,24 @@ static void on_backend_connected(struct loop_watch *w, uint32_t events)
 		w->call(w, events);
 }
 
+static void wake_queued_connection(void *context)
+{
+	struct lb_connection *c = context;
+
+	loop_timer_set(&c->client.app->loop, &c->limit, 0);
+}
+
+/* The client's bytes stay in its socket meanwhile. */
+static void wait_for_backend(struct lb_connection *c)
+{
+	const uint64_t look_ms = queue_next_look(c->pool, &c->waiter, c->request.now_ms);
+
+	if (look_ms == UINT64_MAX)
+		loop_timer_clear(&c->client.app->loop, &c->limit);
+	else
+		loop_timer_set(&c->client.app->loop, &c->limit, look_ms);
+}
+
 /* Tries the backends until one connects, each at most once. Continues in on_backend_connected() or
  * on_tcp_limit(). A connection to another node's lb is marked as forwarded. */
 static void try_backend(struct lb_connection *c)
@@ -155,12 +180,16 @@ static void try_backend(struct lb_connection *c)
 
 	c->request.now_ms = loop_now_ms(l);
 	for (;;) {
-		struct lb_backend *b = c->backend = pool_pick(c->pool, &c->request);
+		struct lb_backend *b = c->backend = queue_pick(c->pool, &c->waiter, &c->request);
 		int fd;
 
+		if (c->waiter.is_queued) {
+			wait_for_backend(c);
+			return;
+		}
 		if (!b) {
-			reset_lb_connection(c, c->request.is_full ? LB_BUSY :
-					    c->tries ? LB_UNREACHABLE : LB_NO_BACKEND);
+			reset_lb_connection(c, exchange_reason_of_queue(&c->waiter,
+					    c->tries ? LB_UNREACHABLE : LB_NO_BACKEND));
 			return;
 		}
 		c->tries++;
@@ -203,6 +232,8 @@ void lb_serve_tcp(const struct lb_client *client, struct lb_pool *pool, int fd,
 	c->begin_ms = c->request.now_ms;
 	if (c->pool->elsewhere)
 		c->request.passes = lb_passes(sock_dscp(fd, ip_family(from->address[0])));
+	c->waiter = (struct lb_waiter){ .holding = &client->app->host.holding,
+		.wake = wake_queued_connection, .context = c, .may_be_held = true };
 	c->limit.call = on_tcp_limit;
 	c->limit.context = c;
 	if (rate_is_exceeded(&client->app->rates, c->pool, client->source, c->request.now_ms))

@@ -4,11 +4,10 @@
  * the pool are gone, but the struct stays.
  */
 #include "applets/lb/exchange/exchange.h"
-#include <stdio.h>
+#include "applets/lb/exchange/error_page.h"
 #include "applets/lb/exchange/forwarded.h"
 #include "applets/lb/exchange/exchange_hooks.h"
 #include "base/mem.h"
-#include "http/write.h"
 
 enum {
 	STEPS_MAX = 4, /* in one run */
@@ -17,11 +16,16 @@ enum {
 	SHARED_TRIES_MAX = 3, /* on connections that others have opened */
 	FRESH_MS = 1000, /* no server closes a connection so soon after a response */
 	BYTE_MS = 10, /* time that a byte of a request's body earns: 100 bytes a second */
+	UNREAD_BODY_MAX = 64 << 10, /* what a client may send before lb reads: a window of HTTP/2 */
 	ENDLESS_MS = INT32_MAX, /* the kernel's keepalive finds a dead peer */
 };
 
 void exchange_host_init(struct exchange_host *h)
 {
+	h->holding =
+		(struct lb_holding){ .count_max = QUEUE_HELD_MAX, .bytes_max = QUEUE_BYTES_MAX };
+	map_init(&h->error_pages);
+	buf_init(&h->error_body, SIZE_MAX / 2); /* some times ROUTE_PAGE_MAX at most */
 	message_init(&h->answer);
 	buf_init(&h->scratch, MESSAGE_BYTES_MAX);
 	buf_init(&h->packed, SIZE_MAX / 2); /* a little more than a piece */
@@ -29,6 +33,8 @@ void exchange_host_init(struct exchange_host *h)
 
 void exchange_host_done(struct exchange_host *h)
 {
+	map_done_with_values(&h->error_pages);
+	buf_done(&h->error_body);
 	message_done(&h->answer);
 	buf_done(&h->scratch);
 	buf_done(&h->packed);
@@ -93,36 +99,13 @@ static void discount_upload(struct lb_exchange *x)
 
 /* ---- the end ---- */
 
-static void wake_first_waiting(const struct lb_pool *p)
-{
-	if (p->waiting)
-		p->waiting->caller.host->wake(p->waiting->caller.context);
-}
-
-static void set_queued(struct lb_exchange *x, uint8_t is_queued)
-{
-	struct lb_pool *p = x->pool;
-
-	if (x->is_queued == is_queued)
-		return;
-	x->is_queued = is_queued;
-	if (is_queued) {
-		x->next = NULL;
-		x->previous = p->last_waiting;
-	}
-	*(x->previous ? &x->previous->next : &p->waiting) = is_queued ? x : x->next;
-	*(x->next ? &x->next->previous : &p->last_waiting) = is_queued ? x : x->previous;
-	if (!is_queued)
-		wake_first_waiting(p);
-}
-
 static void leave_backend(struct lb_exchange *x, enum stream_end how)
 {
 	if (x->upstream)
 		x->upstream->kind->end(x->upstream, how);
 	if (x->backend) {
 		pool_close(x->backend);
-		wake_first_waiting(x->pool);
+		queue_wake(x->pool);
 	}
 	x->upstream = NULL;
 	x->backend = NULL;
@@ -135,7 +118,7 @@ static void release_exchange(struct lb_exchange *x, enum lb_reason reason, enum 
 
 	leave_backend(x, reason ? STREAM_ABORT : well);
 	if (x->pool)
-		set_queued(x, 0);
+		queue_leave(x->pool, &x->waiter);
 	pool_release(x->pool);
 	x->pool = NULL;
 	if (x->trailers)
@@ -180,7 +163,8 @@ static void close_exchange(struct lb_exchange *x, enum lb_reason reason, enum st
 				    .reason = reason,
 				    .bytes = x->bytes,
 				    .response_ms = x->response_ms,
-				    .held_ms = x->tries ? x->held_ms : x->response_ms,
+				    .held_ms = x->tries && !x->waiter.is_queued ? x->held_ms :
+										  x->response_ms,
 				    .duration_ms = x->now_ms - x->begin_ms };
 
 	/* Once a backend is chosen, lb gives only the status of a reason. */
@@ -251,30 +235,39 @@ void exchange_answer(struct lb_exchange *x, struct http_message *head, struct sl
 	send_own_answer(x, head, body, LB_FINE);
 }
 
+static const char *find_error_page(const struct lb_exchange *x)
+{
+	const char *name = x->pool && !x->is_inner ? x->pool->route->error_page : NULL;
+
+	return name ? map_get(&x->caller.host->error_pages, slice_of(name)) : NULL;
+}
+
 void exchange_refuse_with(struct lb_exchange *x, enum lb_reason reason, const char *name,
 			  struct slice value)
 {
-	int status = report_reasons[reason].status;
+	struct buf *body = &x->caller.host->error_body;
 	struct http_message *head;
-	char text[80];
 
 	if (x->status) {
 		close_exchange(x, reason, STREAM_ABORT);
 		return;
 	}
-	head = exchange_new_answer(x, status);
-	message_add(head, SLICE("Content-Type"), SLICE("text/plain"));
+	head = exchange_new_answer(x, report_reasons[reason].status);
+	buf_reset(body);
+	error_page_write(&x->request, reason, find_error_page(x), head, body);
 	if (name)
 		message_add(head, slice_of(name), value);
-	snprintf(text, sizeof(text), "%d %s (%s)\n", status, http_reason(status),
-		 report_reasons[reason].text);
-	send_own_answer(x, head, slice_of(text), reason);
+	send_own_answer(x, head, buf_slice(body), reason);
 }
 
 void exchange_refuse(struct lb_exchange *x, enum lb_reason reason)
 {
-	exchange_refuse_with(x, reason, reason == LB_CLIENT_RATE ? "Retry-After" : NULL,
-			     SLICE("1"));
+	if (reason == LB_CLIENT_RATE)
+		exchange_refuse_with(x, reason, "Retry-After", SLICE("1"));
+	else if (report_reasons[reason].status == 503)
+		exchange_refuse_with(x, reason, "Retry-After", SLICE("30"));
+	else
+		exchange_refuse_with(x, reason, NULL, SLICE(""));
 }
 
 /* ---- to the backend ---- */
@@ -289,22 +282,51 @@ int exchange_needs_new_connection(const struct lb_exchange *x)
 	return x->tries >= SHARED_TRIES_MAX;
 }
 
+enum lb_reason exchange_reason_of_queue(const struct lb_waiter *w, enum lb_reason failure)
+{
+	switch (w->outcome) {
+	case QUEUE_BUSY:
+		return LB_BUSY;
+	case QUEUE_ABSENT:
+		return LB_NO_BACKEND;
+	case QUEUE_UNREACHABLE:
+		return LB_UNREACHABLE;
+	case QUEUE_OVERFLOW:
+		return LB_HOLD_FULL;
+	case QUEUE_WAITS:
+	case QUEUE_EXHAUSTED:
+		break;
+	}
+	return failure;
+}
+
+/* Returns how much of the body may arrive while the request waits. */
+static size_t weigh_unread_body(const struct lb_exchange *x)
+{
+	if (x->is_up_done)
+		return 0;
+	return x->request.has_length && x->request.length < UNREAD_BODY_MAX ?
+		       (size_t)x->request.length :
+		       UNREAD_BODY_MAX;
+}
+
 /* Tries the next backend. Returns 0 if the request waits in the queue. */
 static int choose_backend(struct lb_exchange *x)
 {
 	struct lb_pool *p = x->pool;
-	int may_pick = !p->waiting || p->waiting == x || x->tries, err;
+	int err;
 	uint64_t age_ms = is_repeatable(x) && x->is_up_done ? LB_UNUSED_MS : FRESH_MS;
 
 	x->choice.now_ms = x->now_ms;
-	if (!x->tries)
-		x->choice.since = p->failures;
-	x->backend = may_pick ? pool_pick(p, &x->choice) : NULL;
-	set_queued(x, !may_pick || x->choice.is_full);
-	if (x->is_queued)
+	x->held_ms = x->now_ms - x->waiting_ms;
+	x->waiter.bytes = (uint32_t)(x->held + weigh_unread_body(x));
+	/* A backend that has failed at this request must not get it again after its restart. */
+	x->waiter.may_be_held = !x->sends && x->failure != LB_BACKEND_TLS;
+	x->backend = queue_pick(p, &x->waiter, &x->choice);
+	if (x->waiter.is_queued)
 		return 0;
 	if (!x->backend) {
-		exchange_refuse(x, x->failure);
+		exchange_refuse(x, exchange_reason_of_queue(&x->waiter, x->failure));
 		return 1;
 	}
 	struct http_message *head = &x->request;
@@ -314,9 +336,8 @@ static int choose_backend(struct lb_exchange *x)
 		exchange_refuse(x, refusal);
 		return 1;
 	}
-	err = x->caller.host->connect(x, x->tries ? 0 : age_ms, &x->upstream);
+	err = x->caller.host->connect(x, x->tries || x->waiter.is_probe ? 0 : age_ms, &x->upstream);
 	x->tries++;
-	x->held_ms = x->now_ms - x->waiting_ms;
 	if (err == 0) {
 		struct http_piece all = { head, buf_slice(&x->body), x->is_up_done, x->trailers };
 
@@ -586,6 +607,8 @@ static int step_forward(struct lb_exchange *x)
 
 	if (!x->upstream)
 		return x->is_buffering ? buffer_request_body(x) : choose_backend(x);
+	if (x->waiter.is_probe && (state_of_stream(x->upstream) & STREAM_SENT))
+		queue_note_return(x->pool, &x->waiter, x->backend, x->now_ms);
 	if (x->is_down_done && (x->status != 101 || (x->is_tunnel && x->is_up_done) ||
 				(state_of_stream(x->upstream) & STREAM_BROKEN))) {
 		close_exchange(x, LB_FINE, STREAM_DONE);
@@ -677,7 +700,7 @@ static int64_t limit_of_exchange(const struct lb_exchange *x, enum lb_reason *re
 		return limit_of_silence(x, state);
 	case WAIT_IN_QUEUE:
 		*reason = LB_BUSY;
-		break;
+		return s->response_timeout.value + (x->waiter.held_ms ? s->hold.value : 0);
 	case WAIT_BRIEFLY:
 		return LB_PASS_MS;
 	case WAIT_FOR_CONNECTION:
@@ -722,6 +745,7 @@ static uint64_t watch_exchange(struct lb_exchange *x)
 {
 	enum lb_reason reason;
 	uint64_t at_ms = x->since_ms + (uint64_t)limit_of_exchange(x, &reason);
+	uint64_t look_ms = UINT64_MAX;
 	int is_late = at_ms <= x->now_ms;
 
 	if (reason == LB_SLOW_BACKEND && (is_late || should_leave_backend(x))) {
@@ -734,10 +758,13 @@ static uint64_t watch_exchange(struct lb_exchange *x)
 		close_exchange(x, reason, STREAM_ABORT);
 	else if (is_late)
 		exchange_refuse(x, reason);
-	else if (!x->status && (x->is_queued || x->pool->route->set.check) &&
-		 at_ms > x->now_ms + EXCHANGE_LOOK_MS)
-		return x->now_ms + EXCHANGE_LOOK_MS;
-	return is_late ? x->now_ms : at_ms;
+	else if (x->waiter.is_queued)
+		look_ms = queue_next_look(x->pool, &x->waiter, x->now_ms);
+	else if (!x->status && x->pool->route->set.check)
+		look_ms = x->now_ms + EXCHANGE_LOOK_MS;
+	if (is_late)
+		return x->now_ms;
+	return look_ms < at_ms ? look_ms : at_ms;
 }
 
 static uint64_t run_forward(struct lb_exchange *x)
@@ -768,6 +795,10 @@ static void open_exchange(struct lb_exchange *x, const struct exchange_caller *c
 	x->choice = (struct lb_request){ .client = caller->from->address[0],
 					 .zone = caller->host->router->zone,
 					 .random = rng_next(caller->host->rng) };
+	x->waiter.holding = &caller->host->holding;
+	x->waiter.wake = caller->host->wake;
+	x->waiter.context = caller->context;
+	x->waiter.waits_at_limit = true;
 	own_stream(x, caller->stream);
 }
 

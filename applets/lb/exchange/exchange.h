@@ -26,6 +26,7 @@
 #define SB_APPLETS_LB_EXCHANGE_EXCHANGE_H
 #include "applets/lb/report/report.h"
 #include "applets/lb/exchange/rewrite.h"
+#include "applets/lb/routing/queue.h"
 #include "base/rng.h"
 #include "applets/lb/http/stream.h"
 
@@ -65,6 +66,9 @@ struct exchange_host {
 	void (*serve_own)(struct lb_exchange *x);
 	/* Counts and logs a finished exchange. */
 	void (*account)(struct lb_exchange *x, struct lb_access *access);
+	struct lb_holding holding; /* the edge may lower its limits */
+	struct map error_pages; /* value of error-page -> its text; the edge fills it */
+	struct buf error_body; /* private */
 	struct http_message answer; /* private: see exchange_new_answer */
 	struct buf scratch; /* for the use of one hook's call */
 	struct buf packed; /* the last compressed piece */
@@ -116,7 +120,7 @@ struct lb_exchange {
 	const struct lb_middleware *hook;
 	struct http_stream *upstream;
 	struct http_message *trailers; /* of the first piece, or NULL */
-	struct lb_exchange *next, *previous; /* in the pool's queue */
+	struct lb_waiter waiter;
 	struct lb_request choice;
 	uint64_t begin_ms, since_ms; /* since_ms: the time limit counts from here */
 	uint64_t written_ms; /* of the last piece for the backend, or of its last progress */
@@ -134,7 +138,7 @@ struct lb_exchange {
 	uint8_t has_hooks, is_waiting, is_buffering;
 	uint8_t is_up_done, is_down_done, is_tunnel;
 	uint8_t has_all_sent; /* `request` and `body` have all that a backend got */
-	uint8_t is_queued, was_down; /* was_down: the backend, when it was chosen */
+	uint8_t was_down; /* the backend, when it was chosen */
 	char id[REWRITE_ID_MAX + 1];
 	char host[ROUTE_HOST_MAX]; /* in lower case, without a port */
 };
@@ -157,6 +161,9 @@ uint64_t exchange_run(struct lb_exchange *x, uint64_t now_ms);
 int exchange_needs_new_connection(const struct lb_exchange *x);
 /* Returns about how many heap bytes the exchange and its streams to backends hold. */
 size_t exchange_weigh(const struct lb_exchange *x, size_t (*weigh_upstream)(struct http_stream *s));
+/* Returns the reason for a request or connection that the queue has turned away. failure: that of
+ * its last try, or LB_NO_BACKEND. */
+enum lb_reason exchange_reason_of_queue(const struct lb_waiter *w, enum lb_reason failure);
 /* Ends the exchange at once, unless it is over, and aborts both streams. */
 void exchange_abort(struct lb_exchange *x, enum lb_reason reason, uint64_t now_ms);
 
@@ -166,7 +173,7 @@ void exchange_abort(struct lb_exchange *x, enum lb_reason reason, uint64_t now_m
 struct http_message *exchange_new_answer(struct lb_exchange *x, int status);
 /* Sends lb's own response, which passes the response hooks, and ends the exchange. */
 void exchange_answer(struct lb_exchange *x, struct http_message *head, struct slice body);
-/* Answers with the reason's status and name, and counts the reason. */
+/* Answers with the reason's status and an error page (error_page.h), and counts the reason. */
 void exchange_refuse(struct lb_exchange *x, enum lb_reason reason);
 /* The same with a further field. */
 void exchange_refuse_with(struct lb_exchange *x, enum lb_reason reason, const char *name,

@@ -31,6 +31,7 @@
 	X(LB_BAD_TLS, 0, "bad_tls") \
 	X(LB_NO_ROOM, 503, "lb_full") \
 	X(LB_NO_BACKEND, 503, "no_backend") \
+	X(LB_HOLD_FULL, 503, "hold_limit") \
 	X(LB_BUSY, 503, "backend_limit") \
 	X(LB_UNREACHABLE, 502, "connect_failed") \
 	X(LB_BACKEND_TLS, 502, "backend_tls") \

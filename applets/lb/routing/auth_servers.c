@@ -64,6 +64,7 @@ const struct lb_auth_server *auth_servers_update(struct map *servers, const stru
 
 	free_lb_peer(map_remove(servers, slice_of(record->id)));
 	arena_init(&p->arena);
+	p->is_stopped = record->is_stopped;
 	for (uint32_t i = 0; i < record->network_count; i++)
 		if (record->networks[i].ingress && record->networks[i].service_count)
 			take_peer_tasks(p, record, record->networks[i].services);

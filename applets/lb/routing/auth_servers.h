@@ -11,6 +11,7 @@ struct lb_auth_server {
 	const char **refused_ports; /* of each target, as in struct netmap_task */
 	struct strings *former_ports; /* likewise */
 	uint32_t target_count;
+	bool is_stopped; /* as in struct netmap */
 	const char *name; /* private, as are the following */
 	struct strings networks, aliases; /* ids; "ID ALIAS" */
 	struct arena arena;

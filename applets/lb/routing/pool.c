@@ -165,17 +165,24 @@ static uint64_t draw_lot(uint32_t hash)
 	return ((zeros + 1) << 16) - part - (part * (0x10000 - part) * 22 >> 22);
 }
 
+static bool is_backend_full(const struct lb_pool *p, const struct lb_backend *b,
+			    const struct lb_request *r)
+{
+	const int64_t limit = p->route->set.backend_limit.value;
+
+	return (limit && b->open >= limit) || (r->limit && b->open >= r->limit);
+}
+
 static uint64_t rank_backend(const struct lb_pool *p, const struct lb_backend *b,
 			     const struct lb_request *r, const struct lb_network *network)
 {
-	int64_t limit = p->route->set.backend_limit.value;
 	uint64_t place = !network && r->zone && b->zone != r->zone;
 
 	while (network && place < ROUTE_ZONES_MAX && (!b->zone || network->zones[place] != b->zone))
 		place++;
 	return place | (b->backup ? RANK_BACKUP : 0) | (b->id != r->cookie ? RANK_NO_COOKIE : 0) |
 	       (r->passes && b->elsewhere ? RANK_ELSEWHERE : 0) |
-	       (limit && b->open >= limit ? RANK_FULL : 0) |
+	       (is_backend_full(p, b, r) ? RANK_FULL : 0) |
 	       (b->ejected_until_ms > r->now_ms ? RANK_EJECTED : 0) | (b->down ? RANK_DOWN : 0);
 }
 
@@ -243,7 +250,6 @@ static uint64_t load_of_bid(struct lb_pool *p, const struct bid *bid, uint64_t n
 struct lb_backend *pool_pick(struct lb_pool *p, struct lb_request *r)
 {
 	struct bid bids[2] = { { .rank = UINT64_MAX }, { .rank = UINT64_MAX } }, *won = bids;
-	int64_t limit = p->route->set.backend_limit.value;
 	struct lb_backend *b;
 
 	r->others = r->is_full = 0;
@@ -254,7 +260,7 @@ struct lb_backend *pool_pick(struct lb_pool *p, struct lb_request *r)
 	    load_of_bid(p, &bids[1], r->now_ms) < load_of_bid(p, won, r->now_ms))
 		won++;
 	b = p->backends[won->place];
-	r->is_full = limit && b->open >= limit;
+	r->is_full = is_backend_full(p, b, r);
 	if (r->is_full)
 		return NULL;
 	if (b->id != r->cookie) {

@@ -58,6 +58,20 @@ struct lb_backend {
 	uint64_t check_ms;		/* for the caller: time of the next check */
 };
 
+/* The state of queue.h, to which it is private. */
+struct lb_queue {
+	struct lb_waiter *first, *last;
+	uint64_t lost_ms;		/* when the absence began; 0: the pool is not absent */
+	uint64_t absent_ms;		/* the last time at which it was known to be absent */
+	uint64_t next_try_ms;
+	uint64_t returned_ms;		/* when the recovery began; 0: it is not recovering */
+	size_t held_bytes;
+	uint32_t held_count;
+	uint32_t open_before;		/* older requests that the returning backend had */
+	bool is_listed;			/* the pool had a backend at the last look */
+	bool has_refused;		/* a request has reached none of these backends */
+};
+
 struct lb_pool {
 	const struct lb_route *route;	/* may change between two events: keep no copy */
 	struct lb_member *members;	/* router.h */
@@ -69,7 +83,10 @@ struct lb_pool {
 	uint32_t elsewhere;		/* how many of them are on other nodes */
 	uint64_t failures;		/* number of failures of all its backends so far */
 	uint32_t holds;			/* references: see pool_release */
-	struct lb_exchange *waiting, *last_waiting;	/* for the caller: its queue */
+	uint32_t hold_ms;		/* the route's `hold`; 0 if no member expects a backend */
+	uint32_t admission;		/* hash of the route's stack and of the protection */
+	bool is_stopped;		/* an operator has stopped or removed all members */
+	struct lb_queue queue;
 	uint64_t quiet_until_ms;	/* for the caller: no log line about TLS before that time */
 	uint32_t turn;			/* private, as are the following */
 	uint64_t clock;
@@ -87,6 +104,7 @@ struct lb_request {
 	uint32_t zone;		/* this node's zone: the nearest for clients without a zone */
 	uint64_t cookie;	/* id of the backend that the client asks for, or 0 */
 	uint64_t random;
+	uint32_t limit;		/* of each backend's requests, beside backend-limit; 0: none */
 	int others;		/* result: 1 if another backend can be tried when this one fails */
 	int is_full;		/* result: the backends are at their limit, so waiting helps */
 };

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include "applets/lb/routing/normal_path.h"
 #include "applets/lb/routing/auth_servers.h"
+#include "applets/lb/routing/queue.h"
 #include "applets/lib/routes/defaults.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/routes/restrictions.h"
@@ -66,6 +67,21 @@ static uint32_t list_route_targets(const struct lb_router *r, const struct lb_ro
 	return n;
 }
 
+/* Sets what decides whether the pool's requests are held. */
+static void note_pool_prospects(struct lb_pool *p)
+{
+	const char *protection = p->guard ? p->guard->route->rules.protection : NULL;
+
+	p->admission = p->route->stack_hash * 31 + route_hash(slice_of(protection));
+	p->hold_ms = 0;
+	p->is_stopped = true;
+	for (const struct lb_member *m = p->members; m; m = m->next) {
+		p->is_stopped &= m->route->is_stopped;
+		if (!m->route->is_stopped && m->route->set.weight.value)
+			p->hold_ms = (uint32_t)p->route->set.hold.value;
+	}
+}
+
 /* Gives the pool the settings and the backends of its members. */
 static void refill_pool(const struct lb_router *r, struct lb_pool *p)
 {
@@ -93,6 +109,7 @@ static void refill_pool(const struct lb_router *r, struct lb_pool *p)
 		if (count_pool_settings(&m->route->set) > count_pool_settings(&p->route->set))
 			p->route = m->route;
 	}
+	note_pool_prospects(p);
 	all = mem_new(n * sizeof(*all));
 	n = 0;
 	for (struct lb_member *m = p->members; m; m = m->next)
@@ -210,6 +227,22 @@ void router_begin(struct lb_router *r)
 	r->has_changed = 1;
 }
 
+/* Lets a route with new conditions keep its pool, and so its held requests, unless it shares the
+ * old or the new conditions with another route. Returns false if it must leave the pool. */
+static bool rename_member_pool(struct lb_router *r, struct lb_member *m,
+			       const struct lb_route *route)
+{
+	if (!m->pool || m->pool->members != m || m->next)
+		return false;
+	if (map_find(&r->pools, slice_of(route->match)) ||
+	    route->set.mode.value != m->route->set.mode.value ||
+	    route->set.passthrough != m->route->set.passthrough)
+		return false;
+	map_set(&r->pools, slice_of(route->match),
+		map_remove(&r->pools, slice_of(m->route->match)));
+	return true;
+}
+
 void router_add(struct lb_router *r, const char *service, struct lb_route *route)
 {
 	struct slice key = slice_of(arena_printf(&route->arena, "%s %s", service, route->set.name));
@@ -222,7 +255,10 @@ void router_add(struct lb_router *r, const char *service, struct lb_route *route
 		map_set(&r->members, key, m);
 	}
 	r->has_changed |= !old || !route->text || !slice_is(slice_of(old->text), route->text);
-	if (old && strcmp(old->match, route->match) != 0)
+	/* The swarm's defaults are not in the text. */
+	r->has_changed |= old &&
+			  !slice_equal(slice_of(old->error_page), slice_of(route->error_page));
+	if (old && strcmp(old->match, route->match) != 0 && !rename_member_pool(r, m, route))
 		leave_pool(r, m);
 	m->route = route;
 	m->is_stale = 0;
@@ -315,6 +351,8 @@ static void settle_member_gate(const struct lb_router *r, struct lb_member *m)
 			&r->auth_servers, m->route->asker ? m->route->asker : m->service, host);
 
 		auth_servers_target(route, peer);
+		route->is_stopped = !peer || peer->is_stopped;
+		route->set.hold = m->route->set.hold;
 		if (!peer)
 			m->gate_kind = map_find(&r->hosts, host) ? GATE_ROUTE : GATE_MISSING;
 	}
@@ -355,6 +393,10 @@ void router_update(struct lb_router *r, const struct netmap *record)
 			continue;	/* from a newer manager, with a setting that we lack */
 		if (peer)
 			auth_servers_target(route, peer);
+		route->is_stopped = record->is_stopped;
+		route->stack_hash = route_hash(slice_of(record->stack));
+		if (!route->set.hold.given)
+			route->set.hold.value = ROUTE_HOLD_MS;
 		if (defaults)
 			defaults_apply(route, defaults);
 		router_add(r, record->id, route);
@@ -377,6 +419,12 @@ static int has_route_limit(const struct lb_route *route)
 	return route->rules.limit_count || route->set.client_rate.given;
 }
 
+static bool is_member_served(const struct lb_router *r, const struct map_entry *e)
+{
+	return !((const struct lb_member *)e->value)->is_stale &&
+	       !(r->traefiks.count && strstr(e->key.data, LABELLED_TRAEFIK));
+}
+
 int router_settle(struct lb_router *r)
 {
 	if (!r->has_changed && r->have_servers_changed && r->has_guards)
@@ -384,14 +432,16 @@ int router_settle(struct lb_router *r)
 	if (!r->has_changed)
 		return 0;
 	r->has_changed = 0;
+	/* Members join first, so that a pool and its held requests outlast a renamed service. */
+	for (struct map_entry *e = map_first(&r->members); e; e = map_next(e))
+		if (!((struct lb_member *)e->value)->pool && is_member_served(r, e))
+			join_pool(r, e->value);
 	for (struct map_entry *e = map_first(&r->members), *next; e; e = next) {
 		struct lb_member *m = e->value;
 
 		next = map_next(e);
-		if (m->is_stale || (r->traefiks.count && strstr(e->key.data, LABELLED_TRAEFIK)))
+		if (!is_member_served(r, e))
 			leave_pool(r, m);
-		else if (!m->pool)
-			join_pool(r, m);
 		if (m->is_stale) {
 			set_member_gate(r, m, NULL);
 			route_free(m->route);
@@ -417,6 +467,18 @@ int router_settle(struct lb_router *r)
 	settle_gates(r);
 	collect_backend_names(r);
 	return 1;
+}
+
+void router_review_queues(struct lb_router *r, uint64_t now_ms)
+{
+	for (struct map_entry *e = map_first(&r->members); e; e = map_next(e)) {
+		const struct lb_member *m = e->value;
+
+		if (m->pool)
+			queue_review(m->pool, now_ms);
+		if (m->gate)
+			queue_review(m->gate->pool, now_ms);
+	}
 }
 
 /* ---- requests ---- */

@@ -79,6 +79,8 @@ void router_add(struct lb_router *r, const char *service, struct lb_route *route
 void router_update(struct lb_router *r, const struct netmap *record);
 /* Completes the changes; call it before router_find. Returns 1 if more than tasks have changed. */
 int router_settle(struct lb_router *r);
+/* Tells the pools' queues the time of these changes (queue_review). */
+void router_review_queues(struct lb_router *r, uint64_t now_ms);
 
 /* Sets the addresses of a name, which become backends. Sorts the list. */
 void router_set_addresses(struct lb_router *r, struct lb_name *name, struct ip *addresses,

@@ -33,9 +33,34 @@ static void raise_need(struct level_need *need, uint32_t level, const char *what
 		*need = (struct level_need){ level, what };
 }
 
-/* Returns the level of a label that is newer than its row in the table of settings, or 0. */
-static uint32_t level_of_newer_label(const struct label *l)
+uint32_t level_of_route_setting(struct slice key)
 {
+	for (struct slice rest = SLICE(ROUTE_NEWER_KEYS); rest.len;)
+		if (slice_equal(slice_cut(&rest, ','), key))
+			return LEVEL_OWN;
+	return LEVEL_OLDEST;
+}
+
+/* list: "KEY=VALUE,..." */
+static uint32_t level_of_route_defaults(struct slice list)
+{
+	while (list.len) {
+		struct slice item = slice_cut(&list, ',');
+		const uint32_t level = level_of_route_setting(slice_trim(slice_cut(&item, '=')));
+
+		if (level > LEVEL_OLDEST)
+			return level;
+	}
+	return LEVEL_OLDEST;
+}
+
+/* Returns the level of a label that is newer than its row in the table of settings, or 0. */
+static uint32_t level_of_newer_label(const struct label_setting *s, const struct label *l)
+{
+	if (s->type == SETTING_ROUTES)
+		return level_of_route_setting(slice_of(strrchr(l->key, '.') + 1));
+	if (strcmp(l->key, ROUTE_DEFAULTS_LABEL) == 0)
+		return level_of_route_defaults(slice_of(l->value));
 	if (strcmp(l->key, HOOKS_LABEL) == 0 && strstr(l->value, "\"" HOOK_OVERRIDES "\""))
 		return HOOK_OVERRIDES_LEVEL;
 	return strcmp(l->key, RUN_PREFIX "umask") == 0 ? RUN_UMASK_LEVEL : 0;
@@ -49,7 +74,7 @@ static void walk_labels(const struct labels *labels, struct level_need *need)
 		if (!s)
 			continue;
 		raise_need(need, settings_level(s, labels->items[i].value), labels->items[i].key);
-		raise_need(need, level_of_newer_label(&labels->items[i]), labels->items[i].key);
+		raise_need(need, level_of_newer_label(s, &labels->items[i]), labels->items[i].key);
 	}
 }
 

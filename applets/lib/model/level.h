@@ -17,6 +17,7 @@
 #ifndef SB_MODEL_LEVEL_H
 #define SB_MODEL_LEVEL_H
 #include <stdint.h>
+#include "base/slice.h"
 
 enum {
 	LEVEL_FIRST = 1, /* of the versions that report no level */
@@ -24,6 +25,9 @@ enum {
 	LEVEL_OWN = 8, /* of this binary */
 	LEVEL_MAX = 255, /* a byte holds it */
 };
+
+/* The settings of routes (lib/routes/route.h) that LEVEL_OLDEST lacks, with commas. */
+#define ROUTE_NEWER_KEYS "hold,error-page"
 
 struct field;
 struct table;
@@ -39,6 +43,8 @@ uint32_t level_of_number(uint64_t number);
 /* Returns the level that a field needs, and one of an enum's values: at least LEVEL_OLDEST. */
 uint32_t level_of_field(const struct field *f);
 uint32_t level_of_value(const struct field *f, int value);
+/* Returns the level that a route's setting with this key needs: at least LEVEL_OLDEST. */
+uint32_t level_of_route_setting(struct slice key);
 /* Returns the highest level among the fields, values and labels that the struct uses. An empty
  * field needs none, nor does one with FIELD_CARRIED. `what` is static or borrowed from `in`. */
 struct level_need level_needed(const struct table *table, const void *in);

@@ -338,6 +338,8 @@ void netmap_build(const struct netmap *map, struct buf *out)
 	if (map->route_defaults)
 		json_put_str(&w, "route_defaults", map->route_defaults);
 	put_name_list(&w, "held_ports", map->held_ports, map->held_port_count);
+	if (map->is_stopped)
+		json_put_bool(&w, "stopped", 1);
 	if (map->is_traefik)
 		json_put_bool(&w, "traefik", 1);
 	if (map->is_unprobed && !netmap_is_removal(map))
@@ -751,6 +753,7 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	(void)parse_text(&p, json_get(root, "awaited"), &result.awaited_ports);	/* likewise */
 	(void)parse_text(&p, json_get(root, "excused"), &result.excused_ports);
 	(void)json_to_u64(json_get(root, "deadline"), &result.deadline_s);
+	result.is_stopped = json_is_true(json_get(root, "stopped")) != 0;
 	result.is_unprobed = json_is_true(json_get(root, "unprobed")) != 0;
 	result.obeys_firewalls = json_is_true(json_get(root, "obeys_firewalls")) != 0;
 	result.shuns_other_lbs = json_is_true(json_get(root, "shuns_lbs")) != 0;

@@ -180,6 +180,7 @@ struct netmap {
 	const char *route_defaults;	/* the swarm's, as a route's text; NULL: none */
 	const char **held_ports;	/* of routes, which its tasks need: "NODE tcp IP:PORT" */
 	uint32_t held_port_count;
+	bool is_stopped;		/* by an operator, so lb holds no request for its routes */
 	int is_unprobed;		/* the nodes do not try its ports, routes and tasks */
 	int is_traefik;			/* only in an old file: lb serves no router of Traefik */
 	/* The TCP ports to which lb leads routes, as "80,8080": each node reports which of them its

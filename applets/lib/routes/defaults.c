@@ -3,8 +3,9 @@
 #include "http/parse.h"
 
 #define LISTS "trust, accept-proxy"
-#define NUMBERS \
-	"send-proxy, access-log, header-timeout, connect-timeout, response-timeout, idle-timeout"
+#define SINGLES \
+	"send-proxy, access-log, header-timeout, connect-timeout, response-timeout, " \
+	"idle-timeout, hold, error-page"
 
 static int write_default_lines(struct arena *a, struct slice rest, struct buf *out,
 			       struct errmsg *msg)
@@ -14,10 +15,10 @@ static int write_default_lines(struct arena *a, struct slice rest, struct buf *o
 
 		if (slice_find(value, '=') < value.len || !http_list_has(SLICE(LISTS), key))
 			key = arena_str(a, slice_trim(slice_cut(&value, '=')));
-		if (!http_list_has(SLICE(LISTS "," NUMBERS), key) || !value.len)
+		if (!http_list_has(SLICE(LISTS "," SINGLES), key) || !value.len)
 			return errmsg_set(
 				msg, ERR_INVALID,
-				"\"%.40s\" is not KEY=VALUE with one of " LISTS ", " NUMBERS, key);
+				"\"%.40s\" is not KEY=VALUE with one of " LISTS ", " SINGLES, key);
 		if (route_add(out, slice_of(key), value, msg) < 0)
 			return ERR_INVALID;
 	}
@@ -60,6 +61,8 @@ void defaults_apply(struct lb_route *route, const struct lb_route *defaults)
 		}
 	if (route->set.mode.value == LB_UDP)
 		route->set.send_proxy.value = 0;
+	if (!route->set.error_page && defaults->set.error_page)
+		route->error_page = arena_str(&route->arena, slice_of(defaults->set.error_page));
 	take_default_networks(route, &defaults->set.trust, &route->trust);
 	take_default_networks(route, &defaults->set.accept_proxy, &route->accept_proxy);
 }

@@ -103,6 +103,19 @@ int keyring_is_used(const struct strings *routes, const char *name)
 	return 0;
 }
 
+bool keyring_is_page(const struct strings *routes, const char *name)
+{
+	for (uint32_t i = 0; i < routes->count; i++)
+		for (struct slice rest = slice_of(routes->items[i]); rest.len;) {
+			struct slice value = slice_cut(&rest, '\n');
+
+			if (slice_is(slice_cut(&value, '='), "error-page") &&
+			    slice_is_nocase(value, name))
+				return true;
+		}
+	return false;
+}
+
 int keyring_find(struct slice keyring, const char *name, struct buf *out)
 {
 	while (keyring.len) {

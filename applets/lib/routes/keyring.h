@@ -17,6 +17,8 @@ enum { KEYRING_MAX = 4 << 20, KEYRING_SECRET_MAX = 32 << 10 };	/* some 800 certi
 
 /* Precedes the name of a further secret that only the managers' process acme gets. */
 #define KEYRING_KEEPER "!"
+/* Precedes the name of a config that is an error page. All nodes get those. */
+#define KEYRING_PAGE "page:"
 
 /* Returns the name of the secret or file with a subject's automatic certificate, in a. */
 char *keyring_acme_name(struct arena *a, const char *host);
@@ -31,6 +33,8 @@ void keyring_names(struct lb_route *route, struct buf *out);
 void keyring_keeper_names(struct lb_route *route, struct buf *out);
 /* Returns 1 if a setting of one of these routes' texts names the secret. */
 int keyring_is_used(const struct strings *routes, const char *name);
+/* Returns true if one of these routes' texts names the config as its error page. */
+bool keyring_is_page(const struct strings *routes, const char *name);
 /* Appends a secret's data. ERR_NOT_FOUND, or an error of base64_decode. */
 int keyring_find(struct slice keyring, const char *name, struct buf *out);
 #endif

@@ -12,8 +12,6 @@
 #include "codec/yaml.h"
 #include "http/parse.h"
 
-#define LEVEL_KEY "@level"	/* a line in an old node's netmap file; it has no effect */
-
 static const char *const modes[] = { "http", "tcp", "udp", NULL };
 static const char *const balances[] = { "least", "round-robin", "two-choices", "source", NULL };
 static const char *const proxies[] = { "off", "v1", "v2", NULL };
@@ -73,6 +71,10 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	ROW("zone", zone, LIST, "net=zone:...", NULL, "The nearest zones for these clients") \
 	ROW("check", check, STRING, "tcp|/path", NULL, "Check the backends") \
 	ROW("check-interval", check_interval, DURATION, NULL, "2s", "Time for each check") \
+	ROW("hold", hold, DURATION, NULL, "30s in a swarm, else 0", \
+	    "Time for which clients wait after the last backend is lost") \
+	ROW("error-page", error_page, STRING, "file", NULL, \
+	    "HTML page for the errors that lb answers itself; in a swarm, a config") \
 	ROW("backend-limit", backend_limit, COUNT, NULL, NULL, \
 	    "Maximum of concurrent requests at each backend") \
 	ROW("client-limit", client_limit, COUNT, NULL, NULL, \
@@ -400,6 +402,7 @@ static const char *take_route_text(struct lb_route *r, size_t offset, const char
 	case AT(certificate):
 	case AT(acme_dns):
 	case AT(acme_eab):
+	case AT(error_page):
 		return text.len ? NULL : "a name";
 	default:
 		if (offset > AT(allow))
@@ -416,7 +419,7 @@ static int take_route_number(struct lb_route *r, const struct option *o, struct 
 	struct option_number *n = (void *)((char *)&r->set + o->offset);
 	int64_t min = o->offset != AT(weight) && o->offset != AT(slow_start) &&
 		      o->offset != AT(priority) && o->offset != AT(cors_max_age) &&
-		      o->offset != AT(compress_min);
+		      o->offset != AT(compress_min) && o->offset != AT(hold);
 	int64_t max = o->offset == AT(weight) ? ROUTE_WEIGHT_MAX :
 		      o->offset == AT(port) ? UINT16_MAX : 1000000;
 
@@ -425,7 +428,8 @@ static int take_route_number(struct lb_route *r, const struct option *o, struct 
 	} else if (o->kind == OPTION_DURATION) {
 		n->value /= MS_NS;
 		if (n->value < 10 * min || n->value > 500 * 3600 * 1000)
-			return errmsg_set(msg, ERR_INVALID, "%s: must be 10ms to 500h", o->name);
+			return errmsg_set(msg, ERR_INVALID, "%s: must be %s to 500h", o->name,
+					  min ? "10ms" : "0");
 	} else if (o->kind == OPTION_SIZE || o->offset == AT(priority) ||
 		   o->offset == AT(cors_max_age)) {
 		if (n->value < min)
@@ -471,7 +475,7 @@ static const char *find_setting_of_requests(const struct lb_settings *s)
 {
 	static const char of_connections[] =
 		"name,mode,listen-tls,backend,port,host,passthrough,balance,weight,backup,zone,"
-		"slow-start,check,check-interval,backend-limit,client-limit,client-rate,"
+		"slow-start,check,check-interval,backend-limit,client-limit,client-rate,hold,"
 		"header-timeout,connect-timeout,idle-timeout,accept-proxy,send-proxy,access-log";
 
 	for (const struct option *o = route_options + ROUTE_PROCESS_OPTIONS; o->name; o++)
@@ -494,6 +498,10 @@ static const char *find_contradiction(const struct lb_settings *s)
 	if (s->mode.value != LB_HTTP && (s->host.count || s->path.count || s->header.count ||
 					 s->method.count || s->certificate.count || s->sticky))
 		return "mode: host, path, header, method, certificate and sticky need http";
+	if (s->mode.value != LB_HTTP && s->error_page)
+		return "error-page: needs the mode http";
+	if (s->mode.value == LB_UDP && s->hold.given)
+		return "hold: needs the mode http or tcp";
 	if (s->mode.value == LB_UDP && (s->send_proxy.value || s->accept_proxy.count))
 		return "mode: udp has no PROXY headers";
 	if (s->listen_tls.count && !s->certificate.count && s->passthrough <= 0)
@@ -582,6 +590,7 @@ static int complete_route(struct lb_route *r, struct errmsg *msg)
 	if (!s->name)
 		s->name = "default";
 	r->is_router = s->priority.given && !s->mode.given && strstr(s->name, LABELLED_TRAEFIK);
+	r->error_page = s->error_page;
 	add_default_ports(r);
 	err = take_route_values(r, msg);
 	if (err == 0)
@@ -620,8 +629,12 @@ static int parse_route_text(struct lb_route *r, const char *text, struct errmsg 
 		struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
 		const struct option *o = command.options;
 
-		if (slice_is(key, LEVEL_KEY))
-			continue;
+		if (slice_is(key, ROUTE_LEVEL)) {
+			(void)slice_cut(&value, ' ');
+			if (!value.len)
+				continue;
+			key = slice_cut(&value, '=');
+		}
 		if (slice_is(key, ROUTE_GUEST) &&
 		    slice_to_u64(value, UINT64_MAX, &r->guest_rank) == 0)
 			continue;

@@ -17,6 +17,8 @@ enum {
 	ROUTE_WEIGHT_MAX = 1000,
 	ROUTE_ZONES_MAX = 8,		/* zones that one client network ranks */
 	ROUTE_BUFFER_MAX = 1 << 20,	/* of a body: as much as Traefik keeps in memory */
+	ROUTE_PAGE_MAX = 64 << 10,	/* of an error page: it fits into a socket's buffer */
+	ROUTE_HOLD_MS = 30000,		/* the default of `hold` in a swarm; elsewhere it is 0 */
 	ROUTE_PROCESS_OPTIONS = 5,	/* rows of route_options that are not a route's settings */
 };
 
@@ -27,6 +29,8 @@ enum {
 /* The keys of lines that only a manager writes: see guest_rank and asker. */
 #define ROUTE_GUEST "@guest"
 #define ROUTE_ASKER "@asker"
+/* The key of a line "LEVEL KEY=VALUE" (legacy.h). In an old netmap file, it has only the level. */
+#define ROUTE_LEVEL "@level"
 
 /* What a port speaks. The first three are the values of the setting "mode". */
 enum lb_kind { LB_HTTP, LB_TCP, LB_UDP, LB_HTTPS, LB_METRICS, LB_CONTROL };
@@ -46,6 +50,8 @@ struct lb_settings {
 	struct option_number mode, port, weight, balance, send_proxy, access_log;
 	struct option_number backend_limit, client_limit, client_rate, slow_start, check_interval;
 	struct option_number connect_timeout, header_timeout, response_timeout, idle_timeout;
+	struct option_number hold;
+	const char *error_page;
 	int strip_path, backup, redirect;
 	const char *backend_ca, *backend_name;
 	struct option_number backend_protocol;
@@ -104,6 +110,9 @@ struct lb_route {
 	uint32_t listen_count, target_count;
 	int is_router;		/* it comes from traefik/router.h */
 	uint64_t guest_rank;	/* 0: its stack had the host first; higher for each later stack */
+	bool is_stopped;	/* set by lb: an operator has stopped its service */
+	uint32_t stack_hash;	/* set by lb: route_hash of its service's stack */
+	const char *error_page;	/* its own, or that of the swarm's defaults; or NULL */
 	const char *asker;	/* id of the service that has lent its forward-auth, or NULL */
 	uint32_t backend_tls;	/* hash of the settings for TLS to backends; 0: no TLS */
 	struct lb_networks zones, accept_proxy, trust, allow;

@@ -23,6 +23,7 @@
 #include "applets/manager/backups/repository.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/state/routing.h"
+#include "applets/manager/state/error_pages.h"
 #include "applets/lib/routes/keyring.h"
 #include "applets/lib/routes/labelled.h"
 #include "base/mem.h"
@@ -383,11 +384,13 @@ enum api_outcome payload_update(struct call *c)
 	return warnings_reply(c, 200, "");
 }
 
-static int is_secret_of_route(struct call *c, const struct service *s, const struct payload *p)
+static int is_payload_of_route(struct call *c, const struct service *s, const struct payload *p)
 {
 	struct labelled routes;
 
 	labelled_served(c->turn->arena, s, deploy_routes_shared(c), &routes);
+	if (c->kind == OBJECT_CONFIG)
+		return keyring_is_page(&routes.texts, p->spec.name);
 	return keyring_is_used(&routes.texts, p->spec.name);
 }
 
@@ -403,7 +406,7 @@ static const char *list_users(struct call *c, const struct payload *p, int *coun
 		const struct service *s = state_entry(e);
 
 		if (!payload_in_spec(&s->spec.task_template, c->kind, p->meta.id) &&
-		    (c->kind != OBJECT_SECRET || p->replaced || !is_secret_of_route(c, s, p)))
+		    (p->replaced || !is_payload_of_route(c, s, p)))
 			continue;
 		if (++*count <= PAYLOAD_USERS_SHOWN)
 			names = arena_printf(c->turn->arena, "%s%s%s", names, *names ? ", " : "",
@@ -438,6 +441,13 @@ static bool is_left_to_update(struct call *c, const struct payload *p)
 	return e != NULL;
 }
 
+static bool is_default_page(struct call *c, const struct payload *p)
+{
+	const struct cluster_spec *swarm = &state_cluster(c->turn->state)->spec;
+
+	return slice_is_nocase(slice_of(error_pages_default(c->turn->arena, swarm)), p->spec.name);
+}
+
 enum api_outcome payload_remove(struct call *c)
 {
 	const struct offsite_plan *plan = repository_plan(c->turn->state);
@@ -451,6 +461,9 @@ enum api_outcome payload_remove(struct call *c)
 	    routing_names_config(c->turn->state, p->spec.name))
 		return fail(c, 400, INVALID_ARGUMENT "config '%s' is in use by the swarm: first "
 			    "change 'swarmbox swarm update --traefik-config'", p->spec.name);
+	if (c->kind == OBJECT_CONFIG && !p->replaced && is_default_page(c, p))
+		return fail(c, 400, INVALID_ARGUMENT "config '%s' is the error page of all routes: "
+			    "first change 'swarmbox swarm update --route-defaults'", p->spec.name);
 	if (c->kind == OBJECT_SECRET && !p->replaced && plan && plan->is_on &&
 	    slice_is_nocase(slice_of(plan->settings.secret), p->spec.name))
 		return fail(c, 400, INVALID_ARGUMENT "secret '%s' is in use by the backups: first "

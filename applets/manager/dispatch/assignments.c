@@ -307,7 +307,8 @@ void assignments_note(struct assignments *d, const struct change *change)
 	else if (change->kind == OBJECT_NODE)
 		note_node_change(d, change->id);
 	else if (change->kind == OBJECT_CLUSTER ||
-		 (change->kind == OBJECT_SECRET && d->netmap.secrets.count))
+		 (change->kind == OBJECT_SECRET && d->netmap.secrets.count) ||
+		 (change->kind == OBJECT_CONFIG && netmap_has_pages(&d->netmap)))
 		mark_all(d, 1);
 	else if (change->kind == OBJECT_NETWORK && change->action == CHANGE_REMOVE)
 		note_network_gone(d, change->id);

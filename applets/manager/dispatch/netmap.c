@@ -401,6 +401,8 @@ static void note_route_secrets(struct netmap_feed *f, const struct netmap *map)
 			continue;
 		keyring_names(route, &names);
 		keyring_keeper_names(route, &names);
+		if (route->error_page)
+			buf_printf(&names, KEYRING_PAGE "%s\n", route->error_page);
 		route_free(route);
 	}
 	f->keyring_version += !slice_is(slice_of(old), buf_str(&names));
@@ -541,7 +543,7 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 	note_route_secrets(f, &d.map);
 	if (!d.map.port_count && !d.map.network_count)
 		d.map.node_count = 0;
-	if (service && d.map.network_count)
+	if (service && (d.map.network_count || d.map.route_count))
 		d.map.stack = labels_get(&service->spec.labels, "com.docker.stack.namespace");
 	set_record(f, id, &d.map);
 	guest_names_done(&d.guests);

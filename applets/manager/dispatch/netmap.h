@@ -47,9 +47,12 @@ const struct netmap_record *netmap_of_nodes(const struct netmap_feed *f);
 /* Returns the record's text for this node: borrowed, or in a. */
 const char *netmap_text(const struct netmap_record *r, const char *node_id, struct arena *a);
 /* Returns the secrets of all routes that the node may have, in a; NULL: none. Managers get all,
- * workers with TLS_LABEL the certificates, and the others only what is public. */
+ * workers with TLS_LABEL the certificates, and the others only what is public, such as the error
+ * pages. */
 struct session_keyring *netmap_keyring(const struct netmap_feed *f, const struct state *s,
 				       const struct node *node, struct arena *a);
+/* Returns true if the keyrings may have error pages, and so depend on configs. */
+bool netmap_has_pages(const struct netmap_feed *f);
 /* Deletes the records that only remove an earlier one. Every session must have them. */
 void netmap_sweep(struct netmap_feed *f);
 #endif

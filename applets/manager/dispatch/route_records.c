@@ -1,8 +1,10 @@
 /* Implements route_records.h. Routes depend on other services, and on the swarm's settings and
  * configs. Settling them compares the names of all routes, so scaling and roll-outs avoid it. */
 #include "applets/manager/dispatch/route_records.h"
+#include "applets/manager/dispatch/stopped_service.h"
 #include "applets/manager/state/claims.h"
 #include "applets/lib/routes/defaults.h"
+#include "applets/lib/routes/legacy.h"
 #include "applets/lib/routes/traefik/labels.h"
 #include "base/timefmt.h"
 #include "applets/lib/net/netmap.h"
@@ -258,10 +260,13 @@ void route_records_fill(const struct route_records *r, const struct state *s, st
 	struct strings held = { 0 };
 	struct state_tasks it;
 
-	map->routes = texts.items;
+	map->routes = (const char **)arena_array(a, texts.count, sizeof(*map->routes));
 	map->route_count = texts.count;
-	map->route_defaults = texts.count ? r->defaults : NULL;
+	for (uint32_t i = 0; i < texts.count; i++)
+		map->routes[i] = legacy_route_text(a, texts.items[i]);
 	if (texts.count) {
+		map->route_defaults = legacy_route_text(a, r->defaults);
+		map->is_stopped = stopped_service_is(s, state_service(s, map->id));
 		fill_awaited_ports(r, state_service(s, map->id), a, map);
 		fill_former_ports(r, s, a, map);
 	}

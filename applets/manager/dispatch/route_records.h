@@ -32,8 +32,8 @@ const struct traefik_shared *route_records_shared(const struct route_records *r,
 						  const struct state *s);
 const struct claims *route_records_claims(const struct route_records *r, struct arena *a,
 					  const struct state *s);
-/* Sets a record's routes, their defaults and its held, awaited and former ports. They borrow
- * from r, s and a. The record must have its tasks. */
+/* Sets a record's routes, their defaults, is_stopped, and its held, awaited and former ports.
+ * They borrow from r, s and a. The record must have its tasks. */
 void route_records_fill(const struct route_records *r, const struct state *s, struct arena *a,
 			struct netmap *map);
 #endif

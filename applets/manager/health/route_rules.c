@@ -4,6 +4,7 @@
 #include "applets/manager/api/services/route_faults.h"
 #include "applets/manager/health/error_rule.h"
 #include "applets/manager/network/allocate.h"
+#include "applets/manager/state/error_pages.h"
 #include "applets/lib/routes/defaults.h"
 #include "applets/lib/routes/inherited_guards.h"
 #include "applets/lib/routes/traefik/labels.h"
@@ -34,6 +35,16 @@ static void find_route_problem(const struct state *state, struct lb_route *route
 		    state_find_name(state, OBJECT_SECRET, lacking.items[i].key))
 			errmsg_set(why, 0, "%s. %s", lacking.items[i].value,
 				   advise_on_secret(state, route, lacking.items[i].key));
+}
+
+static const char *find_page_fault(const struct volume_rules *r, const struct lb_route *route)
+{
+	const struct state *state = r->turn->state;
+	const char *name = route->error_page;
+
+	if (!name && route->set.mode.value == LB_HTTP)
+		name = error_pages_default(r->turn->arena, &state_cluster(state)->spec);
+	return error_pages_find_fault(r->turn->arena, state, name);
 }
 
 /* Names the nodes on which the service's tasks take a port from routes. */
@@ -92,14 +103,19 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 {
 	struct errmsg why = shared ? by->routes.refusal : (struct errmsg){ "" };
 	struct arena *a = r->turn->arena;
+	const char *page_fault = NULL;
 	struct lb_route *route;
 
 	for (uint32_t i = 0;
 	     i < by->served.count && claims_parse_route(by, by->served.items[i], &route) == 0;
 	     i++) {
 		find_route_problem(r->turn->state, route, &why);
+		page_fault = page_fault ? page_fault : find_page_fault(r, route);
 		route_free(route);
 	}
+	if (page_fault)
+		r->found(r->context, HEALTH_WARNING, "route",
+			 arena_printf(a, "service %s: %s", s->spec.name, page_fault));
 	for (uint32_t i = 0; i < by->ports.count; i++) {
 		const char *taken = route_faults_of_port(a, r->turn->state, by->ports.items[i], 0);
 

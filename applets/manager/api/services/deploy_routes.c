@@ -8,6 +8,7 @@
 #include "applets/manager/state/auth_server.h"
 #include "applets/manager/state/claims.h"
 #include "applets/manager/state/draft.h"
+#include "applets/manager/state/error_pages.h"
 #include "applets/lib/routes/inherited_guards.h"
 #include "applets/lib/routes/subjects.h"
 #include "applets/lib/routes/traefik/labels.h"
@@ -277,7 +278,7 @@ static void warn_of_missing_secret(struct call *c, const struct state *after,
 			     s->spec.name, name);
 }
 
-/* Names the secrets that a served route lacks, and the hosts that no request can match. */
+/* Names the secrets and the page that a route lacks, and the hosts that no request can match. */
 static void warn_of_dead_route(struct call *c, const struct state *after, const struct service *s,
 			       const char *text)
 {
@@ -296,6 +297,10 @@ static void warn_of_dead_route(struct call *c, const struct state *after, const 
 
 	for (uint32_t i = 0; i < lacking.count; i++)
 		warn_of_missing_secret(c, after, s, lacking.items[i].key);
+	const char *page_fault = error_pages_find_fault(&r->arena, after, r->error_page);
+
+	if (page_fault)
+		warnings_add(c, "service %s: %s", s->spec.name, page_fault);
 	route_free(r);
 }
 
@@ -414,9 +419,25 @@ static const struct claims *warn_of_deploy(struct call *c, const struct state *a
 	return all;
 }
 
+/* Returns 0, or -1 after replying with an error. An unchanged page refuses no other change. */
+static int check_default_page(struct call *c, const struct cluster_spec *swarm)
+{
+	struct arena *a = c->turn->arena;
+	const char *name = error_pages_default(a, swarm);
+	const char *before = error_pages_default(a, &state_cluster(c->turn->state)->spec);
+	const char *fault = error_pages_find_fault(a, c->turn->state, name);
+
+	if (!fault || slice_is(slice_of(before), name))
+		return 0;
+	fail(c, 400, INVALID_ARGUMENT "--route-defaults: %s", fault);
+	return -1;
+}
+
 int deploy_routes_check_configs(struct call *c, const struct cluster_spec *swarm,
 				const struct payload_spec *config)
 {
+	if (swarm && check_default_page(c, swarm) < 0)
+		return -1;
 	const struct state *s = c->turn->state;
 	const char *before = settings_of_swarm(&state_cluster(s)->spec).traefik_configs;
 	const char *names = swarm ? settings_of_swarm(swarm).traefik_configs : before;

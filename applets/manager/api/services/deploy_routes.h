@@ -30,8 +30,9 @@ void deploy_routes_of_rollback(struct call *c, struct service *service);
 /* Returns 0; or -1 after replying with an error, if another service has the host or port of one of
  * the batch's routes, or the batch publishes a route's port. */
 [[nodiscard]] int deploy_routes_require_free(struct call *c, const struct draft *draft);
-/* Checks Traefik's files, before a request changes the swarm's spec or gives a config new data; the
- * other pointer is NULL. Returns 0 and adds warnings, or -1 after replying with an error. */
+/* Checks Traefik's files and the default error page, before a request changes the swarm's spec or
+ * gives a config new data; the other pointer is NULL. Returns 0 and adds warnings, or -1 after
+ * replying with an error. */
 [[nodiscard]] int deploy_routes_check_configs(struct call *c, const struct cluster_spec *swarm,
 					      const struct payload_spec *config);
 /* Completes a request's spec of the swarm: its choice about Traefik's labels stays unless it has

@@ -2,6 +2,7 @@
 #include "applets/lb/middleware/middleware.h"
 #include "applets/lb/http/http1.h"
 #include "applets/lb/middleware/rate.h"
+#include "base/mem.h"
 #include "unit.h"
 
 enum { BACKENDS_MAX = 4, HOUR_MS = 3600 * 1000 };
@@ -561,4 +562,92 @@ TEST(a_slow_client_holds_no_backend_of_a_route_that_buffers)
 	begin_routed(TWO_BACKENDS "buffer=true\n", middleware_table, 0, POST "\r\nab");
 	run_for(60000);
 	CHECK(!t.connects && has_got(&t.client, "408"));
+}
+
+/* ---- held requests and error pages ---- */
+
+#define HOLDING "backend=10.0.0.1:80\nhold=30s\n"
+
+/* state: of the stream when it breaks. */
+static void break_last_backend(unsigned state)
+{
+	t.backends[t.connects - 1].state = state;
+	t.backends[t.connects - 1].next_result = ERR_UNAVAILABLE;
+	run_for(0);
+}
+
+TEST(a_post_that_no_backend_has_accepted_waits_and_arrives_whole)
+{
+	begin_routed(HOLDING "response-timeout=1s\n", middleware_table, 0, POST "\r\nab");
+	t.backend_state = STREAM_BLOCKED;
+	break_last_backend(0);
+	run_for(0);
+	break_last_backend(0);
+	offer_piece(&t.client, NULL, "cd", 1);
+	CHECK(t.connects == 2 && !t.client.ends);
+	t.backend_state = STREAM_CONNECTED | STREAM_SENT;
+	run_for(20000);
+	CHECK(t.connects == 3 && has_got(&t.backends[2], "\r\n\r\nabcd"));
+	CHECK(!t.x.pool->queue.lost_ms);
+}
+
+TEST(a_post_that_a_backend_may_have_seen_is_not_held)
+{
+	begin_routed(HOLDING, middleware_table, STREAM_REUSED, POST "\r\nabcd");
+	break_last_backend(STREAM_CONNECTED | STREAM_SENT | STREAM_REUSED);
+	CHECK(t.connects == 1 && has_got(&t.client, "502 Bad Gateway (backend_closed)"));
+}
+
+TEST(a_get_at_which_the_only_backend_has_failed_is_not_held)
+{
+	begin_routed(HOLDING, middleware_table, 0, GET);
+	break_last_backend(STREAM_CONNECTED | STREAM_SENT);
+	CHECK(t.connects == 1 && has_got(&t.client, "502 Bad Gateway (backend_closed)"));
+}
+
+TEST(a_get_on_a_connection_that_was_already_closed_is_held)
+{
+	begin_routed(HOLDING, middleware_table, 0, GET);
+	t.backend_state = 0;
+	break_last_backend(STREAM_CONNECTED | STREAM_SENT | STREAM_REUSED);
+	break_last_backend(0);
+	CHECK(t.x.waiter.is_queued);
+	run_for(30000);
+	CHECK(has_got(&t.client, "502 Bad Gateway (connect_failed)"));
+}
+
+TEST(a_client_that_gives_up_leaves_the_queue)
+{
+	begin_routed("hold=30s\n", middleware_table, 0, GET);
+	CHECK_INT(t.host.holding.count, 1);
+	t.client.state = STREAM_BROKEN;
+	run_for(1);
+	CHECK(t.reason == LB_CLIENT_GONE && !t.host.holding.count && !t.host.holding.bytes);
+}
+
+TEST(without_a_swarm_a_route_holds_only_if_it_asks_for_that)
+{
+	begin_routed("name=plain\n", middleware_table, 0, GET);
+	CHECK(has_got(&t.client, "\r\n\r\n503 Service Unavailable (no_backend)\n"));
+	CHECK(has_got(&t.client, "Retry-After: 30\r\n"));
+}
+
+TEST(a_browser_gets_a_neutral_page_with_the_reason)
+{
+	begin_routed("name=plain\n", middleware_table, 0,
+		     "GET / HTTP/1.1\r\nHost: h\r\nAccept: image/png, Text/HTML;q=0.9\r\n\r\n");
+	CHECK(has_got(&t.client, "Content-Type: text/html") && has_got(&t.client, "no-store"));
+	CHECK(has_got(&t.client, "<h1>Service Unavailable</h1>"));
+	CHECK(has_got(&t.client, "503 (no_backend)") && !has_got(&t.client, "{{"));
+}
+
+TEST(every_client_gets_the_routes_own_page_with_its_placeholders_filled)
+{
+	static const char page[] = "{{{status}}} {{title}}: {{reason}} {{host}} {";
+
+	begin_routed("hold=1s\nerror-page=oops\n", middleware_table, 0, GET);
+	map_set(&t.host.error_pages, SLICE("oops"),
+		memcpy(mem_new(sizeof(page)), page, sizeof(page)));
+	run_for(1000);
+	CHECK(has_got(&t.client, "\r\n\r\n{503} Service Unavailable: no_backend {{host}} {"));
 }

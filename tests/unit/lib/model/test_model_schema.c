@@ -124,7 +124,8 @@ static void add_labels(struct schema *s)
 	for (int i = 0; route_options[i].name; i++) {
 		const struct option *o = &route_options[i];
 
-		list_line(s, LEVEL_OLDEST, arena_printf(&s->arena, "route %s", o->name));
+		list_line(s, level_of_route_setting(slice_of(o->name)),
+			  arena_printf(&s->arena, "route %s", o->name));
 		for (int k = 0; o->choices && o->choices[k]; k++)
 			list_line(
 				s, LEVEL_OLDEST,

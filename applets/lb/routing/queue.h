@@ -1,0 +1,91 @@
+/* queue.h - requests and connections that wait for a backend of their pool. Pure.
+ *
+ * They wait for two reasons: the backends are at their limit, or the pool has lost its last backend
+ * and expects another one. In the second case they are *held*. A pool goes through these states:
+ *
+ *   serving -----> absent -----> recovering -----> serving
+ *            (1)            (2)               (3)
+ *
+ * 1. The last backend leaves the netmap, or a request reaches none. For the route's `hold`,
+ *    requests now wait. While backends are listed, one request tries them every QUEUE_RETRY_MS: a
+ *    task is listed before its program listens. After that time, each request tries by itself.
+ * 2. A backend accepts such a try. It then gets QUEUE_FIRST_BATCH requests at once, and twice as
+ *    many after each QUEUE_DOUBLING_MS, so that a program that has just started is not flooded.
+ * 3. The queue is empty.
+ *
+ * Only the first waiter watches the pool. When it leaves, it wakes the next one.
+ *
+ * A pool may hold only as much as remains free for all pools (Choudhury and Hahne 1998, "Dynamic
+ * queue length thresholds"). So one pool takes at most half of the room, and the next finds some.
+ *
+ * docs/reference/load-balancer.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_LB_ROUTING_QUEUE_H
+#define SB_APPLETS_LB_ROUTING_QUEUE_H
+#include "applets/lb/routing/pool.h"
+
+enum {
+	QUEUE_RETRY_MS = 50,
+	QUEUE_FIRST_BATCH = 4, /* Python's servers have a backlog of 5 */
+	QUEUE_DOUBLING_MS = 400,
+	QUEUE_DOUBLINGS = 12, /* then a backend may have all that a pool can hold */
+	QUEUE_SETTLED_MS =
+		10000, /* listed for so long without a try, a backend counts as working */
+	QUEUE_HELD_MAX = 32768, /* in all pools; fewer if lb can have few connections */
+	QUEUE_BYTES_MAX = 128 << 20, /* likewise; less on a host with little memory */
+	QUEUE_WAITER_BYTES = 1024, /* what a waiter's connection or stream takes */
+};
+
+/* The room for held requests that all pools share. */
+struct lb_holding {
+	uint32_t count, count_max;
+	size_t bytes, bytes_max;
+	bool is_closed; /* the process is about to end, so all waiters need their answers */
+};
+
+/* Why queue_pick has no backend. */
+enum queue_outcome {
+	QUEUE_WAITS,
+	QUEUE_EXHAUSTED, /* the request has tried all backends, and was not held */
+	QUEUE_BUSY, /* the backends are at their limit */
+	QUEUE_ABSENT, /* the service is stopped, or has not returned in time */
+	QUEUE_UNREACHABLE, /* its backends have accepted no connection in time */
+	QUEUE_OVERFLOW, /* there is no room to hold the request */
+};
+
+/* A request or connection. Zero it, and set the first group. */
+struct lb_waiter {
+	struct lb_holding *holding;
+	void (*wake)(void *context); /* asks for a call of queue_pick, later */
+	void *context;
+	uint32_t bytes; /* of memory that it may take while it waits */
+	bool waits_at_limit; /* of backend-limit */
+	bool may_be_held; /* no backend has failed at the request itself */
+
+	bool is_queued; /* read, as are the next three */
+	bool is_probe; /* its backend was chosen while the pool was absent: see queue_note_return */
+	enum queue_outcome outcome; /* of the last queue_pick without a backend */
+	uint64_t held_ms; /* since when it is held; 0: never */
+
+	struct lb_waiter *next, *previous; /* private, as are the following */
+	uint32_t counted_bytes; /* its part of holding->bytes */
+	uint32_t admission; /* the pool's, when it was first held */
+	bool has_tried;
+};
+
+/* Returns a backend as pool_pick does, and takes w out of the queue. Or returns NULL and sets
+ * w->outcome; with QUEUE_WAITS, call it again after `wake` and at queue_next_look. */
+struct lb_backend *queue_pick(struct lb_pool *p, struct lb_waiter *w, struct lb_request *r);
+/* Returns the time at which a queued waiter must call queue_pick without a `wake`; UINT64_MAX if
+ * there is none. */
+uint64_t queue_next_look(const struct lb_pool *p, const struct lb_waiter *w, uint64_t now_ms);
+/* Takes w out of the queue, if it is there. */
+void queue_leave(struct lb_pool *p, struct lb_waiter *w);
+/* Wakes the first waiter. Call it when a backend has finished a request. */
+void queue_wake(const struct lb_pool *p);
+/* Notes that b has accepted the connection of a waiter with is_probe. */
+void queue_note_return(struct lb_pool *p, struct lb_waiter *w, struct lb_backend *b,
+		       uint64_t now_ms);
+/* Notes the time of a change of the pool's backends or settings. It may be called without one. */
+void queue_review(struct lb_pool *p, uint64_t now_ms);
+#endif

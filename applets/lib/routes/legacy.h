@@ -1,0 +1,13 @@
+/* legacy.h - routes for the nodes of the release before. Pure.
+ *
+ * An lb of 0.8 drops a whole route, or all defaults, for one setting that it does not know. But it
+ * skips each line with the key ROUTE_LEVEL. So the netmap carries newer settings in such lines.
+ */
+#ifndef SB_APPLETS_LIB_ROUTES_LEGACY_H
+#define SB_APPLETS_LIB_ROUTES_LEGACY_H
+#include "base/arena.h"
+
+/* Returns a route's text in that form: in a, or the text itself if it has no newer setting. text
+ * may be NULL. */
+const char *legacy_route_text(struct arena *a, const char *text);
+#endif
