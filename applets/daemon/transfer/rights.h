@@ -4,7 +4,9 @@
  * from the other node, it gives up what its job does not need. A sender that dials leaves its TLS
  * handshake to a child process without rights.
  *
- * docs/reference/security.md lists the keys and rights that each kind of job keeps.
+ * A job has neither the key of the swarm's authority nor the key of the data folder. It receives
+ * only the keys of its connection. A job that dials receives the node's key, and wipes it after the
+ * TLS handshake. docs/reference/security.md lists the capabilities that each kind of job keeps.
  */
 #ifndef SB_APPLETS_TRANSFER_RIGHTS_H
 #define SB_APPLETS_TRANSFER_RIGHTS_H
