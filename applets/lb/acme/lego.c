@@ -100,8 +100,11 @@ int lego_prepare(const struct acme *a, const struct lego_order *order, struct le
 		return ERR_INVALID;
 	const struct restic_credentials *c = &secret.lines;
 	/* A path from the user's own computer would displace the host's authorities. */
-	const struct labels variables = labels_without(a->arena, &c->variables, "SSL_CERT_FILE");
+	struct labels variables = labels_without(a->arena, &c->variables, "SSL_CERT_FILE");
 
+	/* A signature with lego's default, P-384, takes several times as long. A flag wins. */
+	if (!labels_get(&variables, "LEGO_KEY_TYPE"))
+		variables = labels_with(a->arena, &variables, "LEGO_KEY_TYPE", "EC256");
 	*lego = (struct lego){
 		.image = secret.image,
 		.command = write_lego_command(a, order->name, &secret),

@@ -51,6 +51,24 @@ TEST(the_secret_chooses_legos_image_and_options)
 		  "the secret must have lines NAME=VALUE: see 'lego dnshelp'");
 }
 
+TEST(lego_makes_a_key_on_p256_unless_the_secret_names_another)
+{
+	static const char *const cases[][2] = { { "T=x", "EC256" },
+						{ "LEGO_KEY_TYPE=RSA2048", "RSA2048" } };
+	struct arena a;
+	const struct acme acme = { .arena = &a, .key = { 1 }, .url = "https://ca", .account = "" };
+
+	arena_init(&a);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		const struct lego_order order = { "*.a", "acme-dns:s", slice_of(cases[i][0]) };
+		struct lego lego = {};
+
+		CHECK_INT(lego_prepare(&acme, &order, &lego, nullptr), 0);
+		CHECK_STR(labels_get(&lego.variables, "LEGO_KEY_TYPE"), cases[i][1]);
+	}
+	arena_done(&a);
+}
+
 static const char *list_options(const char *words)
 {
 	char secret[200];
