@@ -35,7 +35,7 @@
 # CC (GCC 16 or clang 22, also a cross compiler), CPPFLAGS, CFLAGS and LDFLAGS make the shipped binary;
 # HOSTCC makes dev and the tests. SYSTEM_LIBS=1 links the system's libc and libraries instead of the pinned
 # ones. WERROR=1 makes warnings errors, as CI does. LTO= turns link-time optimisation off.
-# TLS=openssl gives lb's ports TLS 1.3; build/openssl/swarmbox is always such a binary.
+# TLS=openssl adds TLS 1.3, as servers should have it; build/openssl/swarmbox is always such a binary.
 
 MAKEFLAGS += --no-builtin-rules --no-builtin-variables
 .DELETE_ON_ERROR:
@@ -486,8 +486,7 @@ purity: purity-bin
 	$Qtools/purity $(BUILD)/obj/asan $(DEPS)/lib $(PURE)
 
 size: $(BUILD)/swarmbox
-	$Q$(if $(filter openssl,$(TLS)),echo "size: the limit is for a build without TLS=openssl" >&2; exit 2;) \
-		tools/size $< $<.debug
+	$Qtools/size $< $<.debug
 
 # tools/check runs the stages of tests/stages.txt. A bare system gets its language first.
 check gate hunt:
@@ -498,7 +497,7 @@ gate: check_options = --gate $(if $(PART),--part $(PART))
 hunt: check_options = --hunt $(if $(MINUTES),--minutes $(MINUTES))
 soak: $(BUILD)/clock/swarmbox
 	$QBUILD='$(abspath $(BUILD))' SWARMBOX='$(abspath $<)' tests/lab/soak
-bench: all $(BUILD)/kvload bench-bin
+bench: all $(BUILD)/openssl/swarmbox $(BUILD)/kvload bench-bin
 	$QBUILD='$(abspath $(BUILD))' SWARMBOX='$(abspath $(BUILD)/swarmbox)' tests/bench/run
 
 # ---- use -----------------------------------------------------------------------
