@@ -1,5 +1,6 @@
 /* Implements the part of channel.h that is the same for every library. */
 #include <assert.h>
+#include <string.h>
 #include "base/mem.h"
 #include "channel_private.h"
 
@@ -12,11 +13,20 @@ void channel_fail(struct tls_channel *c, const char *why)
 	errmsg_set(c->fault, 0, "%s", why);
 }
 
+void channel_name_client(struct tls_channel *c, const char *name)
+{
+	const size_t size = strlen(name) + 1;
+
+	if (*name)
+		c->client_name = memcpy(mem_resize(c->client_name, size), name, size);
+}
+
 void channel_free(struct tls_channel *c)
 {
 	if (!c)
 		return;
 	mem_free(c->fault);
+	mem_free(c->client_name);
 	c->kind->done(c);
 	mem_free(c);
 }
@@ -39,6 +49,16 @@ int channel_error(const struct tls_channel *c)
 enum site_protocol channel_protocol(const struct tls_channel *c)
 {
 	return c->protocol;
+}
+
+bool channel_is_tls13(const struct tls_channel *c)
+{
+	return c->is_tls13;
+}
+
+const char *channel_client_name(const struct tls_channel *c)
+{
+	return c->client_name && c->phase >= CHANNEL_OPEN ? c->client_name : "";
 }
 
 size_t channel_bytes(const struct tls_channel *c)

@@ -91,6 +91,8 @@ static void open_bear(struct bear *b)
 		e->peer_log_max_frag_len ? (size_t)1 << e->peer_log_max_frag_len : CHANNEL_TEXT_MAX;
 	if (protocol)
 		b->channel.protocol = strcmp(protocol, "h2") == 0 ? SITE_HTTP2 : SITE_HTTP1;
+	if (!b->handshake->calling)
+		channel_name_client(&b->channel, site_client_name(b->handshake->tls));
 	b->channel.phase = CHANNEL_OPEN;
 	end_bear_handshake(b);
 }

@@ -87,13 +87,14 @@ static _Thread_local size_t spare_bytes;
 /* Rounds *size up, and returns the list for it, or NULL. */
 static struct openssl_block **find_spare_list(size_t *size)
 {
-	size_t step = *size <= SMALL_MAX ? SMALL_STEP : LARGE_STEP,
-	       steps = (*size + step - 1) / step;
-
 	if (*size > LARGE_MAX)
 		return NULL;
-	*size = steps * step;
-	return &spare_blocks[steps + (step == SMALL_STEP ? 0 : SMALL_MAX / SMALL_STEP)];
+	if (*size <= SMALL_MAX) {
+		*size = (*size + SMALL_STEP - 1) / SMALL_STEP * SMALL_STEP;
+		return &spare_blocks[*size / SMALL_STEP];
+	}
+	*size = (*size + LARGE_STEP - 1) / LARGE_STEP * LARGE_STEP;
+	return &spare_blocks[(*size / LARGE_STEP) + (SMALL_MAX / SMALL_STEP)];
 }
 
 static void *take_block(size_t size, const char *file, int line)
@@ -138,10 +139,12 @@ static void return_block(void *p, const char *file, int line)
 
 static void *resize_block(void *p, size_t size, const char *file, int line)
 {
+	if (p && size && size <= head_of_block(p)->size)
+		return p;
 	void *other = take_block(size, file, line);
 
 	if (p && other)
-		memcpy(other, p, size < head_of_block(p)->size ? size : head_of_block(p)->size);
+		memcpy(other, p, head_of_block(p)->size);
 	if (other || !size)
 		return_block(p, file, line);
 	return other;
@@ -287,6 +290,20 @@ static int choose_served_certificate(SSL *ssl, void *unused)
 	return s->may_sign ? -1 : 1;
 }
 
+/* Unlike the choice of a certificate, this also runs for a resumed session. */
+static int check_served_version(SSL *ssl, int *alert, void *unused)
+{
+	const struct site_config *c = &((struct served *)BIO_get_data(SSL_get_rbio(ssl)))->config;
+	const struct slice name = slice_of(SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name));
+
+	(void)unused;
+	if (SSL_version(ssl) >= TLS1_3_VERSION || !c->needs_tls13 ||
+	    !c->needs_tls13(c->context, name))
+		return SSL_TLSEXT_ERR_OK; /* confirms the name, as RFC 6066, 3 demands */
+	*alert = SSL_AD_PROTOCOL_VERSION;
+	return SSL_TLSEXT_ERR_ALERT_FATAL;
+}
+
 static int choose_served_protocol(SSL *ssl, const unsigned char **chosen, unsigned char *len,
 				  const unsigned char *offered, unsigned offered_len, void *unused)
 {
@@ -305,6 +322,59 @@ static int choose_served_protocol(SSL *ssl, const unsigned char **chosen, unsign
 		}
 	}
 	return *len ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
+}
+
+/* ---- the other end's certificates ---- */
+
+static bool is_trusted_server(struct served *s, struct slice sent)
+{
+	struct errmsg why;
+
+	if (!s->called->config.trust)
+		return true;
+	s->channel.err = web_check_sent(sent, &s->called->config, &why);
+	if (s->channel.err < 0)
+		channel_fail(&s->channel, why.text);
+	return s->channel.err == 0;
+}
+
+static bool is_trusted_client(struct served *s, struct slice sent)
+{
+	void *check = web_check_client_sent(sent, s->config.clients, s->config.now_s);
+
+	if (!check)
+		return false;
+	channel_name_client(&s->channel, web_client_name(check));
+	mem_free(check);
+	return true;
+}
+
+/* Replaces OpenSSL's check, so that both binaries trust the same certificates. */
+static int check_sent_chain(X509_STORE_CTX *store, void *unused)
+{
+	SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
+	const STACK_OF(X509) *chain = X509_STORE_CTX_get0_untrusted(store); /* its own is first */
+	struct served *s = BIO_get_data(SSL_get_rbio(ssl));
+	struct buf sent;
+
+	(void)unused;
+	buf_init(&sent, CHAIN_BYTES_MAX);
+	for (int i = 0; i < sk_X509_num(chain) && !sent.failed; i++) {
+		unsigned char *der = NULL;
+		const int len = i2d_X509(sk_X509_value(chain, i), &der);
+
+		if (len <= 0)
+			break;
+		buf_add(&sent, der, (size_t)len);
+		OPENSSL_free(der);
+	}
+	const bool is_trusted = s->called ? is_trusted_server(s, buf_slice(&sent)) :
+					    is_trusted_client(s, buf_slice(&sent));
+
+	buf_done(&sent);
+	if (!is_trusted)
+		X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);
+	return is_trusted;
 }
 
 /* ---- a connection ---- */
@@ -335,6 +405,7 @@ static void judge_served(struct served *s, int result)
 		SSL_get0_alpn_selected(s->ssl, &name, &len);
 		if (len)
 			s->channel.protocol = len == strlen("h2") ? SITE_HTTP2 : SITE_HTTP1;
+		s->channel.is_tls13 = SSL_version(s->ssl) >= TLS1_3_VERSION;
 		s->channel.phase = CHANNEL_OPEN;
 	}
 	if (error == SSL_ERROR_WANT_X509_LOOKUP) {
@@ -355,8 +426,12 @@ static size_t read_served_text(struct served *s, struct slice records, char *tex
 	size_t len = 0, n;
 
 	s->in = records;
-	while (SSL_read_ex(s->ssl, text + len, CHANNEL_TEXT_MAX, &n))
+	while (SSL_read_ex(s->ssl, text + len, CHANNEL_TEXT_MAX, &n)) {
 		len += n;
+		/* OpenSSL does not read ahead, so a further call would only ask for bytes. */
+		if (!s->in.len && s->channel.phase == CHANNEL_OPEN)
+			return len;
+	}
 	judge_served(s, 0);
 	return len;
 }
@@ -474,18 +549,26 @@ static SSL_CTX *new_openssl_context(const SSL_METHOD *method)
 	SSL_CTX_set_options(x, SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_NO_RENEGOTIATION);
 	SSL_CTX_set_mode(x, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
 	SSL_CTX_set_session_cache_mode(x, SSL_SESS_CACHE_OFF);
+	SSL_CTX_set_cert_verify_callback(x, check_sent_chain, NULL);
 	return x;
 }
 
 /* The context has the keys of the session tickets: so it ends with the sessions. */
 static SSL_CTX *find_served_context(struct site_sessions *sessions)
 {
-	struct site_attachment *attached = site_sessions_attachment(sessions);
+	static struct site_attachment without_sessions;
+	struct site_attachment *attached =
+		sessions ? site_sessions_attachment(sessions) : &without_sessions;
 
 	if (attached->data)
 		return attached->data;
 	SSL_CTX *x = new_openssl_context(TLS_server_method());
 
+	if (!sessions) {
+		SSL_CTX_set_options(x, SSL_OP_NO_TICKET);
+		SSL_CTX_set_num_tickets(x, 0);
+	}
+	SSL_CTX_set_tlsext_servername_callback(x, check_served_version);
 	SSL_CTX_set_cert_cb(x, choose_served_certificate, NULL);
 	SSL_CTX_set_alpn_select_cb(x, choose_served_protocol, NULL);
 	*attached = (struct site_attachment){ x, free_served_context };
@@ -537,43 +620,15 @@ struct tls_channel *channel_accept(const struct site_config *c)
 	const BIO_METHOD *method = start_openssl();
 	struct served *s = new_served(method, find_served_context(c->sessions));
 
+	assert(!c->clients || !c->sessions);
 	s->config = *c;
+	if (c->clients)
+		SSL_set_verify(s->ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
 	SSL_set_accept_state(s->ssl);
 	return &s->channel;
 }
 
 /* ---- a client ---- */
-
-/* Replaces OpenSSL's check, so that both binaries trust the same servers. */
-static int check_called_server(X509_STORE_CTX *store, void *unused)
-{
-	SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
-	const STACK_OF(X509) *chain = X509_STORE_CTX_get0_untrusted(store); /* its own is first */
-	struct served *s = BIO_get_data(SSL_get_rbio(ssl));
-	struct errmsg why;
-	struct buf sent;
-
-	(void)unused;
-	if (!s->called->config.trust)
-		return 1;
-	buf_init(&sent, CHAIN_BYTES_MAX);
-	for (int i = 0; i < sk_X509_num(chain) && !sent.failed; i++) {
-		unsigned char *der = NULL;
-		const int len = i2d_X509(sk_X509_value(chain, i), &der);
-
-		if (len <= 0)
-			break;
-		buf_add(&sent, der, (size_t)len);
-		OPENSSL_free(der);
-	}
-	s->channel.err = web_check_sent(buf_slice(&sent), &s->called->config, &why);
-	buf_done(&sent);
-	if (s->channel.err == 0)
-		return 1;
-	channel_fail(&s->channel, why.text);
-	X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);
-	return 0;
-}
 
 static SSL_CTX *find_calling_context(void)
 {
@@ -585,7 +640,6 @@ static SSL_CTX *find_calling_context(void)
 	/* BearSSL accepts servers without RFC 5746, too. */
 	SSL_CTX_set_options(x, SSL_OP_LEGACY_SERVER_CONNECT | SSL_OP_NO_TICKET);
 	SSL_CTX_set_verify(x, SSL_VERIFY_PEER, NULL);
-	SSL_CTX_set_cert_verify_callback(x, check_called_server, NULL);
 	return x;
 }
 

@@ -11,6 +11,8 @@ struct tls_channel {
 	enum channel_phase phase;
 	enum site_protocol protocol;
 	int is_closed; /* our close_notify is written */
+	bool is_tls13;
+	char *client_name; /* on the heap, or NULL */
 	int err; /* of the fault; 0: ERR_CORRUPT */
 	struct errmsg *fault; /* on the heap, or NULL */
 };
@@ -27,4 +29,6 @@ struct channel_kind {
 
 /* Enters CHANNEL_FAILED. The first reason stays. */
 void channel_fail(struct tls_channel *c, const char *why);
+/* Copies the name for channel_client_name. */
+void channel_name_client(struct tls_channel *c, const char *name);
 #endif

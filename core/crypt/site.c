@@ -10,8 +10,6 @@
 #include "tls_private.h"
 
 enum {
-	IN_BYTES = 16384 + 325,		/* a client may send records of the full size */
-	OUT_BYTES = 8192 + 85,
 	HANDSHAKE_BYTES = 4096 + 325,	/* in each direction; unencrypted records pass in pieces */
 	LOG_TEXT_MAX = 14,
 	SESSION_BYTES = 100,		/* of BearSSL's cache */
@@ -36,12 +34,11 @@ struct site {
 	const br_ssl_server_policy_class *policy;
 	struct site_config config;	/* cert: the chosen certificate */
 	void *client_check;		/* from web_check_client, or NULL */
-	struct site_signature *signature;	/* or NULL */
-	size_t size;
-	unsigned char buffers[];
+	struct site_signature *signature;
+	unsigned char buffers[2][HANDSHAKE_BYTES];
 };
 
-_Static_assert(sizeof(struct site) + 2 * HANDSHAKE_BYTES <= SITE_HANDSHAKE_BYTES, "too small");
+_Static_assert(sizeof(struct site) <= SITE_HANDSHAKE_BYTES, "too small");
 
 static int is_key_of(const br_skey_decoder_context *key, const br_x509_pkey *public)
 {
@@ -253,6 +250,8 @@ static int choose_site_cert(const br_ssl_server_policy_class **policy,
 	const struct web_identity *own;
 	int is_rsa, is_chosen;
 
+	if (c->needs_tls13 && c->needs_tls13(c->context, slice_of(hello->eng.server_name)))
+		return 0;
 	if (!c->cert) {
 		struct site_hello wish = read_site_hello(hello);
 
@@ -271,7 +270,7 @@ static int choose_site_cert(const br_ssl_server_policy_class **policy,
 					    BR_KEYTYPE_SIGN, 0, &br_ec_all_m31,
 					    br_ecdsa_i31_sign_asn1);
 	is_chosen = (*server->policy_vtable)->choose(server->policy_vtable, hello, choices);
-	if (is_rsa && s->signature)
+	if (is_rsa)
 		br_ssl_server_set_policy(server, policy);
 	return is_chosen;
 }
@@ -308,22 +307,23 @@ void site_sign(struct site_signature *g)
 	g->is_made = 1;
 }
 
-static struct site *new_site(const struct site_config *c, size_t in_bytes, size_t out_bytes)
+struct tls *site_new_handshake(const struct site_config *c, struct site_signature *signature)
 {
 	static const br_ssl_server_policy_class policy = { .choose = choose_site_cert,
 							   .do_sign = take_site_signature };
-	struct site *s = mem_new(sizeof(*s) + in_bytes + out_bytes);
+	struct site *s = mem_new(sizeof(*s));
 	struct state *state = state_of(&s->tls);
 	br_ssl_engine_context *e = &state->u.engine;
 
 	s->config = *c;
 	s->policy = &policy;
-	s->size = sizeof(*s) + in_bytes + out_bytes;
+	s->signature = signature;
 	if (c->cert)
 		c->cert->users++;
 	web_set_engine(state, SITE_HTTP1 | (c->has_http2 ? SITE_HTTP2 : 0));
 	br_ssl_engine_add_flags(e, BR_OPT_ENFORCE_SERVER_PREFERENCES);
-	br_ssl_engine_set_buffers_bidi(e, s->buffers, in_bytes, s->buffers + in_bytes, out_bytes);
+	br_ssl_engine_set_buffers_bidi(e, s->buffers[0], HANDSHAKE_BYTES, s->buffers[1],
+				       HANDSHAKE_BYTES);
 	br_ssl_engine_inject_entropy(e, c->seed, sizeof(c->seed));
 	br_ssl_server_set_policy(&state->u.server, &s->policy);
 	if (c->sessions)
@@ -331,21 +331,8 @@ static struct site *new_site(const struct site_config *c, size_t in_bytes, size_
 	if (c->clients)
 		s->client_check = web_check_client(state, c->clients, c->now_s);
 	br_ssl_server_reset(&state->u.server);
-	return s;
-}
-
-struct tls *site_new(const struct site_config *c)
-{
-	return &new_site(c, IN_BYTES, OUT_BYTES)->tls;
-}
-
-struct tls *site_new_handshake(const struct site_config *c, struct site_signature *signature)
-{
-	struct site *s = new_site(c, HANDSHAKE_BYTES, HANDSHAKE_BYTES);
-
-	s->signature = signature;
 	/* Later records have the full size: so grant any wish for smaller ones (RFC 6066, 4). */
-	state_of(&s->tls)->u.engine.log_max_frag_len = LOG_TEXT_MAX;
+	e->log_max_frag_len = LOG_TEXT_MAX;
 	return &s->tls;
 }
 
@@ -364,6 +351,6 @@ void site_free(struct tls *t)
 		return;
 	site_cert_free(s->config.cert);
 	mem_free(s->client_check);
-	mem_wipe(s, s->size);
+	mem_wipe(s, sizeof(*s));
 	mem_free(s);
 }

@@ -80,6 +80,9 @@ void curves_set(struct state *s);
 void *web_check_client(struct state *s, const struct web_trust *trust, int64_t now_s);
 /* As site_client_name, for that memory. */
 const char *web_client_name(const void *check);
+/* Makes the same check of the DER that a client has sent to another library. Returns such memory,
+ * or NULL if the client is refused. */
+void *web_check_client_sent(struct slice sent, const struct web_trust *trust, int64_t now_s);
 
 /* What another library keeps with a certificate until that is freed, or with the sessions until
  * they are cleared. Zero at first. */
@@ -103,8 +106,12 @@ struct site_signature {
 	int is_made;
 };
 
-/* Like site_new, with buffers only for a handshake. With an RSA key the handshake fails and fills
- * *signature, unless site_sign has made that. */
+/* Begins a server's handshake, for the functions of tls.h except tls_init_* and tls_done. Copies c.
+ * With an RSA key the handshake fails and fills *signature, unless site_sign has made that. */
 struct tls *site_new_handshake(const struct site_config *c, struct site_signature *signature);
 void site_sign(struct site_signature *signature);
+/* As channel_client_name. */
+const char *site_client_name(const struct tls *t);
+/* Wipes and frees the handshake. NULL is allowed. */
+void site_free(struct tls *t);
 #endif

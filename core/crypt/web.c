@@ -514,6 +514,28 @@ void *web_check_client(struct state *s, const struct web_trust *trust, int64_t n
 	return in;
 }
 
+void *web_check_client_sent(struct slice sent, const struct web_trust *trust, int64_t now_s)
+{
+	struct tls unused = { .words = { 0 } };
+	struct client_check *in = web_check_client(state_of(&unused), trust, now_s);
+	struct slice rest = sent, content;
+
+	start_chain(&in->class, NULL);
+	for (; der_next(&rest, DER_SEQUENCE, &content) == 0; sent = rest) {
+		start_cert(&in->class, (uint32_t)(sent.len - rest.len));
+		append_shown(&in->class, (const unsigned char *)sent.data, sent.len - rest.len);
+		end_cert(&in->class);
+	}
+	const bool is_valid =
+		end_chain(&in->class) == 0 && (in->tls->x509.key_usages & BR_KEYTYPE_SIGN);
+
+	in->tls = NULL;
+	if (is_valid)
+		return in;
+	mem_free(in);
+	return NULL;
+}
+
 const char *web_client_name(const void *check)
 {
 	const struct client_check *in = check;
@@ -642,7 +664,7 @@ int web_explain_alert(int alert, int has_certificate, struct errmsg *msg)
 		return errmsg_set(msg, ERR_UNSUPPORTED, "the server refuses TLS 1.2%s",
 			channel_has_openssl() ? " and 1.3: allow one of them there" :
 			", the only version that this binary has: allow it there, or take the "
-			"binary with OpenSSL");
+			"binary with OpenSSL ('swarmbox upgrade --build openssl')");
 	case 40:
 	case 71:
 		return errmsg_set(msg, ERR_UNSUPPORTED, "the server refuses the handshake: it has "

@@ -1,4 +1,4 @@
-/* channel.h - a TLS connection with a client of lb, or with another's server. Pure.
+/* channel.h - a TLS connection with a client of lb, the page or the API, or with a server. Pure.
  *
  * Unlike tls.h, a channel takes and gives whole buffers, and owns no buffer once it is open: it
  * keeps only its keys, and the beginning of a record that is incomplete. The library behind it is
@@ -27,8 +27,7 @@ enum channel_phase {
 struct tls_channel;
 struct web_config;
 
-/* Begins a connection as server. Copies c, whose `cert` and `clients` must be NULL. With
- * OpenSSL it needs `sessions`. */
+/* Begins a connection as server. Copies c, whose `cert` must be NULL. */
 struct tls_channel *channel_accept(const struct site_config *c);
 /* Begins a connection as client, and appends the first records to `out`. Copies c and its host, and
  * borrows its trust until the handshake ends. ERR_INVALID with msg: see web_init. */
@@ -44,6 +43,11 @@ const char *channel_fault(const struct tls_channel *c);
 [[nodiscard]] int channel_error(const struct tls_channel *c);
 /* Returns the protocol that both ends agreed on, or 0: none, or the handshake has not ended. */
 enum site_protocol channel_protocol(const struct tls_channel *c);
+/* Returns true if the handshake has ended, and has chosen TLS 1.3. */
+bool channel_is_tls13(const struct tls_channel *c);
+/* Returns the common name in the client's certificate, or else its organisation, borrowed. It is ""
+ * during the handshake, and without site_config.clients. */
+const char *channel_client_name(const struct tls_channel *c);
 /* Returns about how many bytes of the heap the channel has now. */
 size_t channel_bytes(const struct tls_channel *c);
 

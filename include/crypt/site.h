@@ -1,9 +1,9 @@
-/* site.h - a TLS server for browsers and other people's clients. Pure.
+/* site.h - the certificates and settings of a TLS server for other people's clients. Pure.
  *
  * tls.h serves the swarm's own nodes. Use this module for certificates of any authority: TLS 1.2,
  * ECDHE with ECDSA or RSA keys, AES-GCM or ChaCha20-Poly1305, whichever is faster on this host, a
  * certificate for each server name (RFC 6066, 3), resumed sessions, and optionally client
- * certificates.
+ * certificates. channel.h makes the connections.
  */
 #ifndef SB_CRYPT_SITE_H
 #define SB_CRYPT_SITE_H
@@ -55,24 +55,19 @@ struct site_sessions *site_sessions_new(void);
 void site_sessions_clear(struct site_sessions *sessions);
 
 struct site_config {
-	struct site_cert *cert;		/* the only certificate; NULL: call `choose` */
+	struct site_cert *cert;		/* the chosen certificate; NULL: call `choose` */
 	/* Returns the certificate for a client. NULL refuses the client. */
 	struct site_cert *(*choose)(void *context, const struct site_hello *hello);
+	/* Returns true if a client that asks for this name must use TLS 1.3. May be NULL. */
+	bool (*needs_tls13)(void *context, struct slice name);
 	void *context;
 	int has_http2;			/* offer it, beside HTTP/1.1 */
 	struct site_sessions *sessions;	/* borrowed; NULL: no resumption */
 	/* Borrowed. A client must show a certificate of these authorities that is valid at now_s
-	 * (Unix time) and may be used by clients. NULL: all clients are welcome. */
+	 * (Unix time) and may be used by clients. NULL: all clients are welcome. A resumed
+	 * session has no certificate, so `sessions` must be NULL with this. */
 	const struct web_trust *clients;
 	int64_t now_s;
 	uint8_t seed[TLS_SEED_LEN];	/* fresh from io/entropy.h */
 };
-
-/* Begins a connection, for the functions of tls.h except tls_init_* and tls_done. Copies c. */
-struct tls *site_new(const struct site_config *c);
-/* Returns the common name in the certificate of an open connection's client, or else its
- * organisation, borrowed; or "". */
-const char *site_client_name(const struct tls *t);
-/* Wipes and frees the connection. NULL is allowed. */
-void site_free(struct tls *t);
 #endif

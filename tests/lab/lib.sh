@@ -328,6 +328,9 @@ version_new() {
 		"$SWARMBOX" >"$LAB_TMP/$1/swarmbox" && chmod +x "$LAB_TMP/$1/swarmbox" && echo "$LAB_TMP/$1/swarmbox"
 }
 
+# has_openssl FILE: that swarmbox is the build with OpenSSL.
+has_openssl() { grep -q 'ECDHE[+]AES128[+]AESGCM' "$1"; }
+
 # version_running I: the version of host I's daemon.
 version_running() {
 	x "$1" curl -si -m 20 --unix-socket /run/swarmbox/docker.sock http://swarm/v1/log/level |

@@ -1,45 +1,38 @@
-/*
- * Implements tls_port.h.
- *
- * Easy to get wrong: BearSSL answers a close_notify by closing both directions. So this file
- * follows the records' headers (RFC 5246, 6.2.1), and keeps an alert from the library. A forged
- * alert achieves no more than a forged TCP FIN.
- */
+/* Implements tls_port.h. Each direction reads only when its earlier bytes are passed on. */
 #include "applets/daemon/ports/tls_port.h"
 #include <errno.h>
 #include <unistd.h>
 #include "base/mem.h"
 #include "base/timefmt.h"
+#include "crypt/channel.h"
 #include "io/clock.h"
 #include "io/entropy.h"
 #include "io/sock.h"
 #include "applets/daemon/ports/dual_stack.h"
 
 enum {
-	RECORD_HEAD = 5, RECORD_ALERT = 21,
 	ROUNDS_MAX = 16,	/* of one connection in an iteration of the loop */
 	ACCEPT_AGAIN_MS = 100,
-	PIECE = 8192,
+	PIECE = CHANNEL_TEXT_MAX,
+	WAITING_MAX = 256 << 10,	/* bytes for one socket: any chain of certificates fits */
 };
 
 #define EDGES (EPOLLIN | EPOLLOUT | (uint32_t)EPOLLET)
 
 struct half {
 	struct loop_watch watch;
-	struct slice rest;	/* of bytes: read from the socket, and not yet passed on */
-	int ended;
-	char bytes[PIECE];
+	struct buf out;	/* not sent yet */
+	bool has_ended;	/* its input */
 };
 
 struct tls_client {
 	struct tls_client *next;
 	struct tls_port *port;
-	struct tls *tls;
+	struct tls_channel *tls;
 	struct loop_timer timer;	/* ends a handshake; later continues after ROUNDS_MAX */
 	struct ip address;	/* its ip_client */
 	size_t received;
 	int owners_fd;	/* -1 after a later client has got that number */
-	unsigned head_len, record_left;	/* of the incoming record */
 	int is_open, is_half_closed;
 	int is_dismissed;	/* the owner has closed its socket, and the client reads slowly */
 	struct half wire, plain;
@@ -49,6 +42,7 @@ static void close_tls_client(struct tls_client *c)
 {
 	struct tls_port *p = c->port;
 	struct tls_client **at = &p->clients;
+	char unread[PIECE];
 
 	while (*at != c)
 		at = &(*at)->next;
@@ -56,58 +50,58 @@ static void close_tls_client(struct tls_client *c)
 	c->is_open ? p->open-- : p->strangers--;
 	/* Unread bytes, such as the alert, would reset the connection and cut the answer. */
 	if (c->wire.watch.events)
-		(void)!read(c->wire.watch.fd, c->wire.bytes, PIECE);
+		(void)!read(c->wire.watch.fd, unread, sizeof(unread));
 	loop_close(p->loop, &c->wire.watch);
 	loop_close(p->loop, &c->plain.watch);
 	loop_timer_clear(p->loop, &c->timer);
-	site_free(c->tls);
+	channel_free(c->tls);
+	buf_done(&c->wire.out);
+	buf_wipe(&c->plain.out);
 	mem_wipe(c, sizeof(*c));
 	mem_free(c);
 }
 
-/* Reads more if all bytes are passed on. Returns 1 at the end of the input, once. */
-static int fill_half(struct half *h)
+/* Reads up to PIECE bytes, and returns their number. Notes the end of the input. */
+static size_t read_half(struct half *h, char *to)
 {
-	ssize_t n;
+	const ssize_t n = h->has_ended ? 0 : read(h->watch.fd, to, PIECE);
 
-	if (h->rest.len || h->ended)
-		return 0;
-	n = read(h->watch.fd, h->bytes, PIECE);
-	h->rest = (struct slice){ h->bytes, n > 0 ? (size_t)n : 0 };
-	h->ended = n == 0 || (n < 0 && errno != EAGAIN);
-	return h->ended;
+	h->has_ended = n == 0 || (n < 0 && errno != EAGAIN);
+	return n > 0 ? (size_t)n : 0;
 }
 
-/* Returns the number of bytes sent, or -1 if the socket will never take any. */
-static ssize_t send_to_half(const struct half *h, struct slice bytes)
+/* Returns 1 if it has sent bytes, else 0. ERR_IO: the socket will never take any, and the bytes are
+ * dropped. */
+static int flush_half(struct half *h)
 {
-	ssize_t n = bytes.len ? send(h->watch.fd, bytes.data, bytes.len, MSG_NOSIGNAL) : 0;
+	const ssize_t n = h->out.len ? send(h->watch.fd, h->out.data, h->out.len, MSG_NOSIGNAL) : 0;
 
-	return n < 0 && errno == EAGAIN ? 0 : n;
+	if (n == 0 || (n < 0 && errno == EAGAIN))
+		return 0;
+	buf_consume(&h->out, n < 0 ? h->out.len : (size_t)n);
+	return n < 0 ? ERR_IO : 1;
 }
 
-/* Returns 1 if the library took bytes. */
-static int feed_record(struct tls_client *c)
+/* Decrypts the client's next bytes, and answers its handshake. Returns true if it had any. */
+static bool receive_records(struct tls_client *c)
 {
-	struct slice part = c->wire.rest;
-	size_t most = c->head_len < RECORD_HEAD ? 1 : c->record_left, n;
+	char text[CHANNEL_RECORD_MAX + PIECE], *records = text + CHANNEL_RECORD_MAX;
+	const size_t n = c->plain.out.len ? 0 : read_half(&c->wire, records);
 
-	if (part.len && c->head_len == 0 && part.data[0] == RECORD_ALERT) {
-		c->wire.ended = 1;
-		return 0;
-	}
-	n = tls_feed(c->tls, (struct slice){ part.data, part.len < most ? part.len : most });
 	if (n == 0)
-		return 0;
-	c->wire.rest = slice_skip(part, n);
+		return false;
+	size_t len = channel_decrypt(c->tls, records, n, text, &c->wire.out);
+
+	if (channel_phase(c->tls) == CHANNEL_SIGNING) {
+		channel_sign(c->tls);
+		len += channel_decrypt(c->tls, records, 0, text + len, &c->wire.out);
+	}
+	buf_add(&c->plain.out, text, len);
+	mem_wipe(text, len);
+	mem_wipe(records, n);
 	c->received += n;
-	if (c->head_len == RECORD_HEAD)
-		c->record_left -= (unsigned)n;
-	else if (++c->head_len > RECORD_HEAD - 2)
-		c->record_left = c->record_left << 8 | (uint8_t)part.data[0];
-	if (c->head_len == RECORD_HEAD && c->record_left == 0)
-		c->head_len = 0;
-	return 1;
+	c->wire.has_ended |= channel_phase(c->tls) == CHANNEL_ENDED;
+	return true;
 }
 
 static struct asker asker_of_client(const struct tls_client *c)
@@ -139,7 +133,7 @@ const char *tls_port_client_name(const struct tls_port *p, int fd)
 {
 	const struct tls_client *c = find_tls_client(p, fd);
 
-	return c ? site_client_name(c->tls) : NULL;
+	return c ? channel_client_name(c->tls) : NULL;
 }
 
 static int open_plain(struct tls_client *c)
@@ -179,49 +173,46 @@ static int open_plain(struct tls_client *c)
 	return ERR_IO;
 }
 
-/* Returns 1 if bytes have moved between the library and the owner. */
+/* Passes text between the channel and the owner. Results as move_tls_bytes. */
 static int move_plain(struct tls_client *c)
 {
-	struct slice text = tls_read(c->tls);
-	ssize_t sent = send_to_half(&c->plain, text);
-	size_t n;
+	/* If the owner takes no more, its answer may still follow. */
+	const bool has_sent = flush_half(&c->plain) != 0;
+	char text[PIECE];
 
-	tls_taken(c->tls, sent < 0 ? text.len : (size_t)sent);	/* an answer may still follow */
-	if (c->wire.ended && !c->is_half_closed && !text.len) {
+	if (c->wire.has_ended && !c->is_half_closed && !c->plain.out.len) {
 		shutdown(c->plain.watch.fd, SHUT_WR);
 		c->is_half_closed = 1;
 	}
-	if (tls_out(c->tls).len)
-		return sent != 0;
-	if (fill_half(&c->plain)) {
-		tls_close(c->tls);
-		return 1;
-	}
-	n = tls_write(c->tls, c->plain.rest);
-	c->plain.rest = slice_skip(c->plain.rest, n);
-	tls_flush(c->tls);
-	return sent || n;
+	if (c->wire.out.len || c->plain.has_ended)
+		return has_sent;
+	const struct slice got = { text, read_half(&c->plain, text) };
+	const int err = channel_encrypt(c->tls, got, c->plain.has_ended, &c->wire.out);
+
+	mem_wipe(text, got.len);
+	return err < 0 ? err : has_sent || c->wire.out.len;
 }
 
 /* Returns 1 if bytes have moved, 0 if the connection waits, < 0 if it is over. */
 static int move_tls_bytes(struct tls_client *c)
 {
-	ssize_t sent = send_to_half(&c->wire, tls_out(c->tls));
-	int moved = sent > 0;
+	const bool has_received = receive_records(c);
+	const int sent = flush_half(&c->wire);	/* also the alert of a failure */
 
-	if (sent < 0)
+	if (sent < 0 || c->wire.out.failed || channel_phase(c->tls) == CHANNEL_FAILED)
 		return ERR_IO;
-	tls_sent(c->tls, (size_t)sent);
-	if (tls_error(c->tls, NULL) < 0 || (c->plain.ended && !tls_out(c->tls).len))
+	if (c->plain.has_ended && !c->wire.out.len)
 		return ERR_UNAVAILABLE;
-	(void)fill_half(&c->wire);	/* sets `ended` */
-	while (!c->wire.ended && feed_record(c))
-		moved = 1;
-	if (c->is_open)
-		return move_plain(c) || moved;
-	if (tls_is_open(c->tls))
+	if (c->is_open) {
+		const int moved = move_plain(c);
+
+		return moved ? moved : sent || has_received;
+	}
+	if (channel_phase(c->tls) >= CHANNEL_OPEN)
 		return open_plain(c);
-	return c->wire.ended || c->received > TLS_PORT_HANDSHAKE_BYTES ? ERR_DENIED : moved;
+	if (c->wire.has_ended || c->received > TLS_PORT_HANDSHAKE_BYTES)
+		return ERR_DENIED;
+	return sent || has_received;
 }
 
 static void on_tls_event(struct loop_watch *w, uint32_t events)
@@ -266,6 +257,25 @@ static void drop_a_stranger(struct tls_port *p)
 	close_tls_client(worst);
 }
 
+static struct site_cert *choose_port_cert(void *context, const struct site_hello *hello)
+{
+	(void)hello;
+	return ((struct tls_port *)context)->site.cert;
+}
+
+static struct tls_channel *accept_port_channel(struct tls_port *p)
+{
+	struct site_config config = { .choose = choose_port_cert, .context = p,
+				      .clients = p->site.clients,
+				      .now_s = clock_wall_ns() / SECOND_NS };
+
+	entropy_fill(config.seed, sizeof(config.seed));
+	struct tls_channel *channel = channel_accept(&config);
+
+	mem_wipe(config.seed, sizeof(config.seed));
+	return channel;
+}
+
 static void accept_tls_client(struct loop_watch *w, uint32_t events)
 {
 	struct tls_port *p = w->context;
@@ -282,16 +292,15 @@ static void accept_tls_client(struct loop_watch *w, uint32_t events)
 		return;
 	if (p->strangers == TLS_PORT_STRANGERS_MAX)
 		drop_a_stranger(p);
-	entropy_fill(p->site.seed, sizeof(p->site.seed));
-	p->site.now_s = clock_wall_ns() / SECOND_NS;
 	c = mem_new(sizeof(*c));
 	c->next = p->clients;
 	c->port = p;
-	c->tls = site_new(&p->site);
+	c->tls = accept_port_channel(p);
+	buf_init(&c->wire.out, WAITING_MAX);
+	buf_init(&c->plain.out, WAITING_MAX);
 	c->address = ip_client(address);
 	c->timer = (struct loop_timer){ .call = on_tls_timer, .context = c };
 	c->wire.watch = c->plain.watch = (struct loop_watch){ .call = on_tls_event, .context = c };
-	mem_wipe(p->site.seed, sizeof(p->site.seed));
 	p->clients = c;
 	p->strangers++;
 	loop_timer_set(p->loop, &c->timer, loop_now_ms(p->loop) + TLS_PORT_HANDSHAKE_MS);

@@ -12,7 +12,7 @@
 #include "applets/lib/model/quota.h"
 
 enum {
-	TLS_PORT_OPEN_MAX = 256,	/* connections after their handshake: 50 KB and three
+	TLS_PORT_OPEN_MAX = 256,	/* connections after their handshake: up to 80 KB and three
 					 * descriptors each */
 	TLS_PORT_STRANGERS_MAX = 64,	/* handshakes; one more ends the oldest handshake of the
 					 * address that has most */
@@ -22,7 +22,7 @@ enum {
 
 /* The caller zeroes the struct, and sets the first three fields. */
 struct tls_port {
-	struct site_config site;	/* for each new connection; seed and now_s are set here */
+	struct site_config site;	/* only `cert` and `clients` are used */
 	/* Takes over the plain socket of a client. */
 	void (*accepted)(void *context, int fd);
 	void *context;
@@ -38,7 +38,7 @@ struct tls_port {
 int tls_port_start(struct tls_port *p, struct loop *l, int listener);
 /* Returns the computer behind a socket that `accepted` has got, and has not closed. */
 struct asker tls_port_asker(const struct tls_port *p, int fd);
-/* Returns the same client's site_client_name; NULL if its connection is lost. */
+/* Returns the same client's channel_client_name; NULL if its connection is lost. */
 const char *tls_port_client_name(const struct tls_port *p, int fd);
 /* Opens or closes the port in the other family (dual_stack.h). Errors of dual_stack_follow. */
 int tls_port_reach(struct tls_port *p, enum ipv6_reach reach, struct errmsg *msg);

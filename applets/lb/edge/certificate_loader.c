@@ -177,6 +177,14 @@ static int load_route_certificates(struct lb_app *app, struct map *old,
 	return failed;
 }
 
+bool lb_requires_tls13(const struct lb_pool *p)
+{
+	for (const struct lb_member *m = p->members; m; m = m->next)
+		if (m->route->set.require_tls13 == OPTION_YES)
+			return true;
+	return false;
+}
+
 int lb_load_certificates(struct lb_app *app, struct errmsg *msg)
 {
 	struct map old = app->certificates;
@@ -185,6 +193,9 @@ int lb_load_certificates(struct lb_app *app, struct errmsg *msg)
 
 	arena_init(&a);
 	map_init(&app->certificates);
+	app->has_tls13_routes = false;
+	for (struct map_entry *e = map_first(&app->lb.router.pools); e; e = map_next(e))
+		app->has_tls13_routes |= lb_requires_tls13(e->value);
 	for (struct map_entry *e = map_first(&app->lb.router.pools); e; e = map_next(e))
 		failed |= load_route_certificates(app, &old, ((struct lb_pool *)e->value)->route,
 						  &a, msg);
@@ -221,9 +232,30 @@ static struct site_cert *choose_certificate(void *context, const struct site_hel
 					clock_wall_ns() / SECOND_NS);
 }
 
+/* If the name also has a route for TLS 1.2, only the other routes' requests are refused. */
+static bool needs_tls13(void *context, struct slice name)
+{
+	const struct lb_client *c = context;
+	bool has_route = false;
+
+	if (!c->app->has_tls13_routes)
+		return false;
+	for (struct map_entry *e = map_first(&c->app->lb.router.pools); e; e = map_next(e)) {
+		const struct lb_pool *p = e->value;
+
+		if (!site_certificates_serves_name(p->route, c->port->at, name))
+			continue;
+		if (!lb_requires_tls13(p))
+			return false;
+		has_route = true;
+	}
+	return has_route;
+}
+
 struct tls_channel *lb_accept_tls(struct lb_client *c, int has_http2)
 {
 	struct site_config config = { .choose = choose_certificate,
+				      .needs_tls13 = needs_tls13,
 				      .context = c,
 				      .has_http2 = has_http2 };
 	struct lb_app *app = c->app;

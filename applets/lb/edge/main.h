@@ -137,6 +137,7 @@ struct lb_app {
 	struct map certificates;	/* name -> struct lb_certificate */
 	struct loop_timer dates;	/* for judging them again */
 	struct lb_signer *signer;	/* NULL: the loop itself signs */
+	bool has_tls13_routes;		/* lb_requires_tls13 is true for a pool */
 	struct site_sessions *sessions;
 	uint64_t sessions_ms;		/* when they were last cleared */
 	struct buf keyring;		/* lb_read_secret fills it; its caller wipes it */
@@ -184,6 +185,8 @@ int lb_read_secret(struct lb_app *app, const char *name, int is_acme, struct buf
 int lb_load_certificates(struct lb_app *app, struct errmsg *msg);
 /* Returns 1 if a route of that port has a certificate. */
 int lb_has_certificate(const struct lb_app *app, struct lb_listen at);
+/* Returns true if one of the pool's routes has require-tls13. */
+bool lb_requires_tls13(const struct lb_pool *p);
 /* Begins the server's side of TLS, with the certificates of the client's port. Borrows c. */
 struct tls_channel *lb_accept_tls(struct lb_client *c, int has_http2);
 /* Start the thread for RSA signatures before lb is confined, and confine the thread afterwards. */
@@ -225,6 +228,7 @@ struct lb_client {
 	uint32_t source;			/* the client's origin_source */
 	uint32_t idle_ms;			/* HTTP: of the last request's route */
 	int is_counted;				/* in app->sources */
+	bool has_tls13;				/* set before its first request */
 };
 
 /* lb_enter completes c as a copy of `from`, and counts the connection until lb_leave. */

@@ -325,6 +325,8 @@ static int read_visitor_head(struct visitor *v)
 		return n < 0;
 	if (v->phase == RESTING)
 		enter_phase(v, HEAD);
+	if (!v->has_asked && in.len && v->wire.tls)
+		v->client.has_tls13 = channel_is_tls13(v->wire.tls);
 	if (!v->has_asked && wants_http2(v, in)) {
 		wire_keep(app, &v->wire, in, 0);
 		begin_multiplexing(v);

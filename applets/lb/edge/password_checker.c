@@ -7,6 +7,7 @@
 #include "applets/lb/middleware/access.h"
 #include "applets/lb/edge/main.h"
 #include "base/mem.h"
+#include "crypt/channel_build.h"
 #include "io/background.h"
 #include "io/entropy.h"
 #include "applets/lib/io/helper_problems.h"
@@ -210,11 +211,23 @@ static const char *judge_header_files(const struct lb_app *app, const struct lb_
 	return NULL;
 }
 
+/* Returns the name of a route that needs TLS 1.3 in a build without it, and sets `why`; or NULL. */
+static const char *judge_tls_version(const struct lb_pool *p, struct errmsg *why)
+{
+	if (channel_has_openssl() || !lb_requires_tls13(p))
+		return NULL;
+	errmsg_set(why, 0,
+		   "require-tls13: this small build has no TLS 1.3: change to the other "
+		   "with 'swarmbox upgrade --build openssl FILE'");
+	return p->route->set.name;
+}
+
 void lb_judge_protection(struct lb_app *app)
 {
 	struct map old = app->unprotected;
 
-	if (!app->lb.router.has_guards && !app->header_faults.count && !old.count)
+	if (!app->lb.router.has_guards && !app->header_faults.count && !old.count &&
+	    !app->has_tls13_routes)
 		return;
 	map_init(&app->unprotected);
 	for (struct map_entry *e = map_first(&app->lb.router.pools); e; e = map_next(e)) {
@@ -226,6 +239,8 @@ void lb_judge_protection(struct lb_app *app)
 			judge_protection(app, p, &why);
 		if (!why.text[0])
 			name = judge_header_files(app, p, &why);
+		if (!why.text[0])
+			name = judge_tls_version(p, &why);
 		if (!why.text[0])
 			continue;
 		map_set(&app->unprotected, slice_of(name), NULL);

@@ -134,6 +134,15 @@ static void serve_own_port(struct lb_exchange *x, struct slice path)
 	answer_with_text(x, text.len ? 200 : 404, &text);
 }
 
+/* The handshake may have named another host, or a host with a route for TLS 1.2. */
+static bool has_too_old_tls(const struct lb_exchange *x)
+{
+	const struct lb_client *c = ((const struct lb_relay *)x->caller.context)->client;
+
+	return c->app->has_tls13_routes && x->caller.at.kind == LB_HTTPS && !c->has_tls13 &&
+	       x->pool && lb_requires_tls13(x->pool);
+}
+
 static void serve_own_request(struct lb_exchange *x)
 {
 	struct lb_app *app = ((struct lb_relay *)x->caller.context)->client->app;
@@ -142,6 +151,8 @@ static void serve_own_request(struct lb_exchange *x)
 
 	if (x->caller.at.kind >= LB_METRICS) {
 		serve_own_port(x, path);
+	} else if (has_too_old_tls(x)) {
+		exchange_refuse(x, LB_MISDIRECTED);
 	} else if (app->thumbprint.len && slice_has_prefix(path, CHALLENGES) &&
 		   http_is_token(slice_after(path, CHALLENGES)) &&
 		   router_has_acme(&app->lb.router, (struct slice){ x->host, x->host_len })) {

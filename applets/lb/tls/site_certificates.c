@@ -55,6 +55,22 @@ struct site_cert *site_certificates_choose(const struct map *all, struct lb_list
 	return best;
 }
 
+bool site_certificates_serves_name(const struct lb_route *route, struct lb_listen at,
+				   struct slice name)
+{
+	const struct slice parent = slice_skip(name, slice_find(name, '.'));
+	const struct strings *hosts = &route->set.host;
+	bool has_port = false, has_name = !hosts->count;
+
+	for (const struct lb_listen *l = route->listens; l < route->listens + route->listen_count;
+	     l++)
+		has_port |= l->kind == LB_HTTPS && route_is_same_socket(*l, at);
+	for (uint32_t i = 0; has_port && i < hosts->count; i++)
+		has_name |= *hosts->items[i] == '*' ? slice_is_nocase(parent, hosts->items[i] + 1) :
+						      slice_is_nocase(name, hosts->items[i]);
+	return has_port && has_name;
+}
+
 static int is_host_covered(const struct map *all, struct lb_listen at, const char *host)
 {
 	/* A client sends no address as a server name (RFC 6066 3). */

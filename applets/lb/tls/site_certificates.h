@@ -43,6 +43,9 @@ struct site_cert *site_certificates_choose(const struct map *all, struct lb_list
  * the route's first certificate. A route with a certificate that is not loaded has no such name. */
 void site_certificates_note_missing(const struct map *all, const struct lb_route *route);
 enum certificate_state site_certificates_judge(const struct site_cert *cert, int64_t now_s);
+/* Returns true if the route takes HTTPS at that port for this server name, at any path. */
+bool site_certificates_serves_name(const struct lb_route *route, struct lb_listen at,
+				   struct slice name);
 /* Appends the end of each certificate in Prometheus' text format. */
 void site_certificates_metrics(const struct map *all, struct buf *out);
 #endif

@@ -16,6 +16,8 @@ const struct restriction restrictions_table[] = {
 	  { SETTING("rate-limit", rate_limit, LIST) } },
 	{ "client-rate", RESTRICTION_LIMITS, "10", { SETTING("client-rate", client_rate, COUNT) } },
 	{ "body-limit", RESTRICTION_LIMITS, "1m", { SETTING("body-limit", body_limit, SIZE) } },
+	{ "require-tls13", RESTRICTION_LIMITS, "true",
+	  { SETTING("require-tls13", require_tls13, FLAG) } },
 	{ "client-limit", RESTRICTION_LIMITS | RESTRICTION_OF_PORT, "100",
 	  { SETTING("client-limit", client_limit, COUNT) } },
 	{ "hsts", RESTRICTION_FOR_BROWSERS, "max-age=31536000", { SETTING("hsts", hsts, STRING) } },
@@ -103,7 +105,7 @@ bool restrictions_is_lower(struct slice key, const struct lb_settings *own,
 {
 	const struct restriction *r = restrictions_find(key);
 
-	if (!r || r->traits != RESTRICTION_LIMITS)
+	if (!r || r->traits != RESTRICTION_LIMITS || r->settings->kind == OPTION_FLAG)
 		return false;
 	const struct option_number *a = value_of_setting(own, r->settings);
 	const struct option_number *b = value_of_setting(other, r->settings);
@@ -134,7 +136,7 @@ static bool is_setting_kept(const struct restriction *r, const struct option *o,
 		return slice_equal(slice_of(*(const char *const *)own),
 				   slice_of(*(const char *const *)wanted));
 	if (o->kind == OPTION_FLAG)
-		return *(const int *)own == *(const int *)wanted;
+		return *(const int *)wanted != OPTION_YES || *(const int *)own == OPTION_YES;
 	return is_number_within(own, wanted);
 }
 

@@ -14,7 +14,7 @@
 
 enum restriction_trait {
 	RESTRICTION_PROTECTS = 1, /* it decides which clients pass */
-	RESTRICTION_LIMITS = 2, /* it refuses requests by their number or size */
+	RESTRICTION_LIMITS = 2, /* it refuses requests by their number, size or TLS version */
 	RESTRICTION_FOR_BROWSERS = 4, /* it tells browsers what they may do */
 	RESTRICTION_OF_PORT = 8, /* it concerns a whole port, or changes who counts as the client */
 	RESTRICTION_ACCOMPANIES = 16, /* guest_route.c has a rule for it, as for TLS */

@@ -53,6 +53,8 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	ROW("strip-path", strip_path, FLAG, NULL, NULL, "Remove the prefix from the path") \
 	ROW("certificate", certificate, LIST, "file", NULL, "Chain and key in PEM, or 'acme'") \
 	ROW("redirect", redirect, FLAG, NULL, "true", "With a certificate, send HTTP to HTTPS") \
+	ROW("require-tls13", require_tls13, FLAG, NULL, NULL, \
+	    "Refuse clients that use TLS 1.2") \
 	ROW("acme-email", acme_email, STRING, "address", NULL, "Contact for the authority") \
 	ROW("acme-url", acme_url, STRING, "url", "Let's Encrypt", "The authority's directory") \
 	ROW("acme-eab", acme_eab, STRING, "file", NULL, "An external account: KEY_ID:HMAC_KEY") \
@@ -489,6 +491,8 @@ static const char *find_contradiction(const struct lb_settings *s)
 	if (s->mode.value != LB_HTTP &&
 	    (s->backend_protocol.given || s->passthrough > 0 || s->http2))
 		return "mode: backend-protocol, passthrough and http2 need http";
+	if (s->mode.value != LB_HTTP && s->require_tls13)
+		return "mode: require-tls13 needs http";
 	if (!has_backend_tls(s) && (s->backend_ca || s->backend_name || s->backend_verify))
 		return "backend-protocol: backend-ca, -name and -verify need https or h2";
 	if (s->backend_ca && s->backend_verify == OPTION_NO)

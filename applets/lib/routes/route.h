@@ -55,7 +55,7 @@ struct lb_settings {
 	int strip_path, backup, redirect;
 	const char *backend_ca, *backend_name;
 	struct option_number backend_protocol;
-	int backend_verify, http2, passthrough;
+	int backend_verify, http2, passthrough, require_tls13;
 	/* From here on, only for HTTP */
 	struct strings exact_path, when;
 	struct option_number priority;

@@ -1,4 +1,4 @@
-"""What only the binary of `make TLS=openssl` has. test_openssl.sh runs it."""
+"""What only the binary of `make TLS=openssl` has. test_balancer.sh runs it."""
 import ssl
 
 from stage import Stage, certificate, dial, eventually, get, is_open, rest, sh
@@ -65,6 +65,32 @@ class Newest(Stage):
         self.assertIn(b"New, TLSv1.3", get("/a").body)
         self.assertEqual(get("/b").status, 502)
         self.assertIn("for another name", sh("cat log"))
+
+    def test_a_route_can_require_the_newest_version(self):
+        certificate("ec", "DNS:a.test,DNS:b.test,DNS:c.test,DNS:*.d.test")
+        site = 'certificate: ec.pem, backend: "@1"'
+        self.lb(self.routes(
+            f'strict: {{ host: [a.test, "*.d.test"], {site}, require-tls13: true }}\n'
+            f"open: {{ host: [b.test, c.test], {site} }}\n"
+            f"part: {{ host: c.test, path: /in, {site}, require-tls13: true }}\n"))
+
+        def status(client, name, host, path="/"):
+            s = client.wrap_socket(dial(443), server_hostname=name)
+            s.sendall(f"GET {path} HTTP/1.0\r\nHost: {host}\r\n\r\n".encode())
+            return int(rest(s).split()[1])
+
+        for name in "a.test", "A.test", "x.d.test":
+            self.assertEqual(status(newest(), name, name), 200)
+            self.assertRaisesRegex(ssl.SSLError, "PROTOCOL_VERSION", status, context(), name, name)
+        self.assertEqual(status(context(), "b.test", "b.test"), 200)
+        self.assertEqual(status(context(), "b.test", "a.test"), 421)
+        self.assertEqual(status(context(), None, "a.test"), 421)
+        self.assertEqual(status(context(), "c.test", "c.test"), 200)
+        self.assertEqual(status(context(), "c.test", "c.test", "/in"), 421)
+        self.assertEqual(status(newest(), "c.test", "c.test", "/in"), 200)
+        said = sh("curl -sk --http2 --tls-max 1.2 --connect-to ::127.0.0.1: https://c.test/in "
+                  "-w '%{http_code} by %{http_version}'")
+        self.assertIn("421 by 2", said)
 
     def test_older_versions_and_ciphers_are_refused(self):
         certificate("rsa", "DNS:a.test", "rsa:2048")

@@ -10,6 +10,7 @@ lab_begin 2
 if [ $WIRE = 4 ]; then
 	check "alone: HTTP, TLS, PROXY headers, hostile clients" alone protocol
 	check "alone: ciphers and certificates" alone tls
+	! has_openssl "$SWARMBOX" || check "alone: TLS 1.3" alone openssl
 	check "alone: clients that leave, logins, quiet streams" alone exchanges
 	check "alone: HTTP/2, TLS to backends, names, passthrough" alone multiplex
 	check "alone: one client takes nothing from the others" alone fairness

@@ -39,8 +39,10 @@ check "a daemon with TLS" sb 1 manager --foreground=false --host tcp://0.0.0.0:2
 	--tlscacert "$T/ca.pem" --tlscert "$T/server/cert.pem" --tlskey "$T/server/key.pem"
 check "docker swarm init from another host" as rsa swarm init --advertise-addr "$(address 1)"
 check "a client with an EC key" has Leader as ec node ls
+refusal="EOF|reset by peer|broken pipe"
+! has_openssl "$SWARMBOX" || refusal+="|tls: bad certificate" # OpenSSL also sends an alert
 for name in stranger expired server below; do
-	check "the certificate '$name' is refused" has "EOF|reset by peer|broken pipe" as $name node ls
+	check "the certificate '$name' is refused" has "$refusal" as $name node ls
 done
 check "so is a client without one" exits '35|52|55|56' x 2 curl -sk "https${PORT#tcp}/_ping"
 check "and one without TLS" exits '1|52|56' x 2 curl -s "http${PORT#tcp}/_ping"

@@ -96,7 +96,7 @@ refused "an expired certificate" "has expired" https://expired.test
 refused "SHA-1" "such as SHA-1" https://old.test
 refused "another name" "for another name" https://wrong.test
 refused "another address" "for another name or address" https://127.0.0.2
-if [ -n "${HAS_OPENSSL:-}" ]; then
+if has_openssl "$SWARMBOX"; then
 	accepted "only TLS 1.3" https://good.test:445
 else
 	refused "only TLS 1.3" "refuses TLS 1.2.*binary with OpenSSL" https://good.test:445

@@ -27,6 +27,7 @@ struct router {
 	int64_t priority;
 	enum router_rank rank;
 	int needs_tls, has_resolver;
+	bool needs_tls13;
 	int needs_redirect; /* to a protected router for the same host */
 	const char *backend; /* lines of the route's text */
 };
@@ -287,18 +288,19 @@ static int check_router_options(struct router_reader *r, const struct router *ro
 	return 0;
 }
 
-/* Returns 1 if lb's handshake is as strict as this TLS option asks. */
+/* Returns 1 if lb's handshake can be as strict as this TLS option asks. */
 static int is_tls_option_met(const struct label *l)
 {
 	if (slice_is_nocase(slice_of(l->key), "minversion"))
-		return http_list_has(SLICE("VersionTLS10,VersionTLS11,VersionTLS12"), l->value);
+		return http_list_has(SLICE("VersionTLS10,VersionTLS11,VersionTLS12,VersionTLS13"),
+				     l->value);
 	if (slice_is_nocase(slice_of(l->key), "clientauth.clientauthtype"))
 		return strcmp(l->value, "NoClientCert") == 0;
 	return !*l->key && !*l->value;
 }
 
 /* The options "default" apply to every router that names no others, and need no definition. */
-static int check_tls_options(struct router_reader *r, const struct router *router)
+static int read_tls_options(struct router_reader *r, struct router *router)
 {
 	const char *name = router_option(router, "tls.options"), *noted = "";
 	int is_default = !*name || http_list_has(SLICE("default,default@file"), name);
@@ -321,9 +323,11 @@ static int check_tls_options(struct router_reader *r, const struct router *route
 			noted = arena_printf(r->arena, "%s%s%s", noted, *noted ? ", " : "", l->key);
 		else if (!is_tls_option_met(l))
 			return errmsg_set(&r->why, ERR_UNSUPPORTED,
-					  "tls.options %.80s: %.80s is not supported, as lb allows "
-					  "TLS 1.2 and checks no client certificates",
+					  "tls.options %.80s: %.80s is not supported, as lb has "
+					  "TLS 1.2 and 1.3, and checks no client certificates",
 					  name, l->key);
+		else if (slice_is_nocase(slice_of(l->value), "VersionTLS13"))
+			router->needs_tls13 = true;
 	}
 	if (*noted)
 		note_router(r, router,
@@ -375,7 +379,7 @@ static int read_router(struct router_reader *r, struct router *router)
 	int is_v2 = strcmp(router_option(router, "rulesyntax"), "v2") == 0;
 
 	if (check_router_options(r, router) < 0 || read_router_ports(r, router) < 0 ||
-	    check_tls_options(r, router) < 0)
+	    read_tls_options(r, router) < 0)
 		return ERR_UNSUPPORTED;
 	if (!*rule)
 		return errmsg_set(&r->why, ERR_INVALID, "needs a rule, as lb has no default rule");
@@ -474,6 +478,8 @@ static int write_route_tls(struct router_reader *r, const struct router *router,
 
 	if (c.note)
 		note_router(r, router, c.note);
+	if (written > 0 && router->needs_tls13)
+		buf_add_str(text, "require-tls13=true\n");
 	if (written)
 		return written < 0 ? written : 0;
 	if (router->needs_tls)

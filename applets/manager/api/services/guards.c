@@ -138,11 +138,59 @@ static int refuse_lacking_route(struct call *c, const struct claimant *by, const
 	return -1;
 }
 
+static bool has_tls13_route(const struct strings *texts)
+{
+	bool has_one = false;
+
+	for (uint32_t i = 0; i < texts->count && !has_one; i++) {
+		struct lb_route *route = nullptr;
+
+		if (strstr(texts->items[i], "require-tls13=") &&
+		    route_parse(texts->items[i], &route, nullptr) == 0)
+			has_one = route->set.require_tls13 == OPTION_YES;
+		route_free(route);
+	}
+	return has_one;
+}
+
+static int check_tls13_routes(struct call *c, const struct claimant *by)
+{
+	const struct state *state = c->turn->state;
+	bool has_openssl = false;
+
+	if (!by->is_deployed || !has_tls13_route(&by->served))
+		return 0;
+	if (!may_inherit_guards(c))
+		return refuse_below_level(c, "a route that requires TLS 1.3");
+	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		has_openssl |= n->description.has_openssl != 0;
+		if (node_level(n) != LEVEL_OLDEST)
+			continue;
+		fail(c, 400,
+		     FAILED_PRECONDITION "service %s has a route that requires TLS 1.3, which node "
+					 "%s is too old to enforce: upgrade that node first",
+		     by->service->spec.name, n->description.hostname);
+		return -1;
+	}
+	if (has_openssl)
+		return 0;
+	fail(c, 400,
+	     FAILED_PRECONDITION "service %s has a route that requires TLS 1.3, and all nodes run "
+				 "the small build, which lacks it: first run 'swarmbox upgrade "
+				 "--build openssl FILE'",
+	     by->service->spec.name);
+	return -1;
+}
+
 int guards_check_claims(struct call *c, const struct claims *after)
 {
 	for (uint32_t i = 0; i < after->count && !is_way_back(c); i++) {
 		const struct claimant *by = &after->items[i];
 
+		if (check_tls13_routes(c, by) < 0)
+			return -1;
 		for (uint32_t k = 0; k < by->lacking.count; k++)
 			if (!strings_have(&claims_find(deploy_routes_claims(c), by->id)->lacking,
 					  by->lacking.items[k]))

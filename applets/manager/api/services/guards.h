@@ -6,6 +6,8 @@
  * For the same reason, a route's label must not be empty, and a deploy must not leave a route
  * without a restriction that it cannot inherit yet. A rollback or a restore is never refused.
  *
+ * A route that requires TLS 1.3 needs a node whose build has that version.
+ *
  * docs/reference/middlewares.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_API_SERVICES_GUARDS_H

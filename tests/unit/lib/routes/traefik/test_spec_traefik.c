@@ -510,6 +510,10 @@ TEST(tls_options_that_lb_cannot_meet_withdraw_the_route)
 	dynamic_file = OPTIONS("default: {clientAuth: {caFiles: [/ca]}}");
 	CHECK_SERVED(SITE R "entrypoints=web", "port=8;");
 	dynamic_file = OPTIONS("new: {minVersion: VersionTLS13}");
+	CHECK_SERVED(WITH_TLS R "tls.options=new@file", "require-tls13=true");
+	dynamic_file = OPTIONS("default: {minVersion: VersionTLS13}");
+	CHECK_SERVED(WITH_TLS, "require-tls13=true");
+	dynamic_file = OPTIONS("new: {minVersion: VersionTLS14}");
 	CHECK_REFUSED(WITH_TLS R "tls.options=new@file", "minVersion is not supported");
 	dynamic_file = OPTIONS("default: {minVersion: VersionTLS12, sniStrict: true}");
 	CHECK_SERVED(WITH_TLS, "tls.options default@file: no effect: sniStrict;");

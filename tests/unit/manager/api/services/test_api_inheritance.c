@@ -48,6 +48,9 @@ static void renew_heirs_swarm(void)
 	lb_init(&heirs.lb);
 	heirs.is_open = true;
 	set_heirs_level(LEVEL_OWN);
+	/* Without such a node, require-tls13 is refused. */
+	api_fake_put(&heirs.api, OBJECT_NODE,
+		     "{\"ID\":\"tls13\",\"Description\":{\"SwarmboxOpenSSL\":true}}");
 }
 
 static void begin_heirs_swarm(void)
