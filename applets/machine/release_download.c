@@ -2,7 +2,6 @@
 #include "applets/machine/release_download.h"
 #include <string.h>
 #include "crypt/sha256.h"
-#include "applets/lib/model/version.h"
 
 enum { SUMS_MAX = 64 << 10 }; /* a release has some 40 files */
 
@@ -17,14 +16,14 @@ static const char *find_release_name(struct arena *a, struct release_build build
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		if (strcmp(names[i][0], build.processor) == 0)
 			return arena_printf(a, "%s%s", names[i][1],
-					    build.needs_openssl ? "-openssl" : "");
+					    build.wanted == BUILD_OPENSSL ? "-openssl" : "");
 	return NULL;
 }
 
 static int fits_host(struct slice binary, struct release_build build)
 {
 	return version_runs_on(binary, slice_of(build.processor)) &&
-	       (!build.needs_openssl || version_has_openssl(binary));
+	       (version_has_openssl(binary) != 0) == (build.wanted == BUILD_OPENSSL);
 }
 
 static int read_whole_binary(struct world *w, const char *path, struct buf *out, struct errmsg *msg)
@@ -94,8 +93,9 @@ static int read_from_folder(struct machine *m, const char *folder, struct releas
 		return errmsg_set(msg, ERR_CORRUPT,
 				  "%s differs from SHA256SUMS beside it: get it again", path);
 	if (!version_find(buf_slice(out)) || !fits_host(buf_slice(out), build))
-		return errmsg_set(msg, ERR_CORRUPT, "%s is not a swarmbox for %s: get it again",
-				  path, build.processor);
+		return errmsg_set(
+			msg, ERR_CORRUPT, "%s is not a swarmbox for %s %s OpenSSL: get it again",
+			path, build.processor, build.wanted == BUILD_OPENSSL ? "with" : "without");
 	return 0;
 }
 
@@ -130,18 +130,37 @@ static int read_neighbour(struct machine *m, struct release_build build, struct 
 		folder, find_release_name(m->arena, build), version, version_text);
 }
 
+/* Looks in the places that the user has given, or without any, at this program and beside it. */
+static int read_one_build(struct machine *m, struct release_build build, struct strings given,
+			  struct buf *out, struct errmsg *msg)
+{
+	int err = given.count ? ERR_NOT_FOUND :
+				read_given_binary(m, "/proc/self/exe", build, out, msg);
+
+	for (uint32_t i = 0; err == ERR_NOT_FOUND && i < given.count; i++)
+		err = read_given_binary(m, given.items[i], build, out, msg);
+	return err == ERR_NOT_FOUND && !given.count ? read_neighbour(m, build, out, msg) : err;
+}
+
+static int read_best_build(struct machine *m, struct release_build build, struct strings given,
+			   struct buf *out, struct errmsg *msg)
+{
+	const int err = read_one_build(m, build, given, out, msg);
+
+	if (err != ERR_NOT_FOUND || build.is_required)
+		return err;
+	build.wanted = build.wanted == BUILD_OPENSSL ? BUILD_SMALL : BUILD_OPENSSL;
+	return read_one_build(m, build, given, out, msg);
+}
+
 int release_download_read(struct machine *m, struct release_build build, struct strings given,
 			  struct buf *out, struct errmsg *msg)
 {
 	const char *name = find_release_name(m->arena, build);
-	int err = ERR_NOT_FOUND;
+	int err = read_best_build(m, build, given, out, msg);
 
-	for (uint32_t i = 0; err == ERR_NOT_FOUND && i < given.count; i++)
-		err = read_given_binary(m, given.items[i], build, out, msg);
-	if (err == ERR_NOT_FOUND)
-		err = read_given_binary(m, "/proc/self/exe", build, out, msg);
-	if (err == ERR_NOT_FOUND)
-		err = read_neighbour(m, build, out, msg);
+	if (err == ERR_NOT_FOUND && given.count)
+		err = read_best_build(m, build, (struct strings){}, out, msg);
 	if (err != ERR_NOT_FOUND)
 		return err;
 	if (!name)
@@ -153,6 +172,6 @@ int release_download_read(struct machine *m, struct release_build build, struct 
 		msg, err,
 		"the host's processor is %s%s: put %s of the release %s beside this program, "
 		"or name it in --swarm-binary",
-		build.processor, build.needs_openssl ? ", and its swarmbox has OpenSSL" : "", name,
+		build.processor, build.is_required ? ", and its swarmbox has OpenSSL" : "", name,
 		version_text);
 }

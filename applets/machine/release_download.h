@@ -7,12 +7,14 @@
  */
 #ifndef SB_APPLETS_MACHINE_RELEASE_DOWNLOAD_H
 #define SB_APPLETS_MACHINE_RELEASE_DOWNLOAD_H
+#include "applets/lib/model/version.h"
 #include "applets/machine/machine.h"
 
 /* What a host needs. */
 struct release_build {
 	const char *processor; /* as `uname -m` names it */
-	int needs_openssl; /* it has that build; the release's name then ends with -openssl */
+	enum version_build wanted; /* the release's name for BUILD_OPENSSL ends with -openssl */
+	bool is_required; /* the other build must not take its place */
 };
 
 /* Checks the values of --swarm-binary: each is a swarmbox, or a folder. ERR_INVALID with msg. */
@@ -21,7 +23,8 @@ struct release_build {
 /*
  * Reads a binary that fits into out (at most BINARY_MAX bytes).
  * It is the first of: a file in `given`; swarmbox-linux-ARCH in a folder in `given`; this program;
- * swarmbox-linux-ARCH of this version beside it.
+ * swarmbox-linux-ARCH of this version beside it. Within `given`, and within the other two places,
+ * the wanted build comes first.
  *
  * With msg: ERR_NOT_FOUND (none of them; msg names the file to get), ERR_UNSUPPORTED (no release
  * has that processor), ERR_CORRUPT (the file differs from SHA256SUMS beside it, or from its name),

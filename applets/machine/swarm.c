@@ -104,20 +104,32 @@ static int send_program(struct machine *m, struct slice program, struct errmsg *
 	return err;
 }
 
-/* host: the report of `identify`. */
+/* A host keeps its build, and a new host gets OpenSSL. host: the report of `identify`, as below. */
+static struct release_build choose_host_build(const struct report *host)
+{
+	const bool is_new = !*host->sum && version_offers_openssl(slice_of(host->processor));
+
+	return (struct release_build){ host->processor,
+				       *host->openssl || is_new ? BUILD_OPENSSL : BUILD_SMALL,
+				       .is_required = *host->openssl != 0 };
+}
+
 static int install_program(struct machine *m, const struct report *host, struct strings binaries,
 			   struct errmsg *msg)
 {
+	const struct release_build build = choose_host_build(host);
 	uint8_t hash[SHA256_LEN];
 	char sum[SHA256_HEX];
 	struct buf program;
 	int err;
 
 	buf_init(&program, BINARY_MAX);
-	err = release_download_read(m,
-		(struct release_build){ host->processor, *host->openssl != 0 },
-		binaries, &program, msg);
-	if (err == ERR_NOT_FOUND && strcmp(host->version, version_text) == 0) {
+	err = release_download_read(m, build, binaries, &program, msg);
+	const bool has_openssl = err == 0 && version_has_openssl(buf_slice(&program));
+	const bool is_other_build = err == 0 && has_openssl != (build.wanted == BUILD_OPENSSL);
+
+	if ((err == ERR_NOT_FOUND || (is_other_build && !binaries.count)) &&
+	    strcmp(host->version, version_text) == 0) {
 		buf_done(&program);
 		return 0;
 	}
@@ -127,6 +139,12 @@ static int install_program(struct machine *m, const struct report *host, struct 
 	}
 	if (err == 0 && strcmp(host->sum, sum) != 0) {
 		machine_say(m, "Installing swarmbox...");
+		if (is_other_build && has_openssl)
+			machine_say(m, "Only the build with OpenSSL is available, so it replaces "
+				"the small build.");
+		else if (is_other_build)
+			machine_say(m, "Only the small build is available, which lacks TLS 1.3. To "
+				"change that later, run 'swarmbox upgrade --build openssl FILE'.");
 		err = send_program(m, buf_slice(&program), msg);
 	}
 	buf_done(&program);

@@ -20,8 +20,9 @@ identify() {
 	[ -f $program ] || return 0
 	echo "@sum $(sha256sum $program | cut -d ' ' -f 1)"
 	echo "@version $($program --version 2>/dev/null | cut -d ' ' -f 2)"
-	! grep -qs "$openssl_pattern" $program /var/lib/swarmbox/swarmbox ||
-		echo @openssl yes
+	running=/var/lib/swarmbox/swarmbox
+	[ -f $running ] || running=$program
+	! grep -qs "$openssl_pattern" $running || echo @openssl yes
 }
 
 # Gives a service file the program's path, and the API a port with the engine's certificate.

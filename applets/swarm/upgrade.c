@@ -24,6 +24,7 @@ enum upgrade_turn { FOLLOWERS, LEADER, WORKERS, TURNS };
 
 struct upgrade_options {
 	struct strings nodes;
+	struct option_number build;	/* enum version_build */
 	int hold_level;
 };
 
@@ -31,11 +32,13 @@ struct upgrade_target {
 	struct node node;
 	const char *name;
 	struct slice binary;
+	enum version_build build;	/* of the binary */
+	bool only_switches;		/* the node has the version, but the other build */
 };
 
 struct upgrade_file {
 	struct slice bytes;		/* empty: no swarmbox */
-	int has_openssl;
+	enum version_build build;
 };
 
 struct upgrade {
@@ -44,7 +47,7 @@ struct upgrade {
 	const char *version;
 	uint32_t level;
 	struct upgrade_file *binaries;	/* for each argument */
-	struct upgrade_target *targets;	/* the nodes that have another version */
+	struct upgrade_target *targets;	/* the nodes that have another version or build */
 	uint32_t count;
 	struct cluster swarm;
 	struct strings absent;		/* ids of the autonomous workers that are left out */
@@ -83,7 +86,8 @@ static int read_binaries(struct upgrade *u)
 					  "and %s: name only one", u->version, v->text);
 		u->version = v->text;
 		u->level = version_level(v);
-		u->binaries[i] = (struct upgrade_file){ bytes, version_has_openssl(bytes) };
+		u->binaries[i] = (struct upgrade_file){
+			bytes, version_has_openssl(bytes) ? BUILD_OPENSSL : BUILD_SMALL };
 	}
 	if (!u->version)
 		return errmsg_set(&u->msg, ERR_INVALID, "%s is no swarmbox binary, or a version "
@@ -96,12 +100,13 @@ static int read_binaries(struct upgrade *u)
 
 /* Returns such a binary, or an empty slice. A whole release also has the files with symbols, so
  * the smallest counts. */
-static struct slice find_build(const struct upgrade *u, struct slice processor, int has_openssl)
+static struct slice find_build(const struct upgrade *u, struct slice processor,
+			       enum version_build build)
 {
 	struct slice found = { NULL, 0 };
 
 	for (const struct upgrade_file *f = u->binaries; f < u->binaries + u->cli->arg_count; f++) {
-		if (version_runs_on(f->bytes, processor) && f->has_openssl == has_openssl &&
+		if (version_runs_on(f->bytes, processor) && f->build == build &&
 		    (!found.len || f->bytes.len <= found.len))
 			found = f->bytes;
 	}
@@ -124,6 +129,40 @@ static int leave_behind(struct upgrade *u, const struct upgrade_target *t)
 	return 1;
 }
 
+static enum version_build build_of_node(const struct node *n)
+{
+	return n->description.has_openssl ? BUILD_OPENSSL : BUILD_SMALL;
+}
+
+/* A node keeps its build, unless --build names another that exists for its processor. */
+static enum version_build choose_build(const struct upgrade *u, const struct node *n)
+{
+	const struct option_number asked = ((const struct upgrade_options *)u->cli->options)->build;
+
+	if (!asked.given || !version_offers_openssl(slice_of(n->description.platform.architecture)))
+		return build_of_node(n);
+	return (enum version_build)asked.value;
+}
+
+static int refuse_missing_binary(struct upgrade *u, const struct upgrade_target *t)
+{
+	const struct slice processor = slice_of(t->node.description.platform.architecture);
+	const enum version_build other = t->build == BUILD_SMALL ? BUILD_OPENSSL : BUILD_SMALL;
+	const char *kind = t->build == BUILD_SMALL ? "without" : "with";
+
+	if (!find_build(u, processor, other).len)
+		return errmsg_set(&u->msg, ERR_NOT_FOUND, "%s needs a binary for %.*s%s: name that "
+				  "file, too", t->name, SLICE_ARGS(processor),
+				  t->build == BUILD_SMALL ? "" : " with OpenSSL");
+	if (t->build != build_of_node(&t->node))
+		return errmsg_set(&u->msg, ERR_NOT_FOUND, "--build %s: name a binary for %.*s %s "
+				  "OpenSSL", version_build_names[t->build], SLICE_ARGS(processor),
+				  kind);
+	return errmsg_set(&u->msg, ERR_NOT_FOUND, "%s needs a binary for %.*s %s OpenSSL, to keep "
+			  "its build: name that file, too, or change the build with --build %s",
+			  t->name, SLICE_ARGS(processor), kind, version_build_names[other]);
+}
+
 static int add_upgrade_target(struct upgrade *u, const struct json *object)
 {
 	struct upgrade_target t = { 0 };
@@ -134,9 +173,8 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 	if (err < 0)
 		return err;
 	t.name = d->hostname ? d->hostname : arena_str(u->arena, slice_of(t.node.meta.id));
-	t.binary = find_build(u, processor, 0);
-	if (d->has_openssl || !t.binary.len)
-		t.binary = find_build(u, processor, 1);
+	t.build = choose_build(u, &t.node);
+	t.binary = find_build(u, processor, t.build);
 	if (node_is_older(&t.node))
 		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s is too old for 'upgrade': install "
 				  "the new version by a package or by hand, on all managers first",
@@ -150,12 +188,16 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 				  "ls'", t.name);
 	if (d->installed_level && d->installed_level < STORED_COMMAND_LEVEL)
 		u->outdated = arena_str(u->cli->arena, slice_of(t.name));
-	if (slice_is(slice_of(d->swarmbox_version), u->version))
+	t.only_switches = slice_is(slice_of(d->swarmbox_version), u->version);
+	if (t.only_switches && t.build == build_of_node(&t.node))
 		return 0;
 	if (!t.binary.len)
-		return errmsg_set(&u->msg, ERR_NOT_FOUND, "%s needs a binary for %.*s%s: name "
-				  "that file, too", t.name, SLICE_ARGS(processor),
-				  d->has_openssl ? " with OpenSSL, to keep TLS 1.3" : "");
+		return refuse_missing_binary(u, &t);
+	if (t.only_switches &&
+	    (u->level < BUILD_SWITCH_LEVEL || level_of_number(u->swarm.level) < BUILD_SWITCH_LEVEL))
+		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s runs %s already, and changing only "
+				  "its build needs level %d: upgrade all nodes, and release "
+				  "--hold-level", t.name, u->version, BUILD_SWITCH_LEVEL);
 	if ((int)strlen(t.name) > u->name_width)
 		u->name_width = (int)strlen(t.name);
 	u->targets[u->count++] = t;
@@ -291,7 +333,8 @@ static int send_binary_piece(struct upgrade *u, const struct upgrade_target *t, 
 	base64_encode(piece, &text);
 	json_begin(&w, &body);
 	model_encode(&w, &session_upgrade_table, MODEL_API, &(struct session_upgrade){
-		NULL, u->version, offset, buf_str(&text), piece.len ? NULL : sum, 0 });
+		NULL, u->version, offset, buf_str(&text), piece.len ? NULL : sum,
+		.build = t->only_switches ? version_build_names[t->build] : NULL });
 	r.body = buf_slice(&body);
 	err = call_shown(u, &r, &root);
 	buf_done(&text);
@@ -351,9 +394,10 @@ static int upgrade_run(struct cli *cli)
 			if (turn != (!m ? WORKERS : m->leader ? LEADER : FOLLOWERS) ||
 			    strings_have(&u.absent, t->node.meta.id))
 				continue;
-			cli_printf(cli, CLI_OUT, "%-*s   %s   %s -> %s   ", u.name_width, t->name,
+			cli_printf(cli, CLI_OUT, "%-*s   %s   %s -> %s%s   ", u.name_width, t->name,
 				   m ? "manager" : "worker ", t->node.description.swarmbox_version,
-				   u.version);
+				   u.version, t->build == build_of_node(&t->node) ? "" :
+				   t->build == BUILD_SMALL ? " without OpenSSL" : " with OpenSSL");
 			err = upgrade_node(&u, t);
 			cli_printf(cli, CLI_OUT, "%s\n", err == 0 ? "done" : err == ERR_DENIED ?
 				   "failed, keeps its version" : "unknown");
@@ -378,6 +422,9 @@ static int upgrade_run(struct cli *cli)
 }
 
 static const struct option upgrade_options[] = {
+	{ "build", 0, OPTION_CHOICE, NULL, "each node keeps its build",
+	  "Change to this build; openssl has TLS 1.3",
+	  offsetof(struct upgrade_options, build), version_build_names },
 	{ "hold-level", 0, OPTION_FLAG, NULL, NULL,
 	  "Keep the swarm's level, so that the managers can return to their old version",
 	  offsetof(struct upgrade_options, hold_level), NULL },
@@ -388,7 +435,7 @@ static const struct option upgrade_options[] = {
 
 const struct command upgrade_commands[] = {
 	{ .name = "", .summary = "Replace swarmbox on all nodes; name a binary for each processor",
-	  .example = "swarmbox-linux-amd64",
+	  .example = "swarmbox-linux-*",
 	  .arguments = "FILE...", .options = upgrade_options,
 	  .size = sizeof(struct upgrade_options), .run = upgrade_run, .args_min = 1,
 	  .args_max = -1 },

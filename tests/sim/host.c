@@ -302,9 +302,6 @@ static void try_version(struct host *host, struct slice binary)
 	}
 	if (strstr(version, host->name)) {
 		errmsg_set(&host->program.failure, 0, "the new version crashed");
-	} else if (host->program.has_openssl && !version_has_openssl(binary)) {
-		errmsg_set(&host->program.failure, 0, "the new version failed: %s",
-			   VERSION_LACKS_OPENSSL);
 	} else {
 		host->program.has_openssl = version_has_openssl(binary);
 		snprintf(host->version, sizeof(host->version), "%s", version);

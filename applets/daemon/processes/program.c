@@ -157,8 +157,6 @@ static int check_previous(struct program *p, struct errmsg *msg)
 	if (v && version_level(v) < LEVEL_OLDEST)
 		err = errmsg_set(msg, ERR_UNSUPPORTED, "this node's version, %s, is too old for "
 				 "'upgrade': " SKIPPING_STEP, v->text);
-	else if (v && !p->told.has_openssl && version_has_openssl(buf_slice(&binary)))
-		err = errmsg_set(msg, ERR_DENIED, VERSION_LACKS_OPENSSL);
 	buf_done(&binary);
 	return err;
 }

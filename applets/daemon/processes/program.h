@@ -55,7 +55,6 @@ void program_choose(const struct daemon_config *c, const char *command, char **a
 /* Returns the path of the installed binary, which may be another than the running binary. */
 const char *program_installed_path(void);
 /* Prepares p, and logs the failure of the trial that came before this program.
- * ERR_DENIED with msg: this program is on trial, and would take OpenSSL away from the node.
  * ERR_UNSUPPORTED with msg: it is on trial, and the node's version is below LEVEL_OLDEST. */
 int program_init(struct program *p, struct errmsg *msg);
 /* Call it before the log is read. ERR_UNSUPPORTED with msg: this program is on trial, and would

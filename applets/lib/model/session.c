@@ -223,6 +223,7 @@ static const struct field session_upgrade_fields[] = {
 	ROW(session_upgrade, data, "Data", FIELD_STRING, OMIT),
 	ROW(session_upgrade, sha256, "SHA256", FIELD_STRING, OMIT),
 	ROW(session_upgrade, level, "Level", FIELD_U64, OMIT | FIELD_INTERNAL),
+	ROW(session_upgrade, build, "Build", FIELD_STRING, SINCE(8)),
 	{ 0 },
 };
 const struct table session_upgrade_table = {

@@ -228,6 +228,7 @@ struct session_upgrade {
 	const char *data;	/* base64 */
 	const char *sha256;	/* of the file, in hex: the file is complete, try it */
 	uint64_t level;		/* internal: the lowest level that the file may have */
+	const char *build;	/* of version_build_names; NULL: any build of the version will do */
 };
 
 /* Answers struct session_exec with output, or `written`, or `end`; and struct session_upgrade. */

@@ -13,6 +13,8 @@ __attribute__((weak)) const struct version version_own = {
 	"@(#)swarmbox ", HELLO_VERSION, AGENT_VERSION, SB_VERSION, "level ", LEVEL_OWN,
 };
 
+const char *const version_build_names[] = { "small", "openssl", NULL };
+
 const struct version *version_find(struct slice binary)
 {
 	for (size_t i = 0; i + sizeof(version_own) <= binary.len; i++) {
@@ -61,4 +63,10 @@ int version_runs_on(struct slice binary, struct slice processor)
 		if (slice_is(processor, known[i].name))
 			return (uint8_t)binary.data[ELF_MACHINE] == known[i].low;
 	return 0;
+}
+
+bool version_offers_openssl(struct slice processor)
+{
+	return slice_is(processor, "x86_64") || slice_is(processor, "amd64") ||
+	       slice_is(processor, "aarch64") || slice_is(processor, "arm64");
 }

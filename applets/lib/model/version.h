@@ -4,7 +4,14 @@
 #include <stdint.h>
 #include "base/slice.h"
 
-enum { BINARY_MAX = 8 << 20 };	/* bytes of a binary: room for a build with OpenSSL */
+/* Bytes of a binary. The release before takes only 8 MiB, which tools/size guards. */
+enum { BINARY_MAX = 16 << 20 };
+
+/* The two builds: with BearSSL alone, and with OpenSSL, too. The names follow the enum. */
+enum version_build { BUILD_SMALL, BUILD_OPENSSL };
+extern const char *const version_build_names[];
+/* From this level on, a node can change to the other build of the version that it runs. */
+enum { BUILD_SWITCH_LEVEL = 8 };
 
 /* From this level on, the installed command runs the binary that an upgrade has stored. */
 /* tidy: level: an older binary stays installed when its node runs an upgrade */
@@ -12,8 +19,6 @@ enum { STORED_COMMAND_LEVEL = 7 };
 
 /* The same test as version_has_openssl, as a pattern for grep; install.sh has it, too. */
 #define VERSION_OPENSSL_PATTERN "ECDHE[+]AES128[+]AESGCM"
-/* The answer of a binary on trial that would take OpenSSL away from its node. */
-#define VERSION_LACKS_OPENSSL "this node would lose TLS 1.3: name the binary with OpenSSL"
 
 /* Each binary contains these bytes, so a node knows a file before it runs the file. The layout
  * only grows at its end. */
@@ -36,4 +41,6 @@ uint32_t version_level(const struct version *v);
 int version_has_openssl(struct slice binary);
 /* Returns 1 if this ELF program is for the processor that an engine reports. */
 int version_runs_on(struct slice binary, struct slice processor);
+/* Returns true if a build with OpenSSL exists for that processor. */
+bool version_offers_openssl(struct slice processor);
 #endif

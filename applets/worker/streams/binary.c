@@ -42,6 +42,15 @@ static void take_binary_piece(struct binary_upgrade *upgrade, const struct sessi
 		buf_done(&upgrade->binary);
 }
 
+static bool runs_ordered_binary(const struct worker_program *program,
+				const struct session_upgrade *order)
+{
+	const char *build = version_build_names[program->has_openssl ? BUILD_OPENSSL : BUILD_SMALL];
+
+	return slice_is(slice_of(order->version), program->version) &&
+	       (!order->build || slice_is(slice_of(order->build), build));
+}
+
 void binary_order(struct binary_upgrade *upgrade, const struct session_upgrade *order)
 {
 	const struct worker_program *program = upgrade->step->config.program;
@@ -55,7 +64,7 @@ void binary_order(struct binary_upgrade *upgrade, const struct session_upgrade *
 	}
 	if (program->is_changing)
 		answer.offset = order->offset;
-	else if (slice_is(slice_of(order->version), program->version))
+	else if (runs_ordered_binary(program, order))
 		answer.end = 1;
 	else if (order->offset == upgrade->binary.len)
 		take_binary_piece(upgrade, order, &answer);

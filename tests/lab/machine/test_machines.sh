@@ -101,7 +101,7 @@ check "labels in daemon.json are no conflict" m regenerate-certs -f m3
 mkdir "$LAB_TMP/release" && cp "$SWARMBOX" "$LAB_TMP/release/swarmbox"
 x 3 sh -c 'printf "#!/bin/sh\necho aarch64\n" >/usr/local/bin/uname && chmod +x /usr/local/bin/uname'
 foreign() { SWARMBOX=$LAB_TMP/release/swarmbox create 3 --resume --swarm s "$@" m3; }
-check "another processor needs its file" has "aarch64: put swarmbox-linux-arm64 " foreign
+check "another processor needs its file" has "aarch64: put swarmbox-linux-arm64-openssl " foreign
 cp "$SWARMBOX" "$LAB_TMP/release/swarmbox-linux-arm64"
 printf '\267' | dd of="$LAB_TMP/release/swarmbox-linux-arm64" bs=1 seek=18 conv=notrunc status=none
 check "the one beside the program is sent, and tried" has "swarmbox would not run on this host" foreign

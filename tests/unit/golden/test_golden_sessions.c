@@ -152,6 +152,8 @@ static void check_stream_orders(void)
 	ORDER("upgrade", .upgrade = &(struct session_upgrade){
 		.id = "upgrade1", .version = "1.2.0", .offset = 65536, .data = "f0VMRg==",
 		.sha256 = "00ff" });
+	ORDER("upgrade-build", .upgrade = &(struct session_upgrade){
+		.id = "upgrade1", .version = "1.2.0", .data = "f0VMRg==", .build = "openssl" });
 }
 
 static void check_orders_of_level_5(void)

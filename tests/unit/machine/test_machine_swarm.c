@@ -311,6 +311,37 @@ TEST(a_host_keeps_its_build_with_openssl)
 	machine_fake_done(&fake);
 }
 
+/* Creates a machine whose `identify` says that, from a program that has both builds beside it.
+ * Returns the build that is sent. */
+static const char *find_sent_build(const char *said, const char *options)
+{
+	static struct fake_answer answers[3];
+
+	answers[0] = (struct fake_answer){ "RUN ssh", 0, said, 0, 0 };
+	answers[1] = hosts[1];
+	machine_fake_init(&fake, answers);
+	machine_fake_put(&fake, "/proc/self/exe", FOR_ARM);
+	fake.world.program_folder = "/bin";
+	put_binary("/bin/swarmbox-linux-amd64", '>', version_text, 256);
+	put_binary("/bin/swarmbox-linux-amd64-openssl", '>', version_text, 256);
+	machine_fake_run(&fake, arena_printf(&fake.cli.arena, CREATE("a") "%s", options));
+	/* put_binary's mark of OpenSSL begins with "CDHE+A" in base64. */
+	const char *build = !was_sent("base64 -d") ? "none" : was_sent("Q0RIRStB") ? "openssl" :
+										     "small";
+
+	machine_fake_done(&fake);
+	return build;
+}
+
+TEST(a_new_host_gets_openssl_and_a_host_with_the_small_build_keeps_it)
+{
+	CHECK_STR(find_sent_build("@processor x86_64\n", ""), "openssl");
+	CHECK_STR(find_sent_build("@processor x86_64\n", " --swarm-binary /bin"), "openssl");
+	CHECK_STR(find_sent_build("@processor x86_64\n",
+				  " --swarm-binary /bin/swarmbox-linux-amd64"), "small");
+	CHECK_STR(find_sent_build("@processor x86_64\n@sum 0\n@version v0\n", ""), "small");
+}
+
 TEST(a_host_keeps_its_own_swarmbox_of_this_version_if_there_is_no_other)
 {
 	static struct fake_answer answers[3];
