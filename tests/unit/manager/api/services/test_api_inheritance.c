@@ -48,9 +48,12 @@ static void renew_heirs_swarm(void)
 	lb_init(&heirs.lb);
 	heirs.is_open = true;
 	set_heirs_level(LEVEL_OWN);
-	/* Without such a node, require-tls13 is refused. */
+	/* require-tls13 needs a node of this level, with OpenSSL. */
 	api_fake_put(&heirs.api, OBJECT_NODE,
-		     "{\"ID\":\"tls13\",\"Description\":{\"SwarmboxOpenSSL\":true}}");
+		     TEXT("{\"ID\":\"node1\",\"Version\":{\"Index\":%ju},\"Spec\":{\"Role\":"
+			  "\"manager\"},\"Status\":{\"State\":\"ready\"},\"Description\":{"
+			  "\"Hostname\":\"host1\",\"SwarmboxLevel\":%u,\"SwarmboxOpenSSL\":true}}",
+			  state_node(&heirs.api.state, "node1")->meta.version, LEVEL_OWN));
 }
 
 static void begin_heirs_swarm(void)
@@ -126,6 +129,18 @@ static const char *refuse_heir(const char *name, const char *labels)
 			return "";
 	}
 	return answer;
+}
+
+TEST(a_route_that_requires_tls13_is_refused_while_a_node_cannot_enforce_that)
+{
+	begin_heirs_swarm();
+	set_heirs_level(LEVEL_OLDEST);
+	CHECK(strstr(refuse_heir(OWNER, SITE "require-tls13=true"), "level 8"));
+	set_heirs_level(LEVEL_OWN);
+	api_fake_put(&heirs.api, OBJECT_NODE,
+		     "{\"ID\":\"n2\",\"Description\":{\"Hostname\":\"old\",\"SwarmboxLevel\":7}}");
+	CHECK(strstr(refuse_heir(OWNER, SITE "require-tls13=true"), "node old is too old"));
+	deploy_heir(OWNER, SITE "require-tls13=false");
 }
 
 static const char *ask_heirs_health(void)
