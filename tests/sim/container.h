@@ -44,6 +44,7 @@ struct container {
 	int is_hidden; /* the engine does not know it, but its process may run */
 	int was_fenced; /* its worker has kept a fence for it */
 	char listens[TEXT]; /* its variable LISTEN, see container_steps.h */
+	bool runs_check; /* the last command is its health check */
 	int runs_cat; /* the last command that a user ran in it */
 	struct program *program; /* compose/programs.h; NULL in a run without files */
 };

@@ -725,6 +725,7 @@ void engine_started(struct host *host, struct container *c)
 		return;
 	}
 	sim_at_host(host, 1,
+		    programs_is_seldom_checked(c) ? 30 * SECOND :
 		    programs_is_slow(c) ? 20 * SECOND : sim_between(sim, 50 * MS, 4 * SECOND),
 		    gets_well, NULL)->id = c->serial;
 	if (sim_fault(sim, OPT_UNHEALTHY, 10000))

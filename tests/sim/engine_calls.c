@@ -388,6 +388,10 @@ static int container_inspect(struct answer *r, struct container *c)
 		json_write_raw(&w, slice_of(arena_printf(r->a, "{\"%s\":{}}",
 							 bucket_image_volume(r->sim))));
 	}
+	if (programs_is_seldom_checked(c)) {
+		json_write_key(&w, "Healthcheck");
+		json_write_raw(&w, SLICE("{\"Test\":[\"CMD\",\"check\"]}"));
+	}
 	put_engine_labels(&w, r->host, c);
 	json_close_object(&w);
 	json_write_key(&w, "NetworkSettings");
@@ -518,6 +522,7 @@ static int exec_create(struct answer *r, struct container *c)
 {
 	if (c->state != RUNNING)
 		return reply_message(r, 409, "Container is not running:", r->part);
+	c->runs_check = slice_is(json_string(json_first(json_get(r->body, "Cmd"))), "check");
 	c->runs_cat = slice_is(json_string(json_first(json_get(r->body, "Cmd"))), "cat");
 	buf_printf(r->out, "{\"Id\":\"%s\"}", c->id);
 	return 201;
@@ -525,6 +530,8 @@ static int exec_create(struct answer *r, struct container *c)
 
 static int exec_start(struct answer *r, struct container *c)
 {
+	if (c->runs_check)
+		return 200;
 	scenario_event(r->sim, "%s starts a command", r->host->name);
 	if (!json_is_true(json_get(r->body, "Tty")))
 		buf_add(r->out, "\1\0\0\0\0\0\0\6", 8);
@@ -534,7 +541,9 @@ static int exec_start(struct answer *r, struct container *c)
 
 static int exec_inspect(struct answer *r, struct container *c)
 {
-	buf_printf(r->out, "{\"Running\":false,\"ExitCode\":%d}", c->runs_cat ? 7 : 0);
+	const bool is_too_early = c->runs_check && r->sim->now_us < c->started_us + SECOND;
+
+	buf_printf(r->out, "{\"Running\":false,\"ExitCode\":%d}", c->runs_cat ? 7 : is_too_early);
 	return 200;
 }
 

@@ -111,6 +111,7 @@ struct container {
 	int64_t created_s;		/* likewise; Unix time */
 	/* the fields below are only set from an inspect answer */
 	enum container_health health;	/* HEALTH_NONE: the container has no health check */
+	struct strings check_command;	/* that check's words, while it is HEALTH_STARTING */
 	struct slice checked;		/* when its last check began; empty: never */
 	struct slice check_output;	/* of that check */
 	int64_t failed_checks;		/* in a row */

@@ -160,6 +160,27 @@ static void read_volume_paths(struct arena *a, const struct json *root, struct c
 	}
 }
 
+/* The test is ["CMD", PROGRAM...] or ["CMD-SHELL", TEXT]. An image may name its shell. */
+static struct strings read_check_command(struct arena *a, const struct json *config)
+{
+	const struct json *kind = json_first(json_get(json_get(config, "Healthcheck"), "Test"));
+	struct strings words = { 0 };
+
+	if (slice_is(json_string(kind), "CMD-SHELL")) {
+		for (const struct json *e = json_first(json_get(config, "Shell")); e; e = json_next(e))
+			words = strings_with(a, &words, arena_str(a, json_string(e)));
+		if (!words.count) {
+			words = strings_with(a, &words, "/bin/sh");
+			words = strings_with(a, &words, "-c");
+		}
+	} else if (!slice_is(json_string(kind), "CMD")) {
+		return words;
+	}
+	for (const struct json *e = json_next(kind); e; e = json_next(e))
+		words = strings_with(a, &words, arena_str(a, json_string(e)));
+	return words;
+}
+
 int container_parse(struct arena *a, struct slice body, struct container *out,
 		    struct errmsg *msg)
 {
@@ -188,6 +209,8 @@ int container_parse(struct arena *a, struct slice body, struct container *out,
 	};
 	read_networks(a, json_get(net, "Networks"), out);
 	read_volume_paths(a, root, out);
+	if (out->health == HEALTH_STARTING)
+		out->check_command = read_check_command(a, json_get(root, "Config"));
 	out->resolv_path = json_text(a, root, "ResolvConfPath");
 	host = json_get(root, "HostConfig");
 	out->network_mode = json_text(a, host, "NetworkMode");

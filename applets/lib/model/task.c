@@ -157,6 +157,7 @@ static const struct field task_fields[] = {
 	    OMIT | FIELD_INTERNAL),
 	ROW(task, is_relieved, "Relieved", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(task, is_sealed, "Sealed", FIELD_BOOL, SINCE(8) | FIELD_INTERNAL),
+	ROW(task, was_healthy, "WasHealthy", FIELD_BOOL, SINCE(8) | FIELD_INTERNAL),
 	ROW_ENUM(task, retention, "Retention", retention_names, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

@@ -182,6 +182,7 @@ struct task {
 	const char *needed_host;	/* id of the node that its service needs, or NULL */
 	int follows_home;	/* it needs no host, and the managers have placed it by that rule */
 	int is_sealed;		/* internal: of a sealed drill (worker/network/seal_rules.h) */
+	int was_healthy;	/* internal: the same version was, on the host that it moves from */
 	int retention;		/* internal: enum task_retention */
 	struct list shares;	/* struct share: set by the worker, not encoded */
 };

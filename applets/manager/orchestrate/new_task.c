@@ -9,6 +9,8 @@
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/volumes/pinning.h"
 
+enum { WAS_HEALTHY_LEVEL = 8 };
+
 /* Returns 1 if the slot's last task has stopped with its host or engine, perhaps in a power cut of
  * the whole site. */
 static int follows_outage(const struct service_pass *sc, const struct slot *slot)
@@ -88,6 +90,15 @@ static uint64_t count_used_attempts(const struct slot *slot, const struct task *
 	return n;
 }
 
+/* Returns true if t only continues a task that has been healthy, with its data, on another host. */
+static bool moves_healthy_task(struct service_pass *sc, const struct slot *slot, const struct task *t)
+{
+	return slot->count && slot->tasks[0]->running_at &&
+	       slot->tasks[0]->spec_version == t->spec_version &&
+	       state_level(sc->turn->state) >= WAS_HEALTHY_LEVEL &&
+	       live_migration_takes(live_migration_of_service(sc->turn, sc->service), slot->tasks[0]);
+}
+
 /* Returns a new task for the slot, in the pass's arena. old: the task that a staged one replaces;
  * else NULL. */
 static struct task *make_slot_task(struct service_pass *sc, const struct slot *slot, int desired,
@@ -112,6 +123,7 @@ static struct task *make_slot_task(struct service_pass *sc, const struct slot *s
 					       &(slot->count ? slot->tasks[0] : t)->group_volumes);
 	affinity_mark(sc->turn, t);
 	t->attempts_used = count_used_attempts(slot, t);
+	t->was_healthy = moves_healthy_task(sc, slot, t);
 	t->replaces = old ? old->meta.id : NULL;
 	if (old)
 		return t;

@@ -12,6 +12,7 @@
 enum { NET_EARLIER_TRIES = 5, NET_RETRY_FIRST_MS = 250, NET_RETRY_MAX_MS = 10000 };
 enum { NET_FORWARDING_TRIES = 5 };	/* the firewall's script may be running */
 enum { NET_FORERUNNER_TRIES = 7 };	/* longer than the usual grace period of a stop */
+enum { NET_KEPT_MS = 60000, NET_KEPT_LOOK_MS = 1000 };
 
 static struct task_bridge *bridge_add(struct bridges *bridges, struct slice id, struct slice name)
 {
@@ -64,8 +65,22 @@ void bridge_assign(struct bridges *bridges, const struct network *spec)
 
 void bridge_remove(struct bridges *bridges, struct task_bridge *n)
 {
+	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (t->spec && t->spec->is_trial && bridge_has_task(n, t->spec))
+			n->kept_ms = bridges->step->now_ms + NET_KEPT_MS;
+	}
 	n->removed = 1;
 	bridges->is_due = 1;
+}
+
+/* In a move, the preflight tasks go when the old tasks stop, and the new tasks come only with the
+ * data. Creating the network again would add to the outage. */
+static bool is_kept_for_successor(const struct bridges *bridges, const struct task_bridge *n)
+{
+	return bridges->step->now_ms < n->kept_ms && !bridges->session->leaving &&
+	       map_get(&bridges->plane->networks, slice_of(n->id));
 }
 
 static struct mtu_review review_mtu(const struct bridges *bridges, const struct task_bridge *n)
@@ -444,6 +459,10 @@ static int next_bridge_call(struct bridges *bridges, struct task_bridge *n)
 		return ask_for_bridge(bridges, n, NET_INSPECT, bridge_inspect_request(a, n->name));
 	if (n->removed && is_bridge_in_use(bridges, n))
 		return 0;
+	if (n->removed && is_kept_for_successor(bridges, n)) {
+		worker_retry_at(bridges->step, bridges->step->now_ms + NET_KEPT_LOOK_MS);
+		return 0;
+	}
 	if (n->removed || is_due_for_renewal(bridges, n)) {
 		n->is_unrestored = 0;
 		n->was_vacant = leftover_bridges_is_vacant(bridges, n);

@@ -41,6 +41,7 @@ struct task_bridge {
 	int checking; /* a network of that name exists: check whether it is ours */
 	int is_early; /* 0.1 has created it, with an interface that the data plane cannot use */
 	int replaces_early; /* the kernel may not have reported that bridge's removal yet */
+	uint64_t kept_ms; /* a preflight's successor may need it until then */
 	uint64_t retry_ms;
 	unsigned tries;
 };

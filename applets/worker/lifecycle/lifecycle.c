@@ -282,10 +282,13 @@ static void saw_running(struct lifecycle *life, struct worker_task *t, const str
 	    !t->restart.is_in_place) {
 		t->unhealthy = 1;
 		task_changed(life->tasks, t);
-	} else if ((c->health == HEALTH_NONE || c->health == HEALTH_HEALTHY) &&
+	} else if ((c->health == HEALTH_NONE || t->restart.run.health == HEALTH_STATUS_HEALTHY) &&
 		   !t->restart.run.is_in_hook) {
+		/* Its project is down for a move until the managers know this. */
+		life->tasks->is_awaited |= t->state < TASK_RUNNING && t->spec && t->spec->was_healthy;
 		task_observe(life->tasks, t, TASK_RUNNING);
 	}
+	early_check_review(life, t, c);
 	bridge_check_macs(life->bridges, t, c);
 	task_to(life->tasks, t, must_check(life, t, c) ? PHASE_CHECK : PHASE_RUNNING);
 }
@@ -521,6 +524,8 @@ static void running_go(struct lifecycle *life, struct worker_task *t)
 		if (!drain_must_wait(life->drain, t) && !group_members_hold_owner(life->tasks, t) &&
 		    !hook_calls_begin(life, t, HOOK_PRE_STOP))
 			task_to(life->tasks, t, PHASE_STOP);
+	} else if (early_check_is_due(life, t)) {
+		task_to(life->tasks, t, PHASE_EARLY_CHECK);
 	} else if (t->check_ms && life->step->now_ms >= t->check_ms) {
 		task_to(life->tasks, t, PHASE_INSPECT);
 	} else if (t->check_ms) {
@@ -632,6 +637,7 @@ const struct wphase_row lifecycle_table[PHASE_COUNT] = {
 	[PHASE_START] = { start_go, start_reply },
 	[PHASE_RUNNING] = { running_go, no_reply },
 	[PHASE_CHECK] = { check_go, check_reply },
+	[PHASE_EARLY_CHECK] = { early_check_go, early_check_reply },
 	[PHASE_HOOK] = { hook_calls_go, hook_calls_reply },
 	[PHASE_STOP] = { stop_go, stop_reply },
 	[PHASE_RESTARTABLE] = { restarts_go, no_reply },

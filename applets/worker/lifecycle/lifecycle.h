@@ -131,6 +131,16 @@ void hook_calls_data(struct lifecycle *life, struct worker_task *t, struct slice
 /* Gives up a hook that keeps the task from stopping. Call it in each step of PHASE_HOOK. */
 void hook_calls_review(struct lifecycle *life, struct worker_task *t);
 
+/* ---- early_check.c: finds a restarted or moved container healthy before its engine does ---- */
+
+/* Decides after each inspection of a running container whether early checks go on. */
+void early_check_review(struct lifecycle *life, struct worker_task *t, const struct container *c);
+/* Returns true if the task should enter PHASE_EARLY_CHECK now. Otherwise sets the timer for it. */
+bool early_check_is_due(struct lifecycle *life, const struct worker_task *t);
+void early_check_go(struct lifecycle *life, struct worker_task *t);
+void early_check_reply(struct lifecycle *life, struct worker_task *t,
+		       const struct event_engine_reply *ev);
+
 /* ---- drain.c: lets the connections of a task end before it is stopped ---- */
 
 /* Returns 1 if a running task that must stop should wait, and sets its retry_ms. */

@@ -102,6 +102,7 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 	if (k->run.started_at)
 		group_members_owner_restarted(life->tasks, t);
 	k->hook = (struct hook_progress){ 0 };
+	k->early = (struct early_check){};
 	k->run.is_in_hook = is_post_start_due(life, t);
 	/* As in Docker, such a start begins the count of restarts again. */
 	if (is_fresh_start(t))
@@ -135,6 +136,10 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 			     k->run.health :
 			     statuses[c->health];
 
+	/* An early check has passed, perhaps under the last daemon, and the engine has yet to check. */
+	if (c->health == HEALTH_STARTING &&
+	    (k->early.has_passed || k->run.health == HEALTH_STATUS_HEALTHY))
+		health = HEALTH_STATUS_HEALTHY;
 	k->is_watched = 1;
 	k->is_paused = c->is_paused;
 	k->end = END_NONE;

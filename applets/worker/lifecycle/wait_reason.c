@@ -88,6 +88,7 @@ static const char *explain_phase(struct lifecycle *life, const struct worker_tas
 	case PHASE_HELD:
 	case PHASE_INSPECT:
 	case PHASE_CHECK:
+	case PHASE_EARLY_CHECK:
 	case PHASE_RUNNING:
 	case PHASE_ATTACHED:
 		return "the engine has not told the state of its container";

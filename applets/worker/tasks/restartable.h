@@ -50,6 +50,19 @@ struct hook_progress {
 	struct logmux mux;
 };
 
+/* The engine call that an early health check needs next (lifecycle/early_check.c). */
+enum early_check_step { EARLY_CHECK_CREATE, EARLY_CHECK_START, EARLY_CHECK_LOOK };
+
+/* Zeroed at each start of the container. */
+struct early_check {
+	const char *request; /* the body that creates the command, in `seen`; NULL: none is wanted */
+	enum early_check_step step;
+	char exec[65]; /* the engine's id of the command */
+	uint64_t began_ms, asked_ms; /* when the container, and the command, were started */
+	uint64_t due_ms; /* of the next step */
+	bool has_passed;
+};
+
 struct restart_state {
 	int is_in_place; /* by its spec */
 	int is_given_up; /* the managers replace it, although the node may restart it alone */
@@ -57,6 +70,7 @@ struct restart_state {
 	struct errmsg health_output, hook_error;
 	uint64_t hook_error_serial; /* the serial of the last desired state at that error */
 	struct hook_progress hook;
+	struct early_check early;
 	enum end_kind end;
 	enum end_kind halt; /* why the node now stops the container, to keep it */
 	int is_fenced; /* a copy may take over: neither the container nor a hook may run */

@@ -25,7 +25,7 @@ void task_retry(struct worker_tasks *tasks)
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if (t->check_ms && t->phase == PHASE_RUNNING)
+		if ((t->check_ms || t->restart.early.request) && t->phase == PHASE_RUNNING)
 			task_run(tasks, t);
 		if (t->restart.is_report_owed)
 			restartable_report(tasks, t);
@@ -106,6 +106,9 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	t->restart.is_killed = signal == SIGKILL;
 	if (t->state != TASK_RUNNING || task_must_stop(t) || t->restart.end)
 		return;
+	/* The managers have ordered this stop, so a report of its signal would tell them nothing. */
+	if (t->restart.halt && restartable_find_desired_state(t))
+		return;
 	const int64_t grace_ms = task_grace_ns(t) / 1000000;
 	const int64_t wait_ms =
 		signal == SIGKILL && grace_ms > KILL_WAIT_MS ? KILL_WAIT_MS : grace_ms;
@@ -129,7 +132,8 @@ static void inspect_again(struct worker_tasks *tasks, struct worker_task *t)
 	if (t->call)
 		t->again = t->phase == PHASE_INSPECT;
 	else if (t->phase == PHASE_READY || t->phase == PHASE_RUNNING ||
-		 t->phase == PHASE_CONNECT || t->phase == PHASE_RESTARTABLE)
+		 t->phase == PHASE_EARLY_CHECK || t->phase == PHASE_CONNECT ||
+		 t->phase == PHASE_RESTARTABLE)
 		task_to(tasks, t, PHASE_INSPECT);
 }
 

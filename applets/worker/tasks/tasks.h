@@ -32,6 +32,7 @@ enum phase {
 	PHASE_START,
 	PHASE_RUNNING, /* runs, healthy or not yet */
 	PHASE_CHECK, /* runs, with a health check in progress: only on Podman */
+	PHASE_EARLY_CHECK, /* runs, and the node itself tries its health check */
 	PHASE_HOOK, /* before its start, after it, or before its stop (model/hooks.h) */
 	PHASE_STOP,
 	PHASE_RESTARTABLE, /* does not run, and may start later (restartable.h) */

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Every planned stop first takes its task out of the routes, and lets the open requests finish: one
-# through each node. A restart of two replicas keeps one of them serving.
+# through each node. A restart of two replicas keeps one of them serving. After a restart or a move, a
+# container is healthy before its engine's first check.
 # shellcheck disable=SC2317,SC2329,SC2016 # functions are called through check
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -37,6 +38,16 @@ services:
     deploy: {replicas: 2}
     labels: {swarmbox.http.host: pair.test, swarmbox.http.port: 80}
 END
+cat >seldom.yaml <<'END'
+services:
+  db:
+    image: lab/box
+    command: [sh, -c, "sleep 1; exec httpd -f -h /www"]
+    volumes: ["data:/data"]
+    healthcheck: {test: "wget -qO- 127.0.0.1/cgi-bin/who", interval: 45s}
+  web: {image: lab/box, depends_on: {db: {condition: service_healthy}}}
+volumes: {data: {}}
+END
 
 c() { sb 1 compose "$@"; }
 get() { x 0 curl -fsSN -m $((30 + PATIENCE_S)) -H "Host: $site" "$("$LAB" ip "$1")/cgi-bin/$2"; }
@@ -63,7 +74,14 @@ most_down() {
 	done | sort -n | awk '{ down += $2 == "die" ? 1 : -1; if (down > most) most = down } END { print most + 0 }'
 }
 
+# is_healthy_early I: the service has its health, which host I's engine has yet to check.
+is_healthy_early() {
+	has '\(healthy\)' c -p seldom ps db && is starting d "$1" inspect -f '{{.State.Health.Status}}' "$(c -p seldom ps -q db)"
+}
+
 check "a swarm of two" eval 'sb 1 init --advertise-addr $(address 1) && join 2 --token $(token 1 worker) $(address 1)'
+c -p seldom -f seldom.yaml up --wait --home h1 &>seldom.said </dev/null &
+first_up=$!
 site=shop.test
 check "a project with one replica and a volume" c up --wait --home h1 || lab_end
 check "compose restart drains" drains c restart
@@ -76,6 +94,12 @@ check "an export" eval 'sb 1 volume export -q shop_data >data.tar'
 check "an import drains" drains sb 1 volume import -q shop_data data.tar
 check "scaling to 0 drains" drains eval 'sb 1 service scale -q shop_web=0 && sb 1 service scale -q shop_web=1'
 check "compose down drains" drains c down
+
+check "a first start waits for the engine's health check" eval 'wait $first_up &&
+	is healthy d 1 inspect -f "{{.State.Health.Status}}" $(c -p seldom ps -q db)'
+check "a restart does not" eval 'c -p seldom restart && is_healthy_early 1'
+check "nor does a move" eval 'c -p seldom move h2 && is_healthy_early 2'
+check "  the end of that project" c -p seldom down -v --yes
 
 site=pair.test
 check "a project with two replicas" c -p pair -f pair.yaml up --wait || lab_end

@@ -172,6 +172,11 @@ int programs_is_buggy(const struct container *c)
 	return c->program && is_program_told(c->program, "BUGGY");
 }
 
+bool programs_is_seldom_checked(const struct container *c)
+{
+	return c->program && is_program_told(c->program, "SELDOM");
+}
+
 bool programs_is_slow(const struct container *c)
 {
 	return c->program && is_program_told(c->program, "SLUGGISH");

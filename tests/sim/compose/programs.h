@@ -10,6 +10,7 @@
  *	FADING	the same after 12 s
  *	ILL	its health check fails
  *	NOEXEC	the engine refuses to start it
+ *	SELDOM	it is well after 1 s, but the engine's first health check comes after 30 s
  *	SLUGGISH	its first health check passes after 20 s
  *
  * `curl SERVICE` asks each container to which the host would lead a request, for its variable
@@ -32,6 +33,8 @@ int programs_cannot_start(const struct container *c);
 int programs_is_buggy(const struct container *c);
 /* Returns true if the program needs long to get healthy. */
 bool programs_is_slow(const struct container *c);
+/* Returns true if the program is well long before the engine checks that. */
+bool programs_is_seldom_checked(const struct container *c);
 /* The container has started. Returns 1 if its health check will fail. */
 int programs_start(struct host *host, struct container *c);
 /* Appends what the container's command has printed, as the engine's stream. */
