@@ -51,6 +51,10 @@ END
 
 c() { sb 1 compose "$@"; }
 get() { x 0 curl -fsSN -m $((30 + PATIENCE_S)) -H "Host: $site" "$("$LAB" ip "$1")/cgi-bin/$2"; }
+last_exit() {
+	x 1 curl -fsS --unix-socket /run/swarmbox/docker.sock "x/tasks/$(sb 1 service ps -q shop_web)" |
+		python3 -c 'import json, sys; print(json.load(sys.stdin)["Status"]["SwarmboxRun"].get("ExitCode", 0))'
+}
 
 # drains CMD...: the requests that are open when the command begins all finish.
 drains() {
@@ -85,6 +89,7 @@ first_up=$!
 site=shop.test
 check "a project with one replica and a volume" c up --wait --home h1 || lab_end
 check "compose restart drains" drains c restart
+check "  and its signal is stored as no exit status" is 0 last_exit
 check "service restart drains" drains sb 1 service restart shop_web
 check "compose stop drains" drains eval 'c stop && c start'
 check "a release drains" drains eval 'RELEASE_NAME=two c up --wait'

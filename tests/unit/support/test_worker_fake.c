@@ -607,6 +607,13 @@ static void step_worker(struct fake *f, struct event *ev)
 	for (uint32_t i = 0; i < fx.count; i++)
 		if (fx.items[i].kind == EFFECT_PROCESSES)
 			tell_processes(f, fx.items[i].processes.lines);
+	for (uint32_t i = 0; i < fx.count; i++) {
+		const struct effect_connections *x = &fx.items[i].connections;
+
+		if (fx.items[i].kind == EFFECT_CONNECTIONS && x->action >= CONNECTIONS_REPORT)
+			step_worker(f, &(struct event){ .kind = EVENT_CONNECTED,
+							.connected = { x->addresses[0], f->use } });
+	}
 	effects_done(&fx);
 	for (int i = 0; i < 3; i++)
 		if (answers[i].kind)

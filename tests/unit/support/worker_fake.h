@@ -97,6 +97,7 @@ struct fake {
 	int errors;		/* that the worker has logged */
 	int log_ended, logs_broken, paused_calls;
 	const char *says_netmap;	/* the manager: a record besides FAKE_NODES; or NULL */
+	enum connection_use use;	/* the kernel: of the first address in a search */
 	const char *publish_why;	/* EFFECT_PUBLISH fails; NULL or "": it works */
 	char node[FAKE_TEXT];	/* of the last EFFECT_NODE */
 	char files[FAKE_TEXT], files_of[64];	/* of the last EFFECT_TASK_FILES: one each line */

@@ -94,9 +94,18 @@ TEST(clients_leave_before_a_task_is_stopped)
 	fake_complete(&f);
 	fake_run(&f, 500);
 	t->desired = TASK_SHUTDOWN;
+	f.says_netmap = "{\"id\":\"svc\",\"nodes\":[{\"id\":\"other\"}],"
+			"\"networks\":[{\"id\":\"n1\",\"name\":\"n\","
+			"\"subnet\":\"10.0.1.0/24\",\"gateway\":\"10.0.1.1\","
+			"\"services\":[{\"name\":\"web\",\"vip\":\"10.0.1.2\",\"tasks\":"
+			"[{\"id\":\"t2\",\"address\":\"10.0.1.9\",\"node\":0}]}]}]}";
 	fake_tell(&f, t);
 	fake_run(&f, 400);
 	CHECK_INT(fake_container(&f, "t1")->stops, 0);
+	f.use = CONNECTION_OPEN;
+	fake_run(&f, 2000);
+	CHECK_INT(fake_container(&f, "t1")->stops, 0);
+	f.use = CONNECTION_CLOSED;
 	fake_event(&f, "health_status: healthy", fake_container(&f, "t1"));
 	fake_run(&f, 500);
 	CHECK_INT(fake_container(&f, "t1")->stops, 1);
