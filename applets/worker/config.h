@@ -2,6 +2,7 @@
 #ifndef SB_APPLETS_WORKER_CONFIG_H
 #define SB_APPLETS_WORKER_CONFIG_H
 #include "base/ip.h"
+#include "applets/lib/model/health_rules.h"
 #include "applets/lib/model/session.h"
 
 enum {
@@ -55,7 +56,7 @@ struct worker_program {
 /* Takes what is wrong with this node. The texts are in the arena, or valid during the call. */
 struct own_findings {
 	struct arena *arena;
-	void (*add)(void *context, enum problem_severity severity, const char *rule,
+	void (*add)(void *context, enum severity severity, enum health_rule rule,
 		    const char *subject, const char *text);
 	void *context;
 };

@@ -29,12 +29,16 @@ class Scratch(unittest.TestCase):
         (self.tree / "include").symlink_to(TREE / "include")
         self.write("tools/docs", (TREE / "tools/docs").read_text())
         pages = {"labels": "labels", "routes": "load-balancer", "compose": "compose-files",
-                 "needs": "placement", "classes": "classes", "driver_opts": "options"}
+                 "needs": "placement", "classes": "classes", "driver_opts": "options",
+                 "health_rules": "health", "node_problems": "problems"}
         for name, page in pages.items():
             self.write(f"docs/reference/{page}.md",
                        f"# It's `{name}`\n## All settings\n"
                        f"<!-- tools/docs: {name.replace('routes', 'routes *')} -->\n"
                        "<!-- end -->\nThe end.\n")
+        for table in ("health_rules.c", "problem_kinds.c"):  # their links lead to the real manual
+            path = f"applets/lib/model/{table}"
+            self.write(path, self.read(path).replace("](", "] ("))
         self.write("docs/reference/containers.md", "# All options\n")
         self.write("docs/reference/projects.md", "# Lifecycle hooks\n")
         listed = (*pages.values(), "containers", "projects")
@@ -78,6 +82,25 @@ class Scratch(unittest.TestCase):
         self.assertIn("| `redirect` | `true` or `false` | maybe |",
                       self.read("docs/reference/load-balancer.md"))
         self.assertTrue(self.read("docs/reference/labels.md").endswith("<!-- end -->\nThe end.\n"))
+
+    def test_a_health_rule_is_listed_with_each_severity_that_it_describes(self):
+        path = "applets/lib/model/health_rules.c"
+        self.write(path, self.read(path).replace(
+            "[RULE_QUORUM] =", '[99] = RULE_ROW("new", "Soon, " "maybe.", "", "Now."), [0] ='))
+        self.assertEqual(docs(self.tree), (0, ""))
+        self.assertIn("| `new` | notice | Soon, maybe. |\n| `new` | critical | Now. |\n| `quorum`",
+                      self.read("docs/reference/health.md"))
+
+    def test_a_new_problem_of_a_node_needs_its_sentence(self):
+        path = "applets/lib/model/problem_kinds.c"
+        row = '[99] = { "new", SEVERITY_NOTICE, HITS_NOTHING, "cause", "remedy" }, [0] ='
+        self.write(path, self.read(path).replace("[PROBLEM_SOCKET] =", row))
+        self.assertEqual(docs(self.tree), (
+            1, 'end the row "new" of problem_kinds.c with WHEN or ONLY_IN_DOCTOR\n'))
+        self.write(path, self.read(path).replace('"remedy" }', '"remedy" WHEN("Now.") }'))
+        self.assertEqual(docs(self.tree), (0, ""))
+        self.assertIn("| `new` | notice | Now. |", self.read("docs/reference/problems.md"))
+        self.assertNotIn("`socket`", self.read("docs/reference/problems.md"))
 
     def test_each_setting_of_a_route_has_one_place(self):
         page = "docs/reference/load-balancer.md"

@@ -10,8 +10,13 @@
  * With firewalld, the tunnel's interface is trusted. So swarmbox's own rules let only the packets
  * of encrypted networks through that interface.
  *
- * docs/reference/health.md says when a firewall counts as closing a port, and ipv6.md when lb
- * relays a port's IPv6 clients.
+ * To decide whether a firewall closes a port, the node looks at the zone of its interface, or else
+ * at the default zone. Some rules admit only certain hosts: zones with sources, rules that trust
+ * hosts without naming a port, and ufw's "allow in on" for an interface without the default route.
+ * These rules open the ports between nodes, but not those for clients.
+ *
+ * A closed port whose IPv6 clients lb relays (docs/reference/ipv6.md) is reported only on a node
+ * with a main or public IPv6 address. ufw's IPV6=no counts as intended.
  */
 #ifndef SB_APPLETS_DAEMON_NETWORK_NETWORK_H
 #define SB_APPLETS_DAEMON_NETWORK_NETWORK_H

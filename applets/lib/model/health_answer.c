@@ -70,22 +70,9 @@ static const struct field summary_fields[] = {
 const struct table health_answer_summary_table = { "Health", sizeof(struct health_summary),
 						   TABLE_NO_EXTRA, summary_fields };
 
-enum answer_severity health_answer_severity(enum problem_severity severity)
+const char *health_answer_severity_name(enum severity severity)
 {
-	switch (severity) {
-	case PROBLEM_NOTICE:
-		return SEVERITY_NOTICE;
-	case PROBLEM_WARNING:
-		return SEVERITY_WARNING;
-	case PROBLEM_CRITICAL:
-		break;
-	}
-	return SEVERITY_CRITICAL;
-}
-
-enum answer_severity health_answer_status(enum problem_severity worst)
-{
-	return worst == PROBLEM_NOTICE ? SEVERITY_OK : health_answer_severity(worst);
+	return severity_names[severity];
 }
 
 static struct problem_answer decode_problem(struct arena *a, const struct json *object)

@@ -9,19 +9,10 @@
 #include "applets/lib/model/problem.h"
 #include "applets/lib/model/table.h"
 
-/* An open enum, for a problem and for the whole answer. */
-enum answer_severity {
-	SEVERITY_OTHER,
-	SEVERITY_OK, /* only of the whole answer: it has nothing worse than notices */
-	SEVERITY_NOTICE, /* only of a problem; this and the next two are enum problem_severity */
-	SEVERITY_WARNING,
-	SEVERITY_CRITICAL,
-};
-
 /* Its rule, object and subject identify a problem, whose text may change. */
 struct problem_answer {
 	struct slice severity_text;
-	int severity; /* enum answer_severity */
+	int severity; /* enum severity */
 	const char *rule;
 	const char *object; /* an id, or "" */
 	const char *subject; /* of what a node has reported; NULL for the other problems */
@@ -50,7 +41,7 @@ struct route_answer {
 struct health_summary {
 	uint64_t level; /* of the swarm (level.h) */
 	struct slice status_text;
-	int status; /* enum answer_severity */
+	int status; /* enum severity */
 	const char *text; /* "3 nodes, 12 services" */
 	const char *leader; /* its node's id; "": no leader; NULL from a worker */
 };
@@ -65,9 +56,8 @@ struct health_answer {
 extern const struct table health_answer_problem_table, health_answer_route_table,
 	health_answer_summary_table;
 
-/* Return the severity of a problem, and the status of an answer whose worst problem that is. */
-enum answer_severity health_answer_severity(enum problem_severity severity);
-enum answer_severity health_answer_status(enum problem_severity worst);
+/* Returns "ok", "notice", "warning" or "critical". */
+const char *health_answer_severity_name(enum severity severity);
 /* Decodes into a, and never fails. The result borrows from the object, which may be NULL. */
 struct health_answer health_answer_decode(struct arena *a, const struct json *object);
 #endif

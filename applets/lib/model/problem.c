@@ -155,7 +155,7 @@ const struct problem_words *problem_words(const char *kind)
 {
 	static const struct problem_words unknown = {
 		"unknown",
-		PROBLEM_WARNING,
+		SEVERITY_WARNING,
 		HITS_SERVICE,
 		"its newer swarmbox reports a problem: $1 $2",
 		"Run 'swarmbox doctor' there",

@@ -12,7 +12,8 @@
  * A problem is a kind, a subject and a detail. Kind and subject identify it. The subject says which
  * port, host name, setting or object has the fault; readers show the id of a node, service or
  * network as its name. The detail is the reason as the kernel or a server gave it. Both may be "".
- * The words of each kind are a row in lib/model/problem_kinds.c.
+ * The words of each kind are a row in lib/model/problem_kinds.c. health_rules.h has the problems
+ * that `health` finds by itself.
  */
 #ifndef SB_MODEL_PROBLEM_H
 #define SB_MODEL_PROBLEM_H
@@ -130,10 +131,15 @@ enum problem_kind {
 	PROBLEM_KINDS,
 };
 
-enum problem_severity {
-	PROBLEM_NOTICE, /* may still mend itself, or harms no service yet: no alert */
-	PROBLEM_WARNING, /* some requests or tasks fail, or will soon */
-	PROBLEM_CRITICAL, /* a service is lost to its users */
+/* How bad a problem is, or a whole answer of `health`. A worse severity has a higher number. Only
+ * the names are sent, so for a reader this is an open enum (answer.h). */
+enum severity {
+	SEVERITY_OTHER, /* only after decoding: a name that this version does not know */
+	SEVERITY_OK, /* only of a whole answer: it has nothing worse than notices */
+	SEVERITY_NOTICE, /* may still end by itself, or harms no service yet: no alert */
+	SEVERITY_WARNING, /* some requests or tasks fail, or will soon */
+	SEVERITY_CRITICAL, /* a service is lost to its users */
+	SEVERITIES,
 };
 
 /* The services that suffer from a problem. */
@@ -171,7 +177,7 @@ enum problem_hits {
 /* In both texts, $1 stands for the subject and $2 for the detail. */
 struct problem_words {
 	const char *name; /* the rule in `health` and in the metrics; it never changes */
-	enum problem_severity severity;
+	enum severity severity;
 	enum problem_hits hits;
 	const char *cause; /* follows "node NAME: "; no full stop at its end */
 	const char *remedy; /* sentences, without the last full stop */

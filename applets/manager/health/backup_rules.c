@@ -51,14 +51,14 @@ static void judge_omitted_part(const struct volume_rules *rules, const struct co
 {
 	struct arena *a = rules->turn->arena;
 	const bool is_gap = coverage_gap(a, rules->turn->state, c) != GAP_NONE;
-	const enum health_severity severity = is_gap ? HEALTH_WARNING : HEALTH_NOTICE;
+	const enum severity severity = is_gap ? SEVERITY_WARNING : SEVERITY_NOTICE;
 
 	if (c->service)
-		rules->found(rules->context, severity, "backup-cover",
+		rules->found(rules->context, severity, RULE_BACKUP_COVER,
 			     arena_printf(a, "%s of %s is not in the backups: %s", title,
 					  c->service->spec.name, coverage_reasons[c->omission]));
 	else if (coverage_services(a, rules->turn->state, c->repository).count)
-		rules->found(rules->context, severity, "backup-cover",
+		rules->found(rules->context, severity, RULE_BACKUP_COVER,
 			     arena_printf(a,
 					  "%s is not in the backups: %s; or give it up with "
 					  "'swarmbox volume rm %s'",
@@ -81,7 +81,7 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 	else if (c->omission || is.is_needless)
 		return;
 	else if (is.excused)
-		rules->found(rules->context, HEALTH_WARNING, "backup",
+		rules->found(rules->context, SEVERITY_WARNING, RULE_BACKUP,
 			     arena_printf(a,
 					  "%s was saved only as a dump: %s; if that is enough, add "
 					  "the label " BACKUP_DUMP_ONLY_LABEL "=true",
@@ -93,11 +93,11 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 			  (struct shared_cause){ c->part.name, title, .saved_at = is.saved_at },
 			  user);
 	else if (is.obstacle)
-		rules->found(rules->context, HEALTH_WARNING, "backup",
+		rules->found(rules->context, SEVERITY_WARNING, RULE_BACKUP,
 			     arena_printf(a, "%s is saved, but could not be restored in place: %s",
 					  title, is.obstacle));
 	else if (is.had_files)
-		rules->found(rules->context, HEALTH_NOTICE, "backup",
+		rules->found(rules->context, SEVERITY_NOTICE, RULE_BACKUP,
 			     arena_printf(a,
 					  OFFSITE_EMPTIED
 					  ": restore an earlier backup, or accept that with "
@@ -108,7 +108,7 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 			  user);
 	else if (c->part.kind == RESTIC_DUMP && !data_writers_settings(c->service).backup_load)
 		rules->found(
-			rules->context, HEALTH_NOTICE, "backup",
+			rules->context, SEVERITY_NOTICE, RULE_BACKUP,
 			arena_printf(a, "%s returns only by hand: add the label " BACKUP_LOAD_LABEL,
 				     title));
 }
@@ -138,7 +138,7 @@ static void judge_backup_parts(const struct volume_rules *rules, const struct of
 		*object = c->object;
 		*rules->also = c->ids;
 		rules->found(
-			rules->context, HEALTH_NOTICE, "backup",
+			rules->context, SEVERITY_NOTICE, RULE_BACKUP,
 			arena_printf(a, "%s has no backup yet: the next run saves it", c->title));
 		rules->also->count = 0;
 	}
@@ -154,7 +154,7 @@ static void judge_backup_parts(const struct volume_rules *rules, const struct of
 		*object = c->object;
 		*rules->also = c->ids;
 		rules->found(
-			rules->context, HEALTH_WARNING, "backup",
+			rules->context, SEVERITY_WARNING, RULE_BACKUP,
 			arena_printf(a, "%s%s %s: %s", c->title,
 				     c->others ? arena_printf(a, " and %u more", c->others) : "",
 				     age, e->key.data));
@@ -171,32 +171,33 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 
 	if (r->plan && plan->recovery)
 		rules->found(
-			rules->context, HEALTH_WARNING, "recovery",
+			rules->context, SEVERITY_WARNING, RULE_RECOVERY,
 			"the swarm is returning from its backup: see 'swarmbox offsite status'");
 	if (r->plan && ownership_judge(r) == OWNERSHIP_DRILL)
-		rules->found(rules->context, HEALTH_NOTICE, "backup-drill", ownership_drill_text);
+		rules->found(rules->context, SEVERITY_NOTICE, RULE_BACKUP_DRILL,
+			     ownership_drill_text);
 	if (r->plan && sealed_is_swarm(rules->turn->state))
-		rules->found(rules->context, HEALTH_NOTICE, "sealed", OFFSITE_SEALED);
+		rules->found(rules->context, SEVERITY_NOTICE, RULE_SEALED, OFFSITE_SEALED);
 	if (*restore && repository_is_recovering(plan, r))
 		restore = arena_printf(a, "%s. See 'swarmbox offsite status'", restore);
 	else if (*restore && r->restore.phase != RESTORE_STUCK)
 		restore = arena_printf(a, "%s. To try again, repeat 'swarmbox offsite restore'",
 				       restore);
 	if (*restore)
-		rules->found(rules->context, HEALTH_WARNING, "restore", restore);
+		rules->found(rules->context, SEVERITY_WARNING, RULE_RESTORE, restore);
 	for (uint32_t i = 0; i < backup_status_restore_warnings(rules->turn, r).count; i++)
-		rules->found(rules->context, HEALTH_NOTICE, "restore",
+		rules->found(rules->context, SEVERITY_NOTICE, RULE_RESTORE,
 			     r->restore_warnings.items[i]);
 	if (!test_result || !plan->is_on ||
 	    !coverage_services(a, rules->turn->state, r->name).count)
 		return;
 	if (offsite_outcome_of(test_result) == OFFSITE_UNTRIED)
 		rules->found(
-			rules->context, HEALTH_NOTICE, "backup-verify",
+			rules->context, SEVERITY_NOTICE, RULE_BACKUP_VERIFY,
 			arena_printf(a, "%s: " OFFSITE_UNVERIFIED ": see 'swarmbox offsite status'",
 				     r->name));
 	if (test_result->err)
-		rules->found(rules->context, HEALTH_WARNING, "backup-verify",
+		rules->found(rules->context, SEVERITY_WARNING, RULE_BACKUP_VERIFY,
 			     arena_printf(a,
 					  "the verification of %s has failed: %s. See "
 					  "'swarmbox offsite status', then verify again",
@@ -230,7 +231,7 @@ void backup_rules_judge(const struct volume_rules *rules, const char **object)
 		*object = c->object;
 		*rules->also = c->ids;
 		rules->found(
-			rules->context, HEALTH_WARNING, "backup-check",
+			rules->context, SEVERITY_WARNING, RULE_BACKUP_CHECK,
 			arena_printf(a, "repository %s%s: %s. 'swarmbox offsite run' checks again",
 				     c->title,
 				     c->others ? arena_printf(a, " and %u more", c->others) : "",

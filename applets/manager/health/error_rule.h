@@ -1,6 +1,12 @@
 /* error_rule.h - the rule `route_errors` of `health`: a route answers nearly only with 5xx. Pure.
  *
  * It looks only at the routes of failing_routes.h, so it costs nothing while all routes work.
+ *
+ * A short burst raises no warning: the first and the last error must be alert-after apart, and at
+ * least 10 seconds. The warning blames a release if the errors began within a day after it, and the
+ * route has not worked since 30 seconds after its rollout. A service has only one such problem,
+ * even if several of its routes fail.
+ *
  * docs/reference/health.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_HEALTH_ERROR_RULE_H

@@ -48,8 +48,6 @@ enum {
 	ENTRIES_TOGETHER = 10,		/* of projects, in one piece */
 };
 
-enum severity { NOTICE = HEALTH_NOTICE, WARNING = HEALTH_WARNING, CRITICAL = HEALTH_CRITICAL };
-
 struct findings {
 	const struct api_context *turn;
 	struct json_writer *w;
@@ -112,7 +110,7 @@ static void write_problem(struct findings *f, enum severity severity, const char
 	const struct volume *v = f->object && f->turn->state && is_object_shown(f) ?
 		state_find(f->turn->state, OBJECT_VOLUME, f->object) : NULL;
 	const struct problem_answer problem = {
-		.severity = (int)health_answer_severity((enum problem_severity)severity),
+		.severity = (int)severity,
 		.rule = rule,
 		.object = f->object && (n || is_object_shown(f)) ? f->object : "",
 		/* Alerts tell the problems of one node apart by their subject, too. */
@@ -154,7 +152,7 @@ static bool write_next_entries(struct findings *f)
 		for (uint32_t i = 0; i < all.count; i++) {
 			const struct problem_answer *p = LIST_AT(&all, struct problem_answer, i);
 
-			if (f->run->counts[p->severity - SEVERITY_NOTICE]++ < PROBLEMS_MAX)
+			if (f->run->counts[p->severity]++ < PROBLEMS_MAX)
 				write_entry(f, *p);
 		}
 	}
@@ -162,7 +160,7 @@ static bool write_next_entries(struct findings *f)
 }
 
 __attribute__((format(printf, 4, 5)))
-static void add_problem(struct findings *f, enum severity severity, const char *rule,
+static void add_problem(struct findings *f, enum severity severity, enum health_rule rule,
 			const char *format, ...)
 {
 	char text[2 * ERRMSG_MAX];	/* a task's error, and what it means */
@@ -171,14 +169,14 @@ static void add_problem(struct findings *f, enum severity severity, const char *
 	va_start(args, format);
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
-	write_problem(f, severity, rule, text, NULL);
+	write_problem(f, severity, health_rules_name(rule, severity), text, NULL);
 	f->also = (struct strings){ 0 };
 }
 
-static void add_volume_problem(void *context, enum health_severity severity, const char *rule,
+static void add_volume_problem(void *context, enum severity severity, enum health_rule rule,
 			       const char *text)
 {
-	add_problem(context, (enum severity)severity, rule, "%s", text);
+	add_problem(context, severity, rule, "%s", text);
 }
 
 static void add_node_problem(void *context, const struct node_finding *n)
@@ -186,7 +184,7 @@ static void add_node_problem(void *context, const struct node_finding *n)
 	struct findings *f = context;
 
 	f->object = n->node_id;
-	write_problem(f, (enum severity)n->severity, n->kind, n->text, n);
+	write_problem(f, n->severity, n->kind, n->text, n);
 }
 
 /* The API accepts some wrong labels, because earlier versions did. */
@@ -196,7 +194,7 @@ static void judge_labels(struct findings *f, const struct labels *labels, enum s
 	struct errmsg why = { "" };
 
 	if (settings_find_ignored(labels, place, &why))
-		add_problem(f, NOTICE, "label", "%s: %s", owner, why.text);
+		add_problem(f, SEVERITY_NOTICE, RULE_LABEL, "%s: %s", owner, why.text);
 }
 
 static void judge_managers(struct findings *f)
@@ -206,28 +204,32 @@ static void judge_managers(struct findings *f)
 	int all, reachable;
 
 	if (secret && !state_find_name(state, OBJECT_SECRET, secret))
-		add_problem(f, WARNING, "certificate", "--web-cert: secret %s not found. Run "
-			    "'swarmbox secret create %s FILE'", secret, secret);
+		add_problem(f, SEVERITY_WARNING, RULE_CERTIFICATE,
+			    "--web-cert: secret %s not found. Run 'swarmbox secret create %s FILE'",
+			    secret, secret);
 	f->is_for_all = 1;
 	if (f->turn->lacks_level)
-		add_problem(f, CRITICAL, "version", "%s", level_rise_lacking(f->turn));
+		add_problem(f, SEVERITY_CRITICAL, RULE_VERSION, "%s", level_rise_lacking(f->turn));
 	else if (f->turn->disk_error)
-		add_problem(f, CRITICAL, "disk", "the log cannot be written: %s. Make room on this "
-			    "manager's disk, or repair it", f->turn->disk_error);
+		add_problem(f, SEVERITY_CRITICAL, RULE_DISK,
+			    "the log cannot be written: %s. Make room on this manager's disk, or "
+			    "repair it", f->turn->disk_error);
 	count_managers(f->turn, &all, &reachable);
 	if (reachable < all)
-		add_problem(f, reachable > all / 2 ? WARNING : CRITICAL, "quorum",
+		add_problem(f, reachable > all / 2 ? SEVERITY_WARNING : SEVERITY_CRITICAL,
+			    RULE_QUORUM,
 			    "only %d of %d managers answer%s (missing: %s)%s. Check the missing "
 			    "hosts, and 'swarmbox logs' there", reachable, all,
 			    reachable == 1 ? "s" : "", managers_away(f->turn),
 			    reachable <= all / 2 ? ": the swarm accepts no changes" :
 			    reachable - 1 <= all / 2 ? ": one more failure stops all changes" : "");
 	else if (!monitor_leader(f->turn))
-		add_problem(f, CRITICAL, "quorum", "the managers have no leader. If that lasts, "
-			    "see 'swarmbox logs' on each");
+		add_problem(f, SEVERITY_CRITICAL, RULE_QUORUM,
+			    "the managers have no leader. If that lasts, see 'swarmbox logs' on "
+			    "each");
 	else if (all == 2)
-		add_problem(f, WARNING, "quorum", "the swarm has two managers, and needs both: "
-			    "promote a third node");
+		add_problem(f, SEVERITY_WARNING, RULE_QUORUM,
+			    "the swarm has two managers, and needs both: promote a third node");
 	f->is_for_all = 0;
 }
 
@@ -242,11 +244,12 @@ static void judge_versions(struct findings *f)
 	const char *unset = initial_labels_describe_unset(f->turn->arena, &labels);
 
 	if (mixed)
-		add_problem(f, NOTICE, "version", "%s. See 'swarmbox upgrade --help'", mixed);
+		add_problem(f, SEVERITY_NOTICE, RULE_VERSION, "%s. See 'swarmbox upgrade --help'",
+			    mixed);
 	if (waiting)
-		add_problem(f, NOTICE, "level", "%s", waiting);
+		add_problem(f, SEVERITY_NOTICE, RULE_LEVEL, "%s", waiting);
 	if (unset)
-		add_problem(f, NOTICE, "defaults", "%s", unset);
+		add_problem(f, SEVERITY_NOTICE, RULE_DEFAULTS, "%s", unset);
 }
 
 static void judge_binary(struct findings *f, const struct node *n)
@@ -261,19 +264,22 @@ static void judge_binary(struct findings *f, const struct node *n)
 		n->status.state == NODE_DOWN ? NULL : version_rules_unit_lacks(f->turn, n);
 
 	if (missed)
-		add_problem(f, NOTICE, "behind", "node %s is behind: %s. Check that host's link",
-			    monitor_node_name(n), missed);
+		add_problem(f, SEVERITY_NOTICE, RULE_BEHIND,
+			    "node %s is behind: %s. Check that host's link", monitor_node_name(n),
+			    missed);
 	if (too_old && !node_is_older(n))	/* judge_node names that */
-		add_problem(f, WARNING, "version", "manager %s takes no part: %s. Install a newer "
-			    "version there, or demote it", monitor_node_name(n), too_old);
+		add_problem(f, SEVERITY_WARNING, RULE_VERSION,
+			    "manager %s takes no part: %s. Install a newer version there, or "
+			    "demote it", monitor_node_name(n), too_old);
 	if (m && n->description.installed_level &&
 	    n->description.installed_level < STORED_COMMAND_LEVEL &&
 	    n->description.installed_level < state_level(f->turn->state))
-		add_problem(f, NOTICE, "installed", "the swarmbox that is installed on manager %s "
-			    "is too old for its data, so 'swarmbox backup' fails there: install "
-			    "version %s", monitor_node_name(n), node_version(n));
+		add_problem(f, SEVERITY_NOTICE, RULE_INSTALLED,
+			    "the swarmbox that is installed on manager %s is too old for its "
+			    "data, so 'swarmbox backup' fails there: install version %s",
+			    monitor_node_name(n), node_version(n));
 	if (lacks)
-		add_problem(f, WARNING, "unit", "%s", lacks);
+		add_problem(f, SEVERITY_WARNING, RULE_UNIT, "%s", lacks);
 }
 
 static void judge_node_settings(struct findings *f, const struct node *n)
@@ -282,9 +288,9 @@ static void judge_node_settings(struct findings *f, const struct node *n)
 
 	judge_labels(f, &n->spec.labels, SETTING_OF_NODE, name);
 	if (left_out)
-		add_problem(f, NOTICE, "movable", "without a manager, node %s starts only a part "
-			    "of a stack: to start %s, too, add the constraint "
-			    "node.hostname==%s", name, left_out, name);
+		add_problem(f, SEVERITY_NOTICE, RULE_MOVABLE,
+			    "without a manager, node %s starts only a part of a stack: to start "
+			    "%s, too, add the constraint node.hostname==%s", name, left_out, name);
 }
 
 static void judge_node(struct findings *f, const struct node *n)
@@ -293,20 +299,21 @@ static void judge_node(struct findings *f, const struct node *n)
 	const char *name = monitor_node_name(n), *older = version_rules_older(f->turn, n);
 
 	if (m && m->reachable && !m->votes && f->turn->now_ms >= m->since_ms + VOTE_WAIT_MS)
-		add_problem(f, WARNING, "quorum", "manager %s has no vote, because it has not "
-			    "copied the leader's log yet: if this lasts, demote it and promote it "
-			    "again", name);
+		add_problem(f, SEVERITY_WARNING, RULE_QUORUM,
+			    "manager %s has no vote, because it has not copied the leader's log "
+			    "yet: if this lasts, demote it and promote it again", name);
 	if (older)
-		add_problem(f, WARNING, "node", "%s", older);
+		add_problem(f, SEVERITY_WARNING, RULE_NODE, "%s", older);
 	/* Operators drain a node before they switch it off. */
 	else if (n->status.state != NODE_READY)
 		add_problem(f, n->status.state == NODE_UNKNOWN ||
-			    n->spec.availability == AVAILABILITY_DRAIN ? NOTICE : WARNING, "node",
-			    "node %s %s%s", name, n->status.state == NODE_DOWN ? "is down" :
-			    "is not ready", identity_rules_absence(f->turn, n));
+			    n->spec.availability == AVAILABILITY_DRAIN ? SEVERITY_NOTICE :
+			    SEVERITY_WARNING, RULE_NODE, "node %s %s%s", name,
+			    n->status.state == NODE_DOWN ? "is down" : "is not ready",
+			    identity_rules_absence(f->turn, n));
 	else if (f->turn->dispatch && !assignments_session(f->turn->dispatch, n->meta.id).id)
-		add_problem(f, NOTICE, "node", "node %s is not connected to the leader. %s", name,
-			    HEALTH_CHECK_HOST);
+		add_problem(f, SEVERITY_NOTICE, RULE_NODE,
+			    "node %s is not connected to the leader. %s", name, HEALTH_CHECK_HOST);
 }
 
 static void judge_load(struct findings *f, const struct monitor *m, const struct node *n)
@@ -319,22 +326,33 @@ static void judge_load(struct findings *f, const struct monitor *m, const struct
 	if (!l)
 		return;
 	if (used[LOAD_DISK] >= DISK_WARNING)
-		add_problem(f, used[LOAD_DISK] >= DISK_CRITICAL ? CRITICAL : WARNING, "disk",
+		add_problem(f,
+			    used[LOAD_DISK] >= DISK_CRITICAL ? SEVERITY_CRITICAL : SEVERITY_WARNING,
+			    RULE_DISK,
 			    "the disk of node %s is %d %% full: %ju MB are left. Make room there: "
 			    "see 'docker system df'", name, used[LOAD_DISK],
 			    (l->last.disk_bytes - l->last.disk_used) >> 20);
 	if (used[LOAD_MEMORY] >= MEMORY_WARNING)
-		add_problem(f, WARNING, "memory", "node %s uses %d %% of its memory. See 'docker "
-			    "stats' there", name, used[LOAD_MEMORY]);
+		add_problem(f, SEVERITY_WARNING, RULE_MEMORY,
+			    "node %s uses %d %% of its memory. See 'docker stats' there", name,
+			    used[LOAD_MEMORY]);
 	if (!l->last.cert_left_s)
 		return;
 	duration_format((int64_t)l->last.cert_left_s * SECOND_NS, left);
-	add_problem(f, WARNING, "certificate", "a certificate of node %s expires in %s: see "
-		    "'swarmbox logs' there", name, left);
+	add_problem(f, SEVERITY_WARNING, RULE_CERTIFICATE,
+		    "a certificate of node %s expires in %s: see 'swarmbox logs' there", name,
+		    left);
 }
 
-enum health_severity health_write_own_load(struct call *c, struct json_writer *w,
-					   const struct session_load *load)
+static enum severity status_of_run(const struct health_run *run)
+{
+	if (run->counts[SEVERITY_CRITICAL])
+		return SEVERITY_CRITICAL;
+	return run->counts[SEVERITY_WARNING] ? SEVERITY_WARNING : SEVERITY_OK;
+}
+
+enum severity health_write_own_load(struct call *c, struct json_writer *w,
+				    const struct session_load *load)
 {
 	const struct node own = { .meta.id = c->api->config->node_id,
 				  .description.hostname = c->api->config->hostname };
@@ -343,8 +361,7 @@ enum health_severity health_write_own_load(struct call *c, struct json_writer *w
 
 	monitor_load(c->api->monitor, own.meta.id, load);
 	judge_load(&f, c->api->monitor, &own);
-	return run.counts[CRITICAL] ? HEALTH_CRITICAL :
-	       run.counts[WARNING] ? HEALTH_WARNING : HEALTH_NOTICE;
+	return status_of_run(&run);
 }
 
 /* Without a leader, the state still calls such a task running. */
@@ -367,8 +384,9 @@ static void judge_stopped(struct findings *f, const struct monitor *m, const str
 		arena_printf(f->turn->arena, ". For the next time, run 'swarmbox node update "
 			     "--autonomous %s'", monitor_node_name(n)) : "";
 
-	add_problem(f, CRITICAL, "stopped", "service %s is stopped on %s, and waits for a leader: "
-		    "start more managers%s", s->spec.name, monitor_node_name(n), advice);
+	add_problem(f, SEVERITY_CRITICAL, RULE_STOPPED,
+		    "service %s is stopped on %s, and waits for a leader: start more managers%s",
+		    s->spec.name, monitor_node_name(n), advice);
 }
 
 static void judge_service(struct findings *f, struct api *api, const struct service *s)
@@ -392,10 +410,11 @@ static void judge_service(struct findings *f, struct api *api, const struct serv
 static void judge_safe_mode(struct findings *f, const struct manager_config *leader)
 {
 	f->is_for_all = 1;
-	add_problem(f, CRITICAL, "safe-mode", "the leader %s runs in safe mode: containers keep "
-		    "running, but no task is watched, started or replaced. Remove or change the "
-		    "object that crashed the managers, then restart them without --safe-mode and "
-		    "SWARMBOX_SAFE_MODE", leader->hostname);
+	add_problem(f, SEVERITY_CRITICAL, RULE_SAFE_MODE,
+		    "the leader %s runs in safe mode: containers keep running, but no task is "
+		    "watched, started or replaced. Remove or change the object that crashed the "
+		    "managers, then restart them without --safe-mode and SWARMBOX_SAFE_MODE",
+		    leader->hostname);
 }
 
 static size_t count_shown_services(struct findings *f)
@@ -416,7 +435,7 @@ static void judge_checkout(struct findings *f, const struct service *s)
 	const char *text = unfit_files_of_checkout(f->turn->arena, s);
 
 	if (text)
-		add_problem(f, WARNING, "release-files", "%s", text);
+		add_problem(f, SEVERITY_WARNING, RULE_RELEASE_FILES, "%s", text);
 }
 
 static void judge_files(struct findings *f, const struct volume *v)
@@ -424,10 +443,10 @@ static void judge_files(struct findings *f, const struct volume *v)
 	const struct unfit_files found = unfit_files_of_volume(f->turn->arena, f->turn->state, v);
 
 	if (found.other)
-		add_problem(f, found.has_store ? WARNING : NOTICE, "release-files", "%s",
-			    found.other);
+		add_problem(f, found.has_store ? SEVERITY_WARNING : SEVERITY_NOTICE,
+			    RULE_RELEASE_FILES, "%s", found.other);
 	if (found.changed)
-		add_problem(f, NOTICE, "changed-files", "%s", found.changed);
+		add_problem(f, SEVERITY_NOTICE, RULE_CHANGED_FILES, "%s", found.changed);
 }
 
 /* ---- the parts of an evaluation ---- */
@@ -463,7 +482,7 @@ static void judge_service_part(struct findings *f, const void *service)
 	const char *apart = affinity_report_apart(placement_view(f->call), service);
 
 	if (apart)
-		f->volumes.found(f->volumes.context, HEALTH_NOTICE, "neighbours", apart);
+		f->volumes.found(f->volumes.context, SEVERITY_NOTICE, RULE_NEIGHBOURS, apart);
 	if (!f->is_recovering)
 		volume_rules_project(&f->volumes, service);
 }
@@ -609,7 +628,7 @@ static void judge_leadership(struct findings *f)
 	judge_managers(f);
 	f->run->shown_services = count_shown_services(f);
 	if (migrate_is_held(c->turn->state)) {	/* the other rules would misread the old data */
-		add_problem(f, CRITICAL, "version", "%s",
+		add_problem(f, SEVERITY_CRITICAL, RULE_VERSION, "%s",
 			    level_rise_held(c->turn->state, c->turn->arena));
 		f->run->part = HEALTH_PARTS;
 	} else if (c->turn->dispatch && c->api->config->is_safe_mode) {
@@ -657,8 +676,7 @@ void health_run_end(const struct health_run *run, struct call *c, struct json_wr
 	const size_t nodes = state->objects[OBJECT_NODE].count, services = run->shown_services;
 	const struct health_summary summary = {
 		.level = state_level(state),
-		.status = run->counts[CRITICAL] ? SEVERITY_CRITICAL :
-			  run->counts[WARNING] ? SEVERITY_WARNING : SEVERITY_OK,
+		.status = (int)status_of_run(run),
 		.text = arena_printf(c->turn->arena, "%zu node%s, %zu service%s", nodes,
 				     nodes == 1 ? "" : "s", services, services == 1 ? "" : "s"),
 		.leader = leader ? leader->node_id : "",

@@ -12,8 +12,6 @@
 
 struct call;
 
-enum { HEALTH_SEVERITIES = 3 };
-
 /* All is private. It borrows nothing from the state. */
 struct health_run {
 	struct arena *arena;
@@ -23,7 +21,7 @@ struct health_run {
 	struct strings lost_images;
 	struct project_entries projects;
 	uint32_t part, next; /* the rules, and the position in `ids` */
-	int counts[HEALTH_SEVERITIES], name_count;
+	int counts[SEVERITIES], name_count;
 	size_t shown_services;
 };
 

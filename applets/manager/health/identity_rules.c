@@ -65,7 +65,9 @@ static struct node_finding word_clone(struct arena *a, const struct node *n,
 		duplicate->hostname, address, monitor_node_name(n),
 		n->status.addr ? n->status.addr : "another address");
 
-	return (struct node_finding){ PROBLEM_WARNING, "clone", address, n->meta.id, .text = text };
+	return (struct node_finding){ SEVERITY_WARNING,
+				      health_rules_name(RULE_CLONE, SEVERITY_WARNING), address,
+				      n->meta.id, .text = text };
 }
 
 static struct node_finding word_namesake(struct arena *a, const struct node *old)
@@ -75,7 +77,9 @@ static struct node_finding word_namesake(struct arena *a, const struct node *old
 					"down. If its host has joined again: 'swarmbox node rm %s'",
 					monitor_node_name(old), old->meta.id);
 
-	return (struct node_finding){ PROBLEM_NOTICE, "namesake", "", old->meta.id, .text = text };
+	return (struct node_finding){ SEVERITY_NOTICE,
+				      health_rules_name(RULE_NAMESAKE, SEVERITY_NOTICE), "",
+				      old->meta.id, .text = text };
 }
 
 static struct slice folded_node_name(struct arena *a, const struct node *n)

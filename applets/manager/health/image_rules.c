@@ -52,7 +52,7 @@ void image_rules_judge_present(struct image_search *x, const struct service *s)
 	const char *lost = find_lost_image(x, s, &s->spec);
 
 	if (lost && !may_lack_report(turn, s))
-		x->out->found(x->out->context, HEALTH_WARNING, "image",
+		x->out->found(x->out->context, SEVERITY_WARNING, RULE_IMAGE,
 			      arena_printf(turn->arena,
 					   "service %s cannot start: %s. Start a node that has it, "
 					   "or build and deploy it again",
@@ -67,7 +67,7 @@ static void judge_former_image(struct image_search *x, const struct service *s,
 	const char *lost = find_lost_image(x, s, spec);
 
 	if (lost)
-		x->out->found(x->out->context, HEALTH_NOTICE, "image",
+		x->out->found(x->out->context, SEVERITY_NOTICE, RULE_IMAGE,
 			      arena_printf(a,
 					   "service %s cannot return to %s: %s. Only prunes at "
 					   "swarmbox's socket spare such images. To return there, "

@@ -6,6 +6,7 @@
 #include "codec/metrics.h"
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/condition.h"
+#include "applets/lib/model/health_answer.h"
 #include "applets/lib/model/problem_causes.h"
 #include "applets/lib/model/settings.h"
 
@@ -126,13 +127,13 @@ void node_problems_age(struct node_problems *p, const struct state *state, const
 	}
 }
 
-static enum problem_severity severity_of_problem(const struct node_problems *p,
-						 const struct problem *problem)
+static enum severity severity_of_problem(const struct node_problems *p,
+					 const struct problem *problem)
 {
 	const struct refusal *r = map_get(&p->refusals, slice_of(problem->subject));
 
 	if (r && r->is_late && is_refusal_problem(problem))
-		return PROBLEM_WARNING;
+		return SEVERITY_WARNING;
 	return problem_words(problem->kind)->severity;
 }
 
@@ -367,7 +368,6 @@ void node_problems_judge(const struct node_problems *p, const struct api_context
 void node_problems_metrics(const struct node_problems *p, const struct state *state,
 			   struct metrics *out)
 {
-	static const char *const severities[] = { "notice", "warning", "critical" };
 	char key[SHARED_KEY_MAX];
 	struct map shared;
 	struct arena a;
@@ -388,10 +388,11 @@ void node_problems_metrics(const struct node_problems *p, const struct state *st
 				metrics_family(out,
 					       "swarm_node_problem gauge A present fault of a "
 					       "node; 'swarmbox health' has cause and remedy.");
-			metrics_sample(out, 1, "node rule subject severity",
-				       monitor_node_name(state_node(state, list->key.data)),
-				       problem->kind, show_subject(state, problem->subject),
-				       severities[severity_of_problem(p, problem)]);
+			metrics_sample(
+				out, 1, "node rule subject severity",
+				monitor_node_name(state_node(state, list->key.data)), problem->kind,
+				show_subject(state, problem->subject),
+				health_answer_severity_name(severity_of_problem(p, problem)));
 		}
 	}
 	map_done(&shared);

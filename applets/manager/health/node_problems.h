@@ -16,7 +16,7 @@ struct node_problems {
 
 /* A problem in words. Nodes that report the very same problem share a finding. */
 struct node_finding {
-	enum problem_severity severity;
+	enum severity severity;
 	const char *kind, *subject;
 	const char *node_id; /* of the first node */
 	const char *text; /* the nodes, the cause and the remedy */

@@ -3,6 +3,7 @@
 #define SB_APPLETS_MANAGER_HEALTH_PRIVATE_H
 #include "applets/manager/api/private.h"
 #include "applets/manager/health/monitor.h"
+#include "applets/lib/model/health_rules.h"
 #include "applets/lib/model/web.h"
 
 enum { LOAD_CPU, LOAD_MEMORY, LOAD_DISK, LOAD_KINDS };
@@ -33,12 +34,11 @@ enum api_outcome monitor_targets(struct call *c);
  * that it affects (affected.h). A large swarm's answer comes in pieces (health_run.h).
  * With ?projects-of=NODE-ID, the problems are those of project_entries_of_node.
  */
-enum health_severity { HEALTH_NOTICE, HEALTH_WARNING, HEALTH_CRITICAL };
+enum api_outcome health_read(struct call *c);
 /* The next step if a node is silent. The managers do not know why it is. */
 #define HEALTH_CHECK_HOST "Check that host, and 'swarmbox logs' there"
-enum api_outcome health_read(struct call *c);
-/* On a worker: writes the problems of its own load, and returns their worst severity. */
-enum health_severity health_write_own_load(struct call *c, struct json_writer *w,
+/* On a worker: writes the problems of its own load, and returns the status that they cause. */
+enum severity health_write_own_load(struct call *c, struct json_writer *w,
 					   const struct session_load *load);
 
 struct lb_route;

@@ -1,6 +1,7 @@
 /* Implements project_entries.h. */
 #include "applets/manager/health/project_entries.h"
 #include <string.h>
+#include "applets/lib/model/health_rules.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/volumes/placement.h"
 #include "applets/manager/api/volumes/volume_use.h"
@@ -23,22 +24,22 @@ enum link {
 };
 
 static const struct linked_rule {
-	const char *name;
+	enum health_rule rule;
 	enum link link;
 	bool means_down; /* the problem's service does not run as it should */
 } linked_rules[] = {
-	{ "volume", LINK_DATA, true },		{ "placement", LINK_HOME, true },
-	{ "replicas", LINK_WAITING, true },	{ "waiting", LINK_WAITING, true },
-	{ "schedule", LINK_WAITING, false },	{ "leaving", LINK_STAYING, false },
-	{ "route_errors", LINK_ALWAYS, false }, { "volume-missing", LINK_VOLUME, false },
-	{ "copy", LINK_VOLUME, false },		{ "volume-loss", LINK_LOSS, false },
+	{ RULE_VOLUME, LINK_DATA, true },	   { RULE_PLACEMENT, LINK_HOME, true },
+	{ RULE_REPLICAS, LINK_WAITING, true },	   { RULE_WAITING, LINK_WAITING, true },
+	{ RULE_SCHEDULE, LINK_WAITING, false },	   { RULE_LEAVING, LINK_STAYING, false },
+	{ RULE_ROUTE_ERRORS, LINK_ALWAYS, false }, { RULE_VOLUME_MISSING, LINK_VOLUME, false },
+	{ RULE_COPY, LINK_VOLUME, false },	   { RULE_VOLUME_LOSS, LINK_LOSS, false },
 };
 
 /* The problems of one project's outage, or of its loss. */
 struct group {
 	bool is_loss;
 	struct project_trouble trouble;
-	int severity; /* the worst enum answer_severity; 0: it has no problems */
+	int severity; /* the worst enum severity; 0: it has no problems */
 	struct strings services, down;
 	struct list details;
 };
@@ -141,7 +142,7 @@ static bool is_explained(struct call *c, const struct project_trouble *t, enum l
 static const struct linked_rule *find_rule(const char *name)
 {
 	for (size_t i = 0; i < sizeof(linked_rules) / sizeof(*linked_rules); i++) {
-		if (strcmp(linked_rules[i].name, name) == 0)
+		if (strcmp(health_rules[linked_rules[i].rule].name, name) == 0)
 			return &linked_rules[i];
 	}
 	return nullptr;
@@ -191,14 +192,18 @@ bool project_entries_absorb(struct project_entries *x, struct call *c,
 }
 
 static struct problem_answer describe_entry(struct call *c, const struct project_trouble *t,
-					    const struct strings *down)
+					    const struct strings *down, enum severity severity)
 {
 	char *id = arena_new(c->turn->arena, ID_LEN + 1);
-	const char *rule = t->kind == TROUBLE_SET_BACK ? "volume-loss" : "volume";
+	enum health_rule rule = RULE_VOLUME;
 
+	if (t->kind == TROUBLE_SET_BACK)
+		rule = RULE_VOLUME_LOSS;
+	else if (t->kind == TROUBLE_HOME_CLOSED)
+		rule = RULE_PLACEMENT;
 	volume_id(t->project, id); /* as in the project's record */
-	return (struct problem_answer){ .severity = SEVERITY_WARNING,
-					.rule = t->kind == TROUBLE_HOME_CLOSED ? "placement" : rule,
+	return (struct problem_answer){ .severity = (int)severity,
+					.rule = health_rules_name(rule, severity),
 					.object = id,
 					.text = project_trouble_describe(c, t, down),
 					.volumes = t->volumes,
@@ -221,8 +226,7 @@ struct list project_entries_next(struct project_entries *x, struct call *c)
 		struct problem_answer *entry = arena_array(c->turn->arena, 1, sizeof(*entry));
 
 		strings_sort(&g->services);
-		*entry = describe_entry(c, &now, &g->down);
-		entry->severity = g->severity;
+		*entry = describe_entry(c, &now, &g->down, (enum severity)g->severity);
 		entry->services = &g->services;
 		entry->details = g->details;
 		return (struct list){ entry, 1 };
@@ -258,7 +262,7 @@ struct list project_entries_of_node(struct call *c, const char *node_id)
 			project_trouble_find_on_node(c, arena_str(a, e->key), node_id, *names);
 		struct problem_answer *entry = LIST_AT(&all, struct problem_answer, all.count++);
 
-		*entry = describe_entry(c, &t, &(struct strings){});
+		*entry = describe_entry(c, &t, &(struct strings){}, SEVERITY_WARNING);
 		entry->volumes = *names;
 	}
 	map_done(&owned);

@@ -65,9 +65,9 @@ static void judge_held_port(const struct volume_rules *r, const struct service *
 			*r->also = strings_with(r->turn->arena, r->also, all->items[i].id);
 	if (nodes.count)
 		r->found(r->context,
-			 nodes.count < state->objects[OBJECT_NODE].count ? HEALTH_NOTICE :
-									   HEALTH_WARNING,
-			 "route_port",
+			 nodes.count < state->objects[OBJECT_NODE].count ? SEVERITY_NOTICE :
+									   SEVERITY_WARNING,
+			 RULE_ROUTE_PORT,
 			 arena_printf(
 				 r->turn->arena,
 				 "service %s publishes port %ju on %s%s, "
@@ -86,14 +86,14 @@ static void judge_inheritance(const struct volume_rules *r, const struct service
 	const bool is_held = state_level(r->turn->state) < LABELLED_INHERITANCE_LEVEL;
 
 	if (by->lacking.count)
-		r->found(r->context, HEALTH_WARNING, "guard",
+		r->found(r->context, SEVERITY_WARNING, RULE_GUARD,
 			 arena_printf(a, "service %s: %s: %s", s->spec.name, by->lacking.items[0],
 				      is_held ? "repeat that in its labels" :
 						"deploy the service again to inherit that, or "
 						"set the label to \"off\""));
 	/* Below that level, an empty value is the only way to drop a restriction. */
 	if (empty && !is_held)
-		r->found(r->context, HEALTH_NOTICE, "guard",
+		r->found(r->context, SEVERITY_NOTICE, RULE_GUARD,
 			 arena_printf(a, "service %s: %s", s->spec.name, empty));
 }
 
@@ -114,7 +114,7 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 		route_free(route);
 	}
 	if (page_fault)
-		r->found(r->context, HEALTH_WARNING, "route",
+		r->found(r->context, SEVERITY_WARNING, RULE_ROUTE,
 			 arena_printf(a, "service %s: %s", s->spec.name, page_fault));
 	for (uint32_t i = 0; i < by->ports.count; i++) {
 		const char *taken = route_faults_of_port(a, r->turn->state, by->ports.items[i], 0);
@@ -123,22 +123,22 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 			errmsg_set(&why, 0, "%s. Give one of them another port", taken);
 	}
 	if (why.text[0])
-		r->found(r->context, HEALTH_WARNING, "route",
+		r->found(r->context, SEVERITY_WARNING, RULE_ROUTE,
 			 arena_printf(a, "a route of service %s does not work: %s", s->spec.name,
 				      why.text));
 	for (const struct claims_finding *f = by->findings; f; f = f->next)
 		if (f->weight != CLAIMS_NOTE)
 			r->found(r->context,
-				 f->weight == CLAIMS_NOTICE ? HEALTH_NOTICE : HEALTH_WARNING,
-				 "route_host", f->text);
+				 f->weight == CLAIMS_NOTICE ? SEVERITY_NOTICE : SEVERITY_WARNING,
+				 RULE_ROUTE_HOST, f->text);
 	const char *idle = labelled_find_idle_guard(a, &s->spec, shared, &by->routes);
 
 	/* A service without routes may keep middlewares for services to come. */
 	if (idle)
 		r->found(r->context,
-			 by->routes.texts.count || by->routes.unguarded ? HEALTH_WARNING :
-									  HEALTH_NOTICE,
-			 "guard", arena_printf(a, "service %s: %s", s->spec.name, idle));
+			 by->routes.texts.count || by->routes.unguarded ? SEVERITY_WARNING :
+									  SEVERITY_NOTICE,
+			 RULE_GUARD, arena_printf(a, "service %s: %s", s->spec.name, idle));
 	judge_inheritance(r, s, by);
 }
 
@@ -224,7 +224,7 @@ static void judge_unseen_service(const struct volume_rules *r, const struct serv
 	const char *host = monitor_node_name(find_node_of(state, blind, s));
 
 	r->found(
-		r->context, HEALTH_WARNING, "traefik_host",
+		r->context, SEVERITY_WARNING, RULE_TRAEFIK_HOST,
 		arena_printf(r->turn->arena,
 			     "Traefik (%s) sees only the containers of %s, and %s runs on %s: "
 			     "give both services deploy.placement.constraints: [node.hostname==%s]",
@@ -254,7 +254,7 @@ static void judge_clear_text(struct call *c, const struct volume_rules *r)
 	if (!found.is_sent)
 		return;
 	*r->also = found.service_ids;
-	r->found(r->context, HEALTH_WARNING, "clear_text", CLEAR_TEXT_WARNING);
+	r->found(r->context, SEVERITY_WARNING, RULE_CLEAR_TEXT, CLEAR_TEXT_WARNING);
 }
 
 static void judge_route_errors(struct call *c, const struct volume_rules *r, const char **object)
@@ -265,8 +265,8 @@ static void judge_route_errors(struct call *c, const struct volume_rules *r, con
 		const struct error_finding *f = LIST_AT(&found, struct error_finding, i);
 
 		*object = f->service_id;
-		r->found(r->context, f->is_late ? HEALTH_WARNING : HEALTH_NOTICE, "route_errors",
-			 f->text);
+		r->found(r->context, f->is_late ? SEVERITY_WARNING : SEVERITY_NOTICE,
+			 RULE_ROUTE_ERRORS, f->text);
 	}
 }
 
@@ -286,7 +286,7 @@ void route_rules_judge_service(struct call *c, const struct volume_rules *r,
 		if (p[i].publish_mode == PUBLISH_HOST && claims_has_port(&all->ports, &p[i]))
 			judge_held_port(r, s, &p[i], all);
 	if (advice)
-		r->found(r->context, HEALTH_NOTICE, "traefik", advice);
+		r->found(r->context, SEVERITY_NOTICE, RULE_TRAEFIK, advice);
 }
 
 void route_rules_judge_swarm(struct call *c, const struct volume_rules *r, const char **object)

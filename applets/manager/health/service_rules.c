@@ -108,8 +108,8 @@ static const char *advise_unpause(const struct evidence *e, const struct task *t
 }
 
 /* reason may be NULL. step: what the user can do next. */
-static void tell_with_step(const struct evidence *e, enum health_severity severity,
-			   const char *rule, const char *text, const char *reason, const char *step)
+static void tell_with_step(const struct evidence *e, enum severity severity, enum health_rule rule,
+			   const char *text, const char *reason, const char *step)
 {
 	if (reason && *reason)
 		text = arena_printf(e->look.arena, "%s: %.300s", text, reason);
@@ -118,7 +118,7 @@ static void tell_with_step(const struct evidence *e, enum health_severity severi
 }
 
 /* Chooses the next step by how far the tasks have come: only a container has a log. */
-static void tell_finding(const struct evidence *e, enum health_severity severity, const char *rule,
+static void tell_finding(const struct evidence *e, enum severity severity, enum health_rule rule,
 			 const char *text, const char *reason)
 {
 	const char *step =
@@ -352,10 +352,10 @@ static void tell_stopped_rollout(const struct evidence *e, const struct update_s
 	if (project && u->state == UPDATE_PAUSED &&
 	    rollback_plan_exists(e->api, e->out->turn, project))
 		tell_with_step(
-			e, HEALTH_WARNING, "update", text, reason,
+			e, SEVERITY_WARNING, RULE_UPDATE, text, reason,
 			arena_printf(a, "To undo it: swarmbox compose -p %s rollback", project));
 	else
-		tell_finding(e, HEALTH_WARNING, "update", text, reason);
+		tell_finding(e, SEVERITY_WARNING, RULE_UPDATE, text, reason);
 }
 
 /* Returns what else a running update waits for, or NULL. */
@@ -393,15 +393,15 @@ static void judge_update(struct evidence *e, const struct update_status *u)
 		tell_stopped_rollout(e, u);
 	else if (u->state >= UPDATE_ROLLBACK_STARTED && !s->previous_spec &&
 		 e->look.wall_ns - s->meta.updated_at < ROLLBACK_S * SECOND_NS)
-		tell_finding(e, HEALTH_WARNING, "update",
+		tell_finding(e, SEVERITY_WARNING, RULE_UPDATE,
 			     arena_printf(a, "service %s was rolled back", e->name),
 			     u->unprepared ? u->unprepared : "its update failed");
 	else if (awaited)
-		tell_finding(e, has_stalled ? HEALTH_WARNING : HEALTH_NOTICE, "update",
+		tell_finding(e, has_stalled ? SEVERITY_WARNING : SEVERITY_NOTICE, RULE_UPDATE,
 			     arena_printf(a, "the roll-out of service %s waits", e->name), awaited);
 	else if (has_stalled && !e->waiting_ns)
 		tell_finding(
-			e, HEALTH_WARNING, "update",
+			e, SEVERITY_WARNING, RULE_UPDATE,
 			arena_printf(a, "the roll-out of service %s does not advance", e->name),
 			e->error_ns >= u->started_at ? e->error : describe_slow_start(e));
 }
@@ -409,19 +409,19 @@ static void judge_update(struct evidence *e, const struct update_status *u)
 /* ---- the replicas ---- */
 
 /* Returns how bad the missing replicas are. A roll-out that advances may always lack some. */
-static enum health_severity rate_missing_replicas(const struct evidence *e)
+static enum severity rate_missing_replicas(const struct evidence *e)
 {
 	const struct update_config *rollout = find_rollout(e->service);
 
 	if (e->n.well >= e->n.due ||
 	    !is_overdue_since(e, degraded_since(&e->api->monitor->shortfalls, e->service)))
-		return HEALTH_NOTICE;
+		return SEVERITY_NOTICE;
 	if (!e->n.well)
-		return HEALTH_CRITICAL;
+		return SEVERITY_CRITICAL;
 	if (rollout && e->n.due - e->n.well <= rollout->parallelism &&
 	    !is_overdue_since(e, e->advanced_ns))
-		return HEALTH_NOTICE;
-	return HEALTH_WARNING;
+		return SEVERITY_NOTICE;
+	return SEVERITY_WARNING;
 }
 
 static int has_restarted_in_place(const struct task *t)
@@ -443,8 +443,8 @@ static void tell_refusal(const struct evidence *e, const struct task_refusal *r,
 
 	if (e->may_listen)
 		text = arena_printf(a, "%s refuses connections to its port %s", who, ports);
-	tell_with_step(e, e->is_long_refusing ? HEALTH_WARNING : HEALTH_NOTICE, words->name, text,
-		       reason, step);
+	tell_with_step(e, e->is_long_refusing ? SEVERITY_WARNING : SEVERITY_NOTICE,
+		       RULE_NOT_LISTENING, text, reason, step);
 }
 
 /* Names a task, which stands for `count` of them. */
@@ -461,38 +461,38 @@ static const char *name_tasks(const struct evidence *e, const struct task *t, ui
 
 static void tell_ailment(const struct evidence *e, enum ailment ailment)
 {
-	const enum health_severity severity =
-		e->is_serving && rate_missing_replicas(e) != HEALTH_CRITICAL ? HEALTH_WARNING :
-									       HEALTH_CRITICAL;
+	const enum severity severity =
+		e->is_serving && rate_missing_replicas(e) != SEVERITY_CRITICAL ? SEVERITY_WARNING :
+										 SEVERITY_CRITICAL;
 	const struct task *t = e->first[ailment];
 	const char *who = name_tasks(e, t, e->ailing[ailment]);
 	struct arena *a = e->look.arena;
 
 	if (ailment == AIL_LOOP && has_restarted_in_place(t))
-		tell_with_step(e, severity, "restarts",
+		tell_with_step(e, severity, RULE_RESTARTS,
 			       arena_printf(a,
 					    "%s keeps failing: %ju restarts, last exit status %jd",
 					    who, t->status.run->restarts, t->status.run->exit_code),
 			       t->status.err, advise_logs(e));
 	else if (ailment == AIL_LOOP)
-		tell_finding(e, severity, "replicas",
+		tell_finding(e, severity, RULE_REPLICAS,
 			     arena_printf(a, "the tasks of service %s keep failing", e->name),
 			     e->error);
 	else if (ailment == AIL_UNHEALTHY)
-		tell_with_step(e, severity, "unhealthy", arena_printf(a, "%s is unhealthy", who),
+		tell_with_step(e, severity, RULE_UNHEALTHY, arena_printf(a, "%s is unhealthy", who),
 			       t->status.run->health_output, advise_logs(e));
 	else if (ailment == AIL_PAUSED)
-		tell_with_step(e, HEALTH_WARNING, "paused", arena_printf(a, "%s is paused", who),
-			       NULL, advise_unpause(e, t));
+		tell_with_step(e, SEVERITY_WARNING, RULE_PAUSED,
+			       arena_printf(a, "%s is paused", who), NULL, advise_unpause(e, t));
 	else if (ailment == AIL_REFUSING)
 		tell_refusal(e, t->status.refusal, who);
 	else if (ailment == AIL_STARTING)
-		tell_with_step(e, rate_missing_replicas(e), "starting",
+		tell_with_step(e, rate_missing_replicas(e), RULE_STARTING,
 			       arena_printf(a, "%s waits for its health check", who), NULL,
 			       advise_logs(e));
 	else
-		tell_with_step(e, e->is_long_unheard ? HEALTH_WARNING : HEALTH_NOTICE, "unheard",
-			       arena_printf(a, "%s may have stopped", who),
+		tell_with_step(e, e->is_long_unheard ? SEVERITY_WARNING : SEVERITY_NOTICE,
+			       RULE_UNHEARD, arena_printf(a, "%s may have stopped", who),
 			       "its node does not report it", HEALTH_CHECK_HOST);
 }
 
@@ -519,19 +519,19 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 		live_migration_of_service(e->out->view, e->service);
 
 	if (live_migration && live_migration->obstacle) {
-		e->out->found(e->out->context, HEALTH_WARNING, "leaving",
+		e->out->found(e->out->context, SEVERITY_WARNING, RULE_LEAVING,
 			      arena_printf(a, "%s: %s", describe_stay(e, t, n),
 					   live_migration->obstacle));
 		return 1;
 	}
 	if (eviction_awaits_target(a, e->look.state, t)) {
-		tell_with_step(e, HEALTH_WARNING, "leaving", describe_stay(e, t, n),
+		tell_with_step(e, SEVERITY_WARNING, RULE_LEAVING, describe_stay(e, t, n),
 			       "no other host is ready for its data", "See 'swarmbox volume ls'");
 		return 1;
 	}
 	time_format(t->leaves_at / SECOND_NS * SECOND_NS, at);
 	tell_finding(
-		e, HEALTH_WARNING, "leaving",
+		e, SEVERITY_WARNING, RULE_LEAVING,
 		arena_printf(
 			a, "%s.%ju has no successor yet, and stops at %s unless it may stay on %s",
 			e->name, t->slot, at, monitor_node_name(n)),
@@ -542,10 +542,10 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 /* The managers cannot tell a lost link, which such a node is made for, from a dead host. */
 static void tell_absence(const struct evidence *e)
 {
-	const int is_late = rate_missing_replicas(e) != HEALTH_NOTICE ||
+	const int is_late = rate_missing_replicas(e) != SEVERITY_NOTICE ||
 			    is_overdue_since(e, e->absent->meta.updated_at);
 
-	tell_with_step(e, is_late ? HEALTH_WARNING : HEALTH_NOTICE, "absent",
+	tell_with_step(e, is_late ? SEVERITY_WARNING : SEVERITY_NOTICE, RULE_ABSENT,
 		       arena_printf(e->look.arena,
 				    "service %s is out of reach on autonomous node %s", e->name,
 				    monitor_node_name(e->absent)),
@@ -577,7 +577,7 @@ static void judge_twins(const struct evidence *e)
 	const char *command = find_compose_project(e->service) ? "compose up -d --pull always" :
 								 "service update --image";
 
-	tell_with_step(e, HEALTH_WARNING, "updater",
+	tell_with_step(e, SEVERITY_WARNING, RULE_UPDATER,
 		       arena_printf(a, "a program on %s has replaced a container of service %s",
 				    n ? monitor_node_name(n) : "a removed node", e->name),
 		       "the node has stopped that copy, so the service is not updated",
@@ -612,7 +612,7 @@ static void judge_secrets(const struct evidence *e)
 
 	if (!name || !will_run)
 		return;
-	tell_with_step(e, HEALTH_WARNING, "secret",
+	tell_with_step(e, SEVERITY_WARNING, RULE_SECRET,
 		       arena_printf(e->look.arena,
 				    "service %s still has the former content of secret %s", e->name,
 				    name),
@@ -634,16 +634,17 @@ static void judge_finished(struct evidence *e, const struct conditions *all)
 				   "Its schedule starts it again" :
 				   arena_printf(a, "To run it again: %s", command);
 	const int is_down = labelled_is_server(&e->service->spec) && !e->n.well;
-	const enum health_severity severity = is_down ? HEALTH_CRITICAL : HEALTH_WARNING;
+	const enum severity severity = is_down ? SEVERITY_CRITICAL : SEVERITY_WARNING;
 	const char *who = name_tasks(e, found.first, found.count);
 	const char *fate = found.first->is_lost ? "may have been interrupted" : "was interrupted";
 
 	e->explained += found.missing;
 	if (found.is_interrupted)
-		tell_with_step(e, severity, "interrupted", arena_printf(a, "%s %s", who, fate),
+		tell_with_step(e, severity, RULE_INTERRUPTED, arena_printf(a, "%s %s", who, fate),
 			       "with restart: \"no\", it is not repeated", step);
 	else
-		tell_with_step(e, severity, "exited", arena_printf(a, "%s has exited with 0", who),
+		tell_with_step(e, severity, RULE_EXITED,
+			       arena_printf(a, "%s has exited with 0", who),
 			       "it has a port or a route, but does not restart", step);
 }
 
@@ -657,12 +658,12 @@ static int judge_replicas(const struct evidence *e)
 	if (e->first[AIL_LOOP] && !has_restarted_in_place(e->first[AIL_LOOP]))
 		return 1;
 	if (e->service->spec.mode.global && !n->due && !n->succeeded && !n->stopped && !e->absent)
-		tell_with_step(e, HEALTH_NOTICE, "replicas",
+		tell_with_step(e, SEVERITY_NOTICE, RULE_REPLICAS,
 			       arena_printf(a, "service %s runs nowhere", e->name),
 			       "no node suits it", advise_placement(e));
 	if (n->well + e->explained >= n->due)
 		return 0;
-	tell_finding(e, rate_missing_replicas(e), "replicas",
+	tell_finding(e, rate_missing_replicas(e), RULE_REPLICAS,
 		     arena_printf(a, "service %s runs %ju of %ju replicas", e->name, n->running,
 				  n->due > n->desired ? n->due : n->desired),
 		     e->error);
@@ -679,7 +680,7 @@ static int judge_job(const struct evidence *e)
 
 	if (r.result != JOB_RESULT_FAILED && !is_replaced)
 		return 0;
-	tell_finding(e, HEALTH_WARNING, "job",
+	tell_finding(e, SEVERITY_WARNING, RULE_JOB,
 		     arena_printf(e->look.arena, "job %s has failed", e->name),
 		     is_replaced ? "its last run was stopped before its end" : r.task->status.err);
 	return 1;
@@ -711,7 +712,7 @@ static void judge_schedule(const struct evidence *e)
 	if (!due_ns)
 		return;
 	time_format(due_ns, due);
-	tell_finding(e, is_skipped ? HEALTH_NOTICE : HEALTH_WARNING, "schedule",
+	tell_finding(e, is_skipped ? SEVERITY_NOTICE : SEVERITY_WARNING, RULE_SCHEDULE,
 		     arena_printf(e->look.arena, "job %s has missed its run of %s", e->name, due),
 		     e->n.active ? "the run before has not ended" : NULL);
 }
@@ -723,7 +724,7 @@ static void judge_settled(const struct evidence *e)
 
 	if (!t)
 		return;
-	tell_finding(e, HEALTH_NOTICE, "settled",
+	tell_finding(e, SEVERITY_NOTICE, RULE_SETTLED,
 		     arena_printf(a,
 				  "since the rollback, no service waits for %s, which has not "
 				  "completed",
@@ -739,11 +740,12 @@ static void judge_waits(const struct evidence *e)
 	struct arena *a = e->look.arena;
 
 	if (e->waiting_ns)
-		tell_finding(e, is_overdue_since(e, e->waiting_ns) ? HEALTH_WARNING : HEALTH_NOTICE,
-			     "waiting", arena_printf(a, "a task of %s cannot start", e->name),
-			     e->error);
+		tell_finding(
+			e, is_overdue_since(e, e->waiting_ns) ? SEVERITY_WARNING : SEVERITY_NOTICE,
+			RULE_WAITING, arena_printf(a, "a task of %s cannot start", e->name),
+			e->error);
 	else if (e->awaited && !is_told)
-		tell_finding(e, HEALTH_NOTICE, "waiting",
+		tell_finding(e, SEVERITY_NOTICE, RULE_WAITING,
 			     arena_printf(a, "a task of %s is being prepared", e->name),
 			     e->awaited);
 }
@@ -754,7 +756,7 @@ static bool tell_seal(const struct evidence *e, const struct conditions *all)
 	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
 		if (!task_is_active(c->task) || !(c->task->status.causes & CAUSE_SEALED))
 			continue;
-		tell_with_step(e, HEALTH_NOTICE, "sealed",
+		tell_with_step(e, SEVERITY_NOTICE, RULE_SEALED,
 			       arena_printf(e->look.arena, "service %s is not started", e->name),
 			       c->task->status.err, "'swarmbox offsite unseal' starts it");
 		return true;
@@ -789,8 +791,9 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 		judge_settled(&e);
 		return;
 	}
-	e.explained += volume_rules_service(
-		out, s, e.n.running, !s->job_status && rate_missing_replicas(&e) != HEALTH_NOTICE);
+	e.explained += volume_rules_service(out, s, e.n.running,
+					    !s->job_status &&
+						    rate_missing_replicas(&e) != SEVERITY_NOTICE);
 	if (container && settings_of_container(container).is_one_off)
 		return; /* `compose run` tells its user */
 	if (s->update_status)

@@ -24,7 +24,7 @@ void logins_judge(const struct volume_rules *rules, const char **object)
 		*object = arena_printf(a, "%.*s", WEB_ID_LEN, l->hash);
 		time_format(ends_ns, time);
 		rules->found(
-			rules->context, HEALTH_NOTICE, "token",
+			rules->context, SEVERITY_NOTICE, RULE_TOKEN,
 			arena_printf(
 				a,
 				"the token %s is in use, and expires at %.19sZ: make another with "

@@ -119,14 +119,15 @@ static void judge_failover(const struct volume_rules *r, const char *project, co
 
 	for (uint32_t i = 0; i < f.staying.count; i++)
 		r->found(
-			r->context, HEALTH_NOTICE, "failover",
+			r->context, SEVERITY_NOTICE, RULE_FAILOVER,
 			arena_printf(a, "%s fails over only in part: %s", who, f.staying.items[i]));
 	if (!failover_forecast_is_blocked(&f))
 		return;
 	if (f.verdict == FORECAST_CANNOT_UNPACK && may_fail_over_in_part(r, t))
 		who = arena_printf(a, "a service that shares the volumes of %s", who);
-	r->found(r->context, f.verdict == FORECAST_NO_QUORUM ? HEALTH_NOTICE : HEALTH_WARNING,
-		 "failover", arena_printf(a, "%s %s", who, failover_forecast_explain(&site, &f)));
+	r->found(r->context, f.verdict == FORECAST_NO_QUORUM ? SEVERITY_NOTICE : SEVERITY_WARNING,
+		 RULE_FAILOVER,
+		 arena_printf(a, "%s %s", who, failover_forecast_explain(&site, &f)));
 }
 
 /* project: as above. */
@@ -145,11 +146,11 @@ static void judge_copy(const struct volume_rules *r, const char *project, const 
 					   t->running_at < r->turn->wall_ns - COPY_GRACE_NS;
 
 	if (is_late)
-		r->found(r->context, HEALTH_WARNING, "copy",
+		r->found(r->context, SEVERITY_WARNING, RULE_COPY,
 			 arena_printf(r->turn->arena, "%s has no recent copy%s", what,
 				      give_copy_error(r, "on", c)));
 	else if (c->err)
-		r->found(r->context, HEALTH_NOTICE, "copy",
+		r->found(r->context, SEVERITY_NOTICE, RULE_COPY,
 			 arena_printf(r->turn->arena, "%s could not be copied%s", what,
 				      give_copy_error(r, "to", c)));
 	if (!is_late)
@@ -221,8 +222,8 @@ void volume_rules_project(const struct volume_rules *r, const struct service *s)
 	const char *split = affinity_report_split(r->view, s, &is_notice);
 
 	if (split && !affinity_report_apart(r->view, s))
-		r->found(r->context, is_notice ? HEALTH_NOTICE : HEALTH_WARNING, "project-split",
-			 split);
+		r->found(r->context, is_notice ? SEVERITY_NOTICE : SEVERITY_WARNING,
+			 RULE_PROJECT_SPLIT, split);
 	if (!data || !data->is_copied || s != data->services[0])
 		return;
 	judge_project_copies(r, data);
@@ -231,8 +232,8 @@ void volume_rules_project(const struct volume_rules *r, const struct service *s)
 	for (uint32_t i = 0; i < gaps.count; i++) {
 		const struct failover_gap *gap = LIST_AT(&gaps, struct failover_gap, i);
 
-		r->found(r->context, gap->is_unintended ? HEALTH_WARNING : HEALTH_NOTICE,
-			 "project-copy", gap->text);
+		r->found(r->context, gap->is_unintended ? SEVERITY_WARNING : SEVERITY_NOTICE,
+			 RULE_PROJECT_COPY, gap->text);
 	}
 }
 
@@ -298,15 +299,15 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 	uint64_t waiting = 0;
 
 	if (other)
-		r->found(r->context, HEALTH_WARNING, "volume-options", other);
+		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_OPTIONS, other);
 	if (mounted_data(&s->spec.task_template) == DATA_NONE && !r->turn->state->guests.count &&
 	    !affinity_label_is_set(&s->spec))
 		return 0;
 	settings = settings_of_service(&s->spec);
 	for (const struct task *t = state_service_tasks(r->turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		enum health_severity severity =
-			running || s->job_status ? HEALTH_WARNING : HEALTH_CRITICAL;
+		enum severity severity =
+			running || s->job_status ? SEVERITY_WARNING : SEVERITY_CRITICAL;
 
 		if (settings.copy_every_ns && task_is_active(t) && t->running_at)
 			judge_task_copy(r, s, t, settings.copy_every_ns);
@@ -314,9 +315,9 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 			continue;
 		if (r->turn->wall_ns - t->meta.created_at < settings.alert_after_ns &&
 		    !is_overdue && is_data_coming(r, t))
-			severity = HEALTH_NOTICE;
+			severity = SEVERITY_NOTICE;
 		r->found(r->context, severity,
-			 t->status.causes & CAUSE_HOST_NEEDED ? "placement" : "volume",
+			 t->status.causes & CAUSE_HOST_NEEDED ? RULE_PLACEMENT : RULE_VOLUME,
 			 arena_printf(r->turn->arena, "%s.%ju waits: %s%s", s->spec.name, t->slot,
 				      t->status.err ? t->status.err : "its volume is elsewhere",
 				      describe_ages(r, t)));
@@ -363,7 +364,7 @@ static void judge_last_copy(const struct volume_rules *r, const struct volume *v
 		return;
 	if (v->is_released && is_set_incomplete(r->turn->state, v))
 		return;
-	r->found(r->context, HEALTH_WARNING, "copy",
+	r->found(r->context, SEVERITY_WARNING, RULE_COPY,
 		 arena_printf(r->turn->arena,
 			      "the stopped volume %s has no copy of its last writes%s", v->name,
 			      give_copy_error(r, "on", v->copy)));
@@ -375,9 +376,9 @@ static void judge_replicas(const struct volume_rules *r, const struct volume *v)
 	const char *left = loose_replicas_left(r->turn->arena, r->turn->state, v);
 
 	if (split)
-		r->found(r->context, HEALTH_WARNING, "volume-split", split);
+		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_SPLIT, split);
 	if (left)
-		r->found(r->context, HEALTH_WARNING, "volume-left", left);
+		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_LEFT, left);
 }
 
 /* Returns 1 if the home is lost, while a task waits for something else first. */
@@ -442,7 +443,7 @@ static void judge_released(const struct volume_rules *r, const struct volume *v)
 	if (!name || (owner && is_renewed(a, s, owner, v)) || !is_stack_deployed(a, s, name) ||
 	    volume_use_users(a, s, v->name).count)
 		return;
-	r->found(r->context, HEALTH_NOTICE, "volume-unused",
+	r->found(r->context, SEVERITY_NOTICE, RULE_VOLUME_UNUSED,
 		 arena_printf(a,
 			      "%s has left data in an anonymous volume: 'swarmbox volume export %s "
 			      "FILE' saves it, and 'swarmbox volume rm %s' deletes it",
@@ -501,15 +502,16 @@ static void judge_data(const struct volume_rules *r, const struct volume *v, boo
 	case DATA_FINE:
 		break;
 	case DATA_UNDECIDED:
-		r->found(r->context, HEALTH_WARNING, "volume-choice", volume_use_reason(a, s, v));
+		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_CHOICE,
+			 volume_use_reason(a, s, v));
 		break;
 	case DATA_VANISHED_UNDER_TASK:
-		r->found(r->context, HEALTH_WARNING, "volume-missing",
+		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_MISSING,
 			 volume_use_ask(a, s, (struct set_event){ SET_WAIT, .volume = v->name })
 				 .wait);
 		break;
 	case DATA_ONLY_IN_COPY:
-		r->found(r->context, HEALTH_NOTICE, "volume-missing",
+		r->found(r->context, SEVERITY_NOTICE, RULE_VOLUME_MISSING,
 			 arena_printf(a,
 				      "volume %s is gone, and its project uses another folder: "
 				      "'swarmbox volume rm %s' deletes its last copy",
@@ -517,12 +519,13 @@ static void judge_data(const struct volume_rules *r, const struct volume *v, boo
 		break;
 	case DATA_MISSING:
 		r->found(r->context,
-			 pinned_writer(s, v, volume_home(v)->node_id) ? HEALTH_CRITICAL :
-									HEALTH_WARNING,
-			 "volume-missing", volume_use_reason(a, s, v));
+			 pinned_writer(s, v, volume_home(v)->node_id) ? SEVERITY_CRITICAL :
+									SEVERITY_WARNING,
+			 RULE_VOLUME_MISSING, volume_use_reason(a, s, v));
 		break;
 	case DATA_LACKS_FILES:
-		r->found(r->context, HEALTH_WARNING, "volume-missing", volume_use_reason(a, s, v));
+		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_MISSING,
+			 volume_use_reason(a, s, v));
 		break;
 	}
 }
@@ -533,12 +536,12 @@ static void judge_failure(const struct volume_rules *r, const struct volume *v)
 	struct arena *a = r->turn->arena;
 
 	if (v->move && v->move->copy.err)
-		r->found(r->context, HEALTH_WARNING, "volume-move",
+		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_MOVE,
 			 arena_printf(a, "volume %s cannot be copied to %s%s", v->name,
 				      volume_use_host(r->turn->state, v, v->move->to),
 				      give_peer_reason(r, v->move->copy.err)));
 	else if (v->err && r->turn->wall_ns - v->failed_at < FAILURE_SHOWN_NS)
-		r->found(r->context, HEALTH_WARNING, "volume-move",
+		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_MOVE,
 			 arena_printf(
 				 a,
 				 "volume %s%s. 'swarmbox volume forget %s --warnings' ends this "
@@ -573,8 +576,8 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 		judge_released(r, v);
 	if (loss)
 		r->found(r->context,
-			 holder_is_back_on_lost_host(s, v) ? HEALTH_NOTICE : HEALTH_WARNING,
-			 "volume-loss", loss);
+			 holder_is_back_on_lost_host(s, v) ? SEVERITY_NOTICE : SEVERITY_WARNING,
+			 RULE_VOLUME_LOSS, loss);
 	judge_failure(r, v);
 	if (may_lack_last_copy(v))
 		judge_last_copy(r, v);
@@ -589,6 +592,6 @@ void volume_rules_faults(const struct volume_rules *r, const char **object)
 
 		volume_id(e->key.data, id);
 		*object = id;
-		r->found(r->context, HEALTH_CRITICAL, "volume-bug", e->value);
+		r->found(r->context, SEVERITY_CRITICAL, RULE_VOLUME_BUG, e->value);
 	}
 }

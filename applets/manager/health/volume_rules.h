@@ -9,7 +9,7 @@
 struct volume_rules {
 	const struct api_context *turn;
 	/* Gets each problem; the text is in the turn's arena. */
-	void (*found)(void *context, enum health_severity severity, const char *rule,
+	void (*found)(void *context, enum severity severity, enum health_rule rule,
 		      const char *text);
 	void *context;
 	struct strings stacks; /* of the reader, see api/scope.h */

@@ -173,7 +173,7 @@ static enum news judge_news(const struct problem_answer *p, int is_posted,
 {
 	const struct problem_answer *same = find_problem(is_posted ? now : told, p, p->rule);
 
-	if (now->is_for_swarm && strcmp(p->rule, "alerts") == 0)
+	if (now->is_for_swarm && strcmp(p->rule, problem_kinds[PROBLEM_ALERTS].name) == 0)
 		return NEWS;	/* it would be over when it arrives */
 	if (!is_posted)
 		return !is_alert(p) ? NEWS : same && same->severity == p->severity &&

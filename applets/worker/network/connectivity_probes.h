@@ -19,7 +19,9 @@
  * No task notices a probe: a connection is reset before its handshake is complete. A published port
  * gets as many probes as it has tasks, so each task is probed and the clients' order stays.
  *
- * Ports in host mode are not probed, because the engine serves them.
+ * Ports in host mode are not probed, because the engine serves them. HTTPS ports are probed only on
+ * nodes that have the certificates. A node cannot probe itself if its firewall closes UDP port 4790
+ * on the loopback interface (without encryption, 4789).
  *
  * docs/reference/health.md lists what is probed, with the rules of `health`.
  */

@@ -54,7 +54,7 @@ uint32_t own_health_judge(const struct worker_tasks *tasks, const struct own_fin
 	uint32_t running = 0;
 
 	if (tasks->engine->why.text[0])
-		f->add(f->context, PROBLEM_CRITICAL, "engine", "",
+		f->add(f->context, SEVERITY_CRITICAL, RULE_ENGINE, "",
 		       arena_printf(f->arena, "%s. Check Docker or Podman on this host",
 				    tasks->engine->why.text));
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
@@ -69,8 +69,8 @@ uint32_t own_health_judge(const struct worker_tasks *tasks, const struct own_fin
 
 		running += t->running != 0;
 		if (trouble)
-			f->add(f->context, is_starting ? PROBLEM_NOTICE : PROBLEM_WARNING, "task",
-			       t->id,
+			f->add(f->context, is_starting ? SEVERITY_NOTICE : SEVERITY_WARNING,
+			       RULE_TASK, t->id,
 			       arena_printf(f->arena, "task %s %s%s%s. %s",
 					    task_name(f->arena, t->spec), trouble,
 					    t->err.text[0] ? ": " : "", t->err.text,

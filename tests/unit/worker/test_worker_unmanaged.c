@@ -60,7 +60,7 @@ TEST(a_task_that_is_stopped_beside_a_container_of_compose_is_displaced)
 	struct unmanaged_case c = { .activity = ACTIVITY_STOPPED, .desired = TASK_RUNNING };
 
 	CHECK_STR(name_unmanaged(c), DISPLACED);
-	CHECK_INT(problem_words("displaced")->severity, PROBLEM_CRITICAL);
+	CHECK_INT(problem_words("displaced")->severity, SEVERITY_CRITICAL);
 	c.project = "blog";
 	CHECK_STR(name_unmanaged(c), "");
 }

@@ -80,7 +80,7 @@ static int look_at_ports(void *context, struct arena *a, struct errmsg *msg)
 	OBJECTS_EACH(problem_answer, e, &problems) {
 		const char *subject = e->subject ? e->subject : "", *colon = strrchr(subject, ':');
 
-		if (!x->problem && strcmp(e->rule, "listen") == 0 &&
+		if (!x->problem && strcmp(e->rule, problem_kinds[PROBLEM_LISTEN].name) == 0 &&
 		    strcmp(e->object, x->host->node_id) == 0 &&
 		    has_chosen_port(p, colon ? colon + 1 : subject))
 			x->problem = arena_str(p->cli->arena, slice_of(e->text));

@@ -1,4 +1,5 @@
 /* A node's list of problems, and the words of each kind. */
+#include "applets/lib/model/health_rules.h"
 #include "applets/lib/model/problem.h"
 #include "unit.h"
 
@@ -93,6 +94,17 @@ TEST(each_kind_of_problem_has_its_own_name_a_cause_and_a_remedy)
 		CHECK(*words->cause && words->cause[strlen(words->cause) - 1] != '.');
 		CHECK(*words->remedy && words->remedy[strlen(words->remedy) - 1] != '.');
 	}
+}
+
+TEST(each_health_rule_has_its_own_name_and_a_severity)
+{
+	for (int i = 0; i < HEALTH_RULES; i++) {
+		CHECK(health_rules[i].name && health_rules[i].severities);
+		for (int other = 0; other < i; other++)
+			CHECK(strcmp(health_rules[i].name, health_rules[other].name) != 0);
+	}
+	CHECK_INT(health_rules[RULE_QUORUM].severities,
+		  (1U << SEVERITY_WARNING) | (1U << SEVERITY_CRITICAL));
 }
 
 TEST(a_subject_is_not_searched_for_placeholders)
