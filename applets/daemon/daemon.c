@@ -347,7 +347,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_TRANSFER: jobs_transfer(&d->jobs, &x->transfer); break;
 	case EFFECT_TRANSFERS:
 		links_offer(&d->cluster.links, x->transfers.sends);
-		working_keep_fences(&d->working, x->transfers.fences);
+		working_keep_notes(&d->working, &x->transfers);
 		agent_session_fences(&d->cluster.session, x->transfers.fences.len > 0);
 		break;
 	}

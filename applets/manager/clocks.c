@@ -103,6 +103,7 @@ void clocks_run(struct step *s)
 
 		if (p->level >= LEVEL_OLDEST && (is_due || !p->knows_our_clock)) {
 			send_reading(s, p->id, now.clock);
+			idle_copies_tell_all(s, p); /* it may have restarted, or lagged */
 			p->knows_our_clock = true;
 		}
 	}

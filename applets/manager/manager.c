@@ -10,6 +10,7 @@
 #include <assert.h>
 #include <string.h>
 #include "applets/manager/api/audit.h"
+#include "applets/manager/mounts/whole_copy.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/metrics.h"
@@ -123,6 +124,8 @@ static void note_change(void *context, const struct change *change)
 	struct manager *m = context;
 
 	m->members.purge_due |= change->kind == OBJECT_NODE;
+	if (change->kind == OBJECT_VOLUME && !change->object)
+		whole_copy_forget(&m->state, change->old);
 	if (m->lead)	/* its draft borrows the objects */
 		requests_drop_batch(m->lead);
 	api_changed(&m->api, change);
@@ -316,6 +319,9 @@ static void on_peer_message(struct step *s)
 		break;
 	case PEER_CLOCK:
 		clocks_told(s, &p);
+		break;
+	case PEER_CONFIRMED:
+		idle_copies_told(s, &p);
 		break;
 	case PEER_LEADING:
 		if (s->ev->peer_message.id == m->leader)

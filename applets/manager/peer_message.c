@@ -26,6 +26,7 @@ enum standing peer_message_needs(enum peer_kind kind)
 	case PEER_SESSION_DROP:
 	case PEER_LEADING:
 	case PEER_CLOCK:
+	case PEER_CONFIRMED:
 	case PEER_LEFT:
 	case PEER_ASK_LEADER:
 		return STANDING_PEER;

@@ -52,7 +52,9 @@ enum peer_kind {
 				 * asks of the receiver's */
 	/* from the leader to each manager (clocks.c) */
 	PEER_CLOCK,		/* id = now_ns of struct leader_clock; body = its ahead_ns u64 */
-	PEER_KIND_LAST = PEER_CLOCK,
+	/* likewise, from level 8 on (idle_copies.c) */
+	PEER_CONFIRMED,		/* body = JSON of struct session_round, with ROUND_REMINDER */
+	PEER_KIND_LAST = PEER_CONFIRMED,
 };
 
 /*

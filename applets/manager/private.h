@@ -400,6 +400,15 @@ void clocks_told(struct step *s, const struct peer_message *message);
 /* On the leader: notices a jump of its clock, and sends PEER_CLOCK where it is due. */
 void clocks_run(struct step *s);
 
+/* ---- idle_copies.c ---- */
+
+/* On the leader: handles a node's message of an idle round. */
+void idle_copies_report(struct step *s, const char *from, const struct session_round *in);
+/* On the leader: sends all confirmations to that manager. */
+void idle_copies_tell_all(struct step *s, const struct peer_up *p);
+/* Handles PEER_CONFIRMED. */
+void idle_copies_told(struct step *s, const struct peer_message *message);
+
 /* ---- levels.c ---- */
 
 /* Returns the level of a member's binary; 0: it is not connected. A node that has lost its log, and

@@ -437,6 +437,11 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 		monitor_figures(m->api.monitor, r->node_id, report.figures, s->ev->now_ms);
 		return;
 	}
+	if (report.round) {
+		if (!m->config->is_safe_mode)
+			idle_copies_report(s, r->node_id, report.round);
+		return;
+	}
 	if (report.output) {
 		report.output->bytes = bytes;
 		api_output(&m->api, s->fx, r->at, report.output);

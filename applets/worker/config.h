@@ -74,6 +74,7 @@ struct worker_config {
 	 * for worker_new. */
 	struct slice left_files;
 	struct slice fences; /* likewise, from that process's last EFFECT_TRANSFERS */
+	struct slice confirmations; /* likewise */
 	struct slice stored, stored_error; /* likewise: the last EFFECT_STORE, or why it is lost */
 	/* For the node's description. If it changes between two steps, the next step reports it (a
 	 * TIMER event suffices). NULL: not reported. */

@@ -90,6 +90,7 @@ struct worker *worker_new(const struct worker_config *config, uint64_t seed)
 	buf_init(&w->kernel.firewall_rules, SIZE_MAX / 2);
 	add_left_files(w, config->left_files);
 	start_checks_recall_fences(&w->duties, config->fences);
+	confirmations_recall(&w->duties, config->confirmations);
 	autonomy_init(&w->autonomy);
 	return w;
 }
@@ -376,6 +377,8 @@ static void session_message(struct worker *w, const struct event_session_message
 		usage_order(&w->meter, &order.measure);
 	if (order.measure_volumes)
 		volume_report_measure(&w->volumes, order.measure_logs);
+	if (order.round)
+		idle_rounds_take(&w->duties, order.round);
 	if (order.needed)
 		image_prune_needed(&w->pruner, order.needed);
 }

@@ -42,6 +42,7 @@ struct content {
 /* A folder of DATA/copies. */
 struct content_copy {
 	uint64_t generation, step, at_us;
+	uint64_t confirmed_us; /* when an idle round last found it current; 0: never */
 	uint64_t needed_us; /* when the node last had a use for it */
 	struct content volumes[COPY_VOLUMES];
 	uint32_t count;

@@ -213,7 +213,7 @@ void contents_capture(struct host *host, struct content *volume, struct content_
 			computers_disk(host), contents_root(&host->sim->data, volume->name));
 	copy->count++;
 	for (const struct container *c = host->engine.containers; c; c = c->next) {
-		if (content_is_written_by(c, volume->name))
+		if (!host->is_idle && content_is_written_by(c, volume->name))
 			add_write(host, c, volume, 0);
 	}
 }

@@ -1,7 +1,8 @@
 /* contents.h - what the simulated machines have in their volumes and copies. Pure.
  *
  * Content is a history of writes, which knows nothing of the product's generations. A container
- * writes when it starts, each second, and after each capture. So no copy has all while it runs.
+ * writes when it starts, each second, and after each capture. So no copy has all while it runs,
+ * unless its host is idle.
  */
 #ifndef SB_TESTS_SIM_CONTENTS_H
 #define SB_TESTS_SIM_CONTENTS_H

@@ -154,7 +154,7 @@ static void end_process(struct host *host, int power)
 	host->prevotes = (struct prevotes_seen){ 0 };
 	seen_crash(host);
 	if (power)
-		host->fences[0] = '\0';
+		host->fences[0] = host->confirmations[0] = '\0';
 	store_crash(host, power);
 	net_crash(host, power);
 	agents_crash(host, power);
@@ -658,6 +658,8 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 		host->listens = x->transfers.sends;
 		snprintf(host->fences, sizeof(host->fences), "%.*s",
 			 SLICE_ARGS(x->transfers.fences));
+		snprintf(host->confirmations, sizeof(host->confirmations), "%.*s",
+			 SLICE_ARGS(x->transfers.confirmations));
 		check_engine_fences(host);
 		break;
 	case EFFECT_RESOLVER:
@@ -687,6 +689,7 @@ static void start_due(struct sim *sim, struct happening *h)
 		.files_dir = "/run/tasks", .tunnel_key = host->tunnel_key, .transfer_port = 2377,
 		.devices = &host->devices, .oom_kill_ms = &host->oom_kill_ms,
 		.encryption_obstacle = &host->encryption_obstacle, .load = &host->load,
+		.confirmations = slice_of(host->confirmations),
 		.fences = slice_of(host->fences), .stored = host->identity.stored,
 		.engine_since_ns = host->engine.away ? host_wall_ns(host) :
 						       (int64_t)host->engine.since_ns,

@@ -1,6 +1,7 @@
 /* Implements project_users.h. Each request describes a whole spec, so a lost answer needs no care.
  * The project `blog` may join a network of `watch`, whose agent may have the engine's socket. */
 #include "project_users.h"
+#include "volume_habits.h"
 #include <string.h>
 #include "check_affinity.h"
 #include "check_health.h"
@@ -58,7 +59,7 @@ void project_users_plan(struct sim *sim)
 
 	volume_users_plan(sim);
 	p->has_projects = 1;
-	p->habits = 0;
+	p->habits = sim->seed * UINT64_C(0x9e3779b97f4a7c15) >> HABIT_IDLE << HABIT_IDLE;
 	are_plain = rng_chance(&sim->rng, 1, 2);
 	p->workers = p->hosts == 1 ? 3 : 1;
 	p->faults_us = sim_between(sim, 60, p->hosts == 1 ? 180 : 80) * SECOND;

@@ -696,6 +696,9 @@ static const struct {
 	{ "volume * of * is pruned", volume_steps_prune },
 	{ "the data disk of * is *", volume_steps_change_disk },
 	{ "* reports * free bytes", volume_steps_report_room },
+	{ "the writers of * are *", volume_steps_set_idle },	/* idle or busy */
+	{ "the writers of * write once", volume_steps_write_once },
+	{ "* counts the work for copies", volume_steps_count_work },
 	{ "* is behind NAT", volume_steps_hide_host },
 	{ "* is lost for good", volume_steps_lose_host },
 	{ "the judge expects all to work", volume_steps_judge },

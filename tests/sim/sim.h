@@ -262,6 +262,10 @@ struct host {
 	int restore_error, dies_restoring, is_full, is_behind_nat, listens;	/* for its jobs */
 	int is_tight;			/* its disk takes a copy, but has no room to unpack it */
 	char tunnel_key[32], fences[1024];	/* for its worker_config */
+	char confirmations[2048];	/* likewise */
+	uint64_t fetch_count;	/* of the copies that it has received */
+	uint64_t counted_index;	/* of its log, at the last "counts its work" */
+	int is_idle;		/* its containers write to volumes only when they start */
 	const char *encryption_obstacle;	/* likewise */
 	bool has_closed_path[2];	/* its firewall drops plain VXLAN; the tunnel */
 	struct map netmap;	/* as the worker published it: id of a record -> its text */

@@ -14,7 +14,7 @@ enum { RESULT_MAX = 1 << 20 };
 struct sim_job {
 	struct host *host, *sender;
 	unsigned sender_life;
-	uint64_t id, sender_id;
+	uint64_t id, sender_id, began_us;
 	int is_cancelled;
 	int err;			/* of a sender's capture */
 	struct effect_transfer order;	/* without the writers */
@@ -61,7 +61,8 @@ static int fault_of_job(const struct sim_job *job)
 {
 	struct sim *sim = job->host->sim;
 
-	if (job->host->engine.away && job->what->action != TRANSFER_FETCH)
+	if (job->host->engine.away && job->what->action != TRANSFER_FETCH &&
+	    job->what->action != TRANSFER_COMPARE)
 		return ERR_IO;
 	if (!sim_fault(sim, OPT_ERROR, 5000))
 		return 0;
@@ -117,14 +118,21 @@ static void fetch_ends(struct sim *sim, struct happening *h)
 		err = images_transfer(job->sender, job->host, job->what);
 	else
 		err = job_of_host(job->sender, job->sender_id)->err ? ERR_IO : fault_of_job(job);
-	if (!err && !job->what->is_image)
-		err = volume_jobs_receive(job->host, &job->order, job->sent);
-	const char *obstacle = volume_jobs_lack_files(job->host, job->what) ? " no files" : "";
+	const bool is_same =
+		volume_jobs_is_same(contents_copy(job->host, job->what->slot), job->sent);
+	const bool is_tight =
+		job->host->is_tight && job->what->slot && !transfer_is_move(job->what);
+	const char *obstacle = volume_jobs_lack_files(job->host, job->what) ? "no files" : "";
 
-	if (job->host->is_tight && job->what->slot && !transfer_is_move(job->what))
-		obstacle = "," TRANSFER_RESULT_FULL " no room";
+	if (!err && !job->what->is_image) {
+		err = volume_jobs_receive(job->host, &job->order, job->sent);
+		job->host->fetch_count++;
+	}
 	end_sim_job(job, err,
-		    slice_of(arena_printf(&sim->data, "%ju%s", job->sent->step, obstacle)));
+		    slice_of(arena_printf(&sim->data, "%ju,%s,%s,1,1 %s", job->sent->step,
+					  is_tight ? TRANSFER_RESULT_FULL : "",
+					  is_same ? TRANSFER_RESULT_SAME : "",
+					  is_tight ? "no room" : obstacle)));
 }
 
 static uint64_t step_of_copy(const struct host *host, const struct transfer *x)
@@ -234,7 +242,12 @@ static void local_job_ends(struct sim *sim, struct happening *h)
 		return;
 	}
 	buf_init(&result, RESULT_MAX);
-	if (!fault || (!job->is_cancelled && !h->host->engine.away && rng_chance(&sim->rng, 1, 4)))
+	if (job->what->action == TRANSFER_COMPARE && !fault)
+		volume_jobs_compare(job->host, job->what, job->began_us, &result);
+	else if (job->what->action == TRANSFER_COMPARE)
+		err = fault;
+	else if (!fault ||
+		 (!job->is_cancelled && !h->host->engine.away && rng_chance(&sim->rng, 1, 4)))
 		err = job->what->backup ? bucket_run(job->host, job->what, &result) :
 					  volume_jobs_run(job->host, &job->order, &result);
 	end_sim_job(job, err ? err : fault, buf_slice(&result));
@@ -298,6 +311,7 @@ void transfers_effect(struct host *host, const struct effect_transfer *x)
 		return;
 	job->host = host;
 	job->id = x->id;
+	job->began_us = sim->now_us;
 	job->what = transfer_clone(&sim->data, x->what);
 	job->order = (struct effect_transfer){ .what = job->what, .measures = x->measures };
 	job->order.request = arena_str(&sim->data, slice_of(x->request));

@@ -26,5 +26,6 @@ enum habit {
 	HABIT_HUNG_STOPS, /* in half of those */
 	HABIT_LIMITS, /* of copies and failovers */
 	HABIT_TOGETHER, /* replicas stay with their volumes, as in a project */
+	HABIT_IDLE, /* the writers pause for long; also in runs about projects */
 };
 #endif

@@ -402,6 +402,113 @@ static int prepare_move(struct host *host, const struct transfer *x)
 	return 0;
 }
 
+/* ---- idle rounds ---- */
+
+static bool are_same_files(const struct memfs_tree *a, const struct memfs_tree *b)
+{
+	for (; a && b; a = a->next, b = b->next) {
+		if (strcmp(a->below, b->below) != 0 || a->file->changed_ns != b->file->changed_ns ||
+		    !slice_equal(slice_of(a->file->text), slice_of(b->file->text)))
+			return false;
+	}
+	return a == b;
+}
+
+static bool is_same_content(const struct content *a, const struct content *b)
+{
+	return a && b && a->last == b->last && are_same_files(a->files, b->files) &&
+	       are_same_files(a->store, b->store);
+}
+
+bool volume_jobs_is_same(const struct content_copy *a, const struct content_copy *b)
+{
+	if (!a || a->generation != b->generation || a->count != b->count)
+		return false;
+	for (uint32_t i = 0; i < a->count; i++) {
+		if (!is_same_content(&a->volumes[i], &b->volumes[i]))
+			return false;
+	}
+	return true;
+}
+
+bool volume_jobs_has_obstacle(const struct host *host, const struct transfer *x)
+{
+	return volume_jobs_lack_files(host, x) ||
+	       (host->is_tight && x->slot && !transfer_is_move(x));
+}
+
+static bool is_stored_copy(const struct content_copy *copy, const struct idle_copy *c)
+{
+	return copy && copy->generation == c->generation && copy->step == c->step;
+}
+
+static bool is_volume_unchanged(struct host *host, const struct transfer *x, const char *name)
+{
+	const struct content *volume = contents_find(host, name);
+
+	if (!volume || volume->mark != x->generation || !lineage_allows(x, whole_mark(host, name)))
+		return false;
+	struct content now = *volume;
+
+	if (computers_disk(host))
+		now.files = memfs_pack(computers_disk(host), contents_root(&host->sim->data, name));
+	deliveries_pack_store(host, &now);
+	return is_same_content(&now, content_in_copy(contents_copy(host, x->slot), name));
+}
+
+/* For the judge, the peer has just received such a copy again. */
+static void show_confirmation(struct host *home, const struct idle_copy *c, uint64_t began_us)
+{
+	struct sim *sim = home->sim;
+
+	for (struct host *peer = sim->hosts; peer < sim->hosts + HOSTS; peer++) {
+		struct content_copy *copy = contents_copy(peer, c->slot);
+
+		if (peer == home || !is_stored_copy(copy, c))
+			continue;
+		struct content_copy again = *copy;
+
+		copy->confirmed_us = again.at_us = began_us;
+		judge_received(witness_look(sim), peer->number, copy, &again);
+	}
+}
+
+static bool is_idle_copy_same(struct host *host, const struct transfer *round,
+			      const struct idle_copy *c)
+{
+	const struct transfer x = { .action = TRANSFER_SEND,
+				    .slot = c->slot,
+				    .generation = c->generation,
+				    .marks = round->marks,
+				    .as.copy = { .filled = c->filled, .receiver_step = c->step } };
+
+	if (!is_stored_copy(contents_copy(host, c->slot), c))
+		return false;
+	if (transfer_as_compare(round)->is_peer)
+		return !c->needs_inspection ||
+		       volume_jobs_has_obstacle(host, &x) == (c->has_obstacle != 0);
+	for (uint32_t i = 0; i < c->volumes.count; i++) {
+		if (!is_volume_unchanged(host, &x, c->volumes.items[i]))
+			return false;
+	}
+	return true;
+}
+
+void volume_jobs_compare(struct host *host, const struct transfer *x, uint64_t began_us,
+			 struct buf *out)
+{
+	const struct transfer_compare *how = transfer_as_compare(x);
+
+	for (uint32_t i = 0; i < how->copies.count; i++) {
+		const struct idle_copy *c = LIST_AT(&how->copies, struct idle_copy, i);
+		const bool is_same = is_idle_copy_same(host, x, c);
+
+		buf_add_char(out, is_same ? COMPARE_SAME : COMPARE_OTHER);
+		if (is_same && !how->is_peer)
+			show_confirmation(host, c, began_us);
+	}
+}
+
 int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct buf *out)
 {
 	const struct transfer *x = job->what;

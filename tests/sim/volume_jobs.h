@@ -17,6 +17,13 @@
 				  struct buf *out);
 /* Returns 1 if the host has no files for a tie that must have some. */
 int volume_jobs_lack_files(const struct host *host, const struct transfer *x);
+/* Returns true if two copies have the same content. a may be NULL. */
+bool volume_jobs_is_same(const struct content_copy *a, const struct content_copy *b);
+/* Returns true if the host could not unpack the copy of that transfer. */
+bool volume_jobs_has_obstacle(const struct host *host, const struct transfer *x);
+/* Runs TRANSFER_COMPARE, whose job has begun at that time. */
+void volume_jobs_compare(struct host *host, const struct transfer *x, uint64_t began_us,
+			 struct buf *out);
 /* Runs TRANSFER_DISCARD, but only for a volume's own content. 0, or an error with msg. */
 [[nodiscard]] int volume_jobs_discard(struct host *host, const struct transfer *x,
 				      struct errmsg *msg);

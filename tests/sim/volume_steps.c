@@ -82,6 +82,42 @@ void volume_steps_show(struct scenario *s, char *const *args)
 	}
 }
 
+void volume_steps_set_idle(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		host->is_idle = strcmp(args[1], "idle") == 0;
+}
+
+void volume_steps_write_once(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	for (const struct container *c = host ? host->engine.containers : NULL; c; c = c->next)
+		contents_write(host, c);
+}
+
+void volume_steps_count_work(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+	uint64_t fetch_count = 0;
+
+	if (!host || !host->manager) {
+		errmsg_set(&s->error, 0, "%s runs no manager", args[0]);
+		return;
+	}
+	for (struct host *h = s->sim->hosts; h < s->sim->hosts + HOSTS; h++) {
+		fetch_count += h->fetch_count;
+		h->fetch_count = 0;
+	}
+	const uint64_t index = manager_state(host->manager)->applied;
+
+	scenario_event(s->sim, "%ju transfers of copies, and %ju log entries", fetch_count,
+		       index - host->counted_index);
+	host->counted_index = index;
+}
+
 void volume_steps_hide_host(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);

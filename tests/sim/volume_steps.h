@@ -24,4 +24,9 @@ void volume_steps_hide_host(struct scenario *s, char *const *args);
 void volume_steps_judge(struct scenario *s, char *const *args);
 /* The judge then demands each predicted failover, with all but the last interval's writes. */
 void volume_steps_lose_host(struct scenario *s, char *const *args);
+/* Makes the host's containers "idle" or "busy"; idle ones write only when they start. */
+void volume_steps_set_idle(struct scenario *s, char *const *args);
+void volume_steps_write_once(struct scenario *s, char *const *args);
+/* Shows how many transfers and log entries there have been since the last such step. */
+void volume_steps_count_work(struct scenario *s, char *const *args);
 #endif

@@ -1,5 +1,6 @@
 /* Implements witness.h. */
 #include "witness.h"
+#include "volume_habits.h"
 #include <assert.h>
 #include "base/mem.h"
 #include "check_affinity.h"
@@ -296,11 +297,25 @@ int witness_is_settled(struct sim *sim, char why[256])
 	return !amiss;
 }
 
+/* The plan's highest bits say in which quarters of a minute a host writes: one in four. */
+static void follow_idle_habit(struct host *host)
+{
+	enum { FIRST_BIT = 32, PHASES = 16, PHASE_S = 15 };
+	const uint64_t habits = host->sim->plan.habits;
+	const uint64_t phase =
+		(host->sim->now_us / SECOND / PHASE_S + (uint64_t)host->number) % PHASES;
+
+	if (habits >> HABIT_IDLE & 1)
+		host->is_idle = (habits >> (FIRST_BIT + 2 * phase) & 3) != 0;
+}
+
 static void witness_each_second(struct sim *sim, struct happening *h)
 {
 	(void)h;
 	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
-		for (const struct container *c = host->engine.containers; c; c = c->next)
+		follow_idle_habit(host);
+		for (const struct container *c = host->engine.containers; c && !host->is_idle;
+		     c = c->next)
 			contents_write(host, c);
 	}
 	judge_read_health(witness_look(sim));

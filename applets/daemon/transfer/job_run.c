@@ -3,6 +3,7 @@
 #include <unistd.h>
 #include "applets/daemon/transfer/backup/backup_job.h"
 #include "applets/daemon/transfer/capture/freezer.h"
+#include "applets/daemon/transfer/copies/compare_job.h"
 #include "applets/daemon/transfer/manifest/hash_index.h"
 #include "applets/daemon/transfer/images/engine_store.h"
 #include "applets/daemon/transfer/images/layers.h"
@@ -165,6 +166,10 @@ static void run_action(struct job_run *run)
 		break;
 	case TRANSFER_DISCARD:
 		tar_jobs_discard(&run->peer, &run->volumes);
+		break;
+	case TRANSFER_COMPARE:
+		job_enter_copies(&run->job);
+		compare_job_run(&run->copy);
 		break;
 	case TRANSFER_NONE:
 	case TRANSFER_KEEP:

@@ -155,6 +155,29 @@ void rights_stream(struct job_volumes *volumes)
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE);
 }
 
+void rights_compare(struct job_volumes *volumes, const struct job_volume *all,
+		    const struct strings *names)
+{
+	struct job *job = volumes->job;
+	struct sandbox_folder *folders =
+		arena_array(&job->arena, 3 * (size_t)names->count + 1, sizeof(*folders));
+	size_t n = 0;
+
+	folders[n++] = (struct sandbox_folder){ ".", SANDBOX_READ };
+	for (uint32_t i = 0; i < names->count; i++) {
+		const char *place = all[i].place;
+
+		if (!place)
+			continue;
+		folders[n++] = (struct sandbox_folder){ folder_above(job, place), SANDBOX_READ };
+		if (marks_link_target(volumes, place))
+			folders[n++] = (struct sandbox_folder){ place, SANDBOX_READ };
+		n += allow_store(job, names->items[i], 1, &folders[n]);
+	}
+	sandbox_limit_files(folders, n);
+	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE);
+}
+
 void rights_remove(struct job *job)
 {
 	unsigned rights = rights_to_reach_engine(job) | right_for_owner(job->folder);

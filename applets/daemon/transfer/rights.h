@@ -24,6 +24,9 @@ void rights_send_image(void);
 void rights_capture(struct job_volumes *volumes);
 /* After that, for a job without a folder: only reads the volumes. */
 void rights_stream(struct job_volumes *volumes);
+/* Only reads the working directory, and the volumes with these names. */
+void rights_compare(struct job_volumes *volumes, const struct job_volume *all,
+		    const struct strings *names);
 /* The engine's socket and all copies. */
 void rights_remove(struct job *job);
 /* The slot's folder and the volumes, with files of any owner; likewise. */

@@ -263,8 +263,9 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 	if (transfer_is_move(x->what))
 		sweep_soon(j);
 	started = map_get(&j->running, map_id_key(&x->id));
-	if (started && x->what->action == TRANSFER_FETCH && x->what->slot)
-		started->has_result = 1;	/* a step, for which the pipe has room */
+	if (started && (x->what->action == TRANSFER_COMPARE ||
+			(x->what->action == TRANSFER_FETCH && x->what->slot)))
+		started->has_result = 1;	/* a short one, for which the pipe has room */
 	if (started && has_archive) {
 		snprintf(started->archive, sizeof(started->archive), "%s", x->what->slot);
 		sweep_soon(j);

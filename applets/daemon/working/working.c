@@ -28,23 +28,39 @@ static int64_t birth_of_socket(const char *path)
 	return (int64_t)s.st_mtim.tv_sec * 1000000000 + s.st_mtim.tv_nsec;
 }
 
-enum { FENCES_PATH_MAX = FILE_PATH_MAX + sizeof("/fences") };
+enum { NOTE_PATH_MAX = FILE_PATH_MAX + sizeof("/confirmations") };
 
-static const char *path_of_fences(const struct working *w, char path[FENCES_PATH_MAX])
+static const char *path_of_note(const struct working *w, const char *name, char path[NOTE_PATH_MAX])
 {
-	snprintf(path, FENCES_PATH_MAX, "%s/fences", w->config->run_dir);
+	snprintf(path, NOTE_PATH_MAX, "%s/%s", w->config->run_dir, name);
 	return path;
 }
 
-void working_keep_fences(const struct working *w, struct slice text)
+static void keep_note(const struct working *w, const char *name, struct slice text)
 {
-	char path[FENCES_PATH_MAX];
+	char path[NOTE_PATH_MAX];
 	struct errmsg why;
 
 	if (!text.len)
-		(void)remove(path_of_fences(w, path)); /* it seldom exists */
-	else if (file_write(path_of_fences(w, path), text, 0600, FILE_VOLATILE, &why) < 0)
-		log_printf(LOG_WARNING, "fencing ends with this process: %s", why.text);
+		(void)remove(path_of_note(w, name, path)); /* it seldom exists */
+	else if (file_write(path_of_note(w, name, path), text, 0600, FILE_VOLATILE, &why) < 0)
+		log_printf(LOG_WARNING, "the %s end with this process: %s", name, why.text);
+}
+
+/* The caller frees the text. */
+static struct slice read_note(const struct working *w, const char *name, struct buf *text)
+{
+	char path[NOTE_PATH_MAX];
+
+	buf_init(text, JSON_TEXT_MAX);
+	(void)file_read(path_of_note(w, name, path), JSON_TEXT_MAX, text, NULL); /* else none */
+	return buf_slice(text);
+}
+
+void working_keep_notes(const struct working *w, const struct effect_transfers *x)
+{
+	keep_note(w, "fences", x->fences);
+	keep_note(w, "confirmations", x->confirmations);
 }
 
 void working_store(const struct working *w, struct slice text)
@@ -60,9 +76,8 @@ void working_store(const struct working *w, struct slice text)
 
 void working_create(struct working *w, struct worker_config *config)
 {
-	struct buf left_files, fences, stored;
+	struct buf left_files, fences, confirmations, stored;
 	struct errmsg why = { "" };
-	char path[FENCES_PATH_MAX];
 	uint64_t seed;
 
 	snprintf(w->files_dir, sizeof(w->files_dir), "%s/tasks", w->config->run_dir);
@@ -81,9 +96,8 @@ void working_create(struct working *w, struct worker_config *config)
 	config->dns_options = w->dns_options;
 	config->files_dir = w->files_dir;
 	config->left_files = buf_slice(&left_files);
-	buf_init(&fences, JSON_TEXT_MAX);
-	(void)file_read(path_of_fences(w, path), JSON_TEXT_MAX, &fences, NULL); /* else none */
-	config->fences = buf_slice(&fences);
+	config->fences = read_note(w, "fences", &fences);
+	config->confirmations = read_note(w, "confirmations", &confirmations);
 	buf_init(&stored, STORED_BYTES_MAX);
 	if (assignment_file_read(&w->dir->folder, &w->dir->key, &stored, &why) == 0)
 		config->stored = buf_slice(&stored);
@@ -92,6 +106,7 @@ void working_create(struct working *w, struct worker_config *config)
 	w->worker = worker_new(config, seed);
 	buf_wipe(&stored);
 	buf_done(&fences);
+	buf_done(&confirmations);
 	buf_done(&left_files);
 }
 

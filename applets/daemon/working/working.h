@@ -31,8 +31,8 @@ struct working {
 
 /* Creates the worker. config: what other parts tell it; this adds the node's names and files. */
 void working_create(struct working *w, struct worker_config *config);
-/* Stores the fences of EFFECT_TRANSFERS in the run folder. */
-void working_keep_fences(const struct working *w, struct slice text);
+/* Stores the fences and the confirmations of EFFECT_TRANSFERS in the run folder. */
+void working_keep_notes(const struct working *w, const struct effect_transfers *x);
 /* Carries out EFFECT_STORE. */
 void working_store(const struct working *w, struct slice text);
 /* Returns this node's networks, until the worker's next step; without a worker, no networks. */

@@ -112,6 +112,20 @@ static const struct table copied_table = {
 	"Copied", sizeof(struct session_copied), TABLE_NO_EXTRA, copied_fields,
 };
 
+static const char *const stage_names[] = { "question", "answer", "reminder", NULL };
+static const struct field round_fields[] = {
+	ROW_ENUM(session_round, stage, "Stage", stage_names, SINCE(8)),
+	ROW(session_round, id, "ID", FIELD_U64, SINCE(8)),
+	ROW(session_round, node_id, "NodeID", FIELD_STRING, SINCE(8)),
+	ROW(session_round, asked_at, "AskedAt", FIELD_TIME, SINCE(8)),
+	ROW(session_round, patience_ms, "Patience", FIELD_U64, SINCE(8)),
+	ROW_TABLE(session_round, copies, "Copies", FIELD_LIST, SINCE(8), &idle_copy_table),
+	{ 0 },
+};
+const struct table session_round_table = {
+	"Round", sizeof(struct session_round), TABLE_NO_EXTRA, round_fields,
+};
+
 static const struct field assign_fields[] = {
 	ROW(session_assign, complete, "Complete", FIELD_BOOL, OMIT),
 	ROW(session_assign, more, "More", FIELD_BOOL, OMIT),
@@ -287,6 +301,7 @@ static const struct field order_fields[] = {
 	ROW(session_order, measure_volumes, "MeasureVolumes", FIELD_BOOL, OMIT),
 	ROW(session_order, measure_logs, "MeasureLogs", FIELD_BOOL, SINCE(8)),
 	ROW_TABLE(session_order, needed, "Needed", FIELD_POINTER, OMIT, &needed_table),
+	ROW_TABLE(session_order, round, "Round", FIELD_POINTER, SINCE(8), &session_round_table),
 	ROW(session_order, is_clone, "Clone", FIELD_BOOL, OMIT),
 	ROW(session_order, leave, "Leave", FIELD_BOOL, OMIT),
 	{ 0 },
@@ -417,6 +432,7 @@ static const struct field report_fields[] = {
 	ROW_TABLE(session_report, output, "Output", FIELD_POINTER, OMIT, &session_output_table),
 	ROW_TABLE(session_report, usage, "Usage", FIELD_POINTER, OMIT, &usage_table),
 	ROW_TABLE(session_report, copied, "Copied", FIELD_POINTER, OMIT, &copied_table),
+	ROW_TABLE(session_report, round, "Round", FIELD_POINTER, SINCE(8), &session_round_table),
 	ROW_TABLE(session_report, backup, "Backup", FIELD_POINTER, OMIT, &restic_report_table),
 	ROW_TABLE(session_report, holdings, "Holdings", FIELD_POINTER, OMIT,
 		  &session_holdings_table),

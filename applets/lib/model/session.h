@@ -130,6 +130,27 @@ struct session_copied {
 	const char *obstacle;	/* as in struct volume_copy */
 };
 
+enum round_stage {
+	ROUND_QUESTION,	/* the peer has these copies intact: are they still current? */
+	ROUND_ANSWER,	/* the home has scanned its volumes, and these copies are */
+	ROUND_REMINDER,	/* the peer tells a new leader what the earlier answers were */
+};
+
+enum { ROUND_COPIES_MAX = 200 };	/* of one message */
+
+/* A message of an idle round (worker/transfers/idle_rounds.c). The leader passes a question on to
+ * the home, and the answer to the peer. */
+struct session_round {
+	int stage;		/* enum round_stage */
+	uint64_t id;		/* the peer chooses it */
+	const char *node_id;	/* of the other end */
+	int64_t asked_at;	/* the swarm's time when the leader passed the question on */
+	uint64_t patience_ms;	/* the peer waits so long for the answer */
+	struct list copies;	/* struct idle_copy */
+};
+
+extern const struct table session_round_table;
+
 struct session_assign {
 	int complete;		/* replaces all earlier assignments */
 	int more;		/* the next message continues this set: do not remove missing tasks
@@ -334,6 +355,7 @@ struct session_order {
 	int measure_volumes;	/* the manager wants `holdings` with their sizes */
 	int measure_logs;	/* with measure_volumes: and with their `logs` */
 	struct session_needed *needed;
+	struct session_round *round;
 	int is_clone;		/* another host runs this node: stop acting as it */
 	int leave;		/* remove every container and network of ours, then report `left` */
 };
@@ -391,6 +413,7 @@ struct session_report {
 	struct session_output *output;		/* likewise */
 	struct list answers;			/* likewise; struct session_answers */
 	struct session_figures *figures;	/* likewise */
+	struct session_round *round;		/* likewise */
 	struct session_usage *usage;
 	struct session_copied *copied;
 	struct restic_report *backup;

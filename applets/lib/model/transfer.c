@@ -8,9 +8,11 @@
 #include "applets/lib/model/volume.h"
 #include "model_private.h"
 
-static const char *const action_names[] = { "none",  "send",   "fetch",	  "restore", "clear",
-					    "check", "remove", "keep",	  "list",    "export",
-					    "stage", "backup", "release", "discard", NULL };
+static const char *const action_names[] = { "none",    "send",	  "fetch",   "restore",
+					    "clear",   "check",	  "remove",  "keep",
+					    "list",    "export",  "stage",   "backup",
+					    "release", "discard", "compare", NULL };
+static const uint8_t action_levels[TRANSFER_ACTIONS] = { [TRANSFER_COMPARE] = 8 };
 static const struct field member_fields[] = {
 	ROW(transfer_member, name, "Name", FIELD_STRING, 0),
 	ROW(transfer_member, labels, "Labels", FIELD_LABELS, OMIT),
@@ -23,11 +25,34 @@ static const struct table member_table = {
 	member_fields,
 };
 
+static const struct field idle_copy_fields[] = {
+	ROW(idle_copy, id, "ID", FIELD_STRING, SINCE(8)),
+	ROW(idle_copy, generation, "Generation", FIELD_U64, SINCE(8)),
+	ROW(idle_copy, step, "Step", FIELD_U64, SINCE(8)),
+	ROW(idle_copy, digest, "Digest", FIELD_U64, SINCE(8)),
+	ROW(idle_copy, confirmed_at, "ConfirmedAt", FIELD_TIME, SINCE(8)),
+	ROW(idle_copy, age_ms, "Age", FIELD_U64, SINCE(8)),
+	ROW(idle_copy, slot, "Slot", FIELD_STRING, SINCE(8)),
+	ROW(idle_copy, volumes, "Volumes", FIELD_STRINGS, SINCE(8)),
+	ROW(idle_copy, filled, "Filled", FIELD_STRINGS, SINCE(8)),
+	ROW(idle_copy, fingerprint, "Fingerprint", FIELD_U64, SINCE(8)),
+	ROW(idle_copy, has_obstacle, "Obstacle", FIELD_BOOL, SINCE(8)),
+	ROW(idle_copy, needs_inspection, "Inspect", FIELD_BOOL, SINCE(8)),
+	{ 0 },
+};
+const struct table idle_copy_table = {
+	"IdleCopy",
+	sizeof(struct idle_copy),
+	TABLE_NO_EXTRA,
+	idle_copy_fields,
+};
+
 static const struct field message_fields[] = {
 	{ .name = "Action",
 	  .kind = FIELD_ENUM,
 	  .offset = offsetof(struct transfer_message, action),
-	  .names = action_names },
+	  .names = action_names,
+	  .levels = action_levels },
 	ROW(transfer_message, task_id, "TaskID", FIELD_STRING, OMIT),
 	ROW(transfer_message, peer, "NodeID", FIELD_STRING, OMIT),
 	ROW(transfer_message, address, "Addr", FIELD_STRING, OMIT),
@@ -63,6 +88,7 @@ static const struct field message_fields[] = {
 	ROW(transfer_message, is_dump, "Dump", FIELD_BOOL, SINCE(8)),
 	ROW(transfer_message, owner, "Owner", FIELD_STRING, SINCE(8)),
 	ROW(transfer_message, dropped, "Dropped", FIELD_STRING, SINCE(8)),
+	ROW_TABLE(transfer_message, copies, "Copies", FIELD_LIST, SINCE(8), &idle_copy_table),
 	{ 0 },
 };
 const struct table transfer_message_table = {
@@ -85,6 +111,7 @@ enum details {
 	DETAILS_STAGE,
 	DETAILS_RELEASE,
 	DETAILS_DISCARD,
+	DETAILS_COMPARE,
 };
 
 static enum details details_of(const struct transfer *x)
@@ -111,6 +138,8 @@ static enum details details_of(const struct transfer *x)
 		return DETAILS_RELEASE;
 	case TRANSFER_DISCARD:
 		return DETAILS_DISCARD;
+	case TRANSFER_COMPARE:
+		return DETAILS_COMPARE;
 	case TRANSFER_EXPORT:
 	case TRANSFER_BACKUP:
 		break;
@@ -176,6 +205,12 @@ const struct transfer_discard *transfer_as_discard(const struct transfer *x)
 {
 	assert(details_of(x) == DETAILS_DISCARD);
 	return &x->as.discard;
+}
+
+const struct transfer_compare *transfer_as_compare(const struct transfer *x)
+{
+	assert(details_of(x) == DETAILS_COMPARE);
+	return &x->as.compare;
 }
 
 /* ---- questions to a transfer of any action ---- */
@@ -255,6 +290,12 @@ struct transfer transfer_to_precopy(const struct transfer *fetch)
 						  .filled = copy->filled,
 						  .is_precopy = true };
 	return x;
+}
+
+void transfer_add_idle(struct arena *a, struct list *all, struct idle_copy copy)
+{
+	all->items = arena_grow(a, all->items, all->count, sizeof(copy));
+	*LIST_AT(all, struct idle_copy, all->count++) = copy;
 }
 
 struct transfer *transfer_clone(struct arena *a, const struct transfer *x)
@@ -363,6 +404,10 @@ static void carry_members(struct transfer *x, struct transfer_message *m, enum c
 		break;
 	case DETAILS_DISCARD:
 		CARRY(as.discard.paths, sources);
+		break;
+	case DETAILS_COMPARE:
+		CARRY(as.compare.copies, copies);
+		CARRY(as.compare.is_peer, is_copied);
 		break;
 	}
 }

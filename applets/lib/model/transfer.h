@@ -51,9 +51,35 @@ enum transfer_action {
 	/* Like TRANSFER_EXPORT: deletes the volume's displaced contents, and its own content if its
 	 * mark has `generation`. The output is a line for each deleted path. */
 	TRANSFER_DISCARD,
+	/* Never sent: the node's own job in an idle round (struct session_round). Its result has a
+	 * character for each copy, which is COMPARE_SAME if nothing has changed. */
+	TRANSFER_COMPARE,
 };
 
-enum { TRANSFER_ACTIONS = TRANSFER_DISCARD + 1 };
+enum { TRANSFER_ACTIONS = TRANSFER_COMPARE + 1 };
+enum { COMPARE_SAME = '=', COMPARE_OTHER = '!' };
+
+/* A whole copy that may still be current. */
+struct idle_copy {
+	const char *id; /* of its set's first volume */
+	uint64_t generation, step;
+	uint64_t digest; /* of its manifest */
+	/* Only with ROUND_REMINDER: the swarm's time at which it was last current, and the time
+	 * that has passed on the peer since then. */
+	int64_t confirmed_at;
+	uint64_t age_ms;
+	/* Only for a job: */
+	const char *slot;
+	struct strings volumes, filled; /* as in the copy's transfer */
+	uint64_t fingerprint; /* of the files in the peer's folder, after the last fetch */
+	int has_obstacle; /* that fetch has reported one */
+	int needs_inspection; /* the peer also reads some blocks, and looks for obstacles */
+};
+
+extern const struct table idle_copy_table;
+
+/* Adds a copy to a list that only this function has filled. */
+void transfer_add_idle(struct arena *a, struct list *all, struct idle_copy copy);
 
 /* A volume that arrives together with others. */
 struct transfer_member {
@@ -148,6 +174,11 @@ struct transfer_discard {
 	struct strings paths;
 };
 
+struct transfer_compare {
+	struct list copies; /* struct idle_copy */
+	bool is_peer; /* the node checks its stored copies; else it compares its volumes */
+};
+
 union transfer_details {
 	struct transfer_image image;
 	struct transfer_copy copy;
@@ -159,6 +190,7 @@ union transfer_details {
 	struct transfer_stage stage;
 	struct transfer_release release;
 	struct transfer_discard discard;
+	struct transfer_compare compare;
 };
 
 /* It borrows all that it points to. */
@@ -197,6 +229,7 @@ const struct transfer_list *transfer_as_list(const struct transfer *x);
 const struct transfer_stage *transfer_as_stage(const struct transfer *x);
 const struct transfer_release *transfer_as_release(const struct transfer *x);
 const struct transfer_discard *transfer_as_discard(const struct transfer *x);
+const struct transfer_compare *transfer_as_compare(const struct transfer *x);
 
 /* ---- questions to a transfer of any action ---- */
 
@@ -236,7 +269,7 @@ struct transfer_message {
 	int is_trusted, is_second_copy, is_copied, is_final, is_move, may_reverse, deletes_files;
 	int is_dump;
 	struct strings volumes, images, sources, kept, filled;
-	struct list marks, members, tracked;
+	struct list marks, members, tracked, copies;
 	struct labels labels;
 	struct restic_order *backup;
 };

@@ -15,8 +15,8 @@ struct event_transfer_done { /* the answer to EFFECT_TRANSFER */
 				 * ERR_NO_COPY, ERR_NO_VOLUME: this node lacks that data.
 				 * ERR_STALE: it has newer data */
 	struct slice why;
-	/* Of TRANSFER_LIST: the JSON of session_holdings_table. Of a fetched copy: its step, and
-	 * after a blank its obstacle (struct volume_copy). */
+	/* Of TRANSFER_LIST: the JSON of session_holdings_table. Of a fetched copy: see
+	 * TRANSFER_RESULT_FULL. */
 	struct slice result;
 };
 
@@ -35,12 +35,14 @@ struct effect_transfer { /* start a job, which EVENT_TRANSFER_DONE ends */
 	const char *engine_dir; /* the engine's root folder; NULL or "": it is not known */
 };
 
-/* The result of a fetch of volumes is "STEP OBSTACLE". A comma and this word follow the step if the
- * node lacks the room to unpack the copy. */
-#define TRANSFER_RESULT_FULL "full"
+/* The result of a fetch of volumes is "STEP,FULL,SAME,DIGEST,FINGERPRINT OBSTACLE", as in struct
+ * volume_copy and struct idle_copy. FULL and SAME are empty, or these words: */
+#define TRANSFER_RESULT_FULL "full" /* the node lacks the room to unpack the copy */
+#define TRANSFER_RESULT_SAME "same" /* the copy has not changed */
 
 struct effect_transfers {
 	int sends; /* other nodes will ask: a worker, too, needs its cluster port */
 	struct slice fences; /* keep this text for the next worker's config, until the host boots */
+	struct slice confirmations; /* likewise */
 };
 #endif

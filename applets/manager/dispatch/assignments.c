@@ -186,6 +186,11 @@ struct address assignments_session(const struct assignments *d, const char *node
 	return s ? s->session : address_here(0);
 }
 
+const struct recipient *assignments_find(const struct assignments *d, const char *node_id)
+{
+	return map_get(&d->nodes, slice_of(node_id));
+}
+
 void assignments_described(struct recipient *s)
 {
 	s->is_described = 1;

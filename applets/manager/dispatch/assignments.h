@@ -51,6 +51,8 @@ struct recipient *assignments_up(struct assignments *d, struct address session,
 void assignments_down(struct assignments *d, struct recipient *s);
 /* Returns the session of a node; id 0 = none. */
 struct address assignments_session(const struct assignments *d, const char *node_id);
+/* Returns the recipient of the node's session, or NULL. */
+const struct recipient *assignments_find(const struct assignments *d, const char *node_id);
 /* The agent has described its node. */
 void assignments_described(struct recipient *s);
 /* Returns 1 if it has done so in its current session, which shows that its engine has answered. */

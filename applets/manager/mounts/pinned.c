@@ -1,5 +1,6 @@
 /* Implements pinned.h. */
 #include "applets/manager/mounts/pinned.h"
+#include "applets/manager/mounts/whole_copy.h"
 #include <string.h>
 #include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/settings.h"
@@ -40,7 +41,7 @@ struct volume_copy *pinned_copy(struct arena *a, const struct state *s, const st
 
 		if (!v || !v->copy)
 			continue;
-		copy = model_copy(a, &volume_copy_table, v->copy);
+		copy = model_copy(a, &volume_copy_table, whole_copy_confirmed(a, s, v));
 		if (or_former && v->former && !copy->copied_at) {
 			copy->peer = v->former->copy.peer;
 			copy->copied_at = v->former->copy.copied_at;

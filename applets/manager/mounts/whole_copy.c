@@ -2,6 +2,42 @@
 #include "applets/manager/mounts/whole_copy.h"
 #include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/settings.h"
+#include "base/mem.h"
+
+void whole_copy_confirm(struct state *s, const struct volume *first, struct confirmed_copy c)
+{
+	struct confirmed_copy *known = map_get(&s->confirmed_copies, slice_of(first->name));
+
+	if (!known) {
+		known = mem_new(sizeof(*known));
+		(void)map_set(&s->confirmed_copies, slice_of(first->name), known); /* it had none */
+	}
+	if (known->generation != c.generation || known->step != c.step || known->at_ns < c.at_ns)
+		*known = c;
+}
+
+void whole_copy_forget(struct state *s, const struct volume *v)
+{
+	mem_free(map_remove(&s->confirmed_copies, slice_of(v->name)));
+}
+
+/* The confirmation also counts if it is the earlier time: after a gap in the swarm's time, a stored
+ * time seems too recent. */
+struct volume_copy *whole_copy_confirmed(struct arena *a, const struct state *s,
+					 const struct volume *v)
+{
+	if (!v->copy || !v->copy->copied_at || v->copy->is_final || !v->set.count)
+		return v->copy;
+	const struct confirmed_copy *c = map_get(&s->confirmed_copies, slice_of(v->set.items[0]));
+
+	if (!c || c->generation != v->copy->generation || c->step != v->copy->step)
+		return v->copy;
+	struct volume_copy *dated = arena_new(a, sizeof(*dated));
+
+	*dated = *v->copy;
+	dated->copied_at = c->at_ns;
+	return dated;
+}
 
 /* copy may be nullptr. */
 static bool is_whole(const struct state *s, const struct volume_copy *copy)

@@ -2,6 +2,11 @@
  *
  * A copy is whole once its peer has reported it, and counts while that peer is in the swarm.
  * ../volumes/set/failover.c decides whether tasks may use it.
+ *
+ * While the data does not change, the log does not hear that a copy is still current. Each manager
+ * keeps these confirmations in its memory (../idle_copies.c), so a stored `copied_at` may be too
+ * early: read it through whole_copy_confirmed. The leader stores the later time with the volume's
+ * next change, and as soon as the home is lost.
  */
 #ifndef SB_APPLETS_MANAGER_MOUNTS_WHOLE_COPY_H
 #define SB_APPLETS_MANAGER_MOUNTS_WHOLE_COPY_H
@@ -9,6 +14,20 @@
 #include "applets/lib/model/volume.h"
 
 #define COPY_GRACE_NS (60 * SECOND_NS) /* for a copy that is due */
+
+/* A value of the state's `confirmed_copies`, whose key is the name of a set's first volume. */
+struct confirmed_copy {
+	uint64_t generation, step;
+	int64_t at_ns; /* the swarm's time at which that copy still had all writes */
+};
+
+void whole_copy_confirm(struct state *s, const struct volume *first, struct confirmed_copy c);
+/* For a volume that has been removed. */
+void whole_copy_forget(struct state *s, const struct volume *v);
+/* Returns the stored volume's copy, which may be nullptr. If the copy has a confirmation, the
+ * result is in a, and has that time. */
+struct volume_copy *whole_copy_confirmed(struct arena *a, const struct state *s,
+					 const struct volume *v);
 
 /* Returns the whole copy from which v can continue: its set's `copy`, else its former one; or
  * nullptr. copy may be nullptr. */

@@ -223,6 +223,7 @@ void state_done(struct state *s)
 	free_task_groups(&s->volume_tasks);
 	free_task_groups(&s->node_tasks);
 	map_done_with_values(&s->addresses);
+	map_done_with_values(&s->confirmed_copies);
 	assert(s->shared.count == 0);
 	arena_done(&s->scratch);
 	kv_done(&s->kv);

@@ -93,6 +93,8 @@ struct state {
 	struct audit_log audit;		/* read */
 	struct released_subnets released;	/* read */
 	struct released_ips released_ips;	/* read */
+	/* Not replicated, and not saved: see mounts/whole_copy.h, which owns it. */
+	struct map confirmed_copies;
 	uint64_t applied;		/* read: index of the last entry applied */
 	uint32_t entries_level;		/* private: see state_data_level */
 	int64_t time_ns;		/* read: the newest time stamp that any object ever had */

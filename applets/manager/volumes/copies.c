@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/mounts/data_writers.h"
+#include "applets/manager/mounts/whole_copy.h"
 #include "applets/manager/volumes/private.h"
 #include "applets/lib/model/affinity_label.h"
 
@@ -144,6 +145,15 @@ void copies_report(struct volume_control *c, const struct state *s, const char *
 	job_reports_add(&c->reports, id, node_id, &r, in->is_full, wall_ns);
 }
 
+bool copies_confirmed(struct volume_control *c, const struct volume *v)
+{
+	const bool is_awaited = v->copy && (v->copy->lost_at || v->copy_wanted_at);
+
+	if (is_awaited)
+		map_set(&c->due, slice_of(v->meta.id), NULL);
+	return is_awaited;
+}
+
 /* Returns 1 if the peer's copy is newer than the state knows. A node that has been the peer before
  * still has its copy of that time. */
 static int is_unreported(const struct volume *v, const struct session_stored *copy)
@@ -177,6 +187,10 @@ void copies_note_listed(struct volume_control *c, const struct state *s, struct 
 		const struct volume *v =
 			copy->volumes.count ? state_volume(s, copy->volumes.items[0]) : NULL;
 
+		/* A confirmation says more than the time of the copy's last change. */
+		if (v && v->copy && !is_unreported(v, copy) &&
+		    whole_copy_confirmed(a, s, v) != v->copy)
+			continue;
 		if (!v || !v->copy || v->era != c->era ||
 		    !slice_is(slice_of(v->copy->peer), node_id) ||
 		    !slice_equal(slice_of(v->folder), slice_of(copy->folder)) ||

@@ -33,7 +33,8 @@ static void add_member(struct set_store *r, struct volume_set *set, const struct
 	set->members =
 		arena_grow(r->turn->arena, set->members, set->count, sizeof(struct volume *));
 	set->members[set->count] = arena_new(r->turn->arena, sizeof(*v));
-	*set->members[set->count++] = *v;
+	*set->members[set->count] = *v;
+	set->members[set->count++]->copy = whole_copy_confirmed(r->turn->arena, r->turn->state, v);
 }
 
 /* Returns 1 if a project keeps the volume apart from those that are copied. */
@@ -427,6 +428,19 @@ static bool needs_record(struct pass *turn, const struct volume *v)
 	return v->generation && pinned_has_task(turn->arena, turn->state, v);
 }
 
+/* Returns true if the log need not hear of v. A confirmation alone is no reason for an entry,
+ * unless a failover may depend on it. */
+static bool is_recorded(struct pass *turn, const struct volume *v, const struct volume *stored)
+{
+	struct volume confirmed = *stored;
+
+	if (model_equal(&volume_table, v, stored))
+		return true;
+	confirmed.copy = whole_copy_confirmed(turn->arena, turn->state, stored);
+	return confirmed.copy != stored->copy && !stored->copy->lost_at &&
+	       model_equal(&volume_table, v, &confirmed);
+}
+
 static void write_record(struct pass *turn, const struct volume *v)
 {
 	const struct volume *stored = state_find(turn->state, OBJECT_VOLUME, v->meta.id);
@@ -436,7 +450,7 @@ static void write_record(struct pass *turn, const struct volume *v)
 			txn_remove(turn->txn, OBJECT_VOLUME, v->meta.id, v->meta.version);
 		return;
 	}
-	if (!stored || !model_equal(&volume_table, v, stored))
+	if (!stored || !is_recorded(turn, v, stored))
 		txn_put(turn->txn, OBJECT_VOLUME, v);
 }
 

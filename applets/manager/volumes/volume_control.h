@@ -56,6 +56,9 @@ struct session_copied;
 /* Notes a node's report of a job with volumes; ignores it unless the node takes part. */
 void copies_report(struct volume_control *c, const struct state *s, const char *node_id,
 		   const struct session_copied *in, int64_t wall_ns);
+struct volume;
+/* Notes that the copy of v's set has a new confirmation. Returns true if a pass must follow. */
+bool copies_confirmed(struct volume_control *c, const struct volume *v);
 /* Takes a listed copy for the report of that copy, which may have been lost with a leader.
  * a: scratch memory. */
 void copies_note_listed(struct volume_control *c, const struct state *s, struct arena *a,

@@ -117,6 +117,7 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 				    (transfer_is_second_copy(x) ? SECOND_COPY_MS : FIRST_TRY_MS);
 		d->what = transfer_clone(&duties->arena, x);
 		d->is_listed = 1;
+		idle_rounds_assign(d, is_fresh);
 		if (d->result)
 			backup_results_repeat(duties, d, is_new_session);
 		if (is_fresh)
@@ -128,6 +129,8 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 	retained_assign(duties->retained, transfers);
 	if (!duties->session->is_recalled)
 		duties->alone_ms = 0;
+	if (is_new_session)
+		confirmations_remind(duties);
 	reverse_dial_listen(duties);
 }
 
@@ -135,6 +138,7 @@ void duties_done(struct duties *duties)
 {
 	map_done_with_values(&duties->all);
 	map_done(&duties->reversed);
+	idle_rounds_done(duties);
 	arena_done(&duties->arena);
 }
 

@@ -48,6 +48,7 @@ void reverse_dial_listen(struct duties *duties)
 	}
 	x->fences = slice_of(arena_str(duties->step->arena, buf_slice(&fences)));
 	buf_done(&fences);
+	x->confirmations = confirmations_write(duties);
 }
 
 static void note_direction(struct duties *duties, const struct transfer_assignment *d,
@@ -79,6 +80,14 @@ void reverse_dial_asked(struct duties *duties, struct transfer_assignment *d)
 		return;
 	note_direction(duties, d, 0);
 	d->call_ms = duties->step->now_ms + transfer_interval_ms(d->what) + OVERDUE_MS;
+}
+
+void reverse_dial_scanned(struct duties *duties, struct transfer_assignment *d, bool is_same)
+{
+	const bool must_call = !is_same && reverse_dial_is_needed(duties, d);
+
+	d->call_ms = duties->step->now_ms +
+		     (must_call ? CALL_FIRST_MS : transfer_interval_ms(d->what) + OVERDUE_MS);
 }
 
 /* The next copy should be complete before this copy is one interval old. */

@@ -9,10 +9,23 @@
 #ifndef SB_APPLETS_WORKER_TRANSFERS_TRANSFER_ASSIGNMENT_H
 #define SB_APPLETS_WORKER_TRANSFERS_TRANSFER_ASSIGNMENT_H
 #include "applets/worker/transfers/transfers.h"
+#include "base/id.h"
 
 enum {
 	FIRST_TRY_MS = 100, /* the other end gets its list at about the same time */
 	SECOND_COPY_MS = 1000, /* a task may bring a second copy meanwhile, or a holder report it */
+};
+
+/* What idle_rounds.c knows of a regular copy. All but `id` is only for the peer. */
+struct idle_state {
+	char id[ID_LEN + 1]; /* as in struct idle_copy; "": the assignment is no such copy */
+	uint64_t step; /* of the stored copy; 0: the next round is a transfer */
+	uint64_t digest, fingerprint; /* as in struct idle_copy, like the next */
+	bool has_obstacle;
+	unsigned changes; /* the last transfers in a row that have brought some */
+	uint64_t round; /* id of the round that asks about the copy; 0: none */
+	uint64_t took_ms; /* the duration of the last round or transfer */
+	uint64_t inspected_ms;
 };
 
 struct transfer_assignment {
@@ -39,6 +52,7 @@ struct transfer_assignment {
 	int is_dialling; /* the job has not accepted its connection */
 	/* A sender dials then; a receiver waits for that until then. 0: no time. */
 	uint64_t call_ms;
+	struct idle_state idle;
 };
 
 /* ---- transfer_jobs.c ---- */
@@ -47,6 +61,21 @@ struct transfer_assignment {
 const char *transfer_jobs_request(struct duties *duties, const struct transfer *x);
 /* Cancels the job, if one runs. The caller clears d->job, or drops the assignment. */
 void transfer_jobs_cancel(struct duties *duties, const struct transfer_assignment *d);
+
+/* ---- idle_rounds.c ---- */
+
+/* Takes an entry of the leader's list. is_fresh: it is new, or has a new session or interval. */
+void idle_rounds_assign(struct transfer_assignment *d, bool is_fresh);
+/* Takes the report of a stored copy. facts: "SAME,DIGEST,FINGERPRINT" of its job's result. */
+void idle_rounds_fetched(struct duties *duties, struct transfer_assignment *d,
+			 const struct session_copied *copied, struct slice facts);
+/* For an assignment that is due. Returns true if an idle round takes the place of its job. */
+bool idle_rounds_replace_fetch(struct duties *duties, struct transfer_assignment *d);
+/* Takes the end of a job. Returns false if it is no job of a round. */
+bool idle_rounds_ended(struct duties *duties, const struct event_transfer_done *ev);
+/* Ends the rounds that take too long, or have lost their session. */
+void idle_rounds_expire(struct duties *duties);
+void idle_rounds_done(struct duties *duties);
 
 /* ---- image_transfers.c ---- */
 
@@ -66,6 +95,12 @@ void image_transfers_copy_ended(struct duties *duties, struct transfer_assignmen
 
 /* Returns 1 for a move's copy that is not the last. */
 int volume_transfers_is_draft(const struct transfer *x);
+/* Returns 1 for a job that freezes the volumes' writers. */
+int volume_transfers_freezes(const struct transfer *x);
+/* Returns 1 if the transfer's task has a stopped container, which may start again. */
+int volume_transfers_is_resting(struct duties *duties, const struct transfer *x);
+/* Returns 1 if the engine and the tasks allow the sender's job now. */
+int volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *d);
 /* Returns 1 for a removal that only a report of its own can confirm. */
 int volume_transfers_reports_removal(const struct transfer *x);
 /* Runs the tasks that volume_transfers_hold_task may have held. */
@@ -80,6 +115,21 @@ void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignm
 void volume_transfers_change_ended(struct duties *duties, struct transfer_assignment *d,
 				   const struct event_transfer_done *ev);
 
+/* ---- confirmations.c: the peer's memory of the answers in idle rounds ---- */
+
+struct confirmation {
+	uint64_t generation, step;
+	uint64_t at_ns; /* the swarm's time at which the copy was current */
+	uint64_t began_ms; /* when that round began */
+};
+
+/* id: as in struct idle_copy. */
+void confirmations_keep(struct duties *duties, struct slice id, struct confirmation c);
+/* Returns them as a text for confirmations_recall, for this step. Drops the unneeded ones. */
+struct slice confirmations_write(struct duties *duties);
+/* Sends them to a new leader. */
+void confirmations_remind(struct duties *duties);
+
 /* ---- reverse_dial.c: the sender of volumes dials, if the receiver cannot reach it ---- */
 
 #define REVERSE_REQUEST "call" /* follows the request and a '+' */
@@ -92,7 +142,9 @@ int reverse_dial_is_needed(const struct duties *duties, const struct transfer_as
 void reverse_dial_asked(struct duties *duties, struct transfer_assignment *d);
 /* Takes the end of a job that sends or fetches. Returns 1 if it is not worth a report or a rest. */
 int reverse_dial_ended(struct duties *duties, struct transfer_assignment *d, int err);
-/* Tells the driver whether other nodes may dial this one, and the fences. */
+/* Notes at the sender that an idle round has asked about the copy, or has found a change. */
+void reverse_dial_scanned(struct duties *duties, struct transfer_assignment *d, bool is_same);
+/* Tells the driver whether other nodes may dial this one, the fences and the confirmations. */
 void reverse_dial_listen(struct duties *duties);
 /* Returns when the next copy should begin, after the job of one. */
 uint64_t reverse_dial_next_copy_ms(const struct duties *duties,

@@ -55,19 +55,6 @@ static bool is_folder_busy(const struct duties *duties, const struct transfer_as
 	return false;
 }
 
-static int freezes_writers(const struct transfer *x)
-{
-	return x->action == TRANSFER_SEND && x->slot && !transfer_is_final(x) &&
-	       !transfer_is_move(x);
-}
-
-static int is_task_resting(struct duties *duties, const struct transfer *x)
-{
-	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
-
-	return t && t->phase == PHASE_RESTARTABLE;
-}
-
 static struct strings list_kept_slots(struct duties *duties)
 {
 	struct strings slots = { 0 };
@@ -102,6 +89,7 @@ static void begin_job(struct duties *duties, struct transfer_assignment *d, int 
 		d->started_ms = duties->step->now_ms;
 	what->address = may_dial ? what->address : NULL;
 	d->is_dialling = what->address != NULL;
+	d->idle.step = d->idle.round = 0;
 	++*jobs_like(duties, d);
 	x->id = d->job = ++duties->step->last_id;
 	x->what = what;
@@ -109,10 +97,10 @@ static void begin_job(struct duties *duties, struct transfer_assignment *d, int 
 	x->request = transfer_jobs_request(duties, d->what);
 	if (what->action == TRANSFER_SEND && d->is_dialling)
 		x->request = arena_printf(duties->step->arena, "%s+" REVERSE_REQUEST, x->request);
-	if (!freezes_writers(what))
+	if (!volume_transfers_freezes(what))
 		return;
 	writers_list(duties->tasks, task_get(duties->tasks, slice_of(what->task_id)), x);
-	d->needs_rest = is_task_resting(duties, what);
+	d->needs_rest = volume_transfers_is_resting(duties, what);
 	if (d->needs_rest) { /* the first has no process to freeze */
 		x->writers++;
 		x->writer_count--;
@@ -127,17 +115,6 @@ void transfer_jobs_cancel(struct duties *duties, const struct transfer_assignmen
 	effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer.id = d->job;
 }
 
-/* A draft is of no single moment, so any container may run or start. */
-static int may_send_now(struct duties *duties, const struct transfer_assignment *d)
-{
-	const struct transfer *x = d->what;
-	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
-
-	return duties->engine->state == ENGINE_UP &&
-	       (!freezes_writers(x) || (t && t->running) || is_task_resting(duties, x)) &&
-	       (!x->slot || volume_transfers_is_draft(x) || !writers_block(duties->tasks, x));
-}
-
 /* A job that is still dialling gives way, unless its direction has worked. */
 static int may_accept(struct duties *duties, const struct transfer_assignment *d)
 {
@@ -146,7 +123,7 @@ static int may_accept(struct duties *duties, const struct transfer_assignment *d
 
 	if (d->awaits_list || is_folder_busy(duties, d))
 		return 0;
-	if (sends ? is_early || !may_send_now(duties, d) :
+	if (sends ? is_early || !volume_transfers_may_send(duties, d) :
 		    !reverse_dial_is_needed(duties, d) || (is_early && d->drafts && !d->tries))
 		return 0;
 	if (d->job)
@@ -234,6 +211,8 @@ static void take_job_end(struct duties *duties, struct transfer_assignment *d,
 
 void transfer_jobs_ended(struct duties *duties, const struct event_transfer_done *ev)
 {
+	if (idle_rounds_ended(duties, ev))
+		return;
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		struct transfer_assignment *d = e->value;
 
@@ -277,11 +256,9 @@ static bool may_start_job(struct duties *duties, const struct transfer_assignmen
 
 	if (d->job || d->is_over || d->awaits_list)
 		return false;
-	if (*jobs_like(duties, d) >= (x->is_image ? 1 : JOBS_MAX))
-		return false;
 	switch (x->action) {
 	case TRANSFER_SEND: /* only a sender of volumes dials; the others wait to be asked */
-		return x->address && x->slot && may_send_now(duties, d);
+		return x->address && x->slot && volume_transfers_may_send(duties, d);
 	case TRANSFER_FETCH: /* a task's image comes before a second copy */
 		return !transfer_is_second_copy(x) || (!duties->fetcher[0] && has_engine);
 	case TRANSFER_RESTORE:
@@ -299,6 +276,7 @@ static bool may_start_job(struct duties *duties, const struct transfer_assignmen
 	case TRANSFER_STAGE:
 	case TRANSFER_RELEASE:
 	case TRANSFER_DISCARD:
+	case TRANSFER_COMPARE:
 		break;
 	}
 	return false;
@@ -308,7 +286,7 @@ static bool may_start_job(struct duties *duties, const struct transfer_assignmen
 static void update_assignment(struct duties *duties, struct transfer_assignment *d)
 {
 	/* The job has frozen nothing, so its copy would be torn once that container starts. */
-	if (d->job && d->needs_rest && !is_task_resting(duties, d->what)) {
+	if (d->job && d->needs_rest && !volume_transfers_is_resting(duties, d->what)) {
 		transfer_jobs_cancel(duties, d);
 		d->job = 0;
 	}
@@ -322,13 +300,19 @@ static void update_assignment(struct duties *duties, struct transfer_assignment 
 	}
 }
 
+static bool has_room_for_job(struct duties *duties, const struct transfer_assignment *d)
+{
+	return *jobs_like(duties, d) < (d->what->is_image ? 1 : JOBS_MAX) &&
+	       !would_starve_others(duties, d) && !is_folder_busy(duties, d);
+}
+
 static void start_when_due(struct duties *duties, struct transfer_assignment *d)
 {
 	if (duties->step->now_ms < d->due_ms)
 		worker_retry_at(duties->step, d->due_ms);
 	else if (d->what->action == TRANSFER_SEND && duties->step->now_ms < d->call_ms)
 		worker_retry_at(duties->step, d->call_ms);
-	else if (!would_starve_others(duties, d) && !is_folder_busy(duties, d))
+	else if (!idle_rounds_replace_fetch(duties, d) && has_room_for_job(duties, d))
 		begin_job(duties, d, 1);
 }
 
@@ -337,6 +321,7 @@ void transfer_jobs_pump(struct duties *duties)
 	const struct worker_task *fetcher = task_get(duties->tasks, slice_of(duties->fetcher));
 	int is_answered = 0, sources = 0;
 
+	idle_rounds_expire(duties);
 	if (duties->fetcher[0] && (!fetcher || !task_awaits_image(fetcher, IMAGE_STEP_FETCH)))
 		image_transfers_end_fetch(duties, 0, 0);
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {

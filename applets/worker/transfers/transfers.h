@@ -46,6 +46,8 @@ struct duties {
 	struct volume_report *volumes;
 	struct map all; /* of struct transfer_assignment */
 	struct map reversed; /* its keys: see reverse_dial.c */
+	struct map rounds; /* id of its job -> an open round of idle_rounds.c */
+	struct map confirmations; /* id of a set's first volume -> struct confirmation */
 	struct arena arena;
 	unsigned jobs[TRANSFER_ACTIONS][2]; /* how many run: for volumes, for images */
 	char fetcher[WORKER_ID_MAX + 1]; /* id of the task that fetches its image, or "" */
@@ -69,6 +71,13 @@ void transfer_jobs_ended(struct duties *duties, const struct event_transfer_done
 void transfer_jobs_pump(struct duties *duties);
 /* Returns 1 while a job fetches an image. */
 int transfer_jobs_is_fetching(const struct duties *duties);
+
+/* ---- idle_rounds.c and confirmations.c: copies of unchanged data ---- */
+
+/* Takes a message that the leader has passed on. */
+void idle_rounds_take(struct duties *duties, const struct session_round *message);
+/* Takes over the confirmations of an earlier process's last EFFECT_TRANSFERS. */
+void confirmations_recall(struct duties *duties, struct slice text);
 
 /* ---- image_transfers.c: images from other nodes ---- */
 

@@ -22,6 +22,31 @@ int volume_transfers_is_draft(const struct transfer *x)
 	return transfer_is_move(x) && !transfer_is_final(x);
 }
 
+int volume_transfers_freezes(const struct transfer *x)
+{
+	return x->action == TRANSFER_SEND && x->slot && !transfer_is_final(x) &&
+	       !transfer_is_move(x);
+}
+
+int volume_transfers_is_resting(struct duties *duties, const struct transfer *x)
+{
+	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
+
+	return t && t->phase == PHASE_RESTARTABLE;
+}
+
+/* A draft is of no single moment, so any container may run or start. */
+int volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *d)
+{
+	const struct transfer *x = d->what;
+	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
+
+	return duties->engine->state == ENGINE_UP &&
+	       (!volume_transfers_freezes(x) || (t && t->running) ||
+		volume_transfers_is_resting(duties, x)) &&
+	       (!x->slot || volume_transfers_is_draft(x) || !writers_block(duties->tasks, x));
+}
+
 /* The list of volumes cannot show that a copy or an anonymous volume is gone, so a report must.
  * The leader gives a removal a `level` if the node has only a copy. */
 int volume_transfers_reports_removal(const struct transfer *x)
@@ -164,12 +189,14 @@ void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignm
 
 	if (ev->err == 0) /* a draft has no result */
 		(void)slice_to_u64(slice_cut(&head, ','), LINEAGE_NUMBER_MAX, &copied.step);
-	copied.is_full = ev->err == ERR_FULL ||
-			 (x->level >= SHORTAGE_LEVEL && slice_is(head, TRANSFER_RESULT_FULL));
+	const bool lacks_room = slice_is(slice_cut(&head, ','), TRANSFER_RESULT_FULL);
+
+	copied.is_full = ev->err == ERR_FULL || (x->level >= SHORTAGE_LEVEL && lacks_room);
 	copied.obstacle = result.len ? arena_str(duties->step->arena, result) : NULL;
 	if (ev->err == 0) {
 		d->tries = 0;
 		d->due_ms = reverse_dial_next_copy_ms(duties, d);
+		idle_rounds_fetched(duties, d, &copied, head);
 	}
 	if (ev->err == 0 && copied.is_draft) {
 		uint64_t quick_ms = d->drafts ? QUICK_REDRAFT_MS : QUICK_DRAFT_MS;

@@ -11,7 +11,8 @@ static int is_spare_on_disk(const struct judge *j, const struct history *h, cons
 		const struct content_copy *copy = e->value;
 		const struct content *copied = content_in_copy(copy, h->name);
 
-		if (copied && copied->last == p->last && copy->at_us >= p->taken_us)
+		if (copied && copied->last == p->last &&
+		    (copy->at_us >= p->taken_us || copy->confirmed_us >= p->taken_us))
 			return m->is_member && !m->is_full;
 	}
 	return 0;

@@ -209,6 +209,7 @@ static const struct {
 		.id = INDEX, .body = TEXT("\x05\0\0\0\0\0\0\0" CONFIG) } },
 	[PEER_LEVEL] = { "peer-level", { .id = 3, .status = 2 } },
 	[PEER_CLOCK] = { "peer-clock", { .id = ID, .body = TEXT("\0\xca\x9a\x3b\0\0\0\0") } },
+	[PEER_CONFIRMED] = { "peer-confirmed", { .body = TEXT("{\"Stage\":\"reminder\"}") } },
 };
 /* clang-format on */
 

@@ -214,6 +214,9 @@ TEST(each_order_has_its_golden_bytes)
 		.id = "exec1", .archive = &(struct transfer_message){
 		.action = TRANSFER_STAGE, .volumes = TEXTS("data"), .is_dump = 1 } });
 	ORDER("needed", .needed = &(struct session_needed){ 7, TEXTS("pushed-00", "pulled-11") });
+	ORDER("round", .round = &(struct session_round){
+		ROUND_QUESTION, 7, "node2", 1800000000123456789, 3000,
+		{ &(struct idle_copy){ "volume1", 9, 65536, .digest = 11 }, 1 } });
 	ORDER("clone", .is_clone = 1);
 	ORDER("leave", .leave = 1);
 	check_all_kinds_seen(&session_order_table);
@@ -335,6 +338,9 @@ TEST(each_report_has_its_golden_bytes)
 		.progress = "100%", .snapshots = TEXTS("0123abcd"),
 		.bytes = 2000, .added_bytes = 300 });
 	REPORT("asks-images", .asks_images = 7);
+	REPORT("round", .round = &(struct session_round){
+		ROUND_REMINDER, .copies = { &(struct idle_copy){
+		"volume1", 9, 65536, .confirmed_at = 1800000000123456789, .age_ms = 40 }, 1 } });
 	REPORT("resync", .resync = 1);
 	REPORT("clone", .clone_name = "host3");
 	REPORT("stopped", .has_stopped = 1, .stopped = TEXTS("task1"), .served = TEXTS("service2"));

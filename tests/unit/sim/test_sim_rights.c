@@ -255,6 +255,7 @@ static const char *const kind_names[PEER_KIND_LAST + 1] = {
 	[PEER_SESSION_DROP] = "SESSION_DROP", [PEER_LEADING] = "LEADING", [PEER_LEFT] = "LEFT",
 	[PEER_READ] = "READ", [PEER_INDEX] = "INDEX", [PEER_SENT] = "SENT",
 	[PEER_ASK_LEADER] = "ASK_LEADER", [PEER_MEMBERS] = "MEMBERS", "LEVEL", "CLOCK",
+	"CONFIRMED",
 };
 
 struct party {

@@ -201,7 +201,7 @@ struct slice blocks_peek(struct blocks *blocks, const char *hash)
 	return (struct slice){ bytes, n < 0 ? 0 : (size_t)n };
 }
 
-struct slice blocks_read(struct blocks *blocks, const char *hash)
+struct slice blocks_check(struct blocks *blocks, const char *hash)
 {
 	struct slice bytes = blocks_peek(blocks, hash);
 
@@ -211,7 +211,16 @@ struct slice blocks_read(struct blocks *blocks, const char *hash)
 		packs_drop(&blocks->packs, hash);
 	else
 		(void)unlink(block_name(hash) + 1);
-	job_fail(ERR_CORRUPT, "block %.12s is damaged", block_name(hash) + 1);
+	return SLICE("");
+}
+
+struct slice blocks_read(struct blocks *blocks, const char *hash)
+{
+	const struct slice bytes = blocks_check(blocks, hash);
+
+	if (!bytes.len)
+		job_fail(ERR_CORRUPT, "block %.12s is damaged", block_name(hash) + 1);
+	return bytes;
 }
 
 /* Returns 0 if the block needs a file of its own. */

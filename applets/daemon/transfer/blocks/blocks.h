@@ -17,7 +17,7 @@ struct peer_connection;
 
 struct blocks {
 	struct job *job;
-	struct manifest_file last; /* private, as are the following */
+	struct manifest_file last; /* read; the following are private */
 	struct append_map loose; /* the blocks that have a file: hash -> enum block_flag */
 	struct packs packs;
 	struct buf unsynced;
@@ -41,9 +41,10 @@ int blocks_next(struct manifest_reader *r, struct manifest_entry *e);
 const char *blocks_next_hash(struct slice *hashes);
 /* Returns 1 if all these blocks are stored. */
 int blocks_have(struct blocks *blocks, struct slice hashes);
-/* Return a block, valid until the next call. blocks_peek: empty if it is missing. blocks_read
- * checks the digest. */
+/* Return a block, valid until the next call. blocks_peek: empty if it is missing. blocks_check:
+ * also if it has the wrong digest, and then removes it. blocks_read fails in both cases. */
 struct slice blocks_peek(struct blocks *blocks, const char *hash);
+struct slice blocks_check(struct blocks *blocks, const char *hash);
 struct slice blocks_read(struct blocks *blocks, const char *hash);
 /* Adds a block, which is durable after blocks_sync. Returns its hash, until the next call. */
 struct slice blocks_add(struct blocks *blocks, struct slice bytes);

@@ -56,7 +56,7 @@ struct span {
 	size_t from, to;
 };
 
-static int matches_stamp(const struct manifest_entry *e, const struct stat *st, dev_t of_volume)
+int scan_matches_stamp(const struct manifest_entry *e, const struct stat *st, dev_t of_volume)
 {
 	const uint64_t *n = e->numbers;
 
@@ -75,7 +75,7 @@ static int is_entry_in_memory(const struct walk *w)
 static int is_entry_current(const struct walk *w, const struct manifest_entry *old,
 			    const struct stat *st)
 {
-	if (!matches_stamp(old, st, w->device))
+	if (!scan_matches_stamp(old, st, w->device))
 		return 0;
 	return !S_ISREG(st->st_mode) ||
 	       (!is_entry_in_memory(w) && (w->scan->kind != SCAN_FIRST || w->pool >= 0 ||
@@ -474,7 +474,7 @@ uint32_t scan_doubts(struct job *job, struct scan *s)
 			fd = HIDDEN_FD;
 		if (at >= span.from && fd != HIDDEN_FD)
 			doubts += fd < 0 || fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
-				  !matches_stamp(&e, &st, device);
+				  !scan_matches_stamp(&e, &st, device);
 		if (S_ISDIR(e.numbers[ENTRY_MODE]))
 			folders[depth++] =
 				fd < 0 ? fd :

@@ -6,6 +6,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_SCAN_H
 #define SB_APPLETS_TRANSFER_SCAN_H
+#include <sys/stat.h>
 #include "applets/daemon/transfer/manifest/manifest_index.h"
 
 struct blocks;
@@ -40,4 +41,7 @@ void scan_run(struct capture *capture, struct scan *s);
 /* Looks at the entries that SCAN_CHOSEN has assumed, and returns how many of them have changed by
  * now. If none has, none had changed during that pass. Call it once after such a pass. */
 uint32_t scan_doubts(struct job *job, struct scan *s);
+/* Returns 1 if the entry's stamp proves that the file is unchanged. of_volume: the device of the
+ * volume's folder. */
+int scan_matches_stamp(const struct manifest_entry *e, const struct stat *st, dev_t of_volume);
 #endif

@@ -9,6 +9,7 @@
 #include "applets/daemon/transfer/copies/copy_job.h"
 #include <sys/stat.h>
 #include "applets/daemon/transfer/capture/capture.h"
+#include "applets/daemon/transfer/copies/compare_job.h"
 #include "applets/daemon/transfer/copies/copy_steps.h"
 #include "applets/daemon/transfer/copies/failover_room.h"
 #include "applets/daemon/transfer/manifest/append_map.h"
@@ -93,24 +94,57 @@ static uint64_t list_wanted(struct copy_job *copy, struct slice manifest, struct
 	return bytes;
 }
 
-/* Checks so many stored blocks, from that byte of the manifest on. Returns how many are left. */
-static unsigned scrub_blocks(struct copy_job *copy, struct slice manifest, size_t from,
-			     unsigned count)
+struct scrub {
+	size_t from; /* the byte of the manifest at which it begins */
+	uint64_t left; /* blocks that it has yet to check */
+	bool may_fail; /* a damaged block ends the job */
+	bool has_gap; /* a block is missing or damaged */
+};
+
+static void scrub_blocks(struct copy_job *copy, struct slice manifest, struct scrub *s)
 {
 	struct manifest_reader r = blocks_reader(manifest);
 	struct manifest_entry e;
 
-	while (count && blocks_next(&r, &e)) {
-		while (count && S_ISREG(e.numbers[ENTRY_MODE]) && e.data.len) {
+	while (s->left && blocks_next(&r, &e)) {
+		while (s->left && S_ISREG(e.numbers[ENTRY_MODE]) && e.data.len) {
 			const struct slice hash = { blocks_next_hash(&e.data), SHA256_LEN };
 
-			if (hash.data < manifest.data + from || !blocks_have(copy->blocks, hash))
+			if (hash.data < manifest.data + s->from)
 				continue;
-			blocks_read(copy->blocks, hash.data);
-			count--;
+			if (!blocks_have(copy->blocks, hash)) {
+				s->has_gap = true;
+				continue;
+			}
+			if (!(s->may_fail ? blocks_read : blocks_check)(copy->blocks, hash.data)
+				     .len)
+				s->has_gap = true;
+			s->left--;
 		}
 	}
-	return count;
+}
+
+/* Returns false if one of the blocks is missing or damaged. */
+static bool scrub_some_blocks(struct copy_job *copy, struct slice manifest, bool may_fail)
+{
+	struct scrub s = { .left = SCRUB_BLOCKS, .may_fail = may_fail };
+
+	entropy_fill(&s.from, sizeof(s.from));
+	s.from %= manifest.len;
+	scrub_blocks(copy, manifest, &s);
+	s.from = 0;
+	scrub_blocks(copy, manifest, &s);
+	return !s.has_gap;
+}
+
+bool copy_job_scrub(struct copy_job *copy, struct slice manifest, bool checks_all)
+{
+	struct scrub all = { .left = UINT64_MAX };
+
+	if (!checks_all)
+		return scrub_some_blocks(copy, manifest, false);
+	scrub_blocks(copy, manifest, &all);
+	return !all.has_gap;
 }
 
 struct slice copy_job_begin_fetch(struct copy_job *copy)
@@ -125,12 +159,22 @@ struct slice copy_job_begin_fetch(struct copy_job *copy)
 	return manifest;
 }
 
+/* Returns what an idle round needs to know, as a part of the job's result. */
+static const char *describe_stored(struct copy_job *copy, bool is_same)
+{
+	const struct manifest_file *stored = &copy->blocks->last;
+
+	if (!stored->is_whole)
+		return "";
+	return arena_printf(&copy->job->arena, "%s,%ju,%ju", is_same ? TRANSFER_RESULT_SAME : "",
+			    compare_job_digest(stored->manifest), compare_job_fingerprint("."));
+}
+
 void copy_job_fetch(struct copy_job *copy)
 {
 	const struct failover_room *room = failover_room_measure(copy->volumes);
 	const struct slice old = copy_job_begin_fetch(copy);
 	struct buf wanted;
-	size_t from;
 
 	peer_send(copy->peer, hash_of_manifest(old));
 	copy_steps_receive(copy);
@@ -138,13 +182,13 @@ void copy_job_fetch(struct copy_job *copy)
 	struct buf message = copy->peer->message;
 
 	buf_init(&copy->peer->message, message.max);
-	manifest = manifest.len ? manifest : old;
+	const bool is_same = !manifest.len;
+
+	manifest = is_same ? old : manifest;
 	if (manifest.len < MANIFEST_HEAD ||
 	    bytes_get_u64(manifest.data) != copy->job->order.what->generation)
 		job_fail(ERR_CORRUPT, "invalid manifest");
-	entropy_fill(&from, sizeof(from));
-	scrub_blocks(copy, manifest, 0,
-		     scrub_blocks(copy, manifest, from % manifest.len, SCRUB_BLOCKS));
+	(void)scrub_some_blocks(copy, manifest, true); /* the missing ones come next */
 	blocks_sweep(copy->blocks, manifest); /* of a transfer that broke */
 	buf_init(&wanted, MANIFEST_MAX);
 	blocks_require_room(copy->blocks, manifest, list_wanted(copy, manifest, &wanted));
@@ -153,6 +197,7 @@ void copy_job_fetch(struct copy_job *copy)
 	buf_done(&wanted);
 	copy_steps_commit(copy);
 	blocks_commit(copy->blocks, manifest);
-	copy_steps_report(copy, failover_room_explain(room, copy->blocks, manifest));
+	copy_steps_report(copy, failover_room_explain(room, copy->blocks, manifest),
+			  describe_stored(copy, is_same));
 	buf_done(&message);
 }

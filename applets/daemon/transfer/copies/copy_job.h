@@ -38,4 +38,7 @@ void move_job_fetch(struct copy_job *copy);
 void copy_job_pass(struct copy_job *copy, struct slice manifest);
 /* For a receiver: blocks_enter and blocks_open, with its connection and its rights. */
 struct slice copy_job_begin_fetch(struct copy_job *copy);
+/* Checks a few of the stored copy's blocks, or all, and removes the damaged ones. Returns false if
+ * one of them is missing or was damaged. */
+bool copy_job_scrub(struct copy_job *copy, struct slice manifest, bool checks_all);
 #endif

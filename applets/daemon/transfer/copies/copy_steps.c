@@ -86,14 +86,14 @@ void copy_steps_receive(struct copy_job *copy)
 	copy->step = receive_step(copy);
 }
 
-void copy_steps_report(struct copy_job *copy, const char *shortage)
+void copy_steps_report(struct copy_job *copy, const char *shortage, const char *stored)
 {
 	struct job *job = copy->job;
 	const char *obstacle = copy->volumes->obstacle ? copy->volumes->obstacle : shortage;
 
-	job->note =
-		arena_printf(&job->arena, "%ju%s %s", copy->step,
-			     shortage ? "," TRANSFER_RESULT_FULL : "", obstacle ? obstacle : "");
+	job->note = arena_printf(&job->arena, "%ju,%s,%s %s", copy->step,
+				 shortage ? TRANSFER_RESULT_FULL : "", stored,
+				 obstacle ? obstacle : "");
 }
 
 void copy_steps_commit(struct copy_job *copy)

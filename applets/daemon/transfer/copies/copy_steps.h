@@ -22,6 +22,6 @@ void copy_steps_receive(struct copy_job *copy);
 /* Stores that step. Call it just before the manifest is stored. */
 void copy_steps_commit(struct copy_job *copy);
 /* Makes the new copy's step and obstacle the job's result. shortage: why this node has no room to
- * unpack the copy, or NULL. */
-void copy_steps_report(struct copy_job *copy, const char *shortage);
+ * unpack the copy, or NULL. stored: "SAME,DIGEST,FINGERPRINT" (step/transfers.h), or "". */
+void copy_steps_report(struct copy_job *copy, const char *shortage, const char *stored);
 #endif

@@ -278,6 +278,6 @@ void move_job_fetch(struct copy_job *copy)
 		blocks_commit(copy->blocks, buf_slice(&r.manifest));
 	else
 		blocks_commit_draft(copy->blocks, buf_slice(&r.manifest));
-	copy_steps_report(copy, NULL); /* the move finds out about the room when it unpacks */
+	copy_steps_report(copy, NULL, ""); /* the move finds out about the room when it unpacks */
 	move_offer_done(&r);
 }

@@ -175,6 +175,24 @@ static struct job_volume find_one_volume(struct job_volumes *volumes, const char
 	return job_volumes_read(volumes, runner_ask(&volumes->job->runner, "/volumes/%s", name, 0));
 }
 
+struct job_volume job_volumes_find_marked(struct job_volumes *volumes, const char *name)
+{
+	struct job *job = volumes->job;
+	const char *root =
+		arena_printf(&job->arena, "%s/volumes/%s/_data", job->order.engine_dir, name);
+
+	if (persistent_path(name) || marks_read(volumes, root) != job->order.what->generation)
+		return find_one_volume(volumes, name);
+	marks_follow_link(volumes, root);
+	return (struct job_volume){
+		.root = root,
+		.place = root,
+		.exists = 1,
+		.identity = marks_link_target(volumes, root) ? marks_identify(volumes, root) : 0,
+		.unseen = check_volume_root(volumes, root),
+	};
+}
+
 static const char *find_inner_mount(struct job *job, const struct job_volume *v)
 {
 	return v->root ? disks_find_inner_mount(job, v->device ? v->device : v->root) : NULL;

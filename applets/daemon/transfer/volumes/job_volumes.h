@@ -47,6 +47,9 @@ struct job_volumes {
 struct job_volume job_volumes_read(struct job_volumes *volumes, const struct json *about);
 /* Asks the engine about all of the order's volumes, while the job may still do so. */
 void job_volumes_find(struct job_volumes *volumes);
+/* Finds one volume for a job that only compares it with a manifest, which tells a wrong folder by
+ * its inode. Asks the engine only if its usual folder lacks a mark of the order's generation. */
+struct job_volume job_volumes_find_marked(struct job_volumes *volumes, const char *name);
 /* Fails if a container has mounted something on or in the folder. Call it before the job is
  * confined. */
 void job_volumes_refuse_container_mount(struct job *job, const char *folder);

@@ -4,6 +4,7 @@
 #include "applets/manager/api/volumes/old_data.h"
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/mounts/nested.h"
+#include "applets/manager/mounts/whole_copy.h"
 #include "applets/manager/volumes/after_forget.h"
 #include "applets/manager/api/volumes/volumes.h"
 #include "applets/manager/mounts/holder.h"
@@ -95,7 +96,8 @@ static const struct task *find_displaced_task(const struct state *s, const struc
 static const char *tell_what_follows(struct arena *a, const struct state *s, const struct volume *v,
 				     const char *who)
 {
-	const struct after_forget next = after_forget_find(s, v, state_volume(s, v->name)->copy);
+	const struct after_forget next =
+		after_forget_find(s, v, whole_copy_confirmed(a, s, state_volume(s, v->name)));
 	char when[TIME_TEXT_MAX];
 
 	if (pinned_is_used_on_each_node(s, v) && !pinned_has_task(a, s, v))

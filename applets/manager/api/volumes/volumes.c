@@ -251,7 +251,7 @@ static void add_host_names(const struct state *s, const struct volume *v, struct
 static void add_copy_facts(struct call *c, const struct volume *v, struct volume_answer *out)
 {
 	const struct volume_copy *copy =
-		v->former && !(v->copy && v->copy->copied_at) ? &v->former->copy : v->copy;
+		v->former && !(v->copy && v->copy->copied_at) ? &v->former->copy : out->stored.copy;
 
 	if (copy && copy->copied_at)
 		out->copy_age_ns =
@@ -302,6 +302,7 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	};
 
 	answer.stored.holders = (struct list){};
+	answer.stored.copy = whole_copy_confirmed(a, s, v);
 	add_stored_bytes(c, v, &answer);
 	add_host_names(s, v, &answer);
 	add_copy_facts(c, v, &answer);

@@ -74,6 +74,7 @@ TEST(a_transfer_keeps_the_members_of_its_action_and_drops_the_others)
 		[TRANSFER_STAGE] = { .strip = 6, .sources = all.sources },
 		[TRANSFER_RELEASE] = { .sources = all.sources, .kept = all.kept },
 		[TRANSFER_DISCARD] = { .sources = all.sources },
+		[TRANSFER_COMPARE] = { .is_copied = 1 },
 	};
 
 	for (int i = 0; i < TRANSFER_ACTIONS; i++)

@@ -18,8 +18,10 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 #include "applets/daemon/transfer/backup/staging.h"
+#include "applets/daemon/transfer/capture/unchanged.h"
 #include "applets/daemon/transfer/capture/volume_reader.h"
 #include "applets/daemon/transfer/job_run.h"
+#include "base/rng.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "scratch.h"
@@ -254,6 +256,8 @@ static int describe_visited(const char *path, const struct stat *st, int kind, s
 	ssize_t n = kind == FTW_SL ? readlink(path, content, sizeof(content)) : 0;
 
 	(void)at;
+	if (S_ISSOCK(st->st_mode))
+		return 0;
 	if (kind == FTW_F) {
 		int fd = open(path, O_RDONLY);
 
@@ -520,6 +524,169 @@ TEST(a_copy_has_each_write_until_its_last_freeze_and_none_after_it)
 		}
 	}
 	for (int i = 0; i < count; i++) {
+		int status = -1;
+
+		failures += waitpid(cases[i], &status, 0) < 0 || status != 0;
+	}
+	scratch_remove(folder);
+	if (has_memory)
+		scratch_remove(memory);
+	CHECK_INT(failures, 0);
+}
+
+/* ---- idle rounds ---- */
+
+enum { IDLE_SEEDS = 96, IDLE_PHASES = 3, NAMES = 4 };
+
+static struct {
+	uint64_t seed;
+	struct rng rng;
+	char *pages[NAMES]; /* of the first files in v/m, mapped and dirty since before each copy */
+	struct slice manifest;
+} idle;
+
+static const char *draw_path(void)
+{
+	static const char *const folders[] = { "v", "v/m", "v/m", "v/m/n", "v/c" };
+
+	return arena_printf(&tested.job.arena, "%s/%ju",
+			    folders[rng_below(&idle.rng, sizeof(folders) / sizeof(*folders))],
+			    rng_below(&idle.rng, NAMES));
+}
+
+/* Returns false if the path has no file. */
+static bool rewrite_byte(const char *path, bool hides_time)
+{
+	const int fd = open(path, O_RDWR | O_NOFOLLOW | O_NONBLOCK);
+	struct stat st;
+	char byte;
+
+	if (fd < 0)
+		return false;
+	const bool has_byte = fstat(fd, &st) == 0 && pread(fd, &byte, 1, 0) == 1;
+
+	if (has_byte) {
+		byte++;
+		REQUIRE(pwrite(fd, &byte, 1, 0) == 1);
+		REQUIRE(!hides_time ||
+			futimens(fd, (struct timespec[]){ st.st_atim, st.st_mtim }) == 0);
+	}
+	close(fd);
+	return has_byte;
+}
+
+/* Returns false if the drawn paths do not allow the drawn change. */
+static bool try_random_change(void)
+{
+	const char *path = draw_path(), *other = draw_path();
+	char *page = idle.pages[rng_below(&idle.rng, NAMES)];
+
+	switch (rng_below(&idle.rng, 16)) {
+	case 0:
+	case 1:
+	case 2:
+		page[0]++; /* it was dirty when the last capture began */
+		return true;
+	case 3:
+		page[PAGE]++;
+		return true;
+	case 4:
+		return rewrite_byte(path, false);
+	case 5:
+	case 6:
+		return rewrite_byte(path, true);
+	case 7:
+		return rewrite_byte("outside", true);
+	case 8:
+		return rename(path, other) == 0;
+	case 9:
+		return syscall(SYS_renameat2, AT_FDCWD, path, AT_FDCWD, other, EXCHANGE) == 0;
+	case 10:
+		return link(path, other) == 0;
+	case 11:
+		return remove(path) == 0;
+	case 12:
+		return (rng_chance(&idle.rng, 1, 2) ? symlink("one", path) : mkdir(path, 0700)) ==
+		       0;
+	case 13:
+		return rename("v/m/n", "v/c/n") == 0 || rename("v/c/n", "v/m/n") == 0;
+	case 14:
+		return chmod(path, 0700 | (mode_t)rng_below(&idle.rng, 0100)) == 0;
+	default:
+		return lsetxattr(path, "user.a", other + strlen(other) - 1, 1, 0) == 0;
+	}
+}
+
+/* As the daemons: only a round that finds a change makes a copy. Returns true if it found none. */
+static bool run_round(void)
+{
+	const bool is_idle = unchanged_since(&tested.job, (const char *[]){ "./v" }, idle.manifest);
+
+	if (!is_idle)
+		idle.manifest = copy_and_compare(idle.manifest, on_thaw, CROWD);
+	else if (strcmp(describe_stored(idle.manifest), describe_folder()) != 0)
+		end_case(arena_printf(&tested.job.arena, "seed %ju: a round has missed a change",
+				      idle.seed));
+	return is_idle;
+}
+
+static void make_mapped_files(void)
+{
+	REQUIRE(mkdir("v/m", 0755) == 0 && mkdir("v/m/n", 0755) == 0);
+	REQUIRE(mknod("v/m/socket", S_IFSOCK | 0600, 0) == 0); /* no copy has it */
+	for (int i = 0; i < NAMES; i++) {
+		const int fd =
+			open(arena_printf(&tested.job.arena, "v/m/%d", i), O_RDWR | O_CREAT, 0644);
+
+		REQUIRE(fd >= 0 && ftruncate(fd, FILE_BYTES) == 0);
+		idle.pages[i] = mmap(NULL, FILE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+		REQUIRE(idle.pages[i] != MAP_FAILED);
+		close(fd);
+		write_into(arena_printf(&tested.job.arena, "v/m/n/%d", i), "text");
+	}
+}
+
+static void change_between_rounds(void)
+{
+	const bool may_be_idle = has_exact_stamps();
+
+	rng_init(&idle.rng, idle.seed);
+	make_mapped_files();
+	idle.manifest = blocks_open(&tested.blocks);
+	for (int phase = 0; phase < IDLE_PHASES; phase++) {
+		for (int i = 0; i < NAMES; i++)
+			idle.pages[i][0]++;
+		wait_until_settled();
+		(void)run_round();
+		REQUIRE(run_round() || !may_be_idle);
+		/* The later changes follow a capture within a tick of the file system's clock. */
+		for (uint64_t left = 1 + rng_below(&idle.rng, 4); left; left--) {
+			while (!try_random_change())
+				continue;
+			(void)run_round();
+		}
+	}
+}
+
+/* IDLE_SEED=N sets the first seed. */
+TEST(an_idle_round_misses_no_random_change)
+{
+	static const struct way random_ways = { "random changes", by_nothing };
+	char memory[SCRATCH_PATH] = "/dev/shm/swarmbox-XXXXXX";
+	const bool has_memory = is_on_tmpfs("/dev/shm") && mkdtemp(memory);
+	char folder[SCRATCH_PATH];
+	pid_t cases[IDLE_SEEDS];
+	int failures = 0;
+
+	if (slice_to_u64(slice_of(getenv("IDLE_SEED")), UINT32_MAX, &idle.seed) < 0)
+		idle.seed = 1;
+	scratch_make(folder);
+	now.way = &random_ways;
+	now.moment = BETWEEN_JOBS;
+	for (int i = 0; i < IDLE_SEEDS; i++, idle.seed++)
+		cases[i] = fork_case(has_memory && idle.seed % 3 == 0 ? memory : folder, i,
+				     change_between_rounds);
+	for (int i = 0; i < IDLE_SEEDS; i++) {
 		int status = -1;
 
 		failures += waitpid(cases[i], &status, 0) < 0 || status != 0;

@@ -1,0 +1,401 @@
+/*
+ * Keeps a copy of unchanged data fresh without a transfer. See transfer_assignment.h.
+ *
+ * The problem. A transfer costs two processes, a TLS handshake, several syncs and an entry in the
+ * managers' log, even if it finds no change.
+ *
+ * The design. Once a transfer has found no change, the peer begins an idle round when the next copy
+ * is due. One round serves many copies from the same home:
+ *
+ *	peer     checks in one job that it still has these copies, and sends ROUND_QUESTION
+ *	leader   adds the swarm's time, and passes the question on (manager/idle_copies.c)
+ *	home     scans the volumes in one job, and names the unchanged ones in ROUND_ANSWER
+ *	leader   notes in its memory that these copies were current at that time, and tells the peer
+ *
+ * Each copy that the answer does not name gets a transfer at once, and so do all copies if no
+ * answer comes. So a failure of a round costs time, and loses no change.
+ *
+ * The managers may lose their memory together with the home. So the peer keeps the answers, and
+ * repeats them in each new session (confirmations.c).
+ */
+#include "applets/worker/transfers/transfer_assignment.h"
+#include "applets/lib/model/volume.h"
+#include "base/mem.h"
+
+enum {
+	IDLE_ROUND_LEVEL = 8,
+	/* After so many transfers in a row with changes, a round would only add a scan. A single
+	 * write may take two: its file gets no stamp while it is very recent. */
+	BUSY_CHANGES = 3,
+	OWN_ROUNDS_MAX = 4, /* that a peer begins at once: a process each, on both nodes */
+	ROUNDS_MAX = 16, /* with those that the node answers */
+	SLOW_MS = 1000, /* a copy that takes longer gets its own round, and so delays no other */
+	PATIENCE_MS = 3000, /* for a round, beyond three times the duration of the last one */
+	PATIENCE_MAX_MS = 86400000,
+	SCAN_REST_MAX_MS = 20000,
+	INSPECTION_MS = 60000,
+};
+
+struct idle_round {
+	struct arena arena;
+	struct session_round message; /* its copies have what a job needs */
+	bool is_own; /* this node is the peer */
+	uint64_t job; /* 0: the peer waits for the answer */
+	uint64_t began_ms;
+};
+
+/* ---- both ends ---- */
+
+/* Returns the assignment that regularly copies that set, or nullptr. */
+static struct transfer_assignment *find_assignment(const struct duties *duties,
+						   enum transfer_action action, const char *id,
+						   const char *node_id)
+{
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
+		struct transfer_assignment *d = e->value;
+
+		if (d->what->action == action && *d->idle.id &&
+		    slice_is(slice_of(id), d->idle.id) &&
+		    slice_equal(slice_of(d->what->peer), slice_of(node_id)))
+			return d;
+	}
+	return nullptr;
+}
+
+static void begin_round(struct duties *duties, const struct session_round *message, bool is_own)
+{
+	struct step_context *step = duties->step;
+	struct idle_round *r = mem_new(sizeof(*r));
+	struct transfer what = { .action = TRANSFER_COMPARE,
+				 .task_id = "",
+				 .as.compare = { message->copies, is_own } };
+
+	for (uint32_t i = 0; i < message->copies.count && !is_own; i++) {
+		const struct strings *names =
+			&LIST_AT(&message->copies, struct idle_copy, i)->volumes;
+
+		for (uint32_t n = 0; n < names->count; n++)
+			lineage_add(step->arena, &what.marks,
+				    volume_report_known(duties->volumes, names->items[n]));
+	}
+	arena_init(&r->arena);
+	model_copy_to(&r->arena, &session_round_table, message, &r->message);
+	r->is_own = is_own;
+	r->began_ms = step->now_ms;
+	r->job = ++step->last_id;
+	if (is_own)
+		r->message.id = r->job;
+	(void)map_set(&duties->rounds, map_id_key(&r->job), r); /* the id is new */
+	effects_add(step->fx, EFFECT_TRANSFER)->transfer = (struct effect_transfer){
+		.id = r->job,
+		.what = transfer_clone(step->arena, &what),
+		.engine_dir = arena_str(step->arena, slice_of(duties->engine->dir)),
+	};
+	worker_retry_at(step, step->now_ms + message->patience_ms);
+}
+
+/* Sends the round's message with these copies, without what only a job needs. */
+static void send_round(struct duties *duties, struct session_round message, enum round_stage stage,
+		       const struct list *copies)
+{
+	message.stage = (int)stage;
+	message.copies = (struct list){};
+	for (uint32_t i = 0; i < copies->count; i++) {
+		const struct idle_copy *c = LIST_AT(copies, struct idle_copy, i);
+
+		transfer_add_idle(
+			duties->step->arena, &message.copies,
+			(struct idle_copy){ c->id, c->generation, c->step,
+					    .digest = stage == ROUND_QUESTION ? c->digest : 0 });
+	}
+	status_usage(duties->session, &(struct session_report){ .round = &message });
+}
+
+static bool has_copy(const struct list *all, const char *id)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (slice_is(slice_of(LIST_AT(all, struct idle_copy, i)->id), id))
+			return true;
+	}
+	return false;
+}
+
+static void free_round(struct idle_round *r)
+{
+	arena_done(&r->arena);
+	mem_free(r);
+}
+
+void idle_rounds_assign(struct transfer_assignment *d, bool is_fresh)
+{
+	const struct transfer *x = d->what;
+	const bool is_regular = transfer_is_copy(x) && x->volumes.count && !transfer_is_final(x) &&
+				!transfer_is_move(x);
+
+	if (is_regular && !*d->idle.id) {
+		volume_id(x->volumes.items[0], d->idle.id);
+		d->idle.changes = BUSY_CHANGES;
+	}
+	/* A transfer tells a new leader all about the copy, and serves `volume copy`. */
+	if (is_fresh)
+		d->idle.step = d->idle.round = 0;
+}
+
+void idle_rounds_done(struct duties *duties)
+{
+	for (struct map_entry *e = map_first(&duties->rounds); e; e = map_next(e))
+		free_round(e->value);
+	map_done(&duties->rounds);
+	map_done_with_values(&duties->confirmations);
+}
+
+/* ---- the peer ---- */
+
+void idle_rounds_fetched(struct duties *duties, struct transfer_assignment *d,
+			 const struct session_copied *copied, struct slice facts)
+{
+	struct idle_state *idle = &d->idle;
+
+	if (slice_is(slice_cut(&facts, ','), TRANSFER_RESULT_SAME))
+		idle->changes = 0;
+	else if (idle->changes < BUSY_CHANGES)
+		idle->changes++;
+	const bool has_facts =
+		slice_to_u64(slice_cut(&facts, ','), LINEAGE_NUMBER_MAX, &idle->digest) == 0 &&
+		slice_to_u64(facts, LINEAGE_NUMBER_MAX, &idle->fingerprint) == 0;
+
+	idle->step = has_facts && idle->changes < BUSY_CHANGES ? copied->step : 0;
+	idle->has_obstacle = copied->obstacle != nullptr;
+	idle->took_ms = copied->age_ms;
+	idle->inspected_ms = duties->step->now_ms;
+	/* A sender that dials must get the question before it calls again. */
+	if (idle->step && d->what->level >= IDLE_ROUND_LEVEL && reverse_dial_is_needed(duties, d))
+		d->due_ms = d->started_ms + transfer_interval_ms(d->what) / 4;
+}
+
+/* Returns true if a move writes to the same folder, or is about to. */
+static bool shares_folder(const struct duties *duties, const struct transfer_assignment *d)
+{
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
+		const struct transfer *x = ((const struct transfer_assignment *)e->value)->what;
+
+		if (transfer_is_move(x) && slice_is(slice_of(x->slot), d->what->slot))
+			return true;
+	}
+	return false;
+}
+
+static bool may_ask(const struct duties *duties, const struct transfer_assignment *d)
+{
+	const struct transfer *x = d->what;
+
+	return x->action == TRANSFER_FETCH && *d->idle.id && d->idle.step && !d->idle.round &&
+	       !d->job && x->level >= IDLE_ROUND_LEVEL && !shares_folder(duties, d);
+}
+
+/* Returns true if d may come early, in the round that is due for `first`. */
+static bool may_join(const struct duties *duties, const struct transfer_assignment *d,
+		     const struct transfer_assignment *first)
+{
+	if (d->idle.took_ms > SLOW_MS || first->idle.took_ms > SLOW_MS)
+		return false;
+	return d->due_ms <= duties->step->now_ms + transfer_interval_ms(d->what) / 2 &&
+	       slice_equal(slice_of(d->what->peer), slice_of(first->what->peer)) &&
+	       may_ask(duties, d);
+}
+
+static void add_to_question(struct duties *duties, struct session_round *question,
+			    struct transfer_assignment *d)
+{
+	const struct transfer *x = d->what;
+	struct idle_state *idle = &d->idle;
+	const bool needs_inspection = duties->step->now_ms >= idle->inspected_ms + INSPECTION_MS;
+
+	transfer_add_idle(duties->step->arena, &question->copies,
+			  (struct idle_copy){ idle->id, x->generation, idle->step, idle->digest,
+					      .slot = x->slot, .volumes = x->volumes,
+					      .filled = transfer_filled(x),
+					      .fingerprint = idle->fingerprint,
+					      .has_obstacle = idle->has_obstacle,
+					      .needs_inspection = needs_inspection });
+	if (needs_inspection)
+		idle->inspected_ms = duties->step->now_ms;
+	if (question->patience_ms < PATIENCE_MS + 3 * idle->took_ms)
+		question->patience_ms = PATIENCE_MS + 3 * idle->took_ms;
+	idle->round = duties->step->last_id + 1; /* the id that begin_round takes next */
+}
+
+bool idle_rounds_replace_fetch(struct duties *duties, struct transfer_assignment *d)
+{
+	struct session_round question = { .node_id = d->what->peer };
+	unsigned own_count = 0;
+
+	if (d->idle.round)
+		return true;
+	if (!duties->session->synced || !may_ask(duties, d))
+		return false;
+	for (struct map_entry *e = map_first(&duties->rounds); e; e = map_next(e))
+		own_count += ((const struct idle_round *)e->value)->is_own;
+	if (own_count >= OWN_ROUNDS_MAX)
+		return true; /* each of them ends with an event */
+	add_to_question(duties, &question, d);
+	for (struct map_entry *e = map_first(&duties->all);
+	     e && question.copies.count < ROUND_COPIES_MAX; e = map_next(e)) {
+		if (may_join(duties, e->value, d))
+			add_to_question(duties, &question, e->value);
+	}
+	begin_round(duties, &question, true);
+	return true;
+}
+
+static void plan_next_round(struct duties *duties, const struct idle_round *r,
+			    struct transfer_assignment *d)
+{
+	const uint64_t now_ms = duties->step->now_ms;
+	const uint64_t took_ms = now_ms - r->began_ms;
+	const uint64_t rest_ms = took_ms / 2 < SCAN_REST_MAX_MS ? took_ms / 2 : SCAN_REST_MAX_MS;
+
+	d->idle.changes = 0;
+	d->idle.took_ms = took_ms;
+	d->started_ms = r->began_ms;
+	d->due_ms = reverse_dial_next_copy_ms(duties, d);
+	if (d->due_ms < now_ms + rest_ms)
+		d->due_ms = now_ms + rest_ms;
+}
+
+/* Gives each of the round's copies a transfer at once, unless it is among `kept`. answer: it has
+ * these copies; nullptr: they go on to the question. */
+static void sort_copies(struct duties *duties, const struct idle_round *r, const struct list *kept,
+			const struct session_round *answer)
+{
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
+		struct transfer_assignment *d = e->value;
+		struct idle_state *idle = &d->idle;
+
+		if (idle->round != r->message.id)
+			continue;
+		if (!has_copy(kept, idle->id)) {
+			idle->step = idle->round = d->due_ms = 0;
+		} else if (answer) {
+			idle->round = 0;
+			plan_next_round(duties, r, d);
+			confirmations_keep(duties, slice_of(idle->id),
+					   (struct confirmation){ d->what->generation, idle->step,
+								  (uint64_t)answer->asked_at,
+								  r->began_ms });
+		}
+	}
+}
+
+static void take_answer(struct duties *duties, const struct session_round *answer)
+{
+	uint64_t id = answer->id;
+	struct idle_round *r = map_get(&duties->rounds, map_id_key(&id));
+
+	if (!r || !r->is_own || r->job ||
+	    !slice_equal(slice_of(r->message.node_id), slice_of(answer->node_id)))
+		return;
+	sort_copies(duties, r, &answer->copies, answer);
+	free_round(map_remove(&duties->rounds, map_id_key(&id)));
+	if (answer->copies.count)
+		reverse_dial_listen(duties); /* stores the confirmations */
+}
+
+/* ---- the home ---- */
+
+static void take_question(struct duties *duties, const struct session_round *question)
+{
+	struct session_round accepted = *question;
+
+	accepted.copies = (struct list){};
+	if (accepted.patience_ms > PATIENCE_MAX_MS)
+		accepted.patience_ms = PATIENCE_MAX_MS;
+	for (uint32_t i = 0; i < question->copies.count; i++) {
+		const struct idle_copy *c = LIST_AT(&question->copies, struct idle_copy, i);
+		struct transfer_assignment *d =
+			find_assignment(duties, TRANSFER_SEND, c->id, question->node_id);
+
+		if (!d || d->what->generation != c->generation)
+			continue;
+		/* What would keep a transfer from starting must not go unnoticed. */
+		if (duties->rounds.count >= ROUNDS_MAX || !volume_transfers_may_send(duties, d))
+			continue;
+		reverse_dial_scanned(duties, d, true);
+		transfer_add_idle(duties->step->arena, &accepted.copies,
+				  (struct idle_copy){ c->id, c->generation, c->step, c->digest,
+						      .slot = d->what->slot,
+						      .volumes = d->what->volumes });
+	}
+	if (accepted.copies.count)
+		begin_round(duties, &accepted, false);
+	else
+		send_round(duties, accepted, ROUND_ANSWER, &accepted.copies);
+}
+
+static void answer_question(struct duties *duties, const struct idle_round *r,
+			    const struct list *same)
+{
+	for (uint32_t i = 0; i < r->message.copies.count; i++) {
+		const char *id = LIST_AT(&r->message.copies, struct idle_copy, i)->id;
+		struct transfer_assignment *d =
+			find_assignment(duties, TRANSFER_SEND, id, r->message.node_id);
+
+		if (d)
+			reverse_dial_scanned(duties, d, has_copy(same, id));
+	}
+	send_round(duties, r->message, ROUND_ANSWER, same);
+}
+
+/* ---- events ---- */
+
+void idle_rounds_take(struct duties *duties, const struct session_round *message)
+{
+	if (message->stage == ROUND_QUESTION)
+		take_question(duties, message);
+	else if (message->stage == ROUND_ANSWER)
+		take_answer(duties, message);
+}
+
+bool idle_rounds_ended(struct duties *duties, const struct event_transfer_done *ev)
+{
+	uint64_t id = ev->id;
+	struct idle_round *r = map_get(&duties->rounds, map_id_key(&id));
+	struct list same = {};
+
+	if (!r)
+		return false;
+	for (uint32_t i = 0; i < r->message.copies.count && i < ev->result.len && !ev->err; i++) {
+		if (ev->result.data[i] == COMPARE_SAME)
+			transfer_add_idle(duties->step->arena, &same,
+					  *LIST_AT(&r->message.copies, struct idle_copy, i));
+	}
+	r->job = 0;
+	if (r->is_own)
+		sort_copies(duties, r, &same, nullptr);
+	else
+		answer_question(duties, r, &same);
+	if (r->is_own && same.count)
+		send_round(duties, r->message, ROUND_QUESTION, &same);
+	else
+		free_round(map_remove(&duties->rounds, map_id_key(&id)));
+	return true;
+}
+
+void idle_rounds_expire(struct duties *duties)
+{
+	for (struct map_entry *e = map_first(&duties->rounds), *next; e; e = next) {
+		const struct idle_round *r = e->value;
+		const uint64_t end_ms = r->began_ms + r->message.patience_ms;
+
+		next = map_next(e);
+		if (duties->step->now_ms < end_ms && duties->session->synced) {
+			worker_retry_at(duties->step, end_ms);
+			continue;
+		}
+		if (r->job)
+			effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer.id = r->job;
+		if (r->is_own)
+			sort_copies(duties, r, &(struct list){}, nullptr);
+		free_round(map_remove(&duties->rounds, e->key));
+	}
+}
