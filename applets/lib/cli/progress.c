@@ -731,6 +731,11 @@ static int poll_services(void *context, struct arena *a, struct errmsg *msg)
 	return 1;
 }
 
+const char *progress_service_path(struct cli *cli, const char *service)
+{
+	return cli_path(cli->arena, "/services/%s?placement=0", service);
+}
+
 const char *progress_tasks_path(struct cli *cli, const char *service, int newest)
 {
 	const char *items[] = { arena_printf(cli->arena, "service=%s", service),
@@ -772,7 +777,7 @@ int progress_wait_for(struct cli *cli, const char *const *services, uint32_t n,
 	for (uint32_t i = 0; i < n; i++)
 		w.all[i] = (struct wait){
 			.service = services[i],
-			.service_path = cli_path(cli->arena, "/services/%s", services[i]),
+			.service_path = progress_service_path(cli, services[i]),
 			.tasks_path = progress_tasks_path(cli, services[i], 1),
 			.all_tasks_path = progress_tasks_path(cli, services[i], 0),
 			.changed_ms = cli->now_ms(cli),

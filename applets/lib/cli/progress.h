@@ -56,6 +56,8 @@ void progress_sum(struct arena *a, const struct progress_look *look, int64_t sin
 		  struct progress *out);
 /* Copies the first line of a text, which may be NULL. */
 void progress_copy_line(char out[ERRMSG_MAX], const char *text);
+/* Returns the path for a service without its placement, which costs a study of its project. */
+const char *progress_service_path(struct cli *cli, const char *service);
 /* Returns the path for a service's tasks; newest: only those of its newest spec. */
 const char *progress_tasks_path(struct cli *cli, const char *service, int newest);
 /* Returns 1 if all replicas run (of a job: have completed) and no update is in progress. */

@@ -391,6 +391,9 @@ int stack_prune(struct cli *cli, const struct stack *stack)
 	    plan_prune(cli->arena, stack, &state, &plan, &msg) < 0)
 		return cli_failed(cli, &msg);
 	send_print_plan_warnings(cli, &plan);
+	if (plan.steps.count > 1 && send_steps(cli, plan.steps.items, plan.steps.count, &msg) == 0)
+		return 0;
+	/* An object that is in use or gone must not keep the others. */
 	for (uint32_t i = 0; i < plan.steps.count; i++) {
 		int err = send_steps(cli, LIST_AT(&plan.steps, struct plan_step, i), 1, &msg);
 

@@ -4,6 +4,7 @@
  * count. And a program that ends at once is running at most looks, if it restarts in place. */
 #include "applets/swarm/volume/sequence.h"
 #include <string.h>
+#include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/progress.h"
 #include "applets/lib/cli/volume_query.h"
 #include "applets/lib/model/volume.h"
@@ -146,11 +147,22 @@ static void tell_waiting(struct judgement *x, struct judged_service *s)
 		   *s->reason.text ? ": " : "", s->reason.text);
 }
 
+static void announce_looks(const struct judgement *x)
+{
+	for (const struct judged_service *s = x->all; s < x->all + x->count; s++) {
+		if (s->is == STANDING_EXEMPT)
+			continue;
+		prefetch_announce(x->cli, s->path);
+		prefetch_announce(x->cli, s->tasks_path);
+	}
+}
+
 static int look_at_services(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct judgement *x = context;
 	bool is_open = false, is_settling = false;
 
+	announce_looks(x);
 	for (struct judged_service *s = x->all; s < x->all + x->count; s++) {
 		arena_reset(a);
 		const int err = s->is == STANDING_EXEMPT ? 0 : look_at_service(x, s, a, msg);
@@ -234,7 +246,7 @@ int sequence_judge(struct cli *cli, const struct sequence_result *result)
 	x.all = arena_array(cli->arena, x.count + 1, sizeof(*x.all));
 	for (uint32_t i = 0; i < x.count; i++) {
 		x.all[i].name = names->items[i];
-		x.all[i].path = cli_path(cli->arena, "/services/%s", names->items[i]);
+		x.all[i].path = progress_service_path(cli, names->items[i]);
 		x.all[i].tasks_path = progress_tasks_path(cli, names->items[i], 0);
 	}
 	const int got = waiting_run(&loop, &msg);

@@ -180,6 +180,42 @@ TEST(other_projects_add_no_request_and_hardly_a_byte)
 	scenario_free(s);
 }
 
+/* Counts the round trips. Each service has a secret, and the first also a volume. */
+static void count_move_and_down(int services, uint64_t *move, uint64_t *down)
+{
+	struct scenario *s = begin_counted_swarm("1 manager and 1 worker");
+	struct buf step;
+
+	scenario_do(s, "laptop$ cd /home/me/shop");
+	scenario_do(s, "laptop$ export KEY=secret");
+	buf_init(&step, SCENARIO_TEXT_MAX);
+	buf_add_str(&step, "laptop$ cat > compose.yaml\n> volumes: {data: {}}\n> secrets:\n");
+	for (int i = 0; i < services; i++)
+		buf_printf(&step, ">   k%d: {environment: KEY}\n", i);
+	buf_add_str(&step, "> services:\n");
+	for (int i = 0; i < services; i++)
+		buf_printf(&step,
+			   ">   s%d: {image: app0, scale: %d, secrets: [k%d], volumes: [%s]}\n", i,
+			   i < FEW, i, i ? "" : "data:/data");
+	scenario_do(s, arena_str(&s->arena, buf_slice(&step)));
+	buf_done(&step);
+	count_command(s, "compose up -d --home host1");
+	*move = count_command(s, "compose move host2").tally.round_trips;
+	*down = count_command(s, "compose down -v").tally.round_trips;
+	scenario_free(s);
+}
+
+/* The number of looks depends a little on the time that the tasks take. */
+TEST(move_and_down_need_about_as_many_round_trips_for_many_services_and_secrets_as_for_few)
+{
+	uint64_t few_move = 0, few_down = 0, many_move = 0, many_down = 0;
+
+	count_move_and_down(FEW, &few_move, &few_down);
+	count_move_and_down(10 * FEW, &many_move, &many_down);
+	CHECK(many_move < few_move + 10);
+	CHECK(many_down < few_down + 10);
+}
+
 static void deploy_large_services(struct scenario *s, int release)
 {
 	enum { MEMBERS = 80, VALUE_BYTES = 14000 };

@@ -115,9 +115,11 @@ enum api_outcome service_inspect(struct call *c)
 	shown = model_copy(c->turn->arena, &service_table, s);
 	if (http_query_bool(c->query, "insertDefaults"))
 		service_spec_show_defaults(c->turn->arena, &shown->spec);
+	const bool has_placement = strcmp(query_text(c, "placement"), "0") != 0;
+	const struct slice placement = has_placement ? placement_member(c, s) : SLICE("");
+
 	body_begin(&b);
-	put_service(c, &b, shown,
-		    join_members(c, placement_member(c, s), job_outcome_json(c->turn, s)));
+	put_service(c, &b, shown, join_members(c, placement, job_outcome_json(c->turn, s)));
 	return body_send(c, 200, &b);
 }
 
