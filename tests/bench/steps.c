@@ -3,6 +3,10 @@
  * that many projects of that many services. Without arguments: 1 of 990, which is near a stack's
  * limit, and 200 of 5. Each service has a task; four of five have a route, and the fifth a volume.
  *
+ * steps data [VOLUMES]: the commands for a project's data and releases, with 8 volumes and with 80.
+ * Each volume has a service and a secret, each second one a job, and each fourth one a folder. The
+ * project is copied, and one of its two running services mounts all data, as a backup tool does.
+ *
  * The linker sends the simulator's calls of manager_step here (--wrap). The times are the thread's
  * CPU time, so a loaded machine changes them little.
  */
@@ -15,13 +19,14 @@
 #include "tests/sim/scenario.h"
 #include "tests/sim/witness.h"
 
-enum { SERVICES_MAX = 990, PROJECTS_MAX = 1000 };
+enum { SERVICES_MAX = 990, PROJECTS_MAX = 1000, VOLUMES_MAX = 100 };
 constexpr double LONG_STEP_MS = 5;
 
 /* The leader's steps during one row of the table. */
 static struct measured {
 	double longest_ms, sum_ms;
 	unsigned long_steps;
+	struct scenario_tally commands;
 } measured;
 
 static double read_cpu_ms(void)
@@ -84,15 +89,17 @@ static void play_bench_step(struct scenario *s, const char *step)
 static void print_bench_row(struct scenario *s, const char *what)
 {
 	play_bench_step(s, "after 2 s");
-	printf("  %-32s %10.1f %10u %10.1f\n", what, measured.longest_ms, measured.long_steps,
-	       measured.sum_ms);
+	printf("  %-32s %10.1f %10u %10.1f %12ju\n", what, measured.longest_ms, measured.long_steps,
+	       measured.sum_ms, (uintmax_t)measured.commands.round_trips);
 	(void)fflush(stdout);
 	measured = (struct measured){};
 }
 
 static void measure_command(struct scenario *s, const char *what, const char *command)
 {
+	s->tally = &measured.commands;
 	play_bench_step(s, arena_printf(&s->arena, "laptop$ swarmbox %s", command));
+	s->tally = nullptr;
 	print_bench_row(s, what);
 }
 
@@ -182,17 +189,22 @@ static void measure_failures(struct scenario *s)
 	print_bench_row(s, "a new leader");
 }
 
+static void begin_bench_table(struct scenario *s, const char *title, const char *nodes)
+{
+	printf("%-34s %10s %10s %10s %12s\n", arena_printf(&s->arena, "%s (CPU ms)", title),
+	       "longest", "above 5", "all steps", "round trips");
+	witness_dismiss(s->sim);
+	play_bench_step(s, arena_printf(&s->arena, "a swarm of %s", nodes));
+	play_bench_step(s, "events are not shown");
+}
+
 /* The commands after the first `up` concern the last project, whose home is the worker host4. */
 static void measure_swarm(unsigned projects, unsigned services)
 {
 	struct scenario *s = scenario_new(0);
 
-	printf("%-34s %10s %10s %10s\n",
-	       arena_printf(&s->arena, "%u x %u services (CPU ms)", projects, services), "longest",
-	       "above 5", "all steps");
-	witness_dismiss(s->sim);
-	play_bench_step(s, "a swarm of 3 managers and 2 workers");
-	play_bench_step(s, "events are not shown");
+	begin_bench_table(s, arena_printf(&s->arena, "%u x %u services", projects, services),
+			  "3 managers and 2 workers");
 	/* The usual ingress network has addresses for 250 tasks. */
 	play_bench_step(s, "host1$ swarmbox network rm ingress");
 	play_bench_step(s,
@@ -215,6 +227,78 @@ static void measure_swarm(unsigned projects, unsigned services)
 	scenario_free(s);
 }
 
+static void write_data_service(struct buf *file, unsigned i, unsigned volumes, const char *version)
+{
+	buf_printf(file, ">   s%u:\n>     image: app0\n>     secrets: [k%u]\n", i, i);
+	buf_printf(file, ">     environment: {VERSION: %s}\n", i % 2 ? version : "one");
+	buf_printf(file, ">     deploy: {replicas: %d, labels: {%s}}\n>     volumes:\n", i < 2,
+		   i ? "" : "swarmbox.copy: 1h");
+	for (unsigned k = i; k < (i ? i + 1 : volumes); k++) {
+		buf_printf(file, ">       - v%u:/data%u\n", k, k);
+		if (k % 4 == 1)
+			buf_printf(file, ">       - ./folder%u:/folder%u\n", k, k);
+	}
+}
+
+/* version: of each second service. */
+static void write_data_project(struct scenario *s, unsigned volumes, const char *version)
+{
+	struct buf file;
+
+	buf_init(&file, SCENARIO_TEXT_MAX);
+	buf_add_str(&file, "laptop$ cat > compose.yaml\n> services:\n");
+	for (unsigned i = 0; i < volumes; i++)
+		write_data_service(&file, i, volumes, version);
+	buf_add_str(&file, "> volumes:\n");
+	for (unsigned i = 0; i < volumes; i++)
+		buf_printf(&file, ">   v%u: {}\n", i);
+	buf_add_str(&file, "> secrets:\n");
+	for (unsigned i = 0; i < volumes; i++)
+		buf_printf(&file, ">   k%u: {environment: KEY}\n", i);
+	buf_add_str(&file, "> jobs:\n");
+	for (unsigned i = 0; i < volumes; i += 2)
+		buf_printf(&file, ">   j%u: {image: app0, triggers: {schedule: [30 3 1 7 *]}}\n",
+			   i);
+	play_bench_step(s, arena_str(&s->arena, buf_slice(&file)));
+	buf_done(&file);
+}
+
+static void measure_releases(struct scenario *s, unsigned volumes)
+{
+	write_data_project(s, volumes, "one");
+	measure_command(s, "the first up", "compose up -d --home host2");
+	measure_command(s, "up without a change", "compose up -d");
+	write_data_project(s, volumes, "two");
+	measure_command(s, "up --dry-run", "compose --dry-run up -d");
+	measure_command(s, "up with changes", "compose up -d");
+	measure_command(s, "history", "compose history");
+	measure_command(s, "rollback", "compose rollback");
+	measure_command(s, "set-image", "stack set-image --force shop s1=app0:2");
+}
+
+static void measure_data(unsigned volumes)
+{
+	struct scenario *s = scenario_new(0);
+
+	begin_bench_table(s, arena_printf(&s->arena, "%u volumes", volumes),
+			  "1 manager and 2 workers");
+	play_bench_step(s, "laptop$ cd /home/me/shop");
+	play_bench_step(s, "laptop$ export KEY=secret");
+	measured = (struct measured){};
+	measure_releases(s, volumes);
+	measure_command(s, "move", "compose move host3");
+	measure_command(s, "volume ls", "volume ls");
+	measure_command(s, "compose ls", "compose ls");
+	measure_command(s, "df", "compose df");
+	measure_request(s, "/swarm/health");
+	measure_request(s, "/swarm/view?tasks=1");
+	measure_command(s, "offsite enable", "offsite enable -q /mnt/backups");
+	measure_command(s, "backup", "compose backup");
+	measure_command(s, "restore", "compose restore --yes");
+	measure_command(s, "destroy", "compose destroy --yes");
+	scenario_free(s);
+}
+
 static unsigned read_count(const char *text, unsigned max)
 {
 	uint64_t count = 0;
@@ -226,6 +310,12 @@ static unsigned read_count(const char *text, unsigned max)
 
 int main(int argc, char **argv)
 {
+	if (argc > 1 && strcmp(argv[1], "data") == 0) {
+		if (argc == 2)
+			measure_data(8);
+		measure_data(argc > 2 ? read_count(argv[2], VOLUMES_MAX) : 80);
+		return 0;
+	}
 	if (argc > 1) {
 		measure_swarm(read_count(argv[1], PROJECTS_MAX),
 			      argc > 2 ? read_count(argv[2], SERVICES_MAX) : 5);

@@ -3,7 +3,7 @@
 #define SB_TESTS_SIM_CONTENT_H
 #include "container.h"
 
-enum { COPY_VOLUMES = 8 }; /* of one group */
+enum { COPY_VOLUMES = 128 }; /* of one set; tests/bench/steps.c needs 100 */
 
 /* The last write stands for the whole content; NULL: it is empty. */
 struct write {

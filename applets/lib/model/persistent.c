@@ -301,7 +301,8 @@ const char *persistent_for_slots(struct arena *a, const char *name, uint64_t slo
 const char *persistent_key(struct arena *a, const struct task *t, const char *name)
 {
 	const struct container_spec *c = t->spec.container_spec;
-	const struct labels folders = persistent_folders(a, c);
+	const struct labels folders =
+		persistent_path(name) ? persistent_folders(a, c) : (struct labels){};
 
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);

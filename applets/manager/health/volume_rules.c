@@ -503,7 +503,7 @@ static void judge_data(const struct volume_rules *r, const struct volume *v, boo
 		break;
 	case DATA_UNDECIDED:
 		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_CHOICE,
-			 volume_use_reason(a, s, v));
+			 volume_use_reason(r->view, v));
 		break;
 	case DATA_VANISHED_UNDER_TASK:
 		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_MISSING,
@@ -521,11 +521,11 @@ static void judge_data(const struct volume_rules *r, const struct volume *v, boo
 		r->found(r->context,
 			 pinned_writer(s, v, volume_home(v)->node_id) ? SEVERITY_CRITICAL :
 									SEVERITY_WARNING,
-			 RULE_VOLUME_MISSING, volume_use_reason(a, s, v));
+			 RULE_VOLUME_MISSING, volume_use_reason(r->view, v));
 		break;
 	case DATA_LACKS_FILES:
 		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_MISSING,
-			 volume_use_reason(a, s, v));
+			 volume_use_reason(r->view, v));
 		break;
 	}
 }

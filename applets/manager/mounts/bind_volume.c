@@ -14,7 +14,7 @@ static const struct mount *find_creating_mount(struct arena *a, const struct sta
 
 	for (const struct task *t = state_volume_tasks(state, v->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		const struct list all = mounted_by_task(a, t);
+		const struct list all = state_mounted(a, state, t);
 		const struct mounted *m = mounted_find(&all, v->name);
 		const struct volume_options *o = m ? m->mount->volume_options : NULL;
 
@@ -96,7 +96,7 @@ bool bind_volume_is_of_host(struct arena *a, const struct state *state, const ch
 bool bind_volume_has_path(struct arena *a, const struct state *state, const struct task *t,
 			  const char *path)
 {
-	const struct list mounted = mounted_by_task(a, t);
+	const struct list mounted = state_mounted(a, state, t);
 
 	for (uint32_t i = 0; i < mounted.count; i++) {
 		const struct mounted *m = LIST_AT(&mounted, struct mounted, i);

@@ -167,7 +167,9 @@ static enum writer_claim read_claim(struct arena *a, const struct service *s, co
 				    const char *source)
 {
 	const struct settings set = data_writers_settings(s);
-	const struct labels folders = persistent_folders(a, s->spec.task_template.container_spec);
+	const struct container_spec *c = s->spec.task_template.container_spec;
+	const struct labels folders =
+		persistent_path(name) ? persistent_folders(a, c) : (struct labels){};
 	const char *key = labels_get(&folders, name);
 	const int is_included = data_writers_is_listed(a, s, set.backup_include, name, source);
 

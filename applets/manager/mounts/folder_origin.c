@@ -36,12 +36,14 @@ static const struct node *find_origin(struct pass *turn, const struct service *s
 const char *folder_origin_first_home(struct pass *turn, const struct service *s,
 				     const struct volume *v)
 {
-	const struct node *n = find_origin(turn, s, v->name);
-	const struct volume_holder *h = n ? volume_holder(v, n->meta.id) : NULL;
 	bool is_undecided = false;
 
-	if (!n || holder_choose(turn->state, v, NULL, &is_undecided) || is_undecided ||
-	    (h && h->standing >= HOLDER_LEFT && (v->loss || !persistent_is_tie(v->name))) ||
+	if (holder_choose(turn->state, v, NULL, &is_undecided) || is_undecided)
+		return NULL;
+	const struct node *n = find_origin(turn, s, v->name);
+	const struct volume_holder *h = n ? volume_holder(v, n->meta.id) : NULL;
+
+	if (!n || (h && h->standing >= HOLDER_LEFT && (v->loss || !persistent_is_tie(v->name))) ||
 	    (v->generation && v->loss && !node_query_is_open(n)))
 		return NULL;
 	return n->meta.id;

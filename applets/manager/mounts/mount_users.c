@@ -10,6 +10,7 @@ struct use {
 	const struct mounted *volume;
 	const struct service *service;
 	uint64_t slot;
+	struct task *task; /* that the slot would get; all its uses share it. Zero until needed */
 };
 
 struct volume_users {
@@ -45,11 +46,12 @@ static struct volume_users *index_users(struct pass *turn)
 		const enum local_data data = mounted_data(&s->spec.task_template);
 		const struct list all =
 			data != DATA_NONE ? mounted_by_slot(turn->arena, s, 1) : (struct list){ 0 };
+		struct task *task = all.count ? arena_new(turn->arena, sizeof(*task)) : nullptr;
 
 		for (uint32_t i = 0; i < all.count; i++) {
 			u->uses = arena_grow(turn->arena, u->uses, u->count, sizeof(*u->uses));
 			u->uses[u->count++] =
-				(struct use){ LIST_AT(&all, struct mounted, i), s, 1 };
+				(struct use){ LIST_AT(&all, struct mounted, i), s, 1, task };
 		}
 		if (data != DATA_OF_SLOT)
 			continue;
@@ -77,7 +79,8 @@ static struct list find_later_uses(struct pass *turn, const struct list *slotted
 
 		found.items = arena_grow(turn->arena, found.items, found.count, sizeof(struct use));
 		*LIST_AT(&found, struct use, found.count++) =
-			(struct use){ mounted_find(&all, name), s, slot };
+			(struct use){ mounted_find(&all, name), s, slot,
+				      arena_new(turn->arena, sizeof(struct task)) };
 	}
 	return found;
 }
@@ -119,13 +122,13 @@ struct list mount_users_tasks(struct pass *turn, const char *name)
 
 		if (!mounted_is_pinned(turn->state, &use->service->spec, use->volume))
 			continue;
-		struct task *t = arena_new(turn->arena, sizeof(*t));
-
-		*t = service_pass_task(
-			&(struct service_pass){ .turn = turn, .service = use->service });
-		t->meta.id = "";
-		t->slot = use->slot;
-		*LIST_AT(&all, const struct task *, all.count++) = t;
+		if (!use->task->slot) {
+			*use->task = service_pass_task(
+				&(struct service_pass){ .turn = turn, .service = use->service });
+			use->task->meta.id = "";
+			use->task->slot = use->slot;
+		}
+		*LIST_AT(&all, const struct task *, all.count++) = use->task;
 	}
 	return all;
 }
@@ -141,9 +144,11 @@ int mount_users_do_without(struct arena *a, const struct state *s, const struct 
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = state_volume(s, set->items[i]);
 		struct pinned_tasks it = { 0 };
+		const struct task *t;
 
-		while (v && pinned_next(a, s, v->meta.id, &it)) {
-			const struct mounted *m = mounted_find(&it.volumes, tie->name);
+		while (v && (t = pinned_next(a, s, v->meta.id, &it))) {
+			const struct list all = pinned_volumes(a, s, t);
+			const struct mounted *m = mounted_find(&all, tie->name);
 
 			if (!m || m->is_of_group)
 				return 1;

@@ -14,19 +14,29 @@ static bool is_dropped_mount(struct arena *a, const struct state *s, const struc
 	return home && !home->is_shared && !mounted_by_service(a, service, m->name, nullptr);
 }
 
+static bool is_pinned_mount(struct arena *a, const struct state *s, const struct task *t,
+			    const struct service *service, const struct mounted *m)
+{
+	return mounted_is_pinned(s, &service->spec, m) ||
+	       (!t->node_id && is_dropped_mount(a, s, service, m));
+}
+
 struct list pinned_volumes(struct arena *a, const struct state *s, const struct task *t)
 {
-	struct list all = mounted_by_task(a, t);
+	const struct list all = t->slot ? state_mounted(a, s, t) : (struct list){};
 	const struct service *service = all.count ? state_service(s, t->service_id) : nullptr;
-	struct mounted *items = all.items;
-	uint32_t count = 0;
 
-	for (uint32_t i = 0; service && t->slot && i < all.count; i++) {
-		if (mounted_is_pinned(s, &service->spec, &items[i]) ||
-		    (!t->node_id && is_dropped_mount(a, s, service, &items[i])))
-			items[count++] = items[i];
+	if (!service)
+		return (struct list){};
+	struct list pinned = { arena_array(a, all.count, sizeof(struct mounted)), 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct mounted *m = LIST_AT(&all, struct mounted, i);
+
+		if (is_pinned_mount(a, s, t, service, m))
+			*LIST_AT(&pinned, struct mounted, pinned.count++) = *m;
 	}
-	return (struct list){ items, count };
+	return pinned;
 }
 
 struct volume_copy *pinned_copy(struct arena *a, const struct state *s, const struct task *t,
@@ -73,32 +83,25 @@ bool pinned_all_fit(const struct state *s, const struct task *const *tasks, uint
 	return n && !count;
 }
 
-static bool has_volume(const struct list *all, const char *id)
+/* Returns the task's mount of that volume if the task is pinned to it, else nullptr. */
+static const struct mounted *find_pinned_mount(struct arena *a, const struct state *s,
+					       const struct task *t, const char *id)
 {
-	for (uint32_t i = 0; i < all->count; i++) {
-		if (strcmp(LIST_AT(all, struct mounted, i)->id, id) == 0)
-			return true;
+	const struct service *service = t->slot ? state_service(s, t->service_id) : nullptr;
+	const struct list all = service ? state_mounted(a, s, t) : (struct list){};
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct mounted *m = LIST_AT(&all, struct mounted, i);
+
+		if (strcmp(m->id, id) == 0)
+			return is_pinned_mount(a, s, t, service, m) ? m : nullptr;
 	}
-	return false;
+	return nullptr;
 }
 
 bool pinned_to(struct arena *a, const struct state *s, const struct task *t, const char *id)
 {
-	const struct list all = pinned_volumes(a, s, t);
-
-	return has_volume(&all, id);
-}
-
-static void drop_followed(struct list *volumes)
-{
-	struct mounted *all = volumes->items;
-	uint32_t count = 0;
-
-	for (uint32_t i = 0; i < volumes->count; i++) {
-		if (!all[i].is_followed)
-			all[count++] = all[i];
-	}
-	volumes->count = count;
+	return find_pinned_mount(a, s, t, id) != nullptr;
 }
 
 const struct task *pinned_next(struct arena *a, const struct state *s, const char *volume_id,
@@ -108,10 +111,8 @@ const struct task *pinned_next(struct arena *a, const struct state *s, const cha
 					       state_volume_tasks(s, volume_id, &it->all);
 
 	for (it->has_begun = true; t; t = state_tasks_next(&it->all)) {
-		it->volumes = task_is_active(t) ? pinned_volumes(a, s, t) : (struct list){};
-		if (!it->with_followers)
-			drop_followed(&it->volumes);
-		if (has_volume(&it->volumes, volume_id))
+		it->mount = task_is_active(t) ? find_pinned_mount(a, s, t, volume_id) : nullptr;
+		if (it->mount && (it->with_followers || !it->mount->is_followed))
 			break;
 	}
 	return t;

@@ -50,7 +50,7 @@ bool pinned_all_fit(const struct state *s, const struct task *const *tasks, uint
 /* Visits the tasks that should run and are pinned to the volume. `it` begins zeroed. */
 struct pinned_tasks {
 	bool with_followers; /* set: followed volumes count, too (struct mounted) */
-	struct list volumes; /* read: pinned_volumes of the present task */
+	const struct mounted *mount; /* read: how the present task has the volume */
 	struct state_tasks all;
 	bool has_begun;
 };

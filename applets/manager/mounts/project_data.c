@@ -308,12 +308,14 @@ static int compare_uses(const void *left, const void *right)
 
 static int is_outside_folder(struct arena *a, const struct use *use)
 {
-	const struct labels folders =
-		persistent_folders(a, use->service->spec.task_template.container_spec);
 	const char *name = use->volume->name;
 
-	return *name == '/' && !projects_is_own(name) &&
-	       data_writers_is_outside(labels_get(&folders, name));
+	if (*name != '/' || projects_is_own(name))
+		return 0;
+	const struct labels folders =
+		persistent_folders(a, use->service->spec.task_template.container_spec);
+
+	return data_writers_is_outside(labels_get(&folders, name));
 }
 
 /* first to end: all uses of one volume. */

@@ -51,7 +51,7 @@ void project_inventory_note_mount(struct arena *a, const struct state *s, const 
 
 	if (!stack || !t->node_id || state_level(s) < MOUNTS_LEVEL || persistent_is_tie(v->name))
 		return;
-	const struct list all = mounted_by_task(a, t);
+	const struct list all = state_mounted(a, s, t);
 	const char *target = find_target(t->spec.container_spec, mounted_find(&all, v->name));
 	const char *key = arena_printf(a, "%s/%s", stack, name_in_stack(a, service, stack));
 

@@ -201,14 +201,19 @@ int wanted_files_is_replaced(struct arena *a, const struct state *s, const struc
 			 arena_printf(a, "%ju", v->replaced));
 }
 
-struct tracked_folder wanted_files_find(struct arena *a, const struct state *s,
-					const struct volume *v)
+static struct tracked_folder find_folder_files(struct arena *a, const struct state *s,
+					       const struct volume *v, struct wanted_files_study *x)
 {
 	struct tracked_folder f = { .volume = v->name };
-	struct strings folders = { 0 };
-	const struct labels files = find_files(a, s, wanted_files_project(a, v), &folders);
+	const char *project = wanted_files_project(a, v);
 
-	for (uint32_t i = 0; i < files.count && strings_have(&folders, v->name); i++) {
+	if (!x->project || strcmp(x->project, project) != 0) {
+		*x = (struct wanted_files_study){ .project = project };
+		x->files = find_files(a, s, project, &x->folders);
+	}
+	const struct labels files = x->files;
+
+	for (uint32_t i = 0; i < files.count && strings_have(&x->folders, v->name); i++) {
 		uint64_t at;
 
 		if (!is_in_folder(a, files.items[i].key, v->name))
@@ -222,8 +227,14 @@ struct tracked_folder wanted_files_find(struct arena *a, const struct state *s,
 	return f;
 }
 
+struct tracked_folder wanted_files_find(struct arena *a, const struct state *s,
+					const struct volume *v)
+{
+	return find_folder_files(a, s, v, &(struct wanted_files_study){});
+}
+
 void wanted_files_order(struct arena *a, const struct state *s, const struct volume *v,
-			const char *node_id, struct list *tracked)
+			const char *node_id, struct wanted_files_study *study, struct list *tracked)
 {
 	const struct volume_holder *home = volume_home(v);
 
@@ -231,5 +242,6 @@ void wanted_files_order(struct arena *a, const struct state *s, const struct vol
 		return;
 	tracked->items =
 		arena_grow(a, tracked->items, tracked->count, sizeof(struct tracked_folder));
-	*LIST_AT(tracked, struct tracked_folder, tracked->count++) = wanted_files_find(a, s, v);
+	*LIST_AT(tracked, struct tracked_folder, tracked->count++) =
+		find_folder_files(a, s, v, study);
 }

@@ -29,7 +29,15 @@ int wanted_files_is_replaced(struct arena *a, const struct state *s, const struc
 struct tracked_folder wanted_files_find(struct arena *a, const struct state *s,
 					const struct volume *v);
 
+/* What a project's services want, kept for its next folder. Private; it begins as zero. */
+struct wanted_files_study {
+	const char *project;
+	struct labels files;
+	struct strings folders;
+};
+
 /* Appends that to the `tracked` of a job on this node, if the volume and the node qualify. */
 void wanted_files_order(struct arena *a, const struct state *s, const struct volume *v,
-			const char *node_id, struct list *tracked);
+			const char *node_id, struct wanted_files_study *study,
+			struct list *tracked);
 #endif

@@ -35,6 +35,7 @@ struct pass {
 	struct volume_users *volume_users;	/* likewise: see manager/mounts/mount_users.h */
 	struct project_services *project_services;	/* likewise: see project_placement/ */
 	struct project_data *projects;	/* likewise: see manager/mounts/project_data.h */
+	const struct asked_set *asked_sets;	/* likewise: see manager/volumes/set_store.c */
 	struct set_faults *set_faults;	/* the leader's; NULL outside its loops */
 };
 

@@ -140,9 +140,26 @@ const struct mounted *mounted_find(const struct list *all, const char *name)
 	return NULL;
 }
 
+/* Returns true if all slots mount a volume of just that name. */
+static bool has_plain_volume(const struct container_spec *c, const char *name)
+{
+	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (m->source && strcmp(m->source, name) == 0)
+			return is_local_volume(m) && volume_name_is_valid(name);
+	}
+	return false;
+}
+
 /* A slot's number is in its volume's name, so only the numbers in that name are tried. */
 int mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot)
 {
+	if (has_plain_volume(s->spec.task_template.container_spec, name)) {
+		if (slot)
+			*slot = 0;
+		return 1;
+	}
 	enum local_data data = mounted_data(&s->spec.task_template);
 	struct list all = data == DATA_NONE ? (struct list){ 0 } : mounted_by_slot(a, s, 1);
 	const struct mounted *found = mounted_find(&all, name);
@@ -187,8 +204,10 @@ int mounted_is_pinned(const struct state *s, const struct service_spec *spec,
 	if (spec->mode.global || spec->mode.global_job ||
 	    volume_is_shared(state_find(s, OBJECT_VOLUME, m->id)))
 		return 0;
-	return m->is_of_slot || m->is_of_group ||
-	       persistent_has_folders(spec->task_template.container_spec) ||
-	       ((mounted_runs_one_task(spec) || persistent_stays_together(spec, m->name)) &&
-		(!mounted_may_leave(s) || settings_of_service(spec).copy_every_ns));
+	if (m->is_of_slot || m->is_of_group)
+		return 1;
+	/* The test for folders reads all mounts, so it comes last. */
+	return ((mounted_runs_one_task(spec) || persistent_stays_together(spec, m->name)) &&
+		(!mounted_may_leave(s) || settings_of_service(spec).copy_every_ns)) ||
+	       persistent_has_folders(spec->task_template.container_spec);
 }

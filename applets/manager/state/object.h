@@ -7,6 +7,7 @@ struct object {
 	enum object_kind kind;
 	struct arena arena;	/* owns this struct and all that it points to, but `shared` */
 	struct shared_part *shared;	/* owns what one member of data points to; or NULL */
+	const struct list *mounted;	/* of a task with many mounts: mounted_by_task; or NULL */
 	struct meta data[];	/* the start of a struct service, task, ... */
 };
 

@@ -123,6 +123,28 @@ struct object *object_copy(struct arena *a, enum object_kind kind, const void *d
  * block that another task has freed. */
 enum { RUNNING_BYTES = 72 };
 
+/* Each of a task's volumes asks for all of them, so a long list is made only once. */
+static void store_mounted(struct object *o)
+{
+	enum { MOUNTS_FEW = 4 };
+	const struct task *t = (void *)o->data;
+	const struct container_spec *c = t->spec.container_spec;
+
+	if ((c ? c->mounts.count : 0) + t->group_volumes.count <= MOUNTS_FEW)
+		return;
+	struct list *all = arena_new(&o->arena, sizeof(*all));
+
+	*all = mounted_by_task(&o->arena, t);
+	o->mounted = all;
+}
+
+struct list state_mounted(struct arena *a, const struct state *s, const struct task *t)
+{
+	const struct object *o = map_get(&s->objects[OBJECT_TASK], slice_of(t->meta.id));
+
+	return o && o->mounted && (const void *)o->data == t ? *o->mounted : mounted_by_task(a, t);
+}
+
 /* Copies data, which is all that s->scratch contains, into one block of its size. */
 static struct object *pack_object(struct state *s, enum object_kind kind, void *data)
 {
@@ -147,6 +169,8 @@ static struct object *pack_object(struct state *s, enum object_kind kind, void *
 	o->shared = shared;
 	if (shared)
 		memcpy((char *)o->data + shared->offset, shared->data, shared->table->size);
+	if (kind == OBJECT_TASK)
+		store_mounted(o);
 	return o;
 }
 
@@ -319,7 +343,7 @@ static void index_volumes(struct state *s, struct object *o, int add)
 	if (((const struct task *)(void *)o->data)->replaces)	/* it mounts none of them */
 		return;
 	arena_init(&a);
-	all = mounted_by_task(&a, (void *)o->data);
+	all = o->mounted ? *o->mounted : mounted_by_task(&a, (void *)o->data);
 	for (uint32_t i = 0; i < all.count; i++)
 		index_task(&s->volume_tasks, LIST_AT(&all, struct mounted, i)->id, o, add);
 	arena_done(&a);

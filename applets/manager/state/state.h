@@ -118,6 +118,8 @@ const struct service *state_service(const struct state *s, const char *id);
 const struct task *state_task(const struct state *s, const char *id);
 const struct node *state_node(const struct state *s, const char *id);
 const struct network *state_network(const struct state *s, const char *id);
+/* Like mounted_by_task (mounted.h), but faster for a task of the state. The list is read-only. */
+struct list state_mounted(struct arena *a, const struct state *s, const struct task *t);
 /* Finds a volume by its name, in exactly that case. */
 const struct volume *state_volume(const struct state *s, const char *name);
 /* Likewise a project's record (model/project.h). */

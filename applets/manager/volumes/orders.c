@@ -19,6 +19,11 @@ static uint64_t find_fence_ms(struct pass *view, const struct volume *v)
 	return (uint64_t)(ns / MS_NS);
 }
 
+static bool is_in_set_of(const struct volume *member, const struct volume *v)
+{
+	return volume_shares_copy(member, v) && strings_have(&member->set, v->name);
+}
+
 void orders_of_task(struct transfer_plan *p, struct pass *view, const struct task *t)
 {
 	const struct state *s = view->state;
@@ -27,6 +32,8 @@ void orders_of_task(struct transfer_plan *p, struct pass *view, const struct tas
 			      .task_id = t->meta.id,
 			      .level = node_query_level(s, t->node_id) };
 	struct transfer_check *check = &x.as.check;
+	struct wanted_files_study study = {};
+	const struct volume *unfenced = NULL; /* the last volume whose set was asked for a fence */
 
 	if (!all.count && !t->awaits_check)
 		return;
@@ -40,12 +47,14 @@ void orders_of_task(struct transfer_plan *p, struct pass *view, const struct tas
 		if (!home || v->era != p->era ||
 		    (t->awaits_check && volume_is_missing(volume_holder(v, t->node_id))))
 			return;
-		wanted_files_order(&p->arena, s, v, t->node_id, &check->tracked);
+		wanted_files_order(&p->arena, s, v, t->node_id, &study, &check->tracked);
 		if (strcmp(home->node_id, t->node_id) != 0 || !persistent_name_is_valid(v->name) ||
 		    group_has_volume(&t->group_volumes, v->name))
 			continue;
-		if (v->copy && !check->fence_ms)
+		if (v->copy && !check->fence_ms && !(unfenced && is_in_set_of(unfenced, v))) {
 			check->fence_ms = find_fence_ms(view, v);
+			unfenced = v;
+		}
 		x.volumes = strings_with(&p->arena, &x.volumes, v->name);
 		if (v->needs_files)
 			check->filled = strings_with(&p->arena, &check->filled, v->name);

@@ -82,6 +82,18 @@ static int add_user(struct arena *a, struct volume_set *set, const struct task *
 	return 1;
 }
 
+static void join_volumes_of(struct set_store *r, struct volume_set *set, const struct task *t)
+{
+	const struct list all = pinned_volumes(r->turn->arena, r->turn->state, t);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct mounted *m = LIST_AT(&all, struct mounted, i);
+
+		if (!m->is_followed)
+			join_member(r, set, state_find(r->turn->state, OBJECT_VOLUME, m->id));
+	}
+}
+
 /* by_tasks: also adds the tasks' other volumes, those of the members' projects, and so on. */
 static void add_tasks(struct set_store *r, struct volume_set *set, int by_tasks)
 {
@@ -96,12 +108,8 @@ static void add_tasks(struct set_store *r, struct volume_set *set, int by_tasks)
 		if (by_tasks)
 			add_project_parts(r, set, set->members[i], &projects);
 		while ((t = pinned_next(a, s, set->members[i]->meta.id, &it))) {
-			for (uint32_t n = add_user(a, set, t) && by_tasks ? 0 : it.volumes.count;
-			     n < it.volumes.count; n++)
-				join_member(
-					r, set,
-					state_find(s, OBJECT_VOLUME,
-						   LIST_AT(&it.volumes, struct mounted, n)->id));
+			if (add_user(a, set, t) && by_tasks)
+				join_volumes_of(r, set, t);
 		}
 	}
 	set->task_count = set->user_count;
@@ -136,11 +144,16 @@ static int is_claimed(struct pass *turn, const struct volume *v, const struct vo
 /* Adds the volumes that were last stored together; by_tasks: only those that no task uses. */
 static void add_companions(struct set_store *r, struct volume_set *set, int by_tasks, uint64_t era)
 {
+	struct map names = {}; /* of the members, each of which may list all others */
+	uint32_t named = 0;
+
 	for (uint32_t i = 0; i < (by_tasks ? set->count : 1); i++) {
 		const struct volume *v = set->members[i];
 
+		while (named < set->count)
+			map_set(&names, slice_of(set->members[named++]->name), nullptr);
 		for (uint32_t n = 0; n < v->set.count; n++) {
-			if (strcmp(v->set.items[n], v->name) == 0)
+			if (map_find(&names, slice_of(v->set.items[n])))
 				continue;
 			const struct volume *other = state_volume(r->turn->state, v->set.items[n]);
 
@@ -153,6 +166,7 @@ static void add_companions(struct set_store *r, struct volume_set *set, int by_t
 				join_member(r, set, other);
 		}
 	}
+	map_done(&names);
 }
 
 /* Finding them reads all services. So they are added only for a copy that no task wants, and with
@@ -372,18 +386,26 @@ const struct volume_set *set_store_find(struct set_store *r, const struct set_ev
 	return set;
 }
 
+static struct set_result step_set(struct pass *turn, const struct volume_set *set,
+				  struct set_event event)
+{
+	event.turn = turn;
+	event.fault = set_faults_find(turn, set);
+	const struct set_result result = volume_set_step(set, &event);
+
+	if (result.fault && !event.fault)
+		set_faults_add(turn, event.volume, result.fault);
+	return result;
+}
+
 struct set_result set_store_submit(struct set_store *r, struct set_event event)
 {
 	const struct volume_set *set = set_store_find(r, &event);
 
 	if (!set)
 		return (struct set_result){};
-	event.turn = r->turn;
-	event.fault = set_faults_find(r->turn, set);
-	const struct set_result result = volume_set_step(set, &event);
+	const struct set_result result = step_set(r->turn, set, event);
 
-	if (result.fault && !event.fault)
-		set_faults_add(r->turn, event.volume, result.fault);
 	for (const struct volume_set *part = result.next; part && result.next != set;
 	     part = part->parted)
 		keep_set(r, part);
@@ -499,12 +521,52 @@ void set_store_done(struct set_store *r)
 	map_done(&r->sets);
 }
 
+/* A list asks the same question about each member, so a view remembers the sets with several. */
+struct asked_set {
+	const struct volume_set *set;
+	enum set_event_kind kind;
+	const struct asked_set *next;
+};
+
+static bool is_listed_question(const struct pass *turn, const struct set_event *event)
+{
+	return !turn->txn && !event->task &&
+	       (event->kind == SET_WAIT || event->kind == SET_FORESEE);
+}
+
+static int compare_to_member(const void *name, const void *member)
+{
+	return strcmp(name, (*(struct volume *const *)member)->name);
+}
+
+static const struct volume_set *find_asked_set(const struct pass *turn,
+					       const struct set_event *event)
+{
+	for (const struct asked_set *x = turn->asked_sets; x; x = x->next) {
+		if (x->kind == event->kind && bsearch(event->volume, x->set->members, x->set->count,
+						      sizeof(struct volume *), compare_to_member))
+			return x->set;
+	}
+	return nullptr;
+}
+
 struct set_result set_store_ask(struct pass *turn, struct set_event event)
 {
+	const bool is_listed = is_listed_question(turn, &event);
+	const struct volume_set *known = is_listed ? find_asked_set(turn, &event) : nullptr;
+
+	if (known)
+		return step_set(turn, known, event);
 	struct set_store r = { .turn = turn };
 	const struct set_result result = set_store_submit(&r, event);
 
 	set_store_done(&r);
+	if (is_listed && result.next->count > 1) {
+		struct asked_set *x = arena_new(turn->arena, sizeof(*x));
+
+		*x = (struct asked_set){ result.next, event.kind, turn->asked_sets };
+		turn->asked_sets = x;
+	}
 	return result;
 }
 

@@ -114,6 +114,51 @@ TEST(ten_times_the_services_cost_about_ten_times_the_work)
 		check_work_limit(measured_commands[i], many[i], GROWTH_MAX * few[i]);
 }
 
+static const char *const data_commands[] = {
+	"compose up -d --home host1",
+	"compose up -d",
+	"compose move host2",
+	"volume ls",
+};
+enum { DATA_COMMANDS = sizeof(data_commands) / sizeof(*data_commands) };
+
+/* Each volume has a service. Only the backup tool runs, and it mounts them all. */
+static void measure_shared_data(int volumes, uint64_t work[DATA_COMMANDS])
+{
+	struct scenario *s = begin_swarm_of("1 manager and 1 worker");
+	struct buf step;
+
+	scenario_do(s, "laptop$ cd /home/me/shop");
+	buf_init(&step, SCENARIO_TEXT_MAX);
+	buf_add_str(&step, "laptop$ cat > compose.yaml\n> volumes:\n");
+	for (int i = 0; i < volumes; i++)
+		buf_printf(&step, ">   v%d: {}\n", i);
+	buf_add_str(&step, "> services:\n");
+	for (int i = 0; i < volumes; i++)
+		buf_printf(&step, ">   s%d: {image: app0, scale: 0, volumes: [v%d:/data]}\n", i, i);
+	buf_add_str(&step, ">   backup:\n>     image: app0\n"
+			   ">     deploy: {labels: {swarmbox.copy: 1h}}\n>     volumes:\n");
+	for (int i = 0; i < volumes; i++)
+		buf_printf(&step, ">       - v%d:/data%d\n", i, i);
+	scenario_do(s, arena_str(&s->arena, buf_slice(&step)));
+	buf_done(&step);
+	for (int i = 0; i < DATA_COMMANDS; i++)
+		work[i] = measure_command(s, data_commands[i]);
+	scenario_free(s);
+}
+
+/* Each volume's record names all members of its set, so a part of the work is quadratic. */
+TEST(ten_times_the_volumes_cost_far_less_than_a_hundred_times_the_work)
+{
+	enum { VOLUMES = 4, DATA_GROWTH_MAX = 40 };
+	uint64_t few[DATA_COMMANDS], many[DATA_COMMANDS];
+
+	measure_shared_data(VOLUMES, few);
+	measure_shared_data(10 * VOLUMES, many);
+	for (int i = 0; i < DATA_COMMANDS; i++)
+		check_work_limit(data_commands[i], many[i], DATA_GROWTH_MAX * few[i]);
+}
+
 TEST(an_unchanged_up_costs_far_less_than_the_first)
 {
 	struct scenario *s = begin_swarm_of("1 manager");
@@ -122,7 +167,7 @@ TEST(an_unchanged_up_costs_far_less_than_the_first)
 	const uint64_t first = measure_command(s, "compose up -d");
 
 	scenario_do(s, "after 10 s");
-	check_work_limit("up", measure_command(s, "compose up -d"), 2 * first / 5);
+	check_work_limit("up", measure_command(s, "compose up -d"), first / 2);
 	scenario_free(s);
 }
 

@@ -59,8 +59,9 @@ static const char *refuse_users(struct arena *a, const struct state *s, const st
 	return NULL;
 }
 
-const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
-				       const struct volume *v, const struct node *to)
+/* checked: the names of the volumes whose users are known to fit; it gets those of v's set. */
+static const char *refuse_set(struct arena *a, const struct state *s, const struct volume *v,
+			      const struct node *to, struct strings *checked)
 {
 	const char *why = move_targets_refuse_node(a, to);
 
@@ -70,9 +71,21 @@ const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
 		a, s, (struct set_event){ SET_MOVE, .volume = v->name, to->meta.id });
 
 	why = r.refusal;
-	for (uint32_t i = 0; !why && i < r.next->count; i++)
-		why = refuse_users(a, s, r.next->members[i], to);
+	for (uint32_t i = 0; !why && i < r.next->count; i++) {
+		const struct volume *member = r.next->members[i];
+
+		if (strings_have(checked, member->name))
+			continue;
+		*checked = strings_with(a, checked, member->name);
+		why = refuse_users(a, s, member, to);
+	}
 	return why;
+}
+
+const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
+				       const struct volume *v, const struct node *to)
+{
+	return refuse_set(a, s, v, to, &(struct strings){});
 }
 
 static const char *refuse_project(struct pass *view, const struct project_data *data,
@@ -80,10 +93,11 @@ static const char *refuse_project(struct pass *view, const struct project_data *
 {
 	const char *why = move_check_find_obstacle(view, data, to->meta.id, emptied);
 	const struct list volumes = move_check_list_volumes(view, data, to->meta.id);
+	struct strings checked = {};
 
 	for (uint32_t i = 0; i < volumes.count && !why; i++)
-		why = move_targets_refuse_volume(view->arena, view->state,
-						 *LIST_AT(&volumes, const struct volume *, i), to);
+		why = refuse_set(view->arena, view->state,
+				 *LIST_AT(&volumes, const struct volume *, i), to, &checked);
 	return why;
 }
 

@@ -346,11 +346,14 @@ enum api_outcome projects_deliver(struct call *c)
 		return fail(c, 409,
 			    "%s is still deleting earlier files in %s: try again afterwards",
 			    monitor_node_name(n), folder);
+	struct wanted_files_study study = {};
+
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
 		if (host_path_is_within(v->name, folder))
-			wanted_files_order(a, c->turn->state, v, n->meta.id, &x.as.release.tracked);
+			wanted_files_order(a, c->turn->state, v, n->meta.id, &study,
+					   &x.as.release.tracked);
 	}
 	return exec_archive(c, n, &x);
 }

@@ -43,14 +43,14 @@ static uint64_t count_slots(const struct service *s)
 static void add_sharer(struct arena *a, const struct state *state, struct sharers *all,
 		       const struct volume_user *u, const char *through)
 {
-	const struct list mounts = mounted_by_slot(a, u->service, u->slot ? u->slot : 1);
-
 	for (uint32_t i = 0; i < all->count; i++) {
 		if (strcmp(all->services[i]->meta.id, u->service->meta.id) == 0)
 			return;
 	}
 	if (all->count == SHARERS_MAX)
 		return;
+	const struct list mounts = mounted_by_slot(a, u->service, u->slot ? u->slot : 1);
+
 	all->through[all->count] = through;
 	all->services[all->count++] = u->service;
 	for (uint32_t i = 0; i < mounts.count && all->volumes.count < SHARERS_MAX; i++) {
@@ -143,13 +143,30 @@ static const char *name_sharers(struct arena *a, const struct sharers *all)
 	return text;
 }
 
+/* Notes the sharers that need no search of their own, because it would find no further service. */
+static void note_settled(struct arena *a, const struct state *state, const struct sharers *all,
+			 struct strings *settled)
+{
+	if (!settled || !has_common_node(state, all, 0, all->count))
+		return;
+	for (uint32_t i = 1; i < all->count; i++) {
+		const struct service *o = all->services[i];
+
+		if (mounted_data(&o->spec.task_template) == DATA_OF_NODE &&
+		    !group_find(a, state, o).count && !strings_have(settled, o->meta.id))
+			*settled = strings_with(a, settled, o->meta.id);
+	}
+}
+
+/* settled: as in struct sharing; or NULL. */
 static const char *find_conflict(struct arena *a, const struct state *state,
-				 const struct service *s)
+				 const struct service *s, struct strings *settled)
 {
 	for (uint64_t slot = 1; slot <= count_slots(s) && slot <= SLOTS_CHECKED; slot++) {
 		struct sharers all = { .count = 0 };
 
 		find_sharers(a, state, s, slot, &all);
+		note_settled(a, state, &all, settled);
 		if (!is_in_conflict(state, &all))
 			continue;
 		if (!all.through[1])
@@ -288,13 +305,17 @@ static void add_pinned_names(struct arena *a, const struct state *state, const s
 	}
 }
 
+static const char *find_compose_project(const struct service *s)
+{
+	return labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) ? stacks_name_of(s) : nullptr;
+}
+
 /* Returns the number of volumes and folders that will be copied together with those of s: all of
  * its project's, or else its own. Returns 0 if no label asks for a copy. */
 static size_t count_copied_volumes(struct arena *a, const struct state *state,
 				   const struct service *s)
 {
-	const char *project =
-		labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) ? stacks_name_of(s) : nullptr;
+	const char *project = find_compose_project(s);
 	bool is_copied = labels_get(&s->spec.labels, COPY_LABEL) != nullptr;
 	struct stacks_cursor it;
 	struct map names = {};
@@ -323,14 +344,19 @@ static size_t count_copied_volumes(struct arena *a, const struct state *state,
 static const char *find_oversized_copy(struct sharing *sh, const struct service *s)
 {
 	const struct service *old = state_service(sh->before, s->meta.id);
+	const char *project = find_compose_project(s);
 	struct arena scratch;
 
+	if (project && slice_is(slice_of(sh->counted), project))
+		return nullptr;
 	arena_init(&scratch);
 	const size_t count = count_copied_volumes(&scratch, sh->after, s);
 	const bool is_refused = count > SESSION_STORED_VOLUMES_MAX &&
 				!(old && count_copied_volumes(&scratch, sh->before, old) >= count);
 
 	arena_done(&scratch);
+	if (count && count <= SESSION_STORED_VOLUMES_MAX)
+		sh->counted = project;
 	if (!is_refused)
 		return nullptr;
 	return arena_printf(sh->arena,
@@ -351,8 +377,10 @@ const char *sharing_conflict(struct sharing *sh, const struct service *s)
 	if ((mounted_data(&s->spec.task_template) == DATA_NONE || mounted_may_leave(sh->after)) &&
 	    !group_find(sh->arena, sh->after, s).count)
 		return NULL;
-	conflict = find_conflict(sh->arena, sh->after, s);
-	return conflict && old && find_conflict(sh->arena, sh->before, old) ? NULL : conflict;
+	if (strings_have(&sh->settled, s->meta.id))
+		return NULL;
+	conflict = find_conflict(sh->arena, sh->after, s, &sh->settled);
+	return conflict && old && find_conflict(sh->arena, sh->before, old, NULL) ? NULL : conflict;
 }
 
 /* ---- warnings ---- */

@@ -16,6 +16,8 @@ struct sharing {
 	const struct state *after; /* has at least the changes of all other services */
 	struct strings warnings; /* read */
 	struct strings warned; /* private: names of the volumes that have a warning */
+	struct strings settled; /* private: ids of services whose sharers have a node in common */
+	const char *counted; /* private: a project whose copy is within the limit */
 };
 
 /* Returns the error if the service adds a conflict, is a second server for a database, or asks for

@@ -11,9 +11,9 @@
 /* After a deploy, a node has so long to report that the user had removed the volume. */
 #define AFRESH_NS (10 * SECOND_NS)
 
-static void take_mount_options(struct arena *a, struct volume *v, const struct task *t)
+static void take_mount_options(struct set_step *x, struct volume *v, const struct task *t)
 {
-	const struct list all = mounted_by_task(a, t);
+	const struct list all = state_mounted(x->arena, x->state, t);
 	const struct mounted *m = mounted_find(&all, v->name);
 	const struct volume_options *o = m ? m->mount->volume_options : nullptr;
 
@@ -57,7 +57,7 @@ static void follow_user(struct set_step *x, struct volume *v, const struct task 
 	if (v->is_released && is_claimed_by(x, v, t))
 		v->is_released = false;
 	if (volume_home(v))
-		take_mount_options(x->arena, v, t);
+		take_mount_options(x, v, t);
 	if (key)
 		v->key = key;
 }

@@ -24,7 +24,7 @@ static int64_t find_end_of_wait(const struct set_step *x, const struct volume *v
 		const struct service *s = state_service(x->state, t->service_id);
 		const int64_t wait_ns = settings_of_service(&s->spec).volume_wait_ns;
 
-		if (!is_mounted_by(&it.volumes, v))
+		if (it.mount->is_of_group)
 			continue;
 		if (wait_ns < 0)
 			return 0;
