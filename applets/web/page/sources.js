@@ -91,7 +91,7 @@ function outdatedLine(what, {at, error}) {
 function outdatedBanner() {
 	const lines = isViewOld()
 		? [outdatedLine("This page", {at: viewedAt, error: trouble})]
-		: oldPolls.map(poll => outdatedLine(poll.what, poll));
+		: oldPolls.map(poll => outdatedLine(poll.what, health.leader ? poll : {...poll, error: "Only a leader can answer"}));
 	oldPolls = [];
 	if (!isViewOld() && !health.leader)
 		lines.unshift(h("p", h("b", "The swarm has no leader."), " This is what one manager knew last, which may be out of date."));

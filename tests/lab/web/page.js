@@ -1,4 +1,5 @@
-// page.js "" "" SCREENSHOTS PART: one part of test_page.sh. The part `picture` draws docs/overview.png.
+// page.js "" "" SCREENSHOTS PART: one part of test_page.sh. The part `picture` draws docs/overview.png,
+// which pngquant then shrinks.
 const assert = require("assert");
 const {excuse, go, look, openTab, part, role, run, see, until} = require("./driver.js");
 const {MINUTE, add, answers, began, changes, health, objects, refusal, send, start, views} = require("./mock.js");
