@@ -91,12 +91,14 @@ static uint64_t count_used_attempts(const struct slot *slot, const struct task *
 }
 
 /* Returns true if t only continues a task that has been healthy, with its data, on another host. */
-static bool moves_healthy_task(struct service_pass *sc, const struct slot *slot, const struct task *t)
+static bool moves_healthy_task(struct service_pass *sc, const struct slot *slot,
+			       const struct task *t)
 {
 	return slot->count && slot->tasks[0]->running_at &&
 	       slot->tasks[0]->spec_version == t->spec_version &&
 	       state_level(sc->turn->state) >= WAS_HEALTHY_LEVEL &&
-	       live_migration_takes(live_migration_of_service(sc->turn, sc->service), slot->tasks[0]);
+	       live_migration_takes(live_migration_of_service(sc->turn, sc->service),
+				    slot->tasks[0]);
 }
 
 /* Returns a new task for the slot, in the pass's arena. old: the task that a staged one replaces;

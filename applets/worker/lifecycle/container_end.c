@@ -15,7 +15,8 @@ void container_end_as_asked(struct lifecycle *life, struct worker_task *t)
 	group_members_explain_end(t);
 	task_observe(life->tasks, t, TASK_SHUTDOWN);
 	/* The next step of a project's move, release or `down` waits for the last of its stops. */
-	if (t->restart.is_in_place && t->ran && task_desired(t) >= TASK_SHUTDOWN && !life->engine->slow)
+	if (t->restart.is_in_place && t->ran && task_desired(t) >= TASK_SHUTDOWN &&
+	    !life->engine->slow)
 		life->tasks->is_awaited = 1;
 	task_to(life->tasks, t, PHASE_DEAD);
 }

@@ -4,9 +4,9 @@
  * at about the same moment. The task's node then searches the kernel's table until the task has no
  * open connection, but no longer than stop_time.h says.
  *
- * While another task serves, nobody waits for this one, so all of its connections count. The wait
- * for a service's last task prolongs an outage, so only lb's connections count then: lb closes its
- * idle ones at once, whereas a pool keeps those to a database forever. */
+ * While another task serves, no client waits for this one, so all of its connections count. The
+ * wait for a service's last task prolongs an outage, so only lb's connections count then: lb closes
+ * its idle ones at once, whereas a pool keeps those to a database forever. */
 #include "applets/worker/lifecycle/lifecycle.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/stop_time.h"
@@ -167,11 +167,12 @@ void drain_connected(struct task_drain *drain, const struct event_connected *ev)
 		if (t->drain.stage != DRAIN_AWAITS_ANSWER)
 			continue;
 		const struct task *at = group_members_addressee(drain->tasks, t->spec);
+		const uint32_t networks = at->networks_attachments.count;
 		uint32_t i = 0;
 
-		while (i < at->networks_attachments.count && address_in_network(at, i) != ev->address)
+		while (i < networks && address_in_network(at, i) != ev->address)
 			i++;
-		if (i == at->networks_attachments.count)
+		if (i == networks)
 			continue;
 		take_search_answer(&t->drain, ev->use, drain->step->now_ms);
 		if (t->phase == PHASE_RUNNING)

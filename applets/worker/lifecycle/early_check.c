@@ -38,7 +38,8 @@ void early_check_review(struct lifecycle *life, struct worker_task *t, const str
 	struct early_check *k = &t->restart.early;
 
 	k->request = nullptr;
-	if (t->restart.run.health != HEALTH_STATUS_STARTING || c->is_paused || !c->check_command.count)
+	if (t->restart.run.health != HEALTH_STATUS_STARTING || c->is_paused ||
+	    !c->check_command.count)
 		return;
 	if (!has_been_healthy(t))
 		return;
@@ -69,7 +70,7 @@ bool early_check_is_due(struct lifecycle *life, const struct worker_task *t)
 	return k->request && life->step->now_ms >= k->due_ms;
 }
 
-/* The command runs detached, so one that hangs holds up neither the task nor its stop. */
+/* The command runs detached, so a hanging check holds up neither the task nor its stop. */
 void early_check_go(struct lifecycle *life, struct worker_task *t)
 {
 	const struct early_check *k = &t->restart.early;

@@ -285,7 +285,8 @@ static void saw_running(struct lifecycle *life, struct worker_task *t, const str
 	} else if ((c->health == HEALTH_NONE || t->restart.run.health == HEALTH_STATUS_HEALTHY) &&
 		   !t->restart.run.is_in_hook) {
 		/* Its project is down for a move until the managers know this. */
-		life->tasks->is_awaited |= t->state < TASK_RUNNING && t->spec && t->spec->was_healthy;
+		if (t->state < TASK_RUNNING && t->spec && t->spec->was_healthy)
+			life->tasks->is_awaited = 1;
 		task_observe(life->tasks, t, TASK_RUNNING);
 	}
 	early_check_review(life, t, c);

@@ -136,7 +136,7 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 			     k->run.health :
 			     statuses[c->health];
 
-	/* An early check has passed, perhaps under the last daemon, and the engine has yet to check. */
+	/* An early check has passed, perhaps under the last daemon. */
 	if (c->health == HEALTH_STARTING &&
 	    (k->early.has_passed || k->run.health == HEALTH_STATUS_HEALTHY))
 		health = HEALTH_STATUS_HEALTHY;

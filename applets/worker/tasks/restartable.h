@@ -55,7 +55,8 @@ enum early_check_step { EARLY_CHECK_CREATE, EARLY_CHECK_START, EARLY_CHECK_LOOK 
 
 /* Zeroed at each start of the container. */
 struct early_check {
-	const char *request; /* the body that creates the command, in `seen`; NULL: none is wanted */
+	const char
+		*request; /* the body that creates the command, in `seen`; NULL: none is wanted */
 	enum early_check_step step;
 	char exec[65]; /* the engine's id of the command */
 	uint64_t began_ms, asked_ms; /* when the container, and the command, were started */

@@ -106,7 +106,7 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	t->restart.is_killed = signal == SIGKILL;
 	if (t->state != TASK_RUNNING || task_must_stop(t) || t->restart.end)
 		return;
-	/* The managers have ordered this stop, so a report of its signal would tell them nothing. */
+	/* The managers have ordered this stop, so they need no report of its signal. */
 	if (t->restart.halt && restartable_find_desired_state(t))
 		return;
 	const int64_t grace_ms = task_grace_ns(t) / 1000000;

@@ -100,9 +100,9 @@ check "an import drains" drains sb 1 volume import -q shop_data data.tar
 check "scaling to 0 drains" drains eval 'sb 1 service scale -q shop_web=0 && sb 1 service scale -q shop_web=1'
 check "compose down drains" drains c down
 
-check "a first start waits for the engine's health check" eval 'wait $first_up &&
-	is healthy d 1 inspect -f "{{.State.Health.Status}}" $(c -p seldom ps -q db)'
-check "a restart does not" eval 'c -p seldom restart && is_healthy_early 1'
+check "a first start succeeds" wait "$first_up"
+check "  only after the engine's health check" is healthy d 1 inspect -f '{{.State.Health.Status}}' "$(c -p seldom ps -q db)"
+check "a restart does not wait for that" eval 'c -p seldom restart && is_healthy_early 1'
 check "nor does a move" eval 'c -p seldom move h2 && is_healthy_early 2'
 check "  the end of that project" c -p seldom down -v --yes
 
