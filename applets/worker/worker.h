@@ -63,7 +63,7 @@ int worker_knows_engine(const struct worker *w);
 bool worker_has_older_swarm(const struct worker *w);
 /* Returns 1 if the worker has its tasks, and has looked at all their containers. */
 int worker_is_settled(const struct worker *w);
-/* Returns true if a leader has sent the whole netmap, so that a service without a record is gone. */
+/* Returns true if a leader has sent the whole netmap: a service without a record is gone. */
 bool worker_has_whole_netmap(const struct worker *w);
 /* Returns 1 while the worker follows its stored assignments. */
 int worker_is_recalled(const struct worker *w);

@@ -1,5 +1,5 @@
-/* A spool, and a node's entries: a valid line names a plain file, and what the commands print of any
- * line is one line without control characters. */
+/* A spool, and a node's entries: a valid line names a plain file, and what the commands print of
+ * any line is one line without control characters. */
 #include <stdint.h>
 #include "applets/lib/cli/request_printer.h"
 #include "applets/lib/routes/latency.h"
@@ -26,7 +26,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		struct spooled_request r = { .entry = slice_cut(&rest, '\n') };
 		const struct latency h = latency_parse(r.entry);
 
-		fuzz_require(latency_percentile_ms(&h, 95) <= latency_bounds_ms[LATENCY_BUCKETS - 2]);
+		fuzz_require(latency_percentile_ms(&h, 95) <=
+			     latency_bounds_ms[LATENCY_BUCKETS - 2]);
 		if (request_log_parse_spooled(r.entry, &r)) {
 			fuzz_require(r.series < REQUEST_SERIES);
 			fuzz_require(slice_find(r.service_id, '/') == ID_LEN);

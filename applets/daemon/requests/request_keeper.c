@@ -8,7 +8,7 @@
 #include "applets/daemon/store/datadir.h"
 #include "applets/daemon/working/working.h"
 #include "applets/lib/io/helper.h"
-#include "applets/worker/network/data_plane.h"
+#include "applets/worker/network/record_stacks.h"
 #include "base/mem.h"
 #include "io/background.h"
 #include "io/dir.h"
@@ -99,7 +99,7 @@ static void list_request_projects(struct request_keeper *k)
 
 	map_done(&k->store.projects);
 	arena_reset(&k->projects_arena);
-	data_plane_list_stacks(plane, &k->projects_arena, &k->store.projects);
+	record_stacks_list(plane, &k->projects_arena, &k->store.projects);
 	k->store.is_complete = worker_has_whole_netmap(k->working->worker);
 	k->listed_changes = plane->changes;
 	k->is_sweep_due = k->store.is_complete && k->has_files;

@@ -1,5 +1,5 @@
-/* Implements request_store.h. Each call lists the folder anew, so a crash or a user who deletes files
- * cannot make an index wrong. A cursor's place is a file's number, and an offset in that file. */
+/* Implements request_store.h. Each call lists the folder, so there is no index that a crash could
+ * make wrong. A cursor's place is a file's number, and an offset in that file. */
 #include "applets/daemon/requests/request_store.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -357,8 +357,8 @@ struct series_reader {
 static int read_request_bytes(struct request_folder *f, const struct series_reader *r, size_t max,
 			      struct slice *out)
 {
-	const int fd =
-		open(path_of_request_file(f, r->name, r->place >> OFFSET_BITS), O_RDONLY | O_CLOEXEC);
+	const int fd = open(path_of_request_file(f, r->name, r->place >> OFFSET_BITS),
+			    O_RDONLY | O_CLOEXEC);
 
 	*out = SLICE("");
 	if (fd < 0)

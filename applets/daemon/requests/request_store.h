@@ -27,7 +27,7 @@ enum {
 /* Set `folder`; the rest is zeroed at first. */
 struct request_store {
 	const char *folder; /* it is created with the first entry */
-	/* A service's id -> its project's name, as from data_plane_list_stacks. The caller fills
+	/* A service's id -> its project's name, as from record_stacks_list. The caller fills
 	 * it. Until it is complete, each unknown service counts as a project of its own. */
 	struct map projects;
 	bool is_complete; /* other services are gone */
@@ -38,7 +38,8 @@ struct request_store {
 void request_store_done(struct request_store *s);
 /* Stores the lines of a spool, and skips invalid ones and those of services that are gone. Returns
  * 0, or the last error of io/file.h with msg; the log then counts the lost entries. */
-[[nodiscard]] int request_store_add(struct request_store *s, struct slice spool, struct errmsg *msg);
+[[nodiscard]] int request_store_add(struct request_store *s, struct slice spool,
+				    struct errmsg *msg);
 /* Deletes the files of the services that are gone. Returns true if any files remain. */
 bool request_store_sweep(struct request_store *s);
 /* Appends a page to `frames`, and sets out->next and out->is_end. 0, or an error of io/file.h. */

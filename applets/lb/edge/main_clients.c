@@ -166,14 +166,15 @@ void lb_account(struct lb_client *c, struct lb_pool *pool, struct lb_access *a)
 {
 	const struct lb_route *route = (pool ? pool : c->port->pool)->route;
 	struct lb_app *app = c->app;
-	struct lb_member *m =
-		pool ? router_count(pool, a->backend, a->status, a->is_served, a->duration_ms) : NULL;
+	struct lb_member *m = NULL;
 
 	app->totals.errors[a->reason]++;
 	app->totals.retries += a->tries > 1;
+	if (pool)
+		m = router_count(pool, a->backend, a->status, a->is_served, a->duration_ms);
 	if (m)
 		latency_observe(&m->latency, a->response_ms);
-	if (route->set.access_log.value || kept_requests_is_notable(a))
+	if (route->set.access_log.value || kept_requests_is_notable(route, a))
 		lb_log_access(app, route, m, a);
 	lb_wake_by(app, &app->tick, loop_now_ms(&app->loop) + LB_TICK_MS);
 }

@@ -37,7 +37,7 @@ enum http_part {
 	HTTP_PARTS,
 };
 
-/* Where a part's text is. A copy stays valid when the part is set anew. */
+/* Where a part's text is. A copy stays valid when the part is set again. */
 struct message_place {
 	uint32_t at, len;
 };

@@ -1,4 +1,4 @@
-/* Implements kept_requests.h. Each limit is a token bucket, stored as the time at which it is full. */
+/* Implements kept_requests.h. Each limit is a token bucket, stored as when it will be full. */
 #include "applets/lb/report/kept_requests.h"
 #include "applets/lib/routes/request_log.h"
 
@@ -24,7 +24,7 @@ static bool admit_notable(struct lb_log_budget *budget, const struct lb_access *
 {
 	uint64_t *full_ms = kept_requests_has_failed(a) ? &budget->failed_ms : &budget->slow_ms;
 
-	return kept_requests_is_notable(a) && has_room_for_line(out, KEPT_WAITING_MAX) &&
+	return has_room_for_line(out, KEPT_WAITING_MAX) &&
 	       take_log_token(full_ms, now_ms, KEPT_NOTABLE_EVERY_MS, KEPT_NOTABLE_BURST);
 }
 
@@ -40,13 +40,15 @@ bool kept_requests_add(struct lb_member *m, const struct lb_access *a, uint64_t 
 		       struct buf *out)
 {
 	const bool keeps_all = m->pool->route->set.access_log.value != LB_LOG_OFF;
-	const bool is_notable = admit_notable(&m->log, a, now_ms, out);
+	const bool is_notable = kept_requests_is_notable(m->pool->route, a) &&
+				admit_notable(&m->log, a, now_ms, out);
 
 	if (!is_notable && !(keeps_all && admit_ordinary(&m->log, now_ms, out))) {
 		m->log.dropped++;
 		return false;
 	}
-	request_log_begin_spooled(m->service, is_notable ? REQUESTS_NOTABLE : REQUESTS_ORDINARY, out);
+	request_log_begin_spooled(m->service, is_notable ? REQUESTS_NOTABLE : REQUESTS_ORDINARY,
+				  out);
 	report_access(keeps_all ? LB_LOG_JSON : LB_LOG_OFF, a, out);
 	return true;
 }

@@ -8,7 +8,6 @@
 #include "applets/lb/report/report.h"
 
 enum {
-	KEPT_SLOW_MS = 1000, /* a request with a longer response time is slow */
 	/* Of failed requests, and of slow ones. At this rate, a project's space lasts a day. */
 	KEPT_NOTABLE_BURST = 500,
 	KEPT_NOTABLE_EVERY_MS = 5000,
@@ -18,16 +17,17 @@ enum {
 	KEPT_WAITING_MAX = 1 << 20, /* bytes of lines that wait for the spool */
 };
 
-/* Returns true for a 5xx, and for a response or a connection that broke by no fault of its client. */
+/* Returns true for a 5xx, or if a backend or lb has broken off the response or the connection. */
 static inline bool kept_requests_has_failed(const struct lb_access *a)
 {
 	return a->status >= 500 || (a->reason && report_reasons[a->reason].status >= 500);
 }
 
 /* Returns true if the log keeps the request even without access-log. */
-static inline bool kept_requests_is_notable(const struct lb_access *a)
+static inline bool kept_requests_is_notable(const struct lb_route *route, const struct lb_access *a)
 {
-	return kept_requests_has_failed(a) || a->response_ms > KEPT_SLOW_MS;
+	return kept_requests_has_failed(a) ||
+	       a->response_ms > (uint64_t)route->set.slow_request.value;
 }
 
 /* Appends a line of the spool for a request that is notable, or whose route has access-log. Returns

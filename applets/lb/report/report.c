@@ -118,9 +118,9 @@ static void write_member_latency(const struct lb_member *m, struct buf *out)
 			buf_add_str(out, "+Inf");
 		buf_printf(out, "\"} %" PRIu64 "\n", count);
 	}
-	buf_printf(out, "%s_sum{route=\"%s\"} %" PRIu64 ".%03u\n%s_count{route=\"%s\"} %" PRIu64 "\n",
-		   name, route, m->latency.sum_ms / 1000, (unsigned)(m->latency.sum_ms % 1000), name,
-		   route, count);
+	buf_printf(out, "%s_sum{route=\"%s\"} %" PRIu64 ".%03u\n", name, route,
+		   m->latency.sum_ms / 1000, (unsigned)(m->latency.sum_ms % 1000));
+	buf_printf(out, "%s_count{route=\"%s\"} %" PRIu64 "\n", name, route, count);
 }
 
 static void write_member_metric(const struct lb_member *m, int family, struct buf *out)
@@ -240,6 +240,6 @@ void report_access(enum lb_log format, const struct lb_access *a, struct buf *ou
 	buf_printf(out, "\",\"status\":%d,\"bytes\":%" PRIu64 ",\"duration_ms\":%" PRIu64
 		   ",\"response_ms\":%" PRIu64 ",\"held_ms\":%" PRIu64 ",\"route\":\"%s\","
 		   "\"backend\":\"%s\",\"tries\":%d,\"id\":\"%s\",\"error\":\"%s\"}\n", a->status,
-		   a->bytes, a->duration_ms, a->response_ms, a->held_ms, a->route, backend, a->tries,
-		   a->id, report_reasons[a->reason].text);
+		   a->bytes, a->duration_ms, a->response_ms, a->held_ms, a->route, backend,
+		   a->tries, a->id, report_reasons[a->reason].text);
 }

@@ -1,6 +1,6 @@
 /* Implements traffic.h. Rates are the differences between two answers, a second apart. */
 #include "applets/lb/report/traffic.h"
-#include "applets/lb/report/kept_requests.h"
+#include "applets/lib/routes/latency.h"
 #include "base/map.h"
 
 enum { ROUTE, STATE, ACTIVE, RATE, LATENCY, REQUESTS, REFUSED, FAILED, SLOW, COLUMNS };
@@ -69,7 +69,7 @@ static void add_latency_cells(struct screen *s, const struct json *route, const 
 		sum_ms = all.sum_ms;
 	}
 	for (int i = 1; i < LATENCY_BUCKETS; i++)
-		slow += latency_bounds_ms[i - 1] >= KEPT_SLOW_MS ? all.counts[i] : 0;
+		slow += latency_bounds_ms[i - 1] >= 1000 ? all.counts[i] : 0;
 	row[LATENCY] = count ? traffic_cell(s, sum_ms / count) : "-";
 	row[SLOW] = traffic_cell(s, slow);
 }
@@ -130,7 +130,7 @@ static void draw_traffic(struct screen *s, struct slice lines, int as_json)
 							{ "ACTIVE", "" }, { "REQ/S", "" },
 							{ "AVG MS", "" }, { "REQUESTS", "" },
 							{ "4XX", "" },	  { "FAILED", "" },
-							{ "SLOW", "" } };
+							{ "OVER 1S", "" } };
 	const struct json *root;
 
 	rows_init(&s->rows, &s->arena, columns, COLUMNS);

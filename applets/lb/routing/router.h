@@ -23,8 +23,8 @@
 
 /* How many of a route's requests the log may still take (report/kept_requests.h). */
 struct lb_log_budget {
-	uint64_t failed_ms, slow_ms, ordinary_ms;	/* when each kind has its whole burst again */
-	uint64_t dropped, told_ms;	/* requests that the log does not mention yet; its last note */
+	uint64_t failed_ms, slow_ms, ordinary_ms;	/* when each has its whole burst again */
+	uint64_t dropped, told_ms;	/* not yet mentioned in the log; the last mention */
 };
 
 /* A route in its pool, with its counters, which outlive changes of the route. */

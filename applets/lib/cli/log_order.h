@@ -14,7 +14,7 @@ enum {
 };
 
 struct log_order {
-	size_t tail; /* the caller may set it: only so many of the held lines of CLI_OUT are printed */
+	size_t tail; /* the caller may set it: print only the last held lines of CLI_OUT */
 	struct cli *cli; /* private, as are the following */
 	struct buf text, lines; /* held */
 	struct buf due; /* for the next write */

@@ -226,8 +226,8 @@ int log_reader_parse_until(struct cli *cli, const char *text, int64_t *ns, struc
 	const char *seconds;
 
 	if (cli_time(cli, text, &seconds, NULL) < 0 || slice_to_fixed(slice_of(seconds), 9, ns) < 0)
-		return errmsg_set(msg, ERR_INVALID,
-				  "--until: \"%s\" is not a time such as 2026-01-02T13:23:37Z or 42m",
-				  text);
+		return errmsg_set(
+			msg, ERR_INVALID,
+			"--until: \"%s\" is not a time such as 2026-01-02T13:23:37Z or 42m", text);
 	return 0;
 }

@@ -140,9 +140,10 @@ int request_printer_run(struct cli *cli, const struct request_choice *choice)
 	reader.tail = (size_t)tail;
 	/* The nodes would count their last entries, and not the last ones before --until. */
 	const bool nodes_count = choice->tail && (!choice->until || !tail);
-	const char *path = cli_path(cli->arena, "/swarm/requests?services=%s&since=%s&tail=%s&project=%s",
-				    choice->service_ids, since, nodes_count ? choice->tail : "",
-				    choice->project ? choice->project : "");
+	const char *path =
+		cli_path(cli->arena, "/swarm/requests?services=%s&since=%s&tail=%s&project=%s",
+			 choice->service_ids, since, nodes_count ? choice->tail : "",
+			 choice->project ? choice->project : "");
 
 	/* Without an answer, the lines have the nodes' ids. */
 	(void)objects_list(cli, cli->arena, "/nodes", &node_table, &x.nodes, nullptr);
@@ -150,7 +151,9 @@ int request_printer_run(struct cli *cli, const struct request_choice *choice)
 
 	log_reader_done(&reader);
 	if (err == ERR_NOT_FOUND)
-		return cli_fail(cli, "%s: the service is gone, or the managers are too old to show "
-				"requests; run 'swarmbox upgrade' in that case", msg.text);
+		return cli_fail(cli,
+				"%s: the service is gone, or the managers are too old to show "
+				"requests; run 'swarmbox upgrade' in that case",
+				msg.text);
 	return err < 0 ? cli_failed(cli, &msg) : 0;
 }

@@ -7,7 +7,7 @@
 #define SB_APPLETS_LIB_CLI_REQUEST_PRINTER_H
 #include "applets/lib/cli/cli.h"
 
-#define REQUEST_PRINTER_HELP "Print the failed and slow requests to the routes instead"
+#define REQUEST_PRINTER_HELP	    "Print the failed and slow requests to the routes instead"
 #define REQUEST_PRINTER_FORMAT_HELP "With --requests: the form of the output"
 
 /* The values of --format. */

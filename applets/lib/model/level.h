@@ -27,7 +27,7 @@ enum {
 };
 
 /* The settings of routes (lib/routes/route.h) that LEVEL_OLDEST lacks, with commas. */
-#define ROUTE_NEWER_KEYS "hold,error-page,require-tls13"
+#define ROUTE_NEWER_KEYS "hold,error-page,require-tls13,slow-request"
 
 struct field;
 struct table;

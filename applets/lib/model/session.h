@@ -197,7 +197,7 @@ struct session_logs {
 	const char *task_id;
 	int check;		/* no log, but the problems that the node finds */
 	int metrics;		/* no log, but the node's metrics */
-	const char *requests_of;	/* no task's log, but the request log of this service's id */
+	const char *requests_of;	/* a service's id: its request log instead */
 	int cancel;		/* the client has disconnected: stop */
 	int stdout_too, stderr_too, follow;
 	int details;		/* each line begins with what log options such as `labels` add */

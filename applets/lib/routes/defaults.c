@@ -5,7 +5,7 @@
 #define LISTS "trust, accept-proxy"
 #define SINGLES \
 	"send-proxy, access-log, header-timeout, connect-timeout, response-timeout, " \
-	"idle-timeout, hold, error-page"
+	"idle-timeout, hold, error-page, slow-request"
 
 static int write_default_lines(struct arena *a, struct slice rest, struct buf *out,
 			       struct errmsg *msg)

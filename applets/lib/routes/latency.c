@@ -1,7 +1,9 @@
 /* Implements latency.h. */
 #include "applets/lib/routes/latency.h"
 
-const uint16_t latency_bounds_ms[] = { 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000, 30000 };
+const uint16_t latency_bounds_ms[] = {
+	5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000, 30000
+};
 
 uint64_t latency_count(const struct latency *h)
 {

@@ -95,7 +95,9 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	    "These clients send a PROXY header") \
 	CHOICE("send-proxy", send_proxy, proxies, "Send backends a PROXY header") \
 	ROW("trust", trust, LIST, "net", NULL, "Keep X-Forwarded-* of these clients") \
-	CHOICE("access-log", access_log, logs, "Print each request") \
+	CHOICE("access-log", access_log, logs, "Log every request") \
+	ROW("slow-request", slow_request, DURATION, NULL, "1s", \
+	    "In a swarm, log the requests that wait longer for their response") \
 	ROUTE_MIDDLEWARES(ROW)
 
 /* The table's last rows; route_rules.c checks their texts. */
@@ -177,6 +179,7 @@ const struct option route_options[] = { ROUTE_SETTINGS(AS_ROW, AS_CHOICE) { .nam
 const struct lb_route route_default = { .set = {
 	.name = "-", .weight = { 1 }, .check_interval = { 2000 }, .header_timeout = { 10000 },
 	.connect_timeout = { 2000 }, .response_timeout = { 60000 }, .idle_timeout = { 60000 },
+	.slow_request = { 1000 },
 } };
 
 uint32_t route_hash(struct slice name)
@@ -478,7 +481,8 @@ static const char *find_setting_of_requests(const struct lb_settings *s)
 	static const char of_connections[] =
 		"name,mode,listen-tls,backend,port,host,passthrough,balance,weight,backup,zone,"
 		"slow-start,check,check-interval,backend-limit,client-limit,client-rate,hold,"
-		"header-timeout,connect-timeout,idle-timeout,accept-proxy,send-proxy,access-log";
+		"header-timeout,connect-timeout,idle-timeout,accept-proxy,send-proxy,access-log,"
+		"slow-request";
 
 	for (const struct option *o = route_options + ROUTE_PROCESS_OPTIONS; o->name; o++)
 		if (route_is_given(s, o) && !http_list_has(SLICE(of_connections), o->name))
@@ -504,6 +508,8 @@ static const char *find_contradiction(const struct lb_settings *s)
 		return "mode: host, path, header, method, certificate and sticky need http";
 	if (s->mode.value != LB_HTTP && s->error_page)
 		return "error-page: needs the mode http";
+	if (s->mode.value == LB_UDP && s->slow_request.given)
+		return "slow-request: needs the mode http or tcp";
 	if (s->mode.value == LB_UDP && s->hold.given)
 		return "hold: needs the mode http or tcp";
 	if (s->mode.value == LB_UDP && (s->send_proxy.value || s->accept_proxy.count))

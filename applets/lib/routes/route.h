@@ -50,7 +50,7 @@ struct lb_settings {
 	struct option_number mode, port, weight, balance, send_proxy, access_log;
 	struct option_number backend_limit, client_limit, client_rate, slow_start, check_interval;
 	struct option_number connect_timeout, header_timeout, response_timeout, idle_timeout;
-	struct option_number hold;
+	struct option_number hold, slow_request;
 	const char *error_page;
 	int strip_path, backup, redirect;
 	const char *backend_ca, *backend_name;

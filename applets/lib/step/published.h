@@ -6,11 +6,11 @@
 
 /* Comes at the start, after EFFECT_TRAFFIC, and within SESSION_LOAD_MS after each change. */
 struct event_traffic {
-	struct slice lines;	/* lb's counters, as from report_stats (lb/report/report.h) */
+	struct slice lines; /* lb's counters, as from report_stats (lb/report/report.h) */
 };
 
-/* A node keeps two series of each service's requests, so that a busy site with `access-log` does not
- * push out its errors. */
+/* A node keeps two series of each service's requests, so that a busy site with `access-log` does
+ * not push out its errors. */
 enum request_series { REQUESTS_NOTABLE, REQUESTS_ORDINARY, REQUEST_SERIES };
 
 /* A place in a service's request log. Zeroed, it is the start; only the driver interprets it. */
@@ -22,34 +22,34 @@ struct request_cursor {
 struct effect_requests {
 	uint64_t id;
 	char service_id[ID_LEN + 1];
-	bool has_tail;		/* begin with the last `tail` entries of each series */
-	bool is_past;		/* the reader has not reached the end before */
+	bool has_tail; /* begin with the last `tail` entries of each series */
+	bool is_past; /* the reader has not reached the end before */
 	uint64_t tail;
-	int64_t since_ns;	/* leave out older entries */
+	int64_t since_ns; /* leave out older entries */
 	struct request_cursor at;
 };
 
 struct event_requests {
-	uint64_t id;		/* as in the effect; 0: no page, but new entries have been stored */
-	struct slice frames;	/* the entries in order of time, as a log with timestamps */
-	struct slice why;	/* why the log cannot be read, or empty */
+	uint64_t id; /* as in the effect; 0: no page, but new entries have been stored */
+	struct slice frames; /* the entries in order of time, as a log with timestamps */
+	struct slice why; /* why the log cannot be read, or empty */
 	struct request_cursor next;
-	bool is_end;		/* there are no further entries at present */
+	bool is_end; /* there are no further entries at present */
 };
 
 struct event_ports_status {
-	struct slice body;	/* the published ports that lb serves on this node: lines that
+	struct slice body; /* the published ports that lb serves on this node: lines that
 				 * changed (applets/lb/routing/lb.h) */
-	int whole;		/* these are all lines: forget the earlier ones */
+	int whole; /* these are all lines: forget the earlier ones */
 };
 
-struct event_published {	/* the answer to EFFECT_PUBLISH */
-	struct slice why;	/* why it failed; empty: the file is written */
+struct event_published { /* the answer to EFFECT_PUBLISH */
+	struct slice why; /* why it failed; empty: the file is written */
 };
 
-struct effect_publish {		/* answered by EVENT_PUBLISHED */
-	struct slice name;	/* of a file in the daemon's runtime folder */
-	struct slice body;	/* its new content, whole lines */
-	int append;		/* keep the present content, and add this */
+struct effect_publish { /* answered by EVENT_PUBLISHED */
+	struct slice name; /* of a file in the daemon's runtime folder */
+	struct slice body; /* its new content, whole lines */
+	int append; /* keep the present content, and add this */
 };
 #endif

@@ -227,8 +227,13 @@ static int check_log_index(const struct project *p, const struct list *services,
 static int print_project_requests(const struct project *p, const struct list *services)
 {
 	const struct logs_options *o = p->cli->options;
-	struct request_choice choice = { "", p->cli->arg_count ? nullptr : p->name, o->since, o->until,
-					 o->tail, o->follow > 0, o->format.value != 0 };
+	struct request_choice choice = { "",
+					 p->cli->arg_count ? nullptr : p->name,
+					 o->since,
+					 o->until,
+					 o->tail,
+					 o->follow > 0,
+					 o->format.value != 0 };
 
 	for (uint32_t i = 0; i < services->count; i++)
 		choice.service_ids =
@@ -250,7 +255,8 @@ int compose_logs_run(struct cli *cli)
 	if (o->format.given && o->requests <= 0)
 		return cli_usage(cli, "--format needs --requests");
 	if (o->index.value && o->requests > 0)
-		return cli_usage(cli, "--requests shows the requests of all replicas: omit --index");
+		return cli_usage(cli,
+				 "--requests shows the requests of all replicas: omit --index");
 	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (o->requests > 0 && services.count)

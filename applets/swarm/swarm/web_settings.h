@@ -54,7 +54,8 @@ extern const char *const web_settings_traefik_labels[];
 	{ "routable", 0, OPTION_FLAG, NULL, NULL, "Other hosts may route to tasks' addresses", \
 	  offsetof(type, web.is_routable), NULL }, \
 	{ "route-defaults", 0, OPTION_LIST, "KEY=VALUE,...", NULL, \
-	  "For all routes: trust, *-proxy, access-log, *-timeout, hold, error-page", \
+	  "For all routes: trust, *-proxy, access-log, *-timeout, hold, error-page, " \
+	  "slow-request", \
 	  offsetof(type, web.route_defaults), NULL }, \
 	{ "short-names", 0, OPTION_CHOICE, NULL, "forward", \
 	  "Whether unknown names without a dot stay inside, or go to outside DNS servers", \

@@ -521,16 +521,6 @@ void data_plane_records(const struct data_plane *d, struct buf *out)
 	}
 }
 
-void data_plane_list_stacks(const struct data_plane *d, struct arena *a, struct map *out)
-{
-	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e)) {
-		const struct plane_record *r = e->value;
-
-		if (r->bytes)
-			map_set(out, e->key, arena_str(a, *r->stack ? slice_of(r->stack) : e->key));
-	}
-}
-
 int data_plane_has_ports(const struct data_plane *d, const char *service_id)
 {
 	const struct plane_record *r = map_get(&d->records, slice_of(service_id));

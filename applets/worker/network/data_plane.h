@@ -105,9 +105,6 @@ void data_plane_end(struct data_plane *d);
 void data_plane_record(struct data_plane *d, struct slice text);
 /* Appends all records, as lines. */
 void data_plane_records(const struct data_plane *d, struct buf *out);
-/* Adds the id of each service that has a record. Its value is the name of its stack, or else that
- * id; in a. */
-void data_plane_list_stacks(const struct data_plane *d, struct arena *a, struct map *out);
 /* Returns 1 if the service has published ports. */
 int data_plane_has_ports(const struct data_plane *d, const char *service_id);
 /* Returns true if the service has routes. */

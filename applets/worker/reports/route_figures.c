@@ -11,8 +11,8 @@ static bool has_counter_fallen(const struct route_figures *before, const struct 
 	       now->latency.sum_ms < before->latency.sum_ms;
 }
 
-void route_figures_take(struct route_window *w, const struct route_figures *totals,
-			uint64_t now_ms, bool is_baseline)
+void route_figures_take(struct route_window *w, const struct route_figures *totals, uint64_t now_ms,
+			bool is_baseline)
 {
 	struct route_period *p = &w->periods[now_ms / SESSION_LOAD_MS % ROUTE_PERIODS];
 

@@ -1,7 +1,7 @@
 /* route_figures.h - what lb has counted for each route in the last minute. Pure.
  *
  * The node keeps this window itself, so a leader that asks once gets a rate, and no messages are
- * needed while nobody looks.
+ * needed while no page is open.
  */
 #ifndef SB_APPLETS_WORKER_REPORTS_ROUTE_FIGURES_H
 #define SB_APPLETS_WORKER_REPORTS_ROUTE_FIGURES_H
@@ -26,8 +26,8 @@ struct route_window {
 };
 
 /* Takes a reading of lb's counters. is_baseline: it is not known when they have grown. */
-void route_figures_take(struct route_window *w, const struct route_figures *totals,
-			uint64_t now_ms, bool is_baseline);
+void route_figures_take(struct route_window *w, const struct route_figures *totals, uint64_t now_ms,
+			bool is_baseline);
 /* Returns the sums of the last SESSION_FIGURES_MS. */
 struct route_figures route_figures_sum(const struct route_window *w, uint64_t now_ms);
 #endif

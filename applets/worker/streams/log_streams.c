@@ -40,7 +40,7 @@ struct log_stream {
 	uint64_t served;		/* its last piece, as the flow counts */
 	int is_paused;
 	struct session_log last;	/* with `end`: it follows the queue */
-	struct effect_requests page;	/* of a request log: the next one; with an id, it is awaited */
+	struct effect_requests page;	/* of a request log: the next; awaited if it has an id */
 	bool is_page_due;		/* the log may have further entries */
 };
 

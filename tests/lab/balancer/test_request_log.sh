@@ -22,7 +22,7 @@ services:
         printf '#!/bin/sh\nsleep 2; echo; echo late\n' >cgi-bin/slow
         printf '#!/bin/sh\necho; echo first; sleep 2; echo last\n' >cgi-bin/stream
         printf '#!/bin/sh\necho Status: 500 Broken; echo\n' >cgi-bin/broken
-        chmod +x cgi-bin/* && exec httpd -f
+        chmod +x cgi-bin/* && sleep 3 && exec httpd -f
 Y
 compose() { sb 1 compose -p shop -f "$LAB_TMP/shop.yaml" "$@"; }
 visit() { x 0 curl -s -m 60 -H 'Host: shop.test' "http://$("$LAB" ip "$1")$2" "${@:3}"; }
@@ -67,6 +67,10 @@ check "  and gets an error" eventually 10 visit 2 /cgi-bin/broken/3
 check "  which the followed log shows" eventually 20 has broken/3 cat "$LAB_TMP/followed"
 check "  and nothing twice" is 2 grep -c broken "$LAB_TMP/followed"
 sb_signal 1 TERM 'logs --requests'
+
+check "a restart" compose restart
+check "  holds a request" is fine visit 2 /index.html
+check "  and the log says so" eventually 5 has ' 200 .*/index.html held=[0-9]{4}ms' compose logs --requests
 
 before=$(counted)
 check "a flood of errors" visit 1 '/cgi-bin/broken/[1-700]'

@@ -127,9 +127,8 @@ static void serve_service_routes(struct host *host, const char *text, struct buf
 			   "\"responses\":[0,%ju,0,%ju,%ju],\"unserved\":%ju,"
 			   "\"latency\":\"%ju %ju 0 0 0 0 0 0 0 %ju\",\"backends\":[%s]}\n",
 			   record.id, route->set.name, c->good + unserved + c->errors, c->good,
-			   unserved, c->errors, unserved,
-			   c->good * GOOD_MS + c->errors * ERROR_MS, c->good, c->errors,
-			   backends.count ? "{}" : "");
+			   unserved, c->errors, unserved, c->good * GOOD_MS + c->errors * ERROR_MS,
+			   c->good, c->errors, backends.count ? "{}" : "");
 		route_free(route);
 	}
 	arena_done(&a);

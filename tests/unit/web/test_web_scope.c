@@ -202,11 +202,14 @@ TEST(a_login_for_one_stack_gets_only_its_own_requests_and_figures)
 
 		scenario_do(s, arena_printf(&s->arena,
 					    "host1$ swarmbox service update -d --label-add "
-					    "swarmbox.http.host=%s.test --label-add swarmbox.http.port=80 %s_web",
+					    "swarmbox.http.host=%s.test --label-add "
+					    "swarmbox.http.port=80 %s_web",
 					    stack, stack));
-		scenario_do(s, arena_printf(&s->arena,
-					    "host3 gets 60 requests a minute for %s with 0 percent errors",
-					    stack));
+		scenario_do(
+			s,
+			arena_printf(&s->arena,
+				     "host3 gets 60 requests a minute for %s with 0 percent errors",
+				     stack));
 	}
 	scenario_do(s, "after 30 s");
 	ask_as_bob("GET", "/swarm/requests?services=shop_web", "");

@@ -33,8 +33,9 @@ TEST(the_figures_of_a_route_are_the_sums_of_the_nodes_last_minute)
 	begin_traffic();
 	CHECK(strstr(ask_for_traffic(), "\"pending\":true,\"routes\":[]"));
 	CHECK(strstr(measure_traffic(), "\"missing\":[],\"seconds\":60,\"pending\":false"));
-	CHECK(strstr(ask_for_traffic(), "\"route\":\"web\",\"requests\":72,\"errors\":12,\"rate\":1.2,"
-					"\"average_ms\":335,\"p95_ms\":2500}"));
+	CHECK(strstr(ask_for_traffic(),
+		     "\"route\":\"web\",\"requests\":72,\"errors\":12,\"rate\":1.2,"
+		     "\"average_ms\":335,\"p95_ms\":2500}"));
 	trio_end(s);
 }
 

@@ -718,7 +718,8 @@ static void read_node_requests(struct api *api, struct api_context *turn, struct
 		break_stream(turn, s, NULL, "it has too many services and nodes; name a service");
 		return;
 	}
-	const int64_t since_ns = from ? log_lines_resume_s(&from->position) * SECOND_NS : s->since_ns;
+	const int64_t since_ns =
+		from ? log_lines_resume_s(&from->position) * SECOND_NS : s->since_ns;
 	struct session_logs order = {
 		.requests_of = service_id, .follow = s->follow, .tail = from ? NULL : s->tail,
 		.since = arena_printf(turn->arena, "%jd.%09jd", since_ns / SECOND_NS,
@@ -760,12 +761,13 @@ static const char *name_missing_requests(const struct api_context *turn)
 		for (struct map_entry *e = state_first(turn->state, OBJECT_NODE);
 		     e && strlen(names) < ERRMSG_MAX; e = map_next(e)) {
 			if (classify_request_node(turn, state_entry(e)) == why)
-				names = arena_printf(turn->arena, "%s%s%s", names, *names ? ", " : "",
+				names = arena_printf(turn->arena, "%s%s%s", names,
+						     *names ? ", " : "",
 						     monitor_node_name(state_entry(e)));
 		}
 		if (*names)
-			text = arena_printf(turn->arena, "%s%sthe requests on %s are missing: %s", text,
-					    *text ? "; " : "", names, causes[why]);
+			text = arena_printf(turn->arena, "%s%sthe requests on %s are missing: %s",
+					    text, *text ? "; " : "", names, causes[why]);
 	}
 	return text;
 }
@@ -783,7 +785,8 @@ static void tell_missing_requests(const struct api_context *turn, struct stream 
 		errmsg_set(&s->why, ERR_UNAVAILABLE, "%s", text);
 		return;
 	}
-	struct log_lines *lines = log_lines_new(&s->output, &at, "com.docker.swarm.task.id= ", false);
+	struct log_lines *lines =
+		log_lines_new(&s->output, &at, "com.docker.swarm.task.id= ", false);
 
 	log_lines_feed_text(lines, LOGMUX_STDERR,
 			    slice_of(arena_printf(turn->arena, "warning: %s\n", text)));
@@ -795,7 +798,9 @@ enum api_outcome swarm_requests(struct call *c)
 {
 	struct slice rest = slice_of(query_text(c, "services"));
 	/* No check of a login's stacks would apply to the services that join later. */
-	struct sources from = { .project = c->author.stacks.count ? NULL : query_text(c, "project") };
+	struct sources from = {
+		.project = c->author.stacks.count ? NULL : query_text(c, "project"),
+	};
 	size_t routed = 0;
 
 	while (rest.len) {

@@ -88,14 +88,16 @@ static const char *read_further(void)
 	struct buf frames;
 
 	buf_init(&frames, SIZE_MAX / 2);
-	while (!answer.is_end && request_store_read(&store, &page, &frames, &answer, nullptr) == 0) {
+	while (!answer.is_end &&
+	       request_store_read(&store, &page, &frames, &answer, nullptr) == 0) {
 		page.at = answer.next;
 		page.has_tail = false;
 	}
 	page.is_past = false;
 	logmux_init(&mux, 0);
 	buf_reset(&text);
-	for (struct slice rest = buf_slice(&frames); logmux_next(&mux, &rest, &stream, &line) > 0;) {
+	for (struct slice rest = buf_slice(&frames);
+	     logmux_next(&mux, &rest, &stream, &line) > 0;) {
 		const char *value = (const char *)memrchr(line.data, ':', line.len) + 1;
 
 		buf_printf(&text, "%.*s ", (int)strcspn(value, " }"), value);
@@ -147,7 +149,8 @@ TEST(a_log_of_many_pages_and_files_comes_whole)
 	begin_store_test();
 	store_flood(WEB, 1, 2);
 	for (int tail = 0; tail <= 1200; tail += 1200) {
-		struct slice rest = slice_of(READ(WEB, .has_tail = tail > 0, .tail = (uint64_t)tail));
+		struct slice rest =
+			slice_of(READ(WEB, .has_tail = tail > 0, .tail = (uint64_t)tail));
 
 		for (int i = tail ? 2001 - tail : 1; i <= 2000; i++)
 			CHECK(slice_is(slice_word(&rest), arena_printf(&arena, "%d", i)));
@@ -193,7 +196,8 @@ TEST(torn_lines_and_zeros_hide_no_other_entry)
 	store_entry(WEB, REQUESTS_NOTABLE, 1);
 	const char *path = arena_printf(&arena, "%s/" FIRST_FILE, store.folder);
 
-	CHECK_INT(file_append(path, SLICE("{\"time\":\"2027-01-01T00:00:00Z\",\"a\":\"}"), nullptr), 0);
+	CHECK_INT(file_append(path, SLICE("{\"time\":\"2027-01-01T00:00:00Z\",\"a\":\"}"), nullptr),
+		  0);
 	CHECK_STR(READ(WEB), "1 ");
 	store_entry(WEB, REQUESTS_NOTABLE, 2);
 	CHECK_INT(file_append(path, (struct slice){ zeros, sizeof(zeros) }, nullptr), 0);
@@ -248,9 +252,11 @@ TEST(an_invalid_spool_creates_no_file)
 	spool_entry("../aaaaaaaaaaaaaaaaaaaaaa", REQUESTS_NOTABLE, 1, 0);
 	spool_entry(WEB, REQUEST_SERIES, 1, 0);
 	spool_entry(WEB, REQUESTS_NOTABLE, 1, REQUEST_LOG_ENTRY_MAX);
-	buf_add_str(&spool, WEB " 0 {\"time\":\"2027-01-01T00:00:00Z\",\"a\":\"\033\"}\n" WEB " 0 {");
+	buf_add_str(&spool,
+		    WEB " 0 {\"time\":\"2027-01-01T00:00:00Z\",\"a\":\"\033\"}\n" WEB " 0 {");
 	CHECK_INT(store_spool(), 0);
-	CHECK_INT(scratch_count(folder, "requests", nullptr) + scratch_count(folder, "a", nullptr), 0);
+	CHECK_INT(scratch_count(folder, "requests", nullptr) + scratch_count(folder, "a", nullptr),
+		  0);
 }
 
 TEST(the_golden_spool_gives_the_golden_file_and_that_is_read)
@@ -260,5 +266,6 @@ TEST(the_golden_spool_gives_the_golden_file_and_that_is_read)
 	CHECK_INT(file_read(scratch_file(store.folder, FIRST_FILE), GOLDEN_MAX, &text, nullptr), 0);
 	golden_check("level-8/requests/" FIRST_FILE, buf_slice(&text));
 	store.folder = GOLDEN "level-8/requests";
-	CHECK_STR(READ(WEB), "\"\" \"\" 7 "); /* two errors' names, and a number of dropped entries */
+	CHECK_STR(READ(WEB),
+		  "\"\" \"\" 7 "); /* two errors' names, and a number of dropped entries */
 }

@@ -149,8 +149,9 @@ static void add_exchange_routes(const char *texts)
 static void begin_routed(const char *routes, const struct lb_middleware *middlewares,
 			 unsigned state, const char *text)
 {
-	struct exchange_caller caller = { &t.host, NULL,	   &t.client.stream,
-					  &t.from, { .port = 80 } };
+	struct exchange_caller caller = {
+		&t.host, NULL, &t.client.stream, &t.from, { .port = 80 }
+	};
 	struct http_piece first = { .head = &t.scratch.head };
 	struct http1_reader reader = { 0 };
 	struct slice in = slice_of(text);
@@ -260,7 +261,8 @@ TEST(the_response_time_ends_with_the_head_of_a_long_stream)
 {
 	begin_request(middleware_table, 0, GET);
 	run_for(30);
-	offer_piece(t.backends, "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n", "a", 0);
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n", "a",
+		    0);
 	run_for(HOUR_MS);
 	offer_piece(t.backends, NULL, "b", 1);
 	CHECK_INT(t.access.response_ms, 30);

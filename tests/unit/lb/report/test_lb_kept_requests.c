@@ -66,13 +66,27 @@ static bool keep_request(int status, uint64_t response_ms, uint64_t now_ms)
 
 TEST(only_failed_and_slow_requests_are_notable)
 {
-	CHECK(!kept_requests_is_notable(&(struct lb_access){ .status = 404, .response_ms = 1000 }));
-	CHECK(!kept_requests_is_notable(&(struct lb_access){ .status = 101, .duration_ms = HOUR_MS }));
-	CHECK(!kept_requests_is_notable(&(struct lb_access){ .status = 499, .reason = LB_CLIENT_GONE }));
-	CHECK(kept_requests_is_notable(&(struct lb_access){ .status = 200, .response_ms = 1001 }));
-	CHECK(kept_requests_is_notable(&(struct lb_access){ .status = 500 }));
-	CHECK(kept_requests_is_notable(&(struct lb_access){ .status = 200, .reason = LB_BACKEND_GONE }));
-	CHECK(kept_requests_is_notable(&(struct lb_access){ .reason = LB_NO_BACKEND })); /* TCP */
+	CHECK(!kept_requests_is_notable(&route_default,
+					&(struct lb_access){ .status = 404, .response_ms = 1000 }));
+	CHECK(!kept_requests_is_notable(
+		&route_default, &(struct lb_access){ .status = 101, .duration_ms = HOUR_MS }));
+	CHECK(!kept_requests_is_notable(
+		&route_default, &(struct lb_access){ .status = 499, .reason = LB_CLIENT_GONE }));
+	CHECK(kept_requests_is_notable(&route_default,
+				       &(struct lb_access){ .status = 200, .response_ms = 1001 }));
+	CHECK(kept_requests_is_notable(&route_default, &(struct lb_access){ .status = 500 }));
+	CHECK(kept_requests_is_notable(
+		&route_default, &(struct lb_access){ .status = 200, .reason = LB_BACKEND_GONE }));
+	CHECK(kept_requests_is_notable(&route_default,
+				       &(struct lb_access){ .reason = LB_NO_BACKEND })); /* TCP */
+}
+
+TEST(a_route_can_change_what_is_slow)
+{
+	begin_plain_test("name=web\nport=80\nslow-request=30s\n");
+	CHECK(!kept_requests_is_notable(member->route,
+					&(struct lb_access){ .response_ms = 30000 }));
+	CHECK(kept_requests_is_notable(member->route, &(struct lb_access){ .response_ms = 30001 }));
 }
 
 TEST(the_spool_has_its_golden_lines_without_a_query)
