@@ -94,6 +94,8 @@ fi
 check "the worker loses power" "$LAB" crash 2
 check "  and its requests are missing" eventually 30 has "on h2 are missing: no connection" \
 	eval 'compose logs --requests --tail 1 2>&1'
+check "  a followed log begins with a warning" says "^warning: the requests on h2 are missing" TERM \
+	"$LAB" x 1 "$SWARMBOX" compose -p shop logs --requests -f --tail 0
 check "it boots" eval '"$LAB" boot 2 && sb 2 worker --foreground=false'
 check "  and still has them" eventually 30 is "$THREE" kept --since "$since" --until "$until"
 
@@ -106,4 +108,13 @@ check "  and deletes the old requests" eventually 20 is 0 files 2
 check "  the new project does not see them" eventually 10 not has cgi-bin compose logs --requests
 check "a good request" eventually 20 is fine visit 2 '/?page=2'
 check "  is kept, with its query" eventually 5 is 'h2:/?page=2' kept --tail 1
+before=$(counted)
+check "many good requests" visit 2 '/?[1-3000]' -o /dev/null --parallel --parallel-max 4
+check "  are all kept" eventually 10 is $((before + 3000)) counted
+check "  and none is dropped" not has dropped compose logs --requests
+
+check "a TCP route without a task" sb 1 service create -d --name db --replicas 0 \
+	-l swarmbox.tcp.port=80 -l swarmbox.tcp.listen=:5432 lab/box
+check "  refuses a client" eventually 10 exits '52|55|56' x 0 curl -s "http://$("$LAB" ip 2):5432"
+check "  and logs it" eventually 5 has ' h2 db[^ ]* TCP .* error=no_backend' sb 1 service logs --requests db
 lab_end
