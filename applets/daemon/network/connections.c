@@ -19,7 +19,8 @@ static int has_lost_client(const struct map *wanted, const struct conntrack *ent
 	return !entry->is_tcp && ((uintptr_t)map_get(wanted, key) & CONNECTIONS_REMOVE);
 }
 
-static bool is_for_report(const struct map *wanted, uintptr_t actions, const struct conntrack *entry)
+static bool is_for_report(const struct map *wanted, uintptr_t actions,
+			  const struct conntrack *entry)
 {
 	const struct slice key = { (const char *)&entry->client, sizeof(entry->client) };
 

@@ -167,7 +167,9 @@ static struct strings read_check_command(struct arena *a, const struct json *con
 	struct strings words = { 0 };
 
 	if (slice_is(json_string(kind), "CMD-SHELL")) {
-		for (const struct json *e = json_first(json_get(config, "Shell")); e; e = json_next(e))
+		const struct json *shell = json_get(config, "Shell");
+
+		for (const struct json *e = json_first(shell); e; e = json_next(e))
 			words = strings_with(a, &words, arena_str(a, json_string(e)));
 		if (!words.count) {
 			words = strings_with(a, &words, "/bin/sh");
