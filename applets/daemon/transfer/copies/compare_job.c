@@ -8,6 +8,7 @@
 #include "applets/daemon/transfer/capture/unchanged.h"
 #include "applets/daemon/transfer/capture/volume_reader.h"
 #include "applets/daemon/transfer/copies/failover_room.h"
+#include "applets/daemon/transfer/job/spill.h"
 #include "applets/daemon/transfer/rights.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 #include "applets/daemon/transfer/volumes/obstacles.h"
@@ -159,12 +160,15 @@ static bool is_copy_current(struct copy_job *copy, const struct idle_copy *c,
 			return false;
 		roots[i] = volumes[i].root;
 	}
-	struct manifest_file own =
-		manifest_file_read(job, arena_printf(&job->arena, "%s/" STORED_COPY, c->slot));
-	const bool is_current = own.is_whole && compare_job_digest(own.manifest) == c->digest &&
-				unchanged_since(job, roots, own.manifest);
+	/* The file's digest is not verified: a damaged manifest differs from the volumes. */
+	const struct slice file =
+		spill_load(job, arena_printf(&job->arena, "%s/" STORED_COPY, c->slot));
+	const bool is_whole = file.len >= MANIFEST_HEAD + SHA256_LEN;
+	const struct slice own = { file.data, is_whole ? file.len - SHA256_LEN : 0 };
+	const bool is_current = is_whole && compare_job_digest(own) == c->digest &&
+				unchanged_since(job, roots, own);
 
-	manifest_file_done(&own);
+	spill_unload(file);
 	return is_current;
 }
 
