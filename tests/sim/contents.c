@@ -238,14 +238,17 @@ struct write *contents_import(struct host *host, uint64_t runs)
 	return w;
 }
 
-void contents_stage(struct host *host, const char *name, const char *id)
+struct content *contents_stage(struct host *host, const char *name, const char *id)
 {
 	struct arena *a = &host->sim->data;
 	const struct write *w = contents_import(host, 0);
 	struct content_copy copy = { ARCHIVE_GENERATION, .at_us = host->sim->now_us, .count = 1 };
 
 	copy.volumes[0] = (struct content){ .name = arena_str(a, slice_of(name)), .last = w };
-	contents_store(host, arena_printf(a, ARCHIVE_FOLDER "%s", id), &copy);
+	const char *folder = arena_printf(a, ARCHIVE_FOLDER "%s", id);
+
+	contents_store(host, folder, &copy);
+	return ((struct content_copy *)map_get(&host->copies, slice_of(folder)))->volumes;
 }
 
 void contents_sweep(struct host *host)

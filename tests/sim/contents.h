@@ -49,8 +49,8 @@ void contents_capture(struct host *host, struct content *volume, struct content_
 void contents_store(struct host *host, const char *folder, const struct content_copy *copy);
 /* Returns an archive's whole content, on which so many containers had started. */
 struct write *contents_import(struct host *host, uint64_t runs);
-/* As TRANSFER_STAGE: stores an archive's content in the folder of that id. */
-void contents_stage(struct host *host, const char *name, const char *id);
+/* As TRANSFER_STAGE: stores an archive's content in the folder of that id, and returns it. */
+struct content *contents_stage(struct host *host, const char *name, const char *id);
 /* To be called each second: as the daemon, removes the copies that the worker has long not kept. */
 void contents_sweep(struct host *host);
 /* `to` is the same machine as a new node: it has the volumes, but no copies. */

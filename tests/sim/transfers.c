@@ -20,13 +20,12 @@ struct sim_job {
 	struct effect_transfer order;	/* without the writers */
 	const struct transfer *what;
 	struct content_copy *sent;
-	struct slice input;		/* of TRANSFER_RELEASE, so far */
+	struct slice input;		/* from the client, so far */
 };
 
 static bool has_client_input(const struct transfer *x)
 {
-	return x->action == TRANSFER_RELEASE ||
-	       (x->action == TRANSFER_STAGE && !x->backup && x->as.stage.dropped);
+	return x->action == TRANSFER_RELEASE || (x->action == TRANSFER_STAGE && !x->backup);
 }
 
 static struct sim_job *job_of_host(struct host *host, uint64_t id)
@@ -270,8 +269,10 @@ static void delivery_ends(struct sim *sim, struct happening *h)
 	buf_add(&out, "\1\0\0\0\0\0\0", 8);
 	if (job->what->action == TRANSFER_DISCARD)
 		done.transfer_done.err = volume_jobs_discard(h->host, job->what, &why);
-	else if (job->what->action == TRANSFER_RELEASE)	/* else a drop, and no part waits here */
+	else if (job->what->action == TRANSFER_RELEASE)
 		done.transfer_done.err = deliveries_run(h->host, job->what, job->input, &out, &why);
+	else if (!job->what->as.stage.dropped)	/* a drop finds no part that waits here */
+		done.transfer_done.err = deliveries_stage(h->host, job->what, job->input, &why);
 	done.transfer_done.why = slice_of(why.text);
 	sim_trace(sim, "%s: job %ju delivers: %s", h->host->name, h->id, why.text);
 	out.data[6] = (char)((out.len - 8) >> 8);
@@ -291,8 +292,13 @@ int transfers_flow(struct host *host, const struct effect_engine_flow *x)
 
 	if (!job->what || !has_client_input(job->what))
 		return 0;
-	job->input = slice_of(arena_printf(&host->sim->data, "%.*s%.*s", SLICE_ARGS(job->input),
-					   SLICE_ARGS(x->input)));
+	struct buf all;		/* an archive contains NUL bytes */
+
+	buf_init(&all, job->input.len + x->input.len + 1);
+	buf_add_slice(&all, job->input);
+	buf_add_slice(&all, x->input);
+	job->input = arena_copy(&host->sim->data, buf_slice(&all));
+	buf_done(&all);
 	if (x->input.len)
 		host_deliver(host, 0, WORKER, &written);
 	if (x->closes)

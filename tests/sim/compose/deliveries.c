@@ -1,6 +1,8 @@
 /* Implements deliveries.h, with the steps of daemon/transfer/release/release_job.c. */
 #include "deliveries.h"
 #include <string.h>
+#include "../contents.h"
+#include "codec/tar.h"
 #include "computers.h"
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/tracked.h"
@@ -300,4 +302,56 @@ int deliveries_run(struct host *host, const struct transfer *x, struct slice inp
 		report_needs(&d, out);
 	}
 	return 0;
+}
+
+/* ---- archives ---- */
+
+static int read_archive(struct memfs *to, const char *top, struct slice input, struct errmsg *msg)
+{
+	struct arena *a = &to->sim->data;
+	const char *path = top;
+	struct tar_reader r;
+	int event;
+
+	tar_read_init(&r);
+	for (event = tar_read_next(&r, &input, msg); event > TAR_HUNGRY;
+	     event = tar_read_next(&r, &input, msg)) {
+		if (event == TAR_DATA) {
+			memfs_write(to, path,
+				    arena_printf(a, "%s%.*s", memfs_read(to, path),
+						 SLICE_ARGS(r.data)));
+			continue;
+		}
+		path = top;
+		for (struct slice rest = r.entry.path; rest.len;) {
+			const struct slice name = slice_cut(&rest, '/');
+
+			if (name.len && !slice_is(name, "."))
+				path = arena_printf(a, "%s/%.*s", path, SLICE_ARGS(name));
+		}
+		memfs_write(to, path, r.entry.kind == TAR_FOLDER ? nullptr : "");
+	}
+	const int err = event < 0 ? event : tar_read_end(&r, msg);
+
+	tar_read_done(&r);
+	return err;
+}
+
+int deliveries_stage(struct host *host, const struct transfer *x, struct slice input,
+		     struct errmsg *msg)
+{
+	const struct transfer_stage *how = transfer_as_stage(x);
+	struct memfs *fs = computers_disk(host);
+	const char *scratch = "/staged",
+		   *top = how->sources.count ? how->sources.items[0] : scratch;
+
+	if (!fs || how->is_dump || how->strip)
+		return errmsg_set(msg, ERR_UNSUPPORTED, "the simulator cannot stage this input");
+	const int err = how->sources.count ? 0 : read_archive(fs, top, input, msg);
+	const struct memfs_tree *files = memfs_pack(fs, top);
+
+	memfs_remove(fs, scratch);
+	if (err == 0)
+		contents_stage(host, x->volumes.items[0], x->task_id)->files = files;
+	return err;
 }

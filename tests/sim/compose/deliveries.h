@@ -18,4 +18,8 @@ void deliveries_report(const struct host *host, struct session_holding *h);
 void deliveries_pack_store(const struct host *host, struct content *copied);
 void deliveries_unpack_store(const struct host *host, const struct transfer *x,
 			     const struct content *copied);
+/* Runs TRANSFER_STAGE: stores the files of the client's archive, or of a folder on the host, as a
+ * copy that an import can unpack. 0, or an error with msg. */
+[[nodiscard]] int deliveries_stage(struct host *host, const struct transfer *x, struct slice input,
+				   struct errmsg *msg);
 #endif
