@@ -100,7 +100,7 @@ enum health_rule {
 
 struct health_rule_row {
 	const char *name; /* in JSON and in alerts; it never changes */
-	unsigned severities; /* 1 << severity, for each one that the rule can have */
+	unsigned severities; /* 1 << severity, for each severity of the rule */
 };
 
 extern const struct health_rule_row health_rules[HEALTH_RULES];

@@ -1,4 +1,5 @@
-/* Takes a client's prune of volumes, and spares those that services need. See prune_request.h.
+/* Takes a client's prune of volumes, and spares those that services need or that have old data.
+ * See prune_request.h.
  *
  * The engine itself gets the prune only if the swarm needs no volume here. */
 #include "applets/worker/clients/prune_request.h"

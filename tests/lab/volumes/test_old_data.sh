@@ -15,6 +15,11 @@ old() {
 		sed -n "s|^$1 ||p" | sort | paste -sd,
 }
 place() { d "$1" volume inspect -f '{{.Mountpoint}}' "$2"; }
+# engine_prune N: Docker's prunes at swarmbox's socket. API version 1.41 takes named volumes, too.
+engine_prune() {
+	d "$1" container prune -f && d "$1" volume create loose &&
+		has '"loose"' x "$1" curl -sS -X POST --unix-socket /run/swarmbox/docker.sock http://swarm/v1.41/volumes/prune
+}
 move() { sb 1 volume move -q "$1" "$2"; }
 # keeper NAME MOUNT: a service that begins on h1, and writes once.
 keeper() {
@@ -47,6 +52,7 @@ check "  the emptied volume takes the data again" eval 'move data h1 && is 6 eva
 check "  the named command deletes it" eval 'sb 1 volume rm data --node h1 --old-data && eventually 10 is "h2 own safe" old data'
 x 2 sh -c "echo work >>$(place 2 data)/rows"
 check "later writes are spared" eventually 10 has "data on h2.*has changed since its move" sb 1 volume prune -f
+check "  also by Docker's prune" eval 'engine_prune 2 && has work x 2 cat $(place 2 data)/rows'
 check "  also after a return has renamed them" eval 'move data h2 && eventually 10 is "h1 own safe,h2 beside spared" old data'
 
 # ---- folders of the user's ----
@@ -58,6 +64,9 @@ x 1 sh -c "echo work >>$MINE/edited/rows && rm $MINE/emptied/rows && touch $MINE
 check "a prune names a checkout" eventually 10 has "$MINE/repo on h1.*checkout" sb 1 volume prune -f
 check "  and deletes only the untouched folder" is "edited emptied repo" eval 'x 1 ls $MINE | xargs'
 check "the services go" sb 1 service rm db plain edited emptied repo
+check "  with their containers" eventually 20 is "" d 2 ps -aq
+check "Docker's prune spares the old data beside an unused volume" eval 'engine_prune 2 &&
+	has work x 2 sh -c "cat $(place 2 data).before-*/rows"'
 
 # ---- a container that was left behind ----
 

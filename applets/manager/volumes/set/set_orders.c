@@ -270,12 +270,10 @@ static void order_unpacking(struct set_step *x, const struct volume *v)
 
 /* ---- what the holders keep and delete ---- */
 
-/* Returns true if the engine's prune must spare the holder's data. */
+/* Returns true if a task, a move or an arrival may use the holder's data. */
 static bool is_needed(const struct set_step *x, const struct volume *v,
 		      const struct volume_holder *h)
 {
-	if (h->standing == HOLDER_DOOMED)
-		return false;
 	/* An arrival that fails returns to old data. */
 	if (v->arrival)
 		return true;
@@ -292,10 +290,22 @@ static bool is_needed(const struct set_step *x, const struct volume *v,
 	return pinned_has_task(x->arena, x->state, v);
 }
 
+/* Old data may be all that remains of some writes. The engine removes replaced contents together
+ * with their volume. */
+static bool has_old_data(const struct volume_holder *h)
+{
+	return h->standing == HOLDER_LEFT || h->displaced.count;
+}
+
+/* Makes Docker's prune at the node's socket spare the volume. */
 static void order_keeping(struct set_step *x, const struct volume *v, const struct volume_holder *h)
 {
 	struct transfer *keep = add_order(
 		x, h->node_id, (struct transfer){ TRANSFER_KEEP, .volumes = list_name(x, v) });
+
+	/* A mark makes the node compare its data with the present content, which old data lacks. */
+	if (!is_needed(x, v, h))
+		return;
 	struct volume_mark mark = volume_mark(v, h);
 
 	/* The end of the arrival sets the lineage. */
@@ -336,7 +346,7 @@ static void order_holder(struct set_step *x, const struct volume *v, const struc
 
 	if (h->standing == HOLDER_DOOMED && (is_named || volume_name_is_anonymous(v->name)))
 		order_removal(x, v, h);
-	if (is_named && is_needed(x, v, h))
+	if (is_named && h->standing != HOLDER_DOOMED && (has_old_data(h) || is_needed(x, v, h)))
 		order_keeping(x, v, h);
 }
 
