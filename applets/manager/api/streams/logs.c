@@ -139,17 +139,25 @@ void logs_gone(struct api *api, struct api_context *turn, struct address request
 		close_stream(api, turn->fx, s);
 }
 
+/* Only the first cause counts. */
+static void mark_stream_broken(struct stream *s, const char *message)
+{
+	if (s->is_broken)
+		return;
+	s->is_broken = 1;
+	errmsg_set(&s->why, ERR_UNAVAILABLE, "%s", message);
+}
+
 /* A check has no errors: its reader sees which nodes have answered. node_id may be NULL. */
 static void break_stream(const struct api_context *turn, struct stream *s, const char *node_id,
 			 const char *why)
 {
 	const struct node *node = node_id ? state_node(turn->state, node_id) : NULL;
 
-	if (s->is_broken || s->kind == STREAM_CHECK)
+	if (s->kind == STREAM_CHECK)
 		return;
-	s->is_broken = 1;
-	errmsg_set(&s->why, ERR_UNAVAILABLE, "the log%s%s is incomplete: %s",
-		   node ? " from node " : "", node ? monitor_node_name(node) : "", why);
+	mark_stream_broken(s, arena_printf(turn->arena, "the log%s%s is incomplete: %s",
+		node ? " from node " : "", node ? monitor_node_name(node) : "", why));
 }
 
 /* A task without a log spoils no other task's log: it is an error only if there is no line. */
@@ -778,11 +786,10 @@ static void tell_missing_requests(const struct api_context *turn, struct stream 
 	const char *text = name_missing_requests(turn);
 	struct log_position at = { .has_begun = false };
 
-	if (!*text || s->is_broken)
+	if (!*text)
 		return;
 	if (!s->follow) {
-		s->is_broken = 1;
-		errmsg_set(&s->why, ERR_UNAVAILABLE, "%s", text);
+		mark_stream_broken(s, text);
 		return;
 	}
 	struct log_lines *lines =
