@@ -2,8 +2,8 @@
  * Gives each manager the leader's clock (model/leader_clock.h). Implements the clocks part of
  * private.h.
  *
- * A reading goes on with the monotonic clock. So the leader sends one only to a new connection,
- * after a jump, and now and then against drift.
+ * A manager advances a reading with its own monotonic clock. So the leader sends a reading only to
+ * a new connection, after a jump, and now and then to correct drift.
  */
 #include "applets/manager/private.h"
 #include "base/bytes.h"

@@ -4,15 +4,15 @@
  *
  * Each manager answers reads and may become the leader, so the leader tells all of them.
  *
- * Easy to get wrong: any clock may have jumped or stood still since a confirmation. So it has both
- * the swarm's time and an age, and the earlier of the two moments counts.
+ * Easy to get wrong: any clock may have jumped or stood still since a confirmation. So a
+ * confirmation has both the swarm's time and an age, and the earlier of the two moments is used.
  */
 #include "applets/manager/dispatch/recipient.h"
 #include "applets/manager/mounts/whole_copy.h"
 #include "applets/manager/private.h"
 #include "base/timefmt.h"
 
-enum { CONFIRMATIONS_LEVEL = 8 }; /* from which a manager knows PEER_CONFIRMED */
+enum { CONFIRMATIONS_LEVEL = 8 }; /* the first level with PEER_CONFIRMED */
 
 static const struct volume *find_volume(const struct step *s, const struct idle_copy *c)
 {
@@ -111,7 +111,7 @@ static bool is_known_copy(const struct step *s, const char *from, const struct s
 		return false;
 	if (in->stage == ROUND_REMINDER)
 		return true;
-	/* Only a transfer ends an error. */
+	/* A copy's error is cleared only by a transfer, not by a confirmation. */
 	return !v->copy->err && v->generation == c->generation &&
 	       slice_is(slice_of(is_answer ? from : in->node_id), volume_home(v)->node_id);
 }
@@ -125,7 +125,7 @@ static struct idle_copy date_copy(const struct step *s, const struct session_rou
 
 	if (in->stage != ROUND_ANSWER)
 		return dated;
-	/* This leader has given the question its time, so a later time is forged. */
+	/* This leader has set the question's time, so a time in the future is forged. */
 	dated.confirmed_at = in->asked_at > 0 && in->asked_at <= s->ev->wall_ns ? in->asked_at : 0;
 	dated.age_ms = (uint64_t)(s->ev->wall_ns - dated.confirmed_at) / MS_NS;
 	return dated;
@@ -162,7 +162,7 @@ void idle_copies_report(struct step *s, const char *from, const struct session_r
 	case ROUND_QUESTION:
 		out.asked_at = s->ev->wall_ns;
 		if (!out.copies.count || !pass_on(s, in->node_id, &out))
-			(void)pass_on(s, from, /* or the peer's patience ends */
+			(void)pass_on(s, from, /* otherwise the peer times out */
 				      &(struct session_round){ ROUND_ANSWER, in->id,
 							       .node_id = in->node_id });
 		break;

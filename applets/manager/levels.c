@@ -2,19 +2,19 @@
  * Keeps a log away from binaries that do not understand it. Implements the levels part of
  * private.h; see also model/level.h.
  *
- * Such a binary would drop fields and skip entries. Two rules protect it, and both follow the level
- * of our log, which counts entries that are not committed yet:
+ * Such a binary would drop fields and skip entries. Two rules prevent that. Both use the level of
+ * our log, which includes entries that are not committed yet:
  *
  *  - We send no entry or snapshot to a manager below that level or below LEVEL_OLDEST, and do not
- *    ask for its vote. One of LEVEL_OLDEST still gets answers: it can only win an election while
- *    the higher entry is not committed, and then replaces that entry.
+ *    ask for its vote. A manager of LEVEL_OLDEST still gets answers: it can only win an election
+ *    while the higher entry is not committed, and then replaces that entry.
  *  - The data folder is marked with that level before the entry is written, so that such a binary
  *    refuses the folder. If the entry is replaced, the mark stays until a snapshot covers its
- *    index: a restart would read it from the log's files again.
+ *    index: a restart would read the entry from the log's files again.
  *
- * A manager below LEVEL_OLDEST is refused: we ignore all that it says. That begins when we and the
- * other newer managers are a majority, and so can elect a leader that migrates the data. Until then
- * we only store that manager's log, so that its swarm keeps its quorum and our node.
+ * A manager below LEVEL_OLDEST is refused: we ignore all its messages. The refusal begins when we
+ * and the other newer managers are a majority, and so can elect a leader that migrates the data.
+ * Until then we only store that manager's log, so that its swarm keeps its quorum and our node.
  */
 #include <string.h>
 #include "applets/manager/api/level_rise.h"
@@ -62,7 +62,8 @@ static bool awaits_newer_majority(const struct manager *m)
 	return voters && 2 * newer <= voters;
 }
 
-/* Returns the level that we ask of the others. A manager below it tells its operator so. */
+/* Returns the level that we require of the other managers. A manager below it warns its
+ * operator. */
 static uint32_t level_asked(const struct manager *m)
 {
 	return awaits_newer_majority(m) ? log_level(m) : level_to_follow(m);
@@ -78,7 +79,7 @@ static void note_entry(struct manager *m, uint64_t index, uint32_t level)
 		l->ahead = level > log_level(m) ? level : log_level(m);
 		l->ahead_index = index;
 	} else if (index < l->ahead_index) {
-		l->ahead_index = index; /* it replaces the higher entry, once it is committed */
+		l->ahead_index = index; /* it replaces the higher entry once committed */
 	}
 }
 
@@ -195,7 +196,8 @@ void levels_told(struct step *s, const struct peer_message *message)
 			    "swarmbox only level %u: install a newer version here",
 			    p->node_id, p->log_level, manager_level(m->config));
 	}
-	/* Raft takes what it has sent so far as lost. */
+	/* The manager can follow now. Raft treats what it has sent so far as lost, and sends it
+	 * again. */
 	if (!followed && levels_follows(m, id)) {
 		raft_peer_up(&m->raft, id, step_update(s));
 		step_take(s);

@@ -53,7 +53,8 @@ void monitor_done(struct monitor *m)
 	view_health_done(&m->health);
 }
 
-/* The tasks of a removed node are given up later, and have been missing since it fell silent. */
+/* A removed node's absence is kept while it has tasks: they are given up later, and have been
+ * missing since the node fell silent. */
 static void forget_absence(struct monitor *m, const struct state *state, const char *node_id)
 {
 	struct state_tasks it;

@@ -5,8 +5,8 @@
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/settings.h"
 
-/* No release has an order that shows a text. But each logs 64 bytes of an invalid value, and
- * ignores the order that has it. */
+/* No release has an order that shows a text. But each release logs 64 bytes of an invalid value,
+ * and ignores the order that contains it. So the refusal is sent as an invalid role. */
 #define REFUSAL \
 	"{\"Node\":{\"Role\":\"this swarmbox is too old: install the managers' version here\"}}"
 /* The first piece of an assignment replaces the node's transfers, which have the fences. Tasks and
@@ -25,7 +25,7 @@ struct older_node {
 	struct address session;
 	enum fence fence;
 	bool is_told; /* that session has got REFUSAL */
-	bool is_restarting; /* we have ended it, so the next one needs no REFUSAL */
+	bool is_restarting; /* we have ended the session, so the next one needs no REFUSAL */
 	bool is_logged;
 };
 

@@ -1,13 +1,13 @@
 /* older_nodes.h - the leader's refusal of nodes that are too old for it (model/older.h). Pure.
  *
- * Such a node keeps its connection, but its session is not served, and only its description counts.
- * A closed connection would make it dial again at once, and SESSION_REMOVED would be final. Without
- * orders it keeps its containers, as in any time without a leader.
+ * Such a node keeps its connection, but its session is not served, and only its description is
+ * read. A closed connection would make it dial again at once, and SESSION_REMOVED would be final.
+ * Without orders it keeps its containers, as it does whenever there is no leader.
  *
- * One thing would still stop them: the fence of a copied volume (COPY_FENCE_LABEL). No copy takes
- * over from a refused node, so the leader lifts that fence.
+ * One thing would still stop the containers: the fence of a copied volume (COPY_FENCE_LABEL). No
+ * copy takes over from a refused node, so the leader lifts that fence.
  *
- * sessions.c calls this, and owns the sessions.
+ * sessions.c calls this module, and owns the sessions.
  */
 #ifndef SB_APPLETS_MANAGER_OLDER_NODES_H
 #define SB_APPLETS_MANAGER_OLDER_NODES_H
@@ -15,22 +15,22 @@
 #include "applets/lib/model/session.h"
 #include "applets/lib/step/step.h"
 
-/* Of one leadership. Begins as zero. */
+/* The refused nodes of one leadership. Zeroed at first. */
 struct older_nodes {
 	struct map all; /* private: node id -> struct older_node */
 	uint64_t checked_index; /* private: the state had all of these nodes at this entry */
 };
 
 void older_nodes_done(struct older_nodes *o);
-/* Notes the unserved session of a node that is older, as far as the leader knows. */
+/* Records the unserved session of a node that is too old, as far as the leader knows. */
 void older_nodes_hold(struct older_nodes *o, const char *node_id, struct address session);
 /* Forgets a node that has been upgraded. */
 void older_nodes_release(struct older_nodes *o, const char *node_id);
-/* Answers a report of a held session; its description, if any, is older. Returns true if the
- * session must begin again. */
+/* Answers a report of a refused session. If the report has a description, it must be that of an old
+ * version. Returns true if the session must begin again. */
 bool older_nodes_refuse(struct older_nodes *o, const struct state *s, const char *node_id,
 			const struct session_report *report, struct effects *fx);
-/* Forgets a node that has been removed, and returns its last session; id 0: no node is left to
- * forget. */
+/* Forgets a node that has been removed, and returns its last session. The session's id is 0 if no
+ * node is left to forget. */
 struct address older_nodes_next_removed(struct older_nodes *o, const struct state *s);
 #endif

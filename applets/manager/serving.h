@@ -8,7 +8,7 @@
 
 /* Answers with the status 503. */
 void serving_refuse(struct step *s, struct request *r, const char *why);
-/* To be called after the request's reply was added to the effects. */
+/* Call it after the request's reply has been added to the effects. */
 void serving_finish(struct step *s, struct request *r);
 /* Restarts the time limit: the request may have waited long in its last stage. */
 void serving_await_leader(struct step *s, struct request *r);

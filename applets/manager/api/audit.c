@@ -94,7 +94,7 @@ void audit_mention(struct call *c, const char *result)
 		    describe_entry(c->turn->arena, make_entry(c, result)));
 }
 
-/* A node outside a swarm has none. */
+/* A node outside a swarm has no audit log. */
 static int has_audit_log(const struct api_context *turn)
 {
 	return turn->state != NULL;
@@ -167,7 +167,7 @@ struct audit_query {
 	struct filters filters;
 	struct strings stacks;
 	int64_t since_ns, until_ns;
-	uint64_t next, end; /* the numbers of the entries that remain, without `end` */
+	uint64_t next, end; /* the range of entry numbers still to list; `end` is excluded */
 };
 
 static int has_listed_author(const struct filters *f, const struct audit_entry *e)
@@ -192,7 +192,7 @@ static int is_entry_listed(const struct audit_query *q, const struct audit_entry
 	       filters_exact(f, "stack", e->texts[AUDIT_STACK]);
 }
 
-/* The log may move on between two pieces, or a snapshot may replace it. */
+/* Between two pieces of the answer, the log may drop old entries, or a snapshot may replace it. */
 static int write_entries(struct call *c, struct listing *l)
 {
 	const struct audit_log *log = &c->turn->state->audit;
@@ -219,7 +219,8 @@ static int write_entries(struct call *c, struct listing *l)
 	return 0;
 }
 
-/* Leaves *value as it is without the parameter. Returns 0, or -1 after replying with an error. */
+/* Reads a numeric query parameter; *value stays unchanged if the parameter is absent. Returns 0, or
+ * -1 after replying with an error. */
 static int read_audit_number(struct call *c, const char *name, unsigned decimals, int64_t *value)
 {
 	const struct slice text = slice_of(query_text(c, name));

@@ -1,6 +1,6 @@
 /* Implements audit_outcomes.h. A request closes only when its outcome is in the log, because a
- * pass's transaction may be refused. An outcome does not name its request, so those of one service
- * come in the order of its requests. */
+ * pass's transaction may be refused. An outcome does not refer to its request, so the outcomes of
+ * one service are written in the order of its requests. */
 #include "applets/manager/api/audit_outcomes.h"
 #include <string.h>
 #include "applets/manager/api/private.h"
@@ -12,7 +12,7 @@
 #define ACCEPTED_TEXT "accepted"
 #define FAILED_PREFIX "failed: "
 
-enum { OUTCOMES_AT_ONCE = 64 }; /* they take at most 60 KB of a transaction */
+enum { OUTCOMES_AT_ONCE = 64 }; /* so many entries fill at most 60 KB of a transaction */
 
 static bool is_start_action(const char *action)
 {
@@ -98,7 +98,7 @@ static void read_log_entry(struct audit_outcomes *all, const struct pass *turn, 
 		map_set(&all->open, slice_of(arena_printf(turn->arena, "%s %020ju", name, number)),
 			stored);
 	} else if (is_outcome_entry(&e)) {
-		(void)close_oldest_request(all, turn->arena, name); /* else it has expired */
+		(void)close_oldest_request(all, turn->arena, name); /* it may have expired */
 	} else if (strcmp(e.texts[AUDIT_ACTION], "service stop") == 0) {
 		while (close_oldest_request(all, turn->arena, name))
 			continue;
@@ -117,7 +117,7 @@ static void read_new_entries(struct audit_outcomes *all, const struct pass *turn
 
 /* ---- their outcomes ---- */
 
-/* An engine's error begins with the layers that it has passed, and ends with its cause. */
+/* Shortens a long reason at its beginning, because an engine's error ends with its cause. */
 static const char *word_failure(struct arena *a, const char *reason)
 {
 	const size_t room = AUDIT_TEXT_MAX - strlen(FAILED_PREFIX "...");
@@ -130,8 +130,9 @@ static const char *word_failure(struct arena *a, const char *reason)
 	return arena_printf(a, FAILED_PREFIX "...%s", tail + strcspn(tail, " "));
 }
 
-/* Without a status, the update has yet to begin, or it has found nothing to replace. A task that
- * has ended for good is not active, but the update replaces it, too. */
+/* Returns true if a forced update without a status has yet to replace tasks. (The status is also
+ * missing if there was nothing to replace.) A task that has ended permanently is not active, but
+ * the update replaces it, too. */
 static bool is_replacement_awaited(const struct conditions *all, int64_t asked_ns)
 {
 	bool has_new_task = false;
@@ -146,7 +147,7 @@ static bool is_replacement_awaited(const struct conditions *all, int64_t asked_n
 	return all->count > 0 && !has_new_task;
 }
 
-/* These return the result, or NULL while it is open. */
+/* This function and the next return the request's result, or NULL while the request is open. */
 static const char *judge_start(const struct pass *turn, const struct service *s, int64_t asked_ns)
 {
 	const struct conditions all = service_slots(turn->arena, turn->state, s);

@@ -94,7 +94,7 @@ static const char *join_first_names(struct arena *a, struct strings names)
 	return text;
 }
 
-/* Returns the stack of a working replica, else NULL. */
+/* Returns the stack of the task if the task is a working replica, or else NULL. */
 static const char *stack_of_replica(const struct state *s, const struct task *t)
 {
 	const struct service *service = state_service(s, t->service_id);
@@ -152,7 +152,7 @@ static struct strings list_missed_services(const struct api_context *turn, const
 	return names;
 }
 
-/* Returns the leader's version, if the node has another; else NULL. */
+/* Returns the leader's version of swarmbox if the node runs a different one, or else NULL. */
 static const char *find_missed_version(const struct api_context *turn, const struct node *n)
 {
 	for (uint32_t i = 0; i < turn->manager_count; i++) {

@@ -4,7 +4,8 @@
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/settings.h"
 
-enum { TUNNEL_CARRIES_MAX = 1500 }; /* of a path's MTU: see applets/worker/network/oversize.h */
+/* the tunnel's largest MTU: see applets/worker/network/oversize.h */
+enum { TUNNEL_CARRIES_MAX = 1500 };
 
 /* Returns why the node cannot switch, and what to do; or NULL. */
 static const char *find_hindrance(struct arena *a, const struct node *n, bool turns_on)
@@ -73,7 +74,7 @@ int encryption_rules_check_swarm(struct call *c, struct cluster_spec *spec)
 
 	if ((switches || begins_check) && !was_on && check_all_networks(c) < 0)
 		return -1;
-	/* A lone node has no path. */
+	/* A swarm of one node has no path between nodes to check. */
 	if (s->objects[OBJECT_NODE].count == 1)
 		return 0;
 	if (switches && !was.checks_both_paths) {

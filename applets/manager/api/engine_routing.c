@@ -40,7 +40,7 @@ const char *engine_routing_container_id(const struct task *t)
 }
 
 struct claimants {
-	const char *task_id, *node_id, *container; /* of the last task that claims the word */
+	const char *task_id, *node_id, *container; /* the last task that matches the name or id */
 	int count;
 };
 
@@ -114,8 +114,8 @@ static struct claimants find_id_claims(const struct state *state, const char *pr
 	return found;
 }
 
-/* Returns 1 for the requests that also go to another node: the managers own a container's name and
- * settings. "": its removal. */
+/* Returns 1 if a request with this verb may be forwarded to another node. Renames and updates may
+ * not, because the managers own a container's name and settings. The verb "" is a removal. */
 static int is_passed_verb(struct slice verb)
 {
 	static const char *const verbs[] = { "",       "archive", "attach", "changes", "exec",
@@ -129,7 +129,7 @@ static int is_passed_verb(struct slice verb)
 	return 0;
 }
 
-/* Returns the audit log's action for a request about a container, or NULL if it only looks. */
+/* Returns the audit log's action for a request about a container, or NULL if it only reads. */
 static const char *name_container_action(struct arena *a, struct slice method, struct slice verb)
 {
 	static const char *const verbs[] = { "attach", "commit",  "export",  "kill",
@@ -179,7 +179,8 @@ static struct engine_route route_container(struct arena *a, struct engine_routin
 	return r;
 }
 
-/* Returns the holder with the best data of tasks, unless the origin's is as good. v may be NULL. */
+/* Returns the node that holds the best data of the tasks' volume, or NULL if the data of the
+ * client's node is as good. v may be NULL. */
 static const struct volume_holder *find_far_holder(struct engine_routing_origin o,
 						   const struct volume *v)
 {
@@ -212,7 +213,8 @@ static struct engine_route route_volume(struct arena *a, struct engine_routing_o
 	return r;
 }
 
-/* mounts: Binds or Mounts. With its driver's options, a mount reaches shared data from any host. */
+/* Refuses to mount a volume whose data is on another node. mounts: Binds or Mounts. A mount with
+ * driver options is allowed for shared storage, because it reaches the data from any host. */
 static void refuse_far_mounts(struct arena *a, struct engine_routing_origin o,
 			      const struct json *mounts, struct engine_route *r)
 {
@@ -229,7 +231,8 @@ static void refuse_far_mounts(struct arena *a, struct engine_routing_origin o,
 	}
 }
 
-/* text: the prefix, a container, and perhaps ":ro". Returns it with an id for a task's name. */
+/* text consists of the prefix, a container, and perhaps ":ro". Returns the text with a task's name
+ * replaced by its container's id. */
 static const char *with_tasks_id(struct arena *a, struct engine_routing_origin o,
 				 const char *prefix, struct slice text, struct engine_route *r)
 {
@@ -239,7 +242,8 @@ static const char *with_tasks_id(struct arena *a, struct engine_routing_origin o
 
 	if (!*to.word || !to.node_id)
 		return arena_str(a, text);
-	(void)json_parse(a, o.locals, &locals, NULL); /* else none comes first */
+	/* on failure, no local name takes precedence */
+	(void)json_parse(a, o.locals, &locals, NULL);
 	for (const struct json *e = json_first(locals); e; e = json_next(e))
 		for (const struct json *n = json_first(json_get(e, "Names")); n; n = json_next(n))
 			if (slice_is(json_string(n), arena_printf(a, "/%s", to.word)))
@@ -259,7 +263,7 @@ static void route_creation(struct arena *a, struct engine_routing_origin o, stru
 	const struct json *root = NULL;
 	struct body b;
 
-	(void)json_parse(a, o.body, &root, NULL); /* else the engine refuses it */
+	(void)json_parse(a, o.body, &root, NULL); /* the engine refuses invalid JSON */
 	if (json_type(json_get(root, "HostConfig")) != JSON_OBJECT)
 		return;
 	body_begin(&b);
@@ -274,7 +278,7 @@ static void route_creation(struct arena *a, struct engine_routing_origin o, stru
 			for (const struct json *e = json_first(m); e; e = json_next(e))
 				json_write_str(&b.w, with_tasks_id(a, o, "", json_string(e), r));
 			json_close_array(&b.w);
-		} else if (slice_has_prefix(json_string(m), "container:")) { /* as NetworkMode */
+		} else if (slice_has_prefix(json_string(m), "container:")) { /* e.g. NetworkMode */
 			json_write_str(&b.w, with_tasks_id(a, o, "container:", json_string(m), r));
 		} else {
 			json_write_node(&b.w, m);
@@ -293,7 +297,7 @@ static void route_connection(struct arena *a, struct engine_routing_origin o,
 	const struct json *root = NULL;
 	struct body b;
 
-	(void)json_parse(a, o.body, &root, NULL); /* else the engine refuses it */
+	(void)json_parse(a, o.body, &root, NULL); /* the engine refuses invalid JSON */
 	const struct slice word = json_string(json_get(root, "Container"));
 
 	if (!word.len || !find_own_name(o, arena_str(a, word)).count)
@@ -306,7 +310,8 @@ static void route_connection(struct arena *a, struct engine_routing_origin o,
 	buf_done(&b.text);
 }
 
-/* Each command of Docker's Compose lists its project's containers before it changes one. */
+/* Refuses Docker's Compose for a project that the swarm runs. Refusing the list is enough: each of
+ * its commands lists the project's containers before it changes one. */
 static const char *refuse_dockers_compose(struct arena *a, const struct state *state,
 					  const struct http_head *head, struct slice query)
 {
@@ -347,7 +352,7 @@ static const char *copy_parameter(struct arena *a, struct slice query, const cha
 {
 	struct slice value = { NULL, 0 };
 
-	(void)http_query_find(query, name, a, &value); /* else it is empty */
+	(void)http_query_find(query, name, a, &value); /* an absent value stays empty */
 	return arena_str(a, value);
 }
 
@@ -376,7 +381,8 @@ static struct engine_route route_commit(struct arena *a, struct engine_routing_o
 	return r;
 }
 
-/* A client learns nothing of a node's other containers. */
+/* Returns a query for the events of tasks only, so the client learns nothing of other
+ * containers. */
 static struct slice ask_for_task_events(struct arena *a, struct slice query)
 {
 	return slice_of(arena_printf(a, "since=%s&until=%s&filters=%s",
@@ -385,7 +391,7 @@ static struct slice ask_for_task_events(struct arena *a, struct slice query)
 				     docker_escape(a, "{\"label\":[\"" LABEL_TASK_ID "\"]}")));
 }
 
-/* Likewise. */
+/* Returns a query for the containers of one stack's tasks, which hides all other containers. */
 static struct slice ask_for_task_containers(struct arena *a, struct slice query)
 {
 	struct body b;
@@ -409,8 +415,8 @@ static struct slice name_before_json(struct slice text)
 	return (struct slice){ text.data, slice_is(slice_skip(text, len), "/json") ? len : 0 };
 }
 
-/* Returns 1 for the inspection of an image: by its id, or on a manager also by its name. An export
- * by the id counts, too. */
+/* Returns 1 if the request inspects an image: by its id, or on a manager also by its name. Also
+ * returns 1 for an export by id. */
 static int inspects_nodes_image(struct arena *a, const struct state *state, struct slice path)
 {
 	struct slice parts[3];
@@ -445,7 +451,7 @@ enum request_subject {
 	ABOUT_NODE_IMAGES,
 };
 
-/* The first row that matches counts. A method of NULL matches all. */
+/* The first matching row applies. A method of NULL matches all methods. */
 static const struct subject_row {
 	const char *method, *pattern;
 	enum request_subject subject;
@@ -544,7 +550,7 @@ struct engine_route engine_routing_find(struct arena *a, struct engine_routing_o
 		return (struct engine_route){};
 	struct slice path = whole;
 
-	(void)http_path_version(&path); /* removes it */
+	(void)http_path_version(&path); /* strips the version from the path */
 	struct engine_route r = route_request(a, o, head, path, &url.query);
 
 	/* The other engine gets the client's version of the API, and its query. */

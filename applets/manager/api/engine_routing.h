@@ -1,16 +1,17 @@
 /* engine_routing.h - finds the node whose engine answers for a task's container or volume. Pure.
  *
  * The problem: `docker exec` or `docker logs` asks the client's own engine, but the task's
- * container may run on any node. So each request to the engine is looked at first. If it names a
- * task's container or volume, it gets that node and the container's id; the daemon then proxies it.
+ * container may run on any node. So each request to the engine is examined first. If it refers to a
+ * task's container or volume, this module returns the node and the container's id, and the daemon
+ * proxies the request.
  *
- * A node reports its containers' ids itself. So only well-formed ids count, names come before ids,
- * and an id that two tasks claim leads nowhere.
+ * Nodes report the ids of their containers themselves. So only well-formed ids are accepted, names
+ * take precedence over ids, and an id that two tasks claim is refused.
  *
- * A worker has no state, and knows only Compose's names of its own containers. These names also
- * come first while a manager has no leader, because its state may be old.
+ * A worker has no state, and knows only the Compose names of its own containers. These names also
+ * take precedence while a manager has no leader, because its state may be outdated.
  *
- * The answer is that engine's, with its own ids of networks.
+ * The client receives the other engine's answer, which contains that engine's own network ids.
  *
  * docs/reference/api.md has the rules that users see.
  */
@@ -19,30 +20,33 @@
 #include "applets/manager/state/state.h"
 #include "http/parse.h"
 
-enum { ENGINE_ROUTING_ID_LEN = 64 }; /* of an engine's ids */
+enum { ENGINE_ROUTING_ID_LEN = 64 }; /* the length of an engine's ids */
 
 /* All texts are in the arena. */
 struct engine_route {
 	const char *refusal; /* why no engine may answer; or NULL */
-	const char *node_id; /* NULL: that of `exec`, or else the request is no task's */
-	const char *target; /* for that node's engine */
-	const char *word; /* the client's for the container, or NULL */
-	int is_name; /* that word is no id */
+	/* the node to ask; NULL if `exec` determines it, or the request concerns no task */
+	const char *node_id;
+	const char *target; /* the request target to send to that node's engine */
+	const char *word; /* the name or id by which the client refers to the container, or NULL */
+	int is_name; /* `word` is a name, not an id */
 	const char *exec; /* the exec instance that the request is about, or NULL */
 	int creates_exec;
 	/* For the audit log: a task's or volume's id, and what is done to it; or NULL. */
 	const char *object_id, *action;
-	const struct volume *volume; /* to inspect or remove, or NULL; borrowed from the state */
-	struct slice body; /* of `create` or `connect`, with ids in place of tasks' names */
+	/* the volume to inspect or remove, or NULL; borrowed from the state */
+	const struct volume *volume;
+	/* the new body of `create` or `connect`, with ids in place of tasks' names */
+	struct slice body;
 };
 
 struct engine_routing_origin {
 	const struct state *state; /* NULL on a worker */
-	const char *node_id; /* of the node that the client asks */
-	int has_leader; /* else the state may be too old to say where a volume is */
-	struct slice body; /* of the request, once it is read */
+	const char *node_id; /* the node that the client has asked */
+	int has_leader; /* without a leader, the state may be too old to say where a volume is */
+	struct slice body; /* the request's body, once it has been read */
 	struct slice locals; /* that node's list of containers; may be empty */
-	struct list names; /* struct netview_name: those of that node's containers */
+	struct list names; /* struct netview_name: the names of that node's containers */
 };
 
 struct engine_route engine_routing_find(struct arena *a, struct engine_routing_origin o,

@@ -1,6 +1,7 @@
-/* Implements level_rise.h. A manager's level has two sources: its connection says which binary runs
- * now, and its node's description, which may be older, says whether that binary is in its trial
- * boot. Both must have the level, so that the description is one of that binary. */
+/* Implements level_rise.h. A manager's level has two sources. Its connection shows which binary
+ * runs now. Its node's description, which may be older, shows whether the binary is in its test
+ * run. Both must report the level: only then does the description belong to the binary that
+ * runs. */
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/api.h"
 #include "applets/manager/api/private.h"

@@ -1,8 +1,9 @@
 /* level_rise.h - when the swarm's level may rise, and what keeps it down. Pure.
  *
- * The level (model/level.h) rises by one when every manager is connected and has the next level, no
- * node is trying a binary, and the operator does not hold it. It never falls. The same rule decides
- * at the leader, and explains refusals and `health`.
+ * The level (model/level.h) rises by one when every manager is connected and supports the next
+ * level, no node is in the test run of a new binary, and the operator does not hold the level. It
+ * never falls. The leader decides by this rule, and refusals and `health` use it for their
+ * explanations.
  */
 #ifndef SB_APPLETS_MANAGER_API_LEVEL_RISE_H
 #define SB_APPLETS_MANAGER_API_LEVEL_RISE_H
@@ -16,21 +17,21 @@ struct level_need;
 struct node;
 struct state;
 
-/* Returns why the swarm cannot have that level yet, and what to do; NULL: it can. In the turn's
- * arena. The state must have its cluster object. */
+/* Returns why the swarm cannot have that level yet, and what to do, in the turn's arena; or NULL if
+ * it can. The state must have its cluster object. */
 [[nodiscard]] const char *level_rise_obstacle(const struct api_context *turn, uint32_t level);
 /* Returns the error for a change that needs a higher level than the swarm has. */
 [[nodiscard]] const char *level_rise_refusal(const struct api_context *turn,
 					     const struct level_need *need);
 /* Returns why a binary of that level must not be a manager of this swarm, or NULL if it may. */
 [[nodiscard]] const char *level_rise_excludes(const struct api_context *turn, uint32_t level);
-/* Returns true if that manager is connected, but its binary is too old for us. */
+/* Returns true if that manager is connected, but its binary is too old to work with this one. */
 bool level_rise_is_behind(const struct api_context *turn, const struct api_manager *m);
-/* Returns what to tell users while migrate_is_held. */
+/* Returns the message for users while migrate_is_held is true. */
 const char *level_rise_held(const struct state *s, struct arena *a);
-/* Returns what to tell users of a manager with turn->lacks_level. */
+/* Returns the message for users of a manager that is too old for the swarm (turn->lacks_level). */
 const char *level_rise_lacking(const struct api_context *turn);
-/* Returns the lowest level that the node's binary may have: the swarm's for a manager, and that of
- * its tasks for a worker. */
+/* Returns the lowest level that the node's binary may have: the swarm's level for a manager, and
+ * the level that its tasks need for a worker. */
 uint32_t level_rise_floor(const struct api_context *turn, const struct node *node);
 #endif

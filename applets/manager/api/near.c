@@ -49,7 +49,7 @@ static bool belongs_to_stack(const struct near *n, const struct state *s, enum o
 	return stack && strcmp(stack, n->stack) == 0;
 }
 
-/* A service names an engine's own network by its name. */
+/* A service refers to an engine's own network by name, not by id. */
 static bool is_near_network(const struct near *n, const struct state *s, const char *target)
 {
 	const struct network *network = state_network(s, target);
@@ -69,7 +69,8 @@ static bool shares_network(const struct near *n, const struct state *s, const st
 	return false;
 }
 
-/* It may be the same service under the project's former name, and write to the same data. */
+/* A service with the same key and with mounts may be the same service under the project's former
+ * name, and write to the same data. */
 static bool is_mounting_namesake(const struct near *n, const struct service_spec *spec)
 {
 	const struct container_spec *c = spec->task_template.container_spec;

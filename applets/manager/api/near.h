@@ -10,7 +10,7 @@
 
 struct near;
 
-/* Reads the parameters near, names, networks and keys into a. Returns NULL without the first. */
+/* Reads the parameters near, names, networks and keys into a. Returns NULL if `near` is absent. */
 struct near *near_read(struct arena *a, struct slice query);
 /*
  * Returns true for an object of the stack, and for one whose name begins with "STACK_" or is among

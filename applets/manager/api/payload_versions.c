@@ -1,5 +1,5 @@
 /* Implements payload_versions.h. Superseded data may be a password that is still valid elsewhere,
- * so only a salted hash of it remains: "SALT:HMAC", of the digest that clients compare with. */
+ * so only a salted hash of it remains: "SALT:HMAC", computed from the digest that clients send. */
 #include "applets/manager/api/payload_versions.h"
 #include <string.h>
 #include "base/mem.h"
@@ -46,7 +46,7 @@ static int has_superseded_digest(const struct payload *p, struct slice digest)
 	return is_same_digest(stored, salted);
 }
 
-/* A batch is a deploy. */
+/* Only a rotation by hand supersedes data. A request in a batch is part of a deploy. */
 const char *payload_versions_supersede(struct call *c, const struct payload *old)
 {
 	char digest[SHA256_HEX], salted[SHA256_HEX];
@@ -106,8 +106,9 @@ void payload_versions_note_source(struct call *c, struct payload *p)
 	p->file = read_source_hash(c, "file");
 }
 
-/* Returns true if the file is outdated. The checkout that has sent the present content has had that
- * content, so its return to an earlier one is an edit. */
+/* Returns true if the file has an earlier content of the object, and so is outdated. The exception
+ * is the checkout that sent the current content: if its file returns to an earlier one, that is an
+ * edit. */
 static bool is_former_file(struct call *c, const struct payload *p, struct slice digest)
 {
 	const struct payload *named = state_find_name(c->turn->state, c->kind, p->spec.name);

@@ -1,5 +1,5 @@
 /* Implements redaction.h. A stack may be called "port" or "data". Hiding each such word would spoil
- * the text and betray the name, so a plain word counts only where the text uses it as a name. */
+ * the text and reveal the name, so a plain word is hidden only where the text uses it as a name. */
 #include "applets/manager/api/redaction.h"
 #include <string.h>
 #include "applets/manager/api/scope.h"
@@ -9,7 +9,7 @@
 
 enum { HIDDEN_TEXT_MAX = 16 << 10 }; /* several times the longest problem or warning */
 
-/* A claim is a host, "host PATTERN", or a port, which is no name. */
+/* A claim is a host, "host PATTERN", or a port. Ports are not names, and are skipped. */
 static void note_claimed_hosts(struct map *names, const struct service *s)
 {
 	for (uint32_t i = 0; i < s->claims.count; i++) {
@@ -34,7 +34,7 @@ void redaction_init(struct redaction *f, const struct state *s, const struct str
 
 			if (stack)
 				map_set(names, slice_of(stack), NULL);
-			/* A network or secret without a stack is there for all stacks. */
+			/* A network or secret without a stack is visible to all stacks. */
 			if (stack || kinds[i] == OBJECT_SERVICE)
 				map_set(names, slice_of(scope_name_of(kinds[i], state_entry(e))),
 					NULL);
@@ -55,8 +55,8 @@ static bool is_within_name(char c)
 	return ascii_is_alnum(c) || c == '-' || c == '_';
 }
 
-/* Returns the length of the longest of the names at the text's start, or 0. Before "_", a stack's
- * name also stands for its objects that no longer exist. */
+/* Returns the length of the longest of the names at the text's start, or 0. A stack's name also
+ * matches before "_", which covers objects of the stack that no longer exist. */
 static size_t measure_known_name(const struct map *names, const char *text)
 {
 	size_t len = strcspn(text, " ");
@@ -67,7 +67,8 @@ static size_t measure_known_name(const struct map *names, const char *text)
 	return len;
 }
 
-/* Returns the end of the word. It includes what follows a service's name in a task's or route's. */
+/* Returns the end of the word, including the dotted suffix that the name of a task or route
+ * adds. */
 static const char *skip_dotted_name(const char *at)
 {
 	while (is_within_name(*at) || (*at == '.' && is_within_name(at[1])))

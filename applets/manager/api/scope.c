@@ -16,7 +16,7 @@ static const char *stack_of_task(const struct state *s, const struct task *t)
 	return service ? stack_in_labels(&service->spec.labels) : NULL;
 }
 
-/* Folders and external volumes have no labels, so their tasks decide. */
+/* Folders and external volumes have no labels, so they belong to the stack of their tasks. */
 static const char *stack_of_volume(const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;

@@ -1,7 +1,7 @@
-/* scope.h - the stack to which an object belongs, and what a login for some stacks may reach. Pure.
+/* scope.h - finds an object's stack, and limits a login to the objects of its stacks. Pure.
  *
- * The page's gate decides which routes a login has; this file decides about their objects.
- * find_object asks it for each object in a path, and the lists ask it for each element.
+ * The page's gate decides which API routes a login may use; this file decides which objects.
+ * find_object checks each object in a path, and the lists check each element.
  */
 #ifndef SB_APPLETS_MANAGER_API_SCOPE_H
 #define SB_APPLETS_MANAGER_API_SCOPE_H
@@ -16,7 +16,7 @@ const char *scope_stack_of(const struct state *s, enum object_kind kind, const v
 const char *scope_name_of(enum object_kind kind, const void *object);
 /* Returns 1 if an author with these stacks may reach what belongs to `stack`, which may be NULL. */
 int scope_allows(const struct strings *stacks, const char *stack);
-/* The same for the call's author. Returns 0, or -1 after replying with an error. */
+/* Applies scope_allows to the call's author. Returns 0, or -1 after replying with an error. */
 [[nodiscard]] int scope_check(struct call *c, const char *stack);
 /* Returns a copy of the stacks, in a. */
 struct strings scope_copy(struct arena *a, const struct strings *stacks);

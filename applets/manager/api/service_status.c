@@ -19,8 +19,8 @@ int service_task_is_early(const struct state *state, const struct task *t)
 	return n && n->status.state == NODE_UNKNOWN;
 }
 
-/* Returns 1 if a slot that has neither completed nor been stopped should run. A global service is
- * due where its task has failed for good, too. */
+/* Returns 1 if a slot that has neither completed nor been stopped should run. A global service
+ * should also run on a node where its task has failed permanently. */
 static int is_slot_due(const struct state *state, const struct condition *c)
 {
 	const struct node *node = c->task->slot ? NULL : state_node(state, c->task->node_id);
@@ -85,7 +85,8 @@ struct service_counts service_count(const struct state *state, const struct serv
 					n.active;
 	if (!m->replicated)
 		return n;
-	/* After a scale down, the slots that rest may be those that are about to go. */
+	/* After a scale down, the slots between two runs may be the ones that are about to be
+	 * removed. */
 	const uint64_t slots = all.count > n.desired ? all.count : n.desired;
 
 	n.due = slots - n.succeeded - n.stopped - resting;

@@ -1,4 +1,5 @@
-/* Implements unapplied.h. A released version has accepted all of this, so nothing here refuses. */
+/* Implements unapplied.h. A released version has accepted all these settings, so this file only
+ * warns. */
 #include "applets/manager/api/unapplied.h"
 #include <string.h>
 #include "applets/manager/api/volumes/volume_options.h"
@@ -26,7 +27,7 @@
 #define ENDPOINT_OPTION "com.docker.network.endpoint."
 
 enum {
-	RESOLVERS_MAX = 3, /* that a C library, or the engine's DNS server, asks */
+	RESOLVERS_MAX = 3, /* the most name servers that a C library or the engine's DNS uses */
 	FILE_MODE_MAX = 0777,
 };
 
@@ -48,7 +49,7 @@ static void warn_if(struct call *c, int is_set, const char *path, const char *wh
 
 /* ---- what only some nodes apply ---- */
 
-/* Names the nodes whose engine is older than that Docker, if the setting is used. */
+/* If the setting is used, warns of the nodes whose engine is older than that version of Docker. */
 static void warn_of_engines(struct call *c, int is_set, const char *path, uint64_t docker)
 {
 	struct arena *a = c->turn->arena;
@@ -171,7 +172,7 @@ static void warn_of_names(struct call *c, const struct container_spec *s)
 	}
 }
 
-/* Other engines drop these options without a word. */
+/* Older or other engines silently ignore these options. */
 static void warn_of_run_options(struct call *c, const struct labels *labels)
 {
 	struct arena *a = c->turn->arena;
@@ -377,7 +378,7 @@ static void warn_of_ports(struct call *c, const struct service_spec *spec)
 			     NETMAP_BACKENDS_MAX);
 }
 
-/* In a network of the swarm, dns takes the first place. */
+/* In a network of the swarm, swarmbox's own DNS server takes the first place in the list. */
 static void warn_of_servers(struct call *c, const struct service_spec *spec)
 {
 	const struct dns_config *dns = spec->task_template.container_spec->dns_config;
@@ -449,13 +450,13 @@ static const struct json *parse_members(struct arena *a, struct slice members)
 {
 	const struct json *object = NULL;
 
-	/* The decoder has written this text. */
+	/* Parsing cannot fail, because the decoder has written this text. */
 	(void)json_parse(a, slice_of(arena_printf(a, "{%.*s}", SLICE_ARGS(members))), &object,
 			 NULL);
 	return object;
 }
 
-/* Returns the members that the stored text has, too. */
+/* Returns the JSON members whose keys also occur in `stored`. */
 static struct slice stored_members(struct arena *a, struct slice members, struct slice stored)
 {
 	struct map names;

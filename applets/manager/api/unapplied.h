@@ -11,12 +11,12 @@
 #include "applets/lib/model/payload.h"
 
 /* Removes what the swarm must not store from a spec that has just been read: swap settings that are
- * invalid or above the swarm's level, and unknown members at the top that `stored` lacks. stored:
- * the spec that it replaces, or NULL. */
+ * invalid or above the swarm's level, and unknown top-level members that `stored` lacks. stored:
+ * the spec that is being replaced, or NULL. */
 void unapplied_remove(struct call *c, struct service_spec *spec, const struct service_spec *stored);
-/* For a valid spec whose networks are ids. */
+/* Warns about a service's spec, which must be valid and refer to its networks by id. */
 void unapplied_service(struct call *c, const struct service_spec *spec);
-/* For a spec as the client has sent it. */
+/* These functions warn about a spec as the client has sent it. */
 void unapplied_network(struct call *c, const struct network_spec *spec);
 void unapplied_payload(struct call *c, const struct payload_spec *spec);
 void unapplied_swarm(struct call *c, const struct cluster_spec *spec);

@@ -42,7 +42,7 @@ void warnings_ignored(struct call *c, const struct table *table, const struct js
 	const struct strings paths = model_ignored(c->turn->arena, table, root);
 
 	for (uint32_t i = 0; i < paths.count; i++) {
-		/* Clients before API 1.44 ask for what always happens. */
+		/* Clients before API 1.44 send CheckDuplicate, and that check always happens. */
 		if (table != &network_spec_table || strcmp(paths.items[i], "CheckDuplicate") != 0)
 			warnings_add(c, "%s has no effect: swarmbox knows no such setting",
 				     paths.items[i]);

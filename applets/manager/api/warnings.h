@@ -1,24 +1,24 @@
 /* warnings.h - what an answer says about the parts of a request that have no effect. Pure.
  *
- * A request is applied, refused, or named here: the API drops nothing in silence. Each warning
- * about a member begins with that member's path.
+ * Each part of a request is applied, refused, or reported in a warning: the API drops nothing
+ * silently. Each warning about a member begins with that member's path.
  *
- * docs/reference/api.md says what a warning names, and where users see it.
+ * docs/reference/api.md describes the warnings, and where users see them.
  */
 #ifndef SB_APPLETS_MANAGER_API_WARNINGS_H
 #define SB_APPLETS_MANAGER_API_WARNINGS_H
 #include "applets/manager/api/private.h"
 
-enum { WARNINGS_BYTES = 1900 }; /* as JSON: with a batch's answer, they fit a log entry */
+enum { WARNINGS_BYTES = 1900 }; /* as JSON; with a batch's answer, they must fit a log entry */
 
-/* Adds a warning to the call, unless the call has that text or far too many. */
+/* Adds a warning to the call, unless the call already has that text, or too many warnings. */
 void warnings_add(struct call *c, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Adds each text. about: precedes them, or NULL. */
+/* Adds each text as a warning. about: a prefix for each text, or NULL. */
 void warnings_add_all(struct call *c, const char *about, const struct strings *texts);
 /* Adds a warning for each member of the request that the table lacks (model_ignored). */
 void warnings_ignored(struct call *c, const struct table *table, const struct json *root);
-/* Like reply_later, with an object of `members` (JSON without braces, or "") and, if there are any,
- * "Warnings". Without both, the answer has no body. */
+/* Works like reply_later. The body is an object with `members` (JSON without braces, or "") and, if
+ * there are any, "Warnings". With neither, the answer has no body. */
 [[nodiscard]] enum api_outcome warnings_reply(struct call *c, int status, const char *members);
 /* Returns the warnings as one JSON string, for the answers that have "Warning". */
 const char *warnings_line(const struct call *c);

@@ -93,17 +93,18 @@ const char *backup_jobs_obstacle(const struct backup_pass *k, const char *node_i
 	return NULL;
 }
 
-/* Returns true if the managers have given the volume's data or a task on it to that node. A
- * reported mark alone makes a home, too, while the managers know of none in their era. */
+/* Returns true if the managers have given the volume's data, or a task on it, to that node. Being
+ * the home is not enough: a node becomes the home just by reporting a mark, if the managers know of
+ * no home in their era. */
 static bool was_given_volume(const struct backup_pass *k, const struct repository *r,
 			     const struct volume *v, struct slice node_id)
 {
 	struct state_tasks it;
 
-	/* They have assigned a task to the volume in this era. */
+	/* The managers have assigned a task to the volume in this era. */
 	if (v->turn && v->era == k->control->era)
 		return true;
-	/* They have moved the volume, or imported into it. */
+	/* The managers have moved the volume, or imported into it. */
 	if (v->generation > v->since && (v->turn || !v->era))
 		return true;
 	for (const struct task *t = state_volume_tasks(k->state, v->meta.id, &it); t;
@@ -177,7 +178,8 @@ void backup_jobs_begin(struct backup_pass *k, struct repository *r, const char *
 		backup_jobs_begin_now(k, r, node_id, order);
 }
 
-/* The node keeps the deadline itself; the leader's is for a node that says nothing. */
+/* The node enforces the deadline itself. The leader's later deadline covers a node that stays
+ * silent. */
 const struct restic_report *backup_jobs_result(const struct backup_pass *k,
 					       const struct repository *r)
 {
@@ -219,7 +221,7 @@ static void add_snapshot_ids(struct arena *a, const struct list *snapshots, stru
 	}
 }
 
-/* Returns the slot with the copies for the present test, or NULL. */
+/* Returns the staging folder with the data for the current restore test, or NULL. */
 static const char *name_test_slot(struct arena *a, const struct state *s)
 {
 	const struct offsite_verification *v = repository_plan(s)->verification;

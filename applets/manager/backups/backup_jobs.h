@@ -3,8 +3,8 @@
  * A repository's object stores its one job, so a new leader sends the same job again. Reports are
  * only in the leader's memory; a node repeats its last one in each session.
  *
- * The node of a job learns the repository's password. So it must be a manager, or the managers must
- * have given it the stack's data or task before.
+ * The node of a job learns the repository's password. So that node must be a manager, or must
+ * already have received the stack's data or a task of the stack from the managers.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_BACKUP_JOBS_H
 #define SB_APPLETS_MANAGER_BACKUPS_BACKUP_JOBS_H
@@ -20,11 +20,11 @@ struct transfer_plan;
 					       const struct repository *r, const struct volume *v);
 /* Notes that the job's node is busy. */
 void backup_jobs_count(struct backup_pass *k, const struct offsite_job *job);
-/* Gives r a job, unless r or the node has one. A restore waits for no dump or load, which may hang.
- * Copies the order. */
+/* Gives r a job, unless r or the node already has one. A restore does not wait for the node's dump
+ * or load jobs, because these may hang. Copies the order. */
 void backup_jobs_begin(struct backup_pass *k, struct repository *r, const char *node_id,
 		       struct restic_order order);
-/* Likewise for a job that must not wait for the node's others. r must have none. */
+/* Works like backup_jobs_begin, but does not wait for the node's other jobs. r must have no job. */
 void backup_jobs_begin_now(struct backup_pass *k, struct repository *r, const char *node_id,
 			   struct restic_order order);
 /* Returns the result of r's job, also if its node is lost; NULL while the job goes on. */
@@ -42,7 +42,7 @@ void backup_jobs_complete(struct arena *a, const struct state *s, struct restic_
 /* Returns the last report of the repository's job, or NULL. c may be NULL. */
 const struct restic_report *backup_jobs_last_report(const struct backup_loop *c,
 						    const struct repository *r);
-/* Each frees reports: that of the repository with this id, if it has one, or all. */
+/* These functions free the report of the repository with this id, if any, or all reports. */
 void backup_jobs_drop_report(struct backup_loop *c, const char *repository_id);
 void backup_jobs_drop_reports(struct backup_loop *c);
 #endif

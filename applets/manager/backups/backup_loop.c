@@ -12,8 +12,9 @@
 #include "applets/manager/backups/verification.h"
 #include "applets/manager/backups/drill_seal.h"
 
-#define RETRY_NS (35 * MINUTE_NS) /* after a failure, once; a dead host's lock lasts 30 minutes */
-#define PENDING_SETTINGS_NS (2 * MINUTE_NS) /* with the pull of restic's image */
+/* the delay of the one retry; a dead host's lock lasts 30 minutes */
+#define RETRY_NS	    (35 * MINUTE_NS)
+#define PENDING_SETTINGS_NS (2 * MINUTE_NS) /* includes the pull of restic's image */
 
 void backup_loop_done(struct backup_loop *c)
 {
@@ -39,7 +40,7 @@ void backup_loop_report(struct backup_loop *c, const struct state *s, const char
 
 /* ---- new settings ---- */
 
-/* New settings count only after restic has opened their destination. */
+/* New settings take effect only after restic has opened their destination. */
 static void begin_settings_test(struct backup_pass *k, struct repository *r)
 {
 	const int64_t given_ns = r->plan->pending->deadline_ns;
@@ -55,17 +56,17 @@ static void adopt_pending_settings(struct backup_pass *k, struct offsite_plan *p
 	const struct offsite_settings old = plan->settings, next = *plan->pending;
 	const int64_t now = k->turn->wall_ns;
 
-	/* Earlier snapshots do not count at a new destination. Nor do they after a takeover,
-	 * because the other swarm may have pruned them. */
+	/* Earlier snapshots are not available at a new destination. After a takeover they are
+	 * ignored, too, because the other swarm may have pruned them. */
 	if (next.takes_over || !slice_is(slice_of(old.destination), next.destination))
 		plan->since = now;
-	/* A swarm without a backup that counts does not wait for the schedule. */
+	/* A swarm without a usable backup starts one now, without waiting for the schedule. */
 	if (!plan->is_on || plan->since == now)
 		plan->is_wanted = 1;
 	/* New rules of retention do not wait for the weekly sweep. */
 	if (strcmp(old.keep, next.keep) != 0)
 		plan->sweep_asked_at = now;
-	/* A new schedule of verifications counts from now. */
+	/* A new schedule of verifications starts now. */
 	if (!plan->verification &&
 	    !slice_equal(slice_of(old.verify_schedule), slice_of(next.verify_schedule)))
 		plan->verify_from = now;
@@ -111,14 +112,14 @@ static bool needs_retry(const struct pass *turn, const struct offsite_plan *plan
 	/* A run is repeated only once. */
 	if (plan->is_retry)
 		return false;
-	/* The scheduled run serves as well, if it is due by then. */
+	/* No retry is needed if the scheduled run is due by then. */
 	if (scheduled_ns <= last.ended_at + RETRY_NS || scheduled_ns <= turn->wall_ns)
 		return false;
 	return has_any_failure(turn->state, last.run_at);
 }
 
-/* Returns when the next run of the whole swarm begins. A schedule means the clock's hours, as that
- * of a job. */
+/* Returns when the next run of the whole swarm begins. As for a job, the schedule refers to the
+ * host's clock, not to the swarm's time. */
 static int64_t find_next_run(const struct pass *turn, const struct offsite_plan *plan,
 			     int *is_retry)
 {
@@ -189,7 +190,7 @@ static void advance_plan(struct backup_pass *k, struct repository *r)
 	}
 	if (awaits_hosts)
 		drill_seal_note_present(k->arena, k->state, r);
-	/* A recovery ends when it has its hosts, and no data has yet to return. */
+	/* A recovery ends when its hosts are chosen, and all data is restored. */
 	if (plan->recovery && (awaits_hosts || k->is_restoring))
 		recovery_place(k, plan->recovery);
 	else
@@ -259,7 +260,7 @@ static void enter_era(struct backup_pass *k, struct repository *r)
 	}
 }
 
-/* Returns true if the repository's object no longer tells anything, and can be removed. */
+/* Returns true if the repository's object holds no useful information, and can be removed. */
 static bool is_repository_spent(const struct backup_pass *k, const struct repository *r)
 {
 	if (r->plan || r->job || repository_has_restore(r))
@@ -312,7 +313,7 @@ static int run_repository(struct backup_pass *k, const char *name)
 	return 1;
 }
 
-/* Returns when the next run or verification begins; 0: there is work now. */
+/* Returns when the next run or verification begins, or 0 if there is work now. */
 static int64_t find_next_work(const struct backup_pass *k)
 {
 	const struct offsite_plan *plan = k->plan;
@@ -351,7 +352,7 @@ static void list_repositories(struct backup_pass *k, struct map *names)
 		const struct slice name = slice_of(coverage_repository(k->arena, s));
 
 		map_set(&k->deployed, name, NULL);
-		if (repository_stack(name.data)) /* also without data, it can return */
+		if (repository_stack(name.data)) /* even a stack without data can be restored */
 			map_set(names, name, NULL);
 	}
 	k->covered = coverage_all(k->arena, k->state);
@@ -368,7 +369,8 @@ static int64_t run_repositories(struct backup_pass *k)
 	if (next > now)
 		return next < now + MINUTE_NS ? next : now + MINUTE_NS;
 	list_repositories(k, &names);
-	/* The verification's change begins the next pass. The state's name sorts last. */
+	/* If the verification has changed something, the repositories wait for the next pass, which
+	 * that change triggers. The state's repository sorts last. */
 	struct map_entry *e =
 		k->plan->era == k->control->era && verification_step(k) ? NULL : map_first(&names);
 

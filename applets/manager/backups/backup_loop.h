@@ -1,13 +1,13 @@
 /* backup_loop.h - the leader's control loop for backups off site (model/offsite.h). Pure.
  *
- * The problem. Volumes, dumps and images lie on many hosts, and a leader can fail at any step. A
- * backup must still fit together, and no failure may delete the last good one.
+ * The problem. Volumes, dumps and images are spread over many hosts, and a leader can fail at any
+ * step. A backup must still be consistent, and no failure may delete the last good one.
  *
  * The design. Each stack has a restic repository, and so has the swarm's state. The log has an
- * object for each, with all progress, so a new leader goes on where the last one has stopped. A
- * pass copies each object, takes at most one step with it, and stores the copy. A repository has
- * one job at a time. A run saves each part, and then the state, which so lists them. Then it checks
- * each repository, and prunes it if that is safe.
+ * object for each repository, with all progress, so a new leader goes on where the last one has
+ * stopped. A pass copies each object, takes at most one step with it, and stores the copy. A
+ * repository has one job at a time. A run saves each part, and then the state, so that the saved
+ * state lists the parts' snapshots. Then it checks each repository, and prunes it if that is safe.
  *
  * Calls go only downwards in this list:
  *
@@ -34,18 +34,18 @@
 #include "applets/manager/pass/pass.h"
 #include "applets/lib/model/offsite.h"
 
-#define OFFSITE_SHOWN_NS (3600 * SECOND_NS) /* a restore that has failed shows so long */
+#define OFFSITE_SHOWN_NS (3600 * SECOND_NS) /* how long a failed restore is shown */
 
 /* Zeroed at first. */
 struct backup_loop {
-	uint64_t era; /* set: see struct node */
-	const char *node_id; /* set: the leader's; borrowed */
-	struct map reports; /* private: of backup_jobs.c, by the repository's id */
+	uint64_t era; /* set by the owner: see struct node */
+	const char *node_id; /* set by the owner: the leader's node id; borrowed */
+	struct map reports; /* private: the jobs' reports, by the repository's id */
 	int64_t wake_ns; /* private: nothing is due before then */
 };
 
 void backup_loop_done(struct backup_loop *c);
-/* Takes each change of the state. */
+/* Call it for each change of the state. */
 void backup_loop_note(struct backup_loop *c, const struct change *change);
 /* Copies a node's report; ignores it unless that node has the job. */
 void backup_loop_report(struct backup_loop *c, const struct state *s, const char *node_id,

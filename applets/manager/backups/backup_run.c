@@ -15,7 +15,7 @@
 #include "applets/lib/engine/own_tags.h"
 #include "applets/lib/model/condition.h"
 
-#define SETTLING_NS (10 * SECOND_NS) /* for a task that has waited to get its node */
+#define SETTLING_NS (10 * SECOND_NS) /* how long a run waits for a task to get its node */
 
 enum { PROBE_MS = 120000, IMAGE_VOLUMES_BYTES_MAX = 2000 };
 
@@ -44,7 +44,8 @@ static void close_part(struct backup_pass *k, struct offsite_part *p, const char
 
 /* ---- sources ---- */
 
-/* Where a part can be saved. Neither: there is nothing to save. */
+/* The node on which a part can be saved, or an error. If both are NULL, there is nothing to
+ * save. */
 struct part_source {
 	const char *node_id, *err;
 };
@@ -67,7 +68,7 @@ static struct part_source find_volume_source(const struct backup_pass *k, const 
 										   NULL };
 }
 
-/* A recovery loads the image on a manager, so a worker's comes last. t may be NULL. */
+/* Prefers a manager to a worker, because a recovery loads the image on a manager. t may be NULL. */
 static struct part_source find_image_source(const struct backup_pass *k, const struct task *t,
 					    const struct offsite_part *p, int is_earlier)
 {
@@ -89,7 +90,7 @@ static struct part_source find_image_source(const struct backup_pass *k, const s
 	/* An image that only a rollback needs may be gone. */
 	if (is_earlier)
 		return (struct part_source){ 0 };
-	/* So may an image that was not pushed, if no task has run on it, or a registry had it. */
+	/* An unpushed image may be gone, too, if no task has run on it, or a registry had it. */
 	if (own_tags_kind(slice_of(p->name)) != OWN_TAG_PUSHED && (!t || p->is_needless))
 		return (struct part_source){ 0 };
 	return (struct part_source){ .err = "neither a manager nor its task's node has it" };
@@ -124,7 +125,7 @@ static bool is_saved_already(const struct backup_pass *k, const struct repositor
 	/* After a failure, the snapshot may be damaged. */
 	if (r->err || p->err)
 		return false;
-	/* One without a serial number was saved without a look at its layers. */
+	/* A snapshot without a serial number was saved without checking the image's layers. */
 	return last->serial != 0;
 }
 
@@ -145,7 +146,8 @@ static struct part_source check_part_source(const struct backup_pass *k, const s
 		from.err = backup_jobs_obstacle(k, from.node_id);
 	if (from.err || p->captured_on)
 		return from;
-	/* The managers have chosen any other node, but a volume's may only have reported it. */
+	/* Only a volume's node needs this check, because it may merely have reported the volume.
+	 * The managers have chosen the nodes of all other parts. */
 	if (p->kind == RESTIC_VOLUME && !c->is_loose)
 		from.err = backup_jobs_distrust(k, r, state_volume(k->state, p->name));
 	return from;
@@ -170,8 +172,9 @@ static const char *find_dump_beside(const struct backup_pass *k, const struct co
 	return strings_have(&emptied, c->part.name) ? c->service->spec.name : NULL;
 }
 
-/* Returns the name under which the part gets a job of its own after a failure, or NULL: that of its
- * database, or its own as a folder outside the project. c may be NULL. */
+/* Returns the name of the group with which the part gets a separate job after a failure: the name
+ * of its database, or its own name if it is a folder outside the project. Otherwise returns NULL. c
+ * may be NULL. */
 static const char *name_group(const struct backup_pass *k, const struct covered *c)
 {
 	const char *db = find_dump_beside(k, c);
@@ -213,7 +216,7 @@ static bool is_captured_whole(const struct backup_pass *k, const struct reposito
 	const struct offsite_run_part *saved = runs_find_part(run, RESTIC_VOLUME, name);
 	const struct offsite_snapshot *n = saved ? runs_snapshot(r, run, saved) : nullptr;
 
-	/* A snapshot without captured_at does not tell. */
+	/* For a snapshot without captured_at, this is unknown. */
 	if (!n || !n->captured_at)
 		return false;
 	if (repository_part(r, RESTIC_VOLUME, name)->err)
@@ -221,7 +224,7 @@ static bool is_captured_whole(const struct backup_pass *k, const struct reposito
 	return !coverage_find(&k->covered, RESTIC_VOLUME, name)->part.is_live;
 }
 
-/* run: has its volumes already. Those without files show that the data lies elsewhere. */
+/* run: already has its volumes. If these have no files, the database's data is stored elsewhere. */
 static struct offsite_run_part note_dump(struct backup_pass *k, const struct repository *r,
 					 const struct covered *c, const struct offsite_run *run)
 {
@@ -308,13 +311,14 @@ static const char *find_restore_obstacle(const struct backup_pass *k, const stru
 	return NULL;
 }
 
-/* Ends the part if it needs no job. Else adds it to `unsaved`. */
+/* Closes the part if it needs no job. Otherwise adds it to `unsaved`. */
 static void sort_part(struct backup_pass *k, struct repository *r, const struct covered *c,
 		      struct list *unsaved)
 {
 	struct offsite_part *p = need_part(k, r, &c->part);
 	const struct part_source from = check_part_source(k, r, c, p);
-	/* The upload of a huge folder must not hold up the others, nor pass their deadline. */
+	/* The upload of a huge folder must not delay the other parts, or make them miss their
+	 * deadline. */
 	const int is_apart = p->asked.count || (c->is_outside && p->captured_on);
 
 	if (is_saved_already(k, r, c, p))
@@ -341,7 +345,8 @@ static void begin_single_save(struct backup_pass *k, struct repository *r,
 	backup_jobs_begin(k, r, next->node_id, order);
 }
 
-/* A database that is starting, as after a deploy or a restore, can give its dump soon. */
+/* Returns 1 if the database is starting, e.g. after a deploy or a restore, and can soon be
+ * dumped. */
 static int awaits_database(const struct backup_pass *k, const struct covered *c)
 {
 	struct state_tasks it;
@@ -366,7 +371,7 @@ static int awaits_database(const struct backup_pass *k, const struct covered *c)
 enum part_step {
 	PART_LATER,
 	PART_FAILS_FOR_RESTORE,
-	PART_AWAITS_DATABASE, /* and all other parts wait with it */
+	PART_AWAITS_DATABASE, /* all other parts wait, too */
 	PART_IS_DUE,
 };
 
@@ -384,7 +389,8 @@ static enum part_step classify_open_part(const struct backup_pass *k, const stru
 	/* A stack that waits for its data has nothing to save. */
 	if (restore && r->restore_err)
 		return PART_FAILS_FOR_RESTORE;
-	/* Data from after a restore would not fit to the parts that were read before. */
+	/* Data from after a restore would be inconsistent with the parts that were read before
+	 * it. */
 	if (restore && is_data && !p->captured_on)
 		return PART_FAILS_FOR_RESTORE;
 	if (!p->captured_on && awaits_database(k, c))
@@ -438,7 +444,7 @@ static bool save_repository(struct backup_pass *k, struct repository *r)
 
 /* ---- results ---- */
 
-/* Returns a time after the job's last look at live data. */
+/* Returns a time by which the job had finished reading live data. */
 static int64_t find_capture_time(const struct backup_pass *k, const struct repository *r,
 				 const struct restic_report *in)
 {
@@ -459,9 +465,10 @@ static int64_t find_capture_time(const struct backup_pass *k, const struct repos
 	return last;
 }
 
-/* A large or busy database must not keep the other volumes of its job from being saved, nor be
- * excused for their error. The same holds for a folder outside the project. Returns 1 if the failed
- * job had such parts and others. They then have the node in `asked`, and get their own jobs. */
+/* Splits a failed job. A large or busy database must not keep the job's other volumes from being
+ * saved, and must not be excused for an error of those volumes. The same holds for a folder outside
+ * the project. Returns 1 if the job mixed such parts with others. Such parts then have the node in
+ * `asked`, and get their own jobs. */
 static int set_groups_apart(struct backup_pass *k, struct repository *r)
 {
 	const struct restic_part *parts = r->job->order.parts.items;
@@ -481,7 +488,7 @@ static int set_groups_apart(struct backup_pass *k, struct repository *r)
 	return is_shared;
 }
 
-/* Returns 1 if the volume's last snapshot has files. One without captured_at does not tell. */
+/* Returns 1 if the volume's last snapshot is known to have files, which needs its captured_at. */
 static int was_saved_with_files(const struct repository *r, const char *name)
 {
 	const struct offsite_snapshot *last = repository_newest(r, RESTIC_VOLUME, name, INT64_MAX);
@@ -496,7 +503,8 @@ static int was_saved_with_files(const struct repository *r, const char *name)
 	return 0;
 }
 
-/* The snapshot of such a folder can be restored, but its run is not complete. */
+/* Returns the error for a folder that was read live. Its snapshot can be restored, but the run is
+ * not complete. */
 static const char *explain_uncaptured(struct backup_pass *k, const struct offsite_part *p)
 {
 	return arena_printf(k->arena,
@@ -521,9 +529,9 @@ static const char *find_save_error(const struct restic_report *in, int kind)
 										       unnamed;
 }
 
-/* What a save has come to for one of its parts. */
+/* The outcome of a save for one of its parts. */
 enum save_result {
-	SAVE_UNMOUNTED, /* the folder or its disk is absent; it fails alone */
+	SAVE_UNMOUNTED, /* the folder or its disk is absent; only this part fails */
 	SAVE_NOT_ON_NODE, /* another node is asked for the image */
 	SAVE_FAILED,
 	SAVE_READ_LIVE, /* it is saved, but no label has accepted a live read */
@@ -546,7 +554,8 @@ static enum save_result classify_save(const struct restic_report *in, const char
 	return in->snapshots.count ? SAVE_DONE : SAVE_NEEDLESS;
 }
 
-/* Returns false if the snapshot does not count for the part, whose last backup stays the newest. */
+/* Returns false if the snapshot is not valid for the part, whose previous backup stays the
+ * newest. */
 static bool take_saved_part(struct backup_pass *k, const struct repository *r,
 			    struct offsite_part *p, const struct restic_report *in, const char *err)
 {
@@ -609,7 +618,7 @@ static void take_save(struct backup_pass *k, struct repository *r, const struct 
 	}
 	if (err || !made.id)
 		return;
-	/* A snapshot that counts for no part only takes room. */
+	/* A snapshot that is valid for no part only wastes space. */
 	if (!made.names.count)
 		r->expired = strings_with(k->arena, &r->expired, made.id);
 	else
@@ -687,8 +696,8 @@ static bool is_state_closed(const struct backup_pass *k, const struct repository
 	return last && last->run_at == k->plan->run_at;
 }
 
-/* The state's snapshot lists those of all other repositories. So it waits for them, and they save
- * nothing beside it. */
+/* The state's snapshot lists the snapshots of all other repositories. So the state waits for them,
+ * and they save nothing while the state is being saved. */
 static bool is_turn_to_save(const struct backup_pass *k, const struct repository *r,
 			    const struct repository *state)
 {
@@ -714,7 +723,8 @@ static enum run_stage classify_run_stage(const struct backup_pass *k, const stru
 		return RUN_SKIPS_MAINTENANCE;
 	if (r->job)
 		return RUN_WAITS;
-	/* The states that stay decide which other snapshots are needed. */
+	/* The state is pruned first: its remaining snapshots decide which other snapshots are
+	 * needed. */
 	if (!r->plan && state->pruned_at != k->plan->run_at)
 		return RUN_WAITS;
 	return RUN_MAINTAINS;

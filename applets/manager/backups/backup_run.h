@@ -1,7 +1,7 @@
-/* backup_run.h - saves the parts of one repository in the present run. Pure.
+/* backup_run.h - saves the parts of one repository in the current run. Pure.
  *
- * The problem. A run saves many parts on many hosts. One host that is down must not cost the other
- * parts their backup, and yet that run must not count as whole.
+ * The problem. A run saves many parts on many hosts. If one host is down, the other parts must
+ * still be saved, but the run must not be recorded as complete.
  *
  * The design. The repository lists each part that the run should save (struct offsite_run), and
  * closes each one with a snapshot or with an error. Volumes and dumps come first, in the order of
@@ -14,7 +14,7 @@
 
 /* Takes the present run's next step. Call it for the state's repository last. */
 void backup_run_step(struct backup_pass *k, struct repository *r);
-/* Takes the result of r's job: a capture, a save or a probe. */
+/* Processes the result of r's job: a capture, a save or a probe. */
 void backup_run_take_result(struct backup_pass *k, struct repository *r,
 			    const struct restic_report *in);
 #endif

@@ -30,7 +30,7 @@ static bool is_same_step(const struct unsaved_part *a, const struct unsaved_part
 	return slice_equal(slice_of(a->apart), slice_of(b->apart));
 }
 
-/* The services that use a part, and those that these start after. */
+/* The services that use a part, and the services on which those users depend. */
 struct part_users {
 	struct strings users, needs;
 };
@@ -87,7 +87,8 @@ static int *find_waiting_parts(const struct backup_pass *k, const struct list *l
 	return waits;
 }
 
-/* The lowest comes first: a database, then the others, then each folder outside the project. */
+/* The lowest rank comes first: a database, then other volumes, then each folder outside the
+ * project. */
 static int rank_step(const struct unsaved_part *p)
 {
 	if (!p->apart)
@@ -107,9 +108,10 @@ static const struct unsaved_part *choose_upload(const struct list *list)
 	return all;
 }
 
-/* Returns a part of the step to capture next, or NULL. A step in which no part waits is best, and
- * of those a dump, then a database. Else the dependencies lead from a host to another and back, and
- * that host's parts are divided. If each part waits, they share volumes in a circle. */
+/* Returns a part of the step to capture next, or NULL. Steps in which no part waits come first, and
+ * among these a dump, then a database. If there is no such step, the dependencies lead from one
+ * host to another and back, and the first host's parts are split. If every part waits, the services
+ * share volumes in a cycle. */
 static const struct unsaved_part *choose_capture(const struct list *list, const int *waits)
 {
 	const struct unsaved_part *all = list->items, *best = NULL;
@@ -164,7 +166,7 @@ void capture_order_begin_next(struct backup_pass *k, struct repository *r, const
 
 	order.parts = parts;
 	order.is_captured = next->is_captured;
-	if (only_captures && has_captured) /* another stack's upload must not come between */
+	if (only_captures && has_captured) /* don't wait behind another stack's upload */
 		backup_jobs_begin_now(k, r, next->node_id, order);
 	else
 		backup_jobs_begin(k, r, next->node_id, order);

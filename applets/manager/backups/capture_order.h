@@ -1,11 +1,11 @@
 /* capture_order.h - the order in which a run reads a repository's volumes and dumps. Pure.
  *
- * The problem. An application writes a file, and then the row that names it. If the file is read
- * first, a restore has the row without the file.
+ * The problem. An application writes a file, and then the database row that refers to it. If the
+ * files are read before the database, a restore can have the row without the file.
  *
- * The design. A capture keeps a part's data on its host, for a later upload. One job captures all
- * volumes of a host together, dependencies come before the services that need them, and uploads
- * wait for the last capture.
+ * The design. A capture is a snapshot of a part's data that stays on its host for a later upload.
+ * One job captures all volumes of a host together, dependencies come before the services that need
+ * them, and uploads wait for the last capture.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_CAPTURE_ORDER_H
 #define SB_APPLETS_MANAGER_BACKUPS_CAPTURE_ORDER_H
@@ -16,7 +16,7 @@ struct unsaved_part {
 	const struct covered *covered;
 	const char *node_id;
 	int is_captured;
-	/* NULL, or the database or outside folder that shares no job with other parts. */
+	/* The name of the database or outside folder if the part needs a separate job, or NULL. */
 	const char *apart;
 };
 

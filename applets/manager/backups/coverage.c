@@ -39,11 +39,11 @@ struct coverage_scan {
 	struct arena *arena;
 	const struct state *state;
 	struct map found; /* of struct covered */
-	const struct service *service; /* the present one, with: */
+	const struct service *service; /* the service being scanned, to which the rest refers */
 	struct settings set;
 	const char *repository;
 	struct strings dumped; /* its volumes that are not saved beside its dump */
-	int omits_all; /* instead: each volume that a dump can stand for */
+	int omits_all; /* omit each volume that a dump can replace, instead of `dumped` */
 };
 
 /* ---- a repository's services ---- */
@@ -103,7 +103,7 @@ static int is_of_project(const struct service *s)
 	return labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) != NULL;
 }
 
-/* Returns true if the service has been deployed since the present rule holds for its kind. */
+/* Returns true if the service has been deployed since gaps began to fail the runs for its kind. */
 static bool needs_whole_backup(const struct service *s)
 {
 	return s->needs_whole_backup || (s->is_confined && is_of_project(s));
@@ -130,9 +130,9 @@ struct strings coverage_dependencies(struct arena *a, const struct state *state,
 
 /* ---- one entry for each part ---- */
 
-/* Of several services' entries for one part, the lowest rank counts. The order is: a writer saves
- * it, a writer has a dump in its place, a reader saves it, it waits for a deploy; and then the
- * other omissions as their enum has them, a writer's before a reader's. */
+/* If several services have an entry for one part, the lowest rank wins. The order is: a writer
+ * saves the part, a writer has a dump in its place, a reader saves it, it waits for a deploy. The
+ * other omissions follow in the order of their enum, a writer's before a reader's. */
 static int rank_of_covered(const struct covered *c)
 {
 	if (c->omission == OMITS_UNTIL_DEPLOY)
@@ -142,7 +142,7 @@ static int rank_of_covered(const struct covered *c)
 	return 3 * (int)c->omission + c->is_only_read;
 }
 
-/* Returns the id of the node with a folder, or NULL. */
+/* Returns the id of the node that has the folder, or NULL. */
 static const char *find_folder_node(const struct coverage_scan *y, const struct covered *c)
 {
 	const struct volume_holder *home = volume_home(state_volume(y->state, c->part.name));
@@ -153,8 +153,9 @@ static const char *find_folder_node(const struct coverage_scan *y, const struct 
 	return home ? home->node_id : NULL;
 }
 
-/* A part is known by its path alone. Returns 1 after it has noted a second host's folder as
- * omitted; that is never one which tasks follow. */
+/* A part is identified by its path alone, so only one host's folder can be saved. Returns 1 after
+ * it has recorded a second host's folder as omitted. A folder that tasks follow is never the
+ * omitted one. */
 static int omit_second_host(struct coverage_scan *y, struct covered *known, struct covered c)
 {
 	/* A folder that tasks follow has only one host. */
@@ -178,7 +179,8 @@ static int omit_second_host(struct coverage_scan *y, struct covered *known, stru
 	return 1;
 }
 
-/* A volume belongs to one repository, an image to that of each user. */
+/* A volume belongs to one repository. An image belongs to the repository of each service that uses
+ * it. */
 static struct slice key_of_covered(const struct coverage_scan *y, int kind, const char *name)
 {
 	return slice_of(arena_printf(y->arena, "%d%s\1%s", kind, name,
@@ -221,8 +223,9 @@ int coverage_has_shards(const struct service *s)
 	       *s->spec.mode.replicated->replicas > 1;
 }
 
-/* Returns 1 if the service's dump can stand for all of a volume or folder. Of a folder, the service
- * must bind exactly the whole: anything else in it may be another program's, or have a label. */
+/* Returns 1 if the service's dump can replace all of a volume or folder. For a folder, the service
+ * must bind exactly the whole folder: anything else in it may be another program's, or have a
+ * label. */
 static int is_within_dump(const struct coverage_scan *y, const struct covered *c)
 {
 	const struct list *mounts = &y->service->spec.task_template.container_spec->mounts;
@@ -247,8 +250,8 @@ static int is_within_dump(const struct coverage_scan *y, const struct covered *c
 	return is_bound_whole;
 }
 
-/* Returns whether the service's labels omit a volume or folder. c->omission: what holds without
- * labels. is_included: its label for that names the part. */
+/* Returns whether the service's labels omit a volume or folder. c->omission: the result without
+ * labels. is_included: the service's include label lists the part. */
 static enum omission judge_labels(const struct coverage_scan *y, const struct covered *c,
 				  const char *source, bool is_included)
 {
@@ -257,14 +260,14 @@ static enum omission judge_labels(const struct coverage_scan *y, const struct co
 		return OMITS_EXCLUDED;
 	if (is_in_label(y, y->set.backup_exclude, c->part.name, source))
 		return OMITS_EXCLUDED;
-	/* A label adds any outside folder, but no data that a backup cannot reach. */
+	/* The include label adds any outside folder, but no data that a backup cannot reach. */
 	if (is_included)
 		return c->is_outside ? OMITS_NOTHING : c->omission;
-	/* With keep=false, a mount that cannot be saved is no data. */
+	/* With keep=false, a mount that cannot be saved is treated as excluded. */
 	if (c->omission > OMITS_UNUSED &&
 	    persistent_is_declined(y->service->spec.task_template.container_spec))
 		return OMITS_EXCLUDED;
-	/* A volume that binds one of the host's own folders needs that label. */
+	/* A volume that binds one of the host's own folders needs the include label. */
 	if (bind_volume_is_of_host(y->arena, y->state, c->part.name))
 		return OMITS_HOSTS_PATH;
 	if (c->omission || !is_within_dump(y, c))
@@ -274,7 +277,7 @@ static enum omission judge_labels(const struct coverage_scan *y, const struct co
 									OMITS_NOTHING;
 }
 
-/* Adds a volume or folder; c.omission is what holds without labels. */
+/* Adds a volume or folder. c.omission is the result without labels. */
 static void add_labelled(struct coverage_scan *y, struct covered c, const char *source)
 {
 	const bool is_included = is_in_label(y, y->set.backup_include, c.part.name, source);
@@ -285,8 +288,8 @@ static void add_labelled(struct coverage_scan *y, struct covered c, const char *
 	add_covered(y, c);
 }
 
-/* Returns what holds without labels for a folder outside the project. An upgrade alone must not add
- * terabytes to the backups, so only a deploy does. */
+/* Returns the default omission for a folder outside the project. An upgrade alone must not add
+ * terabytes to the backups, so the folder is saved only after a deploy. */
 static enum omission judge_outside(const struct coverage_scan *y, const char *path)
 {
 	if (data_writers_is_hosts_path(path))
@@ -310,7 +313,7 @@ static void scan_mounted(struct coverage_scan *y, const struct mounted *m,
 		c.omission = OMITS_UNFOLLOWED;
 	else
 		c.is_outside = data_writers_is_outside(key);
-	/* A tie has data only within its project. */
+	/* A tie is saved only if its path is inside its project. */
 	if (c.is_loose && (c.omission || c.is_outside))
 		return;
 	if (c.is_outside)
@@ -319,7 +322,8 @@ static void scan_mounted(struct coverage_scan *y, const struct mounted *m,
 		add_labelled(y, c, key ? c.part.name : m->mount->source);
 }
 
-/* A bind within a volume's folder is saved with that, unless only the outer folder is omitted. */
+/* A bind inside a volume's folder is saved as part of that folder. It gets its own entry if only
+ * the outer folder is omitted. */
 static void scan_inner_bind(struct coverage_scan *y, const struct mount *m, const char *outer)
 {
 	const char *path = persistent_bind_name(y->arena, m);
@@ -346,12 +350,13 @@ static bool is_on_one_host(const struct coverage_scan *y, const struct mount *m,
 
 	if (folders->count || coverage_fits_one_host(y->state, &spec->task_template))
 		return true;
-	/* A single task is taken to stay where it is if its project or a label says so. */
+	/* A single task is assumed to stay on its host if it is a project's, or a label includes
+	 * the bind. */
 	return is_single && (is_of_project(y->service) ||
 			     is_in_label(y, y->set.backup_include, m->source, m->source));
 }
 
-/* Returns what holds without labels for a bind that tasks do not follow. */
+/* Returns the default omission for a bind that tasks do not follow. */
 static enum omission judge_loose(const struct coverage_scan *y, const struct covered *c)
 {
 	if (data_writers_is_hosts_path(c->part.name) || host_path_is_volatile(c->part.name))
@@ -368,7 +373,7 @@ static int is_in_memory(const struct driver_config *driver)
 	return slice_is(slice_of(labels_get(&driver->options, "type")), "tmpfs");
 }
 
-/* For a bind that is no volume of its own. */
+/* Scans a bind that the swarm does not treat as a volume. */
 static void scan_bind(struct coverage_scan *y, const struct mount *m, const struct labels *folders)
 {
 	const char *name = persistent_bind_name(y->arena, m); /* without a slash at its end */
@@ -383,7 +388,7 @@ static void scan_bind(struct coverage_scan *y, const struct mount *m, const stru
 			return;
 		}
 	}
-	/* A bind that could not be a volume counts only if a label names it. */
+	/* A bind that could not be a volume gets an entry only if the include label lists it. */
 	if (!name && !is_in_label(y, y->set.backup_include, m->source, m->source))
 		return;
 	c.is_outside = is_on_one_host(y, m, folders);
@@ -394,10 +399,10 @@ static void scan_bind(struct coverage_scan *y, const struct mount *m, const stru
 enum mount_class {
 	MOUNT_ANONYMOUS,
 	MOUNT_OF_HOST_PATH,
-	MOUNT_OF_ODD_PATH, /* which cannot be the name of a part */
-	MOUNT_OF_TASK, /* its name has the task's */
+	MOUNT_OF_ODD_PATH, /* a path that cannot be the name of a part */
+	MOUNT_OF_TASK, /* its name contains the task's id or name */
 	MOUNT_OF_DRIVER,
-	MOUNT_WITHOUT_ENTRY, /* it is in memory, or scan_mounted has it */
+	MOUNT_WITHOUT_ENTRY, /* it is in memory, or scan_mounted handles it */
 };
 
 static enum mount_class classify_mount(struct arena *a, const struct mount *m)
@@ -421,7 +426,7 @@ static enum mount_class classify_mount(struct arena *a, const struct mount *m)
 	return is_in_memory(m->volume_options->driver) ? MOUNT_WITHOUT_ENTRY : MOUNT_OF_DRIVER;
 }
 
-/* For a mount that is no volume of the swarm. */
+/* Scans a mount that is not a volume of the swarm. */
 static void scan_other_mount(struct coverage_scan *y, const struct mount *m,
 			     const struct labels *folders)
 {
@@ -493,7 +498,7 @@ struct strings coverage_plain_data(struct arena *a, const struct state *state,
 	return plain;
 }
 
-/* An earlier spec counts only with a pushed image: a tag may have moved since. */
+/* The image of an earlier spec is saved only if it was pushed: a tag may have changed since. */
 static void scan_images(struct coverage_scan *y)
 {
 	struct list specs = { 0 };
@@ -559,7 +564,7 @@ static int is_outside_folder(const struct volume *v)
 	return *v->name == '/' && data_writers_is_outside(v->key ? v->key : "");
 }
 
-/* Returns 1 if a service of the repository has been deployed under the present rule. */
+/* Returns 1 if needs_whole_backup holds for a service of the repository. */
 static int has_present_rule(struct arena *a, const struct state *state, const char *repository)
 {
 	const struct list all = coverage_services(a, state, repository);
@@ -573,7 +578,8 @@ static int has_present_rule(struct arena *a, const struct state *state, const ch
 	return 0;
 }
 
-/* A volume stays covered after its last service, until it is replaced or its node is removed. */
+/* A volume is still saved after its last service is gone, until it is replaced or its node is
+ * removed. */
 static int still_exists(const struct coverage_scan *y, const struct volume *v)
 {
 	return state_node(y->state, volume_home(v)->node_id) &&
@@ -585,7 +591,7 @@ static bool stays_saved(const struct coverage_scan *y, const struct repository *
 {
 	if (bind_volume_is_of_host(y->arena, y->state, v->name))
 		return false;
-	/* Its data is on the way back. */
+	/* Its data is being restored. */
 	if (repository_find_request(r, RESTIC_VOLUME, v->name))
 		return true;
 	return still_exists(y, v) && data_writers_claim(v) != CLAIM_EXCLUDED;
@@ -612,7 +618,7 @@ static void scan_unused(struct coverage_scan *y, const struct repository *r)
 	}
 }
 
-/* Returns 1 if the volume's former writers count for more than the service that omits it. */
+/* Returns 1 if the labels of the volume's former writers override the service that omits it. */
 static int may_overrule(const struct volume *v, const struct covered *known)
 {
 	if (known->omission == OMITS_UNUSED)
@@ -620,8 +626,8 @@ static int may_overrule(const struct volume *v, const struct covered *known)
 	return known->omission == OMITS_EXCLUDED && !data_writers_include(v, known->service);
 }
 
-/* Returns true if no backup wants the volume, whatever its writers have asked. project: its own, or
- * NULL; y->repository is that project's. */
+/* Returns true if the volume needs no backup, whatever its writers have asked. project: the
+ * volume's project, or NULL. y->repository is that project's repository. */
 static bool is_given_up(const struct coverage_scan *y, const struct volume *v, const char *project)
 {
 	const struct repository *r = repository_find(y->state, y->repository);
@@ -631,7 +637,7 @@ static bool is_given_up(const struct coverage_scan *y, const struct volume *v, c
 	/* Its home does not have the data. */
 	if (volume_is_shared(v) || vanished_is_holder(volume_home(v)))
 		return true;
-	/* No task has got it since `offsite forget`. */
+	/* No task has used the volume since `offsite forget`. */
 	return r && v->turn < r->forgotten;
 }
 
@@ -661,8 +667,8 @@ static enum omission judge_claim(const struct coverage_scan *y, const struct vol
 	return OMITS_NOTHING;
 }
 
-/* Adds any other volume, as its former writers have asked. A service that only reads a volume
- * cannot exclude it against them. */
+/* Adds any other volume, as the labels of its former writers have asked. A service that only reads
+ * a volume cannot override those labels. */
 static void scan_written(struct coverage_scan *y, const struct volume *v)
 {
 	struct covered *known = map_get(&y->found, key_of_covered(y, RESTIC_VOLUME, v->name));
@@ -687,7 +693,7 @@ static void scan_written(struct coverage_scan *y, const struct volume *v)
 
 /* ---- all parts ---- */
 
-/* Returns the part with what follows from the place of its folder. */
+/* Returns a copy of the part with is_outside and omission adjusted for its folder's location. */
 static struct covered place_folder(struct arena *a, const struct state *s, const struct covered *c)
 {
 	const struct offsite_plan *plan = repository_plan(s);
@@ -700,7 +706,7 @@ static struct covered place_folder(struct arena *a, const struct state *s, const
 		data_writers_lies_outside(a, s, repository_stack(c->repository), c->part.name);
 	if (!placed.is_outside || c->omission)
 		return placed;
-	/* A folder around the destination is never saved into it. */
+	/* A folder that contains the destination is never saved. */
 	if (destination && host_path_is_within(destination, c->part.name))
 		placed.omission = c->service ? OMITS_DESTINATION : OMITS_UNUSED;
 	return placed;
@@ -816,7 +822,7 @@ enum offsite_gap coverage_gap(struct arena *a, const struct state *s, const stru
 			break;
 		if (has_present_rule(a, s, c->repository))
 			return GAP_FAILING;
-		/* Without a service, the volume may be of Docker's Compose. */
+		/* If the project has no service, the volume may belong to Docker's Compose. */
 		return coverage_services(a, s, c->repository).count ? GAP_NAMED : GAP_NONE;
 	case OMITS_UNTIL_DEPLOY:
 		if (c->service && !is_of_project(c->service))
@@ -846,8 +852,9 @@ const char *coverage_title(struct arena *a, const struct restic_part *part, cons
 			    part->name);
 }
 
-/* A pushed image never changes, so later runs reuse its snapshot. Such a run counts only if it has
- * reached the destination, which its snapshot of the state proves. p may be NULL. */
+/* A pushed image never changes, so later runs reuse its snapshot. Such a run is taken as the time
+ * of the save only if it has reached the destination, which its snapshot of the state proves. p may
+ * be NULL. */
 static int64_t find_saved_time(const struct state *s, const struct offsite_part *p,
 			       const struct offsite_snapshot *last)
 {

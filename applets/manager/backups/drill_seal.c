@@ -77,7 +77,7 @@ static const char *explain_privileges(const struct seal_look *x)
 	return nullptr;
 }
 
-/* The engine sends the lines itself, so no rule for containers stops them. */
+/* The engine sends the log lines itself, so no rule for containers stops them. */
 static const char *explain_log_driver(const struct seal_look *x)
 {
 	static const char *const locals[] = { "journald", "json-file", "k8s-file", "local",
@@ -93,7 +93,7 @@ static const char *explain_log_driver(const struct seal_look *x)
 	return arena_printf(x->arena, "its log driver %s sends to another server", driver->name);
 }
 
-/* A step's mounts are in its service's list, so only its other settings are judged here. */
+/* A hook's mounts are in its service's list, so only its other settings are checked here. */
 static const char *explain_hook(const struct seal_look *x, const struct hook *h, int stage)
 {
 	if (h->privileged)
@@ -147,7 +147,7 @@ static enum content_origin find_exact_origin(const struct state *s, const char *
 	return origin;
 }
 
-/* Of the folders around a path, the innermost known folder decides. */
+/* Of the folders that contain a path, the innermost known folder decides. */
 static enum content_origin find_origin(const struct seal_look *x, const char *name)
 {
 	char *folder = arena_printf(x->arena, "%s", name);

@@ -4,10 +4,11 @@
  * reach production's servers and mount its storage.
  *
  * The design. recovery_begin sets cluster.is_sealed before any manager starts, and only `offsite
- * unseal` clears it. The netmap tells the nodes, whose rules and dns then keep each container
- * inside (worker/network/seal_rules.h). Schedules, alerts and ACME read the same field. A task that
- * could get around those rules, or could write to data that the drill has not put there, gets no
- * node. Each repository stores which volumes the drill has filled, and in which it has found data.
+ * unseal` clears it. The netmap carries the flag to the nodes, whose rules and dns then keep each
+ * container inside the swarm (worker/network/seal_rules.h). Schedules, alerts and ACME read the
+ * same field. A task is not scheduled if it could get around those rules, or could write to data
+ * that the drill has not restored. Each repository stores which volumes the drill has filled, and
+ * in which it has found existing data.
  *
  * docs/reference/backups.md has the rules that users see.
  */
@@ -15,14 +16,15 @@
 #define SB_APPLETS_MANAGER_BACKUPS_DRILL_SEAL_H
 #include "applets/manager/backups/repository.h"
 
-/* Returns why the task must not get a node, as a sentence in `a`. nullptr: it may, as always in a
- * swarm that is not sealed. */
+/* Returns why the task must not be scheduled, as a sentence in `a`. Returns nullptr if it may be,
+ * which is always so in a swarm that is not sealed. */
 const char *drill_seal_explain_task(struct arena *a, const struct state *s, const struct task *t);
-/* The same for the next task of a service. */
+/* Works like drill_seal_explain_task, for the next task of a service. */
 const char *drill_seal_explain_service(struct arena *a, const struct state *s,
 				       const struct service *service);
 
-/* The following change r, a copy that the caller stores, and only in a sealed swarm. */
+/* The following functions change r, a copy that the caller stores. They do nothing unless the swarm
+ * is sealed. */
 
 /* Notes that a recovery has found data in that volume or folder. */
 void drill_seal_note_kept(struct arena *a, const struct state *s, struct repository *r,

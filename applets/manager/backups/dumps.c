@@ -73,7 +73,7 @@ const char *dumps_why_needed(struct arena *a, const struct state *state, const s
 			return arena_printf(a, "that backup lacks %s",
 					    coverage_title(a, &part, NULL));
 	}
-	/* The user has chosen, so the doubts below do not count. */
+	/* The user has chosen the volumes, so the remaining checks are skipped. */
 	if (is_asked && needed->count)
 		return NULL;
 	if (!dumps_substitutes(a, state, s).count)

@@ -1,10 +1,10 @@
-/* dumps.h - whether a database can return from its volumes, or needs its dump. Pure.
+/* dumps.h - whether a database can be restored from its volumes, or needs its dump. Pure.
  *
  * The problem. A run saves a database both ways. Its files have all of its data, but only if the
  * run has all of them, and they still fit the service. A dump must be loaded into an empty server.
  *
- * The design. The volumes come first; dumps_why_needed names what speaks against them. For a load,
- * only the volumes that have nothing but the dump's data are emptied.
+ * The design. The volumes are preferred; dumps_why_needed returns any reason against them. For a
+ * load, only the volumes that have nothing but the dump's data are emptied.
  *
  * Results are in `a`, or borrowed from the state.
  */
@@ -14,22 +14,25 @@
 
 #define DUMPS_CAVEAT "a dump may lack other databases, users and settings"
 
-/* Returns 1 if the service, which may be NULL, has a command and one task for a dump. */
+/* Returns 1 if the service has a load command, and one task that has all its data. s may be
+ * NULL. */
 int dumps_can_load(const struct service *s);
-/* Returns the volumes that begin empty for the service's dump. */
+/* Returns the volumes that are emptied before the service's dump is loaded. */
 struct strings dumps_emptied(struct arena *a, const struct state *state, const struct service *s);
-/* Returns those of them that are PostgreSQL's own folder: it initialises none that has an entry. */
+/* Returns the emptied volumes that are PostgreSQL's data folder. PostgreSQL does not initialise a
+ * folder that has any entry. */
 struct strings dumps_bare(struct arena *a, const struct state *state, const struct service *s);
 /* Returns the volumes that 0.5 has omitted for the service's dump, and whose node was removed. */
 struct strings dumps_lost_volumes(struct arena *a, const struct state *state,
 				  const struct service *s);
-/* Returns the volumes whose files can take the place of the service's dump. A volume that a label
- * or another service keeps from a load cannot: the dump may be of a server elsewhere. */
+/* Returns the volumes whose files can be restored instead of the service's dump. This excludes a
+ * volume that a label or another service protects from a load: the dump may be of a server
+ * elsewhere. */
 struct strings dumps_substitutes(struct arena *a, const struct state *state,
 				 const struct service *s);
-/* Returns why the service cannot return from its volumes, or NULL. dump: its part of a run. saved:
- * that run's saved volumes, by the names under which they would return. A user who asks for the
- * volumes needs only those that a load would empty. */
+/* Returns why the service cannot be restored from its volumes, or NULL. dump: the service's part of
+ * a run. saved: that run's saved volumes, by the names under which they would be restored. If the
+ * user asks for the volumes, only those that a load would empty are required. */
 const char *dumps_why_needed(struct arena *a, const struct state *state, const struct service *s,
 			     const struct offsite_run_part *dump, const struct offsite_run *saved,
 			     enum offsite_from from);

@@ -1,7 +1,8 @@
 /* Implements maintenance.h.
  *
  * Easy to get wrong: a snapshot that a check misses may be at an earlier destination, or on a disk
- * that is not mounted. So its record only leaves the list, until a later check finds it. */
+ * that is not mounted. So its record is not deleted: it moves to r->elsewhere until a later check
+ * finds it. */
 #include "applets/manager/backups/maintenance.h"
 #include <assert.h>
 #include <string.h>
@@ -11,15 +12,16 @@
 #include "applets/manager/backups/runs.h"
 
 enum {
-	RECORD_BYTES = 300, /* of a snapshot's record, without its names */
-	RUN_BYTES = 80, /* of a run's record, and of each of its parts */
-	RECORDS_BYTES_MAX = 640 << 10, /* of a repository, which must fit into half a transaction */
+	RECORD_BYTES = 300, /* the size of a snapshot's record, without its names */
+	RUN_BYTES = 80, /* the size of a run's record, and of each of its parts */
+	/* all records of a repository must fit into half a transaction */
+	RECORDS_BYTES_MAX = 640 << 10,
 	SHARES_MAX = 256, /* restic's limit */
 	PERCENT = 100,
-	EXPIRED_MAX = 500, /* that wait for a sweep; each is an argument of restic */
+	EXPIRED_MAX = 500, /* snapshots that wait for a sweep; each is an argument of restic */
 };
 #define SWEEP_NS    (MINUTE_NS * 60 * (24 * 7 - 1)) /* a week, also if the clocks change */
-#define READ_ALL_NS (MINUTE_NS * 60 * 24 * 30) /* by default, its checks read all data */
+#define READ_ALL_NS (MINUTE_NS * 60 * 24 * 30) /* by default, all data is read in this time */
 
 static size_t measure_snapshots(const struct list *all)
 {
@@ -67,7 +69,8 @@ int maintenance_has_room(const struct repository *r)
 
 /* ---- checks ---- */
 
-/* Returns the number of the data's shares, of which a check reads one; 0: it reads none. */
+/* Returns into how many shares the data is divided, of which each check reads one. Returns 0 if
+ * checks read no data. */
 static int64_t count_shares(const struct offsite_plan *plan)
 {
 	const int64_t first = repository_next_run(&plan->settings, plan->since);
@@ -88,7 +91,7 @@ static int has_new_snapshot(const struct backup_pass *k, const struct repository
 		       k->plan->run_at;
 }
 
-/* A check that fails is repeated with the same share, so that the damage stays in sight. */
+/* A check that fails is repeated with the same share, so that the damage keeps being reported. */
 static void begin_check(struct backup_pass *k, struct repository *r)
 {
 	const int64_t shares = count_shares(k->plan);
@@ -96,7 +99,8 @@ static void begin_check(struct backup_pass *k, struct repository *r)
 	struct restic_order order = { .verb = RESTIC_CHECK };
 
 	r->reads_all |= k->plan->reads_all;
-	/* Without new snapshots, this is its only check in all that time. */
+	/* A repository without new snapshots is checked only once in READ_ALL_NS, so read all of
+	 * it. */
 	if (is_overdue && !k->plan->settings.read_share && !has_new_snapshot(k, r))
 		r->reads_all = 1;
 	if (!r->reads_all)
@@ -149,7 +153,8 @@ static void sort_snapshots(struct backup_pass *k, struct repository *r, const st
 
 static void take_check(struct backup_pass *k, struct repository *r, const struct restic_report *in)
 {
-	/* A stack's missing repository only lacks its snapshots. The state's must exist. */
+	/* If a stack's repository is missing, only its snapshots are lost. The state's must
+	 * exist. */
 	const char *err = in->is_absent && !r->plan ? NULL : in->err;
 
 	r->err = err ? arena_printf(k->arena, "its check has failed: %s", err) : NULL;
@@ -177,7 +182,7 @@ void maintenance_take_result(struct backup_pass *k, struct repository *r,
 	}
 	r->pruned_at = k->plan->run_at;
 	r->err = err ? arena_printf(k->arena, "its pruning has failed: %s", err) : NULL;
-	/* `offsite forget` may have added to them meanwhile. */
+	/* `offsite forget` may have added to the expired snapshots meanwhile. */
 	if (!err && r->expired.count == r->job->order.snapshots.count) {
 		r->expired.count = 0;
 		r->swept_at = k->plan->run_at;
@@ -207,7 +212,8 @@ static void expire_snapshots(struct backup_pass *k, struct repository *r,
 			r->plan ? retention_pin(k->arena, k->state) : (struct list){ 0 });
 }
 
-/* A repository that has got nothing, such as a removed stack's, would else lengthen every run. */
+/* A repository without new snapshots, such as a removed stack's, is mostly skipped: its check would
+ * lengthen every run. */
 static bool needs_check(struct backup_pass *k, const struct repository *r,
 			const struct repository *state)
 {
@@ -255,7 +261,7 @@ static bool may_prune(const struct backup_pass *k, const struct repository *r,
 	/* After a failed check or sweep, the newer snapshots may be damaged. */
 	if (r->err)
 		return false;
-	/* A part has failed. But a full object must shrink, or no later run could save. */
+	/* A failed part prevents pruning, except in a full object: then no later run could save. */
 	if (repository_has_failure(r, k->plan->run_at) && maintenance_has_room(r))
 		return false;
 	/* Another swarm may need these snapshots. */
@@ -267,7 +273,8 @@ static bool may_prune(const struct backup_pass *k, const struct repository *r,
 	return !is_being_read(k, r);
 }
 
-/* Deleting takes half of restic's runs, so expired snapshots wait for a weekly sweep. */
+/* Deletion would make up half of all calls of restic, so expired snapshots wait for a weekly
+ * sweep. */
 static bool is_sweep_due(const struct backup_pass *k, const struct repository *r)
 {
 	if (!r->expired.count)

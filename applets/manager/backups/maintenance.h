@@ -12,9 +12,10 @@
 #define SB_APPLETS_MANAGER_BACKUPS_MAINTENANCE_H
 #include "applets/manager/backups/private.h"
 
-/* Checks and prunes, once the run has saved the state. state: its repository, or r itself. */
+/* Checks and prunes, once the run has saved the state. state: the state's repository, which may be
+ * r. */
 void maintenance_step(struct backup_pass *k, struct repository *r, const struct repository *state);
-/* Takes the result of r's job: a check or a sweep. */
+/* Processes the result of r's job: a check or a sweep. */
 void maintenance_take_result(struct backup_pass *k, struct repository *r,
 			     const struct restic_report *in);
 /* Returns 1 if the repository's object can list one more run. */

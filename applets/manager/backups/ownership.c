@@ -73,8 +73,8 @@ static const char *find_foreign_writer(const struct repository *r, const struct 
 	return nullptr;
 }
 
-/* Returns 1 if this swarm has saved there, or if that is its present destination at another
- * address. A recovery's `since` follows right after the backup that it has come from. */
+/* Returns 1 if this swarm has saved at the destination, or if it is the current destination under
+ * another address. After a recovery, `since` is just after the backup that was recovered. */
 static int is_familiar_destination(const struct repository *r, const struct list *origins)
 {
 	for (uint32_t i = 0; i < origins->count; i++) {
@@ -169,7 +169,7 @@ void ownership_checked(const struct backup_pass *k, struct repository *r,
 		plan->foreign_writer = foreign_writer;
 		if (slice_is(slice_of(plan->writer), foreign_writer))
 			ownership_drop_name(k->arena, plan);
-	} else if (origins->count) { /* else not even its own state is there */
+	} else if (origins->count) { /* an empty list lacks even this swarm's own state */
 		accept_all_origins(k->arena, plan, origins);
 		r->checked_at = plan->run_at;
 		assert(ownership_judge(r) == OWNERSHIP_PROVEN);
@@ -226,7 +226,8 @@ const char *ownership_check_pending(const struct backup_pass *k, struct reposito
 		return "that destination has backups of another swarm: choose an empty one, or add "
 		       "--take-over if that swarm saves there no more";
 	case DESTINATION_OWN:
-		/* A foreign writer, and the error that names it, stay behind. Other errors hold. */
+		/* A foreign writer and its error belong to the old destination. Other errors still
+		 * apply. */
 		if (r->plan->foreign_writer)
 			r->plan->foreign_writer = r->err = nullptr;
 		break;

@@ -3,11 +3,11 @@
  * The problem. A recovered or copied swarm has the original's key and destination, and the original
  * may still run. Each would prune the snapshots that the other needs, and they cannot talk.
  *
- * The design. Each snapshot of the state names its writer, and the other writers' backups that this
- * one has accepted as its own past (model/backup_origin.h). A run lists these snapshots after it
- * has saved its own. If it finds a backup that it has not accepted, that is of a foreign writer:
- * the swarm still saves, but prunes nothing until the operator takes the destination over. So of
- * two swarms that run at the same time, at least one sees the other before it prunes. A recovery
+ * The design. Each snapshot of the state records its writer, and the backups of other writers that
+ * this writer has accepted as its own past (model/backup_origin.h). A run lists these snapshots
+ * after it has saved its own. A backup that the swarm has not accepted belongs to a foreign writer.
+ * The swarm then still saves, but prunes nothing until the operator takes the destination over. So
+ * of two swarms that run at the same time, at least one sees the other before it prunes. A recovery
  * accepts only the backups that exist at that moment; a drill accepts none, and only reads.
  *
  * `r` is always the state's repository, and `origins` are its struct restic_origin.
@@ -20,16 +20,16 @@
 
 enum ownership {
 	OWNERSHIP_DRILL, /* the swarm may only read */
-	OWNERSHIP_UNPROVEN, /* it may save; the run has found a foreign writer, or not looked */
-	OWNERSHIP_PROVEN, /* that run may also prune, in all repositories */
+	OWNERSHIP_UNPROVEN, /* it may save; the run has found a foreign writer, or not checked */
+	OWNERSHIP_PROVEN, /* the current run may also prune, in all repositories */
 };
 
-/* What a drill says of itself, with the ways out. */
+/* The message that explains a drill's limits, and how to lift them. */
 extern const char ownership_drill_text[];
 
 /* Returns the swarm's rights. r may be NULL. */
 enum ownership ownership_judge(const struct repository *r);
-/* Accepts all those backups. New texts are in a. */
+/* Accepts all backups in `origins` as this swarm's own past. New texts are in a. */
 void ownership_take_over(struct arena *a, struct repository *r, const struct list *origins);
 /* Gives up the writer's name, because another swarm may have it, too. */
 void ownership_drop_name(struct arena *a, struct offsite_plan *plan);
@@ -37,13 +37,14 @@ void ownership_drop_name(struct arena *a, struct offsite_plan *plan);
 void ownership_close_run(struct repository *r);
 
 struct backup_pass;
-/* Returns the tags for a snapshot of the state, and first draws a name if the swarm has none. */
+/* Returns the tags for a snapshot of the state. First picks a random writer name if there is
+ * none. */
 struct strings ownership_sign(const struct backup_pass *k, struct repository *r);
-/* Takes the result of a successful check. Sets r->err if there is a foreign writer. */
+/* Processes the result of a successful check. Sets r->err if there is a foreign writer. */
 void ownership_checked(const struct backup_pass *k, struct repository *r,
 		       const struct list *origins);
-/* Takes what the destination of plan->pending has. Returns why those settings are refused, or
- * NULL. */
+/* Checks the backups found at the destination of plan->pending. Returns why those settings are
+ * refused, or NULL. */
 [[nodiscard]] const char *ownership_check_pending(const struct backup_pass *k, struct repository *r,
 						  const struct list *origins);
 #endif

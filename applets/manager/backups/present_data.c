@@ -102,7 +102,8 @@ static const char *find_spare_dump(struct backup_pass *k, const struct repositor
 	return nullptr;
 }
 
-/* The volumes that the dump would have emptied need a home, which its slot gives them. */
+/* Replaces a dump's request by requests for the volumes that it would have emptied. These volumes
+ * need a home, and get it from the dump's staging folder. */
 static void replace_dump(struct backup_pass *k, struct repository *r,
 			 const struct restore_request *dump)
 {

@@ -13,13 +13,14 @@
 
 struct backup_pass;
 
-/* Returns `vacant` for the fetch of one of r's requests, in a. */
+/* Returns the field `vacant` for the fetch of one of r's requests: the volumes that must be missing
+ * or empty. The list is in a. */
 struct strings present_data_list_guarded(struct arena *a, const struct state *s,
 					 const struct repository *r,
 					 const struct restic_part *part);
-/* Takes the report of a recovery's fetch that has found data, after the request was staged. Adds a
- * warning for each volume, and drops each dump that would replace one. r is a copy that the caller
- * stores; pointers to its requests end. */
+/* Processes the report of a recovery's fetch that has found data, after the request was staged.
+ * Adds a warning for each volume, and drops each dump that would replace one. r is a copy that the
+ * caller stores; pointers to its requests become invalid. */
 void present_data_keep(struct backup_pass *k, struct repository *r, struct restore_request fetched,
 		       const struct strings *occupied);
 #endif

@@ -6,27 +6,30 @@
 #include "applets/manager/mounts/pinned.h"
 
 #define MINUTE_NS (60 * SECOND_NS)
-/* For a task to stop or to become healthy, or for a volume to settle. */
+/* How long to wait for a task to stop or become healthy, or for a volume to settle. */
 #define PATIENCE_NS (10 * MINUTE_NS)
-/* How long a program must keep running after its health check has passed, and without a check. */
+/* How long a program must keep running to count as started: after its health check has passed, and
+ * if it has no check. */
 #define SETTLE_NS	    (5 * SECOND_NS)
 #define UNCHECKED_SETTLE_NS (20 * SECOND_NS)
 
-/* A function that takes this and a repository changes a copy of that; backup_loop.c stores it. */
+/* The context of one pass. A function that takes this and a repository changes a copy of the
+ * repository, which backup_loop.c stores. */
 struct backup_pass {
 	const struct backup_loop *control;
 	struct pass *turn;
 	const struct state *state;
 	struct arena *arena;
-	const struct offsite_plan *plan; /* as stored */
+	const struct offsite_plan *plan; /* the stored plan, without this pass's changes */
 	struct list covered; /* from coverage_all */
 	struct map busy; /* ids of the nodes that have a job */
-	struct map crowded; /* likewise, but without the jobs that only run a task's command */
+	struct map crowded; /* like `busy`, but ignoring jobs that only run a task's command */
 	struct map deployed; /* names of the repositories that have services */
-	/* Of the repositories that the pass has seen; the state's is the last: */
+	/* These flags cover the repositories that the pass has seen so far; the state's comes
+	 * last. */
 	int is_saving; /* the run has yet to save a part */
 	int is_running; /* the run has yet to save, check or prune */
-	int is_restoring; /* a recovery's data has yet to return */
+	int is_restoring; /* a recovery has yet to restore some data */
 	int is_partial; /* a part has failed in this run */
 	int is_advancing; /* a recovery's restore goes on, and has not failed */
 };

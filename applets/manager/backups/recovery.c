@@ -1,7 +1,8 @@
 /* Implements recovery.h.
  *
- * Easy to get wrong: the first manager has the id of a lost node, but may be any host. So all that
- * was on that node gets another id, as if it had been removed like the rest. */
+ * Easy to get wrong: the first manager has the id of a lost node, but may be any host. So
+ * everything that was on that node is assigned to another id, as if the node had been removed like
+ * the rest. */
 #include "applets/manager/backups/recovery.h"
 #include <string.h>
 #include "applets/manager/backups/backup_jobs.h"
@@ -15,7 +16,7 @@
 #include "applets/manager/placement/node_query.h"
 #include "applets/manager/state/sealed.h"
 
-#define LOST_MANAGER  "lostmanager00000000000000" /* that id */
+#define LOST_MANAGER  "lostmanager00000000000000" /* the id that stands for the lost manager */
 #define HOSTS_WAIT_NS (15 * MINUTE_NS)
 
 /* ---- the saved state ---- */
@@ -35,7 +36,8 @@ static void ignore_rewrite(void *context, const struct change *change)
 	(void)change;
 }
 
-/* The changes become a part of the state's last entry. Pointers to their objects end. */
+/* Applies the changes as a part of the state's last entry. Pointers to changed objects become
+ * invalid. */
 static void apply_rewrite(struct rewriting *w)
 {
 	struct slice entry = { 0 };
@@ -73,7 +75,7 @@ static void lose_node(struct rewriting *w, struct node *n, struct offsite_recove
 	n->spec = (struct node_spec){ .role = ROLE_MANAGER };
 }
 
-/* Returns NULL for a service that is switched off: all others would wait for its task. */
+/* Returns NULL for a service that is stopped or scaled to 0: all others would wait for its task. */
 static const char *find_load_command(const struct service *s)
 {
 	const struct replicated_mode *mode = s->spec.mode.replicated;
@@ -119,7 +121,7 @@ static void choose_database_way(struct rewriting *w, struct repository *r, const
 		buf_printf(w->request->notes, "%s returns from its volumes\n", name);
 }
 
-/* Names each requested volume whose newest data is in a dump that nothing loads. */
+/* Warns of each requested volume whose newest data is in a dump that will not be loaded. */
 static void warn_of_newer_dumps(const struct rewriting *w, const struct repository *r)
 {
 	char volume_time[TIME_TEXT_MAX], dump_time[TIME_TEXT_MAX];
@@ -142,7 +144,7 @@ static void warn_of_newer_dumps(const struct rewriting *w, const struct reposito
 	}
 }
 
-/* Returns true if the recovery brings the part back from r, in case that has a snapshot of it. */
+/* Returns true if the recovery restores the part from r, provided that r has a snapshot of it. */
 static bool is_to_return(const struct rewriting *w, const struct repository *r,
 			 const struct covered *c)
 {
@@ -170,8 +172,8 @@ static const struct offsite_run_part *find_gap(const struct rewriting *w,
 	return nullptr;
 }
 
-/* A project's parts fit together only within one run. Returns when the last run without a gap
- * began; INT64_MAX if that is the very last, or if there is no such run. */
+/* A project's parts are consistent only within one run. Returns when the last run without a gap
+ * began, or INT64_MAX if that is the newest run, or if there is no such run. */
 static int64_t choose_run(struct rewriting *w, const struct repository *r)
 {
 	const struct offsite_run *all = r->runs.items;
@@ -270,7 +272,7 @@ static void rewrite_objects(struct rewriting *w, enum object_kind kind,
 	arena_done(&scratch);
 }
 
-/* The saved state is from before its own run's pruning. */
+/* The state was saved before its own run pruned, so it may list snapshots that no longer exist. */
 static void drop_pruned_states(const struct rewriting *w, struct repository *r)
 {
 	const struct list *found = &w->request->origins;
@@ -344,7 +346,7 @@ static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 	apply_rewrite(w);
 }
 
-/* The seal is a field of level 8, and a drill has no older manager to wait for. */
+/* The seal needs level 8. The level can rise at once, because a drill has no older manager. */
 static void rewrite_seal(struct rewriting *w)
 {
 	struct cluster c = *state_cluster(w->state);
@@ -410,7 +412,8 @@ static const char *find_heir(const struct offsite_recovery *recovery, const char
 	return NULL;
 }
 
-/* Without a service, only a manager may replace the data's node: it learns the password. */
+/* Data without a service may only go to a manager or to the heir, because the node learns the
+ * repository's password. */
 const char *recovery_choose_node(const struct backup_pass *k, const char *former,
 				 const struct service *s)
 {
@@ -448,8 +451,8 @@ static int was_deploying_host(const struct backup_pass *k, const struct offsite_
 	return was;
 }
 
-/* Returns the node of the host's name, else one with the fewest places. *places: how many it has,
- * by its name or as an heir. */
+/* Returns the node with the lost host's name, or else the node that replaces the fewest hosts.
+ * *places: how many hosts that node already replaces, by its name or as an heir. */
 static const struct node *choose_heir(const struct backup_pass *k, const struct list *hosts,
 				      const struct offsite_host *h, uint32_t *places)
 {
@@ -492,7 +495,7 @@ static int put_if_free(struct backup_pass *k, enum object_kind kind, const struc
 	return 1;
 }
 
-/* A node takes the labels of only one host. */
+/* Chooses the host's heir. A node inherits the labels of at most one host. */
 static void appoint_heir(struct backup_pass *k, const struct list *hosts, struct offsite_host *h)
 {
 	uint32_t places = 0;
@@ -508,7 +511,8 @@ static void appoint_heir(struct backup_pass *k, const struct list *hosts, struct
 		h->heir = n.meta.id;
 }
 
-/* Returns 1 if the service's constraint names a lost node by its id. */
+/* Returns 1 if the service's constraint has the id of a lost node, and replaces it by the heir's
+ * id. */
 static int pass_on_constraint(struct backup_pass *k, const struct service *stored)
 {
 	const struct placement *p = stored->spec.task_template.placement;
@@ -543,7 +547,7 @@ const char *recovery_awaited_dump(struct arena *a, const struct state *state)
 
 		if (!w || w->stage == OFFSITE_RESTORED || w->is_spare)
 			continue;
-		/* By removing the label, the user does without the dump. */
+		/* By removing the label, the user chooses to go on without the dump. */
 		if (repository_is_recovering(repository_plan(state), r) &&
 		    data_writers_settings(s).backup_load)
 			return s->spec.name;
@@ -563,7 +567,8 @@ static int has_hosts_files(const struct backup_pass *k, const struct volume *v)
 	return bind_volume_is_of_host(k->arena, k->state, v->name);
 }
 
-/* Returns 1 if the volume is of that kind, and needs a new home. It has no files to wait for. */
+/* Returns 1 if has_hosts_files holds for the volume, and it needs a new home. It has no files to
+ * wait for, so it is assigned to the heir at once. */
 static int pass_on_tie(struct backup_pass *k, const struct volume *stored)
 {
 	const struct volume_holder *home = volume_home(stored);
@@ -580,7 +585,8 @@ static int pass_on_tie(struct backup_pass *k, const struct volume *stored)
 	return 1;
 }
 
-/* Returns a host without an heir, or NULL. Those that have a right to the manager come first. */
+/* Returns a host without an heir, or NULL. Hosts that were deployed from come first, because they
+ * should get the manager. */
 static struct offsite_host *find_host_without_heir(const struct backup_pass *k,
 						   const struct list *hosts)
 {

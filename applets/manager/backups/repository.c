@@ -192,7 +192,7 @@ int repository_has_requests(const struct repository *r, const struct list *reque
 	}
 	if (!r->requests.count)
 		return 0;
-	/* A restore that has failed is at work only while it brings the former data back. */
+	/* A restore that has failed is active only while it puts the previous data back. */
 	return !r->restore_err || r->restore.phase == RESTORE_REVERTING;
 }
 

@@ -1,6 +1,7 @@
 /* repository.h - queries on the repositories' objects, and changes of a copy. Pure.
  *
- * Results are borrowed from the arguments, or in `a`. A repository to look into may be NULL.
+ * Results are borrowed from the arguments, or in `a`. A repository that is only read may be
+ * NULL.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_REPOSITORY_H
 #define SB_APPLETS_MANAGER_BACKUPS_REPOSITORY_H
@@ -11,19 +12,20 @@
 const struct repository *repository_find(const struct state *s, const char *name);
 const struct offsite_plan *repository_plan(const struct state *s);
 struct offsite_part *repository_part(const struct repository *r, int kind, const char *name);
-/* The stack whose repository has that name. */
+/* Returns the stack whose repository has that name, or NULL. */
 const char *repository_stack(const char *repository);
-/* The service whose dump has newer data of the volume than its own backup. */
+/* Returns the service whose dump has newer data of the volume than the volume's backup, or NULL. */
 const char *repository_dump_for(const struct repository *r, const char *volume);
-/* The part's last snapshot from a run that began up to at_ns. */
+/* Returns the part's last snapshot from a run that began at or before at_ns, or NULL. */
 const struct offsite_snapshot *repository_newest(const struct repository *r, int kind,
 						 const char *name, int64_t at_ns);
-/* The same among all repositories; *in: its repository. */
+/* Works like repository_newest, but searches all repositories. Sets *in to the snapshot's
+ * repository. */
 const struct offsite_snapshot *repository_search(const struct state *s,
 						 const struct restic_part *part, int64_t at_ns,
 						 const struct repository **in);
-/* Returns the whole name of the first volume or dump that its stack calls `name`, and that has a
- * backup up to at_ns; in a. NULL: there is no such part. */
+/* Returns the full name of the first volume or dump that its stack calls `name`, and that has a
+ * backup up to at_ns; in a. Returns NULL if there is no such part. */
 const char *repository_whole_name(struct arena *a, const struct state *s, const char *name,
 				  int64_t at_ns);
 
@@ -44,26 +46,28 @@ void repository_drop_request(struct repository *r, int kind, const char *target)
 /* Returns the request for that volume, service or image, or NULL. */
 struct restore_request *repository_find_request(const struct repository *r, int kind,
 						const char *target);
-/* Returns 1 if the repository is at work on all these struct restore_request. */
+/* Returns 1 if the repository is already working on all of these struct restore_request. */
 int repository_has_requests(const struct repository *r, const struct list *requests);
-/* Removes the requests for data that are not among these: an earlier attempt may have chosen
- * another run. A recovery keeps its volumes, or a task would wait for data that nothing brings
- * back. */
+/* Removes the requests for data that are not in `requests`: an earlier attempt may have chosen
+ * another run. A recovery keeps its requests for volumes, or a task would wait for data that
+ * nothing restores. */
 void repository_drop_other_requests(const struct offsite_plan *plan, struct repository *r,
 				    const struct list *requests);
-/* Returns true while a restore goes on there, or is stuck. */
+/* Returns true while a restore of the repository is running, or is stuck. */
 bool repository_has_restore(const struct repository *r);
 /* Returns 1 if the repository's requests are those of a recovery. plan may be NULL. */
 int repository_is_recovering(const struct offsite_plan *plan, const struct repository *r);
-/* Returns 1 if they are, and have not failed so far. */
+/* Returns 1 if the repository's requests are those of a recovery, and have not failed so far. */
 int repository_is_advancing(const struct offsite_plan *plan, const struct repository *r);
-/* The same for any repository, also before the recovery has chosen its nodes. */
+/* Returns 1 if repository_is_advancing holds for any repository, or the recovery has yet to choose
+ * its nodes. */
 int repository_is_any_advancing(const struct state *s);
-/* Returns 1 if a snapshot has a part of that name, or a folder around that path. */
+/* Returns 1 if a snapshot has a part of that name, or a folder that contains that path. */
 int repository_has_name(const struct repository *r, const char *name);
 /* Returns 1 if a part has failed in the run of that time. */
 int repository_has_failure(const struct repository *r, int64_t run_at);
-/* Return the first time of the schedule after that one; INT64_MAX: never. */
+/* These functions return the schedule's first time after after_ns, or INT64_MAX if there is
+ * none. */
 int64_t repository_next_verification(const struct offsite_settings *set, int64_t after_ns);
 int64_t repository_next_run(const struct offsite_settings *set, int64_t after_ns);
 /* Returns the credentials in base64, or NULL. */

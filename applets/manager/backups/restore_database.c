@@ -23,8 +23,8 @@ int restore_database_refuse_partial_run(const struct restore_planner *x,
 			  restore_planner_title_of(x, missing->kind, missing->name), earlier);
 }
 
-/* Returns why the database cannot return from the run's volumes, or NULL. Without its stack, it
- * gets no volume that has other data, too. db may be NULL. */
+/* Returns why the database cannot be restored from the run's volumes, or NULL. Unless its whole
+ * stack is restored, a volume that also has other data is ruled out. db may be NULL. */
 static const char *explain_dump(const struct restore_planner *x, const struct offsite_run *run,
 				const struct offsite_run_part *dump, const struct service *db)
 {
@@ -66,17 +66,18 @@ static void note_emptied(struct restore_planner *x, const struct service *db)
 enum database_way {
 	DATABASE_FROM_VOLUMES,
 	DATABASE_FROM_DUMP, /* as --from or a label has asked */
-	DATABASE_FROM_DUMP_INSTEAD, /* the user must learn why */
+	DATABASE_FROM_DUMP_INSTEAD, /* as a substitute; the user must be told why */
 	DATABASE_UNLOADABLE, /* it needs its dump, and cannot load it */
-	DATABASE_REFUSED, /* --from asks for volumes that cannot return */
+	DATABASE_REFUSED, /* --from asks for volumes that cannot be restored */
 };
 
-/* db: the service that gets the data, or NULL. *why: from explain_dump; may get another reason. */
+/* db: the service that gets the data, or NULL. *why: from explain_dump; may be set to another
+ * reason. */
 static enum database_way classify_database(const struct restore_query *q,
 					   const struct offsite_run_part *dump,
 					   const struct service *db, const char **why)
 {
-	/* The user's choice counts, or the restore is refused. */
+	/* The user's choice is followed, or the restore is refused. */
 	if (q->from == OFFSITE_FROM_DUMP)
 		return DATABASE_FROM_DUMP;
 	if (q->from == OFFSITE_FROM_VOLUMES)

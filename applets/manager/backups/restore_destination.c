@@ -53,7 +53,7 @@ bool restore_destination_is_unused_root(const struct restore_planner *x,
 
 	if (coverage_services(x->arena, x->state, x->target).count)
 		return !c || !c->service;
-	/* For a removed stack, the run's services count, if it has recorded their mounts. */
+	/* For a removed stack, the run's services decide, if the run has recorded their mounts. */
 	const bool knows_users = x->run->mounts.count || (v && v->writers.count);
 
 	return knows_users && !swaps_has_volume(&x->run->mounts, part->name);
@@ -88,8 +88,8 @@ static const char *find_replacement(const struct restore_planner *x,
 	return part->name;
 }
 
-/* Returns a name or key of the stack as the other stack would have it; NULL if it is not the
- * stack's own. text may be NULL. */
+/* Returns a name or key of the stack as the stack `as` would have it, or NULL if it does not have
+ * the stack's prefix. text may be NULL. */
 static const char *rename_for_target(struct arena *a, const char *stack, const char *as,
 				     const char *text)
 {
@@ -100,7 +100,7 @@ static const char *rename_for_target(struct arena *a, const char *stack, const c
 	return arena_printf(a, "%s%s", as, text + n);
 }
 
-/* Returns what stands for the part in the stack of --as, and only in that; or NULL. */
+/* Returns the part's counterpart in the stack of --as, or NULL. Only that stack may use it. */
 static const char *find_counterpart(const struct restore_planner *x,
 				    const struct offsite_run_part *part)
 {
@@ -114,7 +114,7 @@ static const char *find_counterpart(const struct restore_planner *x,
 	for (uint32_t i = 0; i < x->covered.count; i++) {
 		const struct covered *c = LIST_AT(&x->covered, struct covered, i);
 
-		/* The original's own data is never a target, also if both stacks mount it. */
+		/* The original's own data is never a target, even if both stacks mount it. */
 		if (!is_mounted_in(c, repository) || strcmp(c->part.name, part->name) == 0)
 			continue;
 		const struct volume *v = state_volume(x->state, c->part.name);

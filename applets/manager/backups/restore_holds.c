@@ -15,7 +15,7 @@
 struct task_stake {
 	int is_own; /* the task's service belongs to the repository */
 	int mounts_target;
-	int serves_dump; /* it is a database that gets a dump, or such a database needs it */
+	int serves_dump; /* the task is a database that gets a dump, or one of its dependencies */
 	int has_dump, awaits_dump;
 	int awaits_volume, awaits_fetch;
 };
@@ -31,7 +31,8 @@ static int is_needed_by(const struct pass *turn, const struct service *db, const
 		const struct strings of_member =
 			coverage_dependencies(turn->arena, turn->state, group.members[i].service);
 
-		/* A member that starts after the database is its client, and needs none for it. */
+		/* A group member that starts after the database is its client. The database does
+		 * not need that member's dependencies. */
 		if (group.members[i].service == s || (strings_have(&of_member, s->spec.name) &&
 						      !strings_have(&of_member, db->spec.name)))
 			return 1;
@@ -39,8 +40,8 @@ static int is_needed_by(const struct pass *turn, const struct service *db, const
 	return 0;
 }
 
-/* Returns 1 if the task has the target's folder, or a folder in it, under another name. Of another
- * stack, only a task on the target's host has that same folder. */
+/* Returns 1 if the task mounts the target's folder, or a folder in it, under another name. For a
+ * task of another stack, it is the same folder only on the target's host. */
 static int uses_target_path(const struct pass *turn, const struct repository *r,
 			    const struct task *t, const char *target, int is_own)
 {
@@ -97,7 +98,7 @@ static bool is_held_by(const struct repository *r, const struct task_stake *is, 
 {
 	const bool is_unsettled = is->awaits_volume || r->restore.phase >= RESTORE_REVERTING;
 
-	/* A fetch changes nothing, so services with data run on. */
+	/* A fetch changes nothing, so services that have data keep running. */
 	if (r->restore.phase == RESTORE_FETCHING && !is_blank)
 		return false;
 	/* A stack without data waits as a whole. */
@@ -108,12 +109,13 @@ static bool is_held_by(const struct repository *r, const struct task_stake *is, 
 		return true;
 	if (!is->has_dump || is->serves_dump)
 		return false;
-	/* Beside a dump, any other of these may be a client of the database. */
+	/* While a dump is loaded, any other such task may be a client of the database. */
 	return is->is_own || is->mounts_target;
 }
 
-/* The container of a `compose run` is its user's business, and may be for a repair. It only must
- * not start while the data is being replaced. */
+/* Returns the task's service if a restore may hold the task. The container of a `compose run` is
+ * left to its user, who may need it for a repair. It only must not start while the data is being
+ * replaced. */
 static const struct service *find_held_service(const struct state *state,
 					       const struct repository *r, const struct task *t)
 {

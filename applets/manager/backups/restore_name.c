@@ -55,7 +55,7 @@ static int refuse_unsaved_name(const struct restore_planner *x, const char *name
 /* The backups that a typed name may mean. */
 struct namesakes {
 	const char *name; /* without "volume:" or "dump:" */
-	bool wants_volume; /* "volume:" has preceded it */
+	bool wants_volume; /* the name had the prefix "volume:" */
 	struct saved_part volume, dump;
 	struct last_backup newest; /* the backup with the newest data of that volume */
 };
@@ -63,7 +63,7 @@ struct namesakes {
 enum name_meaning {
 	NAME_OF_VOLUME,
 	NAME_OF_DUMP,
-	NAME_OF_DUMPED_VOLUME, /* whose newest data is in the dump of another name */
+	NAME_OF_DUMPED_VOLUME, /* a volume whose newest data is in a dump with another name */
 	NAME_AMBIGUOUS,
 	NAME_UNSAVED,
 };
@@ -107,17 +107,20 @@ static enum name_meaning classify_name(const struct restore_planner *x, const st
 	const bool is_in_other_dump = all->newest.run_at && all->newest.run_at <= x->query->at_ns &&
 				      strcmp(all->newest.name, all->name) != 0;
 
-	/* Files that are older than a dump return only if the user asks for just these. */
+	/* Files that are older than a dump are restored only if the user asks for them with
+	 * "volume:". */
 	if (!dump && is_in_other_dump && !all->wants_volume)
 		return NAME_OF_DUMPED_VOLUME;
 	if (!dump)
 		return volume ? NAME_OF_VOLUME : NAME_UNSAVED;
 	if (!volume)
 		return NAME_OF_DUMP;
-	/* If both are of one database, the name means its service. But only a volume has files. */
+	/* If the volume and the dump are of one database, the name means its service. The exception
+	 * is a request for a file, because only a volume has files. */
 	if (is_volume_of_dump(x, all))
 		return x->query->wants_file ? NAME_OF_VOLUME : NAME_OF_DUMP;
-	/* Two parts of one run, or two that are still being saved, have the same right to it. */
+	/* The name is ambiguous if both parts are of the same run, or both are still being
+	 * saved. */
 	if (dump->run_at == volume->run_at)
 		return NAME_AMBIGUOUS;
 	if (coverage_is_saved(&x->covered, &all->dump.part) &&
@@ -184,7 +187,8 @@ static struct strings list_companions(const struct restore_planner *x,
 	return names;
 }
 
-/* Without the other volumes that it has lost, the task would still wait. So these return, too. */
+/* Also requests another volume of the task if that is lost, because the task would still wait for
+ * it. */
 static int request_if_lost(struct restore_planner *x, const char *name)
 {
 	const struct volume *v = state_volume(x->state, name);
@@ -194,7 +198,7 @@ static int request_if_lost(struct restore_planner *x, const char *name)
 	/* A volume's copy is newer than its backup, so that choice stays with the operator. */
 	if (v->copy)
 		return 0;
-	/* It gets new content already. */
+	/* The volume already gets new content. */
 	if (strings_have(&x->emptied, v->name) ||
 	    restore_name_is_requested(x, RESTIC_VOLUME, v->name))
 		return 0;
@@ -209,7 +213,8 @@ static int request_if_lost(struct restore_planner *x, const char *name)
 	return from ? restore_planner_request_part(x, kind, saved.name, saved.name, from) : 0;
 }
 
-/* Returns true if the name is that of a database whose dump has failed, beside good volumes. */
+/* Returns true if the name is that of a database whose dump has failed, but whose volumes were
+ * saved. */
 static bool find_undumped_database(const struct restore_planner *x, struct saved_part *out)
 {
 	const struct restore_query *q = x->query;
@@ -224,7 +229,7 @@ static bool find_undumped_database(const struct restore_planner *x, struct saved
 		return false;
 	const struct offsite_run_part *namesake = runs_find_part(run, RESTIC_VOLUME, q->name);
 
-	/* A volume of that name with other data keeps the name. */
+	/* If a volume of that name has other data, the name means that volume. */
 	if (namesake && !namesake->dump)
 		return false;
 	*out = (struct saved_part){ { RESTIC_DUMP, .name = q->name }, .repository = r };
@@ -246,12 +251,12 @@ static int plan_database(struct restore_planner *x, const struct saved_part *f)
 	x->run = run;
 	if (err < 0)
 		return err;
-	/* It needs its dump. */
+	/* The database needs its dump. */
 	if (!x->unloaded.count)
 		return f->snapshot ? restore_planner_request_part(x, RESTIC_DUMP, name, name,
 								  f->snapshot) :
 				     restore_database_refuse_partial_run(x, run, &alone);
-	/* It gets the volumes that the dump would have emptied. */
+	/* The database gets the volumes that the dump would have emptied. */
 	for (uint32_t i = 0; run && i < run->parts.count && err == 0; i++) {
 		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
 		const struct offsite_snapshot *n = runs_snapshot(x->source, run, p);
@@ -273,7 +278,7 @@ static int check_new_volume(const struct restore_planner *x, const struct saved_
 			x->msg, ERR_INVALID,
 			"\"%.80s\" is no name for a volume: use letters, digits, '_', '.' and '-'",
 			as);
-	/* Its own name means a plain restore. */
+	/* --as with the volume's own name means a plain restore. */
 	if (strcmp(as, f->part.name) == 0 || !state_volume(x->state, as))
 		return 0;
 	/* An earlier attempt of this restore has made that volume. */
@@ -285,7 +290,7 @@ static int check_new_volume(const struct restore_planner *x, const struct saved_
 			  as);
 }
 
-/* For a part that can return in only one way. */
+/* Requests a part that can be restored in only one way. */
 static int request_single_part(struct restore_planner *x, const struct saved_part *f,
 			       const char *target)
 {

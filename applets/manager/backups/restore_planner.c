@@ -92,7 +92,8 @@ static int check_volume_target(struct restore_planner *x, const char *name)
 
 	if (!c || !c->service)
 		return 0;
-	/* A restore holds only the tasks that follow the volume; any other would write on. */
+	/* A restore stops only the tasks that follow the volume; any other task would keep
+	 * writing. */
 	if (c->omission == OMITS_UNFOLLOWED || c->omission == OMITS_REMOTE)
 		return errmsg_set(
 			x->msg, ERR_INVALID,

@@ -1,5 +1,7 @@
-/* restore_planner.h - a restore plan in the making. Pure. Only for the files below, and for
- * restore_plan.c, whose header has the design. Each file calls only those above it. */
+/* restore_planner.h - the state and steps of building a restore plan. Pure.
+ *
+ * Only for the files below, and for restore_plan.c, whose header has the design. Each file calls
+ * only the files that are listed above it. */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_PLANNER_H
 #define SB_APPLETS_MANAGER_BACKUPS_RESTORE_PLANNER_H
 #include "applets/manager/backups/restore_plan.h"
@@ -16,14 +18,14 @@ struct restore_planner {
 	const struct restore_query *query;
 	struct list covered;
 	struct errmsg *msg;
-	const struct repository *source; /* that has the snapshots */
+	const struct repository *source; /* the repository that has the snapshots */
 	const char *target; /* the name of the repository whose services get the data */
 	struct list requests; /* struct restore_request, before their first step */
 	struct strings emptied; /* the volumes that begin empty for a dump */
 	struct strings unloaded; /* the services that get no dump */
-	const char *unloadable; /* one of them that needs its dump, or NULL */
+	const char *unloadable; /* a service in `unloaded` that needs its dump, or NULL */
 	struct strings notes, named, shared, risks; /* as in struct restore_plan */
-	const struct offsite_run *run; /* likewise */
+	const struct offsite_run *run; /* as in struct restore_plan */
 	struct restore_sharers sharing; /* only for a stack */
 	const struct offsite_run
 		*undeleted; /* the run whose services the client creates, or NULL */
@@ -32,7 +34,7 @@ struct restore_planner {
 /* A part with its snapshot. */
 struct saved_part {
 	struct restic_part part;
-	const struct offsite_snapshot *snapshot; /* NULL: it has no backup */
+	const struct offsite_snapshot *snapshot; /* NULL if the part has no backup */
 	const struct repository *repository;
 };
 
@@ -60,11 +62,12 @@ void restore_planner_note_start(struct restore_planner *x, const struct service 
  * reads. */
 bool restore_destination_is_release_folder(const struct restore_planner *x,
 					   const struct covered *c);
-/* Returns true for the project's root, or a folder above it, that no service has: a tool such as a
- * linter has bound the whole checkout. target: the name under which the part would return. */
+/* Returns true for the project's root, or a folder above it, that no service mounts. Such a part
+ * exists if a tool such as a linter has bound the whole checkout. target: the name under which the
+ * part would be restored. */
 bool restore_destination_is_unused_root(const struct restore_planner *x,
 					const struct offsite_run_part *part, const char *target);
-/* Returns the name under which the part returns, or NULL. */
+/* Returns the name under which the part is restored, or NULL. */
 const char *restore_destination_find(const struct restore_planner *x, const struct offsite_run *run,
 				     const struct offsite_run_part *part);
 
@@ -73,12 +76,14 @@ const char *restore_destination_find(const struct restore_planner *x, const stru
 [[nodiscard]] int restore_database_refuse_partial_run(const struct restore_planner *x,
 						      const struct offsite_run *run,
 						      const struct offsite_run_part *missing);
-/* Adds the database to x->unloaded, or its volumes to x->emptied. target: its name now. */
+/* Adds the database to x->unloaded, or its volumes to x->emptied. target: the database's current
+ * name. */
 [[nodiscard]] int restore_database_choose_way(struct restore_planner *x,
 					      const struct offsite_run *run,
 					      const struct offsite_run_part *dump,
 					      const char *target);
-/* Returns 1 for the dump of a database that gets its volumes, and the other way round. */
+/* Returns 1 for a part that is not needed: the dump of a database that gets its volumes, or a
+ * volume of a database that gets its dump. */
 int restore_database_is_passed_over(const struct restore_planner *x,
 				    const struct offsite_run_part *part, const char *target);
 
@@ -86,7 +91,7 @@ int restore_database_is_passed_over(const struct restore_planner *x,
 
 struct saved_part restore_name_find_of_kind(const struct restore_planner *x, int kind,
 					    const char *name);
-/* Returns the folder with a backup in which the path lies, the innermost if there are several. */
+/* Returns the innermost folder that has a backup and contains the path. */
 struct saved_part restore_name_find_outer_folder(const struct restore_planner *x, const char *path);
 [[nodiscard]] int restore_name_find_part(const struct restore_planner *x, struct saved_part *out);
 int restore_name_is_requested(const struct restore_planner *x, int kind, const char *target);

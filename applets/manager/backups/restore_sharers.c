@@ -84,8 +84,8 @@ static bool may_share_host(const struct restore_sharers *x, const struct service
 	return !home || !last || s->spec.mode.global || strcmp(last->node_id, home->node_id) == 0;
 }
 
-/* A bind above the path does not count: a file manager has the folders of all projects.
- * path: of the data on its host, or NULL. */
+/* A bind above the path is ignored: a file manager, for example, binds the folders of all projects.
+ * path: where the data is on its host, or NULL. */
 static bool is_user(const struct restore_sharers *x, const struct service *s, const char *name,
 		    const char *path)
 {
@@ -107,7 +107,8 @@ static const char *name_user(struct arena *a, const struct service *s)
 		       arena_printf(a, "service %s", s->spec.name);
 }
 
-/* Returns such names as "project wiki", sorted. A project that is down counts if it wrote last. */
+/* Returns such names as "project wiki", sorted. Includes a project that is down if it wrote
+ * last. */
 static struct strings list_other_users(const struct restore_sharers *x, const char *name,
 				       const char *path)
 {
@@ -131,7 +132,7 @@ static struct strings list_other_users(const struct restore_sharers *x, const ch
 	return users;
 }
 
-/* Returns who else may use the volume or folder; NULL: only the stack does. */
+/* Returns who else may use the volume or folder, or NULL if only the stack does. */
 static const char *explain_volume(const struct restore_sharers *x, const char *name)
 {
 	struct arena *a = x->arena;

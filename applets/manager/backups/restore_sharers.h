@@ -1,8 +1,8 @@
-/* restore_sharers.h - tells whether others may use the data that a stack's restore sets back. Pure.
+/* restore_sharers.h - tells whether others may use the data that a stack's restore replaces. Pure.
  *
  * The swarm knows the other projects that mount a volume or bind a folder. It cannot know who
- * writes to a folder outside the project, so each such folder counts, also behind `o: bind`.
- * Results are in `a`, or borrowed from the state.
+ * writes to a folder outside the project, so each such folder is treated as shared, even behind `o:
+ * bind`. Results are in `a`, or borrowed from the state.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_SHARERS_H
 #define SB_APPLETS_MANAGER_BACKUPS_RESTORE_SHARERS_H
@@ -12,8 +12,8 @@
 struct restore_sharers {
 	struct arena *arena;
 	const struct state *state;
-	const char *stack; /* that gets the data */
-	const struct repository *saved; /* has the run */
+	const char *stack; /* the stack that gets the data */
+	const struct repository *saved; /* the repository that has the run */
 	const struct offsite_run *run;
 };
 

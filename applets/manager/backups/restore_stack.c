@@ -22,8 +22,8 @@ int restore_stack_choose_run(struct restore_planner *x, const struct offsite_run
 	return 0;
 }
 
-/* Returns true for a checkout's read-only folder, on which a release after x->run is running. c may
- * be NULL. */
+/* Returns true for a checkout's read-only folder that a running release uses, if that release is
+ * newer than x->run. c may be NULL. */
 static bool has_newer_release(const struct restore_planner *x, const struct covered *c)
 {
 	const struct revision *newest = revisions_newest(x->state, x->query->stack);
@@ -36,8 +36,8 @@ static bool has_newer_release(const struct restore_planner *x, const struct cove
 	       restore_destination_is_release_folder(x, c);
 }
 
-/* Returns 1, with a note, if --skip-shared leaves the target as it is. A database must not get a
- * part of its files, so its dump and volumes stay together. */
+/* Returns 1, with a note, if --skip-shared leaves the target as it is. A database must not get only
+ * some of its files, so its dump and volumes are skipped together. */
 static int skip_if_shared(struct restore_planner *x, const struct offsite_run_part *part,
 			  const char *target)
 {
@@ -64,8 +64,8 @@ static int skip_if_shared(struct restore_planner *x, const struct offsite_run_pa
 /* What a stack's restore does with one part of its run. */
 enum part_fate {
 	FATE_RETURNS,
-	FATE_OTHER_WAY, /* its database returns from the dump instead, or from the volumes */
-	/* It stays as it is, with a note: */
+	FATE_OTHER_WAY, /* its database is restored the other way: by dump, or by volumes */
+	/* The part stays as it is, with a note: */
 	FATE_UNUSED,
 	FATE_NEWER_RELEASE,
 	FATE_UNUSED_ROOT,
@@ -76,7 +76,8 @@ enum part_fate {
 	FATE_OF_OTHER_STACK,
 };
 
-/* For a part in whose place the stack of --as has nothing. is_unused: no service mounts it. */
+/* Classifies a part that has no counterpart in the stack of --as. is_unused: no service mounts
+ * it. */
 static enum part_fate classify_without_target(const struct restore_planner *x,
 					      const struct offsite_run_part *part, bool is_unused)
 {
@@ -102,10 +103,10 @@ static enum part_fate classify_part(const struct restore_planner *x,
 	/* A restore sets data back, but not the code that is running. */
 	if (has_newer_release(x, c))
 		return FATE_NEWER_RELEASE;
-	/* Nor a whole checkout, only because a tool has once bound it. */
+	/* A whole checkout is not restored just because a tool has once bound it. */
 	if (is_in_place && restore_destination_is_unused_root(x, part, target))
 		return FATE_UNUSED_ROOT;
-	/* Any other part must be of this very run. */
+	/* Any other part must have a snapshot in exactly this run. */
 	if (!runs_snapshot(x->source, x->run, part))
 		return FATE_NOT_SAVED;
 	if (!target)
@@ -183,8 +184,8 @@ static bool is_left_over(const struct restore_planner *x, const struct covered *
 	       !has_newer_release(x, c);
 }
 
-/* A run without a serial number may have passed a part over, which then returns from its last
- * backup before. */
+/* A run without a serial number may have skipped a part. Such a part is restored from its last
+ * earlier backup. */
 static int plan_older_parts(struct restore_planner *x)
 {
 	int err = 0;
@@ -240,7 +241,7 @@ static int choose_target_stack(struct restore_planner *x)
 	return 0;
 }
 
-/* The databases come first: their ways decide about their volumes. */
+/* Databases are planned first: the choice between dump and volumes decides about their volumes. */
 static int plan_run(struct restore_planner *x)
 {
 	const struct offsite_run_part *parts = x->run->parts.items;
@@ -266,7 +267,8 @@ static int plan_run(struct restore_planner *x)
 static int check_services_get_data(struct restore_planner *x)
 {
 	const struct swaps_restore restore = { x->query->stack, x->run, x->requests, x->emptied };
-	/* A service may use another volume by now. That refusal has the better remedy. */
+	/* A service may use another volume by now. Check that first, because its error has better
+	 * advice. */
 	const int err = *x->query->as ? 0 : swaps_check(x->arena, x->state, &restore, x->msg);
 
 	if (err < 0)

@@ -18,8 +18,9 @@
 
 #define RETRY_NS (MINUTE_NS / 2)
 
-enum { DOUBLINGS_MAX = 7 }; /* of that time: about an hour */
-enum { STARTS_MAX = 2 }; /* of a database on its volumes; its policy may allow only three */
+enum { DOUBLINGS_MAX = 7 }; /* RETRY_NS doubles up to about an hour */
+/* failed starts of a database on its volumes; its restart policy may allow only three */
+enum { STARTS_MAX = 2 };
 
 static void enter_phase(struct repository *r, enum restore_phase next)
 {
@@ -40,8 +41,8 @@ static void end_restore(struct repository *r)
 	r->restore = (struct offsite_restore){ 0 };
 }
 
-/* Returns the first request of that kind and stage, or NULL. A spare dump and an image that has
- * failed do not count. */
+/* Returns the first request of that kind and stage, or NULL. Skips a spare dump and an image that
+ * has failed. */
 static struct restore_request *find_request_at(const struct repository *r, int kind, int stage)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
@@ -61,7 +62,7 @@ static const struct service *find_database(const struct backup_pass *k,
 
 /* ---- failures ---- */
 
-/* Returns true for a part that is back, and that no revert has touched, as it had no former
+/* Returns true for a part that is restored, and that no revert has touched, as it had no former
  * data. */
 static bool stays_restored(const struct restore_request *w)
 {
@@ -80,7 +81,7 @@ static struct restore_request renew_request(const struct restore_request *w)
 					 .is_spare = was_spare };
 }
 
-/* Wants again all that a further attempt must repeat. */
+/* Enters RESTORE_STUCK, and resets each request that another attempt must repeat. */
 static void enter_stuck(struct repository *r)
 {
 	struct restore_request *all = r->requests.items;
@@ -121,13 +122,13 @@ static bool lacks_former_data(const struct repository *r)
 	return r->restore.is_blank;
 }
 
-/* For a restore that has failed, and has nothing left to undo. */
+/* Ends a restore that has failed and has nothing left to undo, or marks it as stuck. */
 static void settle_failure(struct backup_pass *k, struct repository *r)
 {
 	const int is_recovering = repository_is_recovering(k->plan, r);
 
 	r->restore_at = k->turn->wall_ns;
-	if (!is_recovering) /* the data that a recovery has kept stays kept */
+	if (!is_recovering) /* a recovery keeps its warnings about existing data */
 		r->restore_warnings.count = 0;
 	r->restore.failures += (uint64_t)is_recovering;
 	if (is_recovering || (lacks_former_data(r) && !r->restore.is_staged))
@@ -151,7 +152,7 @@ static void fail_restore(struct backup_pass *k, struct repository *r, struct res
 
 	w->stage = OFFSITE_WANTED;
 	r->restore_at = k->turn->wall_ns;
-	/* An image that fails holds up no data. */
+	/* An image that fails does not block the restore of data. */
 	if (shown.kind == RESTIC_OWN_IMAGE) {
 		w->err = text;
 		return;
@@ -172,7 +173,7 @@ static void wait_or_fail(struct backup_pass *k, struct repository *r, struct res
 {
 	const int64_t since = k->turn->wall_ns - PATIENCE_NS;
 
-	/* A recovery's patience begins only when it has its hosts. */
+	/* A recovery's timeout starts only when it has its hosts. */
 	if (r->restore_at < since && (!k->plan->recovery || k->plan->recovery->until < since))
 		fail_restore(k, r, w, err);
 }
@@ -190,7 +191,7 @@ static const char *choose_volume_node(const struct backup_pass *k, const char *n
 	return recovery_choose_node(k, home ? home->node_id : former, s);
 }
 
-/* Returns the service whose constraints count for the request, or NULL. */
+/* Returns the service whose constraints apply to the request, or NULL. */
 static const struct service *find_request_user(const struct backup_pass *k,
 					       const struct restore_request *w)
 {
@@ -219,8 +220,8 @@ static const char *choose_request_node(const struct backup_pass *k, const struct
 	/* A dump goes to the node of the volumes that it fills. */
 	if (emptied.count)
 		return choose_volume_node(k, emptied.items[0], w->node_id, s);
-	/* A volume goes to its home. A folder that is no volume goes to its task, like any other
-	 * dump. */
+	/* A volume goes to its home. A folder that is not a volume, and any other dump, goes to the
+	 * task's node. */
 	if (w->part.kind == RESTIC_VOLUME && !(c && c->is_loose && t))
 		return choose_volume_node(k, w->part.target, w->node_id, s);
 	return t && node_query_is_up(k->state, t->node_id) ? t->node_id :
@@ -251,7 +252,7 @@ static const char *find_dump_obstacle(const struct backup_pass *k, const struct 
 	return NULL;
 }
 
-/* Returns why the volume cannot return, or NULL. */
+/* Returns why the volume cannot be restored, or NULL. */
 static const char *find_volume_obstacle(const struct backup_pass *k, const struct repository *r,
 					const char *name)
 {
@@ -261,8 +262,9 @@ static const char *find_volume_obstacle(const struct backup_pass *k, const struc
 	return backup_jobs_distrust(k, saved ? saved : r, state_volume(k->state, name));
 }
 
-/* Returns true for a folder outside the project, which may be larger than its node's own disk. Not
- * so within another part: that may be replaced first, with all that lies beside the folder. */
+/* Returns true if the part is fetched next to its target: a folder outside the project may be
+ * larger than its node's own disk. This excludes a folder within another part, which may be
+ * replaced first, together with the fetched data. */
 static bool is_fetched_beside(const struct backup_pass *k, const struct restic_part *part)
 {
 	const struct covered *c = part->kind == RESTIC_VOLUME && !part->is_only_checked ?
@@ -297,7 +299,7 @@ static const char *find_fetch_obstacle(const struct backup_pass *k, const struct
 				    "the swarmbox of %s would replace the data that it has: run "
 				    "'swarmbox upgrade'",
 				    node_query_name(k->state, node_id));
-	/* A part that is only read needs no target, unless its dry run is to test just that. */
+	/* A part that is only read needs no target, unless a dry run tests the target. */
 	if (w->part.kind == RESTIC_VOLUME && (!w->part.is_only_checked || w->part.is_dry_run))
 		return find_volume_obstacle(k, r, w->part.target);
 	if (w->part.kind == RESTIC_DUMP && !w->part.is_only_checked)
@@ -320,13 +322,13 @@ static void begin_fetch(struct backup_pass *k, struct repository *r, struct rest
 	if (part.kind == RESTIC_OWN_IMAGE && c && !c->earlier)
 		part.alias = c->service->spec.task_template.container_spec->image;
 	part.may_be_live = is_fetched_beside(k, &part);
-	part.command = nullptr; /* a recovery's request has the dump's own */
+	part.command = nullptr; /* a recovery's request still has the dump command */
 	backup_jobs_begin(k, r, node_id,
 			  (struct restic_order){ RESTIC_FETCH, .parts = { &part, 1 },
 						 .snapshots = { &w->snapshot, 1 } });
 }
 
-/* A stack that returns also needs the images of the services that the client has created. */
+/* Waits for the client to create a removed stack's services, and then requests their images. */
 static void await_services(struct backup_pass *k, struct repository *r)
 {
 	if (!map_find(&k->deployed, slice_of(r->name))) {
@@ -377,7 +379,7 @@ static void add_restore_warning(struct backup_pass *k, struct repository *r, con
 		r->restore_warnings = strings_with(k->arena, &r->restore_warnings, text);
 }
 
-/* An import of the dump's folder, which has no files of any volume, empties one. */
+/* Empties a volume by importing the dump's staging folder, which has no files of any volume. */
 static void request_empty_volume(struct backup_pass *k, struct repository *r,
 				 const struct restore_request *dump, const char *name)
 {
@@ -397,7 +399,8 @@ static void request_empty_volume(struct backup_pass *k, struct repository *r,
 	w->is_emptied = 1;
 }
 
-/* A backup of 0.5 lacks the database's other folders. After their host, it would wait for them. */
+/* A backup of 0.5 lacks the database's other folders. If their host is lost, the database would
+ * wait for them, so they begin empty. */
 static void request_empty_volumes(struct backup_pass *k, struct repository *r, uint32_t index)
 {
 	const struct restore_request dump = *LIST_AT(&r->requests, struct restore_request, index);
@@ -434,8 +437,9 @@ static void begin_switch(struct backup_pass *k, struct repository *r)
 	r->restore_at = k->turn->wall_ns;
 }
 
-/* A database that was stopped, or has crashed for good, would get no task for its next content.
- * Call this only while it is held. Returns 1 until each has a task. */
+/* Starts the databases that were stopped, or have crashed permanently: they would get no task for
+ * their new content. Call this only while the restore holds them. Returns 1 until each has a
+ * task. */
 static int wake_databases(struct backup_pass *k, const struct repository *r)
 {
 	int is_waking = 0;
@@ -526,8 +530,8 @@ static struct condition find_start(const struct backup_pass *k, const struct rep
 enum database_start {
 	START_IS_OPEN,
 	START_HAS_PASSED,
-	START_TELLS_NOTHING, /* the volumes stay, with a warning */
-	START_HAS_FAILED, /* it gets its dump */
+	START_TELLS_NOTHING, /* inconclusive: the volumes stay, with a warning */
+	START_HAS_FAILED, /* the database gets its dump instead */
 };
 
 /* t: the task that has failed, else the present one; or NULL. */
@@ -540,7 +544,7 @@ static enum database_start classify_start(const struct backup_pass *k, const str
 	const bool is_late = k->turn->wall_ns > r->restore_at + PATIENCE_NS;
 	const bool has_failed = c->failures >= STARTS_MAX || c->is >= SLOT_PUT_OFF;
 
-	/* It must stay ready for a while. */
+	/* The database must stay ready for a while. */
 	if (c->is == SLOT_READY)
 		return k->turn->wall_ns >= condition_ready_since(c->task) + settle_ns ?
 			       START_HAS_PASSED :
@@ -551,7 +555,7 @@ static enum database_start classify_start(const struct backup_pass *k, const str
 	 * not. */
 	if (!t || !pinned_has_started(t))
 		return START_TELLS_NOTHING;
-	/* Nor does a database that was stopped. */
+	/* A database that was stopped says nothing about its volumes either. */
 	if (c->is == SLOT_STOPPED || c->is == SLOT_HALTED)
 		return START_TELLS_NOTHING;
 	return START_HAS_FAILED;
@@ -607,7 +611,7 @@ static int await_starts(struct backup_pass *k, struct repository *r)
 
 		if (!db || w->stage == OFFSITE_RESTORED)
 			continue;
-		/* The start decides nothing if the dump could not take the place of the volumes. */
+		/* The start is not awaited if the dump could not replace the volumes anyway. */
 		if (!dumps_emptied(k->arena, k->state, db).count || !dumps_can_load(db))
 			continue;
 		if (drill_seal_explain_service(k->arena, k->state, db))
@@ -619,8 +623,8 @@ static int await_starts(struct backup_pass *k, struct repository *r)
 }
 
 /* Returns the dump to fetch or to load, or NULL. Emptying further volumes stops all databases, and
- * a server stopped in its init scripts never finishes them. So loads come first, except that of
- * a database which waits for one whose dump has yet to be fetched. */
+ * a server that is stopped in its init scripts never finishes them. So loads come before fetches.
+ * The exception is a database that depends on another one, whose dump has yet to be fetched. */
 static struct restore_request *choose_next_dump(const struct backup_pass *k,
 						const struct repository *r)
 {
@@ -659,7 +663,8 @@ static int is_only_for_rollback(const struct backup_pass *k, const struct restic
 	return 1;
 }
 
-/* The data is back. A recovery keeps trying the images that its tasks need. */
+/* Ends a restore whose data is in place. A recovery keeps retrying the images that its tasks
+ * need. */
 static void finish_restore(struct backup_pass *k, struct repository *r)
 {
 	struct restore_request *all = r->requests.items;
@@ -764,7 +769,7 @@ int restore_steps_reopen(const struct state *s, struct repository *r)
 	return 1;
 }
 
-/* Returns 1 while a recovery rests after a failure. */
+/* Returns 1 while a recovery pauses after a failure. */
 static int rest_or_reopen(struct backup_pass *k, struct repository *r)
 {
 	const uint64_t failures = r->restore.failures ? r->restore.failures - 1 : 0;
@@ -778,8 +783,8 @@ static int rest_or_reopen(struct backup_pass *k, struct repository *r)
 		return 0;
 	if (k->turn->wall_ns < r->restore_at + pause_ns)
 		return 1;
-	(void)restore_steps_reopen(k->state, r); /* it can, in these phases */
-	r->restore_err = err; /* until a step succeeds */
+	(void)restore_steps_reopen(k->state, r); /* it succeeds in these phases */
+	r->restore_err = err; /* the error stays until a step succeeds */
 	return 0;
 }
 
@@ -809,7 +814,7 @@ void restore_steps_next(struct backup_pass *k, struct repository *r)
 		break;
 	case RESTORE_STUCK:
 		if (!map_find(&k->deployed, slice_of(r->name)))
-			end_restore(r); /* it holds nothing */
+			end_restore(r); /* there are no services to hold */
 		break;
 	}
 }
@@ -851,7 +856,7 @@ void restore_steps_abandon(struct repository *r)
 {
 	switch ((enum restore_phase)r->restore.phase) {
 	case RESTORE_FETCHING:
-		/* Nothing has changed, so services that have data run on. */
+		/* Nothing has changed, so services that have data keep running. */
 		if (r->restore.is_blank)
 			enter_stuck(r);
 		else
@@ -888,7 +893,8 @@ const char *restore_steps_cancel(struct arena *a, const struct state *s, struct 
 		enter_phase(r, RESTORE_REVERTING);
 		break;
 	case RESTORE_REVERTING:
-		/* The former data is on its way back, which is all that a cancel could do. */
+		/* The former data is already being put back, which is all that a cancel could
+		 * do. */
 		if (!restore_volumes_is_blocked(s, r))
 			return nullptr;
 		return arena_printf(a,

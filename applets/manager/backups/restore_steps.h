@@ -13,16 +13,16 @@
  *	STUCK <-----------+          there is no former data
  *
  * All parts are fetched while the services run, so a damaged backup changes nothing. Then the
- * services are held (restore_holds.h), the volumes are replaced, and each dump is loaded into
- * volumes that begin empty. Any failure after that, also a power cut, brings the former content
- * back. A stuck restore waits for the user; a recovery fetches again, after ever longer pauses.
+ * services are stopped (restore_holds.h), the volumes are replaced, and each dump is loaded into
+ * emptied volumes. Any failure after that, even a power cut, brings the former content back. A
+ * stuck restore waits for the user; a recovery fetches again, after ever longer pauses.
  *
  * A client may also stage all parts itself, from any source (api/volumes/staged_parts.h). Such
- * requests have nothing to fetch, and need no backups to be turned on.
+ * requests have nothing to fetch, and work even if backups are off.
  *
  * In a recovery, and with OFFSITE_FROM_EITHER, a database that gets its volumes keeps its dump as a
- * spare. SWITCHING then lasts until it has started. If it does not, its volumes are replaced once
- * more, by empty ones for that dump.
+ * spare. SWITCHING then lasts until the database has started. If it does not start, its volumes are
+ * emptied, and the dump is loaded.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_STEPS_H
 #define SB_APPLETS_MANAGER_BACKUPS_RESTORE_STEPS_H
@@ -32,16 +32,16 @@ struct backup_pass;
 
 /* Takes the restore's next step. In this header, r is a copy that the caller stores. */
 void restore_steps_next(struct backup_pass *k, struct repository *r);
-/* Takes the result of r's job: a fetch or a load. */
+/* Processes the result of r's job: a fetch or a load. */
 void restore_steps_take_result(struct backup_pass *k, struct repository *r,
 			       const struct restic_report *in);
-/* Ends the restore for a user; what it has replaced returns first. Returns why that is refused, or
- * NULL. */
+/* Cancels the restore for a user, after putting back what it has replaced. Returns why the cancel
+ * is refused, or NULL. */
 [[nodiscard]] const char *restore_steps_cancel(struct arena *a, const struct state *s,
 					       struct repository *r);
-/* Makes a failed restore ready for further requests. Returns 0 if it is still at work. */
+/* Makes a failed restore ready for further requests. Returns 0 if the restore is still active. */
 [[nodiscard]] int restore_steps_reopen(const struct state *s, struct repository *r);
-/* Ends the restore, although nothing is known of its volumes. If it may have changed them, their
- * services stay held. */
+/* Ends the restore, although the state of its volumes is unknown. If the restore may have changed
+ * them, their services stay stopped. */
 void restore_steps_abandon(struct repository *r);
 #endif

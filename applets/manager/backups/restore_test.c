@@ -12,7 +12,7 @@
 
 enum {
 	UNTRIED_MAX = 20,
-	STORED_LINES_MAX = 300, /* of all test results, which lie in one object */
+	STORED_LINES_MAX = 300, /* for all test results, which are stored in one object */
 	TAIL_MS = 30000,
 };
 
@@ -68,7 +68,7 @@ static const char *key_of_pass(const struct verifier *x)
 			    x->v->is_second ? " dump" : "");
 }
 
-/* Returns 1 in the test of a dump, if that of the same service's volumes has passed. */
+/* Returns 1 during the test of a dump, if the test of the same service's volumes has passed. */
 static int has_first_test_passed(const struct verifier *x)
 {
 	const struct list *all = &x->v->test_result.results;
@@ -129,7 +129,7 @@ static void end_without_data(struct verifier *x, const char *what)
 				 x->v->services.items[0], what));
 }
 
-/* What a test lacks excuses its failure, unless it has passed without that before. */
+/* A failure is excused if the test lacks something, unless the same test has passed before. */
 static void end_failed_start(struct verifier *x, const struct restore_test_spec *t,
 			     const char *reason)
 {
@@ -165,7 +165,7 @@ static uint32_t count_result_lines(const struct offsite_test_result *v)
 	return count;
 }
 
-/* The result stands, also if the node cannot read the lines. */
+/* Stores the test's last log lines. The result is kept even if the node cannot read them. */
 static void take_last_lines(struct verifier *x)
 {
 	const struct restic_report *in =
@@ -181,7 +181,7 @@ static void take_last_lines(struct verifier *x)
 	for (uint32_t i = 0; i < x->plan->test_results.count; i++)
 		stored += count_result_lines(
 			LIST_AT(&x->plan->test_results, struct offsite_test_result, i));
-	/* Half of the room is for failures alone. */
+	/* Half of the room is reserved for failures. */
 	const int has_room = stored < (result->outcome == OFFSITE_FAILED ? STORED_LINES_MAX :
 									   STORED_LINES_MAX / 2);
 
@@ -211,7 +211,7 @@ static void begin_copy(struct verifier *x, const struct restore_test_bind *b)
 							      order);
 }
 
-/* A backup lacks the files of a later release. The host has those. */
+/* A backup lacks the files of a later release, so these are copied from the host instead. */
 static void take_copy(struct verifier *x, const struct restic_report *in)
 {
 	struct arena *a = x->k->arena;
@@ -306,7 +306,8 @@ static void prepare_test(struct verifier *x, const struct service *s,
 
 /* ---- the start ---- */
 
-/* Some servers exit with 0 when they cannot read their data. */
+/* Returns 1 if the original has ended by itself, too. An exit status of 0 is not enough: some
+ * servers exit with 0 when they cannot read their data. */
 static int is_meant_to_end(const struct verifier *x, const struct service *s)
 {
 	const struct task *last = coverage_task(x->k->state, s, 0);
@@ -314,7 +315,8 @@ static int is_meant_to_end(const struct verifier *x, const struct service *s)
 	return last && (task_has_succeeded(last) || condition_has_long_delay(last));
 }
 
-/* Such a step may have a server's health check, as from a shared block of its file. */
+/* Returns 1 if another service waits for s to complete. Such a one-time step may still have a
+ * server's health check, e.g. from a shared block of its compose file. */
 static int is_awaited_to_end(const struct verifier *x, const struct service *s)
 {
 	const struct list all = coverage_services(x->k->arena, x->k->state, x->source->name);
@@ -337,7 +339,8 @@ static int has_passed_test(const struct verifier *x, const struct service *s,
 	/* A job passes by its exit status. */
 	if (task_has_succeeded(t) && s->job_status)
 		return 1;
-	/* So does a one-time step, unless it looks like a server and no service awaits its end. */
+	/* A one-time step passes by its exit status, too, unless it looks like a server and no
+	 * service waits for it to complete. */
 	if (task_has_succeeded(t))
 		return is_meant_to_end(x, s) && (!has_proof || is_awaited_to_end(x, s));
 	/* A server must stay ready for a while. */
@@ -345,7 +348,7 @@ static int has_passed_test(const struct verifier *x, const struct service *s,
 	       x->k->turn->wall_ns >= t->running_at + (has_proof ? SETTLE_NS : UNCHECKED_SETTLE_NS);
 }
 
-/* Returns 1 for a lasting service that writes data. */
+/* Returns 1 for a long-running service that writes data. */
 static int is_data_server(const struct verifier *x, const struct service *s)
 {
 	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
@@ -360,8 +363,8 @@ static int is_data_server(const struct verifier *x, const struct service *s)
 	return writes && !s->job_status && !is_meant_to_end(x, s);
 }
 
-/* A reader or a one-time step, such as a chown, also works on a damaged database. So it verifies
- * its stack only if that has no server. */
+/* A reader or a one-time step, such as a chown, also works on a damaged database. So its test
+ * verifies the stack only if the stack has no server. */
 static int can_verify_stack(const struct verifier *x, const struct service *s)
 {
 	const struct list all = coverage_services(x->k->arena, x->k->state, x->source->name);

@@ -1,15 +1,15 @@
 /* restore_test.h - starts one service on its backup, for verification.c. Pure.
  *
  * The problem. Only the service's own program can tell whether its data is sound. But in a test it
- * lacks its network and its neighbours, so it may fail on good data, too.
+ * lacks its network and the other services, so it may fail on good data, too.
  *
- * The design. An isolated stand-in (restore_test_spec.h) gets the backup by a real restore. If it
- * runs, the service has passed. If not, the service is untried when the stand-in lacks something,
- * and has never passed without that; else it has failed. Users see such a test as a "trial".
+ * The design. An isolated stand-in (restore_test_spec.h) gets the backup by a real restore. If the
+ * stand-in runs, the service has passed. If not, the service has failed, with one exception: it is
+ * "untried" if the stand-in lacks something, and has never passed without it.
  *
  *	RESTORE_TEST_COPIES ---> RESTORE_TEST_RUNS ---> RESTORE_TEST_READS_OUTPUT, unless it passes
  *
- * Each way ends with the service's entry in the test result, and with VERIFY_CLEAN.
+ * Each test ends with the service's entry in the test result, and with VERIFY_CLEAN.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_TEST_H
 #define SB_APPLETS_MANAGER_BACKUPS_RESTORE_TEST_H
@@ -18,12 +18,12 @@
 struct verifier {
 	struct backup_pass *k;
 	struct offsite_plan *plan; /* a copy, like the next two */
-	/* Until its test result has ended, any succeeded_at there says that a service has
+	/* While the test result is open, a nonzero succeeded_at in it means that a service has
 	 * passed. */
 	struct offsite_verification *v;
 	struct repository *requests; /* RESTORE_TEST_REPOSITORY */
-	const struct repository *source; /* that is being verified; may be NULL */
-	const struct offsite_run *run; /* likewise */
+	const struct repository *source; /* the repository being verified, or NULL */
+	const struct offsite_run *run; /* the run being verified, or NULL */
 };
 
 /* Enters VERIFY_SERVICE for the verification's first service. */

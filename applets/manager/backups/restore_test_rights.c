@@ -11,7 +11,7 @@
 	"AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW " \
 	"SETFCAP SETGID SETPCAP SETUID SYS_CHROOT" /* Docker's */
 
-/* Engines take a name in any case, and with or without its prefix. */
+/* Engines accept a name in any case, and with or without its prefix. */
 static int is_default_capability(struct arena *a, const char *name)
 {
 	for (struct slice rest = SLICE(DEFAULT_CAPABILITIES); rest.len;) {
@@ -25,7 +25,7 @@ static int is_default_capability(struct arena *a, const char *name)
 	return 0;
 }
 
-/* After cap_add ALL, only these drops count. */
+/* Returns the dropped default capabilities: after cap_add ALL, only these drops have an effect. */
 static struct strings list_single_drops(struct arena *a, const struct container_spec *c)
 {
 	struct strings drops = { 0 };
@@ -60,7 +60,8 @@ static const char *copy_capabilities(struct arena *a, const struct container_spe
 	return lacks;
 }
 
-/* Engines accept only settings of the container's own namespaces. The test has no interface. */
+/* Engines accept only sysctls of the container's own namespaces. Those of a specific interface are
+ * left out, because the test has no interface. */
 static const char *copy_sysctls(struct arena *a, const struct container_spec *from,
 				struct container_spec *to)
 {

@@ -28,10 +28,10 @@ struct test_builder {
 	const struct backup_pass *k;
 	struct arena *arena;
 	const struct service *original;
-	struct task first; /* as the original's slot 1 has it */
+	struct task first; /* the original's task for slot 1 */
 	const struct offsite_run *run;
 	const struct offsite_verification *v;
-	struct container_spec *container; /* of the test */
+	struct container_spec *container; /* the test's container */
 	int has_empty_volume;
 	struct restore_test_spec test;
 };
@@ -58,8 +58,8 @@ static int is_step_done(const struct test_builder *b, const struct service *step
 	       !b->has_empty_volume && !b->test.takes_dump;
 }
 
-/* Nearly each service has a network. So that excuses only a job, and a service whose network leads
- * to another stack, which depends_on cannot name. */
+/* Nearly every service has a network. So the missing network excuses only a job, and a service that
+ * shares a network with another stack, which depends_on cannot refer to. */
 static void note_lacking_services(struct test_builder *b)
 {
 	const struct service *s = b->original;
@@ -126,7 +126,8 @@ static void add_scratch_mount(struct test_builder *b, const struct mount *m, con
 					      m->read_only, .volume_options = options });
 }
 
-/* A volume that no backup has would also be empty after a real loss, so that is no excuse. */
+/* A volume that no backup has would also be empty after a real loss, so it does not excuse a
+ * failure. */
 static void copy_volume_mount(struct test_builder *b, const struct mount *m, const char *name)
 {
 	const struct covered *c = coverage_find(&b->k->covered, RESTIC_VOLUME, name);
@@ -165,7 +166,7 @@ struct offsite_copy *restore_test_spec_find_copy(const struct offsite_verificati
 	return NULL;
 }
 
-/* Returns 1 for /etc/localtime and the like, which an image has of its own. */
+/* Returns 1 for /etc/localtime and similar files, of which an image has its own version. */
 static int is_system_setting(const char *path)
 {
 	return host_path_is_of_system(path) &&
@@ -191,7 +192,7 @@ int restore_test_spec_is_too_large(const struct backup_pass *k, const struct off
 enum bind_supply {
 	SUPPLY_EMPTY_VOLUME, /* its backup may be larger than the node's disk */
 	SUPPLY_RESTORED_VOLUME,
-	SUPPLY_COPY, /* from the backup if that has the path, else from the host */
+	SUPPLY_COPY, /* from the backup if it has the path, else from the host */
 };
 
 /* v: the volume of that path, or NULL. */
@@ -236,11 +237,11 @@ static void mount_copy(struct test_builder *b, const struct mount *m,
 	/* A volume's folder that begins empty would do so in a real restore, too. */
 	if (has_copy && (!copy->flaw || is_folder))
 		return;
-	/* The image has its own. */
+	/* The image has its own version of the file. */
 	if (is_system_setting(bind->source))
 		return;
-	/* Without its saved data, even a start says nothing. Anything else only excuses a
-	 * failure. */
+	/* Without its saved data, even a successful start proves nothing. Any other missing mount
+	 * only excuses a failure. */
 	if (bind->part && bind->is_written)
 		note_gap(b, describe_mount(b, m, "its node has made no copy"));
 	else
@@ -417,7 +418,7 @@ static struct labels build_labels(struct arena *a, const struct service *s)
 	return all;
 }
 
-/* The first test goes the way that a restore would. */
+/* The first test chooses between dump and volumes as a real restore would. */
 static void choose_test_way(struct test_builder *b)
 {
 	const struct service *s = b->original;
@@ -466,7 +467,8 @@ struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
 	};
 	choose_test_way(&b);
 	copy_names(&b);
-	/* These come first: they change while the settings stay, and so must change the digest. */
+	/* Only the first lack is recorded. Gaps and mounts come first, because they can change
+	 * while the settings stay the same, and must then change the digest. */
 	note_gaps(&b);
 	copy_mounts(&b);
 	note_lacking_services(&b);
@@ -497,7 +499,7 @@ const char *restore_test_spec_digest(struct arena *a, const struct service *s,
 	struct json_writer w;
 	struct buf text;
 
-	c.mounts = original->mounts; /* the test's have new names each time */
+	c.mounts = original->mounts; /* the test's mounts have new names each time */
 	spec.task_template.container_spec = &c;
 	spec.task_template.placement = NULL;
 	buf_init(&text, JSON_TEXT_MAX);

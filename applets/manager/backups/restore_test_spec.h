@@ -1,10 +1,10 @@
 /* restore_test_spec.h - the stand-in that a restore test starts for a service. Pure.
  *
- * The problem. A second instance of a service could write to live data, or act on the world.
+ * The problem. A second instance of a service could write to live data, or affect other systems.
  *
- * The design. The stand-in has no network, and only the rights that end at its container. It gets
+ * The design. The stand-in has no network, and no rights that reach beyond its container. It gets
  * scratch volumes for volumes and for whole saved folders, and a copy of each other bind. What it
- * so lacks is recorded, because that may be why it does not start.
+ * lacks as a result is recorded, because that may be why it does not start.
  *
  * Results are in the pass's arena, or borrowed from the arguments.
  */
@@ -15,21 +15,21 @@
 /* A file or folder of which the test needs a copy. */
 struct restore_test_bind {
 	const char *source;
-	const struct offsite_run_part *part; /* that has it; NULL: only its host has it */
+	const struct offsite_run_part *part; /* the saved part that has it, or NULL */
 	int is_written;
-	int is_for_dump; /* if it is a folder, it begins empty */
+	int is_for_dump; /* it may receive the dump's data, so a folder begins empty */
 };
 
 struct restore_test_spec {
 	struct service service;
 	struct labels volumes; /* the name of a volume or folder -> that of its scratch volume */
 	struct list binds; /* struct restore_test_bind */
-	/* What the original has and the test has not, as in "service db"; or NULL. Nothing else
+	/* What the original has and the test lacks, as in "service db"; or NULL. Nothing else
 	 * excuses a failed start. */
 	const char *lacks;
 	const char *gap; /* data of the service that the backup cannot give the test, or NULL */
-	int takes_dump; /* else it starts on its volumes */
-	struct strings emptied; /* for that dump */
+	int takes_dump; /* the test loads the dump, instead of starting on the volumes */
+	struct strings emptied; /* the volumes that begin empty for the dump */
 	int has_second; /* a test with its dump follows */
 };
 
@@ -54,8 +54,8 @@ struct offsite_copy *restore_test_spec_find_copy(const struct offsite_verificati
 const char *restore_test_spec_digest(struct arena *a, const struct service *s,
 				     const struct restore_test_spec *t);
 
-/* Gives `to` those capabilities, kernel settings and confinements of the task that end at its
- * container. Returns a withheld right, or NULL. */
+/* Gives `to` those capabilities, kernel settings and confinements of the task that affect only its
+ * container. Returns a right that was withheld, or NULL. */
 const char *restore_test_rights_copy(struct arena *a, const struct task_spec *task,
 				     struct container_spec *to);
 #endif

@@ -8,7 +8,7 @@
 #include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/session.h"
 
-enum { ORIGIN_LEVEL = 8 }; /* from which a volume stores `restored_from` */
+enum { ORIGIN_LEVEL = 8 }; /* the first level at which a volume stores `restored_from` */
 
 #define REVERT_PAUSE_NS (10 * SECOND_NS) /* after an attempt that has failed */
 
@@ -47,7 +47,7 @@ static int has_new_content(const struct backup_pass *k, const struct restore_req
 
 /* ---- new content ---- */
 
-/* Returns true if the volume's data has the path of the request's target, or lies below it. */
+/* Returns true if the volume's data is at or below the path of the request's target. */
 static bool is_carried_by(const struct backup_pass *k, const struct restore_request *w,
 			  const char *around, const struct volume *v)
 {
@@ -60,8 +60,9 @@ static bool is_carried_by(const struct backup_pass *k, const struct restore_requ
 	return path && host_path_is_within(path, around);
 }
 
-/* The import has also replaced other projects' folders within its target. Their tasks would take
- * that for a missing disk. Returns false if this must be repeated in a later transaction. */
+/* The import has also replaced other projects' folders within its target. Records that, because
+ * their tasks would otherwise mistake the change for a missing disk. Returns false if this must be
+ * repeated in a later transaction. */
 static bool accept_inner_folders(struct backup_pass *k, const struct repository *r,
 				 const struct restore_request *w)
 {
@@ -79,7 +80,7 @@ static bool accept_inner_folders(struct backup_pass *k, const struct repository 
 					       (uint32_t)sets.sets.count + SET_MEMBERS_MAX + 1) &&
 				  set_store_submit(&sets, event).next;
 	}
-	(void)set_store_write(&sets); /* the volumes may be as they were */
+	(void)set_store_write(&sets); /* the volumes may be unchanged */
 	return is_done;
 }
 
@@ -108,8 +109,8 @@ static struct import_outcome follow_imports(struct backup_pass *k, struct reposi
 	return failed;
 }
 
-/* The import of an outer folder would displace the inner one, so it comes first. A volume that
- * binds a folder counts as lying within that folder. */
+/* The import of an outer folder would replace the inner one, so the outer import comes first. A
+ * volume that binds a folder is treated as being inside that folder. */
 static int awaits_outer_folder(const struct backup_pass *k, const struct repository *r,
 			       const struct restore_request *w, int done)
 {
@@ -146,18 +147,20 @@ static void note_former_content(const struct backup_pass *k, const struct reposi
 	const struct volume_holder *home = volume_home(state_volume(k->state, w->part.target));
 	const struct covered *c = coverage_find(&k->covered, RESTIC_VOLUME, w->part.target);
 
-	/* A recovery has no former content, and a fallback keeps that of its first import. */
+	/* A recovery has no former content. A fallback keeps the former content from its first
+	 * import. */
 	if (repository_is_recovering(k->plan, r) || w->is_fallback)
 		return;
 	if (home && strcmp(home->node_id, w->node_id) != 0)
 		w->lost_home = home->node_id;
-	else if (r->restore.is_staged) /* no second attempt could go on, so all must be undone */
+	/* a staged restore cannot be retried, so all must be undone */
+	else if (r->restore.is_staged)
 		w->had_data = 1;
 	else
 		w->had_data = home ? !volume_is_missing(home) : c && c->is_loose;
 }
 
-/* All begin in one transaction, so that no task starts on a part of them. */
+/* All imports begin in one transaction, so that no task starts on only some of the new volumes. */
 static struct import_outcome begin_imports(struct backup_pass *k, struct repository *r)
 {
 	struct restore_request *all = r->requests.items;
@@ -214,13 +217,13 @@ struct import_outcome restore_volumes_import(struct backup_pass *k, struct repos
 
 /* ---- the way back ---- */
 
-/* Without former content, restored files may stay. But a half-loaded database must go. */
+/* Restored files may stay if there was no former content. A half-loaded database must be undone. */
 static int must_revert(const struct restore_request *w)
 {
 	return is_volume_at(w, OFFSITE_RESTORED) && (w->is_emptied || w->had_data || w->lost_home);
 }
 
-/* Returns 1 if the volumes' function has taken the event. */
+/* Returns 1 if the volume's set has accepted the event. */
 static int submit_if_free(struct backup_pass *k, struct set_event event)
 {
 	if (!txn_has_room(k->turn->txn, SET_MEMBERS_MAX + 1))
@@ -236,7 +239,7 @@ enum revert_way {
 	REVERT_BY_HOME, /* the node that has it becomes the home again */
 	REVERT_IS_DONE,
 	REVERT_WAITS,
-	REVERT_BY_IMPORT, /* of the folder that the restore's import has left */
+	REVERT_BY_IMPORT, /* import the folder that the restore's import has set aside */
 };
 
 static bool has_tried_revert(const struct restore_request *w)
@@ -297,7 +300,8 @@ static void begin_revert(struct backup_pass *k, struct repository *r, struct res
 		w->lost_home = nullptr;
 		break;
 	case REVERT_BY_HOME:
-		/* Any other node than a lost home still needs its import. */
+		/* Unless the former node is a lost home, the former content must still be imported
+		 * there. */
 		if (submit_if_free(k,
 				   (struct set_event){ SET_RETURN, .volume = v->name, former }) &&
 		    w->lost_home)
@@ -314,14 +318,14 @@ static void begin_revert(struct backup_pass *k, struct repository *r, struct res
 	}
 }
 
-/* An outer folder's former content has that of the inner one. */
+/* An outer folder's former content includes the former content of the inner one. */
 static int is_reverted_with_outer(const struct backup_pass *k, const struct repository *r,
 				  const struct restore_request *w)
 {
 	return awaits_outer_folder(k, r, w, -1);
 }
 
-/* Takes the next step on the request's way back. */
+/* Takes the next step of undoing the request. */
 static void step_revert(struct backup_pass *k, struct repository *r, struct restore_request *w)
 {
 	const struct volume *v =

@@ -12,15 +12,15 @@
 #include "applets/manager/backups/private.h"
 
 struct import_outcome {
-	struct restore_request *request; /* that has failed, or must wait; NULL: none */
+	struct restore_request *request; /* the request that has failed or must wait, or NULL */
 	const char *why;
 	int may_pass; /* waiting may help */
 };
 
-/* Follows the imports of r's volumes, and begins those that are staged if none goes on. */
+/* Follows the imports of r's volumes. If none is running, begins the imports that are staged. */
 struct import_outcome restore_volumes_import(struct backup_pass *k, struct repository *r);
 /* Brings the former content of r's volumes back. Returns 1 when that is done. */
 int restore_volumes_revert(struct backup_pass *k, struct repository *r);
-/* Returns 1 if that waits for a node that is down. */
+/* Returns 1 if restore_volumes_revert waits for a node that is down. */
 int restore_volumes_is_blocked(const struct state *s, const struct repository *r);
 #endif

@@ -140,7 +140,7 @@ static void keep_stack_runs(const struct repository *r, struct retention_rules r
 	map_done(&done);
 }
 
-/* Ages count from the newest run, as in restic, so they need no clock. */
+/* Ages are measured from the newest run, as in restic, so they need no clock. */
 static void keep_recent_runs(const struct repository *r, int64_t within_ns, bool *stays)
 {
 	const struct offsite_snapshot *all = r->snapshots.items;
@@ -151,8 +151,8 @@ static void keep_recent_runs(const struct repository *r, int64_t within_ns, bool
 		stays[i] |= within_ns && all[count - 1].run_at - all[i].run_at < within_ns;
 }
 
-/* Keeps the run that a recovery has come from until it is a week old: the original may still live,
- * and have no other. A recovery's `since` follows right after that run. */
+/* Keeps the run that a recovery has come from until it is a week old: the original swarm may still
+ * exist, and have no other backup. After a recovery, `since` is just after that run. */
 static void keep_recovered_run(const struct repository *r, bool *stays)
 {
 	const struct offsite_snapshot *all = r->snapshots.items;
@@ -274,7 +274,7 @@ static void keep_states(const struct repository *r, struct list pinned, bool *st
 
 /* ---- the other repositories' snapshots ---- */
 
-/* Returns the first snapshot after n of a dump that stands for that volume, or NULL. */
+/* Returns the first snapshot after n of a dump that replaces that volume, or NULL. */
 static const struct offsite_snapshot *find_replacing_dump(const struct repository *r,
 							  const struct offsite_snapshot *n,
 							  const char *volume)
@@ -292,14 +292,15 @@ static const struct offsite_snapshot *find_replacing_dump(const struct repositor
 
 		if (!dump || !strings_have(&dump->replaces, volume))
 			continue;
-		/* While runs still try to save the volume, it has more than the dump. */
+		/* While runs still try to save the volume, it has more data than the dump, and is
+		 * not replaced. */
 		if (failed_at < dump->run_at)
 			return later;
 	}
 	return nullptr;
 }
 
-/* Returns the first snapshot after n of a volume that was used in that one's place, or NULL. */
+/* Returns the first snapshot after n of a volume that has replaced the given one, or NULL. */
 static const struct offsite_snapshot *find_replacing_volume(const struct repository *r,
 							    const struct offsite_snapshot *n,
 							    const char *volume)
@@ -330,11 +331,12 @@ static bool is_snapshot_needed(const struct offsite_snapshot *n,
 						   repository_part(r, n->kind, n->names.items[0]) :
 						   nullptr;
 
-	/* A part's last snapshot stays. Only an image is known to serve no state after the last run
-	 * that has named it. */
+	/* A part's last snapshot stays. Images are the exception: no state needs an image after the
+	 * last run that has listed it. */
 	if (!next && !image)
 		return true;
-	/* Any other stays for a state from the time in which it was the part's newest. */
+	/* Any other snapshot stays if a kept state dates from when it was the part's newest
+	 * snapshot. */
 	const struct offsite_snapshot *user = repository_newest(
 		state, RESTIC_STATE, OFFSITE_SWARM, next ? next->run_at - 1 : image->run_at);
 

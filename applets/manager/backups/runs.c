@@ -65,7 +65,7 @@ struct offsite_run runs_list_volumes(struct arena *a, const struct repository *r
 
 /* ---- choices ---- */
 
-/* A run counts once it has saved something, and no longer saves here. */
+/* A run is usable once it has saved something, and has finished saving this repository. */
 static int is_run_usable(const struct state *s, const struct repository *r,
 			 const struct offsite_run *run)
 {
@@ -177,7 +177,7 @@ void runs_drop_spent(struct repository *r, const struct repository *state)
 		if (is_anything_left_of(&all[i], r, state))
 			all[count++] = all[i];
 		else if (i + 1 < r->runs.count && !all[i + 1].variables.count)
-			all[i + 1].variables = all[i].variables; /* that run has relied on these */
+			all[i + 1].variables = all[i].variables; /* the next run relied on these */
 	}
 	r->runs.count = count;
 }

@@ -14,8 +14,8 @@
 
 enum {
 	DIGEST_LEN = 12, /* hexadecimal digits */
-	SECRETS_MAX = 50, /* of one run; all runs of a stack lie in one object */
-	VARIABLES_MAX = 300, /* likewise; only a run with other variables than the last has them */
+	SECRETS_MAX = 50, /* per run; all runs of a stack are stored in one object */
+	VARIABLES_MAX = 300, /* per run; stored only if they differ from the previous run's */
 };
 
 static const char *digest_of_value(struct arena *a, const char *key, struct slice value)
@@ -41,7 +41,7 @@ static const char *shorten_name(const char *name, const char *project)
 	return n && strncmp(name, project, n) == 0 && name[n] == '_' ? name + n + 1 : name;
 }
 
-/* Adds the service's entries, as struct data_origin has them. */
+/* Adds the service's entries, in the format of struct data_origin. */
 static void add_variables(struct arena *a, const struct service *s, const char *project,
 			  struct labels *all)
 {
@@ -80,7 +80,7 @@ static struct labels list_used_secrets(struct arena *a, const struct state *stat
 	return all;
 }
 
-/* Returns the same for the recorded secrets that still exist. */
+/* Returns name -> id of the recorded secrets that still exist. */
 static struct labels list_recorded_secrets(struct arena *a, const struct state *state,
 					   const struct data_origin *origin)
 {
@@ -213,7 +213,7 @@ static const char *list_changed_variables(const struct settings_comparison *x,
 	return names;
 }
 
-/* A database that begins afresh with its dump takes its password from the present secret. */
+/* A database that is initialised for its dump takes its password from the current secret. */
 static bool is_of_dumped_database(const struct settings_comparison *x, const char *secret)
 {
 	for (uint32_t i = 0; i < x->requests.count; i++) {

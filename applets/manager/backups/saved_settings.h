@@ -1,11 +1,10 @@
-/* saved_settings.h - compares the secrets and variables of services with those under which some
- * data was written. Pure.
+/* saved_settings.h - compares services' secrets and variables with those of a backup. Pure.
  *
- * New data leaves the settings alone, but a database's files contain the former password. So each
- * backup and each archive records a digest of each value. No result contains a value.
+ * Restoring data leaves the settings alone, but a database's files contain the former password. So
+ * each backup and each archive records a digest of each value. No result contains a value.
  *
- * Results are in `a`, or borrowed from the arguments. `services` is a list of
- * const struct service *.
+ * Results are in `a`, or borrowed from the arguments. `services` is a list of const struct service
+ * *.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_SAVED_SETTINGS_H
 #define SB_APPLETS_MANAGER_BACKUPS_SAVED_SETTINGS_H
@@ -28,15 +27,15 @@ struct settings_comparison {
 	struct arena *arena;
 	const struct state *state;
 	struct data_origin origin;
-	const char *project; /* that gets the data, or NULL */
-	struct list services; /* those of the project that use the data */
+	const char *project; /* the project that gets the data, or NULL */
+	struct list services; /* the project's services that use the data */
 	/* struct restore_request: the parts. Only saved_settings_explain reads them. */
 	struct list requests;
 };
 
-/* Returns a sentence for each secret that differs, and for each service whose variables do. Without
- * services, it compares the origin's secrets that still exist. Without a record of the secrets,
- * each secret that is newer than the data counts. */
+/* Returns a sentence for each secret that differs, and for each service whose variables differ.
+ * Without services, it compares the origin's secrets that still exist. Without a record of the
+ * secrets, it reports each secret that is newer than the data. */
 struct strings saved_settings_explain(const struct settings_comparison *x);
 /* Returns a sentence for each known database whose files would bring another project's passwords,
  * unless its secrets and variables are known to be the same there. volumes: the volumes that

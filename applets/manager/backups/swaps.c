@@ -7,7 +7,7 @@
 #include "applets/lib/model/persistent.h"
 
 struct swap {
-	const struct label *saved, *present; /* both NULL: there is no swap */
+	const struct label *saved, *present; /* both are NULL if there is no swap */
 };
 
 static void add_service_mounts(struct arena *a, const struct service *s, struct labels *all)
@@ -95,8 +95,8 @@ static const char *find_saved_name(const struct swaps_restore *x, const char *na
 	return NULL;
 }
 
-/* Returns 1 if the volume gets data of the run's moment. A volume that lay unused then has older
- * data. name may be NULL. */
+/* Returns 1 if the volume gets data from the time of the run. A volume that was unused at that time
+ * has older data. name may be NULL. */
 static int is_set_back(const struct swaps_restore *x, const struct labels *then, const char *name)
 {
 	if (!name)
@@ -113,7 +113,7 @@ static int is_filled(const struct swaps_restore *x, const char *name)
 	return find_saved_name(x, name) || strings_have(&x->emptied, name);
 }
 
-/* Returns the new mount that stands for a saved mount, or NULL. That is a mount at, above or below
+/* Returns the new mount that replaces a saved mount, or NULL. That is a mount at, above or below
  * its target; else any new mount of a service that has dropped the saved volume. */
 static const struct label *find_replacement(const struct labels *then, const struct labels *now,
 					    const struct label *saved)
@@ -142,8 +142,8 @@ static const struct label *find_replacement(const struct labels *then, const str
 	return best;
 }
 
-/* Returns a new service's mount at the saved target, if that keeps its data; or NULL. The saved
- * mount's service may be an orphan, which the swarm cannot tell. */
+/* Returns a new service's mount at the saved target, if the restore leaves that mount's data alone;
+ * or NULL. The saved mount's service may be an orphan, which the swarm cannot tell. */
 static const struct label *find_heir(const struct swaps_restore *x, const struct labels *then,
 				     const struct labels *now, const struct label *saved)
 {
@@ -192,8 +192,8 @@ static const char *find_left_volume(const struct state *state, const struct swap
 	return NULL;
 }
 
-/* The lists lack a service that was not deployed, then or now. Its volumes still know it, but not
- * its targets. A removed stack returns with the run's mounts. */
+/* The lists of mounts lack a service that was not deployed, then or now. Its volumes still record
+ * it as a writer, but without its targets. A removed stack is restored with the run's mounts. */
 static struct swap find_swap_of_writer(struct arena *a, const struct state *state,
 				       const struct swaps_restore *x, const struct labels *then,
 				       const struct labels *now)

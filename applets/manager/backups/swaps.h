@@ -1,7 +1,7 @@
-/* swaps.h - finds a service that has swapped a saved volume since the backup. Pure.
+/* swaps.h - finds a service that has swapped a saved volume for another since the backup. Pure.
  *
- * A restore would set the stack's other data back, while that service keeps its present data.
- * A mount that was only added is no swap. Results are in `a`, or borrowed from the state.
+ * A restore would set the stack's other data back, while that service keeps its current data. A
+ * mount that was only added is not a swap. Results are in `a`, or borrowed from the state.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_SWAPS_H
 #define SB_APPLETS_MANAGER_BACKUPS_SWAPS_H

@@ -8,7 +8,7 @@
 #include "applets/manager/volumes/set_store.h"
 #include "applets/manager/placement/node_query.h"
 
-enum { EMPTY_MAX = 20 }; /* volumes that a test result names; all test results lie in one object */
+enum { EMPTY_MAX = 20 }; /* empty volumes listed in a result; all results share one object */
 
 struct strings verification_choose(struct arena *a, const struct state *s, const char *repository)
 {
@@ -117,7 +117,7 @@ static enum part_use add_part_users(struct verifier *x, const struct list *servi
 	return use;
 }
 
-/* A bind may take only a piece of its part, so that part is read here, too. */
+/* A bind may use only a piece of its part, so the whole part is read here, too. */
 static void request_data_checks(struct verifier *x)
 {
 	struct arena *a = x->k->arena;
@@ -156,11 +156,11 @@ static void request_data_checks(struct verifier *x)
 		const struct service *s = *LIST_AT(&services, const struct service *, i);
 
 		if (restore_test_spec_build(x->k, s, x->run, x->v).gap)
-			add_service_to_try(x, s); /* so that it has a result */
+			add_service_to_try(x, s); /* so that the service gets a result */
 	}
 }
 
-/* Also names what the backup is too old for, and data that only seems to be in it. */
+/* Also notes the parts that are newer than the backup, and data that only seems to be in it. */
 static void request_image_checks(struct verifier *x)
 {
 	struct arena *a = x->k->arena;
@@ -243,7 +243,7 @@ static void ask_for_restore(struct verifier *x, const char *stack, const char *n
 	struct restore_plan chosen = { 0 };
 	const int err = restore_plan_build(a, x->k->state, &query, &chosen, &why);
 
-	/* A backup with nothing to restore is judged by its tests. */
+	/* A backup with nothing to restore is not an error here: its tests decide. */
 	if (err < 0 && err != ERR_NOT_FOUND && !x->v->test_result.err)
 		x->v->test_result.err = arena_printf(a, "a restore would be refused: %s", why.text);
 	for (uint32_t i = 0; i < chosen.requests.count; i++) {
@@ -257,8 +257,9 @@ static void ask_for_restore(struct verifier *x, const char *stack, const char *n
 	}
 }
 
-/* A scratch volume takes any data. So the code of a real restore is asked about the originals: here
- * for what the managers refuse, and by the requests for what their nodes refuse. */
+/* A scratch volume accepts any data, unlike the original volumes. So a dry run of a real restore
+ * checks the originals: the plan shows what the managers refuse, and its requests what the nodes
+ * refuse. */
 static void begin_dry_run(struct verifier *x)
 {
 	const char *stack = repository_stack(x->source->name);
@@ -281,7 +282,7 @@ static void begin_dry_run(struct verifier *x)
 	enter_step(x->v, VERIFY_PARTS, x->k->turn->wall_ns);
 }
 
-/* The tests follow a refusal, too: the operator must know whether the data is whole. */
+/* The tests run even after a refused dry run: the operator must know whether the data is intact. */
 static void end_parts(struct verifier *x)
 {
 	if (!x->v->is_dry_run) {
@@ -307,7 +308,7 @@ static void begin_repository(struct verifier *x)
 	struct arena *a = x->k->arena;
 
 	if (!x->plan->ended_at)
-		return; /* the run's backup is the one to try */
+		return; /* wait for the running backup, and test that one */
 	x->run = runs_choose(x->k->state, x->source, INT64_MAX);
 	v->test_result = (struct offsite_test_result){ v->repositories.items[0],
 						       .run_at = x->run ? x->run->run_at : 0,
@@ -408,7 +409,7 @@ static void end_repository(struct verifier *x)
 					    .step_at = x->k->turn->wall_ns };
 }
 
-/* The test results of removed stacks would pile up. */
+/* Also drops the test results of removed stacks, which would pile up. */
 static void end_verification(struct verifier *x)
 {
 	struct offsite_test_result *all = x->plan->test_results.items;

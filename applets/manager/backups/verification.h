@@ -18,14 +18,15 @@
 
 struct backup_pass;
 
-/* Returns the repositories to verify, in a: that one, or with NULL all that have data or images. */
+/* Returns the repositories to verify, in a: `repository`, or if that is NULL, all that have data or
+ * images. */
 struct strings verification_choose(struct arena *a, const struct state *s, const char *repository);
 /* Begins a verification of these, or adds them to the present one. */
 void verification_begin(struct arena *a, struct offsite_plan *plan, struct strings repositories,
 			int64_t wall_ns);
 /* Makes the verification clean up and end, if there is one. */
 void verification_cancel(struct offsite_plan *plan, int64_t wall_ns);
-/* Returns when the next scheduled verification begins; INT64_MAX: never. */
+/* Returns when the next scheduled verification begins, or INT64_MAX if there is none. */
 int64_t verification_next(const struct backup_pass *k);
 /* Takes the verification's next step, or begins it by its schedule. Returns 1 if that has changed
  * the state's repository or RESTORE_TEST_REPOSITORY. */

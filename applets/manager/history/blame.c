@@ -50,8 +50,8 @@ static int64_t measure_last_run(const struct task *t)
 	return t->status.timestamp - (t->status.run ? t->status.run->started_at : t->running_at);
 }
 
-/* Returns 1 if the replica ran longer, and without a failure, on the node that it has left. A
- * version that crashes late may only have left in time. */
+/* Returns 1 if the replica ran longer, and without a failure, on the node that it has left. The
+ * duration matters: a version that crashes late may just have left that node before its crash. */
 static int has_run_better_before(struct pass *turn, const struct service *s,
 				 const struct task *failed)
 {
@@ -107,7 +107,7 @@ struct bake_status blame_bake_status(struct pass *turn, const struct service *s,
 		return excused;
 	if (is_fault_of_hosts(turn, s, since_ns))
 		return excused;
-	/* The version works again after a dependency's outage, so only later failures count. */
+	/* The version works again after a dependency's outage, so only later failures matter. */
 	if (bake.is_working && calm_ns > since_ns)
 		return last_good_bake_status(turn, s, calm_ns);
 	return bake;

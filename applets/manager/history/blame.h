@@ -1,8 +1,9 @@
-/* blame.h - tells a version's own failures from those of its surroundings. Pure.
+/* blame.h - distinguishes a version's own failures from those of its environment. Pure.
  *
  * Nothing is stored for that: the tasks show whether a dependency is down, or the version ran
- * better on another node. A cause that they do not show counts against the version, until the
- * version works again. A reboot is no failure in the first place (task_ended_by_itself).
+ * better on another node. A failure whose cause the tasks do not show is blamed on the version,
+ * until the version works again. A reboot is not a failure in the first place
+ * (task_ended_by_itself).
  */
 #ifndef SB_APPLETS_MANAGER_HISTORY_BLAME_H
 #define SB_APPLETS_MANAGER_HISTORY_BLAME_H

@@ -5,7 +5,8 @@
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/lib/engine/project_labels.h"
 
-enum { DESCRIPTION_BYTES = 200 }; /* then it ends with "...": a deploy may have 1,000 of them */
+/* a longer text ends with "...": a deploy may have 1,000 of them */
+enum { DESCRIPTION_BYTES = 200 };
 
 struct difference {
 	struct arena *arena;
@@ -56,7 +57,7 @@ static void name_other_payloads(struct difference *d, const char *noun, const st
 	}
 }
 
-/* Names the variables, configs, secrets and labels of a that b lacks, or has with other values. */
+/* Lists the variables, configs, secrets and labels of a that b lacks, or has with other values. */
 static void name_other_items(struct difference *d, const struct service_spec *a,
 			     const struct service_spec *b)
 {
@@ -80,7 +81,7 @@ static void name_other_items(struct difference *d, const struct service_spec *a,
 	name_other_labels(d, &ours->labels, &other->labels);
 }
 
-/* Names the remaining fields as the API does. */
+/* Lists the remaining fields that differ, by their names in the API. */
 static void name_other_fields(struct difference *d, const struct table *table, const void *a,
 			      const void *b)
 {

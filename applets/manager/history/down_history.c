@@ -13,7 +13,8 @@ void down_history_end(const struct api_context *turn, const char *stack)
 		txn_remove(turn->txn, OBJECT_REVISION, r->meta.id, r->meta.version);
 }
 
-/* Makes room for one more history. `down` is the last change of a project's newest revision. */
+/* Makes room for one more history. The time of a project's `down` is the last change of its newest
+ * revision. */
 static void end_oldest_history(const struct api_context *turn)
 {
 	const struct revision *oldest = nullptr;

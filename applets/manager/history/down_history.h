@@ -9,8 +9,9 @@
 #define SB_APPLETS_MANAGER_HISTORY_DOWN_HISTORY_H
 #include "applets/manager/history/history.h"
 
-/* For an interim step that removes services of `last`: stores what only their tasks can tell.
- * is_down: no service is left. Then the oldest history beyond REVISIONS_DOWN_KEPT ends. */
+/* Call it for an interim step that removes services of `last`: stores the facts that only their
+ * tasks can show. is_down: no service is left. Then the oldest history beyond REVISIONS_DOWN_KEPT
+ * is removed. */
 void down_history_keep(const struct api_context *turn, const struct revision *last, bool is_down);
 /* Removes all revisions of the stack. */
 void down_history_end(const struct api_context *turn, const char *stack);
@@ -20,6 +21,6 @@ bool down_history_is_foreign(const struct api_context *turn, const struct revisi
 /* Returns true if the transaction starts a project that is down with exactly the services of its
  * newest revision. after: the state with that transaction. */
 bool down_history_is_resumed(const struct api_context *turn, const struct state *after);
-/* DELETE /swarm/stacks/NAME/history: ends the history of a project that is down. */
+/* DELETE /swarm/stacks/NAME/history: removes the history of a project that is down. */
 [[nodiscard]] enum api_outcome down_history_remove(struct call *c);
 #endif

@@ -1,24 +1,25 @@
-/* history.h - makes the revisions of stacks (state/revisions.h), and judges them. Pure.
+/* history.h - makes the revisions of stacks (state/revisions.h), and decides their outcomes. Pure.
  *
  * The problem: Docker keeps one previous spec for each service. That cannot undo a deploy, which
  * adds, changes and removes several services, and it does not tell whether the deploy has worked.
  *
  * So a request that changes a service of a stack makes a revision, in the same transaction, for all
- * clients. The leader finds its outcome from the state alone, so no client has to stay.
+ * clients. The leader finds its outcome from the state alone, so no client has to stay connected.
  *
  *	revision_log.c     makes, lists and removes revisions; chooses a rollback's target
- *	release_scope.c    decides which services a release answers for
+ *	release_scope.c    decides which services a release is responsible for
  *	down_history.c     keeps the history of a project that is down
  *	difference.c       compares two versions of a service
  *	rollout_status.c   decides whether a revision has succeeded or failed
- *	blame.c            tells a version's own failures from those of its surroundings
- *	rollback_plan.c    decides whether and how a revision can return
+ *	blame.c            tells a version's own failures from those of its environment
+ *	rollback_plan.c    decides whether and how a revision can be restored
  *	rollback_mounts.c  keeps the services' data through a rollback
  *
  * This folder calls api/ and the folders below it. router/rollback.c carries a plan out.
  *
- * In a stack's history, the newest revision may have `Skips`, as from revision_log_list_skips, and
- * `EndedRoute`, for which it fails once its services are ready.
+ * In a stack's history, the newest revision may have two more members. `Skips` comes from
+ * revision_log_list_skips. `EndedRoute` describes a broken route, for which the revision fails once
+ * its services are ready.
  *
  * docs/reference/revisions.md has the rules that users see, and api.md the requests.
  */
@@ -31,10 +32,10 @@
 struct call;
 
 /* Adds revisions to the call's finished transaction, and "Revision" to a batch's answer. Reads
- * ?by=NAME, ?rollback-on-failure and a batch's origin (model/provenance.h); ?interim marks a step
- * before a deploy, such as `compose down`: it makes no revision, and ends no history. With
- * ?routes=keep, a batch's revision fails if it ends a working route of its stack;
- * ?routes=end confirms that, also for the revision before. */
+ * ?by=NAME, ?rollback-on-failure and a batch's origin (model/provenance.h). ?interim marks a step
+ * before a deploy, such as `compose down`: it makes no revision, and removes no history. With
+ * ?routes=keep, a batch's revision fails if it breaks a working route of its stack. ?routes=end
+ * accepts such a change, also for the previous revision. */
 void revision_log_record(struct call *c);
 /* Checks the origin in a batch's query. Returns 0, or -1 after replying with an error. */
 [[nodiscard]] int revision_log_check_origin(struct call *c);
@@ -51,8 +52,8 @@ struct strings revision_log_list_skips(struct arena *a, const struct state *s,
 
 /* Returns 1 if the specs differ in more than their replicas and forced updates. */
 int difference_is_release(const struct service_spec *a, const struct service_spec *b);
-/* Returns true if a deploy has given the service other settings of its own. Another checkout, a
- * restart, and a change of a service with which it restarts are no such change. a: scratch memory.
+/* Returns true if a deploy has changed the service's own settings. Another checkout, a restart, and
+ * a change of a service with which it restarts are not such changes. a: scratch memory.
  */
 bool difference_is_change(struct arena *a, const struct service *old, const struct service *now);
 /* Returns the names of what differs, as "replicas, image, env MODE", or "". Replicas come first.
@@ -62,20 +63,21 @@ const char *difference_describe(struct arena *a, const struct service *old,
 /* Returns the service's image with its digest or id, if it has one. Borrowed. */
 const char *difference_image(const struct service *s);
 
-/* When the leader must judge again. Zeroed at first; private. */
+/* When the leader must evaluate the revisions again. Zeroed at first; private. */
 struct rollout_watch {
-	int is_current; /* nothing has changed since the last look began */
-	int64_t baking_seen_ns; /* the last look at the baking revisions */
-	int64_t at_ns; /* 0: only after a change */
-	/* A look at many services takes several passes. */
-	char next[ID_LEN + 1]; /* the revision at which it continues; "": it is complete */
-	int64_t baking_due_ns; /* it leaves the baking revisions until then */
+	int is_current; /* nothing has changed since the last scan began */
+	int64_t baking_seen_ns; /* the time of the last scan of the baking revisions */
+	int64_t at_ns; /* the time of the next scan, or 0 for only after a change */
+	/* A scan of many services takes several passes. */
+	char next[ID_LEN + 1]; /* the revision at which the scan continues, or "" if done */
+	int64_t baking_due_ns; /* the scan skips the baking revisions until this time */
 };
 
 void rollout_status_note(struct rollout_watch *w, const struct change *change);
 /* Stores new outcomes. Returns a failed revision that the leader must undo now, or NULL. */
 const struct revision *rollout_status_run(struct rollout_watch *w, struct pass *turn);
-/* Returns a shallow copy of the newest revision, as it must remain beside the next one. */
+/* Returns a shallow copy of the newest revision, in the final form that it gets when the next one
+ * is made. */
 struct revision rollout_status_close(const struct api_context *turn, const struct revision *r);
 /* Returns the names of r's services that do not work now, or have yet to start; in the turn's
  * arena. */

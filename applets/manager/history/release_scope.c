@@ -8,7 +8,8 @@ static bool changes_service(const struct api_context *turn, const struct revisio
 {
 	const struct service *old = state_find_name(turn->state, OBJECT_SERVICE, name);
 
-	/* It is new, or a migration that a rollback has settled is to run again. */
+	/* The service is new, or is a migration that a rollback has exempted and that now runs
+	 * again. */
 	if (!old || strings_have(&last->spared, name))
 		return true;
 	const struct map_entry *e = map_find(&turn->txn->services, slice_of(old->meta.id));
@@ -89,7 +90,7 @@ void release_scope_set(const struct api_context *turn, const struct revision *la
 		bool is_own = is_listed &&
 			      (is_repetition ? !takes_over : changes_service(turn, last, name));
 
-		/* A rollback, too, answers for the services of the release before it. */
+		/* A rollback is also responsible for the services of the release before it. */
 		if ((takes_over || r->restores) && labels_get(&last->changes, name))
 			is_own |= !strings_have(&last->excused, name);
 		if (!is_own && !is_awaited_by_change(turn, r, name))

@@ -1,8 +1,8 @@
-/* release_scope.h - decides which services a release answers for. Pure.
+/* release_scope.h - decides which services a release is responsible for. Pure.
  *
- * A release is judged by the services that it changes, and its automatic rollback restores only
- * these. Any other service may have converted its data since an earlier revision, and its failure
- * says nothing about this release.
+ * A release's outcome depends on the services that it changes, and its automatic rollback restores
+ * only these. Any other service may have converted its data since an earlier revision, and its
+ * failure says nothing about this release.
  *
  * docs/reference/revisions.md has the rules that users see.
  */
@@ -14,8 +14,8 @@
  * before r. */
 bool release_scope_is_repetition(const struct api_context *turn, const struct revision *last,
 				 const struct revision *r);
-/* For a deploy that changes nothing: adds the services that it names, and that do not work, to r's
- * changes. The deploy's outcome then depends on them. */
+/* For a deploy that changes nothing: adds the services that it includes, and that do not work, to
+ * r's changes. The deploy's outcome then depends on them. */
 void release_scope_add_repeated(const struct api_context *turn, const struct revision *last,
 				struct revision *r);
 /* Sets `base` and `excused` of r, which follows `last`. If r repeats or corrects a release that the

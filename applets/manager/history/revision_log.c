@@ -44,12 +44,13 @@ static int is_followed(const struct call *c, const struct revision *r)
 	return r->rolls_back || (c->turn->is_batch && c->ref);
 }
 
-/* Scaling and restarts alone would push the releases out of the history. */
+/* Fills in r's changes. Mere scaling and restarts are mostly left out, because they would push the
+ * releases out of the history. */
 static void describe_transaction(const struct call *c, const struct revision *last,
 				 struct revision *r)
 {
 	const struct api_context *turn = c->turn;
-	struct map changes = {}; /* sorts them: labels_with would copy all for each service */
+	struct map changes = {}; /* keeps them sorted; labels_with would copy all each time */
 
 	for (uint32_t i = 0; i < r->changes.count; i++)
 		map_set(&changes, slice_of(r->changes.items[i].key),
@@ -118,8 +119,9 @@ static int asks_for_run(const struct service *old, const struct service *now)
 	return !old->wish || old->wish->serial != now->wish->serial;
 }
 
-/* Returns 1 if the request ends a rollback's exemption of that one-off service: it must
- * include the service. A batch writes it even if it is unchanged (router/batch.c). */
+/* Returns 1 if the request ends a rollback's exemption of that one-off service. For that, the
+ * request must include the service. A batch writes the service even if it is unchanged
+ * (router/batch.c). */
 static int ends_exemption(const struct call *c, const struct revision *r, const char *name)
 {
 	const struct service *old = state_find_name(c->turn->state, OBJECT_SERVICE, name);
@@ -131,7 +133,8 @@ static int ends_exemption(const struct call *c, const struct revision *r, const 
 	return now && (c->turn->is_batch || asks_for_run(old, now));
 }
 
-/* Another run of a spared service needs a revision, which a rollback can settle again. */
+/* Another run of an exempted one-off service needs a revision, so that a rollback can exempt it
+ * again. */
 static void describe_new_attempts(const struct call *c, const struct revision *last,
 				  struct revision *r)
 {
@@ -153,7 +156,7 @@ static void describe_new_attempts(const struct call *c, const struct revision *l
 	}
 }
 
-/* Makes r the revision after `last`, or its new version. */
+/* Makes r the revision after `last`, or a new version of `last` if both belong to one deploy. */
 static void follow_revision(const struct call *c, const struct revision *last, bool is_repetition,
 			    struct revision *r)
 {
@@ -181,7 +184,7 @@ static void follow_revision(const struct call *c, const struct revision *last, b
 	release_scope_set(turn, last, is_repetition, r);
 	struct revision closed = rollout_status_close(turn, last);
 
-	/* A user who undoes a roll-out does not want to return to it. */
+	/* A user who undoes a rollout does not want to return to it. */
 	if (r->restores && last->outcome != REVISION_SUCCEEDED &&
 	    closed.outcome == REVISION_SUCCEEDED)
 		closed.outcome = REVISION_SUPERSEDED;
@@ -211,7 +214,7 @@ int revision_log_check_origin(struct call *c)
 	return -1;
 }
 
-/* A rollback has the origin of its target. */
+/* A rollback reads no origin from the request: it has the origin of its target. */
 static int takes_origin(const struct api_context *turn)
 {
 	return turn->is_batch && !turn->rollback;
@@ -235,7 +238,7 @@ static const char *find_ended_route(const struct api_context *turn, const struct
 				       r->stack, &r->routes);
 }
 
-/* Returns the stack's first revision, as far as the request describes it. */
+/* Returns a revision with what the request itself describes, numbered as the stack's first. */
 static struct revision begin_revision(struct call *c, const char *stack)
 {
 	const struct api_context *turn = c->turn;
@@ -257,8 +260,8 @@ static struct revision begin_revision(struct call *c, const char *stack)
 	return r;
 }
 
-/* Returns true if the request is worth a revision, also without a change of a release's files.
- * last may be NULL. routes: the value of ?routes. */
+/* Returns true if the request needs a revision, even if no release file has changed. last may be
+ * NULL. routes: the value of ?routes. */
 static bool needs_revision(const struct call *c, const struct revision *last,
 			   const struct revision *r, const char *routes)
 {
@@ -269,7 +272,7 @@ static bool needs_revision(const struct call *c, const struct revision *last,
 	/* The same deploy again, after a failure or a rollback, needs an outcome of its own. */
 	if (is_followed(c, r) && (last->outcome != REVISION_SUCCEEDED || last->spared.count))
 		return true;
-	/* The client answers for a route that the last revision has ended. */
+	/* With ?routes, the client keeps or gives up a route that the last revision has broken. */
 	return *routes && find_ended_route(c->turn, last);
 }
 
@@ -281,7 +284,7 @@ static bool has_same_files(const struct revision *a, const struct revision *b)
 	return a->files.count == b->files.count;
 }
 
-/* `down && up` of the same files is no release, but the services have new ids. */
+/* `down && up` of the same files is not a new release, but the services have new ids. */
 static void resume_revision(const struct api_context *turn, const struct revision *last,
 			    const struct revision *r)
 {
@@ -323,7 +326,7 @@ static uint64_t record_release(struct call *c, const char *stack, const struct r
 		release_scope_add_repeated(turn, last, &r);
 	if (!changes_files && !needs_revision(c, last, &r, routes))
 		return 0;
-	/* A route that a failed release has ended still counts. */
+	/* A route that a failed release has broken is still expected to work. */
 	if (last && strcmp(routes, "keep") == 0)
 		r.routes = route_faults_add_working(
 			turn->arena, turn->state, deploy_routes_records(turn), stack, last->routes);

@@ -57,8 +57,8 @@ static void warn_of_late_change(const struct mounts_rollback *x, const struct mo
 			     x->wanted->name, has->target, has->source);
 }
 
-/* Returns the wanted mount of a single file within the present folder, or the other way round; or
- * NULL. The file's version and the folder have separate data. */
+/* Returns the revision's mount of a single file within the current folder, or its mount of a folder
+ * around the current file; or NULL. The file's version and the folder have separate data. */
 static const struct mount *find_other_shape(const struct mounts_rollback *x,
 					    const struct mount *has)
 {
@@ -104,8 +104,8 @@ enum mount_relation {
 	DATA_IS_SAFE,
 	DATA_IS_ANONYMOUS, /* both are anonymous volumes, so the present volume stays */
 	DATA_HAS_OTHER_SHAPE, /* a single file has become a folder, or the other way round */
-	DATA_HAS_MOVED, /* between a checkout and the project's own folder */
-	DATA_HAS_OTHER_VERSION, /* of one writable file */
+	DATA_HAS_MOVED, /* moved between a checkout and the project's folder on the hosts */
+	DATA_HAS_OTHER_VERSION, /* two versions of one writable file */
 };
 
 static bool has_data_moved(const struct mounts_rollback *x, const char *former, const char *present)
@@ -152,7 +152,7 @@ static int refuse_former_source(const struct mounts_rollback *x, const struct mo
 	return -1;
 }
 
-/* has: one of the present mounts. Returns as rollback_mounts_adapt. */
+/* has: one of the current mounts. Returns 0, or -1 after replying with an error. */
 static int keep_mounted_data(const struct mounts_rollback *x, const struct mount *has)
 {
 	struct mount *former =
@@ -187,7 +187,7 @@ static int has_files_entry(struct slice label, struct slice entry)
 	return 0;
 }
 
-/* Returns 1 if the bind's node takes its files back (model/tracked.h). */
+/* Returns 1 if the bind's node can roll its files back (model/tracked.h). */
 static int has_store(const struct mounts_rollback *x, const char *bind)
 {
 	const struct labels folders =
@@ -204,7 +204,8 @@ static int has_store(const struct mounts_rollback *x, const char *bind)
 	return 0;
 }
 
-/* Names each other bind whose entry in PROJECTS_FILES_LABEL differs. */
+/* Warns of each bind that cannot be rolled back, and whose entry in PROJECTS_FILES_LABEL
+ * differs. */
 static void warn_of_left_files(const struct mounts_rollback *x, const struct labels *now,
 			       const struct labels *wanted, const char *why)
 {
@@ -260,7 +261,7 @@ static int has_read_later_files(const struct mounts_rollback *x, const struct se
 	return 0;
 }
 
-/* A task of the revision may have outlived a failed update, and have seen its files. */
+/* A task of the revision may have outlived a failed update, and have seen that update's files. */
 static void adapt_files(const struct mounts_rollback *x, const struct service *now)
 {
 	const int had_originals = labels_get(&x->wanted->labels, SOURCES_LABEL) != NULL;

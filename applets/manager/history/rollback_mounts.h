@@ -1,12 +1,12 @@
 /* rollback_mounts.h - what a rollback does with a service's mounts. Pure.
  *
- * The problem: a revision's spec names the mounts of its time. Since then the tasks have written
+ * The problem: a revision's spec has the mounts of its time. Since then the tasks have written
  * data, perhaps in another place, and a rollback must not start them on an outdated copy of it.
  *
- * So what the service writes stays as it is: an anonymous volume is carried over, and so are the
- * present settings for copies and backups. If the data has moved, the rollback is refused. What a
- * release has brought returns. Where no node can take it back, as in a checkout, it stays, and a
- * warning names it.
+ * So the data that the service writes stays as it is: an anonymous volume is carried over, and so
+ * are the current settings for copies and backups. If the data has moved, the rollback is refused.
+ * The files that a release has delivered are rolled back. Where no node can do that, as in a
+ * checkout, the files stay, and a warning lists them.
  */
 #ifndef SB_APPLETS_MANAGER_HISTORY_ROLLBACK_MOUNTS_H
 #define SB_APPLETS_MANAGER_HISTORY_ROLLBACK_MOUNTS_H

@@ -24,7 +24,7 @@
 #include "applets/lib/model/payload.h"
 #include "applets/lib/model/projected.h"
 
-/* One of the two may be NULL. */
+/* A service's change. `now` is NULL for a creation, and `wanted` for a removal. */
 struct rollback_change {
 	const struct service *now, *wanted;
 };
@@ -36,13 +36,14 @@ struct rollback {
 	bool undoes_release; /* the leader undoes only the changes of the newest revision */
 	struct revision *result;
 	struct draft *draft;
-	struct body parts; /* of the batch */
-	struct strings networks; /* names of those that the batch creates */
+	struct body parts; /* the requests of the batch */
+	struct strings networks; /* names of the networks that the batch creates */
 	struct strings pulls;
 	struct list changes; /* struct rollback_change */
 };
 
-/* Replies that the target cannot be restored. Returns -1, as all functions here after a reply. */
+/* Replies that the target cannot be restored. Returns -1, as all functions here do after a
+ * reply. */
 static int refuse_rollback(const struct rollback *x, const char *noun, const char *name,
 			   const char *advice)
 {
@@ -68,7 +69,7 @@ static void choose_default_target(struct rollback *x)
 			     good->number, good->message, revisions_stable(s, good)->number);
 }
 
-/* A deploy token has only the commands of stacks. */
+/* A deploy token can use only the `stack` commands. */
 static const char *name_history_command(const struct rollback *x)
 {
 	const struct service *first = x->newest->services.items;
@@ -90,7 +91,8 @@ static const struct revision *find_withdrawn(const struct rollback *x)
 	return r;
 }
 
-/* Sets x->target. After a rollback, the default could be the release that it has undone. */
+/* Sets x->target. After a rollback there is no default target, because it could be the release that
+ * the rollback has undone. */
 static int choose_rollback_target(struct rollback *x)
 {
 	struct call *c = x->call;
@@ -189,7 +191,7 @@ static void restore_name(struct rollback *x, enum object_kind kind,
 	}
 	changed = *old;
 	changed.replaced = 0;
-	changed.sender = nullptr; /* that checkout's later files are no edits of this content */
+	changed.sender = nullptr; /* that checkout's later files are not edits of this content */
 	changed.former = former;
 	draft_put(x->draft, kind, &changed);
 }
@@ -209,8 +211,9 @@ static const struct payload *find_secret_in_file(const struct state *state, cons
 	return NULL;
 }
 
-/* Replaces a rotated secret by its present version: the old value may have leaked. file: its path
- * in the container if it is a bind's file, which older versions did not keep; else NULL. */
+/* Replaces a rotated secret by its current version: the old value may have leaked. file: the
+ * secret's path in the container if it holds a bind's file, which older versions did not keep; else
+ * NULL. */
 static int renew_secret(struct rollback *x, const struct service *now, struct payload_reference *r,
 			const char *file)
 {
@@ -264,7 +267,7 @@ static int restore_payloads(struct rollback *x, const struct service *now,
 	return 0;
 }
 
-/* Settings change only with a new network, which would stop all of its services. */
+/* A network's settings change only by creating it again, which would stop all of its services. */
 static void warn_of_network_settings(struct rollback *x, const struct network_spec *then,
 				     struct network_spec now)
 {
@@ -274,8 +277,8 @@ static void warn_of_network_settings(struct rollback *x, const struct network_sp
 	if (labels_get(&now.labels, PROJECT_NETWORK_LABEL) &&
 	    !slice_equal(slice_of(labels_get(&now.labels, VOLUME_STACK_LABEL)),
 			 slice_of(labels_get(&then->labels, VOLUME_STACK_LABEL))))
-		now.labels = then->labels; /* an owner is no setting */
-	if (is_composed) /* the hash covers a chosen subnet, and any other is no setting */
+		now.labels = then->labels; /* ignore a change of the owner */
+	if (is_composed) /* the hash covers a subnet that the user chose; ignore any other */
 		now.ipam.config = then->ipam.config;
 	if (model_equal(&network_spec_table, then, &now))
 		return;
@@ -301,8 +304,8 @@ static int is_in_network(const struct rollback *x, const struct network *n)
 	return 0;
 }
 
-/* The name of a network that the revision declared may have passed to another owner. Only an
- * author who may reach that owner takes the stack there. */
+/* The name of a network that the revision declared may have passed to another owner. The stack
+ * joins that network only if the author may access its owner. */
 static int join_present_network(struct rollback *x, struct service_spec *service,
 				const struct network *then, const struct network *now)
 {
@@ -364,7 +367,7 @@ static void create_network_again(struct rollback *x, const struct network_spec *
 {
 	struct network_spec again = *spec;
 
-	/* A shared network's owner has removed it, so it returns as this stack's. */
+	/* A shared network's owner has removed it, so it is created again as this stack's. */
 	if (!belongs_to_target(x, &spec->labels)) {
 		again.labels = labels_without(x->arena, &again.labels, PROJECT_HASH_LABEL);
 		again.labels =
@@ -406,8 +409,8 @@ static int restore_network(struct rollback *x, struct service_spec *service,
 	return 0;
 }
 
-/* Returns 1 if a deploy after the target may have set the replicas, and not only scaling. A
- * forgotten revision may have, but that doubt must not block a token. */
+/* Returns 1 if a deploy after the target may have set the replicas, as opposed to mere scaling. A
+ * revision that is no longer stored may have set them, but that doubt must not block a token. */
 static int has_deployed_replicas(const struct rollback *x, const char *name)
 {
 	for (uint64_t n = x->target->number; n < x->newest->number; n++) {
@@ -415,7 +418,7 @@ static int has_deployed_replicas(const struct rollback *x, const char *name)
 			revisions_next(x->call->turn->state, x->target->stack, n);
 
 		if ((r->number != n + 1 && !*query_text(x->call, "only")) ||
-		    (r->services.count && !revisions_service(r, name)) || /* it came back later */
+		    (r->services.count && !revisions_service(r, name)) || /* re-added later */
 		    slice_has_prefix(slice_of(labels_get(&r->changes, name)), "replicas"))
 			return 1;
 	}
@@ -533,7 +536,7 @@ static void warn_of_stopped_tasks(struct rollback *x, const struct service *now)
 			     now->spec.name);
 }
 
-/* A rollback cannot undo a migration, and must not repeat it. now may be NULL. */
+/* A rollback cannot undo a migration, and must not repeat it. `now` may be NULL. */
 static void spare_one_off(struct rollback *x, const struct service *now,
 			  const struct service_spec *then)
 {
@@ -561,22 +564,22 @@ static int restore_references(struct rollback *x, const struct service *now,
 /* Another number of forced updates would restart the service. Returns true if that is unwanted. */
 static bool keeps_force_update(const struct service *now, const struct service_spec *wanted)
 {
-	/* It would run a scheduled job. */
+	/* A forced update would run a scheduled job. */
 	if (now->job_status)
 		return true;
-	/* A paused roll-out starts again, with the revision's number. */
+	/* A paused rollout starts again, with the revision's number of forced updates. */
 	if (update_state_is_paused(now))
 		return false;
 	return !difference_is_release(&now->spec, wanted);
 }
 
-/* Gives the revision's spec what a rollback leaves as it is. */
+/* Copies the settings that a rollback leaves unchanged into the revision's spec. */
 static void keep_present_settings(struct rollback *x, const struct service *now,
 				  struct service_spec *wanted)
 {
 	const bool is_automatic = x->newest->rolls_back && x->newest->outcome == REVISION_FAILED;
 
-	/* After the leader's own rollback, a retry must meet the failed image again. */
+	/* After the leader's own rollback, a retry must find the failed image again. */
 	if (!is_automatic)
 		image_version_carry(x->arena, &now->spec, wanted);
 	keep_present_scale(x, &now->spec.mode, wanted);
@@ -592,7 +595,7 @@ static int restore_service(struct rollback *x, const struct service *recorded)
 
 	(void)old_projects_convert(x->arena, x->call->turn->state, x->target, &today.spec);
 	if (now && !belongs_to_target(x, &now->spec.labels))
-		now = nullptr; /* the batch refuses that name */
+		now = nullptr; /* the batch will refuse the name, which another owner has */
 	if (strings_have(&x->target->one_offs, name)) {
 		spare_one_off(x, now, &today.spec);
 		return 0;
@@ -604,7 +607,7 @@ static int restore_service(struct rollback *x, const struct service *recorded)
 	if (now) {
 		warn_of_stopped_tasks(x, now);
 		keep_present_settings(x, now, &wanted->spec);
-		/* An equal service needs a request only if its roll-out has paused. */
+		/* An unchanged service needs a request only if its rollout has paused. */
 		if (!update_state_is_paused(now) && !*difference_describe(x->arena, now, wanted))
 			return 0;
 	}
@@ -647,7 +650,8 @@ static void warn_of_dropped_data(const struct rollback *x)
 			const struct dropped *d = LIST_AT(&left, struct dropped, k);
 			const int is_persistent = state_volume(state, d->name) != NULL;
 
-			/* No import is advised: it would replace the data that returns. */
+			/* No import is advised: it would replace the data that the rollback uses
+			 * again. */
 			if (is_persistent || (d->heir && !host_path_is_of_system(d->name)))
 				warnings_add(x->call, "%s. %s", d->fact,
 					     is_persistent ?
@@ -666,11 +670,12 @@ static bool concerns_service(const struct rollback *x, const char *name)
 		return true;
 	if (strings_have(&r->excused, name))
 		return strings_have(&r->spared, name);
-	/* One-off services are not restored, but settled. */
+	/* One-off services are not restored, but they must be exempted from running again. */
 	return labels_get(&r->changes, name) || strings_have(&x->target->one_offs, name);
 }
 
-/* Restores one of the target's services, for an automatic rollback as it ran before the release. */
+/* Restores one of the target's services. An automatic rollback uses the version that actually ran
+ * before the release. */
 static int restore_from_origin(struct rollback *x, const char *name)
 {
 	const struct state *state = x->call->turn->state;
@@ -782,7 +787,7 @@ static const struct json *finish_rollback(struct rollback *x)
 	}
 	x->result->restores = x->target->number;
 	x->result->origin = x->target->origin;
-	x->result->origin.note = NULL; /* it says why that deploy was made */
+	x->result->origin.note = NULL; /* the note is about the original deploy */
 	x->result->warnings = c->warnings;
 	c->turn->rollback = x->result;
 	return parts;
@@ -818,7 +823,7 @@ bool rollback_plan_exists(struct api *api, const struct api_context *turn, const
 
 	arena_init(&scratch);
 	own.arena = &scratch;
-	own.fx = arena_new(&scratch, sizeof(*own.fx)); /* takes the refusal */
+	own.fx = arena_new(&scratch, sizeof(*own.fx)); /* receives the refusal */
 	effects_init(own.fx);
 	draft_begin(&draft, turn->state);
 	const bool exists = rollback_plan_make(&c, &draft) != NULL;

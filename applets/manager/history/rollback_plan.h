@@ -4,11 +4,11 @@
  * its networks removed, its images pruned, and its migrations cannot be undone.
  *
  * So the plan checks all of that before anything changes, and either refuses as a whole or returns
- * one batch of ordinary requests. The specs, configs and files return. The data
+ * one batch of ordinary requests. The specs, configs and files are rolled back. The data
  * (rollback_mounts.h), rotated secrets, the networks' settings, replicas that were only scaled, and
  * services that run once stay as they are.
  *
- * The call names the stack, and its query the rollback:
+ * The call's path has the stack, and its query describes the rollback:
  *
  *	to=N		the revision; default: the last success before the newest revision
  *	from=N		refuses unless N is still the newest revision
@@ -18,11 +18,12 @@
  *	{"Pulls": the images that a registry must supply, "From": the newest revision,
  *	 "To": the target, "Changes": [{"Service", "What", "Image", "NewImage"}], "Warnings"}
  *
- * "What" names settings, never their values. A service that is absent has the image "".
- * A change also has "Replicas" and "NewReplicas", if these differ. "Networks" lists what
- * would return. With check=specs, a change has the service as "Wanted", except for the web page.
+ * "What" lists settings, never their values. A service that is absent has the image "". A change
+ * also has "Replicas" and "NewReplicas", if these differ. "Networks" lists the networks that would
+ * be restored. With check=specs, a change has the service as "Wanted", except for the web page.
  *
- * The leader's own rollback restores only what the newest revision has changed (release_scope.h).
+ * The leader's own rollback restores only what the newest revision has changed
+ * (release_scope.h).
  */
 #ifndef SB_APPLETS_MANAGER_HISTORY_ROLLBACK_PLAN_H
 #define SB_APPLETS_MANAGER_HISTORY_ROLLBACK_PLAN_H

@@ -3,16 +3,18 @@
  * The problem: the client of a deploy may leave at any time, so the leader must find the outcome
  * from the state alone. And a release that starts well may crash some minutes later.
  *
- * So a revision is judged in two phases:
+ * So a revision is evaluated in two phases:
  *
- * 1. judge_rollout: it succeeds when all its services run, and fails when one of them fails or
- *    nothing moves for STALL_NS. Only the services that it has changed count (release_scope.h).
- *    The updater judges updates; new services and jobs have none, so their tasks decide. A failed
- *    revision may yet succeed, as when a node returns.
- * 2. judge_baking: a success bakes (orchestrate/last_good.h). If a service fails meanwhile, it is a
- *    culprit, and the success is withdrawn: also that of earlier revisions with the same version of
- *    it. That undoes nothing, as the client has left, and the new version may have written data.
- *    It only keeps rollbacks from returning there. When the culprits recover, so do the revisions.
+ * 1. judge_rollout: the revision succeeds when all its services run. It fails when one of them
+ *    fails, or nothing happens for STALL_NS. Only the services that it has changed matter
+ *    (release_scope.h). The updater decides about updates; new services and jobs have no update, so
+ *    their tasks decide. A failed revision may yet succeed, for example when a node returns.
+ * 2. judge_baking: a successful revision is monitored for a while, or "bakes"
+ *    (orchestrate/last_good.h). A service that fails meanwhile is a culprit, and the success is
+ *    withdrawn. So is the success of earlier revisions with the same version of that service.
+ *    Nothing is rolled back, because the client has left, and the new version may have written
+ *    data. The withdrawal only keeps rollbacks from choosing these revisions. When the culprits
+ *    recover, so do the revisions.
  */
 #include "applets/manager/history/history.h"
 #include <assert.h>
@@ -28,20 +30,21 @@
 #include "applets/lib/engine/project_labels.h"
 
 #define STALL_NS      (600 * SECOND_NS)
-#define UNDO_DELAY_NS SECOND_NS /* a waiting client reads the failed task's log meanwhile */
+#define UNDO_DELAY_NS SECOND_NS /* lets a waiting client read the failed task's log */
 
-enum { JUDGED_PER_PASS = 100 }; /* services; but a revision is always judged as a whole */
+enum { JUDGED_PER_PASS = 100 }; /* services per pass; a revision is never split */
 
-/* What one look at a revision has found so far. */
+/* What one evaluation of a revision has found so far. */
 struct evaluation {
 	struct pass *turn;
 	const struct revision *revision;
-	struct list dependencies; /* struct dependency: all of the revision, sorted */
-	int is_closing; /* the next revision is here: tasks need only run, and not keep running */
+	struct list dependencies; /* struct dependency: all in the revision, sorted */
+	int is_closing; /* the next revision is being made: tasks need only run, not keep running */
 	int is_updating; /* the updater still watches a service */
 	int is_working; /* a task is starting, or a one-off service runs */
-	int64_t stall_ns; /* when the roll-out has failed without further progress */
-	const char *failure, *wait; /* NULL: no service has failed, or is unfinished */
+	int64_t stall_ns; /* when the rollout fails unless it makes progress */
+	/* why a service has failed, and why one is unfinished; or NULL */
+	const char *failure, *wait;
 	struct labels culprits; /* name of a service that fails while it bakes -> the message */
 	const struct route_records *routes; /* the leader's; may be NULL */
 };
@@ -56,7 +59,7 @@ struct dependency {
 struct tally {
 	uint64_t done, running, succeeded, unfinished, failures;
 	int64_t moved_ns; /* when the revision was made, or a task last began to run */
-	const char *failure, *error; /* NULL: no slot has failed, or has a reason */
+	const char *failure, *error; /* why a slot has failed, and why one waits; or NULL */
 };
 
 static void judge_again_at(struct pass *turn, int64_t at_ns)
@@ -95,8 +98,9 @@ static struct evaluation begin_evaluation(struct pass *turn, const struct revisi
 							       NULL };
 }
 
-/* Returns 1 if another service of the revision cannot start unless s completes, or else unless it
- * keeps running. */
+/* Returns 1 if another service of the revision needs s in order to start. With must_complete, it
+ * looks for services that need s to complete, and otherwise for those that need s to keep
+ * running. */
 static int is_required(const struct evaluation *x, const struct service *s, int must_complete)
 {
 	if (!x->dependencies.count)
@@ -123,8 +127,8 @@ static int is_prerequisite(const struct evaluation *x, const struct service *s)
 	return task_may_succeed(s) && is_required(x, s, 1);
 }
 
-/* Returns 1 if a ready slot has run for the monitor period, or the updater has watched it. After
- * repeated failures, it needs longer. */
+/* Returns 1 if a ready slot has run for the monitoring period, or the updater has watched it. After
+ * repeated failures, the slot must run longer. */
 static int has_kept_running(const struct evaluation *x, const struct service *s,
 			    const struct condition *c)
 {
@@ -165,8 +169,8 @@ static enum refusal_stage judge_port(const struct evaluation *x, const struct se
 	return REFUSAL_AWAITED;
 }
 
-/* Returns 1 if a stop after the deploy only hides that the slot cannot run. No stop mends a
- * revision that has failed. */
+/* Returns 1 if a stop after the deploy only hides that the slot cannot run. Stopping a service
+ * never turns a failed revision into a success. */
 static int was_stopped_in_trouble(const struct evaluation *x, const struct condition *c)
 {
 	return c->is == SLOT_STOPPED &&
@@ -182,7 +186,7 @@ static bool needs_no_container(const struct condition *c)
 	       c->is == SLOT_HALTED;
 }
 
-/* Returns true if a node is busy with the slot, so that waiting for it is no stall. */
+/* Returns true if a node is busy with the slot, so that waiting for it is not a stall. */
 static bool is_slot_in_progress(const struct condition *c)
 {
 	return c->is == SLOT_STARTING || c->is == SLOT_READY || c->is == SLOT_PAUSED ||
@@ -203,7 +207,7 @@ static void tally_slot(struct evaluation *x, const struct service *s, const stru
 	if (was_stopped_in_trouble(x, c)) {
 		n->unfinished++;
 		n->error = "stopped before it was ready";
-		x->is_working = 1; /* a failure might roll back, and so end the stop */
+		x->is_working = 1; /* a failure might cause a rollback, which undoes the stop */
 		return;
 	}
 	if (needs_no_container(c) || (is_ready && has_kept_running(x, s, c))) {
@@ -254,7 +258,7 @@ static uint64_t tasks_to_succeed(const struct evaluation *x, const struct servic
 		return *mode->replicated->replicas;
 	if (mode->replicated_job)
 		return *mode->replicated_job->total_completions;
-	/* No node may suit a global service. */
+	/* A global service may have no suitable node, and so no task. */
 	if (x->turn->wall_ns < placed_ns)
 		judge_again_at(x->turn, placed_ns);
 	return x->turn->wall_ns < placed_ns ||
@@ -275,7 +279,8 @@ static int is_start_overdue(const struct evaluation *x, const struct service *s,
 	return x->turn->wall_ns >= end_ns;
 }
 
-/* The waits that a spec asks for are no stall. The updater ends with one more delay. */
+/* Extends the stall deadline by the waits that a spec asks for. The updater also waits one more
+ * delay at its end. */
 static void put_stall_off(struct evaluation *x, const struct service *s, const struct tally *n)
 {
 	const int64_t *grace_ns = s->spec.task_template.container_spec->stop_grace_period;
@@ -359,7 +364,7 @@ static void weigh_service(struct evaluation *x, const struct service *wanted,
 	switch (classify_progress(x, s, &n)) {
 	case PROGRESS_DONE:
 		break;
-	case PROGRESS_UNFINISHED: /* a service with an error says more than a starting service */
+	case PROGRESS_UNFINISHED: /* prefer to report a service with an error */
 		if (!x->wait || n.error)
 			x->wait = explain_progress(a, s, &n);
 		break;
@@ -374,7 +379,7 @@ static void weigh_service(struct evaluation *x, const struct service *wanted,
 }
 
 /* Returns the stored service if the revision's outcome depends on it, or NULL. good: an earlier
- * revision that vouches for the services that are still the same, or NULL. */
+ * successful revision, whose unchanged services need no new check; or NULL. */
 static const struct service *find_judged_service(const struct evaluation *x,
 						 const struct revision *good,
 						 const struct service *wanted)
@@ -399,12 +404,13 @@ static const struct service *find_judged_service(const struct evaluation *x,
 	/* A first revision that a migration has made lists no changes. */
 	if (labels_get(&r->changes, s->spec.name) || r->number == 1)
 		return s;
-	/* A trial and a rollback also answer for what the revisions in between have changed. */
+	/* A baking revision and a rollback are also responsible for what the revisions in between
+	 * have changed. */
 	if ((r->is_baking || r->restores) &&
 	    (!proven || update_state_of(s) == UPDATE_ROLLBACK_STARTED ||
 	     difference_is_release(&proven->spec, &wanted->spec)))
 		return s;
-	/* An unchanged service counts only if others wait for its completion. */
+	/* An unchanged service matters only if others wait for its completion. */
 	return is_prerequisite(x, s) ? s : nullptr;
 }
 
@@ -416,7 +422,7 @@ static void await_next_deploy(struct evaluation *x, const struct service *wanted
 	x->is_working = 1;
 }
 
-/* Fails a roll-out that dependencies while no node works on it, once its time is over. */
+/* Fails a rollout that has waited for too long while no node works on it. */
 static void check_for_stall(struct evaluation *x)
 {
 	if (x->is_working)
@@ -428,7 +434,7 @@ static void check_for_stall(struct evaluation *x)
 			arena_printf(x->turn->arena, "no progress for 10 minutes: %s", x->wait);
 }
 
-/* Returns a revision that has not succeeded yet, with its present outcome. */
+/* Returns a copy of a revision that has not succeeded yet, with its current outcome. */
 static struct revision judge_rollout(struct evaluation *x)
 {
 	const struct state *state = x->turn->state;
@@ -529,7 +535,7 @@ enum bake_outcome {
 	BAKE_PASSED,
 	BAKE_WITHDRAWN,
 	BAKE_STAYS_WITHDRAWN,
-	BAKE_UNDECIDED, /* the next revision has come just after a failure */
+	BAKE_UNDECIDED, /* the next revision was made just after a failure */
 };
 
 /* all: the sum of the judged services. */
@@ -537,7 +543,8 @@ static enum bake_outcome classify_bake(const struct evaluation *x, const struct 
 {
 	if (x->culprits.count)
 		return BAKE_WITHDRAWN;
-	/* Only services that work calmly mend a withdrawn success. To stop them does not. */
+	/* A withdrawn success is restored only if the services run stably. Stopping them is not
+	 * enough. */
 	if (x->revision->outcome == REVISION_FAILED && (!all->is_working || all->is_shaky))
 		return BAKE_STAYS_WITHDRAWN;
 	if (all->has_passed)
@@ -545,7 +552,7 @@ static enum bake_outcome classify_bake(const struct evaluation *x, const struct 
 	return x->is_closing && all->is_shaky ? BAKE_UNDECIDED : BAKE_GOES_ON;
 }
 
-/* Returns the excused services that still do not work. The others are on trial again. */
+/* Returns the excused services that still do not work. The others are monitored again. */
 static struct strings list_still_excused(const struct evaluation *x)
 {
 	const struct revision *r = x->revision;
@@ -577,7 +584,7 @@ static struct revision judge_baking(struct evaluation *x)
 		const struct service *wanted = LIST_AT(&r.services, struct service, i);
 		const struct service *s = find_judged_service(x, stable, wanted);
 
-		/* The trial pauses while the project is down. */
+		/* The monitoring period pauses while the project is down. */
 		if (!state_service(x->turn->state, wanted->meta.id))
 			return *x->revision;
 		if (!s)
@@ -641,7 +648,8 @@ static void store_outcome(struct pass *turn, const struct revision *r)
 		txn_put(turn->txn, OBJECT_REVISION, r);
 }
 
-/* An earlier revision with the same version of a culprit only did not last long enough to fail. */
+/* An earlier revision with the same version of a culprit has failed, too: it just did not run long
+ * enough to show it. */
 static void withdraw_if_equal(const struct evaluation *x, const struct revision *r)
 {
 	struct revision failed = *r;
@@ -855,8 +863,8 @@ enum revision_work {
 	WORK_JUDGE,
 };
 
-/* Returns true if the revision may need looks for a long time: it bakes, or it has failed for a
- * route, which may come back. */
+/* Returns true if the revision may need evaluations for a long time: it bakes, or it has failed
+ * because of a route, which may work again. */
 static bool may_stay_open(const struct revision *r)
 {
 	return r->is_baking || (r->outcome == REVISION_FAILED && r->routes.count && !r->rolls_back);
@@ -877,7 +885,7 @@ static enum revision_work choose_revision_work(const struct rollout_watch *w, co
 	/* An earlier revision changes here only if its culprits recover. */
 	if (!is_newest && !r->culprits.count)
 		return WORK_NONE;
-	/* Such revisions get at most one look a second (begin_look). */
+	/* Such revisions are evaluated at most once a second (begin_look). */
 	if (may_stay_open(r) && w->baking_due_ns)
 		return WORK_POSTPONED;
 	return is_newest ? WORK_JUDGE : WORK_CHECK_RECOVERY;

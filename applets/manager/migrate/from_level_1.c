@@ -14,8 +14,8 @@
  * has done since its last report. */
 
 enum {
-	FIRST_ERA = 1, /* in any other, the managers are restored, and newer marks must win */
-	FIRST_GENERATION = 1, /* level 1 took log indexes for generations */
+	FIRST_ERA = 1, /* a later era means restored managers, where newer marks must win */
+	FIRST_GENERATION = 1, /* level 1 used log indexes as generations */
 };
 
 static bool is_unlisted(const struct state *s, const char *node_id)
@@ -44,7 +44,7 @@ static void await_first_lists(struct pass *turn)
 	}
 }
 
-/* Those lists say more than the removed services' homes. */
+/* The nodes' first lists are more reliable than the stored homes of removed services. */
 static void drop_homes_of_removed(struct pass *turn)
 {
 	const struct cluster *stored = state_cluster(turn->state);
@@ -59,11 +59,12 @@ static void drop_homes_of_removed(struct pass *turn)
 
 /* Where level 1 had a slot's data. */
 struct slot_data {
-	const char *home; /* NULL: not known */
-	struct volume_copy copy; /* generation 0: none */
+	const char *home; /* the node's id, or NULL if it is not known */
+	struct volume_copy copy; /* its generation is 0 if there is no copy */
 };
 
-/* A node that has restarted also rejects a task whose container has run and failed. */
+/* A rejection alone is not enough: a node that has restarted also rejects a task whose container
+ * has run and failed. */
 static bool has_failed_to_unpack(const struct task *t)
 {
 	const struct container_status *c = t->status.container_status;
@@ -146,11 +147,12 @@ static void take_slot_copy(struct pass *turn, struct volume *v, const struct tas
 	else if (d.copy.restores)
 		copy = (struct volume_copy){ d.copy.restores, d.home,
 					     .copied_at = d.copy.copied_at };
-	copy.is_only = 0; /* the home's missing mark says that */
+	copy.is_only = 0; /* the home's missing mark implies it */
 	v->copy = model_copy(turn->arena, &volume_copy_table, &copy);
 }
 
-/* Without a copy, the generation is below each that the swarm may have given since a backup. */
+/* Without a copy, the generation is lower than any that the swarm may have assigned since a
+ * backup. */
 static void create_volume(struct pass *turn, const struct mounted *m, const struct task *t,
 			  struct slot_data d)
 {
@@ -171,7 +173,7 @@ static void create_volume(struct pass *turn, const struct mounted *m, const stru
 	txn_put(turn->txn, OBJECT_VOLUME, &v);
 }
 
-/* How much a task tells of its volume's home. */
+/* How reliably a task shows its volume's home. */
 enum witness { WITNESS_NONE, WITNESS_ENDED, WITNESS_WAITING, WITNESS_RUNNING };
 
 static enum witness rate_witness(struct pass *turn, const struct task *t, const char *volume_id)
@@ -189,8 +191,8 @@ static enum witness rate_witness(struct pass *turn, const struct task *t, const 
 	return task_occupies_node(t) ? WITNESS_RUNNING : WITNESS_WAITING;
 }
 
-/* Returns the task that tells most, and of those the newest. NULL: no task knows the home,
- * or a service that is being scaled down has yet to choose its last slot. */
+/* Returns the most reliable task, and among equals the newest. Returns NULL if no task knows the
+ * home, or if a service that is being scaled down has yet to choose its last slot. */
 static const struct task *find_witness(struct pass *turn, const char *volume_id)
 {
 	enum witness best_rating = WITNESS_NONE;
@@ -336,7 +338,8 @@ static void complete_volumes(struct pass *turn)
 	}
 }
 
-/* A task's copy also kept its node from starting it before the volumes were checked. */
+/* A task's `copy` also kept its node from starting it before the volumes were checked, so
+ * awaits_check replaces it. */
 static void drop_copies_of_tasks(struct pass *turn)
 {
 	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK);
@@ -426,7 +429,7 @@ static struct service_spec *with_stored_routers(struct arena *a, struct service_
 	return converted;
 }
 
-/* Revisions need none: a stack's rollback is a deploy. */
+/* Revisions need no stored_routers, because a stack's rollback is a deploy. */
 static void store_simple_routers(struct pass *turn)
 {
 	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE);

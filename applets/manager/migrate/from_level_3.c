@@ -7,7 +7,7 @@
 
 /* ---- backups off site ---- */
 
-/* 0.4 has numbered no run. */
+/* 0.4 did not number its runs. */
 static bool is_unnumbered_run_open(const struct offsite_plan *plan)
 {
 	return !plan->serial && !plan->ended_at;
@@ -76,9 +76,9 @@ static void prepend_run(struct arena *a, struct repository *r, const struct offs
 	r->runs = (struct list){ all, r->runs.count + 1 };
 }
 
-/* Of the records that share a snapshot, only one gets its volume's key. A pruning would else take
- * that snapshot for its own replacement, and delete it. If the repository's object is full, the
- * parts of the oldest runs return only by their names. */
+/* If several run records share a snapshot, only one gets its volume's key. Otherwise a pruning
+ * would mistake that snapshot for its own replacement, and delete it. If the repository's object is
+ * full, the oldest runs get no record, and their parts can only be restored by name. */
 static void add_run_records(struct pass *turn, struct repository *r)
 {
 	int64_t keyed_from = INT64_MAX;
@@ -109,7 +109,7 @@ static bool is_loading_fetch(const struct offsite_job *job)
 	return job->order.verb == RESTIC_FETCH && job->order.parts.count && part->command;
 }
 
-/* Gives the runs their records. A restore begins a job again that is dropped here. */
+/* Adds a record for each run. A job that is dropped here is started again by its restore. */
 static void record_offsite_runs(struct pass *turn)
 {
 	const struct offsite_plan *plan = repository_plan(turn->state);
@@ -126,18 +126,18 @@ static void record_offsite_runs(struct pass *turn)
 		if (model_equal(&repository_table, stored, r))
 			continue;
 		txn_put(turn->txn, OBJECT_REPOSITORY, r);
-		return; /* one may fill half of the transaction */
+		return; /* one repository may fill half of the transaction */
 	}
 }
 
-/* Returns up to when the backups at the destination are the swarm's own; 0: it owns no backup. */
+/* Returns up to when the backups at the destination are the swarm's own, or 0 if none is. */
 static int64_t find_accepted_time(const struct repository *r)
 {
 	const struct offsite_plan *plan = r->plan;
 
 	if (plan->serial) /* a later release has begun a run, but has not saved the state yet */
 		return r->checked_at;
-	/* A recovery has taken over without a note of what it found. */
+	/* A recovery has taken the destination over without recording what it found. */
 	if (plan->is_recovered && r->checked_at < plan->run_at)
 		return plan->ended_at;
 	/* The error may name another writer, which the next check must find again. */

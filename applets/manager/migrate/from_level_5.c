@@ -4,7 +4,7 @@
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/project.h"
 
-/* No control loop may take an older node for ready, and give it tasks or data. */
+/* No control loop may treat an older node as ready, and give it tasks or data. */
 static void refuse_older_nodes(struct pass *turn)
 {
 	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
@@ -52,8 +52,8 @@ static void record_project(struct pass *turn, const char *name)
 		txn_put(turn->txn, OBJECT_PROJECT, r);
 }
 
-/* Gives each Compose project a record. Up to 0.4, `up` wrote none, and later it did not while a
- * node was that old. After `down`, only its folders tell of a project. */
+/* Gives each Compose project a record. Up to 0.4, `up` wrote no record, and later versions wrote
+ * none while a node was that old. After `down`, only its folders show that a project exists. */
 static void record_projects(struct pass *turn)
 {
 	const struct state *s = turn->state;

@@ -73,7 +73,7 @@ static bool has_served_router(struct arena *a, const struct service *s,
 /* What 0.7 finds in a swarm's services. */
 struct traefik_survey {
 	bool has_routers, has_served_routers;
-	bool has_traefik; /* at any port */
+	bool has_traefik; /* a Traefik runs, at any port */
 	bool is_left; /* 0.7 leaves the routers to a service */
 };
 
@@ -101,7 +101,8 @@ static const char *choose_traefik_labels(struct arena *a, const struct state *s)
 {
 	const struct traefik_survey found = survey_traefik(a, s);
 
-	/* 0.8 has chosen this at level 6, but 0.7 may have led since, and got a Traefik. */
+	/* 0.8 has chosen "follow" at level 6, but 0.7 may have led since, and a Traefik been
+	 * deployed. */
 	if (routing_follows_traefik(s))
 		return found.is_left ? "ignore" : NULL;
 	if (routing_has_traefik_choice(&state_cluster(s)->spec) || !found.has_routers)
@@ -113,7 +114,7 @@ static const char *choose_traefik_labels(struct arena *a, const struct state *s)
 
 static void store_traefik_labels(struct pass *turn)
 {
-	/* A missing value is today's shape, too, so only the level tells. */
+	/* A missing value is valid today, too, so only the level shows whether to convert. */
 	if (!state_cluster(turn->state) || state_level(turn->state) > LEVEL_OF_0_7)
 		return;
 	const char *value = choose_traefik_labels(turn->arena, turn->state);

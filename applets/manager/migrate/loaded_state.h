@@ -1,13 +1,13 @@
 /* loaded_state.h - runs the migrations on a state that was loaded from a backup. Pure.
  *
- * A recovery and a stack's restore read such a state without a leader. So they first give it what
- * a leader would, and then know only today's shape.
+ * A recovery and a stack's restore read such a state without a leader. So they first run the
+ * migrations that a leader would run, and then need to know only the current format.
  */
 #ifndef SB_APPLETS_MANAGER_MIGRATE_LOADED_STATE_H
 #define SB_APPLETS_MANAGER_MIGRATE_LOADED_STATE_H
 #include "applets/manager/state/state.h"
 
 /* The changes become a part of the state's last entry, and a lower level rises to LEVEL_OLDEST,
- * also if it is held. 0, or ERR_INVALID with msg. */
+ * even if it is held. Returns 0, or ERR_INVALID with msg. */
 [[nodiscard]] int loaded_state_migrate(struct state *s, struct errmsg *msg);
 #endif

@@ -1,8 +1,8 @@
 /* Implements old_projects.h.
  *
  * Easy to get wrong: a constraint on a node's id may be the user's own, or may keep a service with
- * data that the swarm does not know. Those stay. And replicas that have data on several hosts must
- * stay as they are. */
+ * data that the swarm does not know. Such constraints stay. And replicas that have data on several
+ * hosts must stay as they are. */
 #include "applets/manager/migrate/old_projects.h"
 #include <string.h>
 #include "applets/lib/flags/needs.h"
@@ -185,7 +185,8 @@ static enum search_result search_files(const struct conversion *x)
 	return found;
 }
 
-/* Returns true if `up` has tied the service only for a need that today's label states. */
+/* Returns true if `up` has added the node constraint only for a host-dependent setting that today's
+ * label expresses. */
 static bool is_tie_replaced(const struct conversion *x, const struct service_spec *spec,
 			    const struct list *needs)
 {
@@ -201,8 +202,8 @@ static bool is_tie_replaced(const struct conversion *x, const struct service_spe
 
 	if (files != FILES_UNKNOWN)
 		return files == FILES_NAME_NO_NODE;
-	/* A service loses its tie by the next `up`, at no cost. But a job would run again for that,
-	 * and its need holds it on the same host. */
+	/* The next `up` removes a service's constraint at no cost. But a job would run again for
+	 * that, and its label keeps it on the same host anyway. */
 	return spec->mode.replicated_job && !affinity_label_is_set(spec);
 }
 
@@ -224,7 +225,8 @@ static bool is_bridge_on(const struct node *n, const struct network_target *t)
 	return n && interface_is_local(t) && !interface_is_direct_driver(driver);
 }
 
-/* Only its tie tells that a service has needed the bridge of one host, and not that of each. */
+/* Only the node constraint shows that a service needs the bridge of one host, and not just any
+ * host's bridge. */
 static struct list find_own_needs(const struct conversion *x, const struct service_spec *spec)
 {
 	struct arena *a = x->arena;
@@ -256,7 +258,7 @@ static bool is_guest_of(struct arena *a, const struct service_spec *guest,
 	return false;
 }
 
-/* Returns the needs of the first member, with those that it has from its group. */
+/* Returns the host-dependent settings of the first member, including those of its sidecar group. */
 static struct list find_needs(const struct conversion *x)
 {
 	const struct service_spec *all = x->project.specs.items;
@@ -322,7 +324,8 @@ bool old_projects_convert(struct arena *a, const struct state *s, const struct r
 {
 	struct conversion x = { a, s, .revision = r };
 	const bool had_needs = affinity_label_is_set(spec);
-	/* The `up` of 0.7 has left a job its tie. Only the present files can tell that. */
+	/* The `up` of 0.7 has left the constraint on a job. Only the current files can confirm
+	 * that. */
 	const bool is_tied_job =
 		!r && old_projects_of_spec(spec) && spec->mode.replicated_job && find_tie(spec);
 
@@ -359,7 +362,7 @@ struct service *old_projects_convert_service(struct arena *a, const struct state
 	*service = *stored;
 	bool is_changed = old_projects_convert(a, s, NULL, &service->spec);
 
-	/* Its tasks tell of that host, too, but it may have none. */
+	/* The service's tasks also show that host, but it may have no tasks. */
 	if (find_tie(&stored->spec) && !find_tie(&service->spec))
 		service->needed_host = find_tie(&stored->spec);
 	is_changed |= convert_stored_spec(a, s, &service->previous_spec);
@@ -498,7 +501,7 @@ const char *old_projects_of_volume(struct arena *a, const struct volume *v)
 	const bool is_path =
 		slice_is(path, ".") || slice_has_prefix(path, "./") || slice_has_prefix(path, "/");
 
-	if (!volume_home(v)) /* a record ends with the last home of its folders */
+	if (!volume_home(v)) /* a record is removed with the last home of its folders */
 		return NULL;
 	return is_path && persistent_path(v->name) && projects_name_is_valid(name) ? name : NULL;
 }

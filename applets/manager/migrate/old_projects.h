@@ -1,9 +1,9 @@
 /* old_projects.h - gives the Compose projects of 0.3 to 0.6 what `compose up` stores today. Pure.
  *
  * The migrations convert the services. But no log entry can change a revision's specs, and a backup
- * lies elsewhere. So a rollback and a restore convert those specs when they bring them back.
+ * is stored elsewhere. So a rollback and a restore convert those specs when they bring them back.
  *
- * Nothing changes that a container has. Results are in `a`, and borrow from the arguments.
+ * No setting of a container changes. Results are in `a`, and borrow from the arguments.
  */
 #ifndef SB_APPLETS_MANAGER_MIGRATE_OLD_PROJECTS_H
 #define SB_APPLETS_MANAGER_MIGRATE_OLD_PROJECTS_H
@@ -14,12 +14,14 @@
 const char *old_projects_of_spec(const struct service_spec *spec);
 /* Returns true for a service of `compose up` from before 0.7. */
 bool old_projects_lacks_needs(const struct service_spec *spec);
-/* Gives a spec its needs and its origin, and takes away a constraint with which `up` stood in for
- * these. Returns false, and changes nothing, for a spec of today. r: the revision that has the
- * spec; NULL for a spec of one of the state's services. */
+/* Adds the labels for a spec's host-dependent settings (its needs) and its origin, and removes the
+ * node constraint that `up` used instead of them. Returns false, and changes nothing, for a spec in
+ * the current format. r: the revision that has the spec; NULL for a spec of one of the state's
+ * services. */
 bool old_projects_convert(struct arena *a, const struct state *s, const struct revision *r,
 			  struct service_spec *spec);
-/* The same for all specs of one of the state's services. Returns NULL if none changes. */
+/* Applies old_projects_convert to all specs of one of the state's services. Returns the converted
+ * service, or NULL if no spec changes. */
 struct service *old_projects_convert_service(struct arena *a, const struct state *s,
 					     const struct service *stored);
 /* Returns true if two specs differ only in what these migrations change. */
@@ -27,7 +29,7 @@ bool old_projects_is_same_release(const struct service_spec *a, const struct ser
 /* Returns TOGETHER_LABEL for a service from before that label, or NULL if it needs none. */
 const char *old_projects_list_volumes(struct arena *a, const struct state *s,
 				      const struct service *service);
-/* Returns the record that the project's services and volumes tell of; NULL if it has one. */
+/* Returns a record derived from the project's services and volumes, or NULL if it has a record. */
 struct project_record *old_projects_derive_record(struct arena *a, const struct state *s,
 						  const char *name);
 /* Returns the name of the project whose folder or tie the volume is, if it has a home; or NULL. */

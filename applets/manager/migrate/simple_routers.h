@@ -1,7 +1,7 @@
-/* simple_routers.h - Traefik's labels as 0.2 has read them, for from_level_1.c. Pure.
+/* simple_routers.h - parses Traefik's labels as 0.2 did, for from_level_1.c. Pure.
  *
- * Today's reading would give a service of that time other routes, and more. So the service keeps
- * these until its next deploy, and this reading never changes.
+ * Today's parser would give a service of that time different and additional routes. So the service
+ * keeps its old routes until its next deploy, and this parser never changes.
  */
 #ifndef SB_APPLETS_MANAGER_MIGRATE_SIMPLE_ROUTERS_H
 #define SB_APPLETS_MANAGER_MIGRATE_SIMPLE_ROUTERS_H

@@ -1,5 +1,6 @@
-/* What surrounds each handler for the audit log (api/audit.h): the author and the audit event
- * before it, the entry or the refusal after it. Implements audit_event_* of router.h. */
+/* Runs before and after each handler for the audit log (api/audit.h). Before, it sets the author
+ * and the audit event. Afterwards, it writes the entry or the refusal. Implements audit_event_* of
+ * router.h. */
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/audit_outcomes.h"
 #include "applets/manager/api/scope.h"
@@ -8,7 +9,7 @@
 #include "applets/manager/state/draft.h"
 #include "applets/manager/state/group.h"
 
-enum { STACKS_NAMED_MAX = 8 }; /* an entry has room for few */
+enum { STACKS_NAMED_MAX = 8 }; /* an audit entry has room for only a few names */
 
 void audit_event_begin(struct call *c, const char *pattern, const char *action)
 {
@@ -17,7 +18,7 @@ void audit_event_begin(struct call *c, const char *pattern, const char *action)
 
 	c->author = author_read(c->turn->arena, c->query);
 	c->deed.action = action;
-	/* A limited login's reads leave no entry, but their refusals are worth a line. */
+	/* A limited login's reads get no entry, but a refused read is logged. */
 	c->deed.is_read = !action && c->author.stacks.count;
 	if (c->deed.is_read)
 		c->deed.action = "read";

@@ -4,8 +4,8 @@
 #include "applets/lib/model/level.h"
 #include "applets/lib/model/version.h"
 
-/* The routes that only our own commands use, and that change between releases. A client of any
- * level needs the others, or may rely on the manual for them. */
+/* The routes that only our own commands use, and that change between releases. All other routes
+ * stay open: clients of any level need them, or the manual documents them. */
 #define OWN_CHANGES \
 	"/swarm/batch /swarm/projects/{} /swarm/projects/{}/files /swarm/volumes/{}/copy " \
 	"/swarm/volumes/{}/discard /swarm/act/{} /swarm/logins /swarm/logins/{} /swarm/people/{}"

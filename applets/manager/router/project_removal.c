@@ -1,7 +1,7 @@
 /* Implements project_removal.h.
  *
- * Easy to get wrong: a login without stacks reaches all of them. So a login must end with its last
- * stack. */
+ * Easy to get wrong: a login without stacks can access all stacks. So a login must be removed with
+ * its last stack. */
 #include "applets/manager/router/project_removal.h"
 #include <string.h>
 #include "applets/lib/engine/own_tags.h"
@@ -18,7 +18,7 @@
 
 enum {
 	DESTROY_LEVEL = 8,
-	DOOMED_IMAGES_MAX = 1000, /* of all projects: each change rewrites the cluster's object */
+	DOOMED_IMAGES_MAX = 1000, /* for all projects: each change rewrites the cluster's object */
 };
 
 /* Returns false after replying with an error. */
@@ -77,7 +77,8 @@ static bool uses_object(const struct service *s, enum object_kind kind, const ch
 	return false;
 }
 
-/* Returns a service of the project, or else one outside it, that uses the object; or nullptr. */
+/* Returns a service that uses the object, or nullptr. is_inside: look in the project, instead of
+ * outside it. */
 static const struct service *find_user(const struct call *c, enum object_kind kind, const char *id,
 				       bool is_inside)
 {
@@ -120,8 +121,8 @@ static bool names_payload(const struct service *s, enum object_kind kind, const 
 	return false;
 }
 
-/* Returns another project whose next `up` needs the secret or config, or nullptr. That goes by the
- * name, because the value may have been replaced since its `down`. */
+/* Returns another project whose next `up` needs the secret or config, or nullptr. It compares
+ * names, because the value may have been replaced since that project's `down`. */
 static const char *find_resting_user(const struct call *c, enum object_kind kind, const char *name)
 {
 	const struct state *s = c->turn->state;
@@ -329,13 +330,14 @@ static void doom_names(struct call *c, struct list *all)
 		const struct project_image *x = LIST_AT(&r->given_images, struct project_image, i);
 		const char *kept = own_tags_kept_name(c->turn->arena, c->ref, x->name);
 
-		/* The image has that name only if another project has taken its own. */
+		/* The image has this spare name only if another project has taken its real name. */
 		if (!x->holds_name)
 			doom_image(c, all, (struct doomed_image){ .id = x->id, x->node_id, kept });
 	}
 }
 
-/* These entries only shorten a wait, so they leave the room to the names. */
+/* These entries only speed up a deletion, so they use at most half of the list, and leave the rest
+ * for named images. */
 static void doom_own_tags(struct call *c, struct list *all)
 {
 	const struct state *s = c->turn->state;

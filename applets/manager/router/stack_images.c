@@ -12,11 +12,11 @@
 
 struct image_request {
 	const char *stack;
-	const char *service; /* with or without its stack; NULL: any */
+	const char *service; /* with or without its stack's prefix, or NULL for any */
 	const char *image;
 };
 
-/* Returns the part of an image's name before its tag and digest. */
+/* Compares only the part of each image's name before its tag and digest. */
 int stack_images_has_repository(struct arena *a, const struct service *s, const char *image)
 {
 	const char *own = s->spec.task_template.container_spec->image;

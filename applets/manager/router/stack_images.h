@@ -1,7 +1,7 @@
 /* stack_images.h - gives a stack's services other tags or digests of their images. Pure.
  *
- * No request can name another repository, or any other setting. So a deploy token needs no right to
- * Docker's updates, which give root on every host.
+ * A request cannot change the repository, or any other setting. So a deploy token needs no access
+ * to Docker's service updates, which give root on every host.
  */
 #ifndef SB_APPLETS_MANAGER_ROUTER_STACK_IMAGES_H
 #define SB_APPLETS_MANAGER_ROUTER_STACK_IMAGES_H

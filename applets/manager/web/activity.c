@@ -11,19 +11,18 @@
 
 enum {
 	USAGE_PAUSE_MS = 2000, /* between two measurements of a task, however many pages ask */
-	USAGE_LIST_PAUSE_MS =
-		8000, /* the same for a list of services, which may stay open all day */
-	USAGE_OLD_MS = 40000, /* the autoscaler measures more often */
-	USAGE_TASKS_MAX = 200, /* of one service; each needs an order and an engine's call */
-	USAGE_SERVICES_MAX = 100, /* of one request: the rows of two screens */
-	USAGE_ALL_TASKS_MAX = 1000, /* of one request: their orders fit into one step */
+	USAGE_LIST_PAUSE_MS = 8000, /* longer, because a list of services may stay open all day */
+	USAGE_OLD_MS = 40000, /* older figures are dropped; the autoscaler measures more often */
+	USAGE_TASKS_MAX = 200, /* per service; each needs an order and a call of the engine */
+	USAGE_SERVICES_MAX = 100, /* per request: the rows of two screens */
+	USAGE_ALL_TASKS_MAX = 1000, /* per request: their orders fit into one step */
 };
 
 struct watched_task {
-	uint64_t asked_ms, at_ms; /* at_ms: of the last report; 0: none yet */
-	int64_t started_at; /* of its container, if that restarts in place */
+	uint64_t asked_ms, at_ms; /* at_ms: the time of the last report, or 0 */
+	int64_t started_at; /* when its container started, if that restarts in place */
 	int64_t cpu_ns, memory_bytes;
-	int64_t cpu_thousandths; /* of one CPU, between the last two reports; -1: not known */
+	int64_t cpu_thousandths; /* of one CPU, between the last two reports; or -1 */
 };
 
 void monitor_usage(struct monitor *m, const struct session_usage *usage, uint64_t now_ms)
@@ -49,7 +48,7 @@ struct usage_answer {
 	uint32_t task_count;
 };
 
-/* The share of a CPU needs two measurements, so the second one comes soon. */
+/* The CPU share needs two measurements, so the second one is requested soon. */
 static void ask_for_usage(struct call *c, const struct task *t, struct watched_task *u,
 			  uint64_t pause_ms)
 {
@@ -140,7 +139,7 @@ enum api_outcome activity_usage(struct call *c)
 			return fail(c, 400, "ask for at most %d services", USAGE_SERVICES_MAX);
 		c->ref = arena_str(c->turn->arena, slice_cut(&rest, ','));
 		if (is_list && is_service_gone(c->turn->state, c->ref))
-			continue; /* its removal must not cost the others their figures */
+			continue; /* a removed service must not fail the whole list */
 		services[count] = find_object(c, OBJECT_SERVICE);
 		if (!services[count])
 			return API_REPLIED;

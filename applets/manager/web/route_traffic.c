@@ -1,8 +1,8 @@
 /* GET /swarm/traffic: sums the nodes' figures of each route. See private.h.
  *
  * Easy to get wrong: a node's report is not trusted. Its numbers may wrap around in a sum, which
- * spoils only the figures, and a login gets a route only if the state says that it owns the
- * service. */
+ * spoils only the figures. A login sees a route only if the state shows that the login may access
+ * the route's service. */
 #include <stdio.h>
 #include "applets/lib/routes/latency.h"
 #include "applets/lib/routes/request_log.h"
@@ -24,9 +24,9 @@ struct route_traffic {
 };
 
 struct node_figures {
-	uint64_t asked_ms; /* the last question */
-	uint64_t awaited_ms; /* the first question without an answer; 0: none */
-	uint64_t at_ms; /* the last report; 0: none */
+	uint64_t asked_ms; /* when the node was last asked */
+	uint64_t awaited_ms; /* when the first unanswered question was sent, or 0 */
+	uint64_t at_ms; /* when the last report came, or 0 */
 	bool is_partial;
 	uint32_t count;
 	struct route_traffic routes[];

@@ -9,16 +9,17 @@
 #include "applets/manager/mounts/volume_alias.h"
 #include "applets/manager/state/sealed.h"
 
-#define SLOW_NS	  (30 * SECOND_NS) /* for the start of a database */
-#define WARNED_NS (SECOND_NS * 3600 * 24) /* the other stacks of a recovery may take long */
+#define SLOW_NS (30 * SECOND_NS) /* a database that takes longer to start is reported as slow */
+/* how long a restore's warnings are shown: the other stacks of a recovery may take long */
+#define WARNED_NS (SECOND_NS * 3600 * 24)
 
 int backup_status_is_readable(const struct strings *stacks, const char *repository)
 {
 	return scope_allows(stacks, repository_stack(repository));
 }
 
-/* Returns what a login for some stacks may know of the plan: the schedule, and the verifications
- * of its own stacks. */
+/* Returns the part of the plan that a login limited to some stacks may see: the schedule, and the
+ * verifications of its own stacks. */
 static struct offsite_plan limit_plan(struct call *c, const struct offsite_plan *plan)
 {
 	const struct offsite_settings *set = &plan->settings;
@@ -161,7 +162,7 @@ static struct offsite_repository_status describe_repository(const struct api_con
 	};
 }
 
-/* all: from coverage_all, as in the next function. */
+/* all: the result of coverage_all, here and in the next function. */
 static struct list list_repository_statuses(struct call *c, const struct list *all)
 {
 	const struct state *s = c->turn->state;
@@ -189,7 +190,7 @@ static struct list list_part_statuses(struct call *c, const struct list *all)
 
 		if (!backup_status_is_readable(&c->author.stacks, part->repository))
 			continue;
-		/* An image that a registry has is no part of the backups. */
+		/* An image that is available from a registry is not backed up. */
 		if (part->part.kind == RESTIC_OWN_IMAGE && coverage_standing(s, part).is_needless)
 			continue;
 		items[count++] = backup_parts_describe(c->turn->arena, s, part);
@@ -221,7 +222,8 @@ enum api_outcome backup_status_read(struct call *c)
 	return body_send(c, 200, &b);
 }
 
-/* Jobs and requests have the commands of dumps, which the page must not show (routes/redact.h). */
+/* Omits jobs and requests: they contain dump commands, which the page must not show
+ * (routes/redact.h). */
 static void write_pages_repository(struct call *c, struct body *b, const void *object,
 				   const struct filters *f)
 {

@@ -12,11 +12,11 @@
 /* GET /swarm/offsite/repositories: [struct repository] */
 [[nodiscard]] enum api_outcome backup_status_list(struct call *c);
 
-/* Returns 1 if a login for these stacks may know of the repository. */
+/* Returns 1 if a login that is limited to these stacks may see the repository. */
 int backup_status_is_readable(const struct strings *stacks, const char *repository);
-/* Returns the restore's failure with what has come of it, or "". */
+/* Returns the error of a failed restore, with its consequences, or "". */
 const char *backup_status_restore_error(const struct api_context *turn, const struct repository *r);
-/* Returns what a restore that has succeeded must tell. */
+/* Returns the warnings of a restore that has succeeded. */
 struct strings backup_status_restore_warnings(const struct api_context *turn,
 					      const struct repository *r);
 #endif

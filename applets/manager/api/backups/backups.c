@@ -18,7 +18,7 @@
 #include "applets/manager/mounts/volume_alias.h"
 
 enum { SETTINGS_MAX = 2 * RESTIC_CREDENTIALS_MAX, DEADLINE_DAYS_MAX = 30, UPLOAD_RATE_MIN = 1024 };
-enum { STACK_RUN_LEVEL = 8 }; /* from which a run may save a single stack */
+enum { STACK_RUN_LEVEL = 8 }; /* the first level at which a run may save a single stack */
 enum { NOTES_BYTES_MAX = ENTRY_BODY_MAX / 2 }; /* with room for JSON's escapes */
 
 static enum api_outcome refuse_while_off(struct call *c)
@@ -27,7 +27,7 @@ static enum api_outcome refuse_while_off(struct call *c)
 		    "backups are off: turn them on with 'swarmbox offsite enable DESTINATION'");
 }
 
-/* Makes what the client has named the audit event's object. */
+/* Sets the audit event's object to the name that the client gave, or else to the stack. */
 static void name_audit_object(struct call *c, const char *repository)
 {
 	const char *name = query_text(c, "name");
@@ -42,7 +42,8 @@ static enum api_outcome store_repository(struct call *c, const struct repository
 	return reply_later(c, 202, NULL);
 }
 
-/* Returns why a restore cannot be cancelled, or NULL. */
+/* Cancels the jobs of the stacks' repositories. Returns why a restore cannot be cancelled, or
+ * NULL. */
 static const char *cancel_other_jobs(struct call *c, int with_restores)
 {
 	const struct state *s = c->turn->state;
@@ -84,11 +85,11 @@ static void cancel_run(struct call *c, struct repository *state)
 	plan->wanted_only.count = 0;
 	plan->ended_at = c->turn->wall_ns;
 	plan->outage = NULL;
-	if (plan->pending) /* no failure: the run begins again with the new settings */
+	if (plan->pending) /* not a failure: the run restarts with the new settings */
 		return;
 	state->parts.count = 0;
 	*(struct offsite_part *)repository_append(c->turn->arena, &state->parts, sizeof(cut)) = cut;
-	plan->is_retry = 1; /* so that none follows */
+	plan->is_retry = 1; /* so that no retry follows */
 }
 
 /* Returns the text that is given, or else the old one. An empty text removes the setting. */
@@ -99,7 +100,7 @@ static const char *inherit_text(const char *given, const char *old)
 	return *given ? given : NULL;
 }
 
-/* Credentials never go to another destination unasked. */
+/* Fills in omitted settings. The old credentials are kept only if the destination is the same. */
 static void inherit_offsite_settings(struct offsite_settings *set,
 				     const struct offsite_settings *old)
 {
@@ -339,7 +340,7 @@ enum api_outcome backups_key(struct call *c)
 	return body_send(c, 200, &b);
 }
 
-/* Returns the repository's name for a stack or a service, or for such a name itself. */
+/* Returns the name of the repository, given the name of a stack, a service or a repository. */
 static const char *name_repository(struct call *c, const char *name)
 {
 	const char *stack = arena_printf(c->turn->arena, "stack-%s", name);
@@ -387,7 +388,7 @@ enum api_outcome backups_forget(struct call *c)
 	struct repository *r = repository_edit(a, c->turn->state, name);
 	const bool has_backups = r->snapshots.count || r->elsewhere.count || r->runs.count;
 
-	/* The state's own backups cannot be given up. */
+	/* The backups of the swarm's state cannot be forgotten. */
 	if (!r->meta.version || r->plan || !has_backups)
 		return fail(
 			c, 404,
@@ -432,7 +433,8 @@ static enum api_outcome resume_recovery(struct call *c, const char *text)
 	return store_repository(c, r);
 }
 
-/* A run may capture data long after its start. */
+/* Lowers the query's time where needed, because a backup run may read data long after it
+ * started. */
 static void limit_query_time(struct call *c, struct restore_query *q, int is_age)
 {
 	const struct state *s = c->turn->state;
@@ -456,8 +458,8 @@ static const char *read_volume_name(struct call *c, const char *key)
 	return volume_alias_resolve(c->turn->arena, c->turn->state, query_text(c, key));
 }
 
-/* An age counts from the swarm's time, which may be ahead of all clocks. Returns 0, or -1 after
- * replying with an error. */
+/* An age (?ago) is measured from the swarm's time, which may be ahead of all clocks. Returns 0, or
+ * -1 after replying with an error. */
 static int read_restore_query(struct call *c, struct restore_query *q)
 {
 	const char *at = query_text(c, "at"), *ago = query_text(c, "ago"),
@@ -526,7 +528,7 @@ static struct offsite_restore_answer describe_plan(struct call *c, const struct 
 	};
 }
 
-/* This answer goes into the log, so it may lack notes. */
+/* This answer is stored in a log entry of limited size, so notes that do not fit are dropped. */
 static void write_short_answer(struct call *c, struct body *b, const struct restore_query *q,
 			       const struct restore_plan *chosen)
 {

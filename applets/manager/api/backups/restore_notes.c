@@ -55,8 +55,7 @@ struct list restore_notes_services(struct arena *a, const struct state *state,
 
 		if (!s->spec.task_template.container_spec || data_writers_settings(s).is_one_off)
 			continue;
-		if (settled_one_off_applies(state,
-					    s)) /* a migration that a rollback has given up */
+		if (settled_one_off_applies(state, s)) /* a migration abandoned by a rollback */
 			continue;
 		bool is_affected = *query->stack &&
 				   strcmp(coverage_repository(a, s), chosen->repository->name) == 0;
@@ -82,7 +81,8 @@ static bool is_in_plan(const struct restore_plan *chosen, const char *name)
 	       strings_have(&chosen->named, name);
 }
 
-/* A volume that two stacks share is in the backups of only one. */
+/* Returns why the part is not restored. A volume that two stacks share is in the backups of only
+ * one. */
 static const char *explain_omission(const struct notes *x, const struct covered *c)
 {
 	const struct offsite_snapshot *saved =
@@ -115,7 +115,7 @@ static void note_omission(struct notes *x, const struct covered *c)
 				 coverage_title(x->arena, &c->part, NULL), explain_omission(x, c)));
 }
 
-/* Returns true for the stack's data. A host's paths, and what it only reads, are not. */
+/* Returns true if the part is the stack's data, unlike host paths and what the stack only reads. */
 static bool is_data_of_stack(const struct notes *x, const struct covered *c)
 {
 	if (c->part.kind != RESTIC_VOLUME ||
@@ -157,7 +157,8 @@ static void note_omissions(struct notes *x)
 		note_shared_omissions(x, *LIST_AT(&services, const struct service *, i));
 }
 
-/* A removed stack has no labels to ask, but its run knows what its services wrote to. */
+/* A removed stack has no labels left, but its backup run records the mounts that its services wrote
+ * to. */
 static void note_unsaved_mounts(struct notes *x)
 {
 	const struct offsite_run *run = x->chosen->run;
@@ -180,7 +181,8 @@ static void note_unsaved_mounts(struct notes *x)
 	}
 }
 
-/* A removed stack's volumes are still saved, and may have changed after its last whole run. */
+/* A removed stack's volumes are still saved, and may have changed after its last complete
+ * backup. */
 static void note_newer_backups(struct notes *x, int64_t at_ns)
 {
 	const struct offsite_run *run = x->chosen->run;
@@ -202,7 +204,7 @@ static void note_newer_backups(struct notes *x, int64_t at_ns)
 
 /* ---- secrets and variables ---- */
 
-/* A volume or dump under another name has no services to compare. */
+/* A volume or dump that is restored under another name has no services to compare. */
 static bool has_comparison(const struct restore_query *query, const struct restore_plan *chosen)
 {
 	return chosen->run && (*query->stack || !*query->as);
@@ -298,7 +300,7 @@ static struct last_backup find_backup(const struct state *state, const struct re
 	return (struct last_backup){ 0 };
 }
 
-/* Returns the volumes that get other content for the request. */
+/* Returns the volumes whose content the request replaces. */
 static struct strings list_replaced(struct arena *a, const struct state *state,
 				    const struct restore_request *w)
 {
@@ -326,7 +328,8 @@ struct strings restore_notes_volumes(struct arena *a, const struct state *state,
 	return all;
 }
 
-/* While the home has its data, a restore replaces just that, which is what the user asks for. */
+/* Asks nothing while the home still has the data: the user has asked to replace exactly that
+ * data. */
 void restore_notes_ask_about_old_data(struct arena *a, const struct state *state,
 				      struct restore_plan *chosen)
 {

@@ -1,4 +1,4 @@
-/* restore_notes.h - what a user learns of a restore, beyond the parts that return. Pure.
+/* restore_notes.h - the notes and risks that a restore reports to the user. Pure.
  *
  * Results are in `a`, or borrowed from the state.
  */
@@ -6,24 +6,25 @@
 #define SB_APPLETS_MANAGER_API_BACKUPS_RESTORE_NOTES_H
 #include "applets/manager/backups/restore_plan.h"
 
-/* Returns the plan's notes, and then the secrets and variables that differ from the backup's.
- * For a stack, each part of its data that stays as it is has a line, too. */
+/* Returns the plan's notes, and then the secrets and variables that differ from the backup's. The
+ * restore of a stack also gets a line for each part of its data that is not restored. */
 struct strings restore_notes_list(struct arena *a, const struct state *state,
 				  const struct restore_query *query,
 				  const struct restore_plan *chosen);
-/* Returns the services that must run afterwards: those that the restore stops, and those of the
- * stack that it names. Each is a const struct service *. */
+/* Returns the services that must run afterwards: the services that the restore stops, and all
+ * services of the stack in the query. Each is a const struct service *. */
 struct list restore_notes_services(struct arena *a, const struct state *state,
 				   const struct restore_query *query,
 				   const struct restore_plan *chosen);
-/* Returns the names of the volumes and folders that get other content. */
+/* Returns the names of the volumes and folders whose content the restore replaces. */
 struct strings restore_notes_volumes(struct arena *a, const struct state *state,
 				     const struct restore_plan *chosen);
 /* Adds a risk for each database that would get the passwords of another project. */
 void restore_notes_ask_about_passwords(struct arena *a, const struct state *state,
 				       const struct restore_query *query,
 				       struct restore_plan *chosen);
-/* Adds a risk for each lost volume of which a host has old data that is newer than the backup. */
+/* Adds a risk for each lost volume if some host has old data of it that is newer than the
+ * backup. */
 void restore_notes_ask_about_old_data(struct arena *a, const struct state *state,
 				      struct restore_plan *chosen);
 #endif

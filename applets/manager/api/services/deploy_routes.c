@@ -58,7 +58,8 @@ static const char *find_routing_obstacle(const struct state *s, const struct ser
 	return ingress_network(s) ? NULL : "the swarm has no ingress network";
 }
 
-/* Returns the conditions of each route, with its name and its first host as the value. */
+/* Returns one pair for each route: its match conditions as the key, and its name and first host as
+ * the value. */
 static struct labels describe_served_routes(struct arena *a, const struct labelled *routes)
 {
 	struct labels all = { 0 };
@@ -75,7 +76,7 @@ static struct labels describe_served_routes(struct arena *a, const struct labell
 	return all;
 }
 
-/* Names the routes that come or go because this deploy joins the service's labels. */
+/* Warns of the routes that appear or disappear because this deploy sets has_joined_labels. */
 static void warn_of_joining(struct call *c, const struct service *s,
 			    const struct traefik_shared *shared, const struct labelled *routes)
 {
@@ -99,7 +100,7 @@ static void warn_of_joining(struct call *c, const struct service *s,
 					     sets[is_new].items[i].value);
 }
 
-/* Names what a running service's routes inherit by this deploy. */
+/* Warns of the settings that a running service's routes begin to inherit with this deploy. */
 static void warn_of_inheriting(struct call *c, const struct service *s,
 			       const struct labelled *routes)
 {
@@ -115,7 +116,7 @@ static void warn_of_inheriting(struct call *c, const struct service *s,
 				     routes->inherited.items[i]);
 }
 
-/* Names what the routes of any service newly inherit from other services. */
+/* Warns of the settings that any service's routes begin to inherit from other services. */
 static void warn_of_closing(struct call *c, const struct claims *after)
 {
 	for (uint32_t i = 0; i < after->count; i++) {
@@ -141,7 +142,8 @@ static struct asked_routes read_asked_routes(struct call *c, const struct servic
 							    shared) };
 }
 
-/* Returns the same without parsing a new service's labels again. */
+/* Works like read_asked_routes, but takes the routes from the claims instead of parsing the
+ * labels. */
 static struct asked_routes find_asked_routes(const struct claims *all, const struct service *s)
 {
 	const struct claimant *by = claims_find(all, s->meta.id);
@@ -194,7 +196,8 @@ static void warn_of_routes(struct call *c, const struct state *after, struct ask
 			arena_printf(a, "service %s: %s", s->spec.name, routes.notes.items[i]));
 }
 
-/* Warns if a service outside the request loses its routes with the middlewares that it uses. */
+/* Warns if a service outside the request loses its routes, because middlewares that it uses
+ * change. */
 static void warn_of_lost_routes(struct call *c, const struct service *s,
 				const struct traefik_shared *shared)
 {
@@ -238,7 +241,7 @@ static int is_of_batch(const struct call *c, const struct state *after, const st
 	return after != c->turn->state && s != state_service(c->turn->state, s->meta.id);
 }
 
-/* Names the routes that lose a host or a port by this deploy. */
+/* Warns of the routes that lose a host or a port by this deploy. */
 static const struct claims *warn_of_claims(struct call *c, const struct state *after,
 					   const struct traefik_shared *shared,
 					   const struct service *changed)
@@ -278,7 +281,8 @@ static void warn_of_missing_secret(struct call *c, const struct state *after,
 			     s->spec.name, name);
 }
 
-/* Names the secrets and the page that a route lacks, and the hosts that no request can match. */
+/* Warns of the secrets and the error page that a route lacks, and of hosts that no request
+ * matches. */
 static void warn_of_dead_route(struct call *c, const struct state *after, const struct service *s,
 			       const char *text)
 {
@@ -304,7 +308,7 @@ static void warn_of_dead_route(struct call *c, const struct state *after, const 
 	route_free(r);
 }
 
-/* A deploy that changes nothing else takes no turn, so the service keeps its version. */
+/* If a deploy changes nothing else, the service keeps its claim_turn, and therefore its version. */
 static void take_settled_claims(const struct call *c, const struct claims *all, struct service *s)
 {
 	const struct service *stored = state_service(c->turn->state, s->meta.id);
@@ -357,8 +361,9 @@ static struct strings list_keyless_workers(struct arena *a, const struct state *
 	return names;
 }
 
-/* Such a worker redirects to HTTPS, so that a client of a name with several addresses reaches a
- * node that serves it. Only the operator knows where the name leads. */
+/* Warns of workers without TLS keys. Such a worker still redirects to HTTPS, so that a client of a
+ * name with several addresses reaches a node that serves it. Only the operator knows which nodes
+ * the name points to. */
 static void warn_of_keyless_workers(struct call *c, const struct claims *all)
 {
 	bool begins_https = false;
@@ -388,7 +393,7 @@ static const struct claims *warn_of_deploy(struct call *c, const struct state *a
 	const struct traefik_shared *shared = routing_shared(c->turn->arena, after, changed);
 
 	if (routing_is_same(shared, deploy_routes_shared(c)))
-		shared = deploy_routes_shared(c); /* the cache of routes knows that pointer */
+		shared = deploy_routes_shared(c); /* the route cache is keyed by this pointer */
 	const struct claims *all = warn_of_claims(c, after, shared, changed);
 	int is_left = !routing_follows_traefik(after);
 	int affects_others = !is_left && shared != deploy_routes_shared(c);
@@ -419,7 +424,8 @@ static const struct claims *warn_of_deploy(struct call *c, const struct state *a
 	return all;
 }
 
-/* Returns 0, or -1 after replying with an error. An unchanged page refuses no other change. */
+/* Checks the default error page only if the request changes it, so that a broken page blocks no
+ * other change. Returns 0, or -1 after replying with an error. */
 static int check_default_page(struct call *c, const struct cluster_spec *swarm)
 {
 	struct arena *a = c->turn->arena;
@@ -460,7 +466,8 @@ int deploy_routes_check_configs(struct call *c, const struct cluster_spec *swarm
 	return 0;
 }
 
-/* Says what the service's deploy would have said about its routers. */
+/* Adds the warnings about routers that the service's deploy omitted while lb ignored Traefik's
+ * labels. */
 static void warn_of_followed(struct call *c, const struct service *s,
 			     const struct traefik_shared *shared, struct strings *notes)
 {
@@ -519,7 +526,8 @@ int deploy_routes_is_only_scaled(const struct service_spec *before,
 	       model_equal(&service_spec_table, before, &unscaled);
 }
 
-/* Returns the routes of all services after the request; NULL in a batch, which does that last. */
+/* Returns the routes of all services after the request, or NULL in a batch, which settles its
+ * claims at the end. */
 static const struct claims *claim_and_warn(struct call *c, struct service *service)
 {
 	if (labelled_has_routes(&service->spec)) {
@@ -541,8 +549,9 @@ void deploy_routes_of_rollback(struct call *c, struct service *service)
 		(void)claim_and_warn(c, service); /* no rule about routes stops a rollback */
 }
 
-/* Returns 1 if the task's refusal is more than a slow start. While the port is awaited, only a new
- * service shows that: it has not served yet, and its program has chosen another address. */
+/* Returns 1 if the task refuses connections for another reason than a slow start. While the port is
+ * still awaited, this is certain only for a new service that has never served, and whose program
+ * listens on another address. */
 static int is_lasting_refusal(const struct call *c, const struct service *s, const struct task *t)
 {
 	if (condition_of_port(t) != REFUSAL_AWAITED)
@@ -553,7 +562,7 @@ static int is_lasting_refusal(const struct call *c, const struct service *s, con
 	       c->turn->wall_ns - CONDITION_PORT_S * SECOND_NS < s->meta.created_at;
 }
 
-/* Returns those of the ports that the task refuses, or "none". */
+/* Returns the ports of the list at which the task refuses connections, or "none". */
 static const char *keep_refused_ports(struct arena *a, const char *ports, const struct task *t)
 {
 	const char *kept = NULL;
@@ -567,7 +576,8 @@ static const char *keep_refused_ports(struct arena *a, const char *ports, const 
 	return kept ? kept : "none";
 }
 
-/* A version whose update has not completed adds no excuse. A task that serves a port ends one. */
+/* A version whose update has not completed excuses no further port. A port is no longer excused
+ * once a task serves it. */
 const char *deploy_routes_excused_ports(const struct call *c, const struct service *before,
 					const struct service_spec *spec)
 {
@@ -624,7 +634,7 @@ static void warn_of_limited_networks(struct call *c, const struct service *servi
 	}
 }
 
-/* Says what the mark is_confined takes from a service that has run without it. */
+/* Warns of the access that an existing service loses when it gets the flag is_confined. */
 static void warn_of_confining(struct call *c, const struct service *before,
 			      const struct service *service)
 {
@@ -653,7 +663,8 @@ static void confine_service(struct call *c, const struct service *stored, struct
 	if (stored && deploy_routes_is_only_scaled(&stored->spec, &service->spec))
 		return;
 	service->is_confined = 1;
-	/* A batch has released the stored service's ports. */
+	/* A batch has already released the stored service's ports, so use the state before the
+	 * batch. */
 	const struct service *before =
 		state_service(c->before ? c->before : c->turn->state, service->meta.id);
 
@@ -671,7 +682,8 @@ static void confine_ipv6_clients(struct call *c, const struct service *stored,
 	if (stored && deploy_routes_is_only_scaled(&stored->spec, &service->spec))
 		return;
 	service->obeys_ipv6_firewall = 1;
-	/* A batch has released the stored service's ports. */
+	/* A batch has already released the stored service's ports, so use the state before the
+	 * batch. */
 	const struct service *before =
 		state_service(c->before ? c->before : state, service->meta.id);
 
@@ -691,8 +703,8 @@ static void require_whole_backup(const struct state *state, const struct service
 		service->needs_whole_backup = 1;
 }
 
-/* Until the operator chooses, routers get their place in the ingress network, so that the choice
- * needs no further deploy. */
+/* Until the operator chooses, services with Traefik routers join the ingress network, so that a
+ * later choice needs no further deploy. */
 static int may_follow_traefik(const struct state *s)
 {
 	return routing_follows_traefik(s) || !routing_has_traefik_choice(&state_cluster(s)->spec);

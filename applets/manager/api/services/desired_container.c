@@ -1,5 +1,6 @@
-/* Implements desired_container.h. A service may have more tasks than a transaction can change, so
- * it stores the desired state itself, and orchestrate/in_place_slot.c passes that on. */
+/* Implements desired_container.h. A service may have more tasks than a transaction can change. So
+ * the desired state is stored in the service, and orchestrate/in_place_slot.c copies it to the
+ * tasks. */
 #include "applets/manager/api/services/desired_container.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/services/payload_renewal.h"
@@ -94,7 +95,8 @@ static int is_job_running(const struct state *s, const struct service *job)
 	return t && !job->wish;
 }
 
-/* A job with a schedule is started between its runs, too: it waits for the next. */
+/* Returns 1 if the action begins a new run. A start of a job with a schedule does not: the job
+ * waits for its next scheduled time. */
 static int begins_job_run(const struct state *s, const struct service *job,
 			  enum desired_action kind)
 {
@@ -142,8 +144,8 @@ static enum api_outcome store_for_job(struct call *c, const struct service *stor
 	return reply_later(c, 200, "{}");
 }
 
-/* Gives the service's desired state only to the current task of one slot, whose other tasks
- * follow. */
+/* Gives the desired state only to the current task of one slot. The slot's other tasks follow
+ * it. */
 static enum api_outcome store_for_replica(struct call *c, const struct service *service,
 					  struct slice slot, struct slice node)
 {
@@ -186,7 +188,8 @@ static enum api_outcome store_for_service(struct call *c, enum desired_action ki
 
 	if (!stored)
 		return API_REPLIED;
-	/* `compose down` would wait forever for its first stop, and remove nothing. */
+	/* In safe mode, `compose down` would wait forever for its first stop, and remove
+	 * nothing. */
 	if (c->api->config->is_safe_mode && kind != DESIRED_START)
 		return fail(c, 409,
 			    "the leader runs in safe mode, and stops no container: remove "
@@ -223,8 +226,9 @@ static int check_several_services(struct call *c, const struct json *names)
 	return -1;
 }
 
-/* Returns true if the desired state for s may have lacked room, or leaves none for the audit
- * records and a revision. Without room, a renewal and a job's timeout would skip the tasks. */
+/* Returns true if the transaction may have lacked room for the desired state of s, or has no room
+ * left for the audit entries and a revision. Without room, a renewal and a job's timeout would skip
+ * tasks. */
 static bool is_change_crowded(const struct call *c, const struct service *s)
 {
 	const bool changes_tasks = s->job_status || json_get(c->body, "Renew");
@@ -270,7 +274,7 @@ static enum api_outcome store_desired_state(struct call *c, enum desired_action 
 		c->ref = arena_str(c->turn->arena, json_string(e));
 		if (store_one_of_several(c, kind) != API_PROPOSED)
 			return API_REPLIED;
-		if (json_next(e)) /* the router adds the last */
+		if (json_next(e)) /* the router adds the last service's entry */
 			audit_change(c);
 	}
 	return API_PROPOSED;

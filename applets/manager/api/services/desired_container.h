@@ -16,8 +16,8 @@
 [[nodiscard]] enum api_outcome desired_container_stop(struct call *c);
 [[nodiscard]] enum api_outcome desired_container_start(struct call *c);
 [[nodiscard]] enum api_outcome desired_container_restart(struct call *c);
-/* For an update with ?stopped=1, notes in the service that the replicas which its new spec adds
- * begin stopped. Any other update removes that note. Returns 0, or -1 after replying with an
+/* For an update with ?stopped=1, records in the service that the replicas which its new spec adds
+ * begin stopped. Any other update removes that record. Returns 0, or -1 after replying with an
  * error. */
 [[nodiscard]] int desired_container_read_for_added(struct call *c, struct service *service);
 #endif

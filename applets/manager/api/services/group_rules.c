@@ -1,5 +1,5 @@
-/* Checks the group of a new or changed service; see private.h. A request must not add a fault; an
- * existing fault blocks no update. */
+/* Checks the sidecar group of a new or changed service; see private.h. A request must not add a
+ * problem, but an existing problem blocks no update. */
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/warnings.h"
@@ -86,7 +86,8 @@ static void warn_of_member(struct call *c, const struct group *group, const stru
 			     spec->name, network);
 }
 
-/* Gives s the number of replicas that the others have, unless one of them has its number. */
+/* Gives s the number of replicas of the group's other services, unless one of them already has as
+ * many replicas as s. */
 static void take_group_replicas(struct call *c, const struct group *group, struct service *s)
 {
 	const struct service *first = NULL;
@@ -139,7 +140,7 @@ static int scale_followers(struct call *c, const struct group *group, struct txn
 	return 0;
 }
 
-/* Returns a slot above the service's number of replicas that scaling has kept, or 0. */
+/* Returns a slot number above the service's number of replicas that a scale down has kept, or 0. */
 static uint64_t find_high_slot(const struct state *state, const struct service *s)
 {
 	uint64_t high = 0, low_count = 0;
@@ -155,7 +156,8 @@ static uint64_t find_high_slot(const struct state *state, const struct service *
 	return s->spec.mode.replicated && low_count < group_replicas(s) ? high : 0;
 }
 
-/* A member takes its group's slots, so it would begin on a new volume beside its own data. */
+/* A service uses the slot numbers of its group. Refuses it if it would thereby start on a new
+ * per-slot volume instead of its existing data. */
 static int check_slot_volumes(struct call *c, const struct group *group)
 {
 	const struct state *state = c->turn->state;
@@ -206,11 +208,11 @@ int group_rules_apply(struct call *c, const struct state *after, struct txn *txn
 		return 0;
 	if (!was.count && check_slot_volumes(c, &group) < 0)
 		return -1;
-	/* A batch says itself which services run. */
+	/* A batch specifies by itself which services run. */
 	if (old && group_replicas(old) != group_replicas(s))
 		return scale_followers(c, &group, txn, after == before);
 	take_group_replicas(c, &group, s);
-	/* It may join groups with several numbers of replicas. */
+	/* The service may connect groups that have different numbers of replicas. */
 	return group_replicas(s) && group.count != was.count ? scale_followers(c, &group, txn, 0) :
 							       0;
 }

@@ -28,7 +28,8 @@ static bool is_way_back(const struct call *c)
 	return c->turn->rollback || restores_service(c);
 }
 
-/* Then its routers depend on other services, which the same deploy may still change. */
+/* The routers of a spec that uses middlewares depend on other services, which the same deploy may
+ * still change. */
 static bool names_middlewares(const struct service_spec *spec)
 {
 	for (uint32_t i = 0; service_labels_at(spec, i); i++)
@@ -37,7 +38,7 @@ static bool names_middlewares(const struct service_spec *spec)
 	return false;
 }
 
-/* Returns why a guard of the spec does not apply to the routes that it has, or NULL. */
+/* Returns why an access rule of the spec does not apply to the spec's routes, or NULL. */
 static const char *find_void_guard(struct arena *a, const struct service_spec *spec)
 {
 	if (!labelled_has_routes(spec) || names_middlewares(spec))
@@ -47,7 +48,8 @@ static const char *find_void_guard(struct arena *a, const struct service_spec *s
 	return routes.texts.count ? routes.unguarded : NULL;
 }
 
-/* Below that level, a manager of 0.8 may lead again, and would open what only 0.9 closes. */
+/* Below that level, a manager of 0.8 may lead again, and would open routes that only 0.9
+ * protects. */
 static bool may_inherit_guards(const struct call *c)
 {
 	return state_level(c->turn->state) >= LABELLED_INHERITANCE_LEVEL;

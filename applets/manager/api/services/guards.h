@@ -1,12 +1,12 @@
-/* guards.h - refuses a password or another guard that would protect no route. Pure.
+/* guards.h - refuses a password or another access rule that would protect no route. Pure.
  *
- * Its writer takes the service's routes for protected, and they would be open. A service that runs
- * with such a label already may go on, and `health` names it.
+ * The user who wrote the rule believes that the service's routes are protected, but they would be
+ * open. A service that already runs with such a label may go on, and `health` reports it.
  *
  * For the same reason, a route's label must not be empty, and a deploy must not leave a route
  * without a restriction that it cannot inherit yet. A rollback or a restore is never refused.
  *
- * A route that requires TLS 1.3 needs a node whose build has that version.
+ * A route that requires TLS 1.3 needs a node whose build supports that version.
  *
  * docs/reference/middlewares.md has the rules that users see.
  */
@@ -19,6 +19,7 @@ struct claims;
 /* Returns 0, or -1 after replying with an error. stored: NULL for a new service. */
 [[nodiscard]] int guards_check(struct call *c, const struct service *stored,
 			       const struct service_spec *spec);
-/* The same for the routes of all services after a deploy: none must newly lack a restriction. */
+/* Checks that a deploy leaves no route of any service newly without a restriction. Returns 0, or -1
+ * after replying with an error. */
 [[nodiscard]] int guards_check_claims(struct call *c, const struct claims *after);
 #endif

@@ -14,8 +14,8 @@ struct wanted_interface {
 	struct call *call;
 	const struct service_spec *spec;
 	const struct network_target *target;
-	const struct network *network; /* NULL: a local network */
-	const char *name; /* of the network */
+	const struct network *network; /* NULL for a local network */
+	const char *name; /* the network's name */
 	struct settings set;
 	struct errmsg why;
 };
@@ -79,7 +79,7 @@ static int find_wanted_vip(const struct service *s, const char *address)
 	return -1;
 }
 
-/* The state still has the old virtual IP, so the new one differs. */
+/* The state still has the old virtual IP, so the allocator picks a different one. */
 static void move_virtual_ip(struct call *c, const struct service *s, uint32_t index)
 {
 	const struct virtual_ip *old = s->endpoint.virtual_ips.items;
@@ -96,7 +96,8 @@ static void move_virtual_ip(struct call *c, const struct service *s, uint32_t in
 	txn_put(c->turn->txn, OBJECT_SERVICE, &changed);
 }
 
-/* The services of a stack may exchange their addresses in one deploy; its loader compares them. */
+/* The services of a stack may swap addresses in one deploy. The stack's loader checks for
+ * duplicates. */
 static int is_deployed_together(const struct wanted_interface *w, const struct service_spec *other)
 {
 	const char *stack = labels_get(&w->spec->labels, NAMESPACE_LABEL);
@@ -105,7 +106,7 @@ static int is_deployed_together(const struct wanted_interface *w, const struct s
 	       slice_is(slice_of(labels_get(&other->labels, NAMESPACE_LABEL)), stack);
 }
 
-/* Returns the name of the service or container whose task has got the address by chance. */
+/* Returns the name of the service or container whose task was assigned the address dynamically. */
 static const char *find_address_holder(const struct wanted_interface *w)
 {
 	for (struct map_entry *e = state_first(w->call->turn->state, OBJECT_TASK); e;

@@ -1,5 +1,6 @@
-/* Implements job_outcome.h. Under Compose's defaults a server is one-off, too, so such a service
- * gets a report only when it has finished, and not if its end is an outage. */
+/* Implements job_outcome.h. With Compose's default restart policy, even a server is a one-off
+ * service. So a one-off service gets a report only when it has finished, and not if an outage has
+ * ended it. */
 #include "applets/manager/api/services/job_outcome.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/pass/finished_replicas.h"
@@ -22,7 +23,7 @@ static const char *const job_result_names[] = {
 
 enum which_run { RUN_PRESENT, RUN_BEFORE };
 
-/* After an update, the run before says nothing about the job. */
+/* A task of the previous run is ignored if the job has been updated since. */
 static bool is_task_of(const struct service *s, const struct task *t, enum which_run run)
 {
 	if (run == RUN_PRESENT)
@@ -48,7 +49,7 @@ static struct conditions slots_of_run(const struct api_context *turn, const stru
 	return all;
 }
 
-/* The worst slot decides, and among equal ones the last. */
+/* The slot with the worst result decides. Among equal results, the latest one does. */
 static void weigh_result(struct job_outcome *r, enum job_result result, const struct task *t)
 {
 	if (result < r->result)

@@ -1,7 +1,7 @@
 /* job_outcome.h - how a job or a one-off service has last ended, and when it runs next. Pure.
  *
- * The lists of services, `compose ps`, `health` and the page all ask here. The report follows from
- * the service and its tasks, so nothing of it is stored.
+ * The lists of services, `compose ps`, `health` and the page all use this module. The report is
+ * computed from the service and its tasks, and is not stored.
  */
 #ifndef SB_APPLETS_MANAGER_API_SERVICES_JOB_OUTCOME_H
 #define SB_APPLETS_MANAGER_API_SERVICES_JOB_OUTCOME_H
@@ -18,18 +18,19 @@ enum job_state {
 enum job_result {
 	JOB_RESULT_NONE,
 	JOB_RESULT_COMPLETED,
-	JOB_RESULT_STOPPED, /* before its end: by a user, an outage, or the next run */
+	JOB_RESULT_STOPPED, /* stopped early by a user, an outage, or the next run */
 	JOB_RESULT_FAILED, /* a task has failed, and no retry has completed */
 };
 
 struct job_outcome {
 	enum job_state state;
-	/* During a run: that run's failure, or else the result of the schedule's run before. */
+	/* The last result. During a run, it is that run's failure if there is one, and otherwise
+	 * the result of the previous scheduled run. */
 	enum job_result result;
-	const struct task *task; /* has ended last with that result, or NULL; borrowed */
+	const struct task *task; /* the last task that ended with that result, or NULL; borrowed */
 	uint64_t slots,
-		completed; /* of the present run: all so far, and those that have completed */
-	int64_t next_ns; /* the schedule's next time by the host's clock, in Unix ns; 0: none */
+		completed; /* slots of the current run: all so far, and the completed ones */
+	int64_t next_ns; /* the next scheduled time by the host's clock, in Unix ns, or 0 */
 };
 
 struct job_outcome job_outcome_of(const struct api_context *turn, const struct service *s);

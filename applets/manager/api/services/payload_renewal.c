@@ -45,7 +45,7 @@ static int renew_references(const struct renewal *r, const struct list *referenc
 	return has_changed;
 }
 
-/* Replaces the spec by a renewed copy. Returns 1 if that differs. */
+/* Replaces the spec by a renewed copy. Returns 1 if the copy differs. */
 static int renew_task_spec(const struct renewal *r, struct task_spec *spec)
 {
 	*spec = *(struct task_spec *)model_copy(r->arena, &task_spec_table, spec);
@@ -57,7 +57,8 @@ static int renew_task_spec(const struct renewal *r, struct task_spec *spec)
 	return has_new_secret || has_new_config;
 }
 
-/* Returns 1 if the task stands for its slot. Other tasks are history, and keep their content. */
+/* Returns 1 if the task is its slot's current one. Other tasks are history, and keep their
+ * content. */
 static int is_slots_task(const struct task *t)
 {
 	return in_place_is_at_rest(t) || (t->desired_state <= TASK_RUNNING && !task_is_dead(t));
@@ -144,8 +145,8 @@ int payload_renewal_put_service(struct call *c, const struct service *service,
 	}
 	if (!service->job_status)
 		put_renewed_tasks(&r, txn);
-	/* A new version would begin a further run, or a further update that ignores the failures so
-	 * far, and so replaces the replicas that still work. */
+	/* A new service version would begin another run of a job, or another update. That update
+	 * would ignore the failures so far, and replace the replicas that still work. */
 	if (service->job_status || has_open_update(service))
 		txn_put(txn, OBJECT_SERVICE, &renewed);
 	else

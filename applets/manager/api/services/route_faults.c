@@ -14,7 +14,7 @@ struct route_scan {
 	struct arena *arena;
 	const struct state *state;
 	const struct route_cache *cache; /* may be NULL */
-	const struct service *service; /* whose routes are being added */
+	const struct service *service; /* the service whose routes are being added */
 	struct map *faults; /* key -> why no such route works, or NULL */
 };
 
@@ -103,7 +103,8 @@ const char *route_faults_of_port(struct arena *a, const struct state *s, struct 
 	return by ? arena_printf(a, "service %s publishes port %u", by->spec.name, at.port) : NULL;
 }
 
-/* why: NULL if the route works. That outweighs the fault of another route with this key. */
+/* why: NULL if the route works. A working route overrides the problem of another one with this
+ * key. */
 static void note_route_key(struct route_scan *x, const char *key, const char *why)
 {
 	if (!why)
@@ -163,7 +164,7 @@ static int has_service_run(const struct state *state, const struct service *s)
 	return t != NULL;
 }
 
-/* Fills a new map of faults. Omits services that have never run, and the routers that lb leaves
+/* Fills a new map of problems. Omits services that have never run, and the routers that lb leaves
  * to Traefik. */
 static void scan_stack_routes(struct arena *a, const struct state *s,
 			      const struct route_records *known, const char *stack,
@@ -192,7 +193,7 @@ static void scan_stack_routes(struct arena *a, const struct state *s,
 		if (!wanted.refusal.text[0] || !routing_follows_traefik(s))
 			continue;
 		note_route_key(&x, x.service->spec.name, wanted.refusal.text);
-		/* A refused guard also closes the routes of swarmbox's own labels. */
+		/* A refused access rule also closes the routes of swarmbox's own labels. */
 		(void)labelled_routes(a, &x.service->spec, &wanted.texts, NULL);
 		scan_route_texts(&x, &wanted.texts, wanted.refusal.text);
 	}
@@ -233,7 +234,8 @@ const char *route_faults_find_ended(struct arena *a, const struct state *s,
 	map_done(&faults);
 	if (!fault)
 		return NULL;
-	/* A login for only this stack may read its history. */
+	/* Hide other stacks' names: a login limited to this stack may read the text in its
+	 * history. */
 	redaction_init(&foreign, s, &(struct strings){ &stack, 1 });
 	fault = redaction_hide(&foreign, a, fault);
 	redaction_done(&foreign);

@@ -1,7 +1,7 @@
 /* route_faults.h - why lb cannot serve a route. Pure.
  *
- * A deploy's warnings, `health` and a release's rollout status ask here. Whether the tasks answer
- * is another question (model/condition.h). state/claims.h says which routes a service gets at all.
+ * A deploy's warnings, `health` and a release's rollout status use this module. model/condition.h
+ * decides whether the tasks answer, and state/claims.h which routes a service gets at all.
  */
 #ifndef SB_APPLETS_MANAGER_API_SERVICES_ROUTE_FAULTS_H
 #define SB_APPLETS_MANAGER_API_SERVICES_ROUTE_FAULTS_H
@@ -12,17 +12,17 @@
  * in a. With trusts_orders, omits the certificates that the leader will order. */
 struct labels route_faults_of_secrets(struct arena *a, const struct state *s,
 				      struct lb_route *route, int trusts_orders);
-/* Returns why lb has that port on no node, in a; or NULL. Ports in host mode count only with
- * counts_tasks. */
+/* Returns why lb can listen at that port on no node, in a; or NULL. Ports in host mode are
+ * considered only with counts_tasks. */
 const char *route_faults_of_port(struct arena *a, const struct state *s, struct lb_listen at,
 				 int counts_tasks);
-/* Returns `keys` with further ones for the stack's routes that work now; in a. known: the
- * leader's routes, or NULL. */
+/* Returns `keys` plus the keys of the stack's routes that work now, in a. known: the leader's
+ * routes, or NULL. */
 struct strings route_faults_add_working(struct arena *a, const struct state *s,
 					const struct route_records *known, const char *stack,
 					struct strings keys);
-/* Returns a sentence about a route with one of these keys that the stack's labels still ask for,
- * and that works on no node; in a. NULL: there is none. */
+/* Looks for a route with one of these keys that the stack's labels still ask for, but that works on
+ * no node. Returns a sentence about it in a, or NULL if there is no such route. */
 const char *route_faults_find_ended(struct arena *a, const struct state *s,
 				    const struct route_records *known, const char *stack,
 				    const struct strings *keys);

@@ -13,7 +13,8 @@ static bool asks_for_new_run(const struct service_spec *old, const struct servic
 {
 	const struct settings set = settings_of_service(now);
 
-	/* A job with a schedule runs out of turn only if it may, and the client forces it. */
+	/* An update runs a scheduled job only if manual runs are allowed, and the client forces
+	 * it. */
 	if (set.schedule.is_set)
 		return !set.forbids_manual_runs &&
 		       old->task_template.force_update != now->task_template.force_update;
@@ -60,8 +61,8 @@ static int is_awaited_by_update(const struct service *s, const struct task *t)
 	       labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) && condition_may_recover(t);
 }
 
-/* Returns 1 if the update awaits a task that `after` still wants. To begin the update again would
- * take that slot for done. */
+/* Returns 1 if the update waits for a task that `after` would not replace. A restarted update would
+ * wrongly treat that task's slot as done. */
 static int keeps_update(const struct call *c, const struct service *before,
 			const struct service *after)
 {
@@ -81,8 +82,8 @@ static int keeps_update(const struct call *c, const struct service *before,
 	return 0;
 }
 
-/* Puts a service that keeps the spec of `before`, and so its way back. As in Docker, the request
- * resumes a paused update, and ends the report of a rollback. */
+/* Stores a service whose spec equals that of `before`, and keeps its rollback target. As in Docker,
+ * the request resumes a paused update, and clears the status of a rollback. */
 static void put_unchanged(struct call *c, const struct service *before, struct service *service)
 {
 	const enum update_state state = update_state_of(before);
@@ -97,17 +98,18 @@ static void put_unchanged(struct call *c, const struct service *before, struct s
 						 keeps_update(c, before, service) ?
 					 before->update_status :
 					 NULL;
-	/* With the mark of deploy_routes.h, the same spec may need tasks in the ingress network. */
+	/* With a new flag (deploy_routes.h), the same spec may need tasks in the ingress
+	 * network. */
 	if (labelled_needs_ingress(service) != labelled_needs_ingress(before)) {
 		service->spec_version = 0;
 		service->update_status = NULL;
 	}
-	/* A batch leaves out what is equal after its last part (draft_write). */
+	/* A batch drops unchanged objects by itself, after its last request (draft_write). */
 	if (c->before || !model_equal(&service_table, before, service))
 		txn_put(c->turn->txn, OBJECT_SERVICE, service);
 }
 
-/* A forced update changes no setting. before may be NULL. */
+/* Returns when the settings last changed; a forced update changes none. before may be NULL. */
 static int64_t find_change_time(const struct call *c, const struct service *before,
 				struct service_spec spec)
 {
@@ -150,7 +152,7 @@ void service_change(struct call *c, const struct service *stored, const struct s
 	service.rebalancing_since = 0;
 	if (!in_place_is_set(&spec->task_template))
 		service.wish = NULL;
-	/* The way back leads to the last content that has worked. */
+	/* A rollback must return to the last content that has worked. */
 	if (!rollback && is_rotation_open(c, before ? before : stored)) {
 		service.previous_spec = (before ? before : stored)->previous_spec;
 		service.replaces_spec = 0;

@@ -20,7 +20,8 @@ bool credit_renew(struct credit *c, uint64_t passed, uint64_t now_ms)
 	passed = passed < c->pieces ? passed : c->pieces;
 	if (c->round_end && passed >= c->round_end)
 		end_timed_round(c, now_ms);
-	/* A command's node keeps one piece of its credit: a read may have bytes of both streams. */
+	/* Add one, because a node that runs a command holds one piece of credit in reserve: a
+	 * single read may yield bytes of both stdout and stderr. */
 	const uint64_t limit = passed + c->window.size + 1;
 
 	if (limit <= c->limit + c->window.size / 4)

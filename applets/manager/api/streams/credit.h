@@ -1,7 +1,7 @@
-/* credit.h - how many pieces the sender of a stream may send, in all. Pure.
+/* credit.h - flow control: how many pieces the sender of a stream may send in total. Pure.
  *
  * The limit stays one window (model/window.h) ahead of the pieces that have reached their reader.
- * So a slow reader or link stops the sender, and little waits in between.
+ * So a slow reader or link stops the sender, and little data is buffered in between.
  */
 #ifndef SB_APPLETS_MANAGER_API_STREAMS_CREDIT_H
 #define SB_APPLETS_MANAGER_API_STREAMS_CREDIT_H
@@ -10,17 +10,19 @@
 
 struct credit {
 	struct window window; /* the owner sets its first size */
-	uint32_t window_max; /* the window adapts to the path, up to this size; 0: it stays */
-	uint64_t pieces; /* read: counted so far */
-	uint64_t limit; /* read; the owner may set the first */
-	/* Private. Of the round being timed: its last piece or 0, its start, its full pieces. */
+	/* the largest size to which the window adapts, or 0 for a fixed window */
+	uint32_t window_max;
+	uint64_t pieces; /* read-only: the pieces counted so far */
+	uint64_t limit; /* the total that may be sent; the owner may set only its first value */
+	/* Private. The round trip being timed: its last piece (or 0), its start time, and its
+	 * number of full pieces. */
 	uint64_t round_end, round_ms;
 	uint32_t round_pieces;
 };
 
 /* Counts a piece. Returns false if that exceeds the limit. */
 [[nodiscard]] bool credit_count(struct credit *c, size_t size_bytes);
-/* Takes note that so many pieces have reached the reader; UINT64_MAX: all. Returns true if that has
- * raised the limit, which it does in steps. */
+/* Records that `passed` pieces have reached the reader; UINT64_MAX means all. Returns true if the
+ * limit has risen. The limit rises in steps, not with each piece. */
 bool credit_renew(struct credit *c, uint64_t passed, uint64_t now_ms);
 #endif

@@ -95,7 +95,7 @@ static void send_queued_pieces(struct client_log_flow *f, struct effects *fx)
 		(void)credit_count(&f->credit, piece.len); /* it is within the limit */
 		f->sent_bytes += piece.len;
 	}
-	/* Moving the rest to the front must stay rare. */
+	/* Compact the queue only when at least half of it is sent, so that copying stays rare. */
 	if (f->sent_bytes < log_flow_waiting_bytes(f))
 		return;
 	buf_consume(&f->queue, f->sent_bytes);

@@ -1,7 +1,7 @@
 /* log_flow.h - flow control for one client's stream of logs. Pure.
  *
  * A log can be larger than any buffer, and shares its connections with heartbeats, orders and
- * commands. So both halves of its way have a window (credit.h):
+ * commands. So both hops have a window (credit.h):
  *
  *	nodes --- pieces, by credit ---> the leader's queue --- pieces, by credit ---> client
  *
@@ -19,32 +19,33 @@
 struct log_sender;
 
 struct client_log_flow {
-	struct buf queue; /* the owner appends what the client is to get */
+	struct buf queue; /* output for the client, which the owner appends */
 	struct address client; /* private, as all fields below */
-	size_t sent_bytes; /* of the queue */
+	size_t sent_bytes; /* the bytes of the queue that have been sent */
 	struct credit credit;
-	uint64_t passed; /* pieces that the client has */
+	uint64_t passed; /* the pieces that the client has received */
 	struct map senders; /* by session */
 };
 
 void log_flow_init(struct client_log_flow *f, struct address client);
-/* Frees the memory, and tells neither end. */
+/* Frees the memory, without notifying the nodes or the client. */
 void log_flow_done(struct client_log_flow *f);
 
 /* Adds the log of an order that has its id, and sets the order's flow and credit. */
 struct log_sender *log_flow_join(struct client_log_flow *f, struct address session,
 				 struct session_logs *order);
-/* Removes a log. The last one of a node frees the sender. fx: NULL if the node cannot be told. */
+/* Removes a log. Removing a node's last log frees the sender. fx: NULL if the node is
+ * unreachable. */
 void log_flow_leave(struct client_log_flow *f, struct log_sender *from, struct effects *fx);
 /* Counts a node's piece. Returns false if the node had no credit for it. */
 [[nodiscard]] bool log_flow_count(struct log_sender *from, size_t size_bytes);
 
-/* Takes note that the client has so many pieces; UINT64_MAX: all. */
+/* Records how many pieces the client has received; UINT64_MAX means all. */
 void log_flow_passed(struct client_log_flow *f, uint64_t pieces, uint64_t now_ms);
 /* Sends pieces to the client and credit to the nodes, as far as the windows allow. */
 void log_flow_run(struct client_log_flow *f, struct effects *fx, uint64_t now_ms);
 /* Returns how much of the queue is not sent yet. */
 size_t log_flow_waiting_bytes(const struct client_log_flow *f);
-/* Returns true if the client has all of the queue. */
+/* Returns true if the client has received the whole queue. */
 bool log_flow_is_delivered(const struct client_log_flow *f);
 #endif

@@ -12,26 +12,27 @@ enum { MESSAGE_MAX = 64 << 10 };
 /* For a line that the engine has sent without a time, before any other. */
 #define NO_TIME "0001-01-01T00:00:00Z "
 
-/* The line that a stream is in. */
+/* The line that is being read from one stream. */
 struct open_line {
 	enum logmux_stream stream;
-	bool has_attributes; /* each message has them, after its time */
-	enum { LINE_NONE, LINE_HELD, LINE_BEGUN } state; /* begun: the client has its first part */
-	int64_t time_ns; /* of its first message, as are the next two */
-	struct buf stamp, attributes; /* each with the separator that follows it in a frame */
+	bool has_attributes; /* each message has attributes after its time */
+	enum { LINE_NONE, LINE_HELD, LINE_BEGUN } state; /* BEGUN: partly sent to the client */
+	int64_t time_ns; /* the time of the line's first message */
+	/* also from the first message, each with its trailing separator */
+	struct buf stamp, attributes;
 	struct buf text; /* not written yet */
-	struct log_mark taken; /* its last message */
+	struct log_mark taken; /* the position of the line's last message */
 	struct log_mark skip; /* what earlier readers have sent */
-	bool skips; /* they have sent the present message */
+	bool skips; /* an earlier reader has sent the current message */
 };
 
 struct log_lines {
 	struct log_output *to;
 	struct log_position *at;
 	bool has_frames;
-	bool details_vary; /* from line to line */
+	bool details_vary; /* the details may differ from line to line */
 	struct logmux mux;
-	struct buf message; /* incomplete */
+	struct buf message; /* a message that has arrived only in part */
 	struct open_line framed[LOGMUX_STREAMS], plain[LOGMUX_STREAMS];
 	size_t details_len;
 	char details[];
@@ -51,7 +52,7 @@ static void init_open_line(const struct log_position *at, struct open_line *line
 {
 	line->stream = stream;
 	buf_init(&line->stamp, TIME_TEXT_MAX);
-	buf_init(&line->attributes, SIZE_MAX / 2); /* the limit is a message's */
+	buf_init(&line->attributes, SIZE_MAX / 2); /* limited by the size of a message */
 	buf_init(&line->text, SIZE_MAX / 2); /* the limit is LOG_HELD_MAX */
 	if (at)
 		buf_add_str(&line->stamp, NO_TIME);
@@ -141,7 +142,8 @@ static void write_line(struct log_lines *r, struct open_line *line, struct slice
 	buf_add_slice(to->out, text);
 	to->last = r;
 	to->has_written = true;
-	/* A hook's lines overtake the engine's, so they say nothing about the place in its log. */
+	/* A hook's lines overtake the engine's, so they must not move the position in the engine's
+	 * log. */
 	const bool is_hook = r->has_frames && line == &r->plain[line->stream];
 
 	if (r->at && line->taken.time_ns && !is_hook)

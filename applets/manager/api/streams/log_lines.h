@@ -13,7 +13,8 @@
 #include <stdbool.h>
 #include "docker/logmux.h"
 
-/* Bytes of all unfinished lines of one client. Beyond it, a line comes in several frames. */
+/* The most bytes buffered for one client's unfinished lines. Beyond that, lines are split into
+ * frames. */
 enum { LOG_HELD_MAX = 1 << 20 };
 
 /* What all logs of one client share. */
@@ -22,7 +23,7 @@ struct log_output {
 	bool timestamps, details;
 	bool is_raw; /* no frames, as for a terminal */
 	bool is_brief; /* the parameter `lines`: repeated details are empty, and each line ends */
-	bool has_written; /* read */
+	bool has_written; /* read-only: a frame has been written */
 	size_t held_bytes; /* private, as is the next */
 	const struct log_lines *last; /* the reader of the last frame */
 };
@@ -30,17 +31,17 @@ struct log_output {
 /* A place in the stdout or stderr of a task. Podman's times may be whole seconds. */
 struct log_mark {
 	int64_t time_ns;
-	uint64_t messages; /* with exactly that time */
-	/* Of the last message, if its time is a whole second. A reader with a tail may have begun
-	 * within that second, and then has not counted all of its messages. */
+	uint64_t messages; /* the number of messages with exactly that time */
+	/* The checksum of the last message, if its time is a whole second. A reader with a tail may
+	 * have begun within that second, and then has not counted all of that second's messages. */
 	uint32_t checksum;
 };
 
-/* How far the client has a task's log. */
+/* How much of a task's log the client has received. */
 struct log_position {
 	struct log_mark sent[LOGMUX_STREAMS];
 	int64_t unsent_ns; /* the time of an unfinished line that was dropped, or 0 */
-	bool has_begun; /* it has had a reader; the first one skips nothing */
+	bool has_begun; /* the log has had a reader; the first reader skips nothing */
 };
 
 /* Returns the Unix time from which a further reader must ask for the log. */
@@ -50,11 +51,11 @@ int64_t log_lines_resume_s(const struct log_position *at);
  * text without times. details: copied. has_attributes: the engine sends details of its own. */
 struct log_lines *log_lines_new(struct log_output *to, struct log_position *at, const char *details,
 				bool has_attributes);
-/* Drops unfinished lines: a further reader gets them again. */
+/* Frees the reader and drops its unfinished lines, which the next reader receives again. */
 void log_lines_free(struct log_lines *r);
 /* Takes note that the engine's frames have no details, although it was asked for them. */
 void log_lines_lack_attributes(struct log_lines *r);
-/* Takes the next bytes of the engine's frames. 0, or ERR_INVALID. */
+/* Reads the next bytes of the engine's frames. Returns 0, or ERR_INVALID. */
 [[nodiscard]] int log_lines_feed(struct log_lines *r, struct slice frames);
 /* Takes the next bytes of a text without frames. Its lines do not mix with those of the frames. */
 void log_lines_feed_text(struct log_lines *r, enum logmux_stream stream, struct slice text);

@@ -1,11 +1,11 @@
 /* node_stream.h - output that a node sends through its session to a client of the leader. Pure.
  *
- * Logs, checks and metrics (logs.c), and commands, upgrades and archives (exec.c) have different
- * messages. Each file keeps its streams in a table: a map from the id to a struct that begins
- * with struct node_stream. Only the session that got the order can write to a stream.
+ * Logs, checks and metrics (logs.c) use other messages than commands, upgrades and archives
+ * (exec.c). Each of the two files keeps its streams in a table: a map from the id to a struct that
+ * begins with struct node_stream. Only the session that received the order can write to a stream.
  *
- * In a raw stream, the object of a request with input may be followed by a NUL and up to 64 KB of
- * input. A client's `?raw=1` after `/input` makes its daemon send that form.
+ * In a raw stream, the JSON object of a request with input may be followed by a NUL and up to 64 KB
+ * of input. A client's `?raw=1` after `/input` makes its daemon send that form.
  *
  * docs/reference/api.md describes the requests and their answers.
  */
@@ -30,13 +30,13 @@ struct asker node_stream_asker(const char *text);
 void *node_stream_open(struct map *table, const struct node_stream *stream, size_t size_bytes);
 /* Returns the stream, or NULL if it has ended or belongs to another session. id may be NULL. */
 void *node_stream_find(const struct map *table, const char *id, struct address session);
-/* These free streams, and tell neither end. */
+/* These functions free streams, without notifying the node or the client. */
 void node_stream_close(struct map *table, struct node_stream *s);
 void node_stream_close_all(struct map *table);
 
 struct node_stream_walk {
-	struct map_entry *next; /* at first map_first of the table */
-	const struct address *client, *session; /* only their streams; NULL: any */
+	struct map_entry *next; /* initialise it with map_first of the table */
+	const struct address *client, *session; /* filters for the streams, or NULL for any */
 };
 
 /* Returns the next stream by id, or NULL. The caller may close that stream, but no other. */

@@ -38,8 +38,8 @@ static const char *choose_archive_node(struct call *c, const struct volume *v, c
 	return NULL;
 }
 
-/* Returns 0 if the node can run the job, or -1 after replying with an error. way_out: for a node
- * that is away. */
+/* Returns 0 if the node can run the job, or -1 after replying with an error. way_out: the advice to
+ * give if the node is not connected. */
 static int check_archive_node(struct call *c, const struct volume *v, const char *node_id,
 			      const char *way_out)
 {
@@ -55,7 +55,7 @@ static int check_archive_node(struct call *c, const struct volume *v, const char
 		fail(c, 400, "volume %s has a device or a driver: use the tools of that storage",
 		     c->ref);
 	else if (!n || !assignments_session(c->turn->dispatch, node_id).id)
-		fail(c, n && n->status.state != NODE_DOWN ? 503 : 409, /* as after an election */
+		fail(c, n && n->status.state != NODE_DOWN ? 503 : 409, /* e.g. after an election */
 		     "%s, the host for volume %s, is not connected: %s", host, c->ref, way_out);
 	else if (h && h->standing == HOLDER_DOOMED)
 		fail(c, 409, "volume %s is being removed from %s", c->ref, host);

@@ -63,8 +63,9 @@ enum api_outcome evacuation_forecast(struct call *c)
 
 /* ---- what must leave ---- */
 
-/* The order of the moves. What a target most likely cannot take goes first: a tie's files are
- * missed only during the move. But a tie may have all its files in a folder. */
+/* The order of the moves. The moves that are most likely to fail go first: whether a target lacks a
+ * tie's files shows only during the move. But a tie inside a folder comes after the folders,
+ * because the folder's move may bring all its files. */
 enum leaver_rank {
 	LEAVER_PROJECT_WITH_TIE,
 	LEAVER_PROJECT,
@@ -77,12 +78,12 @@ enum leaver_rank {
 
 struct leaver {
 	const char *name;
-	const struct project_data *data; /* NULL: it is a set of volumes */
-	const struct volume *volume; /* else one of them */
-	const char *stack; /* of that set, or "" */
+	const struct project_data *data; /* the project, or NULL for a set of volumes */
+	const struct volume *volume; /* for a set: one of its volumes */
+	const char *stack; /* the stack of the set, or "" */
 	enum leaver_rank rank;
 	int is_in_use;
-	const struct node *to; /* NULL: see obstacle */
+	const struct node *to; /* the target, or NULL if there is an obstacle */
 	const char *obstacle;
 };
 
@@ -180,8 +181,9 @@ static int has_pinned_user(const struct list *users)
 	return i < users->count;
 }
 
-/* Returns the stack of the volume's users; without a user, its own; or "". Further slots belong to
- * none: replicas with data of their own should not gather. */
+/* Returns the stack of the volume's users, or the volume's own stack if it has no user; or "". The
+ * volumes of slots above 1 get no stack, so that replicas with their own data do not gather on one
+ * node. */
 static const char *find_stack(const struct evacuation *e, const struct volume *v)
 {
 	const struct list users = volume_use_users(e->view->arena, e->view->state, v->name);
@@ -199,8 +201,8 @@ static const char *find_stack(const struct evacuation *e, const struct volume *v
 	return own && !users.count ? own : "";
 }
 
-/* Returns 1 if an unused folder's files leave, or have left, within another folder. To move it by
- * itself would fork them. */
+/* Returns 1 if an unused folder's files move, or have moved, as part of an outer folder. Moving the
+ * inner folder separately would create two diverging copies. */
 static int is_carried_along(const struct evacuation *e, const struct volume *inner)
 {
 	const struct state *s = e->view->state;
@@ -292,7 +294,7 @@ static void list_leavers(struct evacuation *e)
 
 /* ---- where to ---- */
 
-/* Returns 1 if a move of one project's sets takes data of the other along. */
+/* Returns 1 if moving one project's volume sets would also move data of the other project. */
 static int share_set(const struct project_data *one, const struct project_data *other)
 {
 	for (uint32_t i = 0; i < one->part_count; i++) {
@@ -338,7 +340,8 @@ static void choose_for_project(struct evacuation *e, struct leaver *p)
 	}
 }
 
-/* Returns the node that has got, or will get, other data of the set's stack from here; or NULL. */
+/* Returns the node to which other data of the set's stack has moved, or will move, from this node;
+ * or NULL. */
 static const char *find_stacks_node(const struct evacuation *e, const struct leaver *set)
 {
 	const struct state *s = e->view->state;
@@ -357,7 +360,7 @@ static const char *find_stacks_node(const struct evacuation *e, const struct lea
 	return NULL;
 }
 
-/* The set goes its own way only if no node takes the rest of its stack, too. */
+/* Prefers a node that fits the whole stack. Only if there is none does the set move by itself. */
 static void choose_for_set(struct evacuation *e, struct leaver *set)
 {
 	struct move_search search = e->search;

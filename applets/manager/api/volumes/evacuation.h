@@ -1,7 +1,7 @@
-/* evacuation.h - what leaves a node, and what evens the nodes again. Pure. Only for the API.
+/* evacuation.h - plans the moves that empty a node, or rebalance the nodes. Pure. Only for the API.
  *
- * Each request only answers; docs/reference/api.md has the members. A command then makes the moves,
- * one after the other.
+ * These requests change nothing; docs/reference/api.md has the members of their answers. The
+ * client's command then makes the moves, one after the other.
  */
 #ifndef SB_APPLETS_MANAGER_API_VOLUMES_EVACUATION_H
 #define SB_APPLETS_MANAGER_API_VOLUMES_EVACUATION_H
@@ -9,9 +9,9 @@
 
 /* GET /nodes/NODE/forecast: what a drain and an outage would do (manager/volumes/forecast.h). */
 [[nodiscard]] enum api_outcome evacuation_forecast(struct call *c);
-/* GET /nodes/NODE/moves: the projects and volumes that must leave the node, in their order, each
- * with its target or its obstacle. ?avoid=ID,ID rules out targets. The later targets depend on the
- * earlier moves, so a command asks again after each. */
+/* GET /nodes/NODE/moves: the projects and volumes that must leave the node, in order, each with its
+ * target or its obstacle. ?avoid=ID,ID rules out targets. The later targets depend on the earlier
+ * moves, so a command asks again after each move. */
 [[nodiscard]] enum api_outcome evacuation_moves(struct call *c);
 /* GET /swarm/rebalance: the moves of project_placement/spreading.h. */
 [[nodiscard]] enum api_outcome evacuation_rebalance(struct call *c);

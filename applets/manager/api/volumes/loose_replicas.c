@@ -72,7 +72,8 @@ const char *loose_replicas_split(struct arena *a, const struct state *s, const s
 			    apart->service_name, advise_one_volume(a, s, v, apart));
 }
 
-/* Returns a replica that writes to the volume, unless a task may yet come to any node. */
+/* Returns a replica that writes to the volume. Returns NULL if a task may still be placed on any
+ * node. */
 static const struct task *find_settled_writer(struct arena *a, const struct state *s,
 					      const struct volume *v)
 {
@@ -116,7 +117,8 @@ const char *loose_replicas_left(struct arena *a, const struct state *s, const st
 	return NULL;
 }
 
-/* The node's last list may be older than the first write, so an empty volume counts, too. */
+/* The node's last report may be older than the first write, so an empty volume gets the warning,
+ * too. */
 const char *loose_replicas_drained(struct arena *a, const struct state *s, const struct volume *v,
 				   const char *node_id)
 {

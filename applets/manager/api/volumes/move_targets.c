@@ -59,7 +59,7 @@ static const char *refuse_users(struct arena *a, const struct state *s, const st
 	return NULL;
 }
 
-/* checked: the names of the volumes whose users are known to fit; it gets those of v's set. */
+/* checked: the names of the volumes whose users are known to fit. Adds the members of v's set. */
 static const char *refuse_set(struct arena *a, const struct state *s, const struct volume *v,
 			      const struct node *to, struct strings *checked)
 {
@@ -136,7 +136,8 @@ static int is_peer(const struct state *s, const struct move_search *search, cons
 	return has_copy;
 }
 
-/* Returns a number that is higher for a better node. The peer has most of the data already. */
+/* Returns a number that is higher for a better node. The node with the copy already has most
+ * data. */
 static uint64_t rate_target(const struct state *s, const struct move_search *search,
 			    const struct node *n)
 {

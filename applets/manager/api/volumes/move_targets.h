@@ -8,7 +8,7 @@
 /* Each member may be zero. Nodes are given by their ids. */
 struct move_search {
 	const struct project_data *data;
-	struct list companions; /* const struct project_data *: these must be able to follow it */
+	struct list companions; /* const struct project_data *: projects that must move, too */
 	struct strings volumes; /* names of further volumes, each with its set */
 	struct strings avoided;
 	const char *preferred;
@@ -16,14 +16,15 @@ struct move_search {
 	struct strings planned; /* a node for each service that earlier moves will bring there */
 };
 
-/* Return why that node can take nothing, and why v's set cannot move there; or NULL. In a. */
+/* The first function returns why nothing can move to that node, and the second why v's set cannot.
+ * The text is in a, or NULL if there is no obstacle. */
 [[nodiscard]] const char *move_targets_refuse_node(struct arena *a, const struct node *to);
 [[nodiscard]] const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
 						     const struct volume *v, const struct node *to);
-/* Returns why that node cannot take all of it, or NULL. */
+/* Returns why that node cannot take everything in the search, or NULL. */
 [[nodiscard]] const char *move_targets_refuse(struct call *c, const struct move_search *search,
 					      const struct node *to);
-/* Returns NULL with *why if no node can take it. */
+/* Returns the best node, or NULL and sets *why if no node fits. */
 const struct node *move_targets_choose(struct call *c, const struct move_search *search,
 				       const char **why);
 #endif

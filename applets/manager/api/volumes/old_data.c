@@ -1,5 +1,5 @@
-/* Implements old_data.h. Easy to get wrong: a move's old data stops being safe when the present
- * data is set back later, as by a restore or a failover. */
+/* Implements old_data.h. Easy to get wrong: the old data of a move is no longer safe to delete once
+ * the current data is set back to an earlier state, for example by a restore or a failover. */
 #include "applets/manager/api/volumes/old_data.h"
 #include <string.h>
 #include "applets/manager/api/volumes/volume_use.h"
@@ -26,7 +26,7 @@ int old_data_is_needed(const struct state *s, const struct volume *v)
 	return v->move || v->arrival || v->import;
 }
 
-/* A folder has the folders within it, too. */
+/* A folder includes its inner folders, so replacing one of them changes the folder, too. */
 static bool is_inner_folder_replaced(const struct site *x, uint64_t generation)
 {
 	if (*x->volume->name != '/')
@@ -40,11 +40,11 @@ static bool is_inner_folder_replaced(const struct site *x, uint64_t generation)
 	return false;
 }
 
-/* Returns true if an import, a loss or a restore of the managers lies between that generation and
- * the present data. */
+/* Returns true if an import, a loss or a restore of the managers has happened since that
+ * generation. */
 static bool is_set_back_since(const struct volume *v, uint64_t generation)
 {
-	/* The present content has begun later. */
+	/* The current content began after that generation. */
 	if (generation < v->lineage)
 		return true;
 	/* An import, a failover or the operator has replaced the content since. */
@@ -54,12 +54,12 @@ static bool is_set_back_since(const struct volume *v, uint64_t generation)
 	return generation < v->since;
 }
 
-/* Returns true if only whole moves lie between that generation and the present data. */
+/* Returns true if the current data descends from that generation by complete moves only. */
 static bool is_continued(const struct site *x, uint64_t generation)
 {
 	const struct volume *v = x->volume;
 
-	/* Without a lineage, nothing tells where the present content has begun. */
+	/* Without a lineage, it is unknown when the current content began. */
 	if (!v->lineage)
 		return false;
 	/* The data is not older than the present data. */
@@ -86,7 +86,7 @@ static bool has_checkout(const struct site *x)
 	return nested_has_release_files(x->arena, x->state, v->key);
 }
 
-/* Returns what speaks against deleting now, whatever the content is. is_own: as in
+/* Returns the obstacle to deleting right now, whatever the content is. is_own: see
  * judge_content. */
 static enum old_data_safety judge_moment(const struct site *x, bool is_own)
 {
@@ -102,13 +102,13 @@ static enum old_data_safety judge_moment(const struct site *x, bool is_own)
 	/* A move, an import or a restore that fails returns to the old data. */
 	if (old_data_is_needed(s, v))
 		return OLD_DATA_NEEDED;
-	/* A folder within or around this one lacks its data there, which may be in the old data. */
+	/* An inner or outer folder lacks its data on that node, and the old data may contain it. */
 	if (overlap && volume_is_missing(volume_holder(overlap, node_id)))
 		return OLD_DATA_NEEDED;
 	/* No task can reach a content that was set aside. */
 	if (!is_own)
 		return OLD_DATA_SAFE;
-	/* The files are also those of another folder, whose data counts. */
+	/* The files also belong to another folder, which still needs them. */
 	if (overlap)
 		return OLD_DATA_IN_USE;
 	if (pinned_writer(s, v, node_id))
@@ -116,10 +116,10 @@ static enum old_data_safety judge_moment(const struct site *x, bool is_own)
 	return OLD_DATA_SAFE;
 }
 
-/* Returns what the state alone says against deleting the holder's own content. */
+/* Returns the obstacle to deleting the holder's own content that follows from the state alone. */
 static enum old_data_safety judge_own_content(const struct site *x)
 {
-	/* Only data that the swarm has left behind is of known order. */
+	/* Only data that the swarm has left behind is known to be older than the current data. */
 	if (x->holder->standing != HOLDER_LEFT)
 		return OLD_DATA_UNMERGED;
 	if (!is_continued(x, x->holder->generation))
@@ -129,7 +129,7 @@ static enum old_data_safety judge_own_content(const struct site *x)
 	return OLD_DATA_SAFE;
 }
 
-/* Returns what the node's report says against deleting. */
+/* Returns the obstacle to deleting that follows from the node's report. */
 static enum old_data_safety judge_report(const struct site *x, bool is_own,
 					 const struct session_content *found)
 {
@@ -161,10 +161,10 @@ static bool may_be_last(const struct site *x, const struct session_content *foun
 	return home->is_empty && found->bytes;
 }
 
-/* Decides whether a prune may delete one content: only if nothing speaks against that.
+/* Decides whether a prune may delete one content. It may only if no check finds an obstacle.
  *
- * is_own: it is the holder's volume itself, and not a content that was set aside there. found: what
- * the node has told of the content, or nullptr. */
+ * is_own: the content is the holder's volume itself, and was not set aside. found: the node's
+ * report about the content, or nullptr. */
 static enum old_data_safety judge_content(const struct site *x, bool is_own,
 					  const struct session_content *found)
 {
@@ -179,7 +179,7 @@ static enum old_data_safety judge_content(const struct site *x, bool is_own,
 	return safety;
 }
 
-/* Returns true if the volume has users, and none has a volume on each node. */
+/* Returns true if the volume has users, and all of them are pinned to its home. */
 static bool has_only_pinned_users(const struct site *x)
 {
 	const struct list users = volume_use_users(x->arena, x->state, x->volume->name);
@@ -208,7 +208,7 @@ static bool is_own_content_old(const struct site *x)
 	case HOLDER_HOME:
 		return false;
 	case HOLDER_UNSORTED:
-		/* Without a home, it may become the data that counts. */
+		/* If the volume has no home, this data may yet be chosen as the current data. */
 		return volume_home(x->volume) != nullptr;
 	case HOLDER_OWN:
 		/* Replicas that have a volume on each node would use it again. */
@@ -279,10 +279,10 @@ int old_data_may_remove(struct arena *a, const struct state *s, const struct siz
 	/* The driver may delete the data for all hosts. */
 	if (h->is_shared)
 		return 0;
-	/* The node names no more contents than that, so it may have others. */
+	/* The node reports at most that many contents, so it may have more. */
 	if (h->displaced.count >= VOLUME_DISPLACED_MAX)
 		return 0;
-	/* The container would go with the volume. */
+	/* Removing the volume would remove the container, too. */
 	if (has_retained_container(&x))
 		return 0;
 	add_holder(&x, &all);

@@ -3,9 +3,9 @@
  * Old data is what a host has of a volume, although no task will use it: the content of a host that
  * is no longer the home, and each content that a move, an import or a release has replaced.
  *
- * It is safe to delete only if the present data continues all of it. The state tells that of its
- * generation, and its node tells that nothing has been written there since (struct
- * session_content). Whatever is in doubt is spared.
+ * Old data is safe to delete only if the current data descends from all of it. The state shows
+ * whether that holds for its generation, and its node confirms that nothing has been written there
+ * since (struct session_content). In case of doubt, the data is kept.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
@@ -20,7 +20,7 @@ enum old_data_safety {
 	OLD_DATA_AWAY, /* its node is not ready */
 	OLD_DATA_NEEDED, /* a move or a restore may have to return to it */
 	OLD_DATA_IN_USE,
-	OLD_DATA_LAST, /* the present data is out of reach, or empty */
+	OLD_DATA_LAST, /* the current data is unreachable or empty */
 	OLD_DATA_UNMERGED, /* it may have writes that the present data lacks */
 	OLD_DATA_CHANGED,
 	OLD_DATA_CHECKOUT,
@@ -29,7 +29,8 @@ enum old_data_safety {
 
 struct old_data {
 	const struct volume_holder *holder;
-	const char *path; /* one of the holder's `displaced`; NULL: the holder's own content */
+	/* one of the holder's `displaced`, or NULL for the holder's own content */
+	const char *path;
 	int64_t bytes; /* -1: not known */
 	enum old_data_safety safety;
 };
@@ -40,13 +41,14 @@ struct list old_data_list(struct arena *a, const struct state *s, const struct s
 /* Returns a holder's entry with that path, or NULL. */
 const struct old_data *old_data_find(const struct list *all, const struct volume_holder *h,
 				     const char *path);
-/* Returns 1 if a prune may remove the holder's volume from its engine. That also takes the content
- * beside it, and the ended containers that mount it. */
+/* Returns 1 if a prune may remove the holder's volume from its engine. The removal also deletes the
+ * replaced contents beside the volume, and the exited containers that mount it. */
 int old_data_may_remove(struct arena *a, const struct state *s, const struct sizes *sizes,
 			const struct volume *v, const struct volume_holder *h);
 /* Returns why a prune spares the data, as in "it is in use"; NULL for OLD_DATA_SAFE. */
 const char *old_data_explain(const struct old_data *old);
-/* Returns, in quotes, the command that deletes spared data; in a. NULL: none would now. */
+/* Returns, in quotes and in a, the command that deletes data which a prune spares. Returns NULL if
+ * no command would delete it now. */
 const char *old_data_advise(struct arena *a, const struct state *s, const struct volume *v,
 			    const struct old_data *old);
 /* Returns 1 while a move, an import or a restore may have to return to the volume's old data. */

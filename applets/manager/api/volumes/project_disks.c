@@ -131,7 +131,8 @@ static void add_volumes_users(struct call *c, const struct volume *v, struct str
 	}
 }
 
-/* Returns true if v lies within or around that folder, and in a project's own folder. */
+/* Returns true if v is inside a project's folder on the hosts, and is within or contains
+ * `folder`. */
 static bool shares_files(const struct volume *v, const char *folder)
 {
 	const char *path = persistent_path(v->name);
@@ -159,7 +160,7 @@ static struct strings list_other_users(struct call *c, const struct volume *v)
 	return names;
 }
 
-/* A volume without a home has no options, so only its nodes tell. */
+/* A volume without a home has no stored options, so the device comes from its nodes' reports. */
 static const char *find_device(const struct volume *v)
 {
 	const char *device = labels_get(&v->options, "device");
@@ -203,7 +204,8 @@ static struct disk_image *add_image(struct arena *a, struct list *all, const cha
 	const char *key = own_tags_of_id(a, OWN_TAG_PUSHED, id);
 	struct strings marks = {};
 
-	/* An image has another id in another image store, so the swarm's tag counts, too. */
+	/* An image has a different id in another image store, so the swarm's tag identifies it,
+	 * too. */
 	if (key)
 		marks = strings_with(a, &marks, own_tags_reference(a, key));
 	marks = strings_with(a, &marks, id ? id : digest.len ? arena_str(a, digest) : name);
@@ -225,7 +227,7 @@ static void add_service_image(struct arena *a, struct list *all, const struct se
 		(void)add_image(a, all, c->image, task_image_id_of(c));
 }
 
-/* A name that the project builds also marks the earlier versions of its image. */
+/* If the project builds an image, the earlier images with that name are marked as built, too. */
 static void add_built_image(struct call *c, struct list *all, const struct project_image *built)
 {
 	struct disk_image *last = add_image(c->turn->arena, all, built->name, built->id);

@@ -9,8 +9,8 @@
 #include "docker/reference.h"
 
 enum {
-	PROJECT_IMAGES_MAX = 1000, /* of one project: a CI job may use a new tag for each commit */
-	UNDEPLOYED_MAX = 100, /* records with nothing but images, as of removed previews */
+	PROJECT_IMAGES_MAX = 1000, /* per project: a CI job may use a new tag for each commit */
+	UNDEPLOYED_MAX = 100, /* records with only images, e.g. of removed previews */
 	IMAGE_TEXT_MAX = 512, /* more than the longest name that an engine accepts */
 };
 
@@ -117,8 +117,8 @@ static bool uses_image_name(struct arena *a, const struct service *s, const char
 	return strcmp(reference_familiar(a, arena_str(a, slice_cut(&image, '@'))), name) == 0;
 }
 
-/* A project without a record of that name counts as the origin of the image that it runs.
- * ids: the images that have been written so far. */
+/* A project without a record of that image name is reported as the origin of the image that it
+ * runs. ids: the images that have been written so far. */
 static void write_unrecorded_image(struct call *c, struct body *b, const struct service *s,
 				   const char *name, struct strings *ids)
 {
@@ -293,7 +293,8 @@ struct list project_images_list_built(struct call *c)
 		if (x->is_built)
 			add_given_image(c->turn->arena, &all, *x);
 	}
-	/* The record lacks the builds of the release before, and those from before a restore. */
+	/* The record lacks the builds made by the previous release, and those from before a
+	 * restore. */
 	for (uint32_t i = 0; last && i < last->services.count; i++)
 		add_default_images(c, LIST_AT(&last->services, struct service, i), &all);
 	return all;
@@ -306,7 +307,7 @@ static bool is_image_text(const char *text)
 	return slice_of(text).len && strlen(text) <= IMAGE_TEXT_MAX;
 }
 
-/* A name that has moved to another image is no longer this project's. */
+/* A project no longer holds a name that now refers to another image. */
 static void release_moved_names(struct call *c, const struct project_record *r,
 				const struct list *reported)
 {
@@ -353,7 +354,8 @@ static struct list merge_given_images(struct arena *a, const struct list *report
 	return all;
 }
 
-/* A project has been given an image that a destroyed project had under the same name. */
+/* Cancels the pending deletion of a destroyed project's image, if another project has now been
+ * given that image under the same name. */
 static void withdraw_doomed_names(struct call *c, const struct list *reported)
 {
 	struct cluster cluster = *state_cluster(c->turn->state);

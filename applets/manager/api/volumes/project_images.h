@@ -1,12 +1,13 @@
 /* project_images.h - records which images were given to which project. Pure.
  *
- * The problem. All projects share the names in a manager's engine. After a build for staging, the
- * name `shop` means staging's image, and the engine cannot tell production that it is not its own.
+ * The problem. All projects share the image names in a manager's engine. After a build for staging,
+ * the name `shop` means staging's image, and production cannot tell from the engine that the image
+ * is not its own.
  *
- * The design. A client reports each image that it has built, pulled or taken for a project, and the
- * managers keep it in that project's record (struct project_image). For each engine and name, at
- * most one project holds the name: the one whose build or pull has moved it last. `compose up`
- * draws its conclusions in stack/compose/images/image_origins.h.
+ * The design. A client reports each image that it has built, pulled or adopted for a project, and
+ * the managers keep it in that project's record (struct project_image). For each engine and name,
+ * at most one project holds the name: the project whose build or pull has last changed it. `compose
+ * up` uses these facts in stack/compose/images/image_origins.h.
  *
  * A build may come before the first `up`, and its image stays in the engine after `down -v`. So a
  * record may contain nothing but images. The API hides such a record.
@@ -37,10 +38,11 @@ void project_images_remove_record(struct call *c, const struct project_record *r
 struct list project_images_list_built(struct call *c);
 /* Returns the other projects, stacks and services that use the image under its name. */
 struct strings project_images_list_sharers(struct call *c, const struct project_image *image);
-/* Replaces the images that a request reports by all that the project then has, and updates the
- * other projects' records. old may be nullptr. Returns false after replying with an error. */
+/* Merges the images that a request reports with those of the old record, and returns the result in
+ * *images. Also updates the other projects' records. old may be nullptr. Returns false after
+ * replying with an error. */
 [[nodiscard]] bool project_images_merge(struct call *c, const struct project_record *old,
 					struct list *images);
-/* POST /swarm/projects/NAME/images does the same for a body with only "GivenImages". */
+/* POST /swarm/projects/NAME/images: merges and stores a body that has only "GivenImages". */
 [[nodiscard]] enum api_outcome project_images_store(struct call *c);
 #endif

@@ -39,7 +39,8 @@ static enum api_outcome cancel_move(struct call *c, const char *name,
 	return reply_later(c, 200, NULL);
 }
 
-/* Adds the services that go to the answer's target, and their needs. */
+/* Adds the services that move to the answer's target, and their settings that depend on the
+ * host. */
 static void add_services(struct pass *view, const struct project_data *data,
 			 struct move_answer *out)
 {
@@ -61,7 +62,7 @@ static void add_services(struct pass *view, const struct project_data *data,
 	}
 }
 
-/* Likewise for the volumes. */
+/* Adds the volumes that move to the answer's target. */
 static void add_volumes(struct pass *view, const struct project_data *data, struct move_answer *out)
 {
 	const struct list volumes = move_check_list_volumes(view, data, out->node_id);

@@ -1,10 +1,10 @@
 /* project_move.h - POST /swarm/projects/NAME/move. Pure. Only for the API.
  *
  * ?node=NODE begins the move (volumes/project_moves.h), and answers with what moves. Without a
- * node, the managers choose another than the home. ?try=1 gives the same answer or refusal, and
- * begins nothing. ?cancel=1 ends a move. docs/reference/api.md has the members.
+ * node, the managers choose a node other than the home. ?try=1 gives the same answer or refusal,
+ * and begins nothing. ?cancel=1 cancels a move. docs/reference/api.md has the members.
  *
- * A project without services only gets its first host.
+ * For a project without services, the request only sets the first host.
  */
 #ifndef SB_APPLETS_MANAGER_API_VOLUMES_PROJECT_MOVE_H
 #define SB_APPLETS_MANAGER_API_VOLUMES_PROJECT_MOVE_H
@@ -18,12 +18,12 @@ struct project_move_request {
 };
 
 [[nodiscard]] enum api_outcome project_move_post(struct call *c);
-/* The same for a request that has named one of the project's volumes. */
+/* Works like project_move_post, for a request that has named one of the project's volumes. */
 [[nodiscard]] enum api_outcome project_move_answer(struct call *c,
 						   const struct project_move_request *request);
-/* GET of the same path: the step or the result of the last move. */
+/* GET /swarm/projects/NAME/move: the current step or the result of the last move. */
 [[nodiscard]] enum api_outcome project_move_read(struct call *c);
-/* POST /swarm/projects/NAME/home: answers with the NodeID on which the project's new folders begin
- * (project_home_answer). ?try=1 stores nothing. */
+/* POST /swarm/projects/NAME/home: answers with the NodeID on which the project's new folders are
+ * created (project_home_answer). ?try=1 stores nothing. */
 [[nodiscard]] enum api_outcome project_move_post_home(struct call *c);
 #endif

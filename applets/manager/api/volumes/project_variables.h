@@ -1,7 +1,8 @@
 /* project_variables.h - lists the variables that a project's saved .env file sets. Pure.
  *
  * A record may lack struct project_variables for a service. Its saved files then still show which
- * variables had a value at the last `up`. The manager reads them, as no answer has them.
+ * variables had a value at the last `up`. The manager reads the files itself, because the API never
+ * returns them.
  */
 #ifndef SB_APPLETS_MANAGER_API_VOLUMES_PROJECT_VARIABLES_H
 #define SB_APPLETS_MANAGER_API_VOLUMES_PROJECT_VARIABLES_H

@@ -73,7 +73,7 @@ static struct list list_kept_tasks(struct call *c)
 	return all;
 }
 
-/* What does not fit into the transaction stays until a further `up`. */
+/* Tasks that do not fit into the transaction keep their containers until the next `up`. */
 static void end_retention(struct call *c)
 {
 	const struct list all = list_kept_tasks(c);
@@ -103,7 +103,8 @@ enum api_outcome projects_inspect(struct call *c)
 	return body_send(c, 200, &b);
 }
 
-/* An older client omits these facts, and an older manager could not read them. old may be NULL. */
+/* Keeps the stored facts about folders if an older client has omitted them, or if an older manager
+ * could not read new ones. old may be NULL. */
 static void keep_folder_facts(const struct call *c, const struct project_record *old,
 			      struct project_record *r)
 {
@@ -245,7 +246,7 @@ static const struct volume *find_changing_volume(const struct state *s, const ch
 	return NULL;
 }
 
-/* Returns true if the node has yet to delete a part of the folder, as of a destroyed project. */
+/* Returns true if the node has yet to delete a part of the folder, e.g. of a destroyed project. */
 static bool is_being_deleted(const struct state *s, const char *folder, const struct node *n)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {

@@ -16,12 +16,12 @@
 
 /* GET /swarm/projects: all records, without their files. */
 [[nodiscard]] enum api_outcome projects_list(struct call *c);
-/* GET, POST (with ?version, 0 for a new one) and DELETE of /swarm/projects/NAME. GET adds
- * "HasOldContainers" while tasks have RETENTION_KEPT, which a POST with ?up=1 ends. */
+/* GET, POST (with ?version, 0 for a new record) and DELETE of /swarm/projects/NAME. GET adds
+ * "HasOldContainers" while tasks have RETENTION_KEPT. A POST with ?up=1 ends that retention. */
 [[nodiscard]] enum api_outcome projects_inspect(struct call *c);
 [[nodiscard]] enum api_outcome projects_store(struct call *c);
 [[nodiscard]] enum api_outcome projects_remove(struct call *c);
-/* GET /swarm/projects/NAME/files: reports unfit_files.h for the own folder. */
+/* GET /swarm/projects/NAME/files: reports unfit_files.h for the project's folder on the hosts. */
 [[nodiscard]] enum api_outcome projects_files(struct call *c);
 /* POST /swarm/projects/NAME/files: starts TRANSFER_RELEASE on the node ?node. With ?any=1, another
  * node will do if that one does not meet the body's "Constraints". */

@@ -12,7 +12,7 @@
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/sequence_answer.h"
 
-enum { EXPORTED_MAX = 500 }; /* as many as a load takes */
+enum { EXPORTED_MAX = 500 }; /* the most that `compose load` accepts */
 
 /* Returns const struct service *. */
 static struct list list_services(const struct call *c)

@@ -1,5 +1,6 @@
 /* Implements sharing.h. Sharing is transitive: a service with two volumes joins the users of both.
- * The state may still have the old version of the service in question, so that one is skipped. */
+ * The state may still have the old version of the service being checked, so that version is
+ * skipped. */
 #include "applets/manager/api/volumes/sharing.h"
 #include <string.h>
 #include "applets/manager/api/volumes/volume_use.h"
@@ -17,7 +18,7 @@
 #include "applets/lib/model/settings.h"
 
 enum {
-	/* These limit the work for one request. Beyond them, a task's status names the conflict. */
+	/* These limit the work for one request. A conflict beyond them shows in a task's status. */
 	SHARERS_MAX = 64,
 	SLOTS_CHECKED = 16,
 	WARNINGS_MAX = 32,
@@ -259,8 +260,9 @@ static const char *advise_other_stack(struct arena *a, const struct service *s,
 			    ours, theirs);
 }
 
-/* Our deploys refuse any rename that leaves two writers. Docker's client creates its services one
- * by one, so here only a database tells a rename from two workers that share a volume. */
+/* Returns an error if s seems to be a second server on a running database's files. swarmbox's own
+ * deploys refuse any rename that leaves two writers. Docker's client creates its services one by
+ * one, so here a rename looks like two workers that share a volume, except for a database. */
 static const char *find_second_server(struct sharing *sh, const struct service *s)
 {
 	if (!database_mount_find(&s->spec) || s->spec.mode.replicated_job ||
@@ -340,7 +342,7 @@ static size_t count_copied_volumes(struct arena *a, const struct state *state,
 	return count;
 }
 
-/* A project that has exceeded the limit before can still be updated, and `health` warns of it. */
+/* A project that already exceeded the limit can still be updated, and `health` warns of it. */
 static const char *find_oversized_copy(struct sharing *sh, const struct service *s)
 {
 	const struct service *old = state_service(sh->before, s->meta.id);
@@ -468,7 +470,9 @@ static int fits_other_user(struct sharing *sh, const struct service *s, const ch
 	return 0;
 }
 
-/* The leader itself moves a volume with copies, and one whose users would otherwise be apart. */
+/* Warns if the constraints exclude the volume's home. No warning is needed where the leader moves
+ * the volume by itself: if it has copies, or if its users would otherwise run on different
+ * nodes. */
 static const char *warn_of_home(struct sharing *sh, const struct service *s,
 				const struct mounted *m)
 {
@@ -573,7 +577,8 @@ static const char *warn_of_start_first(struct sharing *sh, const struct service 
 			    is_update ? "an update" : "a rollback");
 }
 
-/* Our deploys refuse a rename within a stack. This covers other clients and renamed stacks. */
+/* Warns if a new service seems to be a renamed service, and both write to the same data. swarmbox's
+ * own deploys refuse a rename within a stack; this covers other clients and renamed stacks. */
 static const char *warn_of_twin(struct sharing *sh, const struct service *s,
 				const struct strings *places)
 {

@@ -1,8 +1,8 @@
 /* sharing.h - what a new or changed service means for its volumes. Pure.
  *
- * Services that are pinned to one volume, or form a group, run on one node, so one node must meet
- * all their constraints. A request must not add such a conflict; an existing conflict blocks no
- * update.
+ * Services that are pinned to one volume, and a service and its sidecars, run on one node. So one
+ * node must meet all their constraints. A request must not add such a conflict; an existing
+ * conflict blocks no update.
  *
  * `swarmbox stack deploy` can change the constraints of several such services at once.
  */
@@ -14,14 +14,14 @@ struct sharing {
 	struct arena *arena; /* for the results */
 	const struct state *before; /* without the request's changes */
 	const struct state *after; /* has at least the changes of all other services */
-	struct strings warnings; /* read */
+	struct strings warnings; /* the result, for the caller to read */
 	struct strings warned; /* private: names of the volumes that have a warning */
 	struct strings settled; /* private: ids of services whose sharers have a node in common */
-	const char *counted; /* private: a project whose copy is within the limit */
+	const char *counted; /* private: a project already known to be within the copy's limit */
 };
 
 /* Returns the error if the service adds a conflict, is a second server for a database, or asks for
- * a copy of too many volumes; else NULL. s: as the request leaves it. */
+ * a copy of too many volumes; else NULL. s: the service with the request's changes. */
 [[nodiscard]] const char *sharing_conflict(struct sharing *sh, const struct service *s);
 /* Returns the error if the spec adds a folder whose newest data lies elsewhere (nested.h), else
  * NULL. stored may be NULL. */

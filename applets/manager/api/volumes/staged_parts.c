@@ -15,7 +15,7 @@
 #include "applets/manager/state/mounted.h"
 #include "applets/lib/model/project.h"
 
-enum { PARTS_MAX = 500 }; /* all requests lie in one object */
+enum { PARTS_MAX = 500 }; /* all requests must fit into one stored object */
 
 static const char *name_repository(const struct call *c)
 {
@@ -54,8 +54,8 @@ enum api_outcome staged_parts_read(struct call *c)
 
 /* ---- dumps ---- */
 
-/* Returns the volumes whose place the part's dump takes; none if their files will do. They do
- * unless they would bring another project's passwords. */
+/* Returns the volumes that the part's dump replaces, or none if the volumes' files can be used. The
+ * files are used unless they would bring another project's passwords. */
 static struct strings list_emptied(struct call *c, const struct sequence_request *request,
 				   const struct sequence_part *dump)
 {
@@ -116,7 +116,7 @@ static const char *choose_node(const struct call *c, const struct sequence_part 
 	return "";
 }
 
-/* A path of another host is another folder. */
+/* The same path on another host is a different folder. */
 static bool binds_path(struct call *c, const struct service *s, const struct sequence_part *part)
 {
 	struct arena *a = c->turn->arena;
@@ -130,7 +130,7 @@ static bool binds_path(struct call *c, const struct service *s, const struct seq
 }
 
 /* Returns another project or service that uses the part's volume, or NULL. A project that is down
- * counts if it wrote last. */
+ * is a user if it was the last to write. */
 static const char *find_other_user(struct call *c, const struct sequence_part *part)
 {
 	struct arena *a = c->turn->arena;
@@ -199,7 +199,8 @@ static bool request_parts(struct call *c, const struct sequence_request *request
 			choose_database_way(c, request, part);
 	}
 	for (struct sequence_part *part = all; part < end; part++) {
-		/* The client has fetched what an earlier answer has chosen. */
+		/* The client must have staged exactly the parts that an earlier answer has
+		 * chosen. */
 		if (!http_query_bool(c->query, "try") && part->is_unused == !!part->staged) {
 			fail(c, 409, "a part is missing, or the project has changed: try again");
 			return false;
@@ -212,7 +213,7 @@ static bool request_parts(struct call *c, const struct sequence_request *request
 
 /* ---- the whole request ---- */
 
-/* r: with the request of each part. */
+/* r: the repository, which already has the request of each part. */
 static struct sequence_plan describe_plan(struct call *c, const struct sequence_request *request,
 					  struct repository *r)
 {

@@ -1,5 +1,5 @@
-/* POST /swarm/volumes/NAME/move and /copy, see volumes.h. The volume's set refuses what would hide
- * data, and move_targets.h a move after which no task could start. */
+/* POST /swarm/volumes/NAME/move and /copy, see volumes.h. The volume's set refuses a move that
+ * would hide data, and move_targets.h refuses a move after which no task could start. */
 #include <string.h>
 #include "applets/manager/api/volumes/move_targets.h"
 #include "applets/manager/api/volumes/placement.h"
@@ -41,12 +41,12 @@ static enum api_outcome reply_to_move(struct call *c, const struct volume *v, co
 	return is_stored ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }
 
-/* For a volume that takes no project along. */
+/* Moves a volume that takes no project along. */
 static enum api_outcome move_volume(struct call *c, const struct volume *v, const struct node *to)
 {
 	const struct volume_holder *from = volume_source(v);
 
-	/* A move to where the volume is only ends any other move. */
+	/* A move to the volume's current node only cancels any other move. */
 	if (from && strcmp(from->node_id, to->meta.id) == 0)
 		return v->move ? cancel_move(c) : reply_to_move(c, v, to, 0);
 	const char *why = move_targets_refuse_volume(c->turn->arena, c->turn->state, v, to);

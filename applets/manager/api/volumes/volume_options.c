@@ -5,7 +5,7 @@
 #include "applets/manager/mounts/holder.h"
 #include "applets/manager/mounts/pinned.h"
 
-enum { SLOTS_COMPARED = 100 }; /* at a deploy: each may cost the evaluation of templates */
+enum { SLOTS_COMPARED = 100 }; /* limited, because each slot may need its templates evaluated */
 
 static struct driver_config driver_of_mount(const struct mount *m)
 {

@@ -13,9 +13,9 @@
 #include "base/timefmt.h"
 #include "applets/manager/mounts/volume_alias.h"
 
-/* Returns the holder with that node id or hostname, or a prefix of the id; NULL after replying
- * with an error. A host that has joined again has two holders: the name means the present node.
- * is_chosen: a node that has the data without listing it counts, too. */
+/* Returns the holder with that node id or hostname, or a prefix of the id; NULL after replying with
+ * an error. A host that has joined again has two holders: its name means the current node.
+ * is_chosen: also accept a node that has the data without listing it. */
 static const struct volume_holder *resolve_holder(struct call *c, const struct volume *v,
 						  const char *ref, int is_chosen)
 {
@@ -70,7 +70,7 @@ static int read_host_parameter(struct call *c, const char *key, const char **hos
 
 /* ---- forget ---- */
 
-/* Returns a task that runs on data which counts in `stored`, and no longer in `next`; or NULL. */
+/* Returns a task that runs on data which is current in `stored` but given up in `next`; or NULL. */
 static const struct task *find_displaced_task(const struct state *s, const struct volume *stored,
 					      const struct volume *next)
 {
@@ -82,7 +82,8 @@ static const struct task *find_displaced_task(const struct state *s, const struc
 			continue;
 		if (volume_holder(next, h->node_id)->standing != HOLDER_LEFT)
 			continue;
-		/* The data is out of reach, which is what the command is for. */
+		/* The data is unreachable. That is the normal case for `forget`, and needs no
+		 * --force. */
 		if (h->err || !n || n->status.state != NODE_READY)
 			continue;
 		const struct task *t = pinned_writer(s, stored, h->node_id);
@@ -174,8 +175,8 @@ static int has_pinned_user(const struct list *users)
 	return 0;
 }
 
-/* Returns true if tasks write to v there, and none of its services follows a home. node_id NULL: on
- * any node. */
+/* Returns true if tasks write to v on that node, and none of v's services follows a home. node_id:
+ * NULL for any node. */
 static bool is_used_without_home(const struct state *s, const struct volume *v,
 				 const struct list *users, const char *node_id)
 {
@@ -188,9 +189,9 @@ static bool is_used_without_home(const struct state *s, const struct volume *v,
 }
 
 enum forget_kind {
-	FORGET_SOURCE, /* the data that counts */
+	FORGET_SOURCE, /* the volume's current data */
 	FORGET_NODE,
-	FORGET_OTHERS, /* all but one node's */
+	FORGET_OTHERS, /* the data of all nodes but one */
 };
 
 /* h: the holder that the request names; for FORGET_SOURCE, it may be NULL. */
@@ -269,7 +270,8 @@ static int is_task_ending(const struct state *s, const struct task *t)
 	return !task_is_active(t) || !state_service(s, t->service_id);
 }
 
-/* Returns a task that has yet to end on a node that must delete. only: that holder, or NULL. */
+/* Returns a task that is still stopping on a node that must delete the data. only: the one holder
+ * to look at, or NULL for all. */
 static const struct task *find_last_writer(const struct state *s, const struct volume *v,
 					   const struct volume_holder *only)
 {
@@ -399,7 +401,7 @@ static const char *refuse_all(struct call *c, const struct volume *v, const stru
 }
 
 /* Returns a folder within or around v whose files a deletion of v on that node must not touch, or
- * NULL. is_whole: v is deleted on all hosts, so only a folder in use counts. */
+ * NULL. is_whole: v is deleted on all hosts, so only a folder that is in use matters. */
 static const struct volume *find_needed_overlap(struct call *c, const struct volume *v,
 						const char *node_id, bool is_whole)
 {

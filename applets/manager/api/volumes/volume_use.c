@@ -1,5 +1,5 @@
-/* Implements volume_use.h. The state does not store a volume's users: each question looks at all
- * services, so it compares texts before it evaluates a template. */
+/* Implements volume_use.h. The state does not store a volume's users, so each query scans all
+ * services. To keep that cheap, it compares plain texts before it evaluates a template. */
 #include "applets/manager/api/volumes/volume_use.h"
 #include "applets/manager/mounts/holder.h"
 #include "applets/manager/placement/node_query.h"
@@ -133,7 +133,8 @@ struct set_result volume_use_ask(struct arena *a, const struct state *s, struct 
 	return set_store_ask(&(struct pass){ s, .arena = a, .wall_ns = s->time_ns }, event);
 }
 
-/* The scheduler has asked the same function, and knows more: why a node cannot take the task. */
+/* A waiting task's error comes first: the scheduler uses the same function, and also knows why a
+ * node cannot take the task. */
 const char *volume_use_reason(struct pass *view, const struct volume *v)
 {
 	const struct state *s = view->state;
@@ -236,8 +237,8 @@ const char *volume_use_host(const struct state *s, const struct volume *v, const
 	return holder_hostname(s, h ? h : &(struct volume_holder){ .node_id = node_id });
 }
 
-/* Returns the members of v's set that have lost their data on the holder's node, v first. Returning
- * to only some would mix two moments. */
+/* Returns the members of v's set that have lost their data on the holder's node, v first. They are
+ * listed together, because returning to only some of them would mix data from two moments. */
 static const char *name_lost_members(struct arena *a, const struct state *s, const struct volume *v,
 				     const struct volume_holder *h)
 {
@@ -255,7 +256,7 @@ static const char *name_lost_members(struct arena *a, const struct state *s, con
 
 const char *volume_use_advise_removal(struct arena *a, const struct volume *v, const char *host)
 {
-	if (*v->name == '/' && !projects_owns_data(v->name)) /* it may have the user's own work */
+	if (*v->name == '/' && !projects_owns_data(v->name)) /* it may hold the user's own files */
 		return arena_printf(a, "'rm' on %s, and then 'swarmbox volume rm %s --node %s'",
 				    host, volume_argument(a, v->name), host);
 	return arena_printf(a, "'swarmbox volume rm %s --node %s%s'", volume_argument(a, v->name),
@@ -292,7 +293,8 @@ static int is_loss_by_import(const struct volume *v)
 	return v->loss->cause == LOSS_FAILOVER && !v->loss->copied_at;
 }
 
-/* The operator has chosen that content, so there is nothing to say until the host is back. */
+/* After a restore or an import, the operator has chosen the content. So the loss is not reported
+ * until the lost host is back. */
 static int is_loss_untold(const struct state *s, const struct volume *v)
 {
 	for (uint32_t i = 0; i < v->holders.count; i++) {

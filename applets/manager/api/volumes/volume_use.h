@@ -10,7 +10,7 @@
 
 struct volume_user {
 	const struct service *service;
-	uint64_t slot; /* 0: all slots have this volume */
+	uint64_t slot; /* the slot that has this volume, or 0 if all slots do */
 	int is_pinned; /* its tasks run where the data is */
 	int is_scaled_down; /* the service does not have that slot now, or has no replicas */
 };
@@ -18,7 +18,8 @@ struct volume_user {
 /* Returns the services that mount the volume, or would after scaling up: struct volume_user,
  * sorted by name. */
 struct list volume_use_users(struct arena *a, const struct state *s, const char *name);
-/* The same for a list of volumes: also with the services that mount v by NFS, tmpfs or a driver. */
+/* Works like volume_use_users, but also returns the services that mount v by NFS, tmpfs or a
+ * driver. For lists of volumes. */
 struct list volume_use_shown_users(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns "db, etcd.2" for a list of struct volume_user; at most a few names. */
 const char *volume_use_names(struct arena *a, const struct list *users);
@@ -27,14 +28,13 @@ int volume_use_is_awaited(const struct task *t);
 /* Returns the task's status as users see it. A task that restarts in place stays on its node while
  * its data is missing, so no scheduler says why it waits. */
 struct task_status volume_use_status(struct arena *a, const struct state *s, const struct task *t);
-/* Returns such a task that mounts this volume, or NULL. */
+/* Returns a task that mounts this volume, and for which volume_use_is_awaited holds; or NULL. */
 const struct task *volume_use_waiter(const struct state *s, const struct volume *v);
 /* Returns the answer of the volume's set to an event, and stores nothing. */
 struct set_result volume_use_ask(struct arena *a, const struct state *s, struct set_event event);
-/* Returns why tasks wait for the volume, or would, with the ways out; or NULL. */
+/* Returns why tasks wait for the volume, or would, and what the user can do; or NULL. */
 const char *volume_use_reason(struct pass *view, const struct volume *v);
-/* Returns volume_advise_move for the volume's set if that has a member which cannot move; else
- * NULL. */
+/* Returns volume_advise_move for the volume's set if a member of the set cannot move; else NULL. */
 const char *volume_use_by_hand(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns 1 if the holder has data that no task will use again. */
 int volume_use_is_left(const struct state *s, const struct volume_holder *h);
@@ -42,8 +42,8 @@ enum volume_state volume_use_state(struct arena *a, const struct state *s, const
 				   const struct list *users);
 /* Returns what has happened to the host of v->loss, as in "was lost". */
 const char *volume_use_loss_cause(const struct volume *v);
-/* Returns v->loss as a sentence: who continues from what, and where the newer data is. NULL:
- * there is nothing to tell. */
+/* Returns v->loss as a sentence: which services continue from which data, and where the newer data
+ * is. Returns NULL if there is nothing to report. */
 const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns, in quotes, the command that deletes the data which was left behind on that host. */
 const char *volume_use_advise_removal(struct arena *a, const struct volume *v, const char *host);

@@ -79,7 +79,7 @@ static int compare_holders(const void *left, const void *right)
 	return order ? order : strcmp(a->node_id, b->node_id);
 }
 
-/* Returns the holders with their nodes' present hostnames, and sorted by these. */
+/* Returns the holders with their nodes' current hostnames, sorted by hostname. */
 static const struct volume_holder *sort_holders(struct call *c, const struct volume *v)
 {
 	struct volume_holder *all = arena_array(c->turn->arena, v->holders.count + 1, sizeof(*all));
@@ -162,7 +162,7 @@ static struct list list_old_data(struct call *c, const struct volume *v)
 	return (struct list){ all, found.count };
 }
 
-/* Any node may still have a copy. */
+/* Sums the stored bytes over all nodes, because any node may still have a copy. */
 static void add_stored_bytes(struct call *c, const struct volume *v, struct volume_answer *out)
 {
 	const struct sizes *sizes = &c->api->sizes;

@@ -19,8 +19,8 @@ void volumes_order_measuring(struct call *c, const struct volume *v);
 /* GET /swarm/volumes/NAME, also with ?measure. */
 [[nodiscard]] enum api_outcome volumes_inspect(struct call *c);
 
-/* The changes refuse with 409 and a text that says what to do. A HOST is a hostname or a node's id,
- * also of a removed node. */
+/* The requests that change a volume refuse with 409 and a text that says what to do. A HOST is a
+ * hostname or a node's id, also of a removed node. */
 
 /* POST /swarm/volumes/NAME/move?node=NODE -> {NodeID, Host, From, Unchanged}; or ?cancel=1. The
  * move has ended when the volume has neither Move nor Arrival; Err says why it has failed.
@@ -30,21 +30,21 @@ void volumes_order_measuring(struct call *c, const struct volume *v);
 /* POST /swarm/volumes/NAME/copy: copies the volume to its peer at once. The copy has ended when the
  * volume has no CopyWantedAt; Copy.Err says why it has failed. */
 [[nodiscard]] enum api_outcome volume_move_copy_now(struct call *c);
-/* POST /swarm/volumes/NAME/forget -> {Text}: gives up the home's data, with ?node=HOST that host's,
- * with ?keep=HOST all others'. ?force=1: also under a running task. ?warnings=1 only clears Loss
- * and Err. */
+/* POST /swarm/volumes/NAME/forget -> {Text}: gives up the home's data. With ?node=HOST, it gives up
+ * that host's data, and with ?keep=HOST the data of all other hosts. ?force=1: even if a task runs
+ * on the data. ?warnings=1 only clears Loss and Err. */
 [[nodiscard]] enum api_outcome volume_removal_forget(struct call *c);
-/* DELETE /swarm/volumes/NAME, with ?node=HOST only on that host. The holders vanish, or get an Err.
- * ?spare=HOST,HOST: on all but these hosts, none of which may be the home.
- * ?force=1: also on hosts that are down, and data that no other data has superseded.
- * ?files=1: also deletes the files of a folder that the swarm owns, instead of forgetting it.
- * ?prune=1, with ?node: only if nothing goes with it that a prune spares (old_data.h).
- * 423: a task that uses the data is still stopping, so the client should try again. */
+/* DELETE /swarm/volumes/NAME, with ?node=HOST only on that host. Each holder disappears, or gets an
+ * Err. ?spare=HOST,HOST: on all but these hosts, none of which may be the home. ?force=1: also on
+ * hosts that are down, and data that no other data has superseded. ?files=1: also deletes the files
+ * of a folder that the swarm owns, instead of forgetting it. ?prune=1, with ?node: only if that
+ * deletes nothing that a prune spares (old_data.h). 423: a task that uses the data is still
+ * stopping, so the client should try again. */
 [[nodiscard]] enum api_outcome volume_removal_delete(struct call *c);
 
 /* Returns the volume that c->ref names; NULL after replying with an error. */
 const struct volume *volumes_find(struct call *c);
-/* Gives a command to the set of that volume, and writes the result. Returns the volume as it will
- * be; NULL after replying with the refusal. */
+/* Submits an event to the set of that volume, and writes the result into the transaction. Returns
+ * the volume as it will be; NULL after replying with the refusal. */
 const struct volume *volumes_submit(struct call *c, struct set_event event);
 #endif
