@@ -21,7 +21,7 @@ struct start_stop_options {
 [[nodiscard]] int compose_restart_run(struct cli *cli);
 [[nodiscard]] int compose_wait_run(struct cli *cli);
 [[nodiscard]] int compose_rm_run(struct cli *cli);
-/* These two have struct up_options. */
+/* The options of these two are struct up_options. */
 [[nodiscard]] int compose_create_run(struct cli *cli);
 [[nodiscard]] int compose_scale_run(struct cli *cli);
 
@@ -46,7 +46,7 @@ struct ls_options {
 [[nodiscard]] int compose_ls_run(struct cli *cli);
 [[nodiscard]] int compose_volumes_run(struct cli *cli);
 [[nodiscard]] int compose_version_run(struct cli *cli);
-/* Prints a list. as_array: JSON is one array, not an object in each line. */
+/* Prints a list. With as_array, JSON is printed as one array instead of one object per line. */
 [[nodiscard]] int compose_ls_print(struct cli *cli, const struct rows *rows, enum rows_form form,
 				   int as_array);
 
@@ -59,7 +59,7 @@ struct logs_options {
 };
 
 struct logs_watch {
-	int (*is_over)(void *context); /* asked several times a second */
+	int (*is_over)(void *context); /* called several times a second */
 	void *context;
 };
 
@@ -73,10 +73,11 @@ struct logs_watch {
 enum removed_images { IMAGES_LOCAL, IMAGES_ALL };
 
 struct down_options {
-	int is_interim; /* the history stays as it is, for the next deploy */
+	int is_interim; /* a deploy follows, so the history is not changed */
 	int volumes, remove_orphans, agrees;
 	struct option_number timeout, images;
-	const struct list *kept_payloads; /* NULL, or as `payloads` of struct stack: these stay */
+	/* secrets and configs to keep, as `payloads` of struct stack; or NULL */
+	const struct list *kept_payloads;
 };
 
 struct ps_options {
@@ -99,23 +100,25 @@ struct config_options {
 
 /* ---- compose_down.c ---- */
 
-/* Does `down` for a project whose swarm is read. Returns the exit status. */
+/* Runs `down` for a project, after project_read_swarm. Returns the exit status. */
 [[nodiscard]] int compose_down_project(struct project *p, const struct strings *keys,
 				       const struct down_options *o);
-/* Only removes these services (const struct service *), dependents first; with o->volumes also
- * their anonymous volumes. Returns the exit status. */
+/* Removes only these services (const struct service *), dependents first. With o->volumes, it also
+ * deletes their anonymous volumes. Returns the exit status. */
 [[nodiscard]] int compose_down_services(struct project *p, const struct list *services,
 					const struct down_options *o);
 struct volume_owner;
 struct volume_change_options;
-/* Comes before the first change of a command that deletes volumes, and fills in *owner. */
+/* Checks that the command may delete the project's volumes, asks if necessary, and fills in *owner.
+ * Call it before the command's first change. */
 [[nodiscard]] int compose_down_prepare_deletion(struct project *p, const struct down_options *o,
 						struct volume_owner *owner, struct errmsg *msg);
 /* Runs `volume rm`, and returns its exit status. */
 [[nodiscard]] int compose_down_remove_volume(const struct project *p, const char *name,
 					     const struct volume_change_options *options);
 enum own_volumes { VOLUMES_NAMED = 1, VOLUMES_ANONYMOUS = 2 };
-/* Adds the volumes of these kinds that the project has made for such services. */
+/* Adds to *names the volumes that the project has created for these services. `kinds` is a mask of
+ * enum own_volumes. */
 void compose_down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,
 			      struct strings *names);
 #endif

@@ -7,7 +7,8 @@
 #include "base/ascii.h"
 #include "codec/yaml.h"
 
-/* Skips what is no name: bash's compgen would expand a file's "$(...)". */
+/* Offers the name only if it has no special characters: bash's compgen would expand a "$(...)" from
+ * the compose file. */
 static void offer_plain_name(struct buf *out, struct slice name)
 {
 	for (size_t i = 0; i < name.len; i++)
@@ -42,7 +43,7 @@ int completion_list(struct cli *cli)
 	struct errmsg ignored = { "" };
 	struct option_result front, rest;
 
-	c->takes_file = 1; /* the words do not parse if the last option awaits its value */
+	c->takes_file = 1; /* if parsing fails, the last option may be waiting for its value */
 	if (option_parse(&compose_front, cli->arena, c->count - 1 - is_profile, c->words, &front,
 			 &ignored) < 0)
 		return 0;

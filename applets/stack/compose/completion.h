@@ -4,13 +4,14 @@
 #include "applets/stack/compose/compose.h"
 
 struct completion {
-	struct compose_edge edge; /* needs only `look` */
+	struct compose_edge edge; /* only `look` must be set */
 	char **words; /* "compose", and all that follows up to the cursor */
 	int count; /* at least 2 */
-	struct buf *out; /* gets the candidates, as from applet_complete */
-	int takes_file; /* result: a file's name may stand at the cursor */
+	struct buf *out; /* receives the candidates, as from applet_complete */
+	int takes_file; /* result: a file name is also valid at the cursor */
 };
 
-/* A command whose cli->edge is that struct. It asks no manager, prints nothing, and returns 0. */
+/* A command whose cli->edge is a struct completion. It asks no manager, prints nothing, and returns
+ * 0. */
 int completion_list(struct cli *cli);
 #endif

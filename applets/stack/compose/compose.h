@@ -34,90 +34,97 @@ struct compose_globals {
 };
 
 struct compose_program {
-	const char *const *argv; /* ended by NULL; $PATH has the program */
-	struct strings variables; /* "NAME=value", beside those of this process */
+	const char *const *argv; /* ends with NULL; the program is searched in $PATH */
+	struct strings variables; /* "NAME=value", added to the environment of this process */
 	struct slice input;
-	int is_read; /* `read` gets its output, which else goes to our standard error */
+	int is_read; /* `read` returns its output, which otherwise goes to our standard error */
 	int is_silent; /* discards its standard error */
-	int is_shown; /* instead: its output is ours, and `read` gets its standard error */
+	int is_shown; /* its output goes to our output, and `read` returns its standard error */
 };
 
-/* Which file a name stands for. */
+/* The identity of the file at a path. */
 struct compose_inode {
 	uint64_t device, number;
 	bool has_other_names; /* hard links */
-	bool is_pipe; /* `look` also calls a socket or a device TAR_FIFO */
+	bool is_pipe; /* a real FIFO; `look` also reports sockets and devices as TAR_FIFO */
 	bool is_folder;
 	int64_t changed_ns; /* its ctime */
-	int64_t born_ns; /* of a folder: as dir_birth */
-	uint64_t subvolume; /* of a folder: as dir_subvolume */
+	int64_t born_ns; /* for a folder: its creation time, from dir_birth */
+	uint64_t subvolume; /* for a folder: from dir_subvolume */
 };
 
-/* `swarmbox offsite`, which `backup` and `restore` run. That applet uses this one, so the program
- * that has both passes it in. */
+/* The commands of `swarmbox offsite`, which `backup` and `restore` run. The offsite applet depends
+ * on this applet, so the main program passes the commands in. */
 struct compose_offsite {
 	const struct command *commands;
-	void *(*open_edge)(void); /* returns cli->edge for them */
+	void *(*open_edge)(void); /* returns the cli->edge for these commands */
 };
 
-/* What the commands find in cli->edge. A msg names the path or the program. */
+/* The I/O functions and the state that the commands find in cli->edge. Each error message includes
+ * the path or the program. */
 struct compose_edge {
 	struct compose_globals globals;
 	int is_stand_in; /* the program runs under the name docker-compose */
 	const char *const *environment; /* NAME=VALUE, up to a NULL; NULL if it cannot be listed */
-	/* The user's $SWARMBOX_HOST, if it has overridden docker's variables; else NULL or "". */
+	/* $SWARMBOX_HOST, if it has overridden docker's variables; else NULL or "". */
 	const char *overriding;
-	/* Sends a request to where one of docker's contexts leads; "default" is $DOCKER_HOST.
-	 * Returns that address, "" for an unknown context. Without an answer, the status stays. */
+	/* Sends a request to the address of a docker context; "default" means $DOCKER_HOST. Returns
+	 * the address, or "" for an unknown context. If nothing answers, the status in *answer is
+	 * unchanged. */
 	const char *(*ask_context)(struct cli *cli, const char *name, const struct cli_request *r,
 				   struct cli_answer *answer);
-	/* Fills in kind, link, mode, owner, size and time. A socket is a TAR_FIFO. follows: a link
-	 * stands for its target. 0, ERR_NOT_FOUND, ERR_DENIED or ERR_IO. */
+	/* Reads a file's kind, link, mode, owner, size and time. A socket is reported as TAR_FIFO.
+	 * With `follows`, a link's target is described. Returns 0, ERR_NOT_FOUND, ERR_DENIED or
+	 * ERR_IO. */
 	int (*look)(struct arena *a, const char *path, int follows, struct tar_entry *out,
 		    struct errmsg *msg);
-	/* Tells what `look` does not, without following a link. Errors as above. */
+	/* Reads a file's inode, without following a link. Errors are as for `look`. */
 	int (*identify)(const char *path, struct compose_inode *out, struct errmsg *msg);
-	/* Gives the names in a folder, sorted. Errors as above. */
+	/* Lists the names in a folder, sorted. Errors are as for `look`. */
 	int (*list)(struct arena *a, const char *path, struct strings *names, struct errmsg *msg);
 	/* Returns the path without symbolic links; if that fails, the path itself. */
 	const char *(*resolve)(struct arena *a, const char *path);
-	/* Creates a folder and those above it. Errors as above. */
+	/* Creates a folder and its parents. Errors are as for `look`. */
 	int (*make_folder)(const char *path, struct errmsg *msg);
 	/* Starts a program, one at a time. Errors of spawn_start. */
 	int (*start)(struct arena *a, const struct compose_program *p, struct errmsg *msg);
 	/* Appends the program's next output. Returns 1, or 0 at the end. */
 	int (*read)(struct buf *out);
-	/* Waits for the program, and drops the reads ahead. Returns 1 if it has succeeded. */
+	/* Waits for the program to exit, and discards API answers that were read ahead. Returns 1
+	 * if the program has succeeded. */
 	int (*finish)(struct cli *cli);
-	/* As cli->wait, after Ctrl-C: the next one ends the process. */
+	/* Waits like cli->wait, for use after a Ctrl-C. Another Ctrl-C ends the process. */
 	int (*pause)(struct cli *cli, uint64_t ms);
-	/* Returns 1 if a program of this computer has the published port. */
+	/* Returns 1 if a program on this computer already uses the published port. */
 	int (*is_port_busy)(const struct port_config *port);
-	/* Starts a copy of the process, which calls `take` with 0 if this process dies; take = NULL
-	 * only ends the present copy, as each call does. 0, or an error with msg. */
+	/* Forks a guard process, which calls `take` with signal 0 if this process dies. Each call
+	 * ends the previous guard, and take = NULL starts no new one. Returns 0, or an error with
+	 * msg. */
 	int (*guard)(void (*take)(void *context, int signal), void *context, struct errmsg *msg);
-	/* From now on `take` gets our signals; but the third Ctrl-C ends this process. */
+	/* Forwards our signals to the guard's `take` from now on. The third Ctrl-C ends this
+	 * process. */
 	void (*pass_signals)(void);
 	const struct extractor *extract;
-	const struct cli_stream *archive; /* for `load`, beside cli->stream */
+	const struct cli_stream *archive; /* the input of `load`, separate from cli->stream */
 	/* Makes the user's terminal the standard input, if there is one. */
 	void (*return_to_terminal)(void);
 	/* Creates a private, temporary folder. Returns NULL with msg. */
 	const char *(*make_scratch)(struct arena *a, struct errmsg *msg);
 	void (*remove_scratch)(const char *path);
-	/* The project's files are in such a folder, which is no checkout: no task may mount it. */
+	/* The project's files are in a folder from make_scratch, which no task may mount. */
 	bool has_unpacked_files;
 	struct compose_offsite offsite;
 	struct slice input; /* private to project.c: the text of `-f -`, once it has been read */
-	struct cli plain; /* private to project.c: the functions that it has replaced */
+	/* private to project.c: the original cli, before --dry-run and --verbose have wrapped it */
+	struct cli plain;
 };
 
 extern const struct command compose_commands[];
 /* Its options are struct compose_globals, its arguments the command with its words. */
 extern const struct command compose_front;
 
-/* As applet_complete, with the project's services and profiles. words[0] stands for "compose".
- * Returns 1 if a file's name may stand there, too. */
+/* Like applet_complete, with the project's services and profiles. words[0] is "compose". Returns 1
+ * if a file name is valid at the cursor, too. */
 int compose_main_complete(char **words, int count, struct buf *out);
 /* overriding: see struct compose_edge; NULL unless the program runs under docker's name. */
 [[nodiscard]] int compose_main(struct compose_offsite offsite, const char *overriding, int argc,

@@ -125,7 +125,7 @@ int compose_pull_run(struct cli *cli)
 	return status;
 }
 
-/* After another error, the push reports what is wrong. */
+/* Returns true only if the image is not found. After any other error, the push reports it. */
 static bool is_missing_image(const struct project *p, const char *image)
 {
 	struct arena *a = p->cli->arena;

@@ -1,6 +1,6 @@
 /* `compose export`, and `cp` with the rules of `docker cp` (Engine API: ContainerArchiveInfo,
- * ContainerArchive, PutContainerArchive). An archive from a container is not trusted: only the
- * user's words name its top. */
+ * ContainerArchive, PutContainerArchive). An archive from a container is not trusted: the name of
+ * its top entry comes only from the user's arguments. */
 #include "applets/lib/cli/stream.h"
 #include "applets/stack/compose/images/build_context.h"
 #include "applets/stack/compose/project_containers.h"
@@ -8,7 +8,7 @@
 
 enum { LINKS_MAX = 40 }; /* as in Linux */
 
-/* Of Go's os.FileMode. */
+/* Bits of Go's os.FileMode. */
 #define MODE_FOLDER  0x80000000U
 #define MODE_LINK    0x08000000U
 #define MODE_SPECIAL 0x07000000U
@@ -16,9 +16,9 @@ enum { LINKS_MAX = 40 }; /* as in Linux */
 /* The source or the destination. */
 struct copy_end {
 	const char *typed; /* the path, without the service */
-	const struct chosen_container *in; /* NULL: on this computer */
-	const char *path; /* absolute, after the links that count */
-	const char *name; /* its last part, before these links */
+	const struct chosen_container *in; /* the container, or NULL for this computer */
+	const char *path; /* absolute, with links followed where `cp` follows them */
+	const char *name; /* last component of the path, before links are followed */
 	int exists;
 	enum tar_kind kind;
 };
@@ -27,7 +27,7 @@ struct copy {
 	struct cli *cli;
 	struct containers c;
 	struct copy_end from, to;
-	const char *folder, *name; /* of the copy; name "": it is that folder */
+	const char *folder, *name; /* where the copy goes; if name is "", into the folder itself */
 	struct tar_reader reader;
 	struct slice input; /* read, and not yet sent */
 	int err;
@@ -68,7 +68,7 @@ static const char *archive_request_path(struct arena *a, const struct chosen_con
 	return arena_printf(a, "%s%s", in->path, cli_path(a, "/archive?path=%s", path));
 }
 
-/* Podman uses the alphabet of URLs. */
+/* Parses the header that describes a path. It is base64; Podman uses the URL-safe alphabet. */
 static const struct json *parse_path_header(struct arena *a, struct slice headers)
 {
 	const struct json *stat = NULL;
@@ -101,7 +101,7 @@ static int look_in_container(struct copy *x, const struct copy_end *end, struct 
 	const struct json *stat = parse_path_header(a, buf_slice(&headers));
 
 	buf_done(&headers);
-	/* The answer to HEAD lacks the reason. */
+	/* The answer to HEAD has no error text, so ask for the container to get one. */
 	if (err < 0 && cli_send(x->cli, "GET", arena_printf(a, "%s/json", end->in->path), SLICE(""),
 				&x->c.msg) < 0)
 		return ERR_IO;
@@ -189,7 +189,7 @@ static int copy_into_container(struct copy *x)
 		.path = arena_printf(cli->arena, "%s&noOverwriteDirNonDir=true%s",
 				     archive_request_path(cli->arena, x->to.in, x->folder),
 				     o->keeps_owners > 0 ? "&copyUIDGID=true" : ""),
-		.piece = ignore_copy_answer, /* so there is no time limit */
+		.piece = ignore_copy_answer, /* with a callback, there is no time limit */
 		.upload = give_standard_input,
 		.context = x,
 	};
@@ -200,14 +200,15 @@ static int copy_into_container(struct copy *x)
 		return build_context_send(&x->c.project, &r, x->from.path, x->name, &x->c.msg);
 	if (cli->stream->open("-", CLI_STREAM_READ, &size, &x->c.msg) < 0)
 		return ERR_IO;
-	/* The request locks the container, which the writer of our input may still need. */
+	/* Read some input first: the request locks the container, which the program that writes our
+	 * input may still need. */
 	int err = cli->stream->read(CLI_INPUT_MAX, &x->input, &x->c.msg);
 
 	if (err == 0)
 		err = x->input.len ? cli_call(cli, &r, cli->arena, &answer, &x->c.msg) :
 				     errmsg_set(&x->c.msg, ERR_INVALID,
 						"standard input is empty: give a tar archive");
-	(void)cli->stream->close(0, NULL); /* it was only read */
+	(void)cli->stream->close(0, NULL); /* closing an input cannot lose data */
 	return err;
 }
 

@@ -1,5 +1,5 @@
-/* `compose down`: a deploy without services that prunes. So the services that the command is not
- * about can stay, with their networks and volumes. */
+/* `compose down`, implemented as a pruning deploy without services. This lets the services that the
+ * command does not remove keep their networks and volumes. */
 #include <string.h>
 
 #include "applets/lib/cli/applet.h"
@@ -51,7 +51,8 @@ static void add_own_volumes(const struct project *p, const struct service *s, un
 		const char *stack = m->volume_options ?
 					    labels_get(&m->volume_options->labels, STACK_LABEL) :
 					    NULL;
-		/* The files may have made a volume external since the deploy. */
+		/* The compose files may have made a volume external since the deploy, so check
+		 * them, too. */
 		int is_named = stack && strcmp(stack, p->name) == 0 && m->source &&
 			       (!p->has_files || strstr(m->source, SLOT_TEMPLATE) ||
 				strings_have(&p->stack.volumes, m->source));
@@ -69,7 +70,8 @@ void compose_down_add_volumes(const struct project *p, const struct list *servic
 		add_own_volumes(p, *LIST_AT(services, const struct service *, i), kinds, names);
 }
 
-/* Adds the anonymous volumes that the next `up` would find, also those of an earlier `down`. */
+/* Adds the anonymous volumes that the next `up` would reuse, including those that an earlier `down`
+ * has left. */
 static void add_resting_volumes(const struct project *p, const struct strings *keys,
 				struct strings *names)
 {
@@ -164,7 +166,7 @@ int compose_down_prepare_deletion(struct project *p, const struct down_options *
 	};
 	const char *variable = p->cli->env(p->cli, PROJECT_NAME_VARIABLE);
 
-	/* As under Compose, other commands take an empty variable for a missing one. */
+	/* Refuse an empty variable here; other commands treat it as unset, as Compose does. */
 	if (variable && !*variable && !p->edge->globals.name)
 		return errmsg_set(msg, ERR_INVALID,
 				  PROJECT_NAME_VARIABLE " is empty, so nothing was removed: set or "
@@ -175,7 +177,8 @@ int compose_down_prepare_deletion(struct project *p, const struct down_options *
 	return volume_owner_read(p, owner, msg);
 }
 
-/* Notes a service's image. Without a name of its own, that is the name that a build gives. */
+/* Adds a service's image to those to remove. If `own` is empty, the image has the default name of a
+ * build. */
 static void add_removed_image(const struct project *p, const char *key, struct slice own,
 			      struct strings *images)
 {
@@ -218,7 +221,7 @@ static int remove_unshared_image(struct project *p, const char *name, struct err
 
 	if (image_origins_read(p, familiar, ORIGINS_ALL, &origins, msg) < 0)
 		return ERR_IO;
-	if (origins.own) /* the image has that tag only if another project has taken its name */
+	if (origins.own) /* this tag exists only if another project has taken the image's name */
 		(void)remove_image_name(cli, own_tags_kept_name(cli->arena, p->name, familiar),
 					msg);
 	if (find_other_user(&origins)) {
@@ -235,7 +238,8 @@ static int remove_unshared_image(struct project *p, const char *name, struct err
 	return err == ERR_EXISTS || err == ERR_NOT_FOUND ? 0 : err;
 }
 
-/* The files count, too: an earlier `down` may have removed the services. */
+/* Removes the images of `down --rmi`. It also reads the compose files, because an earlier `down`
+ * may have removed the services. */
 static int remove_project_images(struct project *p, const struct strings *spared)
 {
 	const struct yaml *services = p->has_files ? yaml_get(p->stack.tree, "services") : NULL;
@@ -268,8 +272,8 @@ static int remove_project_images(struct project *p, const struct strings *spared
 	return status;
 }
 
-/* Returns 1 if s must stay until one of these services is removed. If all services stop in
- * place, their stops keep the order already. */
+/* Returns 1 if s must stay until one of these services is removed. If all services stop in place,
+ * the order of their stops already ensures this. */
 static int has_running_dependent(const struct list *services, const struct service *s)
 {
 	const struct service *const *all = services->items;
@@ -315,7 +319,7 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 	int status;
 
 	for (uint32_t i = 0; i < wave->count; i++) {
-		/* Its removal stops a job, but within its own grace period. */
+		/* Removing a job stops it, but with its own grace period instead of --timeout. */
 		if (all[i]->job_status ? o->timeout.given : dependency_order_applies_to(all[i]))
 			dependency_order_add(&stop, all[i]);
 		else if (o->timeout.given)
@@ -352,7 +356,8 @@ static bool is_whole_project(const struct project *p, const struct list *service
 	return true;
 }
 
-/* A service that cannot stop in place stops only by its removal, so that comes first. */
+/* Removes dependents first, in waves: a service that cannot stop in place stops only when it is
+ * removed. */
 int compose_down_services(struct project *p, const struct list *services,
 			  const struct down_options *o)
 {
@@ -376,12 +381,12 @@ int compose_down_services(struct project *p, const struct list *services,
 			project_add_service(p, has_running_dependent(&left, s) ? &later : &wave, s);
 		}
 		status = remove_service_wave(p, wave.count ? &wave : &later, &how);
-		left = wave.count ? later : wave; /* a circle has gone as a whole */
+		left = wave.count ? later : wave; /* a dependency cycle was removed at once */
 	}
 	return status ? status : delete_own_volumes(&owner, &volumes);
 }
 
-/* Takes the service of a `run` that has ended out of the networks, which it would keep. */
+/* Detaches the service of a finished `run` from its networks, so that they can be removed. */
 static int detach_one_off(struct cli *cli, const struct service *s, struct errmsg *msg)
 {
 	struct service_spec spec = s->spec;
@@ -407,7 +412,8 @@ static int has_left_container(const struct service *s, const struct list *tasks)
 	       !labels_get(&s->spec.labels, ONE_OFF_REMOVE_LABEL);
 }
 
-/* An ended container would keep the volumes that --volumes deletes. */
+/* Adds the services of `run` that `down` removes. With --volumes this includes finished ones, whose
+ * containers would block the deletion of the volumes. */
 static int add_doomed_one_offs(struct project *p, const struct strings *keys,
 			       const struct down_options *o, struct list *doomed,
 			       struct errmsg *msg)
@@ -433,7 +439,8 @@ static int add_doomed_one_offs(struct project *p, const struct strings *keys,
 	return err;
 }
 
-/* The files count, too: `rm` may have removed the services that had joined a network. */
+/* Lists the networks that the project has joined. It also reads the compose files, because `rm` may
+ * have removed the services that had joined one. */
 static struct strings list_joined_networks(const struct project *p)
 {
 	struct strings names = plan_joined_networks(p->cli->arena, p->name, &p->state);
@@ -443,7 +450,8 @@ static struct strings list_joined_networks(const struct project *p)
 	return names;
 }
 
-/* A service of the files keeps its volumes, even while it is not deployed. */
+/* Returns the names without the volumes of the files' other services, which keep their volumes even
+ * while they are not deployed. */
 static struct strings without_others_volumes(const struct project *p, const struct strings *names)
 {
 	struct strings rest = {};
@@ -487,7 +495,7 @@ int compose_down_project(struct project *p, const struct strings *keys,
 	if (status == 0 && o->volumes > 0 && is_whole_project(p, &doomed))
 		status = history_end(cli, p->name);
 
-	/* Only the manager knows what the other services still use. */
+	/* Skip this in a dry run: only the manager knows what the remaining services still use. */
 	if (status == 0 && !(p->is_dry && rest.spared.count))
 		status = stack_prune(cli, &rest);
 	if (status == 0 && o->images.given)

@@ -24,11 +24,11 @@ struct engine_event {
 struct event_reader {
 	struct containers c;
 	struct strings keys;
-	const char *zone; /* of this computer */
+	const char *zone; /* this computer's time zone */
 	struct map nodes; /* id -> struct node_position */
 	int64_t since_ns;
 	struct arena look;
-	struct list tasks, events; /* in `look` */
+	struct list tasks, events; /* allocated in the arena `look` */
 };
 
 static int read_event_time(struct cli *cli, const char *text, int64_t *ns)

@@ -30,7 +30,7 @@ struct engine_stream {
 
 static void resize_terminal(struct engine_stream *x)
 {
-	struct errmsg ignored = { "" }; /* the command may have ended */
+	struct errmsg ignored = { "" }; /* the resize fails if the command has ended */
 	uint64_t height, width;
 
 	if (x->command.tty && x->cli->window(x->cli, &height, &width))
@@ -118,9 +118,9 @@ static int start_exec(struct engine_stream *x, const struct session_exec *order)
 					       "{\"Tty\":true,\"ConsoleSize\":[%ju,%ju]}",
 					       order->height, order->width));
 	logmux_init(&x->mux, x->command.tty);
-	/* The connection is also reset if the command leaves input unread. */
+	/* Ignore the error: the connection is also reset if the command leaves input unread. */
 	(void)cli_call(cli, &r, cli->arena, &answer, &x->msg);
-	(void)cli->pass_input(cli, NULL, NULL); /* it only ends that */
+	(void)cli->pass_input(cli, NULL, NULL); /* only stops passing input */
 	return x->err < 0 || !x->is_attached ? cli_failed(cli, &x->msg) : await_exit_status(x);
 }
 
@@ -177,7 +177,7 @@ int compose_exec_run(struct cli *cli)
 	return start_exec(&x, &order);
 }
 
-/* Runs in the guard's process. */
+/* Forwards a signal to the container. Runs in the guard, a child process (compose_edge.guard). */
 static void signal_attached(void *context, int signal)
 {
 	struct engine_stream *x = context;
@@ -227,7 +227,7 @@ int compose_exec_attach(struct cli *cli)
 		return cli_failed(cli, &x.msg);
 	logmux_init(&x.mux, spec->tty);
 	(void)cli_call(cli, &r, a, &answer, &x.msg); /* unread input resets the connection */
-	(void)cli->pass_input(cli, NULL, NULL); /* these two only end something */
+	(void)cli->pass_input(cli, NULL, NULL); /* this and the next call only clean up */
 	(void)edge->guard(NULL, NULL, NULL);
 	if (x.err < 0 || !x.is_attached ||
 	    cli_get(cli, a, arena_printf(a, "%s/json", x.path), &container, &x.msg) < 0)

@@ -13,7 +13,7 @@ static void name_containers_image(struct arena *a, const struct chosen_container
 {
 	const char *written = labels_get(&x->service->spec.labels, STACK_IMAGE_LABEL);
 	const char *own = x->task->spec.container_spec->image;
-	/* During a release and after a failed one, the label is about another image. */
+	/* During a rollout and after a failed one, the label may describe another task's image. */
 	const int is_current =
 		strcmp(own, x->service->spec.task_template.container_spec->image) == 0;
 	struct slice rest = slice_of(reference_familiar(a, written && is_current ? written : own));
@@ -27,12 +27,12 @@ static void name_containers_image(struct arena *a, const struct chosen_container
 
 /* What `images` has learnt of a container. */
 struct used_image {
-	const char *digits; /* of the image's id; NULL: the container could not be inspected */
-	const char *path; /* inspects the image on the container's node */
+	const char *digits; /* hex digits of the image's id, or NULL if the inspection has failed */
+	const char *path; /* request path that inspects the image on the container's node */
 };
 
-/* Inspects all containers, and announces the inspection of each image once. Returns the exit
- * status. */
+/* Inspects all containers, and requests each image's inspection ahead of time, once. Returns the
+ * exit status. */
 static int find_used_images(struct containers *c, struct used_image *used)
 {
 	struct cli *cli = c->project.cli;
@@ -62,7 +62,8 @@ static int find_used_images(struct containers *c, struct used_image *used)
 	return status;
 }
 
-/* known: path -> the answer. A container may outlive its image: then *image is NULL. */
+/* Inspects an image, with `known` as a cache of answers by path. Sets *image to NULL if the image
+ * is gone, since a container may outlive its image. */
 static int inspect_used_image(struct containers *c, const struct used_image *used,
 			      struct map *known, const struct json **image)
 {

@@ -11,18 +11,18 @@
 struct writer {
 	const char *name; /* "web-1", or its container_name */
 	int is_hidden;
-	int64_t printed_ns[LOGMUX_STREAMS]; /* the time of the last printed line */
+	int64_t printed_ns[LOGMUX_STREAMS]; /* the time of the last printed line of each stream */
 };
 
 struct printer {
 	struct project *project;
 	const struct logs_options *o;
 	const struct logs_watch *watch;
-	struct list tasks; /* struct task: the project's at the start */
+	struct list tasks; /* struct task: the project's tasks when the command began */
 	int64_t until_ns;
 	uint64_t watched_ms;
-	size_t width; /* of the names */
-	uint32_t hidden_count; /* of writers */
+	size_t width; /* width of the longest name */
+	uint32_t hidden_count; /* number of hidden writers */
 	int is_over, is_repeat;
 };
 
@@ -34,7 +34,7 @@ static const struct service *find_stored_by_id(const struct project *p, const ch
 	return NULL;
 }
 
-/* s: NULL if the service is gone. */
+/* Returns the name that precedes a task's log lines. s is NULL if the service is gone. */
 static const char *name_of_writer(const struct project *p, const struct service *s,
 				  const struct task *t)
 {
@@ -61,7 +61,8 @@ static struct writer *name_writer(struct printer *x, const struct log_task *from
 	const struct service *s;
 
 	if (!x->watch && !find_stored_by_id(x->project, from->service_id))
-		(void)project_read_swarm(x->project, &ignored); /* else the line lacks the name */
+		/* after an error, the line lacks the name */
+		(void)project_read_swarm(x->project, &ignored);
 	s = find_stored_by_id(x->project, from->service_id);
 	if (known)
 		t = *known;
@@ -147,7 +148,7 @@ static const char *choose_stream(struct printer *x, const struct list *services,
 			x->o->tail ? x->o->tail : "");
 }
 
-/* For `logs`. */
+/* Prints the logs for the `logs` command. */
 static int print_requested(struct printer *x, struct log_reader *reader, const char *path,
 			   const struct strings *filters, struct errmsg *msg)
 {
@@ -163,7 +164,8 @@ static int print_requested(struct printer *x, struct log_reader *reader, const c
 	return absent_logs_print(reader, path, follows, &choice, msg);
 }
 
-/* For a command in the foreground: only its watch may end the stream. */
+/* Prints the logs for a command in the foreground, such as `up`. It is an error if the stream ends
+ * before x->watch says so. */
 static int print_watched(struct printer *x, struct log_reader *reader, const char *path,
 			 struct errmsg *msg)
 {

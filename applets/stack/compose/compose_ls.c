@@ -8,8 +8,8 @@
 #include "applets/stack/compose/project/project_state.h"
 #include "applets/lib/model/version.h"
 
-/* The release of Compose whose files we read. Makers' scripts compare it with the oldest release
- * that they support. */
+/* The release of Compose whose files we read. Vendors' install scripts compare it with the oldest
+ * release that they support. */
 #define FOLLOWED_VERSION "5.8.1"
 
 enum counted_state { CREATED, EXITED, PAUSED, RESTARTING, RUNNING, WAITING, STATES };
@@ -18,7 +18,7 @@ static enum counted_state counted_state_of(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
-	/* Compose has no such state. Without it, an outage would hide the project. */
+	/* Compose has no state "waiting". Without it, an outage would hide the project. */
 	if (t->status.state == TASK_PENDING && t->status.err && !in_place_is_stopped(t))
 		return WAITING;
 	if (!task_is_dead(t) && !(run ? run->started_at != 0 : task_has_begun(t)))
@@ -73,7 +73,8 @@ int compose_ls_print(struct cli *cli, const struct rows *rows, enum rows_form fo
 	return err < 0 ? cli_failed(cli, &msg) : 0;
 }
 
-/* A filter is a part of the name, which ^ and $ tie to its ends. */
+/* Returns 1 if a filter matches, or no filter is given. A filter is a substring of the name, which
+ * ^ and $ can anchor. */
 static int fits_name_filters(struct arena *a, const struct strings *filters, const char *name)
 {
 	for (uint32_t i = 0; i < filters->count; i++)
@@ -82,7 +83,7 @@ static int fits_name_filters(struct arena *a, const struct strings *filters, con
 	return !filters->count;
 }
 
-/* Compose has the first three. The table ends before COPY HOST. */
+/* Compose has only the first three columns. The table format ends before COPY HOST. */
 enum { LS_ADDRESSES = 4, LS_TABLE_COLUMNS = 7, LS_COLUMNS = 11, LS_ADDRESSES_SHOWN = 3 };
 static const struct column ls_columns[LS_COLUMNS] = {
 	{ "NAME", "Name" },
@@ -98,7 +99,7 @@ static const struct column ls_columns[LS_COLUMNS] = {
 	{ "FAILOVER OBSTACLE", "FailoverObstacle" },
 };
 
-/* Returns the first few for a table, and else all as an array of JSON. */
+/* Formats the first few addresses for a table, or all of them as a JSON array for other forms. */
 static const char *format_addresses(struct arena *a, const struct strings *all, enum rows_form form)
 {
 	struct json_writer w;
@@ -140,7 +141,7 @@ int compose_ls_run(struct cli *cli)
 	struct ls_columns_source source = { .site.node = "" };
 	const struct ls_options *o = cli->options;
 	struct project p = { .cli = cli };
-	struct labels files = { NULL, 0 }; /* by the projects' names */
+	struct labels files = { NULL, 0 }; /* compose files by project name */
 	struct errmsg msg = { "" };
 	enum rows_form form;
 	struct list tasks;

@@ -1,5 +1,5 @@
-/* Implements compose_move.h. For a project without services, the same request would choose a first
- * host. */
+/* Implements compose_move.h. It refuses a project without services, for which the request to move
+ * would choose the project's first host instead. */
 #include "applets/stack/compose/compose_move.h"
 #include "applets/stack/compose/project/project.h"
 #include "applets/lib/cli/placement_notes.h"
@@ -44,7 +44,8 @@ static int move_to_node(const struct project *p, const char *node)
 {
 	struct cli *cli = p->cli;
 	const struct move_options *o = cli->options;
-	struct cli real = p->edge->plain; /* a trial is a POST that changes nothing */
+	/* bypasses --dry-run: the check is a POST that changes nothing */
+	struct cli real = p->edge->plain;
 	struct move_client r = { &real, p->name, o->detach > 0,
 				 .is_quiet = o->quiet > 0 || p->is_quiet };
 	struct errmsg msg = { "" };

@@ -7,7 +7,7 @@
 #define SB_APPLETS_STACK_COMPOSE_COMPOSE_OFFSITE_H
 #include "applets/lib/cli/cli.h"
 
-/* Only flags and strings. Each option has the name and the meaning that it has in `offsite`. */
+/* The options must be flags or strings, with the names and meanings that they have in `offsite`. */
 struct compose_offsite_options {
 	int detach, quiet, force, no_services, skips_shared, agrees;
 	const char *at, *run, *from, *as;

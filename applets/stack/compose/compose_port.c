@@ -34,7 +34,7 @@ static const char *published_address(struct arena *a, const struct port_config *
 	return arena_printf(a, strchr(ip, ':') ? "[%s]:%ju" : "%s:%ju", ip, p->published_port);
 }
 
-/* protocol: NULL for all. */
+/* Prints all ports with this protocol, or with any if `protocol` is NULL. */
 static void print_all_ports(struct cli *cli, const struct list *ports, const char *protocol)
 {
 	OBJECTS_EACH(port_config, p, ports) {

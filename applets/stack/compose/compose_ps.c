@@ -1,6 +1,6 @@
-/* `compose ps`. A slot counts as Compose's container: its current task is listed. --all adds
- * the replacement. A job with a schedule is listed between its runs, too; for scripts, which expect
- * only what runs, that needs --all. */
+/* `compose ps`. Each slot corresponds to one container of Compose, so its current task is listed.
+ * --all adds the replacement task. A scheduled job is listed between its runs, too, but in the
+ * formats for scripts only with --all, because scripts expect only running containers. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,11 +53,11 @@ struct listed {
 	const struct task *task;
 	const struct service *service;
 	const char *name;
-	const struct task *ended; /* the task that it waits to restart, or NULL */
-	const struct node *node; /* NULL: none */
+	const struct task *ended; /* the ended task that `task` will restart, or NULL */
+	const struct node *node; /* NULL if the task has no known node */
 	enum ps_state state;
 	int is_current;
-	int is_placeholder; /* stands for a scheduled job that has no task */
+	int is_placeholder; /* the row is for a scheduled job that has no task */
 };
 
 static enum ps_state listed_state_of(const struct listed *l)
@@ -320,7 +320,7 @@ static struct list select_listed(const struct project *p, const struct list *ser
 	return (struct list){ all, n };
 }
 
-/* Returns 1 if the service has, or last had, another version of the task's tag. */
+/* Returns 1 if the service's current or previous spec has another image under the task's tag. */
 static int has_other_version(struct arena *a, const struct listed *l)
 {
 	const struct service_spec *specs[] = { &l->service->spec, l->service->previous_spec };
@@ -333,7 +333,9 @@ static int has_other_version(struct arena *a, const struct listed *l)
 	return is_mixed;
 }
 
-/* Under Compose's defaults a server is one-off, too, but has no report while it runs. */
+/* Returns true if the managers may have a job report for the task's service. Under Compose's
+ * default restart policy a server may also finish successfully, but it has no report while it
+ * runs. */
 static bool may_have_report(const struct listed *l)
 {
 	if (l->service->job_status)
@@ -341,7 +343,7 @@ static bool may_have_report(const struct listed *l)
 	return l->state == PS_EXITED && task_may_succeed(l->service);
 }
 
-/* Gives the managers' reports on the project's jobs and finished one-off services, if any is
+/* Reads the managers' reports on the project's jobs and finished one-off services, if any is
  * listed. */
 static int read_job_reports(const struct project *p, const struct list *listed,
 			    struct objects *jobs, struct errmsg *msg)
@@ -455,7 +457,7 @@ static int has_ps_columns(const char *format)
 	return 1;
 }
 
-/* Applies --filter, and psFormat of docker's config.json if our columns suit it. */
+/* Applies --filter, and psFormat of docker's config.json if it uses only columns that we have. */
 static int complete_ps_options(struct cli *cli, struct ps_options *o, struct errmsg *msg)
 {
 	struct errmsg ignored = { "" };

@@ -30,10 +30,10 @@ static void await_nodes_reports(struct containers *c)
 	const struct waiting_loop loop = { c->project.cli, look_at_reports, c, .is_eager = 1,
 					   .limit_ms = REPORT_MS };
 
-	(void)waiting_run(&loop, &c->msg); /* the change is made */
+	(void)waiting_run(&loop, &c->msg); /* the change itself has succeeded */
 }
 
-/* A container that fails does not keep the request from the others. */
+/* Sends the request to each container, and continues if one of them fails. */
 static int post_to_containers(struct containers *c, const char *verb, const char *event,
 			      int is_awaited)
 {

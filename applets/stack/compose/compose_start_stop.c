@@ -11,8 +11,8 @@
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/model/settings.h"
 
-/* A start takes its dependencies along, and a restart the dependents that ask for it. The list has
- * room for all services. */
+/* Adds the dependencies of the services for a start, or the dependents with `restart: true` for a
+ * restart. The list has room for all services. */
 static void add_related_services(const struct project *p, enum desired_action kind,
 				 struct list *services)
 {
@@ -26,7 +26,8 @@ static void add_related_services(const struct project *p, enum desired_action ki
 				all[services->count++] = s;
 }
 
-/* A migration that a rollback has settled would apply the undone release again. */
+/* Drops the one-off services, such as migrations, that a rollback has marked as done. Running them
+ * would apply the undone release again. */
 static void drop_settled_services(const struct project *p, const struct strings *keys,
 				  struct list *services)
 {
@@ -40,7 +41,7 @@ static void drop_settled_services(const struct project *p, const struct strings 
 	services->count = kept;
 }
 
-/* Checks all services before the first request. names: of the services that got it. */
+/* Checks all services, and only then sends the first request. Adds their names to *names. */
 static int request_for_services(struct dependency_order *w, const struct list *services,
 				struct strings *names, struct errmsg *msg)
 {
@@ -62,7 +63,8 @@ static int request_for_services(struct dependency_order *w, const struct list *s
 	return dependency_order_finish(w, msg);
 }
 
-/* Returns the exit status. A node that works ends the container within its grace period. */
+/* Reports a container that may still run, and returns the exit status. It is only a warning if the
+ * node is up, since the node then stops the container within its grace period. */
 static int tell_of_unstopped(const struct project *p, const struct service *s, const struct task *t)
 {
 	struct cli *cli = p->cli;
@@ -85,8 +87,8 @@ static int tell_of_unstopped(const struct project *p, const struct service *s, c
 	return 0;
 }
 
-/* A stop does not wait for a node that is down, but that node may be only cut off. Returns the exit
- * status. */
+/* Reports the containers that may still run: a stop does not wait for a node that is down, but the
+ * node may only be disconnected. Returns the exit status. */
 static int check_stopped(const struct project *p, const struct list *services)
 {
 	const struct service *const *all = services->items;
@@ -103,7 +105,8 @@ static int check_stopped(const struct project *p, const struct list *services)
 	return status;
 }
 
-/* Returns the names of the services that must not end, since no other awaits their completion. */
+/* Returns the names of the services that are expected to keep running: servers whose completion no
+ * other service waits for. */
 static struct strings list_servers(const struct project *p, const struct list *services)
 {
 	struct arena *a = p->cli->arena;
@@ -122,7 +125,7 @@ static struct strings list_servers(const struct project *p, const struct list *s
 	return names;
 }
 
-/* Who names a scheduled job may expect it to run now. */
+/* Prints how to run a scheduled job at once, since a user who names the job may expect that. */
 static void tell_of_schedules(const struct project *p, const struct strings *keys)
 {
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
@@ -217,10 +220,10 @@ int compose_restart_run(struct cli *cli)
 struct awaited_ends {
 	struct project project;
 	struct list services;
-	int status; /* of the first container that has failed */
+	int status; /* exit status of the first container that has failed */
 };
 
-/* Prints the ends once all these services rest. */
+/* Prints the containers' exit statuses once all awaited services have stopped. */
 static int look_at_ends(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct awaited_ends *x = context;
@@ -270,7 +273,7 @@ int compose_wait_run(struct cli *cli)
 
 	if (result <= 0)
 		return result < 0 ? cli_failed(cli, &msg) : PROJECT_INTERRUPTED;
-	x.project.has_files = 0; /* so all its services go */
+	x.project.has_files = 0; /* makes `down` remove all its services */
 	if (o->downs > 0 &&
 	    compose_down_project(&x.project, &(struct strings){ NULL, 0 },
 				 &(struct down_options){ .remove_orphans = OPTION_YES }) != 0)

@@ -7,13 +7,13 @@
 
 #define ONE_SAMPLE "stats?stream=0&one-shot=1"
 
-/* From the beginning of a round to that of the next. A running process's CPU time has steps of up
- * to 10 ms, so the first rate is good to 2 %. */
+/* Intervals between the starts of two rounds of samples. A running process's CPU time advances in
+ * steps of up to 10 ms, so the first rate is accurate to 2 %. */
 enum { FIRST_SAMPLE_MS = 500, SAMPLE_MS = 1000 };
 
 struct cpu_sample {
 	uint64_t own_ns;
-	int64_t read_ns; /* by the engine's clock; 0: no sample */
+	int64_t read_ns; /* by the engine's clock, or 0 if there is no sample */
 };
 
 /* The containers at one time. */
@@ -32,7 +32,7 @@ static uint64_t read_counter(const struct json *object, const char *key)
 	return n;
 }
 
-/* op: counts only the items of this operation, in any case. */
+/* Returns the sum of the counters `key` whose operation is `op`, ignoring case, as a size. */
 static const char *sum_counters(struct arena *a, const struct json *all, const char *op,
 				const char *key)
 {
@@ -73,7 +73,8 @@ static struct cpu_sample read_cpu_sample(const struct json *stats)
 		       (struct cpu_sample){};
 }
 
-/* Docker's CLI takes the time from system_cpu_usage, but Podman's lacks the host's idle time. */
+/* Returns the CPU usage between two samples, by their timestamps. Docker's CLI uses
+ * system_cpu_usage instead, but Podman's value lacks the host's idle time. */
 static const char *cpu_percent_text(struct arena *a, struct cpu_sample last, struct cpu_sample now)
 {
 	if (last.read_ns <= 0 || now.read_ns <= last.read_ns || now.own_ns < last.own_ns)
@@ -81,7 +82,8 @@ static const char *cpu_percent_text(struct arena *a, struct cpu_sample last, str
 	return percent_text(a, now.own_ns - last.own_ns, (uint64_t)(now.read_ns - last.read_ns));
 }
 
-/* cgroup v1 has both keys, and only the total includes subgroups. */
+/* Returns the inactive page cache. cgroup v1 has both keys, and only the total includes
+ * subgroups. */
 static uint64_t read_inactive_cache(const struct json *memory)
 {
 	const struct json *all = json_get(memory, "stats");
@@ -137,7 +139,7 @@ static int sample_containers(struct round *now, const struct round *before, enum
 		{ "CPU %", "CPUPerc" },	      { "MEM USAGE / LIMIT", "MemUsage" },
 		{ "MEM %", "MemPerc" },	      { "NET I/O", "NetIO" },
 		{ "BLOCK I/O", "BlockIO" },   { "PIDS", "PIDs" },
-		{ "CONTAINER", "Container" }, /* not in the table */
+		{ "CONTAINER", "Container" }, /* only for --format */
 	};
 	struct containers *c = &now->containers;
 	struct cli *cli = c->project.cli;
@@ -190,7 +192,7 @@ int compose_stats_run(struct cli *cli)
 		return cli_usage(cli, "%s", first.msg.text);
 	if (project_containers_find(cli, &keys, kinds, &first) < 0)
 		return cli_failed(cli, &first.msg);
-	struct cli brief = *cli; /* with the arena of a round */
+	struct cli brief = *cli; /* a copy that uses the current round's arena */
 
 	arena_init(&rounds[0].arena);
 	arena_init(&rounds[1].arena);

@@ -9,7 +9,7 @@
 #include "applets/swarm/volume/volume_show.h"
 #include "docker/reference.h"
 
-/* Shorter than the managers' patience, after which a silent node no longer counts as measuring. */
+/* MEASURE_MS is shorter than the time after which the managers stop waiting for a silent node. */
 enum { MEASURE_MS = 50000, NOTICE_MS = 3000 };
 
 /* ---- reading ---- */
@@ -37,8 +37,8 @@ int disk_usage_read(const struct project *p, struct disk_answer *out, struct err
 
 struct measurement {
 	const struct project *project;
-	const char *query; /* only the first request has one */
-	uint64_t notice_ms; /* when the command says what it waits for; 0: it has */
+	const char *query; /* query string, only for the first request */
+	uint64_t notice_ms; /* when to print what the command waits for, or 0 once it is printed */
 };
 
 static int look_at_hosts(void *context, struct arena *a, struct errmsg *msg)
@@ -69,7 +69,8 @@ static void add_row(struct arena *a, struct disk_usage *usage, struct disk_row r
 	*LIST_AT(all, struct disk_row, all->count++) = row;
 }
 
-/* image: an element of the engine's list. */
+/* Returns true if one of the image's tags, digests or its id is in `marks`. `image` is an element
+ * of the engine's list. */
 static bool has_any_mark(struct arena *a, const struct json *image, const struct strings *marks)
 {
 	for (const struct json *e = json_first(json_get(image, "RepoTags")); e; e = json_next(e)) {
@@ -120,7 +121,7 @@ static bool add_images(struct cli *cli, struct disk_usage *usage, const struct d
 	return true;
 }
 
-/* Within a host: data, copies, old data, images, logs. */
+/* Returns a row type's sort order within a host: data, copies, old data, images, logs. */
 static size_t rank_type(const char *type)
 {
 	static const char order[] = "data copy old data image logs";

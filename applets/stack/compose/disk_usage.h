@@ -16,7 +16,7 @@ struct disk_row {
 	const char *type; /* "data", "copy", "old data", "image" or "logs" */
 	const char *name;
 	const struct disk_item *item; /* NULL for an image and for logs */
-	const uint64_t *bytes; /* NULL: not known */
+	const uint64_t *bytes; /* NULL if the size is unknown */
 	const struct disk_image *image; /* of an image's row, else NULL */
 };
 
@@ -24,13 +24,14 @@ struct disk_usage {
 	struct disk_answer answer;
 	struct list rows; /* struct disk_row, sorted by host */
 	struct strings
-		silent_hosts; /* that have not answered, so that rows may be old or missing */
+		silent_hosts; /* hosts that have not answered, whose rows may be old or missing */
 };
 
 /* Reads the project's volumes and folders with the last known sizes, in one request. */
 [[nodiscard]] int disk_usage_read(const struct project *p, struct disk_answer *out,
 				  struct errmsg *msg);
-/* Has all nodes measure, and waits for them. A host that does not answer is no error. */
+/* Makes all nodes measure their disks, and waits for them. A host that does not answer is no
+ * error. */
 [[nodiscard]] int disk_usage_measure(const struct project *p, struct disk_usage *out,
 				     struct errmsg *msg);
 /* Prints the rows to standard output, as --format of the command's options asks, or as a table. */

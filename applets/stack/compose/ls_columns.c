@@ -56,7 +56,7 @@ static const char *format_moment(struct arena *a, int64_t at_ns)
 	return arena_str(a, slice_of(text));
 }
 
-/* Returns true if the volume has data that the project's tasks follow. */
+/* Returns true if the volume has data, and a service of the project is pinned to it. */
 static bool is_data_of(const struct project *p, const struct volume_answer *v)
 {
 	OBJECTS_EACH(user_answer, u, &v->users) {
@@ -121,7 +121,7 @@ static void find_backup(const struct project *p, const struct offsite_status *ba
 		oldest_ns = at_ns;
 	}
 	if (!oldest_ns && !backups->plan.is_on)
-		oldest = NULL; /* none will come */
+		oldest = NULL; /* backups are off */
 	facts->backup = volume_show_backup(p->cli, oldest);
 	facts->saved_at = format_moment(a, oldest ? oldest_ns : 0);
 }

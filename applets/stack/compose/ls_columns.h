@@ -1,14 +1,15 @@
-/* ls_columns.h - what `compose ls` says of a project beyond Compose's columns. Pure.
+/* ls_columns.h - computes the columns that `compose ls` adds to those of Compose. Pure.
  *
- * The requests are the same for any number of projects. A fact that the managers do not tell is
- * empty, so that the list also works without a leader. Results are in the command's arena.
+ * The number of requests does not depend on the number of projects. A value that the managers
+ * cannot supply is empty, so that the list also works without a leader. Results are in the
+ * command's arena.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_LS_COLUMNS_H
 #define SB_APPLETS_STACK_COMPOSE_LS_COLUMNS_H
 #include "applets/lib/model/offsite_answers.h"
 #include "applets/stack/compose/up/summary.h"
 
-/* The request for the services, with which a project knows its home. */
+/* The request for the services, including the placement that shows each project's home. */
 #define LS_COLUMNS_SERVICES "/services?placement=1"
 
 /* The answers about all projects. */
@@ -22,12 +23,12 @@ struct ls_columns_source {
 struct ls_columns {
 	const char *home;
 	struct strings addresses;
-	const char *copy, *copy_host, *copied_at; /* of the volume with the oldest copy */
+	const char *copy, *copy_host, *copied_at; /* for the volume with the oldest copy */
 	const char *failover_obstacle; /* why a copied volume, or a service, would not fail over */
-	const char *backup, *saved_at; /* of the part with the oldest backup */
+	const char *backup, *saved_at; /* for the part with the oldest backup */
 };
 
-/* Lets the requests of ls_columns_read travel with the next one (cli/prefetch.h). */
+/* Sends the requests of ls_columns_read along with the next request (cli/prefetch.h). */
 void ls_columns_announce(struct cli *cli);
 struct ls_columns_source ls_columns_read(struct cli *cli);
 /* Call it after project_take_state. */

@@ -1,5 +1,5 @@
-/* Gives `swarmbox compose` its edge, and reads the options before the command: -f means a file
- * there, and --follow after `logs`. */
+/* Implements struct compose_edge, the I/O of `swarmbox compose`. It also parses the options before
+ * the command separately, because -f means a file there, and --follow after `logs`. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -207,10 +207,12 @@ static int is_host_port_busy(const struct port_config *port)
 	return fd == ERR_IN_USE;
 }
 
-/* The guard reads signals' numbers from a pipe, which ends with this process. */
+/* The signals that are forwarded to the guard process. It reads their numbers from a pipe, which is
+ * closed when this process ends. */
 static const int passed_signals[] = { SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2 };
 enum { PASSED_SIGNALS = sizeof(passed_signals) / sizeof(*passed_signals) };
-/* The handlers from before the guard: a command may go on after it, as with a chain of jobs. */
+/* The handlers from before the guard process. They are restored, because a command may continue
+ * after the guard ends, as in a chain of jobs. */
 static struct sigaction own_handlers[PASSED_SIGNALS];
 static bool passes_signals;
 
@@ -244,7 +246,7 @@ static int set_process_guard(void (*take)(void *context, int signal), void *cont
 	signal(SIGTERM, SIG_IGN);
 	while (read(ends[0], &number, 1) == 1)
 		take(context, number);
-	signal(SIGTERM, SIG_DFL); /* which ssh inherits */
+	signal(SIGTERM, SIG_DFL); /* ssh inherits this setting */
 	terminal_ssh_renew(&ssh);
 	take(context, 0);
 	terminal_ssh_close(&ssh);
@@ -378,7 +380,8 @@ static int find_late_dry_run(const struct command *command, const struct option_
 	return 0;
 }
 
-/* Compose takes --dry-run after the command, too: that moves to the front. */
+/* Parses the options before the command. Compose also accepts --dry-run after the command, so it is
+ * moved to the front first. */
 static int parse_front_options(const struct applet *applet, struct arena *a, int argc, char **argv,
 			       struct option_result *words, struct errmsg *msg)
 {
@@ -406,7 +409,7 @@ static const char *ask_docker_context(struct cli *cli, const char *name,
 		return "";
 	if (!*to.host)
 		to.host = CLI_HOST_DEFAULT;
-	(void)cli_exchange_at(cli, &to, r, answer, &ignored); /* the status tells */
+	(void)cli_exchange_at(cli, &to, r, answer, &ignored); /* the caller checks the status */
 	return to.host;
 }
 

@@ -9,7 +9,7 @@
 #define SB_APPLETS_STACK_COMPOSE_PROJECT_CONTAINERS_H
 #include "applets/stack/compose/project/project.h"
 
-/* Each command has some of these. */
+/* The options of all these commands; each command uses some of them. */
 struct containers_options {
 	struct rows_options rows;
 	struct option_number index;
@@ -24,7 +24,7 @@ struct containers_options {
 struct chosen_container {
 	const struct service *service;
 	const struct task *task;
-	const char *name; /* Compose's */
+	const char *name; /* the container's name under Compose */
 	const char *path; /* "/containers/ID" */
 	int is_one_off;
 };
@@ -33,29 +33,30 @@ enum containers_kind { WITH_RESTING = 1, WITH_ONE_OFFS = 2, WITH_ORPHANS = 4 };
 
 struct containers {
 	struct project project;
-	struct chosen_container *items; /* by name, those of `run` last */
+	struct chosen_container *items; /* sorted by name, with those of `run` last */
 	uint32_t count;
 	struct strings given_up_on; /* ids of nodes: see project_containers_report_absent */
 	struct errmsg msg;
 };
 
-/* Gives the running containers of these services, or of all without keys; with --index only that
- * replica's. A replacement is never among them. kinds: of enum containers_kind. */
+/* Fills *c with the running containers of the services with these keys, or of all services if there
+ * are no keys. --index selects one replica. Replacement tasks are never included. `kinds` is a mask
+ * of enum containers_kind. */
 [[nodiscard]] int project_containers_find(struct cli *cli, const struct strings *keys,
 					  unsigned kinds, struct containers *c);
-/* Gives them again for the project in c, as they are now. A key without a service is no error. */
+/* Reads the containers of c->project again. A key without a service is no error. */
 [[nodiscard]] int project_containers_read(const struct strings *keys, unsigned kinds,
 					  struct containers *c);
-/* As project_containers_find, for one service. No container is an error. */
+/* Like project_containers_find, for one service. It fails if there is no container. */
 [[nodiscard]] int project_containers_of_service(struct cli *cli, const char *key, unsigned kinds,
 						struct containers *c);
 
-/* Prints an error for each node that is not ready and has a container of these services whose task
- * the managers have given up, while no other container has taken its place. Only WITH_RESTING gives
- * such a container. Returns the exit status. */
+/* Prints an error for each node that is not ready and has a container that the managers have given
+ * up without replacing it. Such a container is listed only with WITH_RESTING. Returns the exit
+ * status. */
 [[nodiscard]] int project_containers_report_absent(struct containers *c);
 
-/* Announces GET PATH/suffix for each container (lib/cli/prefetch.h). */
+/* Sends GET PATH/suffix for each container in advance (lib/cli/prefetch.h). */
 void project_containers_announce(const struct containers *c, const char *suffix);
 
 /* ---- the commands: each returns its exit status ---- */

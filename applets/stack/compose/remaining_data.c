@@ -6,8 +6,8 @@
 /* What the list shows, for the sentences below it. */
 struct remains {
 	struct rows rows;
-	struct strings hosts; /* with current data */
-	struct strings old_hosts; /* with outdated data under a volume's own name */
+	struct strings hosts; /* hosts with current data */
+	struct strings old_hosts; /* hosts with outdated data under a volume's own name */
 	bool is_elsewhere; /* this host lacks some of the current data */
 	bool has_hidden; /* Docker's Compose cannot find some of the data by itself */
 };
@@ -18,7 +18,7 @@ static void add_once(struct arena *a, struct strings *all, const char *text)
 		*all = strings_with(a, all, text);
 }
 
-/* here_id: the node on which the command runs, or NULL. */
+/* Adds an item's rows. here_id is the node on which the command runs, or NULL. */
 static void add_item(struct arena *a, struct remains *r, const struct disk_item *item,
 		     const char *here_id)
 {
@@ -76,7 +76,8 @@ static void print_list(const struct project *p, const struct remains *r)
 	buf_done(&out);
 }
 
-/* here: this host's name. It is read only if r->is_elsewhere is set. */
+/* Prints on which hosts Docker's Compose would miss the current data. `here` is this host's name,
+ * and is read only if r->is_elsewhere is set. */
 static void tell_hosts(const struct project *p, const struct remains *r, const char *here)
 {
 	struct arena *a = p->cli->arena;

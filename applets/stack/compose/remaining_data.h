@@ -1,6 +1,6 @@
-/* remaining_data.h - tells which data stays after `compose down`, and where. Pure.
+/* remaining_data.h - prints which data stays after `compose down`, and where. Pure.
  *
- * The user may go back to Docker's Compose next. That knows only its own host, and would silently
+ * The user may go back to Docker's Compose next, which sees only its own host, and would silently
  * use old data, or none.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_REMAINING_DATA_H

@@ -1,4 +1,5 @@
-/* Implements rollback_preview.h. The leader plans the rollback, as for the page's confirmation. */
+/* Implements rollback_preview.h. The leader plans the rollback, as it does for the web page's
+ * confirmation dialog. */
 #include "applets/stack/compose/rollback_preview.h"
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/compose/stored/change_preview.h"

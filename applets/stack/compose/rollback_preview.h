@@ -4,7 +4,7 @@
 
 struct project;
 
-/* Prints what a rollback to that revision would change; NULL: to the last good one. Returns the
- * exit status. */
+/* Prints what a rollback to `revision` would change; NULL means the last working revision. Returns
+ * the exit status. */
 [[nodiscard]] int rollback_preview_print(struct project *p, const char *revision);
 #endif

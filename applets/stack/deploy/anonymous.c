@@ -1,7 +1,8 @@
 /* Implements anonymous.h.
  *
- * Easy to get wrong: the name changes the spec, and so replaces the task. With a new name, the
- * deploy that begins to keep the data would lose it. */
+ * Easy to get wrong: naming a volume changes the spec, and so replaces the task. The running
+ * container's volume name must therefore be reused, or the very deploy that begins to keep the data
+ * would lose it. */
 #include "applets/stack/deploy/anonymous.h"
 #include "applets/lib/cli/image_volumes.h"
 #include "applets/lib/cli/objects.h"
@@ -29,8 +30,8 @@ static bool has_remote_volume(const struct container_spec *c)
 	return false;
 }
 
-/* With start-first, two containers would share the volume. A volume on NFS shows that the service
- * must be free to move. */
+/* Returns true if the service's anonymous volumes can be kept. With start-first, two containers
+ * would share them. A volume on NFS shows that the service must be free to move. */
 static bool may_keep_volumes(const struct service_spec *spec)
 {
 	const struct container_spec *c = spec->task_template.container_spec;
@@ -66,7 +67,7 @@ static bool lets_tasks_leave_data(struct cli *cli)
 
 /* The service's container that runs, or is about to. */
 struct predecessor {
-	const struct task *task; /* NULL: the service has no container */
+	const struct task *task; /* NULL if the service has no container */
 	const struct json *mounts;
 };
 
@@ -135,7 +136,8 @@ static void name_volumes(struct arena *a, const struct predecessor *former,
 	}
 }
 
-/* Returns false if the spec is as before, and its image's volumes still need a look. */
+/* Names the volumes if possible. Returns false if the spec is unchanged, and the caller must still
+ * check its image's volumes. */
 static bool keep_volumes(struct cli *cli, const struct service *stored, struct service_spec *spec)
 {
 	struct container_spec *c = spec->task_template.container_spec;
@@ -160,7 +162,7 @@ void anonymous_keep(struct cli *cli, const struct service *stored, struct servic
 {
 	const char *origin = stored ? labels_get(&stored->spec.labels, ORIGIN_LABEL) : NULL;
 
-	/* Without an earlier deploy's label, the same files would update the service. */
+	/* Keep an earlier deploy's label, or unchanged files would update the service. */
 	if (origin && !labels_get(&stored->spec.labels, PERSISTENT_COMPOSE_LABEL))
 		spec->labels = labels_with(cli->arena, &spec->labels, ORIGIN_LABEL, origin);
 	if (!keep_volumes(cli, stored, spec))

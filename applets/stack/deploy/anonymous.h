@@ -10,8 +10,8 @@
 #include "applets/lib/cli/cli.h"
 #include "applets/lib/model/service.h"
 
-/* Names the spec's anonymous volumes, also those of its image, or warns of those that it cannot
- * keep. A running task hands its volumes over. Call it after persistent_inherit. stored may be
- * NULL. */
+/* Names the spec's anonymous volumes, including those of its image, or warns of those that it
+ * cannot keep. The volumes of a running task are taken over. Call it after persistent_inherit.
+ * `stored` may be NULL. */
 void anonymous_keep(struct cli *cli, const struct service *stored, struct service_spec *spec);
 #endif

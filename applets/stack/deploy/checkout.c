@@ -8,7 +8,7 @@ enum {
 	NO_PROGRAM = 127, /* the shell's exit status */
 };
 
-/* A hook of git sets these variables for its own repository. */
+/* The variables are unset because, inside a git hook, they point to the hook's repository. */
 #define GIT \
 	"unset GIT_DIR GIT_WORK_TREE GIT_INDEX_FILE; export LC_ALL=C GIT_OPTIONAL_LOCKS=0; " \
 	"exec git -c core.fsmonitor= -c status.renames=false -C \"$1\" "
@@ -30,7 +30,7 @@ static int ask_git(struct cli *cli, const char *folder, const char *script, stru
 	return status;
 }
 
-/* Reading a folder fails with another error than ERR_NOT_FOUND. */
+/* .git is found by trying to read it: for a folder, that fails, but not with ERR_NOT_FOUND. */
 const char *checkout_find_subfolder(struct cli *cli, const char *folder)
 {
 	char *path = arena_printf(cli->arena, "%s/", folder);
@@ -71,7 +71,7 @@ static int explain_failure(struct cli *cli, const char *folder, int status, stru
 		return errmsg_set(msg, ERR_UNAVAILABLE,
 				  "%s is in a git repository, but git is missing: install git",
 				  folder);
-	(void)ask_git(cli, folder, LIST " 2>&1 >/dev/null", &why); /* has failed before */
+	(void)ask_git(cli, folder, LIST " 2>&1 >/dev/null", &why); /* only to get the error text */
 	if (slice_has_prefix(why, "fatal: not a git repository (or any"))
 		return 0; /* the .git is on another file system */
 	why = slice_cut(&why, '\n');

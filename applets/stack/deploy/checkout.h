@@ -9,18 +9,18 @@
 #include "base/map.h"
 
 struct checkout {
-	const char *commit; /* of HEAD, in hexadecimal; or NULL */
+	const char *commit; /* HEAD's id in hexadecimal, or NULL */
 	int is_modified; /* a tracked file of the repository differs from the commit */
-	const char *remote; /* checkout_name_remote of `origin`; or NULL */
+	const char *remote; /* the remote `origin`, as from checkout_name_remote; or NULL */
 };
 
 /* Returns 1 if the folder, or one above it in this path, has a .git. It starts no program. Git
  * follows links first, so 0 rules a repository out only for a path without links. */
 int checkout_has_repository(struct cli *cli, const char *folder);
-/* Returns the folder's path in that repository, such as "/" or "/deploy", which may borrow from the
- * argument; or NULL if there is no repository. */
+/* Returns the folder's path in its git repository, such as "/" or "/deploy", which may point into
+ * the argument; or NULL if there is no repository. */
 const char *checkout_find_subfolder(struct cli *cli, const char *folder);
-/* Describes the folder's repository. All is empty unless checkout_list_tracked returns 1. */
+/* Describes the folder's repository. *out is empty unless git tracks files in the folder. */
 void checkout_read(struct cli *cli, const char *folder, struct checkout *out);
 /*
  * Lists what git tracks below the folder, also in submodules: sorted, and relative to the folder.
@@ -30,12 +30,13 @@ void checkout_read(struct cli *cli, const char *folder, struct checkout *out);
  */
 [[nodiscard]] int checkout_list_tracked(struct cli *cli, const char *folder, struct strings *paths,
 					struct errmsg *msg);
-/* Returns 1 unless git says that this tracked path, relative to the folder, is as in its index.
- * answer: keeps git's list for the next call; at first (NULL, 0). */
+/* Returns 1 unless git says that this tracked path, relative to the folder, matches its index.
+ * *answer caches git's list between calls, and starts as (NULL, 0). */
 int checkout_is_modified(struct cli *cli, const char *folder, const char *path,
 			 struct slice *answer);
-/* Returns 1 if that answer means nothing: the path is in a submodule, or has the flag skip-worktree
- * or assume-unchanged. known: keeps git's list for the next call; at first empty. */
+/* Returns 1 if checkout_is_modified is unreliable for the path: it is in a submodule, or has the
+ * flag skip-worktree or assume-unchanged. `known` caches git's list between calls, and starts
+ * empty. */
 int checkout_is_unwatched(struct cli *cli, const char *folder, const char *path, struct map *known);
 /*
  * Returns "host/path" for a remote's URL, without scheme, user, password, port, query and ".git";

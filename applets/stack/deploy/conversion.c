@@ -31,7 +31,8 @@ static bool has_plain_service(const struct stack *stack)
 	return false;
 }
 
-/* A project's services that an earlier conversion has left cause no further question. */
+/* Returns true if the deploy turns a project into a stack. Services that an earlier conversion has
+ * left cause no further question. */
 static bool converts_project(const struct stack *stack, const struct plan_state *state, bool prunes)
 {
 	uint32_t services = 0, composed = 0;

@@ -14,7 +14,8 @@
 
 enum { REPORT_WAIT_MS = 2000, REPORT_POLL_MS = 100 };
 
-/* Adds the names; of a slot's volume, that of the first slot. Other templates need a task. */
+/* Adds the names of the container's external volumes. For a per-slot volume, it adds the first
+ * slot's name. Other templates are skipped, because only a task can expand them. */
 static void add_external_names(struct arena *a, const struct container_spec *c,
 			       struct strings *names)
 {
@@ -41,8 +42,8 @@ struct external {
 	uint64_t end_ms; /* until then, a node may yet report the volume */
 };
 
-/* Returns 1 if a node has the volume or a copy; else 0, later ERR_NOT_FOUND; or another error of
- * cli_get. */
+/* Returns 1 if a node has the volume or a copy. Otherwise it returns 0 until x->end_ms, and then
+ * ERR_NOT_FOUND. Other errors are those of cli_get. */
 static int look_at_external(void *context, struct arena *a, struct errmsg *msg)
 {
 	const struct external *x = context;
@@ -60,7 +61,8 @@ static int look_at_external(void *context, struct arena *a, struct errmsg *msg)
 	return x->cli->now_ms(x->cli) < x->end_ms ? 0 : ERR_NOT_FOUND;
 }
 
-/* The manager's engine also knows volumes that no node lists. */
+/* Waits for a node to report the volume, and then asks the manager's engine, which also knows
+ * volumes that no node lists. */
 static int find_external(struct cli *cli, const char *name, uint64_t end_ms, struct errmsg *msg)
 {
 	struct external x = { cli, name, end_ms };
@@ -125,7 +127,8 @@ static const char *host_path_of_mount(const struct mount *m)
 	return driver ? labels_get(&driver->options, "device") : NULL;
 }
 
-/* Any other path is meant as the nodes' own, so this container need not see it. */
+/* Returns 1 if this container must see the path as the host does. Any other path refers to each
+ * node's own files. */
 static int is_project_path(const char *path, const char *folder)
 {
 	return path && *path == '/' &&

@@ -46,7 +46,7 @@ static int get_stack_history(struct cli *cli, struct arena *a, const char *stack
 	return err < 0 ? err : cli_call_shown(cli, &request, a, all, msg);
 }
 
-/* Returns "&by=NAME", or "": then the manager names the user of its socket. */
+/* Returns "&by=NAME", or "", in which case the manager records the user of its socket. */
 static const char *author_parameter(struct cli *cli)
 {
 	const char *name = author_claim(cli);
@@ -120,13 +120,14 @@ static const char *join_history_cell(struct arena *a, const struct strings *item
 	return text;
 }
 
-/* Another checkout changes this label of all services, which would hide the real change. */
+/* Returns 0 for a change of only SOURCES_LABEL. Another checkout changes that label of all
+ * services, which would hide the real change. */
 static int is_notable_change(const struct json *what)
 {
 	return what && !slice_is(json_string(what), "label " SOURCES_LABEL);
 }
 
-/* The images of changed services come first. */
+/* Returns the revision's images, with those of changed services first. */
 static struct strings images_of_revision(struct arena *a, const struct json *r, int is_whole)
 {
 	struct strings groups[2] = { 0 };
@@ -200,7 +201,7 @@ static const char *author_of_revision(struct arena *a, const struct json *r, int
 	return is_table && *author ? arena_printf(a, "%s (claimed by %s)", by, author) : by;
 }
 
-/* Only the table has "Modified" in the commit's cell. */
+/* Fills in a revision's row. Only the table marks a modified checkout in the commit's cell. */
 static void add_revision_row(struct cli *cli, const struct json *r, int is_table, const char **row)
 {
 	const int is_whole = ((const struct rows_options *)cli->options)->no_trunc > 0 || !is_table;
@@ -272,9 +273,9 @@ struct following {
 	const char *stack;
 	uint64_t number;
 	int is_quiet;
-	int is_brief; /* it cares only for a failure, and not for later revisions */
+	int is_brief; /* only a failure matters, and later revisions do not */
 	int status;
-	uint64_t give_up_ms; /* then it leaves a revision that has no outcome; 0: never */
+	uint64_t give_up_ms; /* when to stop waiting for an outcome, or 0 for never */
 	struct errmsg told;
 	struct strings warned;
 };
@@ -287,7 +288,8 @@ static int fail_as_superseded(struct cli *cli, const char *stack, uint64_t revis
 			revision, wording_command(cli, stack, "history"));
 }
 
-/* Prints nothing with a deploy token, which may not read logs. */
+/* Prints the logs of the revision's failed tasks. A deploy token may not read logs, so then it
+ * prints nothing. */
 static void print_failed_tasks(struct cli *cli, struct arena *a, const struct json *r)
 {
 	const char *project = wording_is_compose(cli) ? json_text(a, r, "Stack") : NULL;
@@ -330,7 +332,8 @@ static int look_at_files(void *context, struct arena *a, struct errmsg *msg)
 	return 1;
 }
 
-/* Waits until a project's nodes have taken its files back, and names those that stay. */
+/* Waits until a project's nodes have restored its earlier files, and prints those that they
+ * keep. */
 static void await_files(struct following f)
 {
 	enum { FILES_MS = 10000 };
@@ -347,10 +350,10 @@ enum rollout {
 	ROLLOUT_FAILING, /* it has failed, and the managers have yet to begin its rollback */
 	ROLLOUT_FAILED,
 	ROLLOUT_SUPERSEDED, /* by a later revision */
-	ROLLOUT_NO_FAILURE, /* it has succeeded or is superseded, which is all that is_brief asks */
+	ROLLOUT_NO_FAILURE, /* with is_brief: it has succeeded or is superseded */
 };
 
-/* r: the revision, or NULL if later ones have displaced it from the history. */
+/* Classifies revision r, which is NULL if later revisions have pushed it out of the history. */
 static enum rollout classify_rollout(const struct following *f, const struct json *r)
 {
 	const bool rolls_back = json_is_true(json_get(r, "RollsBack"));
@@ -409,7 +412,7 @@ static int fail_as_overdue(const struct following *f, struct arena *a, const str
 			wording_command(f->cli, f->stack, "history"));
 }
 
-/* Returns 1 when the waiting is over. r: as for classify_rollout. */
+/* Returns 1 when the wait is over. r may be NULL, as for classify_rollout. */
 static int look_at_revision(struct following *f, struct arena *a, const struct json *r)
 {
 	const struct json *next = r ? json_next(r) : nullptr;
@@ -478,7 +481,8 @@ static int follow_to_outcome(struct following *f)
 	return result < 0 ? cli_failed(f->cli, &msg) : f->status;
 }
 
-/* After a timeout of the client, the leader still waits. Other failures it soon finds itself. */
+/* After a failed wait, it follows the revision only briefly: the leader soon finds most failures
+ * itself, but keeps waiting after a timeout of the client. */
 int history_conclude(struct cli *cli, const char *stack, uint64_t revision, int status)
 {
 	struct following f = { .cli = cli, .stack = stack, .number = revision, .status = status };
@@ -513,13 +517,13 @@ struct reviewing {
 	const struct history_review *what;
 	uint64_t give_up_ms; /* until then, a failed revision may recover */
 	bool has_told_wait;
-	uint64_t number; /* of the revision; 0: there is none to review */
-	const char *failure, *ended_route; /* NULL: it has none; in the command's arena */
+	uint64_t number; /* number of the revision to review, or 0 if there is none */
+	const char *failure, *ended_route; /* NULL if there is none; in the command's arena */
 	bool is_outrun, can_be_undone;
 };
 
-/* Returns the command's revision, or NULL. A repeated deploy makes no revision, and fails as the
- * newest one has. */
+/* Returns the command's revision, or NULL. A repeated deploy makes no revision, so it returns the
+ * newest one if that has failed. */
 static const struct json *find_reviewed(const struct json *all, uint64_t number)
 {
 	for (const struct json *r = json_first(all); r; r = json_next(r)) {
@@ -603,7 +607,8 @@ int history_review(struct cli *cli, const struct history_review *what, int statu
 
 /* ---- rollback ---- */
 
-/* The managers must know which of a project's writable files the tasks have changed by now. */
+/* Makes the nodes report which of a project's writable files the tasks have changed, which the
+ * managers need for a rollback. */
 static void refresh_versions(struct cli *cli, const char *stack)
 {
 	struct arena *a = cli->arena;
@@ -614,8 +619,8 @@ static void refresh_versions(struct cli *cli, const char *stack)
 				   nullptr);
 }
 
-/* Names the revisions that a rollback without a number would skip. The rollback reports an error
- * itself, and its answer names what it has skipped beyond these. */
+/* Warns of the revisions that a rollback without a number would skip. Errors are ignored, because
+ * the rollback reports them itself, and its answer lists any further skipped revisions. */
 static void warn_of_skips(struct following *f)
 {
 	struct errmsg ignored = { "" };

@@ -18,7 +18,7 @@ struct stack_deploy;
 
 struct rollback_options {
 	int detach, force, quiet, unused;
-	const char *format; /* of a project's dry run, or NULL */
+	const char *format; /* --format of a project's dry run, or NULL */
 };
 
 #define HISTORY_ROLLBACK_ROWS \
@@ -60,7 +60,7 @@ extern const struct option history_rows[], history_rollback_rows[];
 /* Returns the query of a deploy's batch with its '?', or "". In the command's arena. */
 const char *history_query(struct cli *cli, const char *stack, const struct stack_deploy *how,
 			  const struct provenance *origin);
-/* Returns why this cannot be a --message, or NULL. message may be NULL, as for the next. */
+/* Returns why this cannot be a --message, or NULL. Here and below, `message` may be NULL. */
 [[nodiscard]] const char *history_refuse_message(const char *message);
 /* For a deploy that has made no revision: says that the history lacks its --message. */
 void history_warn_of_message(struct cli *cli, const char *message);
@@ -68,29 +68,30 @@ void history_warn_of_message(struct cli *cli, const char *message);
 [[nodiscard]] int history_print(struct cli *cli, const char *stack);
 /* Ends the history of a project that is down, if it has one. */
 [[nodiscard]] int history_end(struct cli *cli, const char *stack);
-/* Restores a revision; NULL: the last good one. The options are struct rollback_options. */
+/* Restores a revision; NULL means the last working one. The options are struct rollback_options. */
 [[nodiscard]] int history_roll_back(struct cli *cli, const char *stack, const char *revision);
-/* Waits until the revision has ended, and for the rollback that its failure causes. status: how
- * the deploy's own waiting has ended, or 0. If that has given up, so does this function, and the
- * revision goes on. */
+/* Waits until the revision has an outcome, and for the rollback that its failure causes. `status`
+ * is the result of the deploy's own wait, or 0. If that wait has given up, this function soon does,
+ * too, and the rollout continues. */
 [[nodiscard]] int history_conclude(struct cli *cli, const char *stack, uint64_t revision,
 				   int status);
-/* Waits about a minute at most for the outcome of a revision whose services run. Fails if it has
- * failed, or has none. */
+/* Waits up to about a minute for the outcome of a revision whose services run. Fails if the
+ * revision has failed, or still has no outcome. */
 [[nodiscard]] int history_await(struct cli *cli, const char *stack, uint64_t revision);
 
 struct history_review {
 	const char *stack;
-	uint64_t revision; /* 0: the command has changed nothing, so it is about the newest one */
-	const char *network; /* a replaced one, whose new settings a rollback would keep; or NULL */
-	bool needs_success; /* the command's exit status says that the release works */
-	uint64_t limit_ms; /* for the recovery of a failed revision; 0: about a minute */
+	uint64_t revision; /* 0 if the command has changed nothing; then the newest is reviewed */
+	/* a replaced network, whose new settings a rollback would keep; or NULL */
+	const char *network;
+	bool needs_success; /* exit status 0 must mean that the release works */
+	uint64_t limit_ms; /* how long a failed revision may take to recover; 0: about a minute */
 };
 
-/* Ends a deploy that does not wait for its revision's outcome. status: as for history_conclude.
- * Fails if the services that it has waited for run a later revision, or if its revision has ended a
- * route. With needs_success, it fails if the history calls the revision failed; a command that has
- * only repeated that revision first waits for its recovery. After a failure, it prints the command
- * that undoes the deploy. */
+/* Ends a deploy that does not wait for its revision's outcome. `status` is as for history_conclude.
+ * Fails if the awaited services run a later revision, or if this revision has removed a route. With
+ * needs_success, it also fails if the history lists the revision as failed; a command that has only
+ * repeated that revision first waits for its recovery. After a failure, it prints the command that
+ * undoes the deploy. */
 [[nodiscard]] int history_review(struct cli *cli, const struct history_review *what, int status);
 #endif

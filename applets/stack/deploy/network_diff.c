@@ -60,7 +60,8 @@ const char *network_diff_for_sharing(struct arena *a, const struct json *have,
 	return network_diff_restriction(have, want);
 }
 
-/* The managers store an IPv4 gateway without a prefix length, and choose an overlay's of IPv6. */
+/* Returns 1 if the gateway differs. The managers store an IPv4 gateway without a prefix length, and
+ * choose the IPv6 gateway of an overlay network themselves. */
 static int has_other_gateway(const struct json *have, const struct network_spec *want,
 			     const char *gateway)
 {
@@ -86,7 +87,7 @@ static int has_other_addresses(const struct json *have, const struct network_spe
 	return 0;
 }
 
-/* Such as ipvlan_mode. A mode that the file has dropped counts, too. */
+/* Returns 1 if an option such as ipvlan_mode differs, or has been dropped from the file. */
 static int has_other_driver_options(const struct json *have, const struct network_spec *want)
 {
 	const struct json *options = json_get(have, "Options");

@@ -1,5 +1,5 @@
-/* Implements race.h. A conflict has many causes, such as a port in use, and all have one status.
- * Only a new plan shows that it was a race. */
+/* Implements race.h. A conflict has many causes, such as a port in use, and all have the same HTTP
+ * status. Only a new plan shows that it was a race. */
 #include "applets/stack/deploy/race.h"
 #include <string.h>
 #include "applets/lib/cli/cli.h"
@@ -32,7 +32,7 @@ int race_explain_conflict(struct cli *cli, const struct stack *stack, const stru
 		return ERR_EXISTS;
 	state.replaced = replaced;
 	if (plan_deploy(cli->arena, stack, 0, &state, &now, msg) <
-	    0) /* such as for another owner */
+	    0) /* such as for an object of another stack */
 		return ERR_EXISTS;
 	OBJECTS_EACH(plan_step, step, &refused->steps) {
 		if (is_creation(step) && !creates_object(&now, step->about))

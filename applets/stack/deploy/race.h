@@ -3,9 +3,9 @@
 #define SB_STACK_RACE_H
 #include "applets/stack/deploy/plan.h"
 
-/* After the manager has refused a plan with ERR_EXISTS: reads the swarm again, and replaces msg if
- * one of the plan's new objects exists by now. replaced: of the plan's state. Returns
- * ERR_EXISTS. */
+/* Call it after the manager has refused a plan with ERR_EXISTS. It reads the swarm again, and
+ * replaces msg if one of the plan's new objects exists by now. `replaced` is that field of the
+ * plan's state. Returns ERR_EXISTS. */
 [[nodiscard]] int race_explain_conflict(struct cli *cli, const struct stack *stack,
 					const struct plan *refused, struct strings replaced,
 					struct errmsg *msg);

@@ -1,7 +1,7 @@
 /* Waits until removed tasks and their containers are gone. Implements a part of stack.h.
  *
  * Easy to get wrong: the managers forget a task when it has ended, and its node removes the
- * container only then. So the nodes' engines have the last word. */
+ * container only afterwards. So the nodes' engines must be asked, too. */
 #include <string.h>
 
 #include "applets/lib/cli/prefetch.h"
@@ -11,7 +11,7 @@
 #include "base/map.h"
 #include "docker/docker.h"
 
-enum { ENGINE_ANSWER_MS = 10000 }; /* then an engine counts as silent */
+enum { ENGINE_ANSWER_MS = 10000 }; /* after that, an engine is considered silent */
 
 enum engine_news {
 	ENGINE_BUSY, /* it has one of the containers, or was not asked yet */
@@ -32,14 +32,14 @@ struct wait_for_end {
 	struct list hosts; /* struct former_host */
 	bool are_tasks_gone; /* from all hosts */
 	uint64_t begin_ms;
-	struct errmsg told; /* the hosts named last */
+	struct errmsg told; /* the hosts that were printed last */
 };
 
-/* What one look finds. Each is a list of hosts, such as "h1, h3 (down)", or "". */
+/* The result of one poll. Each field is a list of hosts, such as "h1, h3 (down)", or "". */
 struct remains {
-	const char *busy; /* they have tasks or containers, and work on them */
-	const char *lost; /* they have tasks, and are down */
-	const char *silent; /* they may have containers, and are down or do not answer */
+	const char *busy; /* hosts that are removing tasks or containers */
+	const char *lost; /* hosts that have tasks, and are down */
+	const char *silent; /* hosts that may have containers, and are down or do not answer */
 };
 
 void stack_removal_add(struct arena *a, struct stack_removal *r, const struct task *t)
@@ -69,7 +69,8 @@ struct list stack_removal_read_tasks(struct cli *cli, const char *stack)
 	const char *path = cli_path(cli->arena, "/tasks?near=%s", stack);
 	struct objects tasks;
 
-	(void)objects_list(cli, cli->arena, path, &task_table, &tasks, NULL); /* else it is empty */
+	/* empty after an error */
+	(void)objects_list(cli, cli->arena, path, &task_table, &tasks, NULL);
 	return (struct list){ tasks.items, tasks.count };
 }
 
@@ -98,7 +99,7 @@ static void note_removed_task(struct wait_for_end *w, const struct task *t)
 		(struct former_host){ .node_id = arena_str(a, slice_of(t->node_id)) };
 }
 
-/* Gives the nodes on which the managers still know one of the tasks. */
+/* Adds to *nodes those on which the managers still list one of the removed tasks. */
 static int read_remaining_tasks(struct wait_for_end *w, struct arena *a, struct strings *nodes,
 				struct errmsg *msg)
 {
@@ -129,7 +130,8 @@ static const char *path_of_containers(const struct wait_for_end *w, struct arena
 	return cli_path(a, "/nodes/%s/containers/json?stack=%s", h->node_id, w->removal->stack);
 }
 
-/* A user's container from an image of `docker commit` has a task's labels, too, and stays. */
+/* Returns true for a removed task's container. It compares the id, because a user's container from
+ * an image of `docker commit` has a task's labels, too, and stays. */
 static bool is_of_removed_task(const struct wait_for_end *w, const struct json *container)
 {
 	const char *id = map_get(

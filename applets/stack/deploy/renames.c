@@ -33,8 +33,8 @@ static enum writing rate_writing(const struct task *t)
 		       WRITES_NOT;
 }
 
-/* Finds out whether the service's tasks write to that volume or folder. A missing service has none.
- * node_id NULL: on any node. */
+/* Finds out whether the service's tasks write to that volume or folder, on the given node, or on
+ * any if node_id is NULL. A missing service has no tasks. */
 static int ask_for_writing(struct cli *cli, const char *service, const char *source,
 			   const char *node_id, enum writing *out, struct errmsg *msg)
 {
@@ -82,7 +82,8 @@ static int has_image_of_its_name(struct arena *a, const struct service_spec *s)
 			       arena_printf(a, "%s-%s", labels_get(&s->labels, STACK_LABEL), key));
 }
 
-/* A rename gives a built image another name, and another id if the context has the compose file. */
+/* Returns 1 if `want` looks like `former` under a new name. Built images are not compared: a rename
+ * gives them another name, and another id if the context includes the compose file. */
 static int is_renamed(struct arena *a, const struct service_spec *want,
 		      const struct service_spec *former)
 {
@@ -157,8 +158,8 @@ static int check_next_writer(const struct former_writer *f, const struct service
 	return 0;
 }
 
-/* Returns the files' version of a service, if the deploy may not end its old container at once and
- * for good; else NULL. */
+/* Returns the files' version of a service if the deploy may not stop its old container at once and
+ * permanently; else NULL. */
 static const struct service_spec *find_late_update(const struct stack *stack, const char *name)
 {
 	for (uint32_t i = 0; i < stack->services.count; i++) {

@@ -1,6 +1,6 @@
-/* Implements stack_reading.h. A path omits the names with the stack's prefix, so that it is short,
- * and usually the same for a stack and for a part of it: an announcement counts only for its
- * path. */
+/* Implements stack_reading.h. A request's path omits the names with the stack's prefix. This keeps
+ * it short, and usually the same for a stack and for a part of it, which matters because a
+ * prefetched answer is used only for an identical path. */
 #include "applets/stack/deploy/stack_reading.h"
 #include <string.h>
 #include "applets/lib/cli/prefetch.h"
@@ -11,7 +11,7 @@
 
 /* The value of one parameter. */
 struct name_list {
-	const char *prefix; /* of the names to omit; NULL: none */
+	const char *prefix; /* names with this prefix are omitted; or NULL */
 	struct buf text;
 };
 
@@ -65,7 +65,8 @@ static void add_declared_networks(struct name_list *l, const struct stack *wante
 	add_listed_names(l, &wanted->joined);
 }
 
-/* The other users of an external network do not matter, and may be many. */
+/* Returns the path that lists the related services. It omits the other users of an external
+ * network, which do not matter, and may be many. */
 static const char *path_of_near_services(struct arena *a, const struct stack_reading *r)
 {
 	struct name_list foreign = begin_foreign_names(a, r), keys = begin_name_list(NULL);

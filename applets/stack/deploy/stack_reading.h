@@ -1,7 +1,7 @@
 /* stack_reading.h - reads the part of the swarm that the plans for one stack need. Pure.
  *
- * The manager narrows each list (applets/manager/api/near.h). A list may still have others'
- * objects, so a caller must not take an object for the stack's because it is listed.
+ * The manager filters each list (applets/manager/api/near.h). A list may still include objects of
+ * others, so a caller must not assume that a listed object belongs to the stack.
  */
 #ifndef SB_APPLETS_STACK_DEPLOY_STACK_READING_H
 #define SB_APPLETS_STACK_DEPLOY_STACK_READING_H
@@ -10,15 +10,16 @@
 
 struct stack_reading {
 	const char *name;
-	const struct stack *wanted; /* whose names others may have; it may be empty */
+	/* objects with its names are listed, whatever their stack; may be empty */
+	const struct stack *wanted;
 	struct strings keys; /* also lists other projects' services with these keys and mounts */
 	bool is_for_changes; /* changes.h needs the configs' content, and the names of all ids */
 };
 
-/* Errors as cli_get. */
+/* Reads the stack's part of the swarm into *state. Errors are those of cli_get. */
 [[nodiscard]] int stack_reading_get(struct cli *cli, const struct stack_reading *r,
 				    struct plan_state *state, struct errmsg *msg);
-/* Announces its requests (lib/cli/prefetch.h). */
+/* Sends the requests of stack_reading_get in advance (lib/cli/prefetch.h). */
 void stack_reading_announce(struct cli *cli, const struct stack_reading *r);
 /* Returns the parameters that narrow a list of networks in the same way, in a. */
 const char *stack_reading_of_networks(struct arena *a, const struct stack_reading *r);

@@ -1,5 +1,4 @@
-/* The names of a Compose project in the swarm, and the further names by which its services are
- * found. */
+/* Derives the swarm's names for a Compose project's objects, and the aliases of its services. */
 #include <string.h>
 
 #include "applets/stack/load/private.h"

@@ -331,8 +331,8 @@ static const char *find_pull_period(struct loader *l, struct slice policy)
 
 int build_keys_load_pull_policy(struct loader *l, const struct yaml *value, void *to)
 {
-	/* In the order of enum stack_pull. Compose takes a bare "refresh" for "missing". The last
-	 * two only serve the message. */
+	/* In the order of enum stack_pull. Compose treats a bare "refresh" as "missing". The last
+	 * two are listed only for the error message. */
 	static const char *const names[] = {
 		"missing", "always", "never",  "build", "if_not_present",
 		"refresh", "daily",  "weekly", NULL,

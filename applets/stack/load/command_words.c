@@ -6,7 +6,7 @@ struct word_reader {
 	struct slice rest;
 	char *word; /* has room for the whole text */
 	size_t word_len;
-	bool is_quoted; /* the word has quotes or a backslash, so it counts even if it is empty */
+	bool is_quoted; /* the word has quotes or a backslash, so it is kept even if it is empty */
 	char closer; /* the character that ends the open quote or substitution; else 0 */
 };
 

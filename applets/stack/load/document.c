@@ -4,7 +4,8 @@
 
 /* ---- variables ----------------------------------------------------------------- */
 
-/* Returns 1 if Compose gives the text a value, and the stack's dialect another or none (NULL). */
+/* Returns 1 if Compose would interpolate the text to another value than a stack does. `value` is
+ * the stack's result, or NULL if it has none. */
 static int is_read_otherwise(struct loader *l, struct slice text, const struct buf *value)
 {
 	struct variables vars = { l, files_variable, DIALECT_COMPOSE };
@@ -61,7 +62,8 @@ static int interpolate_text(struct loader *l, struct yaml *node)
 	return err;
 }
 
-/* Gives the scalars in a section their variables' values and their folder, in the file's order. */
+/* Interpolates the variables in a section's scalars, and rebases their paths, in the file's
+ * order. */
 static int interpolate_section(struct loader *l, struct yaml *section)
 {
 	struct yaml *parents[YAML_DEPTH_MAX + 1], *node = section;
@@ -96,7 +98,7 @@ static int interpolate_section(struct loader *l, struct yaml *section)
 const struct key top_keys[] = {
 	/* The Compose Specification has replaced the versions 2 and 3. */
 	{ "version", value_node, offsetof(struct top, version_at), KEY_LOAD },
-	/* The command names the stack. */
+	/* Not used here: the command supplies the stack's name. */
 	{ "name", value_node, offsetof(struct top, name), KEY_LOAD },
 	{ "include", value_node, offsetof(struct top, include), KEY_LOAD },
 	{ "services", value_node, offsetof(struct top, services), KEY_LOAD },
@@ -105,7 +107,7 @@ const struct key top_keys[] = {
 	{ "volumes", value_node, offsetof(struct top, volumes), KEY_LOAD },
 	{ "secrets", value_node, offsetof(struct top, secrets), KEY_LOAD },
 	{ "configs", value_node, offsetof(struct top, configs), KEY_LOAD },
-	/* The services that use them cause a warning. */
+	/* Ignored here: the services that use models cause a warning. */
 	{ "models", NULL, 0, KEY_VOID(CLASS_HARMLESS(NULL)) },
 	{},
 };

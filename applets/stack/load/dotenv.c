@@ -11,13 +11,14 @@ enum { INGREDIENTS_MAX = 64 }; /* more variables than a real value has */
 struct reader {
 	struct dotenv *file;
 	struct slice rest;
-	const char *counted; /* `line` is the line of this byte */
+	const char *counted; /* the byte up to which `line` has been counted */
 	unsigned line;
 	struct errmsg *msg;
 	struct strings read; /* the variables that the present value has read */
 };
 
-/* Returns the length of a blank at the start of s, or 0. is_any: also LF and Unicode's spaces. */
+/* Returns the length of a blank at the start of s, or 0. With is_any, LF and Unicode's spaces are
+ * blanks, too. */
 static size_t blank_length(struct slice s, int is_any)
 {
 	static const char *const wide[] = {
@@ -91,7 +92,7 @@ static int find_env_entry(struct reader *r)
 	return 0;
 }
 
-/* Takes a name and what ends it. Returns 1 if a value follows, else 0 or an error. */
+/* Reads a name and its separator. Returns 1 if a value follows, else 0 or an error. */
 static int take_entry_name(struct reader *r, struct slice *name)
 {
 	struct slice s = r->rest;

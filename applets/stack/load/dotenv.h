@@ -25,7 +25,7 @@ enum {
 struct dotenv {
 	struct arena *arena; /* for all results */
 	const char *path; /* for messages */
-	struct variables outside; /* they come before the file's own variables */
+	struct variables outside; /* these take precedence over the file's own variables */
 	struct map *values; /* name -> char *; may have the values of earlier files */
 	struct map *lines; /* name -> unsigned *: where it was last set; may be NULL */
 	/* name -> struct strings *: the variables that its value has read; may be NULL */
@@ -37,9 +37,10 @@ struct dotenv {
 /* Adds the variables of a file's text. 0, or ERR_INVALID or ERR_LIMIT with msg "PATH:LINE: why".
  * No message contains a value. */
 [[nodiscard]] int dotenv_read(struct dotenv *d, struct slice text, struct errmsg *msg);
-/* Returns a text that dotenv_read has accepted, with a comment in the place of each entry that is
- * unused or commented out; in a. An entry is used if Compose itself reads it, or its name is a word
- * in one of `users` or in a later entry that is used. Adds the used entries to `users`. */
+/* Returns a copy of an env file's text in which each unused or commented-out entry is replaced by a
+ * comment; in a. dotenv_read must have accepted the text. An entry is used if Compose itself reads
+ * it, or its name is a word in one of `users` or in a later entry that is used. Adds the used
+ * entries to `users`. */
 struct slice dotenv_omit_unused(struct arena *a, struct slice text, struct strings *users);
 /* Returns the number of the first line with a CR inside its text, or 0. */
 unsigned dotenv_find_cr(struct slice text);

@@ -24,7 +24,8 @@ static const struct {
 #define LISTS_WITH_OPTIONAL_ITEMS \
 	"aliases annotations args cache_from cache_to dns environment labels sysctls tags"
 
-/* owner: the nearest key above the node; empty for a key of the service itself. */
+/* Returns true for an empty optional value. `owner` is the nearest key above the node, or empty for
+ * a key of the service itself. */
 static bool is_empty_option(struct slice owner, const struct yaml *node)
 {
 	if (node->type != YAML_SCALAR || node->text.len)

@@ -22,7 +22,7 @@ static int load_hook_environment(struct loader *l, const struct yaml *value, voi
 	return err;
 }
 
-enum { PRE_START_KEYS = 2 }; /* the first rows */
+enum { PRE_START_KEYS = 2 }; /* the first rows of hook_keys are only for pre_start */
 
 static const struct key hook_keys[] = {
 	{ "image", value_text, offsetof(struct hook, image), KEY_LOAD },

@@ -45,7 +45,8 @@ static int load_option_text(struct loader *l, const struct yaml *value, int is_l
 	return err;
 }
 
-/* An empty value, as from a variable, sets nothing. value may be NULL. */
+/* Sets an interface option from `value`, which may be NULL. An empty value, for example from a
+ * variable, sets nothing. */
 static int set_interface_option(struct loader *l, const struct yaml *value, const char *key,
 				struct network_target *target)
 {
@@ -88,7 +89,7 @@ int interface_keys_load(struct loader *l, const struct yaml *node, struct networ
 	return err;
 }
 
-/* Moves the network with the highest `priority` to the front, and returns it. */
+/* Moves the network with the highest `priority` to the front. */
 static int choose_first_network(struct loader *l, const struct yaml *networks, struct list *targets)
 {
 	struct network_target *all = targets->items;

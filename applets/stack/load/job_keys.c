@@ -8,8 +8,8 @@
 
 /* ---- the keys of each kind ---- */
 
-/* The specification also denies jobs `deploy` and `restart`. In a swarm, they need the first for
- * their placement, and the second for further attempts. */
+/* The specification also forbids `deploy` and `restart` in jobs. In a swarm, jobs need `deploy` for
+ * their placement, and `restart` for retries. */
 #define SERVICE_ONLY_KEYS \
 	"attach container_name develop external_links links post_start pre_start pre_stop " \
 	"provider scale"
@@ -108,7 +108,7 @@ static int load_cron_expression(struct loader *l, const struct yaml *value, void
 	return cron_next(&cron, 0) ? 0 : load_fail(l, value, "no year has that day");
 }
 
-/* Only the command can look the name up, on its computer. */
+/* Loads a time zone's name without looking it up: the command does that later, on its computer. */
 static int load_time_zone(struct loader *l, const struct yaml *value, void *to)
 {
 	if (slice_find(value->text, ';') < value->text.len)
@@ -170,7 +170,7 @@ static const struct key trigger_keys[] = {
 	{},
 };
 
-/* Returns a label's text: the schedules' common value, or else each one's. */
+/* Returns a label's text: the schedules' common value, or else all their values joined by ";". */
 static const char *join_schedule_parts(struct arena *a, const struct list *schedules, int part)
 {
 	const struct schedule_draft *all = schedules->items;
@@ -277,7 +277,7 @@ static int link_to_job(struct loader *l, const struct yaml *node, uint32_t index
 	return load_spend(l, node, strlen(all) + spec->labels.count * sizeof(struct label));
 }
 
-/* jobs: name in the API -> node. */
+/* Calls link_to_job for each job that the entry depends on. `jobs` maps API names to nodes. */
 static int link_to_jobs(struct loader *l, const struct yaml *node, uint32_t index,
 			const struct map *jobs)
 {

@@ -13,9 +13,10 @@
 bool job_tree_next(const struct yaml *root, struct yaml **entry);
 /* Moves the jobs behind the services, and removes their section. New nodes live in a. */
 void job_tree_join(struct arena *a, struct yaml *root);
-/* Undoes that, and gives each schedule its long form. */
+/* Undoes job_tree_join, and gives each schedule its long form. */
 void job_tree_separate(struct arena *a, struct yaml *root);
-/* For an entry of the joined section, which may be NULL. A manual job has no schedule. */
+/* These two test an entry of the joined section, which may be NULL. A manual job has no
+ * schedule. */
 bool job_tree_is_job(const struct yaml *entry);
 bool job_tree_is_manual(const struct yaml *entry);
 #endif

@@ -16,7 +16,7 @@ static void drop_published_ports(struct loader *l, const struct yaml *service,
 	*ports = (struct list){ NULL, 0 };
 }
 
-/* Any other word than those of the Specification is the name of a network that exists. */
+/* A mode that the Compose Specification does not define is the name of an existing network. */
 static int attach_by_mode(struct loader *l, const struct yaml *service, const char *mode,
 			  struct service_spec *spec)
 {
@@ -49,7 +49,7 @@ static int check_shared_network(struct loader *l, const struct yaml *service)
 		       load_fail(l, mac, MODE_EXCLUDES("mac_address"));
 }
 
-/* A stack applies each mode except "host", which loosens. */
+/* Returns the network_mode to apply, or NULL. A stack ignores "host", which reduces isolation. */
 static const struct yaml *find_applied_mode(const struct loader *l, const struct yaml *service)
 {
 	const struct yaml *node = yaml_get(service, "network_mode");

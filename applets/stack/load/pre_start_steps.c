@@ -13,9 +13,9 @@
 	"attach build container_name depends_on deploy develop expose external_links healthcheck " \
 	"links ports post_start pre_start pre_stop profiles provider restart scale stdin_open " \
 	"triggers tty"
-/* A step gets these of its service from the service's container, and adds its own. */
+/* A step inherits these from its service's container at run time, and may add its own. */
 #define MOUNTED "configs secrets volumes"
-/* The managers decide these for the whole task. */
+/* The managers decide these keys for the whole task, so a step cannot change them. */
 #define OF_TASK "mac_address network_mode networks volumes_from"
 
 bool pre_start_steps_allows(struct slice key)
@@ -103,7 +103,7 @@ static struct yaml *new_file_of_step(struct arena *a, const struct yaml *step, s
 	return nodes;
 }
 
-/* `deploy` has limits, which hold for the step, too. */
+/* Returns true if the step inherits this key. `deploy` is inherited for its resource limits. */
 static bool is_inherited_key(const struct yaml *step, struct slice key)
 {
 	const struct yaml *omitted = yaml_get(step, CONFIG_NOT_INHERITED);
@@ -216,7 +216,7 @@ static const char *move_into_folder(struct loader *l, const char *folder, const 
 	return arena_printf(l->arena, "%s%s", folder, path_clean(l->arena, base, slice_of(path)));
 }
 
-/* first_bind: the number of binds that the service had before this step. */
+/* Adds a step's mounts to `all`. first_bind is the number of binds that the service had before. */
 static void add_step_mounts(struct loader *l, const char *folder, const struct list *own,
 			    uint32_t first_bind, struct list *all)
 {

@@ -1,7 +1,7 @@
-/* Finds the values that restrict, and refuses those that would be dropped (lib/flags/key_class.h).
+/* Finds settings that restrict a container, and refuses to drop them (lib/flags/key_class.h).
  *
- * A project that runs must still stop and go down. So in Compose's dialect, a refusal waits as a
- * struct stack_fault until a command deploys the service. */
+ * A running project must still be able to stop and go down. So in Compose's dialect, a refusal is
+ * stored as a struct stack_fault, and takes effect only when a command deploys the service. */
 #include "applets/stack/load/private.h"
 
 int restricting_refuse(struct loader *l, const struct yaml *at, const char *text)

@@ -140,7 +140,8 @@ static int load_run_scalar(struct loader *l, const struct yaml *value, enum run_
 	return err < 0 || !*text ? err : run_keys_add(l, value, id, text);
 }
 
-/* Compose reads "027" as octal, too, and 0 is a mask. The kernel ignores the higher bits. */
+/* Loads a umask. Like Compose, it reads "027" as octal; 0 is a valid mask. The higher bits are
+ * dropped, as the kernel ignores them. */
 static int load_run_mask(struct loader *l, const struct yaml *value, enum run_id id)
 {
 	struct yaml plain = *value;
@@ -206,7 +207,7 @@ static const struct key gpus_keys[] = {
 	{ .name = NULL },
 };
 
-/* Appends a field. Returns 0 if its value would be read as several. */
+/* Appends a field. Returns 0 if its value has a comma, and so would be read as several fields. */
 static int add_gpus_field(struct buf *text, const char *name, const char *value)
 {
 	buf_printf(text, "%s%s=%s", text->len ? "," : "", name, value);

@@ -10,7 +10,7 @@ enum { READ_BYTES = 128 << 10 };
 
 static int refuse_damage(const char *why, struct errmsg *msg)
 {
-	const struct errmsg said = *msg; /* `why` may be its text */
+	const struct errmsg said = *msg; /* a copy, since `why` may point into msg */
 
 	return errmsg_set(msg, ERR_CORRUPT, "the archive is damaged or incomplete: %s",
 			  why ? why : said.text);
@@ -39,7 +39,7 @@ static int read_tar_event(struct archive_reader *r, struct errmsg *msg)
 	}
 }
 
-/* Returns the part with that number, from 1; or NULL. */
+/* Returns the part with that number, counted from 1; or NULL. */
 static const struct archive_part *find_part(const struct archive_reader *r, uint32_t number)
 {
 	return number >= 1 && number <= r->index.parts.count ?
@@ -102,7 +102,7 @@ static int step_forward(struct archive_reader *r, struct errmsg *msg)
 	return 0;
 }
 
-/* Reads the content of the present entry, and stays at its last piece. */
+/* Reads the content of the current entry into `out`, and stays at its last piece. */
 static int read_whole_file(struct archive_reader *r, struct buf *out, struct errmsg *msg)
 {
 	const uint64_t size = r->tar.entry.size;

@@ -1,10 +1,11 @@
 /* archive_reader.h - reads what archive_writer.h has written, in constant memory. Pure.
  *
- * Nothing in an archive is trusted, and only its last bytes prove that it is sound. So a caller
- * changes nothing before archive_reader_finish has succeeded.
+ * Nothing in an archive is trusted, and only the checksum at its end proves that it is intact. So a
+ * caller must change nothing until archive_reader_finish has succeeded.
  *
- * The reader always stands at an entry or a piece of data that the caller has yet to take. Each
- * function returns an error with msg if it fails; after that, only archive_reader_done works.
+ * The reader is always positioned at an entry or a piece of data that the caller has not consumed
+ * yet. A function that fails returns an error with msg; after that, call only
+ * archive_reader_done.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_ARCHIVE_ARCHIVE_READER_H
 #define SB_APPLETS_STACK_COMPOSE_ARCHIVE_ARCHIVE_READER_H
@@ -12,8 +13,8 @@
 #include "applets/stack/compose/archive/archive_writer.h"
 
 struct archive_reader {
-	struct archive_index index; /* read */
-	void (*on_read)(void *context); /* the caller may set it; it precedes each read */
+	struct archive_index index; /* callers may read it */
+	void (*on_read)(void *context); /* optional callback, called before each read */
 	void *context;
 	/* private: */
 	int (*read)(size_t max, struct slice *bytes, struct errmsg *msg);
@@ -21,7 +22,7 @@ struct archive_reader {
 	struct slice input;
 	enum { ARCHIVE_AT_ENTRY, ARCHIVE_AT_DATA, ARCHIVE_AT_CHECKSUM } place;
 	uint32_t checksum;
-	uint32_t begun; /* number of parts */
+	uint32_t begun; /* number of parts that have begun */
 	uint64_t filled_bytes, file_bytes; /* of the last entry */
 	struct buf path, link;
 };
@@ -31,16 +32,16 @@ struct archive_reader {
 				      int (*read)(size_t, struct slice *, struct errmsg *),
 				      struct errmsg *msg);
 void archive_reader_done(struct archive_reader *r);
-/* Passes all that precedes the images and the data to an open extractor: the compose file, secrets,
- * configs and release files. It also creates the parts that are single files, without content. */
+/* Passes everything before the images and the data to an open extractor: the compose file, secrets,
+ * configs and release files. It also creates an empty file for each part that is a single file. */
 [[nodiscard]] int archive_reader_extract(struct archive_reader *r, const struct extractor *to,
 					 struct errmsg *msg);
-/* Skips all before that part of the index. */
+/* Skips forward to the start of `part`, which is one of the index's parts. */
 [[nodiscard]] int archive_reader_seek(struct archive_reader *r, const struct archive_part *part,
 				      struct errmsg *msg);
-/* Appends more of the part to `out`, as a tar archive without an end. top: the name that takes the
- * place of the part's path, such as "."; NULL: appends only its files' contents. Returns 1 once
- * `out` has at least bytes_min, or 0 after the part's last byte. */
+/* Appends more of the part to `out`, as a tar archive without an end marker. `top` replaces the
+ * part's path in the entries' names, for example "."; if it is NULL, only the files' contents are
+ * appended. Returns 1 once `out` holds at least bytes_min, or 0 after the part's last byte. */
 [[nodiscard]] int archive_reader_pack(struct archive_reader *r, const struct archive_part *part,
 				      const char *top, struct buf *out, size_t bytes_min,
 				      struct errmsg *msg);

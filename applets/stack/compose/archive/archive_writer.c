@@ -7,7 +7,7 @@
 
 enum {
 	PIECE_BYTES = 64 << 10, /* small entries are written together */
-	DIRECT_BYTES = 16 << 10, /* more data is not copied */
+	DIRECT_BYTES = 16 << 10, /* larger data bypasses the buffer */
 	OUT_MAX = PIECE_BYTES + 2 * TAR_EXTENSION_MAX,
 };
 
@@ -138,7 +138,8 @@ static struct slice place_in_part(const struct archive_writer *w, struct slice n
 	return buf_slice(to);
 }
 
-/* A read-only folder may have a writable one in it, which is a later part. */
+/* Returns true if the path belongs to a later part: a read-only folder may contain a writable
+ * folder, which is saved as a separate part. */
 static bool lies_in_later_part(const struct archive_writer *w, struct slice path)
 {
 	const struct list *parts = &w->index->parts;
@@ -235,9 +236,9 @@ int archive_writer_finish(struct archive_writer *w, struct errmsg *msg)
 
 void archive_writer_spoil(struct archive_writer *w)
 {
-	struct errmsg ignored = { "" }; /* the command has failed already */
+	struct errmsg ignored = { "" }; /* the command has already reported an error */
 
-	/* Within a file, the missing data shows. */
+	/* In the middle of a file, no garbage is needed: tar notices the missing data. */
 	for (size_t i = 0; i < TAR_BLOCK && !w->left_bytes; i++)
 		buf_add_char(&w->out, '!');
 	(void)flush_from(w, 1, &ignored);

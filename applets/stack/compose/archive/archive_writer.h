@@ -19,15 +19,17 @@
 enum { ARCHIVE_CHECKSUM_LEN = 9 }; /* eight hexadecimal digits, and a line break */
 
 struct archive_writer {
-	uint64_t written_bytes; /* read */
+	uint64_t written_bytes; /* callers may read it */
 	/* private: */
 	int (*write)(struct slice bytes, struct errmsg *msg);
 	const struct archive_index *index;
 	struct buf out, path, link;
 	uint32_t checksum;
-	uint32_t begun, wanted; /* numbers of parts: so far, and after the present source */
+	/* number of parts begun so far, and expected at the end of the current source */
+	uint32_t begun, wanted;
 	struct tar_reader source;
-	uint64_t file_bytes, left_bytes; /* of the last entry: its size, and what it still lacks */
+	/* size of the last entry, and its bytes that are not written yet */
+	uint64_t file_bytes, left_bytes;
 	bool omits_entry;
 };
 
@@ -42,14 +44,15 @@ void archive_writer_done(struct archive_writer *w);
 /* Begins the index's next part, an image or a dump, with its folder. */
 [[nodiscard]] int archive_writer_add_top(struct archive_writer *w, struct errmsg *msg);
 
-/* A source is a tar archive: that of an image after archive_writer_add_top, with count = 0; or a
- * node's export of the index's next `count` parts (daemon/transfer/archives/tar_walk.h). */
+/* Begins a source, which is a tar archive to copy into the stream. For an image, call
+ * archive_writer_add_top first, and pass count = 0. Otherwise the source is a node's export of the
+ * index's next `count` parts (daemon/transfer/archives/tar_walk.h). */
 void archive_writer_begin_source(struct archive_writer *w, uint32_t count);
 [[nodiscard]] int archive_writer_feed(void *writer, struct slice bytes, struct errmsg *msg);
 [[nodiscard]] int archive_writer_end_source(struct archive_writer *w, struct errmsg *msg);
 
 /* Writes the checksum and the end. */
 [[nodiscard]] int archive_writer_finish(struct archive_writer *w, struct errmsg *msg);
-/* Instead, after an error: ends the stream so that `tar` reports it, too. */
+/* Replaces archive_writer_finish after an error: ends the stream so that `tar` fails on it, too. */
 void archive_writer_spoil(struct archive_writer *w);
 #endif

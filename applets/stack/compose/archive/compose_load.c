@@ -19,7 +19,8 @@ struct loader {
 	struct loaded_data data;
 	struct list images; /* struct loaded_image */
 	const struct new_project *created;
-	bool has_waiting_parts; /* the nodes may have parts that no swap will take */
+	/* nodes may hold uploaded data that must be dropped, since it will not be swapped in */
+	bool has_waiting_parts;
 	struct errmsg msg;
 };
 
@@ -39,12 +40,13 @@ static int confirm_replacement(struct loader *l)
 	const char *step =
 		arena_printf(l->project.cli->arena, "replacing the data of %s", l->project.name);
 
-	(void)loaded_data_tell(&l->data); /* an existing project always needs a yes */
+	(void)loaded_data_tell(&l->data); /* an existing project always needs confirmation */
 	return sequence_ask(&l->data.sequence, step, l->o->agrees > 0, &l->msg);
 }
 
-/* The managers know a database only once its service exists. But a new project has the archive's
- * variables, so only a secret can differ, and the plan has a note for each that does. */
+/* Asks for confirmation if a new project's load would replace data, or use other secrets. The
+ * managers can check a database only once its service exists. But a new project uses the archive's
+ * variables, so only a secret can differ, and the plan has a note for each differing secret. */
 static int confirm_creation(struct loader *l)
 {
 	struct sequence *s = &l->data.sequence;
@@ -58,12 +60,12 @@ static int confirm_creation(struct loader *l)
 	return err;
 }
 
-/* Returns the exit status of a dry run. */
+/* Prints what the load would do, and returns the exit status of the dry run. */
 static int print_plan(const struct loader *l)
 {
 	struct cli *cli = l->project.cli;
 
-	(void)loaded_data_tell(&l->data); /* nothing is asked */
+	(void)loaded_data_tell(&l->data); /* a dry run asks nothing */
 	sequence_tell(&l->data.sequence);
 	OBJECTS_EACH(archive_part, part, &l->reader.index.parts) {
 		cli_printf(cli, CLI_OUT, "The archive has %s as %s\n", part->name, part->path);
@@ -88,7 +90,7 @@ static int load_images(struct loader *l, const struct labels *names)
 	return 0;
 }
 
-/* Runs in the guard's process. */
+/* Cleans up after the command has died. Runs in the guard, a child process (compose_edge.guard). */
 static void clean_up_after_death(void *context, int signal)
 {
 	struct loader *l = context;
@@ -101,7 +103,7 @@ static void clean_up_after_death(void *context, int signal)
 		sequence_drop(&l->data.sequence);
 }
 
-/* The guard is a copy of this process, so each change needs a new one. */
+/* Restarts the cleanup process. It is a fork of this process, so it does not see later changes. */
 static int renew_guard(struct loader *l, bool has_waiting_parts)
 {
 	l->has_waiting_parts = has_waiting_parts;
@@ -122,7 +124,8 @@ static int swap_data(struct loader *l)
 	if (!l->data.sequence.request.parts.count)
 		return 0;
 	tell_step(l, "the archive is whole: putting the data in place");
-	/* The managers finish a swap without this process, and need the parts for that. */
+	/* The managers finish a swap even if this process dies, so the cleanup process must no
+	 * longer drop the uploaded parts. */
 	if (renew_guard(l, false) < 0) {
 		l->has_waiting_parts = true;
 		return ERR_IO;
@@ -133,7 +136,8 @@ static int swap_data(struct loader *l)
 	return err;
 }
 
-/* replaced: the volumes whose old data is the way back. Returns the exit status. */
+/* Checks that the services work after the load, and returns the exit status. `replaced` lists the
+ * volumes whose old data can undo the load. */
 static int judge_load(struct loader *l, struct strings replaced)
 {
 	struct cli *cli = l->project.cli;
@@ -149,7 +153,8 @@ static int judge_load(struct loader *l, struct strings replaced)
 	return status;
 }
 
-/* Both return the exit status. */
+/* Loads the archive's data into an existing project. This function and load_as_new return the exit
+ * status. */
 static int load_into_existing(struct loader *l)
 {
 	struct project *p = &l->project;
@@ -206,7 +211,7 @@ static int load_as_new(struct loader *l, struct new_project *x)
 	return new_project_start(x) != 0 ? CLI_FAILED : judge_load(l, (struct strings){});
 }
 
-/* The stream is open. Returns the exit status. */
+/* Loads from the stream, which must be open. Returns the exit status. */
 static int load_archive(struct loader *l)
 {
 	struct project *p = &l->project;
@@ -222,7 +227,7 @@ static int load_archive(struct loader *l)
 	if (l->has_waiting_parts)
 		sequence_drop(&l->data.sequence);
 	new_project_done(&x);
-	(void)p->edge->guard(nullptr, nullptr, nullptr); /* it only ends the guard */
+	(void)p->edge->guard(nullptr, nullptr, nullptr); /* only ends the cleanup process */
 	l->created = nullptr;
 	return status;
 }
@@ -250,6 +255,7 @@ int compose_load_run(struct cli *cli)
 	const int status = load_archive(&l);
 
 	archive_reader_done(&l.reader);
-	(void)edge->archive->close(0, nullptr); /* it was only read */
+	/* closing a file that was only read cannot lose data */
+	(void)edge->archive->close(0, nullptr);
 	return status;
 }

@@ -23,8 +23,9 @@ enum { DUMP_PIECE_BYTES = 4 << 20 };
 /* Where a part comes from. */
 struct part_source {
 	struct archive_part saved;
-	const char *node_id; /* of a volume, folder or file */
-	const char *name; /* on that node; an image's request; a dump's command */
+	const char *node_id; /* node that stores the volume, folder or file */
+	/* the part's name on that node, the request path of an image, or the command of a dump */
+	const char *name;
 };
 
 struct saver {
@@ -33,7 +34,8 @@ struct saver {
 	bool is_quiet;
 	struct list mounted; /* struct project_part */
 	struct list sources; /* struct part_source, as the index's parts */
-	struct list offered; /* struct archive_part: also those that are excluded or have no data */
+	/* struct archive_part, including those that are excluded or have no data */
+	struct list offered;
 	struct archive_index index;
 	struct archive_writer writer;
 	struct errmsg msg;
@@ -62,7 +64,8 @@ static void add_source(struct saver *s, struct part_source source)
 	*LIST_AT(all, struct part_source, all->count++) = source;
 }
 
-/* A volume without a host has no data: no container has been created with it. */
+/* Adds the mounted volumes and folders. A volume without a host is skipped: no container has been
+ * created with it, so it has no data. */
 static int add_mounted_parts(struct saver *s)
 {
 	OBJECTS_EACH(project_part, part, &s->mounted) {
@@ -111,7 +114,7 @@ static bool is_running(const struct list *tasks, const struct declared_service *
 	return false;
 }
 
-/* Another project can load a dump without getting this one's passwords. */
+/* Adds the databases' dumps, which another project can load without taking over the passwords. */
 static int add_dumps(struct saver *s)
 {
 	const struct project *p = &s->project;
@@ -138,7 +141,7 @@ static int rank_of_part(const struct archive_part *part)
 	return archive_index_is_data(part) ? ARCHIVE_OF_VOLUME : part->kind;
 }
 
-/* The parts of one export lie together, and in them the single files. */
+/* Sorts the parts so that those of one node's export are adjacent, and grouped by kind. */
 static int compare_sources(const void *a, const void *b)
 {
 	const struct part_source *x = a, *y = b;
@@ -260,7 +263,7 @@ static int save_dump(struct saver *s, const struct part_source *dump)
 	return err;
 }
 
-/* Returns the number of parts that one export brings: `first`, and the next ones of its node. */
+/* Saves `first` and the following parts of the same node in one export. Returns their number. */
 static int save_node_parts(struct saver *s, const struct part_source *first)
 {
 	const struct part_source *end = LIST_AT(&s->sources, struct part_source, s->sources.count);
@@ -321,7 +324,7 @@ static int write_archive(struct saver *s, const struct list *files)
 	return archive_writer_finish(&s->writer, &s->msg);
 }
 
-/* The stream is open. */
+/* Writes the archive to the stream, which must be open. */
 static int save_project(struct saver *s)
 {
 	struct saved_release release = { &s->project, &s->mounted, &s->index,

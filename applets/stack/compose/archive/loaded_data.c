@@ -11,7 +11,7 @@
 
 enum { PIECE_BYTES = 128 << 10, PIECE_MAX = 4 * TAR_EXTENSION_MAX };
 
-/* A part of the archive, and its place. */
+/* A part of the archive, and its destination in the project. */
 struct part_pair {
 	const struct archive_part *saved;
 	const struct project_part *place; /* NULL for a dump */
@@ -89,7 +89,8 @@ static int pair_data(struct loaded_data *x, const struct archive_part *saved, st
 	return 0;
 }
 
-/* The list may be too long for one message, so each part gets a line. */
+/* Refuses parts that another project shares. Each gets its own line, since the list may be too long
+ * for one message. */
 static int refuse_shared_parts(const struct loaded_data *x, struct errmsg *msg)
 {
 	struct cli *cli = x->project->cli;
@@ -113,7 +114,7 @@ static int refuse_shared_parts(const struct loaded_data *x, struct errmsg *msg)
 int loaded_data_check(struct loaded_data *x, const struct labels *folders, struct errmsg *msg)
 {
 	const struct project *p = x->project;
-	struct cli plain = p->edge->plain; /* the check is a POST that changes nothing */
+	struct cli plain = p->edge->plain; /* bypasses --dry-run: this POST changes nothing */
 
 	x->mounted = project_parts_list(p, folders);
 	x->sequence =
@@ -145,7 +146,7 @@ static bool is_replaced(const struct loaded_data *x, const struct project_part *
 	return false;
 }
 
-/* The volumes of a service's slots have one name. */
+/* Returns the name to print. It includes the replica, since per-replica volumes share one name. */
 static const char *describe_place(struct arena *a, const struct project_part *place)
 {
 	const struct archive_part *part = &place->saved;
@@ -207,15 +208,16 @@ struct strings loaded_data_list_volumes(const struct loaded_data *x)
 /* The input of one job on a node. */
 struct part_input {
 	struct loaded_data *data;
-	const struct part_pair *pair, *end; /* those that are left */
+	const struct part_pair *pair, *end; /* the range of pairs that are still to send */
 	bool is_in_pair;
 	const char *top; /* for archive_reader_pack */
 	struct buf piece;
-	size_t given_bytes; /* of `piece` */
+	size_t given_bytes; /* bytes of `piece` that have been sent */
 };
 
-/* A file that is newer than its version's folder counts as written by a task, so no release removes
- * it. Returns the file's name in the volume. */
+/* Writes the tar entry of a version's folder, and returns the file's name in the volume. A file
+ * that is newer than its version's folder is treated as written by a task, so no release removes
+ * it. */
 static const char *begin_version(struct part_input *in, const struct project_part *place)
 {
 	struct arena *a = in->data->project->cli->arena;
@@ -241,7 +243,7 @@ static int begin_pair(struct part_input *in, struct errmsg *msg)
 	return archive_reader_seek(in->data->reader, in->pair->saved, msg);
 }
 
-/* Leaves the piece empty at the end. */
+/* Fills in->piece with the next bytes to send. It stays empty at the end of the input. */
 static int fill_piece(struct part_input *in, struct errmsg *msg)
 {
 	buf_reset(&in->piece);

@@ -1,4 +1,4 @@
-/* loaded_data.h - gives an archive's data to a project, by swarm/volume/sequence.h. Pure.
+/* loaded_data.h - loads an archive's data into a project, using swarm/volume/sequence.h. Pure.
  *
  * Errors and results are as in project/project.h.
  */
@@ -20,18 +20,19 @@ struct loaded_data {
 	struct list mounted; /* private: struct project_part */
 };
 
-/* Finds the place of each part, and lets the managers check it. Refuses a part without a place, and
- * a place that another project uses. folders: as for project_parts_list. Changes nothing. */
+/* Finds the volume or folder that receives each part, and lets the managers check the plan. Refuses
+ * a part without such a destination, and a destination that another project uses. `folders` is as
+ * for project_parts_list. Changes nothing. */
 [[nodiscard]] int loaded_data_check(struct loaded_data *x, const struct labels *folders,
 				    struct errmsg *msg);
-/* Prints which data is replaced, and which stays. Returns true if any part replaces a volume or
+/* Prints which data is replaced, and which is kept. Returns true if any part replaces a volume or
  * folder that the swarm knows. */
 bool loaded_data_tell(const struct loaded_data *x);
-/* Returns the node of the data of services without constraints, or NULL. */
+/* Returns the id of the node that stores the data of services without constraints, or NULL. */
 const char *loaded_data_find_home(const struct loaded_data *x);
-/* Reads the parts from the archive, and stages them on their nodes. These keep them for as long as
- * the reader goes on. Changes nothing. */
+/* Reads the parts from the archive, and uploads them to their nodes, which keep them for as long as
+ * the reader continues. The project's data does not change yet. */
 [[nodiscard]] int loaded_data_fetch(struct loaded_data *x, struct errmsg *msg);
-/* Returns the names of the volumes that get other content. */
+/* Returns the names of the volumes whose content the load replaces. */
 struct strings loaded_data_list_volumes(const struct loaded_data *x);
 #endif

@@ -1,7 +1,7 @@
 /* Implements new_project.h.
  *
- * Easy to get wrong: the temporary folder may have secrets, so a guard removes it if this process
- * dies. */
+ * Easy to get wrong: the temporary folder may contain secrets, so a child process (the guard)
+ * removes it if this process dies. */
 #include "applets/stack/compose/archive/new_project.h"
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/stack/compose/up/anonymous_volumes.h"
@@ -9,7 +9,7 @@
 #include "applets/stack/deploy/send.h"
 #include "codec/yaml.h"
 
-#define OVERRIDE_FILE "override.yaml" /* has what depends on the new project and its swarm */
+#define OVERRIDE_FILE "override.yaml" /* settings that depend on the new project and its swarm */
 
 /* ---- the files ---- */
 
@@ -23,7 +23,7 @@ static void add_quoted(struct buf *out, const char *before, const char *text, co
 	buf_add_str(out, after);
 }
 
-/* file: the archive's compose file. */
+/* Writes the new image names for a section. `file` is the archive's compose file. */
 static void override_images(const struct new_project *x, const struct yaml *file,
 			    const char *section, struct buf *out)
 {
@@ -42,7 +42,8 @@ static void override_images(const struct new_project *x, const struct yaml *file
 	buf_add_str(out, "  }\n");
 }
 
-/* The archive spells out the name of a volume for each slot, which begins with the project's. */
+/* Renames per-replica volumes: the archive stores their full names, which begin with the name of
+ * the saved project. */
 static void override_slot_volumes(const struct new_project *x, const struct yaml *file,
 				  struct buf *out)
 {
@@ -65,7 +66,7 @@ static void override_slot_volumes(const struct new_project *x, const struct yaml
 	buf_add_str(out, "  }\n");
 }
 
-/* The managers compare a secret with the digest that has its name. */
+/* Stores a secret's digest under the secret's new name, by which the managers look it up. */
 static void rename_digest(const struct new_project *x, const char *was, const char *name)
 {
 	struct arena *a = x->named->cli->arena;
@@ -77,8 +78,8 @@ static void rename_digest(const struct new_project *x, const char *was, const ch
 		*digests = labels_with(a, digests, name, digest);
 }
 
-/* The project's own secret gets the archive's value, if there is one. Any other keeps its name, and
- * the value that this swarm has. */
+/* Writes the override for one secret or config. If it belongs to the project, it takes the
+ * archive's value where there is one. Any other keeps its name and its value in this swarm. */
 static int override_payload(struct new_project *x, const char *section,
 			    const struct archive_payload *saved, struct buf *out)
 {
@@ -132,7 +133,8 @@ static int extract_files(struct new_project *x)
 	return to->close(is_whole, msg) < 0 || !is_whole ? ERR_IO : 0;
 }
 
-/* Adds what needs the extracted compose file, such as whether an image's user is a job. */
+/* Adds the overrides that depend on the extracted compose file, such as whether an image belongs to
+ * a service or to a job. */
 static int override_names(struct new_project *x, struct buf *out)
 {
 	struct cli *cli = x->named->cli;
@@ -169,7 +171,7 @@ static int write_override(struct new_project *x, struct slice override)
 	return to->close(is_whole, msg) < 0 || !is_whole ? ERR_IO : 0;
 }
 
-/* Runs in the guard's process. */
+/* Removes the temporary folder after the command has died. Runs in the guard, a child process. */
 static void remove_folder(void *context, int signal)
 {
 	const struct new_project *x = context;
@@ -284,7 +286,7 @@ int new_project_check(struct new_project *x)
 	if (up_check(u, &(struct strings){}) < 0)
 		return ERR_INVALID;
 	anonymous_volumes_name(p, &u->host, u->containers, 0);
-	struct cli plain = p->edge->plain; /* a rehearsal is a POST that changes nothing */
+	struct cli plain = p->edge->plain; /* bypasses --dry-run: a rehearsal changes nothing */
 	const struct stack stack = project_chosen_stack(p);
 	struct plan plan;
 
@@ -300,7 +302,8 @@ int new_project_check(struct new_project *x)
 	return err;
 }
 
-/* The next `up` then knows whether its checkout has changed a writable file. */
+/* Records the digests of the released files, so that the next `up` can tell whether its checkout
+ * has changed a writable file. */
 static void note_released_files(struct new_project *x)
 {
 	struct release_plan *r = &x->up.release;

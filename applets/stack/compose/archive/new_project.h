@@ -1,8 +1,9 @@
-/* new_project.h - creates the project of an archive, by an `up` of its files. Pure.
+/* new_project.h - creates a project from an archive, by running `up` on its files. Pure.
  *
- * The compose file and the release's files are unpacked into a temporary folder, which counts as a
- * checkout on another computer. So the project gets the swarm's own folder. Each function with an
- * int returns 0, or an error with x->up.msg, unless it says otherwise.
+ * The compose file and the release's files are unpacked into a temporary folder, which is treated
+ * as a checkout on another computer. So the project's files are stored under
+ * /var/lib/swarmbox-projects. Each function that returns an int returns 0, or an error with
+ * x->up.msg, unless it says otherwise.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_ARCHIVE_NEW_PROJECT_H
 #define SB_APPLETS_STACK_COMPOSE_ARCHIVE_NEW_PROJECT_H
@@ -11,12 +12,12 @@
 
 /* The caller sets the first four members, and zeroes the others. */
 struct new_project {
-	const struct project *named; /* has only the name */
+	const struct project *named; /* a project of which only the name is set */
 	struct archive_reader *reader;
 	bool has_yes;
 	struct labels image_names; /* from saved_images_choose_names */
-	struct up up; /* after new_project_check: the services as they will be */
-	/* The temporary folder, or NULL. A guard removes it if this process dies. */
+	struct up up; /* set by new_project_check: the services to create */
+	/* The temporary folder, or NULL. A child process removes it if this process dies. */
 	const char *folder;
 };
 
@@ -25,8 +26,8 @@ struct new_project {
 [[nodiscard]] int new_project_check(struct new_project *x);
 /* Creates the services, and starts none. home: id of a node, or NULL. Returns an exit status. */
 [[nodiscard]] int new_project_create(struct new_project *x, const char *home);
-/* Starts them all. Returns an exit status. */
+/* Starts all created services. Returns an exit status. */
 [[nodiscard]] int new_project_start(struct new_project *x);
-/* Removes the temporary folder. The caller then ends the guard. */
+/* Removes the temporary folder. The caller must then end the guard process (compose_edge.guard). */
 void new_project_done(struct new_project *x);
 #endif

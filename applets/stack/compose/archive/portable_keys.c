@@ -8,7 +8,8 @@
 
 #define FIXED_ADDRESS "swarmbox.ip" /* an option of a service's interface */
 
-/* The options whose labels have the values of Compose's keys. `up` reads the others as labels. */
+/* The options whose label has the same value as the Compose key. All other options stay labels,
+ * which `up` also reads. */
 static const struct plain_option {
 	const char *label, *key;
 	bool is_list;
@@ -49,7 +50,8 @@ static const char *take_member(struct tree *parent, const char *mapping, const c
 	return nullptr;
 }
 
-/* A step that has its own value of the label, or none, must not inherit the key in its place. */
+/* Stops a pre_start step from inheriting `key` if the step has overridden or dropped the label that
+ * the key replaces. */
 static void keep_option_from_steps(struct arena *a, struct tree *service, const char *label,
 				   const char *key)
 {
@@ -71,13 +73,13 @@ static void restore_option(struct arena *a, const struct container_spec *c, stru
 	const char *label = arena_printf(a, RUN_PREFIX "%s", o->label);
 	const char *value = labels_get(&c->labels, label);
 
-	/* The label has a seccomp profile itself, and the key would need its path. */
+	/* The label contains a whole seccomp profile, but the Compose key would need a path. */
 	if (!value || strchr(value, '{'))
 		return;
 	const struct tree *list =
 		*value == '[' ? tree_parse(a, slice_of(value), &(struct errmsg){ "" }) : nullptr;
 
-	(void)take_member(service, "labels", label); /* its text is `value` */
+	(void)take_member(service, "labels", label); /* `value` has its text */
 	keep_option_from_steps(a, service, label, o->key);
 	if (list)
 		tree_set(a, service, o->key, list);

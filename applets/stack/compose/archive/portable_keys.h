@@ -4,7 +4,7 @@
 #include "applets/lib/cli/tree.h"
 #include "applets/stack/compose/project/project.h"
 
-/* Removes the names that follow from the project's, and the ids and subnets that the swarm has
- * chosen. Puts Compose's own keys in the place of the labels for which `up` has exchanged them. */
+/* Removes the names that are derived from the project's name, and the ids and subnets that the
+ * swarm has chosen. Turns labels back into the Compose keys from which `up` has generated them. */
 void portable_keys_apply(const struct project *p, struct tree *file);
 #endif

@@ -14,7 +14,7 @@ struct part_lister {
 	struct arena *arena;
 	const struct labels *folders;
 	struct list parts; /* struct project_part */
-	const struct declared_service *service; /* the present one, with: */
+	const struct declared_service *service; /* the service whose `mount` is being listed */
 	const struct mount *mount;
 };
 
@@ -24,7 +24,8 @@ static void append_part(struct arena *a, struct list *all, const struct project_
 	*LIST_AT(all, struct project_part, all->count++) = *part;
 }
 
-/* If mounts differ about a part, a writable one counts. is_whole: the mount has all of the part. */
+/* Adds a part. If several mounts use the same part, a writable mount wins. is_whole is true if the
+ * mount covers the whole part. */
 static void add_part(struct part_lister *l, struct project_part part, bool is_whole)
 {
 	part.service = l->service;
@@ -133,7 +134,7 @@ static void add_volume(struct part_lister *l)
 
 /* ---- binds ---- */
 
-/* name: "./data", or an absolute path. */
+/* Describes a bound path. `name` is a project path such as "./data", or an absolute path. */
 static struct archive_part describe_path(struct arena *a, int kind, const char *name)
 {
 	const char *path = *name == '.' ? arena_printf(a, ARCHIVE_FILES "%s", name + 1) :
@@ -142,8 +143,8 @@ static struct archive_part describe_path(struct arena *a, int kind, const char *
 	return (struct archive_part){ kind, name, .path = path };
 }
 
-/* Returns the project's path of a version. After a rollback the record has another version, and
- * only the last name tells. */
+/* Returns the path in the project, such as ./app.conf, for the host path of a file's version. After
+ * a rollback the record lists another version, so only the last path component can be matched. */
 static const char *name_version(const struct part_lister *l, const char *path)
 {
 	const char *last = strrchr(path, '/'), *found = nullptr;
@@ -181,7 +182,8 @@ static void add_version(struct part_lister *l, const char *releases)
 		 !source[len]);
 }
 
-/* folder: the name of a folder or tie, and its key. */
+/* Adds the part for a folder. The label's key is the volume's name, and its value is the folder's
+ * key in the project's record. */
 static void add_folder(struct part_lister *l, const struct label *folder)
 {
 	const char *path = persistent_path(folder->key), *own = project_path_of_key(folder->value);
@@ -199,7 +201,7 @@ static void add_folder(struct part_lister *l, const struct label *folder)
 		 strcmp(path, l->mount->source) == 0);
 }
 
-/* For a bind that the swarm does not keep. */
+/* Adds the part for a bind that the swarm does not manage as a volume. */
 static void add_loose_bind(struct part_lister *l)
 {
 	const char *path = persistent_bind_name(l->arena, l->mount);

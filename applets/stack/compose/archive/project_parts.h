@@ -12,24 +12,27 @@
 struct project_part {
 	struct archive_part saved;
 	const char *source; /* the volume's name, or the path on its host */
-	const char *volume; /* the swarm's volume that has it: `source`, a tie or `releases` */
-	const struct volume_answer *known; /* that volume, or NULL */
-	const struct declared_service *service; /* the first that mounts it */
-	const char *obstacle; /* why no single host has its data, or NULL */
-	bool is_needed; /* false for what belongs to others and is only read */
+	/* the swarm's volume that contains the part: `source`, a tie (model/persistent.h) or
+	 * `releases` */
+	const char *volume;
+	const struct volume_answer *known; /* the managers' answer about that volume, or NULL */
+	const struct declared_service *service; /* the first service that mounts the part */
+	const char *obstacle; /* why the part cannot be saved or loaded, or NULL */
+	bool is_needed; /* false for a path outside the project that tasks only read */
 };
 
-/* Returns struct project_part for p's declared services, after project_read_volumes. folders: those
- * of the project's record. A folder within another folder with data is no part of its own. */
+/* Returns a list of struct project_part for p's declared services. Call project_read_volumes first.
+ * `folders` are those of the project's record. A folder inside another folder with data is not a
+ * separate part. */
 struct list project_parts_list(const struct project *p, const struct labels *folders);
-/* Returns the part among `all` that has this source of a bind in it, or NULL. */
+/* Returns the part among `all` that contains this source path of a bind, or NULL. */
 const struct project_part *project_parts_find_source(const struct list *all, const char *source);
 /* Returns the part among `all` that gets the data of an archive's part, or NULL. */
 const struct project_part *project_parts_match(struct arena *a, const struct list *all,
 					       const struct archive_part *saved);
-/* Returns true if one of these words of --exclude names the part, by its name or its path. */
+/* Returns true if one of the values of --exclude matches the part's name or path. */
 bool project_parts_is_excluded(const struct strings *words, const struct archive_part *part);
-/* Refuses a word that names none of the parts, which are struct archive_part. */
+/* Refuses a value of --exclude that matches none of `parts` (struct archive_part). */
 [[nodiscard]] int project_parts_check_excluded(const struct strings *words,
 					       const struct list *parts, struct errmsg *msg);
 #endif

@@ -54,8 +54,8 @@ struct list saved_images_list(const struct project *p)
 	return all;
 }
 
-/* Another kind of store gives the image another id, so it is known by its own tag, too. Returns
- * its id in that engine, or NULL. engine: "", or "/nodes/ID". */
+/* Returns the image's id in an engine, or NULL. `engine` is "" or "/nodes/ID". Another kind of
+ * image store gives the image another id, so swarmbox's own tag for the image is matched, too. */
 static const char *find_in_engine(struct cli *cli, const char *engine, const char *id)
 {
 	struct arena *a = cli->arena;
@@ -146,8 +146,9 @@ static const char *follow_project_name(const struct project *p, const struct arc
 	return image->name;
 }
 
-/* Fails with ERR_EXISTS if the name would then mean another image to anybody but the project.
- * id: of the loaded image in the manager's engine, or NULL if that lacks it. */
+/* Fails with ERR_EXISTS if taking the name would change which image it means to others than the
+ * project. `id` is the loaded image's id in the manager's engine, or NULL if the engine lacks
+ * it. */
 static int check_name_is_free(struct project *p, const char *name, const char *id,
 			      struct errmsg *msg)
 {
@@ -181,7 +182,7 @@ static bool is_chosen_name(const struct labels *names, const char *name)
 	return false;
 }
 
-/* Returns NULL with msg. */
+/* Returns a free name for the image, preferring `wanted`; or NULL with msg. */
 static const char *choose_free_name(struct project *p, const struct archive_part *image,
 				    const char *wanted, const struct labels *names,
 				    struct errmsg *msg)
@@ -319,7 +320,8 @@ int saved_images_load(struct project *p, struct archive_reader *r, const struct 
 	return 0;
 }
 
-/* Returns the moves whose name has meant the loaded image before, or those whose name has not. */
+/* Selects the moves of image names. With was_there, returns those whose name already meant the
+ * loaded image; otherwise returns the rest. */
 static struct list select_moves(struct arena *a, const struct list *moves,
 				const struct list *loaded, bool was_there)
 {
@@ -362,7 +364,7 @@ int saved_images_name(struct project *p, const struct list *loaded, struct errms
 			     SLICE(""), msg) < 0)
 			return errmsg_prefix(msg, ERR_IO, "cannot name the image %s", image->name);
 	}
-	/* An image that the engine had under its name is not the project's to destroy. */
+	/* If the engine already had the image under this name, `destroy` must not remove it. */
 	const struct list found = select_moves(a, &moves, loaded, true);
 	const struct list brought = select_moves(a, &moves, loaded, false);
 	const int err = image_origins_end_move(p, &found, false, msg);
@@ -372,7 +374,7 @@ int saved_images_name(struct project *p, const struct list *loaded, struct errms
 
 void saved_images_discard(struct cli *cli, const struct list *loaded)
 {
-	struct errmsg ignored = { "" }; /* a prune removes what stays */
+	struct errmsg ignored = { "" }; /* a later prune removes any leftovers */
 
 	OBJECTS_EACH(loaded_image, image, loaded) {
 		const char *path = cli_path(cli->arena, "/images/%s", image->id);

@@ -12,14 +12,14 @@
 #include "codec/base64.h"
 #include "crypt/sha256.h"
 
-enum { FOLDER_DIGITS = 12 }; /* of the hash that names a read-only bind */
+enum { FOLDER_DIGITS = 12 }; /* length of the hash that names a read-only bind's folder */
 
 struct release_maker {
 	struct saved_release *release;
 	struct arena *arena;
 	struct tree *file;
 	struct project_secrets secrets;
-	struct strings folders; /* of the read-only binds so far */
+	struct strings folders; /* archive folders of the read-only binds so far */
 };
 
 static void add_file(struct release_maker *m, struct tar_entry e, struct slice content)
@@ -81,7 +81,7 @@ static const char *find_payload_id(const struct project *p, bool is_secret, cons
 	return "";
 }
 
-/* Gives the data, which is NULL for a secret whose value stays in the swarm. */
+/* Reads a secret or config into *out. The data is NULL for a secret whose value is not saved. */
 static int read_payload(const struct release_maker *m, bool is_secret, const char *name,
 			struct payload_spec *out, struct errmsg *msg)
 {
@@ -161,7 +161,8 @@ static bool lies_in_bind(const struct projected_entry *e, const struct projected
 	return e->kind != PROJECTED_BIND && archive_index_is_within(slice_of(e->path), bind->path);
 }
 
-/* Binds of the same files get the same name, so that they stay within the limits for a project. */
+/* Returns the archive's folder for a read-only bind. Binds of the same files share a folder, so
+ * that the loaded project stays within the size limits. */
 static const char *name_projected(struct arena *a, const struct container_spec *c,
 				  const struct list *entries, const struct projected_entry *bind)
 {
@@ -183,7 +184,7 @@ static uint32_t read_owner(const char *text)
 {
 	uint64_t id = 0;
 
-	(void)slice_to_u64(slice_of(text), UINT32_MAX, &id); /* else it is root */
+	(void)slice_to_u64(slice_of(text), UINT32_MAX, &id); /* the default is root */
 	return (uint32_t)id;
 }
 
@@ -241,7 +242,8 @@ static int save_projected(struct release_maker *m, const struct container_spec *
 	return 0;
 }
 
-/* Names the volumes that the image declares, and gives versions their paths in the project. */
+/* Adds the volumes that the image declares, and replaces the host paths of binds by their paths in
+ * the project. */
 static void complete_mounts(const struct release_maker *m, const struct container_spec *c,
 			    struct tree *service)
 {
@@ -259,7 +261,8 @@ static void complete_mounts(const struct release_maker *m, const struct containe
 	}
 	OBJECTS_EACH(mount, v, &c->mounts) {
 		if (persistent_is_of_image(v))
-			(void)add_mount(a, service, "volume", v->target); /* it has no more keys */
+			/* the mount needs no further keys */
+			(void)add_mount(a, service, "volume", v->target);
 	}
 }
 

@@ -1,8 +1,8 @@
-/* saved_release.h - a deployed project's settings as files that need no swarm. Pure.
+/* saved_release.h - writes a deployed project's settings as files that need no swarm. Pure.
  *
- * The compose file is that of `config --deployed` (stored/as_compose_file.h), without what only
- * holds for this project's name or this swarm. Secrets, configs and small read-only binds become
- * files beside it. Errors and results are as in project/project.h.
+ * The compose file is the output of `config --deployed` (stored/as_compose_file.h), without the
+ * settings that depend on this project's name or this swarm. Secrets, configs and small read-only
+ * binds become files beside it. Errors and results are as in project/project.h.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_ARCHIVE_SAVED_RELEASE_H
 #define SB_APPLETS_STACK_COMPOSE_ARCHIVE_SAVED_RELEASE_H
@@ -16,9 +16,11 @@ struct saved_file {
 
 /* The caller sets the first four members. */
 struct saved_release {
-	struct project *project; /* from deployed_load; its declared services are used up */
+	/* from deployed_load; its declared services cannot be used afterwards */
+	struct project *project;
 	const struct list *parts; /* struct project_part */
-	struct archive_index *index; /* has the images; gets the secrets, configs and specs */
+	/* lists the images; the secrets, configs and specs are added */
+	struct archive_index *index;
 	bool has_secret_values;
 	struct list files; /* struct saved_file */
 };

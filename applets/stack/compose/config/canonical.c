@@ -31,7 +31,8 @@ static int is_final_text(const struct rewriter *r, const struct yaml *node)
 	       (r->o->no_interpolate <= 0 || slice_find(node->text, '$') == node->text.len);
 }
 
-/* Returns the map's child, which it adds as null if necessary. A scalar becomes a map first. */
+/* Returns the map's child with this key, and adds a null child if there is none. A scalar becomes a
+ * map first. */
 static struct yaml *ensure_child(const struct rewriter *r, struct yaml *map, const char *key)
 {
 	struct yaml **link = &map->first;
@@ -50,7 +51,8 @@ static struct yaml *ensure_child(const struct rewriter *r, struct yaml *map, con
 	return child;
 }
 
-/* Sets a child that has no value, unless text is NULL. is_plain: a number or a boolean. */
+/* Sets a child that has no value yet, unless `text` is NULL. is_plain marks a number or a
+ * boolean. */
 static void put_default(const struct rewriter *r, struct yaml *map, const char *key,
 			const char *text, int is_plain)
 {
@@ -62,7 +64,7 @@ static void put_default(const struct rewriter *r, struct yaml *map, const char *
 	child->plain = (uint8_t)is_plain;
 }
 
-/* Of equal keys the last stays. */
+/* Sorts a map by its keys. If a key is repeated, only its last entry is kept. */
 static void sort_children(struct yaml *map)
 {
 	struct map sorted;
@@ -123,7 +125,7 @@ static void expand_words(const struct rewriter *r, struct yaml *node, const stru
 	}
 }
 
-/* keys: with one blank between them. */
+/* Moves these keys, separated by spaces, to the front of the map in the given order. */
 static void order_children(const struct rewriter *r, struct yaml *map, const char *keys)
 {
 	struct strings all = { NULL, 0 };
@@ -174,7 +176,7 @@ static void expand_build(const struct rewriter *r, struct yaml *build)
 	expand_pairs(r, yaml_get(build, "labels"));
 }
 
-/* A range becomes several items. */
+/* Rewrites a port in the long form. A range becomes several items. */
 static void expand_port(const struct rewriter *r, struct yaml *item)
 {
 	struct errmsg ignored = { "" };
@@ -185,7 +187,7 @@ static void expand_port(const struct rewriter *r, struct yaml *item)
 		put_default(r, item, "mode", ports_modes[PUBLISH_INGRESS], 0);
 		put_default(r, item, "protocol", ports_protocols[PROTOCOL_TCP], 0);
 	}
-	/* Only the loader limits the sum of all ranges. */
+	/* Ranges are expanded only if the loader has run, since only it limits their total size. */
 	if (!is_final_text(r, item) || ports_parse(a, item->text, &ports, &ignored) < 0 ||
 	    (ports.count > 1 && !r->project->count))
 		return;

@@ -46,8 +46,9 @@ static struct yaml *environment_node(struct arena *a, const struct strings *env)
 	return map;
 }
 
-/* A step's env_file wins over the service's, but would not win over its `environment`. A tag takes
- * only the service's `environment` away. */
+/* Returns true if the service's env files must not be merged into its `environment`. A pre_start
+ * step's env_file overrides the service's env_file, but not the service's `environment`. And a tag
+ * such as !reset on a step removes only the service's `environment`. */
 static bool needs_env_files_apart(const struct yaml *service)
 {
 	const struct yaml *steps = yaml_get(service, "pre_start");
@@ -179,7 +180,8 @@ static void write_model_names(const struct yaml *models, struct buf *out)
 			buf_printf(out, "%.*s\n", SLICE_ARGS(yaml_get(e, "model")->text));
 }
 
-/* An unchecked service has no label, but the hash of its text. */
+/* Prints each service's config hash. A service that the loader has not checked has no such label,
+ * so the hash of its text is printed. */
 static void write_service_hashes(const struct project *p, const struct yaml *services,
 				 const struct strings *keys, struct buf *out)
 {
@@ -283,7 +285,8 @@ static int save_config(struct cli *cli, const char *path, struct slice text, str
 	return cli->stream->close(err == 0, err == 0 ? msg : NULL) < 0 ? ERR_IO : err;
 }
 
-/* Only warns: the swarm may be newer than this client, and know the label. */
+/* Warns of labels that this client does not know. It does not refuse, because a newer swarm may
+ * know them. */
 static void warn_of_ignored_labels(const struct project *p)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
@@ -299,7 +302,7 @@ static void warn_of_ignored_labels(const struct project *p)
 	}
 }
 
-/* Returns an option about what only the files say, or NULL. */
+/* Returns a given option that needs the compose files, or NULL. */
 static const char *find_files_option(const struct config_options *o)
 {
 	if (o->no_interpolate > 0)
@@ -340,7 +343,7 @@ static int load_shown_project(struct cli *cli, const struct strings *keys, struc
 		depth = PROJECT_TEXT;
 	if (o->variables > 0)
 		globals->profiles = strings_with(cli->arena, &globals->profiles, "*");
-	globals->is_dry = OPTION_YES; /* for up_preview */
+	globals->is_dry = OPTION_YES; /* up_preview needs a dry run */
 	if (project_load(cli, depth, keys, p, &u->msg) < 0 ||
 	    project_stored(p, keys, &stored, &u->msg) < 0)
 		return ERR_INVALID;

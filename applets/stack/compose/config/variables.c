@@ -1,5 +1,5 @@
-/* `compose config --variables` and `--environment`. Of a variable's uses, the first with a default
- * counts. */
+/* `compose config --variables` and `--environment`. If a variable is used several times, the first
+ * default is shown. */
 #include "applets/stack/compose/commands.h"
 #include "applets/stack/compose/config/compose_config.h"
 
@@ -64,7 +64,7 @@ static void write_variables_json(struct map *all, struct buf *out)
 
 static void write_variables_yaml(struct map *all, struct buf *out)
 {
-	struct json_writer w; /* a text of JSON is one of YAML */
+	struct json_writer w; /* a JSON string is valid YAML */
 
 	for (struct map_entry *e = map_first(all); e; e = map_next(e)) {
 		const struct used_variable *v = e->value;

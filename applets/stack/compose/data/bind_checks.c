@@ -8,7 +8,7 @@ int bind_checks_source(struct bind_walk *w, const struct declared_service *d,
 {
 	const struct mount *bind = project_bind_mount(d, b);
 	const char *source = bind->source;
-	/* The engine creates such a folder, as after each boot. */
+	/* The engine creates such a folder itself, for example after each boot. */
 	const int is_engines = b->may_create && !b->is_users && !bind->bind_options &&
 			       bind_walk_is_hosts_path(source);
 
@@ -22,7 +22,8 @@ int bind_checks_source(struct bind_walk *w, const struct declared_service *d,
 	return 0;
 }
 
-/* Returns true if the node of the service's constraint has left, and this host cannot stand in. */
+/* Returns true if the node to which the service was constrained has left the swarm, and the source
+ * is not available on this host either. */
 static bool has_lost_node(struct bind_walk *w, const struct declared_service *d, const char *source)
 {
 	if (w->constrained_to || !d->stored)

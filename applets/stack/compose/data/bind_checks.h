@@ -6,16 +6,18 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_BIND_CHECKS_H
 #include "applets/stack/compose/data/bind_walk.h"
 
-/* Checks a source on this host. A missing one becomes a folder, if the file allows that. */
+/* Checks a bind's source on this host. A missing source is noted as a folder to create, if the
+ * compose file allows that. */
 [[nodiscard]] int bind_checks_source(struct bind_walk *w, const struct declared_service *d,
 				     const struct stack_bind *b);
 /* Checks a bind that the managers do not know as a volume. */
 [[nodiscard]] int bind_checks_new(struct bind_walk *w, const struct declared_service *d,
 				  const struct stack_bind *b);
-/* Checks a path of which each node has its own. */
+/* Checks a bind for which each node uses its own copy of the path. */
 [[nodiscard]] int bind_checks_each_node(struct bind_walk *w, const struct declared_service *d,
 					const struct stack_bind *b);
-/* Warns if a writable bind is an SQLite database with a WAL, as far as this computer has it. */
+/* Warns if a writable bind is an SQLite database in WAL mode. It checks only this computer's
+ * file. */
 void bind_checks_warn_of_wal(struct bind_walk *w, const struct declared_service *d,
 			     const struct stack_bind *b);
 #endif

@@ -20,22 +20,22 @@ bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
 	const char *name = v->stored.name, *path = persistent_path(name);
 	const char *node = v->node_id;
 
-	/* Only a folder or tie with a home counts. */
+	/* Only a folder or tie that has a home node can be joined. */
 	if (!path || !*node)
 		return false;
-	/* A path of the checkout goes by the record instead (checkout_choice.h). */
+	/* For a path in the checkout, the project's record decides (checkout_choice.h). */
 	if (b->is_users)
 		return false;
 	const bool lies_within = host_path_is_within(bind->source, path);
 
 	if (!lies_within && !host_path_is_within(path, bind->source))
 		return false;
-	/* A service whose node is settled means that node's path. */
+	/* If the service's node is already fixed, the bind refers to the path on that node. */
 	if (w->constrained_to || d->details->is_placed)
 		return false;
 	if (d->data_node && strcmp(d->data_node, node) != 0)
 		return false;
-	/* An unused tie has neither data nor a service to be with. */
+	/* Ignore an unused tie: it has neither data nor a service to stay with. */
 	if (persistent_is_tie(name) && !v->users.count)
 		return false;
 	if (strcmp(node, w->host->node_id) == 0)
@@ -43,14 +43,14 @@ bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
 	/* The files have moved away from this host. */
 	if (lies_within && volume_answer_holder(v, w->host->node_id))
 		return true;
-	/* Two writers of one path stay apart: each host may have its own /srv/db. */
+	/* Two writers of one path are kept separate: each host may have its own /srv/db. */
 	if (!bind->read_only && strcmp(name, bind->source) == 0)
 		return false;
 	/* The other host's files are meant unless this host has its own. */
 	return !w->host->is_here || bind_walk_look(w, bind->source) != PATH_FILLED;
 }
 
-/* Returns the id of the node with such a folder, if possible this host; or NULL. */
+/* Returns the id of a node with a folder that the bind joins, preferring this host; or NULL. */
 static const char *find_overlapping_home(struct bind_walk *w, const struct declared_service *d,
 					 const struct stack_bind *b)
 {
@@ -63,13 +63,13 @@ static const char *find_overlapping_home(struct bind_walk *w, const struct decla
 }
 
 enum new_path {
-	NEW_PATH_ELSEWHERE, /* it overlaps a folder of another node, and belongs there */
+	NEW_PATH_ELSEWHERE, /* it overlaps a folder on another node, and belongs there */
 	NEW_PATH_OF_SYSTEM, /* any host can make it, and it holds no data */
-	NEW_PATH_LOCAL, /* it means the files of this host */
-	NEW_PATH_EMPTY, /* it can begin on any host */
+	NEW_PATH_LOCAL, /* it refers to the files of this host */
+	NEW_PATH_EMPTY, /* it can be created on any host */
 };
 
-/* beside: id of the node with a folder that overlaps the path, or NULL. */
+/* `beside` is the id of the node with a folder that overlaps the path, or NULL. */
 static enum new_path classify_new_path(struct bind_walk *w, const struct stack_bind *b,
 				       const struct mount *bind, const char *name,
 				       const char *beside)
@@ -87,7 +87,7 @@ static enum new_path classify_new_path(struct bind_walk *w, const struct stack_b
 	/* From another computer, the command cannot see that the path is empty. */
 	if (!w->host->is_here)
 		return NEW_PATH_LOCAL;
-	/* A path that is only read means this host's files, even if they have yet to come. */
+	/* A read-only path refers to this host's files, even if they do not exist yet. */
 	if (persistent_is_tie(name))
 		return NEW_PATH_LOCAL;
 	/* With options, the engine of another host may not create the folder. */
@@ -143,8 +143,8 @@ int bind_origin_choose(const struct bind_walk *w, struct declared_service *d)
 	return 0;
 }
 
-/* Returns the service's ORIGIN_LABEL. That counts only for new folders, so it stays when the old
- * ones have moved: a new value would make a revision without a release. */
+/* Returns the value for ORIGIN_LABEL. The label affects only new folders, so it keeps its value
+ * when the existing folders have moved: a new value would create a revision without any change. */
 static const char *name_origin(const struct bind_walk *w, const struct declared_service *d)
 {
 	if (!d->stored || d->origin != w->home)

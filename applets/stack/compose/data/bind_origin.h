@@ -1,12 +1,12 @@
-/* bind_origin.h - finds the node on which a service's new folders begin: its origin. Pure.
+/* bind_origin.h - finds a service's origin: the node on which its new folders are created. Pure.
  *
- * The problem. A task needs all its mounts on one host. A folder that begins on another host than
- * the service's other data would keep it from starting.
+ * The problem. A task needs all its mounts on one host. If a folder were created on another host
+ * than the service's other data, the task could not start.
  *
- * The design. A new folder begins on the project's home, which the managers choose (home_choice.h).
- * The exceptions are facts that only the client knows: the service's constraint, a new path that
- * has files on this host, and the service's other data. If they would part the service from its
- * data or its project, `up` refuses. Only for binds.c.
+ * The design. A new folder is created on the project's home, which the managers choose
+ * (home_choice.h). The exceptions depend on facts that only the client knows: the service's
+ * constraint, a new path that has files on this host, and the service's other data. If these would
+ * separate the service from its data or its project, `up` refuses. Only for binds.c.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_BIND_ORIGIN_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_BIND_ORIGIN_H
@@ -14,14 +14,15 @@
 
 /* Begins a service: sets w->constrained_to and w->home, and forgets the paths of the last one. */
 void bind_origin_begin(struct bind_walk *w, const struct declared_service *d);
-/* Returns true if a new bind means the files of that folder or tie, on whichever host these are. */
+/* Returns true if a new bind refers to the files of the existing volume v (a folder or a tie, see
+ * binds.h), on whichever host they are. */
 bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
 		       const struct stack_bind *b, const struct volume_answer *v);
-/* Notes what a path that the swarm does not know says about the origin. name: of its volume. */
+/* Notes how a path that is new to the swarm affects the origin. `name` is its volume's name. */
 void bind_origin_note_new_path(struct bind_walk *w, const struct declared_service *d,
 			       const struct stack_bind *b, const char *name);
 /* After all binds of the service: sets d->origin. 0, or ERR_EXISTS with w->msg. */
 [[nodiscard]] int bind_origin_choose(const struct bind_walk *w, struct declared_service *d);
-/* Tells the managers by ORIGIN_LABEL, if the service has folders. */
+/* Stores the origin in ORIGIN_LABEL for the managers, if the service has folders. */
 void bind_origin_label(const struct bind_walk *w, struct declared_service *d);
 #endif

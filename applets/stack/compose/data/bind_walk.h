@@ -10,14 +10,14 @@ struct bind_walk {
 	struct release_plan *release;
 	struct project *project;
 	const struct host *host;
-	struct strings written; /* sources of the project's binds with data */
+	struct strings written; /* sources of the project's binds that hold data */
 	struct strings *missing; /* the folders that the caller must create */
 	struct errmsg *msg;
-	/* The command may run in a container, where a path is not the host's. This names the first
-	 * such path, and ends the command. */
+	/* Error about the first path that the command cannot see as the host does, because it runs
+	 * in a container. If it is set, the command fails. */
 	struct errmsg unseen;
-	/* Of the present service; each may be NULL: */
-	const char *constrained_to; /* id of the node in its constraint so far */
+	/* The following describe the current service; each may be NULL. */
+	const char *constrained_to; /* id of the node to which it is constrained so far */
 	const char *home; /* id of the node with its other data */
 	const char *local_path; /* a new path whose files only this host has */
 	const char *empty_path; /* a new folder that any host can make */
@@ -25,8 +25,8 @@ struct bind_walk {
 
 enum path_content { PATH_MISSING, PATH_EMPTY, PATH_FILLED };
 
-/* Says what this computer has at a path. A file counts as PATH_FILLED. May set w->unseen; from then
- * on, it returns PATH_EMPTY, for which nothing is printed or created. */
+/* Returns what this computer has at a path; a file is PATH_FILLED. It may set w->unseen, and from
+ * then on returns PATH_EMPTY, for which nothing is printed or created. */
 enum path_content bind_walk_look(struct bind_walk *w, const char *path);
 /* Returns true if the command runs on that node. NULL stands for the manager that answers. */
 bool bind_walk_is_here(const struct bind_walk *w, const char *node_id);
@@ -34,6 +34,6 @@ bool bind_walk_is_here(const struct bind_walk *w, const char *node_id);
 const char *bind_walk_resolve(const struct bind_walk *w, const char *path);
 /* Returns true for a path that any host can make for the project, and that holds no data. */
 bool bind_walk_is_hosts_path(const char *path);
-/* Returns true if the managers wait for the volume's data to return. */
+/* Returns true if the volume's data is lost, and the managers are waiting for it to return. */
 bool bind_walk_is_lost(const struct volume_answer *volume);
 #endif

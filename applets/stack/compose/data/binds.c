@@ -29,7 +29,7 @@ static bool is_of_each_node(const struct bind_walk *w, const struct declared_ser
 	const char *path = project_bind_mount(d, b)->source;
 	struct tar_entry e;
 
-	/* A path in the project, or with a leading . or ~, means files of one host. */
+	/* A path in the project, or with a leading . or ~, refers to the files of one host. */
 	if (b->is_users)
 		return false;
 	if (host_path_is_of_system(path))
@@ -39,13 +39,13 @@ static bool is_of_each_node(const struct bind_walk *w, const struct declared_ser
 		return true;
 	if (is_global_service(d))
 		return true;
-	/* A file that places the service itself means the paths of those nodes, unless its label
-	 * asks to keep the data, or the project has had data there. */
+	/* If the compose file sets the placement, the bind refers to each chosen node's own path,
+	 * unless a label asks to keep the data, or the project has had data there. */
 	if (d->details->is_placed)
 		return !settings_of_container(d->container).keeps_data &&
 		       !project_volume_find_key(
 			       p, arena_printf(p->cli->arena, "%s:%s", p->name, path));
-	/* What remains is a file where a boot empties the folder, such as a daemon's socket. */
+	/* The last case is a file in a folder that a reboot empties, such as a daemon's socket. */
 	if (!host_path_is_volatile(path) || host_path_is_within(path, "/tmp"))
 		return false;
 	return p->edge->look(p->cli->arena, path, 1, &e, nullptr) == 0 && e.kind != TAR_FOLDER;
@@ -53,7 +53,7 @@ static bool is_of_each_node(const struct bind_walk *w, const struct declared_ser
 
 /* ---- persistent, or a tie ---- */
 
-/* Returns true if tasks keep data in the bind. All binds within such a one are persistent. */
+/* Returns true if tasks keep data in the bind. All binds inside such a bind are persistent. */
 static bool holds_data(const struct bind_walk *w, const struct declared_service *d,
 		       const struct stack_bind *b)
 {
@@ -70,7 +70,8 @@ static bool holds_data(const struct bind_walk *w, const struct declared_service 
 	return b->is_users || !host_path_is_volatile(bind->source);
 }
 
-/* Returns 1 if a link leads from the folder to the path: here, or where the project lies. */
+/* Returns 1 if `path` is not really inside `folder` because of a symbolic link, either on this
+ * computer or on the project's host. */
 static int lies_apart(const struct bind_walk *w, const char *path, const char *folder)
 {
 	const char *key = project_path_key(w->project, path),
@@ -109,14 +110,14 @@ static struct bound_folder name_folder(const struct bind_walk *w, const struct s
 	struct bound_folder f = { .local = outer ? outer : source };
 
 	f.path = f.local;
-	/* A new folder of the user's is known by the target of its links. */
+	/* A new folder of the user's is named by its path with all links resolved. */
 	if (outer && b->is_users && !project_volume_find(p, outer))
 		f.path = bind_walk_resolve(w, outer);
 	f.name = outer ? f.path : arena_printf(a, "%s:%s", p->name, source);
-	/* A tie that only `run -v` has is no path of the project. */
+	/* A path without data that only `run -v` mounts is not recorded for the project. */
 	if (outer || !b->is_passing)
 		f.key = project_path_key(p, f.local);
-	/* Of the other paths, the record knows only those with data. */
+	/* A path outside the project is recorded only if it holds data. */
 	if (!f.key)
 		f.key = strings_have(&w->written, f.local) ?
 				arena_printf(a, "%s:%s", p->name, f.local) :
@@ -139,7 +140,7 @@ static bool is_other_projects_folder(const struct bind_walk *w, const struct dec
 	const char *name = v->stored.name;
 	const char *our_node = w->constrained_to ? w->constrained_to : w->host->node_id;
 
-	/* A tie has its project in its name, and the service's own folder stays its own. */
+	/* A tie's name includes its project, and a folder that the service already uses is ours. */
 	if (*name != '/' || labels_get(&had, name))
 		return false;
 	if (!key.len || slice_is(slice_cut(&key, ':'), w->project->name))
@@ -158,22 +159,22 @@ static bool needs_constraint(struct bind_walk *w, const struct declared_service 
 	/* The path is too long for a volume's name, or has special characters. */
 	if (!persistent_path(f->name))
 		return true;
-	/* A name has one home, and another project has this one. */
+	/* A volume name has only one home, and another project uses this name on another host. */
 	return is_other_projects_folder(w, d, v) && !bind_origin_joins(w, d, b, v);
 }
 
-/* Returns true if only the mark of another host speaks for its folder, against the files here. That
- * host may have brought the folder from another swarm. */
+/* Returns true if this host has files at the path, and the only evidence for another host's folder
+ * is that host's version counter. That host may have brought the folder from another swarm. */
 static bool is_folder_in_doubt(struct bind_walk *w, const struct bound_folder *f,
 			       const struct volume_answer *v)
 {
-	/* The record settles it, and a path without a key has no data. */
+	/* There is no doubt if the record has the folder, and a path without a key has no data. */
 	if (!*f->key || labels_get(&w->release->stored.folders, f->key))
 		return false;
 	/* A service of this swarm uses the folder, or has used it. */
 	if (slice_of(v->stored.key).len || v->users.count)
 		return false;
-	/* If this host has a mark, too, the newer one wins. */
+	/* If this host has a version counter, too, the newer version wins. */
 	if (volume_answer_holder(v, w->host->node_id))
 		return false;
 	return w->host->is_here && bind_walk_look(w, f->path) == PATH_FILLED;
@@ -187,7 +188,7 @@ enum folder_state {
 	FOLDER_SPLIT, /* it is new, but the bind's source within it is a volume on another host */
 };
 
-/* v: the folder's volume; inner: that of the bind's source. Both may be NULL. */
+/* v is the folder's volume, and `inner` is the volume of the bind's source. Both may be NULL. */
 static enum folder_state classify_volume(struct bind_walk *w, const struct bound_folder *f,
 					 const struct volume_answer *v,
 					 const struct volume_answer *inner)
@@ -199,7 +200,8 @@ static enum folder_state classify_volume(struct bind_walk *w, const struct bound
 	return FOLDER_NEW;
 }
 
-/* own: the name of this checkout's path if that has files, else NULL. */
+/* Prints which folder the service uses. `own` is the volume name of this checkout's path if that
+ * path has files, and NULL otherwise. */
 static void tell_of_other_folder(const struct bind_walk *w, const struct declared_service *d,
 				 const struct mount *bind, const struct volume_answer *v,
 				 const char *own)
@@ -215,7 +217,7 @@ static void tell_of_other_folder(const struct bind_walk *w, const struct declare
 			   v->host, own ? unused : "");
 }
 
-/* Points the bind to the volume's path. name: the folder's on this host. */
+/* Points the bind to the path of volume v. `name` is the folder's volume name on this host. */
 static int follow_known_folder(struct bind_walk *w, struct declared_service *d,
 			       const struct stack_bind *b, const char *name,
 			       const struct volume_answer *v)
@@ -233,14 +235,14 @@ static int follow_known_folder(struct bind_walk *w, struct declared_service *d,
 		tell_of_other_folder(w, d, bind, v, has_files ? name : nullptr);
 		return 0;
 	}
-	/* An empty folder must not stand in for data that is in use, or awaited. */
+	/* Do not create an empty folder in place of data that is in use, or expected to return. */
 	if (v->users.count || bind_walk_is_lost(v))
 		return 0;
 	return bind_checks_source(w, d, b);
 }
 
-/* The managers cannot tell a link's target from the folder of an earlier checkout. So the record
- * also knows such a target by the key of a folder outside the project. */
+/* Records a link's target outside the project under the key of an outside folder, too. The managers
+ * could not otherwise tell the target from the folder of an earlier checkout. */
 static void note_link_target(const struct bind_walk *w, const char *local, const char *name)
 {
 	const struct project *p = w->project;
@@ -263,7 +265,8 @@ static void note_volume(const struct bind_walk *w, struct declared_service *d,
 	note_link_target(w, f->local, name);
 }
 
-/* Keeps the service with a bind of one host. Sets *is_constrained if only a constraint can. */
+/* Keeps the service on the host that has the bind's source. Sets *is_constrained if that needs a
+ * placement constraint. */
 static int attach_bind(struct bind_walk *w, struct declared_service *d, const struct stack_bind *b,
 		       bool *is_constrained)
 {
@@ -317,7 +320,7 @@ static int attach_bind(struct bind_walk *w, struct declared_service *d, const st
 
 enum bind_scope { BIND_IN_OWN_FOLDER, BIND_OF_ONE_HOST, BIND_OF_EACH_NODE };
 
-/* root: in which the bind lies, or NULL. */
+/* `root` is the bind root that contains the bind (release_plan.h), or NULL. */
 static enum bind_scope classify_bind(struct bind_walk *w, const struct declared_service *d,
 				     const struct stack_bind *b, const struct bind_root *root)
 {
@@ -373,7 +376,8 @@ static int prepare_service(struct bind_walk *w, struct declared_service *d)
 		node_constraint_add(w->project->cli->arena, d, w->host);
 	if (bind_origin_choose(w, d) < 0)
 		return ERR_EXISTS;
-	/* Another host's engine makes the new folders. Here they would pass for other data. */
+	/* Another host's engine creates the new folders. If they were created here, too, they would
+	 * be mistaken for separate data. */
 	if (!is_constrained && !bind_walk_is_here(w, d->origin))
 		w->missing->count = missing_before;
 	missing_sources_finish(w->release, d);
@@ -387,7 +391,7 @@ int binds_prepare(struct release_plan *r, struct strings *missing, struct errmsg
 	struct bind_walk w = { r, p, r->host, .missing = missing, .msg = msg };
 	int err = 0;
 
-	/* The services that are not chosen count, too: they go on writing. */
+	/* Include the services that are not chosen, since they go on writing. */
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		OBJECTS_EACH(stack_bind, b, &d->details->binds) {
 			if (holds_data(&w, d, b))

@@ -5,8 +5,8 @@
 #include "applets/stack/compose/data/release_files.h"
 #include <string.h>
 
-/* Returns the first file for that key that has changed since the last `up`, or NULL. After a
- * rollback to another folder, all count. */
+/* Returns the first file under the record's `key` that has changed since the last `up`, or NULL.
+ * After a rollback to another folder, all files are treated as changed. */
 static const char *find_changed_file(const struct bind_walk *w, const char *key, const char *local)
 {
 	const struct release_plan *r = w->release;
@@ -26,8 +26,8 @@ static const char *find_changed_file(const struct bind_walk *w, const char *key,
 
 /* The folder that the record has for the key. */
 struct recorded_folder {
-	const char *name; /* of its volume; NULL: the record has none */
-	const struct volume_answer *volume; /* NULL: the swarm does not know it */
+	const char *name; /* name of its volume, or NULL if the record has none */
+	const struct volume_answer *volume; /* NULL if the swarm does not know it */
 	bool is_here; /* on the host where the command runs */
 };
 
@@ -47,14 +47,14 @@ static bool has_nothing_to_lose(struct bind_walk *w, const struct bound_folder *
 	/* The user has removed the folder after `down`. */
 	if (is_gone && !bind_walk_is_lost(old->volume) && !old->volume->users.count)
 		return true;
-	/* Apart from that, only a single file that a release has brought gives way to a new one. */
+	/* Otherwise, only a single file that came from a release may be replaced by a new one. */
 	if (!has_files || r->is_one_off)
 		return false;
 	if (!path || !release_is_file(labels_get(&r->stored.files, path)))
 		return false;
 	if (is_gone)
 		return true;
-	/* The release must have changed that file, and no task may have. */
+	/* The file must have changed in this release, and no task may have changed it. */
 	return find_changed_file(w, f->key, f->local) &&
 	       release_files_are_pristine(r, old->name, path);
 }
@@ -63,8 +63,8 @@ enum folder_choice {
 	CHOICE_UNRECORDED, /* this checkout's folder: the record has no other */
 	CHOICE_SAME, /* the recorded one, which is this checkout's */
 	CHOICE_ASKED, /* this checkout's, by --folders=checkout */
-	CHOICE_NO_LOSS, /* this checkout's: the recorded one has no data that counts */
-	CHOICE_MOVED, /* this checkout's: the user has moved the recorded one here */
+	CHOICE_NO_LOSS, /* this checkout's: the recorded folder has no data to lose */
+	CHOICE_MOVED, /* this checkout's: the user has moved the recorded folder here */
 	CHOICE_UNCLEAR, /* the user must say which one has the data */
 	CHOICE_RECORDED, /* the recorded one, in another checkout or on another host */
 };
@@ -85,11 +85,11 @@ static enum folder_choice choose_without_option(struct bind_walk *w, const struc
 		return CHOICE_MOVED;
 	if (r->is_one_off)
 		return CHOICE_RECORDED;
-	/* Containers may have written to the files that have taken the moved folder's place. */
+	/* Containers may have written to a new folder at the moved folder's old path. */
 	if (there == PATH_FILLED)
 		return has_moved ? CHOICE_UNCLEAR : CHOICE_RECORDED;
-	/* No task starts on a folder that the managers wait for, and an empty one may always have
-	 * been empty. Both are in order unless this checkout has data. */
+	/* No task starts on a folder whose data is lost, and an empty folder may always have been
+	 * empty. In both cases the recorded folder is kept, unless this checkout has data. */
 	if ((there == PATH_EMPTY || bind_walk_is_lost(old->volume)) &&
 	    !release_files_find_data(r, root, 0))
 		return CHOICE_RECORDED;
@@ -109,7 +109,8 @@ static enum folder_choice choose_folder(struct bind_walk *w, const struct bound_
 	if (old->is_here && strcmp(bind_walk_resolve(w, persistent_path(old->name)),
 				   bind_walk_resolve(w, persistent_path(f->name))) == 0)
 		return CHOICE_SAME;
-	/* A path has one home, so this host's cannot take the place of the same path elsewhere. */
+	/* A path has only one home, so this host's folder cannot replace the same path
+	 * elsewhere. */
 	if (option->value == FOLDERS_CHECKOUT && strcmp(old->name, f->name) != 0)
 		return CHOICE_ASKED;
 	/* The command cannot look at another host's folder. */
@@ -117,7 +118,7 @@ static enum folder_choice choose_folder(struct bind_walk *w, const struct bound_
 		return CHOICE_RECORDED;
 	if (has_nothing_to_lose(w, f, old))
 		return CHOICE_NO_LOSS;
-	/* An earlier bind of this folder has settled it. */
+	/* An earlier bind of this folder has already found that it has moved. */
 	if (strings_have(&w->release->moved, old->name))
 		return CHOICE_NO_LOSS;
 	return option->given ? CHOICE_RECORDED : choose_without_option(w, f, old);
@@ -182,7 +183,7 @@ static int check_unsent_changes(const struct bind_walk *w, const struct bound_fo
 		return ERR_EXISTS;
 	if (r->options->keeps_host_files > 0 || r->is_one_off)
 		return 0;
-	/* In the folder that was left behind, other differences have moved with the data. */
+	/* In the folder that the volume has left, other differences have moved with the data. */
 	if (left_edits_can_tell(r, old->volume) &&
 	    strcmp(bind_walk_resolve(w, path), bind_walk_resolve(w, f->local)) == 0)
 		return 0;

@@ -1,12 +1,13 @@
-/* checkout_labels.h - lets a revision say which files the binds in a checkout have. Pure. */
+/* checkout_labels.h - records in a revision which files the binds in a checkout contain. Pure. */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_CHECKOUT_LABELS_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_CHECKOUT_LABELS_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Adds the files of one bind to d->checkout_files, and warns if a restore has set them back. */
+/* Adds the files of one bind to d->checkout_files, and warns if a restore may have replaced them
+ * with older ones. */
 void checkout_labels_note(const struct release_plan *r, const struct bind_root *root,
 			  struct declared_service *d, const char *source);
-/* Gives the chosen services PROJECTS_FILES_LABEL. is_release: a service has changed.
- * What only tasks have written must make no revision. */
+/* Sets PROJECTS_FILES_LABEL on the chosen services. is_release is true if a service has changed.
+ * Files that only tasks have written must not cause a new revision. */
 void checkout_labels_apply(const struct release_plan *r, int is_release);
 #endif

@@ -7,7 +7,7 @@
 /* Returns true if tasks would use the holder's data. */
 static bool has_data_that_counts(const struct volume_answer *v, const struct holder_answer *h)
 {
-	/* Shared data is on no host. */
+	/* Data on shared storage belongs to no single host. */
 	if (h->is_shared)
 		return false;
 	switch ((enum holder_standing)h->standing) {
@@ -15,7 +15,7 @@ static bool has_data_that_counts(const struct volume_answer *v, const struct hol
 		return true;
 	case HOLDER_OWN:
 		return !h->is_empty;
-	case HOLDER_UNSORTED: /* without a home, it may become the home */
+	case HOLDER_UNSORTED: /* if the volume has no home, this host may become it */
 		return !h->is_empty && !*v->node_id;
 	case HOLDER_LEFT:
 	case HOLDER_DOOMED:
@@ -33,7 +33,7 @@ void data_nodes_add(struct arena *a, const struct volume_answer *v, struct strin
 			*nodes = strings_with(a, nodes, h->node_id);
 }
 
-/* After `down`, only the name tells whose an anonymous volume is. */
+/* After `down`, only its name shows which service an anonymous volume belongs to. */
 void data_nodes_add_slots(const struct project *p, const struct declared_service *d,
 			  struct strings *nodes)
 {
@@ -50,7 +50,7 @@ void data_nodes_add_slots(const struct project *p, const struct declared_service
 	}
 }
 
-/* Returns the name that the swarm has, or will have, for a mount's data; NULL: it has none. */
+/* Returns the volume name that the swarm has, or will have, for a mount's data; or NULL. */
 static const char *name_of_data(const struct release_plan *r, const struct mount *m)
 {
 	if (!slice_has_prefix(slice_of(m->source), "/"))
@@ -102,7 +102,7 @@ static void locate_service(const struct release_plan *r, struct declared_service
 	}
 	d->has_used_data = used.count > 0;
 	d->data_node = used.count ? used.items[0] : added.count ? added.items[0] : NULL;
-	/* These replicas use the data of whichever host they run on. */
+	/* Skip replicas that must spread: they use the data of whichever host they run on. */
 	if (added.count && !persistent_is_declined(d->container) &&
 	    (project_replicas(d->spec) <= 1 || !persistent_needs_spread(d->spec)))
 		d->added_data_node = added.items[0];

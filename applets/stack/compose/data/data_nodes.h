@@ -7,11 +7,12 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_DATA_NODES_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Adds the ids of the nodes whose data of that volume counts. v may be NULL. */
+/* Adds the ids of the nodes whose data of volume v tasks would use. v may be NULL. */
 void data_nodes_add(struct arena *a, const struct volume_answer *v, struct strings *nodes);
-/* Adds those for the volumes that each of the service's replicas has of its own. */
+/* Adds the ids of the nodes that store the service's per-replica volumes. */
 void data_nodes_add_slots(const struct project *p, const struct declared_service *d,
 			  struct strings *nodes);
-/* Sets each service's data_node, added_data_node and has_used_data, after own_folder_choose. */
+/* Sets each service's data_node, added_data_node and has_used_data. Call it after
+ * own_folder_choose. */
 void data_nodes_locate(const struct release_plan *r);
 #endif

@@ -20,7 +20,7 @@ const char *file_senders_identify(struct arena *a, const struct project_checkout
 		a, arena_printf(a, "%s:%s", here->computer ? here->computer : "", here->folder));
 }
 
-/* Returns the same text in each clone. */
+/* Returns the path relative to the checkout if it is inside, so that all clones agree on it. */
 static const char *path_in_checkout(const struct project *p, const char *path)
 {
 	const char *whole = path_clean(p->cli->arena, p->folder, slice_of(path));

@@ -1,8 +1,8 @@
 /* file_senders.h - tells the managers where a secret's or config's content comes from. Pure.
  *
- * With these facts, `restart` can tell an edit from the file of an outdated clone, and from another
- * file that the same secret has in another project. They travel as hashes. model/payload.h has the
- * stored fields.
+ * With these facts, `restart` can distinguish an edit from the file of an outdated clone, and from
+ * another file that the same secret has in another project. The facts are sent as hashes.
+ * model/payload.h has the stored fields.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_FILE_SENDERS_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_FILE_SENDERS_H

@@ -1,8 +1,9 @@
-/* Keeps what a command does not mean to change in a service's files: their owners and modes, which
- * differ between checkouts. Implements file_versions.h.
+/* Implements file_versions.h. Owners and modes differ between checkouts, but a command should not
+ * change them by accident.
  *
- * Easy to get wrong: a checkout becomes the service's own when it changes another setting. Its
- * owners must still not count at its next `up`, so OWNERS_LABEL notes how they have differed. */
+ * Easy to get wrong: a checkout becomes the service's checkout when it changes any other setting.
+ * Its owners must still not be applied by its next `up`, so OWNERS_LABEL records how they
+ * differed. */
 #include <string.h>
 
 #include "applets/stack/compose/data/file_versions.h"
@@ -24,9 +25,9 @@ struct owner {
 	uint32_t uid, gid, mode;
 };
 
-/* A file or folder in the container. A folder of the tree has neither `file` nor `tmpfs`. */
+/* A file or folder in the container. A projected folder has neither `file` nor `tmpfs`. */
 struct owned {
-	const char *key; /* the same in each checkout */
+	const char *key; /* identifies the path in any checkout */
 	const char *path;
 	struct owner owner;
 	struct payload_file *file;
@@ -96,8 +97,9 @@ static uint32_t read_owner_id(const char *text)
 	return (uint32_t)id;
 }
 
-/* Returns struct owned, the tree's folders first and in their order. details: of the checkout,
- * whose explicit settings are left out; NULL for a stored container. */
+/* Returns a list of struct owned, with the projected folders first and in their order. `details`
+ * describes the checkout's service, whose explicit settings are left out; it is NULL for a stored
+ * container. */
 static struct list list_owned_paths(struct arena *a, const struct container_spec *c,
 				    const struct stack_service *details)
 {
@@ -196,8 +198,8 @@ static struct owner find_kept_owner(const struct owned *one)
 	return kept;
 }
 
-/* Sets each `deployed`. Returns a line for each path whose owner or mode differs from the kept
- * one, and the first such path in *first. */
+/* Sets `deployed` of each item. Returns a line for each path whose owner or mode differs from the
+ * deployed one, and stores the first such path in *first. */
 static const char *compare_owners(struct arena *a, const struct declared_service *d,
 				  const struct list *all, const char **first)
 {
@@ -228,8 +230,9 @@ static const char *compare_owners(struct arena *a, const struct declared_service
 	return lines;
 }
 
-/* Another computer's ids mean nothing on the hosts. So the service's user gets what it could not
- * read, but only with a new file or user: an unchanged `up` must restart nothing. */
+/* Makes the service's user the owner of files that it could not read, because another computer's
+ * user ids mean nothing on the hosts. This applies only to a new file or a new user: an `up`
+ * without changes must restart nothing. */
 static void open_to_user(const struct project *p, const struct declared_service *d,
 			 const struct list *all)
 {
@@ -264,7 +267,8 @@ static void open_to_user(const struct project *p, const struct declared_service 
 	}
 }
 
-/* Returns 1 if the service is from this checkout, whose owners have changed since. */
+/* Returns 1 if the service was deployed from this checkout, and the checkout's owners have changed
+ * since. */
 static int has_own_checkout_changed(const struct project *p, const struct declared_service *d,
 				    const struct host *host, const char *note)
 {
@@ -353,7 +357,7 @@ static uint32_t count_constraints(const struct service_spec *spec)
 int file_versions_check_volumes(const struct project *p, struct errmsg *msg)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
-		/* A new constraint may choose the host, and so answer the question. */
+		/* A new constraint may choose the host, and so settle which data is used. */
 		if (!d->is_chosen || d->skips_deploy || !d->stored ||
 		    count_constraints(d->spec) > count_constraints(&d->stored->spec) ||
 		    (!d->spec->task_template.force_update &&

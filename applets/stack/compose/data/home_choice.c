@@ -1,7 +1,7 @@
 /* Implements home_choice.h.
  *
- * Easy to get wrong: a label that changes makes a revision. So it must depend neither on the
- * manager that answers, nor on the services that the command names. */
+ * Easy to get wrong: a changed label creates a new revision. So a label's value must depend neither
+ * on the manager that answers, nor on the services that the command names. */
 #include "applets/stack/compose/data/home_choice.h"
 #include <string.h>
 #include "applets/lib/cli/prefetch.h"
@@ -13,7 +13,8 @@
 #include "applets/lib/model/interface.h"
 #include "applets/lib/model/settings.h"
 
-/* is_final: d->spec has the settings that the deploy sends; else the stored spec counts. */
+/* Returns the service's settings that depend on the host. With is_final, d->spec is what the deploy
+ * will send, and is examined; otherwise the stored spec is. */
 static struct list find_own_needs(const struct project *p, const struct declared_service *d,
 				  int is_final)
 {
@@ -61,14 +62,16 @@ static const char *choose_origin(const struct declared_service *d, const struct 
 	return origin ? origin : host->node_id;
 }
 
-/* A service of `stack deploy` has no needs, and runs where it has always run. */
+/* Returns 1 if the deployed service has depended on its host. A service from `stack deploy` has no
+ * NEEDS_LABEL, and is left on the host where it has always run. */
 static int had_host_need(struct arena *a, const struct declared_service *d)
 {
 	return d->stored && (!affinity_label_is_set(&d->stored->spec) ||
 			     home_choice_needs_host(a, &d->stored->spec));
 }
 
-/* A fixed address only chooses a first host, and a new label would make a revision. */
+/* Returns 1 if the service gets ORIGIN_LABEL. A fixed address affects only the choice of the first
+ * host, so the label is not added to a deployed service, where it would create a revision. */
 static int has_origin(struct arena *a, const struct declared_service *d)
 {
 	if (home_choice_needs_host(a, d->spec))
@@ -146,7 +149,8 @@ static bool belongs_on_home(const struct declared_service *d)
 	       (project_replicas(d->spec) <= 1 || !persistent_needs_spread(d->spec));
 }
 
-/* Returns what the managers need to know of a service. A path in the own folder is no need. */
+/* Returns the part of a service's spec that the managers need to choose a home. It omits paths in
+ * the project's folder on the hosts, which do not tie the service to a host. */
 static struct service_spec describe_service(const struct release_plan *r,
 					    const struct declared_service *d)
 {
@@ -211,7 +215,7 @@ int home_choice_ask(struct release_plan *r, struct errmsg *msg)
 	struct arena *a = p->cli->arena;
 	struct service_spec *specs = arena_array(a, p->count + 1, sizeof(*specs));
 	struct home_request request = { { specs, 0 }, list_data_nodes(r) };
-	struct cli plain = p->edge->plain; /* with try=1 it changes nothing */
+	struct cli plain = p->edge->plain; /* bypasses --dry-run: try=1 changes nothing */
 	bool asks = false, stores = false;
 
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
@@ -258,7 +262,7 @@ int home_choice_check_service(const struct release_plan *r, const struct declare
 {
 	const bool is_on_home =
 		r->is_home_settled && !r->is_one_off && belongs_on_home(d) && !d->is_constrained;
-	/* A project that is already split stays as it is. */
+	/* A project that already runs on several hosts stays that way. */
 	const char *place = d->has_used_data ? d->data_node : is_on_home ? r->home : nullptr;
 
 	if (!path && d->added_data_node && place && strcmp(d->added_data_node, place) != 0)
@@ -281,7 +285,7 @@ int home_choice_check_service(const struct release_plan *r, const struct declare
 
 /* ---- the option --home ---- */
 
-/* The request changes nothing, so a dry run sends it, too. */
+/* Asks the managers to check the node of --home. This changes nothing, so a dry run asks, too. */
 static int try_first_home(struct release_plan *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
@@ -364,7 +368,8 @@ int home_choice_store(const struct release_plan *r, struct errmsg *msg)
 
 /* ---- after the deploy ---- */
 
-/* The user has looked at this host, for example for a socket's path. */
+/* Prints a note if a service that depends on its host runs on another host than this one. The user
+ * has probably chosen its settings, such as a socket's path, for this host. */
 static void tell_of_other_host(const struct project *p, const struct host *host, const char *name,
 			       const struct json *placement)
 {
@@ -379,7 +384,8 @@ static void tell_of_other_host(const struct project *p, const struct host *host,
 			   host->name);
 }
 
-/* A service that the home has no room for runs elsewhere. */
+/* Prints a new project's home, and the services that run elsewhere because they do not fit
+ * there. */
 static void tell_of_first_home(const struct project *p, const struct objects *all,
 			       const struct json *home)
 {

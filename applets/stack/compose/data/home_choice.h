@@ -1,36 +1,42 @@
-/* home_choice.h - tells the managers what a project's services need of their host
- * (model/affinity_label.h), and tells the user where the project lives. Pure. */
+/* home_choice.h - finds a project's home, the host on which its services run. Pure.
+ *
+ * It tells the managers which settings of each service depend on the host (model/affinity_label.h),
+ * and tells the user where the project runs. */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_HOME_CHOICE_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_HOME_CHOICE_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* After binds_prepare and host_networks_prepare: gives the chosen services NEEDS_LABEL, and
- * ORIGIN_LABEL if they need their host or have a fixed address. one_off: the service of `run`, or
- * NULL. */
+/* Sets NEEDS_LABEL on the chosen services, and ORIGIN_LABEL on those that depend on their host or
+ * have a fixed address. Call it after binds_prepare and host_networks_prepare. one_off is the
+ * service of `run`, or NULL. */
 void home_choice_label(struct project *p, const struct host *host,
 		       const struct declared_service *one_off);
-/* After that: returns 1 if the service needs its host or a network of that host. */
+/* Returns 1 if the service depends on its host, or on a network of that host. Call it after
+ * home_choice_label. */
 int home_choice_needs_host(struct arena *a, const struct service_spec *spec);
-/* After data_nodes_locate and host_networks_prepare: sets r->home to the managers' answer, or fails
- * with their refusal. If a new project has a folder in swarmbox's own directory, they store its
- * home now. */
+/* Asks the managers for the project's home, and sets r->home, or fails with their refusal. If a new
+ * project has a folder under /var/lib/swarmbox-projects, the managers store its home now. Call it
+ * after data_nodes_locate and host_networks_prepare. */
 [[nodiscard]] int home_choice_ask(struct release_plan *r, struct errmsg *msg);
-/* Refuses a release that gives a service data or a path of another host than its own. node_id: of
- * its new paths, or NULL. path: the one with files on this host, or NULL. */
+/* Refuses a release in which a service would use data or a path on another host than the one it
+ * runs on. node_id is the node of its new paths, and `path` is a new path with files on this host;
+ * both may be NULL. */
 [[nodiscard]] int home_choice_check_service(const struct release_plan *r,
 					    const struct declared_service *d, const char *node_id,
 					    const char *path, struct errmsg *msg);
 
-/* The option --home, in three steps. Each does nothing without it. */
-/* After project_record_read: sets r->first_home, or refuses another host than a project's home. */
+/* The next three functions implement --home, and do nothing without that option. */
+/* Sets r->first_home, or refuses if the project already has another home. Call it after
+ * project_record_read. */
 [[nodiscard]] int home_choice_read(struct release_plan *r, struct errmsg *msg);
-/* After binds_prepare: refuses it if data or a folder would make another host the home. */
+/* Refuses --home if data or a folder is on another host. Call it after binds_prepare. */
 [[nodiscard]] int home_choice_check(const struct release_plan *r, struct errmsg *msg);
-/* Before the deploy: tells the managers. */
+/* Sends the chosen home to the managers. Call it before the deploy. */
 [[nodiscard]] int home_choice_store(const struct release_plan *r, struct errmsg *msg);
 
-/* After the deploy: warns of services that run apart. is_first: also names the home. */
+/* Warns of services that run on other hosts, after the deploy. With is_first, it also prints the
+ * project's home. */
 void home_choice_tell(const struct release_plan *r, int is_first);
-/* Announces the read of home_choice_tell (lib/cli/prefetch.h). */
+/* Requests in advance what home_choice_tell will read (lib/cli/prefetch.h). */
 void home_choice_announce(const struct project *p, const struct host *host);
 #endif

@@ -4,8 +4,8 @@
 #include <string.h>
 #include "applets/lib/engine/dropped_data.h"
 
-/* After `down`, only the keys of anonymous volumes tell of the former services. Adds a service for
- * each such volume. */
+/* Adds a stand-in service to *before for each unused anonymous volume of the project. After `down`,
+ * the keys of these volumes are the only trace of the former services. */
 static void add_removed_services(const struct project *p, struct list *before)
 {
 	struct arena *a = p->cli->arena;
@@ -30,7 +30,8 @@ static void add_removed_services(const struct project *p, struct list *before)
 	}
 }
 
-/* Another program, or a database's next version, may be unable to read the files. */
+/* Prints the warning with the command that copies the data. It advises caution if the image
+ * changes: another program, or a database's next version, may be unable to read the files. */
 static void warn_with_remedy(const struct project *p, const struct service_spec *former,
 			     const struct dropped *d)
 {
@@ -52,8 +53,9 @@ static void warn_with_remedy(const struct project *p, const struct service_spec 
 		   volume_argument(a, d->title), volume_argument(a, d->heir_title));
 }
 
-/* A service that the files lack and that this command does not remove loses nothing now. It counts
- * only if another service begins in its place; if it is gone, only at the other's first start. */
+/* What happens to a former service. A service that the files lack and that this command does not
+ * remove loses no data now. It causes a warning only if another service starts in its place; if it
+ * is already gone, only at that other service's first start. */
 enum former_state { FORMER_CHANGES, FORMER_STAYS, FORMER_IS_GONE };
 
 /* Returns the number of warnings. */
@@ -106,7 +108,7 @@ void left_data_warn(const struct release_plan *r, int prunes)
 		count += warn_of_former(r, &change, LIST_AT(&change.before, struct service_spec, i),
 					prunes ? FORMER_CHANGES : FORMER_STAYS);
 	if (count)
-		return; /* `health` has the older data, whose import would replace the newer */
+		return; /* `health` reports the older data; importing it would replace the newer */
 	add_removed_services(p, &change.before);
 	for (uint32_t i = stored; i < change.before.count; i++)
 		warn_of_former(r, &change, LIST_AT(&change.before, struct service_spec, i),
@@ -115,7 +117,8 @@ void left_data_warn(const struct release_plan *r, int prunes)
 
 /* ---- files and hosts ---- */
 
-/* Returns 1 for a writable single file that no version and no folder has taken over. */
+/* Returns 1 if `had` is a writable single file that container c no longer mounts, neither as a new
+ * version nor inside a folder. */
 static int is_dropped_file(const struct container_spec *c, const struct mount *had)
 {
 	if (had->read_only || !projects_version_of(had->source).len)
@@ -149,7 +152,7 @@ static void warn_of_dropped_files(const struct release_plan *r, const struct dec
 	}
 }
 
-/* The option --folders has its own messages. */
+/* It is silent with the option --folders, which prints its own messages. */
 void left_data_warn_of_mounts(const struct release_plan *r)
 {
 	const struct project *p = r->project;

@@ -1,6 +1,6 @@
 /* Implements left_edits.h.
  *
- * Easy to get wrong: `cp -p` and rsync set a file's mtime back, so the inode's ctime counts. A
+ * Easy to get wrong: `cp -p` and rsync set a file's mtime back, so we compare the inode's ctime. A
  * deleted file shows only in the ctime of its folder. */
 #include "applets/stack/compose/data/left_edits.h"
 #include <string.h>
@@ -12,11 +12,11 @@
 struct left_search {
 	const struct release_plan *release;
 	const char *top; /* the folder or file on this host, without links */
-	const char *path; /* of `top` in the project, as "./conf"; nullptr: it lies outside */
+	/* path of `top` in the project, such as "./conf"; nullptr if it is outside */
+	const char *path;
 	int64_t since_ns;
-	const struct labels
-		*delivered; /* with --folders=swarm: the release's files; else nullptr */
-	struct strings folders; /* below `top`, as "" or "/sub": what the search has found */
+	const struct labels *delivered; /* the release's files with --folders=swarm, else nullptr */
+	struct strings folders; /* the folders found so far, relative to `top`: "" or "/sub" */
 };
 
 /* Returns the Unix ns after which no container has written to this host's folder, or 0. */
@@ -97,14 +97,14 @@ static const char *search_folder(struct left_search *x, const char *below)
 			return name;
 		}
 	}
-	/* An old folder that has changed without a new entry has lost one. */
+	/* If an old folder has changed but has no new entry, an entry was deleted. */
 	if (!has_new_entry && has_changed(x, folder, &inode) && inode.born_ns <= x->since_ns)
 		return below;
 	return nullptr;
 }
 
-/* Returns a file of the last `up` that has been deleted since, below the top; or nullptr. A new
- * clone lacks such a file without a trace in its folders. */
+/* Returns a file of the last `up` that has been deleted since, relative to x->top; or nullptr. In a
+ * new clone, the folders' times would not reveal such a deletion. */
 static const char *find_deleted_file(const struct left_search *x)
 {
 	const struct project *p = x->release->project;
@@ -137,7 +137,7 @@ static const char *search_left_volume(struct left_search *x, const struct volume
 	if (p->edge->look(p->cli->arena, x->top, 1, &e, nullptr) < 0)
 		return nullptr;
 	if (e.kind != TAR_FOLDER) {
-		/* The node has seen that the swarm has this very content. */
+		/* The node has confirmed that the swarm has exactly this content. */
 		if (own->replaceable_at && e.mtime_s == own->replaceable_at / SECOND_NS)
 			return nullptr;
 		return has_changed(x, x->top, &inode) && !is_released_file(x, "") ? "" : nullptr;

@@ -13,10 +13,11 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_LEFT_EDITS_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Returns true if the project has left the volume's folder on this host, at a known time. */
+/* Returns true if the volume has moved away from its folder on this host, at a known time. */
 bool left_edits_can_tell(const struct release_plan *r, const struct volume_answer *v);
-/* For `up` and `run`. key: of that volume. Returns ERR_EXISTS with msg if its folder has an edit,
- * else 0. `run` only warns, because it uses the files of the last `up`. */
+/* Checks the folder that volume v has left on this host, for `up` and `run`. `key` is the volume's
+ * key in the record. Returns ERR_EXISTS with msg if the folder has been edited, else 0. `run` only
+ * warns, because it uses the files of the last `up`. */
 [[nodiscard]] int left_edits_check(struct release_plan *r, const char *key,
 				   const struct volume_answer *v, struct errmsg *msg);
 /* For --folders=swarm, which takes the root's data from its present host. Returns ERR_EXISTS with

@@ -1,8 +1,9 @@
 /* Implements missing_sources.h.
  *
- * Easy to get wrong: a source that is missing here may exist where the task runs, and a running
- * service outlives its source. So only a new bind is refused, and only on its own host. And what
- * goes into a spec must stay there, or the next `up` would replace the tasks for nothing. */
+ * Easy to get wrong: a source that is missing here may exist where the task runs, and a service
+ * keeps running after its source is deleted. So only a new bind is refused, and only on its own
+ * host. Also, whatever is added to a spec must stay there, or the next `up` would replace the tasks
+ * needlessly. */
 #include <string.h>
 
 #include "applets/stack/compose/data/missing_sources.h"
@@ -13,7 +14,7 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
-/* The targets of the binds whose source was an empty folder at first, each before a line end. */
+/* Lists the targets of the binds whose source was an empty folder at first, one per line. */
 #define PLACEHOLDERS_LABEL "com.docker.compose.bind.placeholders"
 
 static const struct container_spec *stored_container(const struct declared_service *d)
@@ -36,7 +37,8 @@ const struct mount *missing_sources_find_stored(const struct declared_service *d
 	return NULL;
 }
 
-/* Returns 1 if this command sees the path as that node's engine does. node_id NULL: this host. */
+/* Returns 1 if this command sees the path as that node's engine does. A NULL node_id means this
+ * host. */
 static int can_see_source(const struct release_plan *r, const char *node_id, const char *path)
 {
 	const struct cli *cli = r->project->cli;
@@ -88,14 +90,14 @@ static int has_one_replica(const struct service_spec *spec)
 	return !spec->mode.global && !spec->mode.global_job && project_replicas(spec) <= 1;
 }
 
-/* Returns 1 below the folders in which programs have paths of their own. */
+/* Returns 1 for a path under /var/log or /dev/shm, where programs create their own folders. */
 static int is_programs_path(const char *path)
 {
 	return slice_has_prefix(slice_of(path), "/var/log/") ||
 	       slice_has_prefix(slice_of(path), "/dev/shm/");
 }
 
-/* name: of the tie. */
+/* Returns true if the bind of a system path may become a tie with this name (binds.h). */
 static bool may_be_tie(const struct declared_service *d, const struct stack_bind *b,
 		       const char *name)
 {
@@ -106,7 +108,7 @@ static bool may_be_tie(const struct declared_service *d, const struct stack_bind
 		return false;
 	if (!persistent_path(name))
 		return false;
-	/* The file chooses the service's nodes, or wants no bind to keep it. */
+	/* The compose file places the service itself, or says that binds must not pin it. */
 	if (d->details->is_placed || persistent_is_declined(d->container))
 		return false;
 	/* A tie would gather all replicas on one host. */
@@ -133,10 +135,11 @@ int missing_sources_needs_tie(const struct release_plan *r, const struct declare
 
 	if (!is_programs_path(bind->source) && !is_missing_here)
 		return 0;
-	/* What the home has already is the system's. */
+	/* A path that already exists on the home belongs to the system, not to the project. */
 	if (can_see_source(r, home, bind->source))
 		return is_missing_here;
-	/* Unseen, only a single task's path such as /var/log/shop is surely its own. */
+	/* We cannot see the home's disk, so only a path such as /var/log/shop of a service with one
+	 * replica is surely the project's. */
 	return is_programs_path(bind->source) && has_one_replica(d->spec);
 }
 
@@ -148,7 +151,7 @@ int missing_sources_check_own(const struct release_plan *r, const struct declare
 		!d->details->is_placed &&
 		(has_one_replica(d->spec) || d->spec->mode.global || d->spec->mode.global_job);
 
-	/* This host's disk tells only about tasks that run here. */
+	/* This host's disk is relevant only for tasks that run here. */
 	if (!r->host->is_here || !(runs_on_home || r->host->is_alone))
 		return 0;
 	if (api_mounts_is_redirected(d->container, bind))
@@ -193,7 +196,7 @@ static bool needs_bind_options(const struct release_plan *r, const struct declar
 	if (old)
 		return old->bind_options &&
 		       (!bind->bind_options || old->bind_options->create_mountpoint);
-	/* Options that say nothing forbid the creation. */
+	/* Empty options forbid the engine to create the source. */
 	if (!creates)
 		return true;
 	if (host_path_is_of_system(bind->source))
@@ -203,7 +206,8 @@ static bool needs_bind_options(const struct release_plan *r, const struct declar
 	       project_is_missing(r->project, bind->source);
 }
 
-/* Gives a bind options where persistent_creates_source would decide otherwise than the file. */
+/* Adds options to a bind if persistent_creates_source would otherwise contradict the compose
+ * file. */
 static void tell_engine(const struct release_plan *r, const struct declared_service *d,
 			const struct stack_bind *b)
 {
@@ -213,7 +217,7 @@ static void tell_engine(const struct release_plan *r, const struct declared_serv
 	struct bind_options o = bind->bind_options ? *bind->bind_options : (struct bind_options){};
 
 	o.create_mountpoint = b->may_create && !is_socket;
-	/* `up` itself creates the user's folders, and the versions. */
+	/* `up` itself creates the user's folders, and the versions of release files. */
 	if ((b->is_users && !is_socket) || projects_version_of(bind->source).len)
 		return;
 	if (o.create_mountpoint == is_made_by_engine(a, d, bind))
@@ -222,7 +226,7 @@ static void tell_engine(const struct release_plan *r, const struct declared_serv
 		mounts_set_bind_options(a, bind, &o);
 }
 
-/* Returns 1 if the container gets, or has got, a folder that a file may replace. */
+/* Returns 1 if the bind's source is, or was, an empty folder that a file may replace later. */
 static int is_placeholder_bind(const struct release_plan *r, const struct declared_service *d,
 			       const struct mount *bind, const char *line)
 {

@@ -4,31 +4,34 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_MISSING_SOURCES_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Returns the stored service's bind with that source and access, or NULL. */
+/* Returns the stored service's bind with the same source and read-only flag, or NULL. */
 const struct mount *missing_sources_find_stored(const struct declared_service *d,
 						const struct mount *bind);
 /* Returns ERR_NOT_FOUND for a missing source with `create_host_path: false`. */
 [[nodiscard]] int missing_sources_refuse(const struct stack_bind *b, const char *source,
 					 struct errmsg *msg);
-/* Refuses a new bind of a socket that this host lacks, if that is the node; NULL means it, too. */
+/* Refuses a new bind of a socket that is missing on this host. It checks only if node_id is this
+ * host's node, or NULL. */
 [[nodiscard]] int missing_sources_check_socket(const struct release_plan *r,
 					       const struct declared_service *d,
 					       const struct stack_bind *b, const char *node_id,
 					       struct errmsg *msg);
-/* Returns 1 if one of the system's paths is the project's to create. As a tie (model/persistent.h),
- * it then has a home, which knows whether it has had files. home: id of the node on
- * which the tie would begin; NULL means this host. */
+/* Returns 1 if the project must create a system path, such as /var/log/shop. The path then becomes
+ * a tie (model/persistent.h), whose home node remembers whether it has had files. `home` is the id
+ * of the node on which the tie would be created, or NULL for this host. */
 int missing_sources_needs_tie(const struct release_plan *r, const struct declared_service *d,
 			      const struct stack_bind *b, const char *home);
-/* Checks a path of which each node has its own. Returns 1 if the caller must create it here, else 0
- * or an error. */
+/* Checks a bind for which each node uses its own path. Returns 1 if the caller must create the path
+ * here, else 0 or an error. */
 [[nodiscard]] int missing_sources_check_own(const struct release_plan *r,
 					    const struct declared_service *d,
 					    const struct stack_bind *b, const char *home,
 					    struct errmsg *msg);
-/* Once the service has its origin: tells that node's engine what to create, and changes the spec if
- * a file has replaced an empty folder. */
+/* Sets the bind options that tell the engine which sources to create, and changes the spec if a
+ * file has replaced an empty folder. Call it once the service's origin is chosen
+ * (bind_origin.h). */
 void missing_sources_finish(const struct release_plan *r, const struct declared_service *d);
-/* Returns 1 if the engine creates that source of a chosen service, should the caller fail to. */
+/* Returns 1 if the engine will create this bind source of a chosen service, even if the caller
+ * fails to create it. */
 int missing_sources_is_engines(const struct project *p, const char *path);
 #endif

@@ -15,8 +15,8 @@ enum {
 	EMPTY_LOOKS = 8, /* the managers store a report a moment after they have its sizes */
 };
 
-/* Returns what the record would say of the folder `name` if that were the one at `path`; or
- * nullptr if the path has no identity. */
+/* Returns the identity of the folder at `path`, in the form that the record stores for volume
+ * `name`; or nullptr if the file system gives it no identity. */
 static const char *read_identity(const struct project *p, const char *path, const char *name)
 {
 	struct arena *a = p->cli->arena;
@@ -50,7 +50,8 @@ void moved_checkout_note(struct release_plan *r)
 			continue;
 		const char *local = project_path_local(p, project_path_of_key(key));
 
-		/* Another checkout's path may lead to a stand-in for a folder that has moved. */
+		/* In another checkout, the path may lead to a new folder in place of the moved
+		 * one. */
 		if (strcmp(p->edge->resolve(a, local), p->edge->resolve(a, name)) != 0 &&
 		    !r->options->folders.given)
 			continue;
@@ -75,7 +76,7 @@ bool moved_checkout_is_here(const struct release_plan *r, const char *key, const
 struct old_folder {
 	const struct release_plan *release;
 	const char *name, *api_path;
-	int looks; /* that have found an empty folder, and no report */
+	int looks; /* number of polls that have found an empty folder, and no report */
 };
 
 static int look_at_old_folder(void *context, struct arena *a, struct errmsg *msg)
@@ -114,5 +115,5 @@ void moved_checkout_await_report(const struct release_plan *r, const char *name)
 					   .pause_ms = REPORT_PAUSE_MS };
 
 	if (!r->project->is_dry)
-		(void)waiting_run(&loop, &(struct errmsg){ "" }); /* the release does not need it */
+		(void)waiting_run(&loop, &(struct errmsg){ "" }); /* the release works without it */
 }

@@ -16,8 +16,8 @@
 
 /* Adds the identities of this checkout's folders to r->next. Call it after they are created. */
 void moved_checkout_note(struct release_plan *r);
-/* Returns true if `local` is the very folder that the record has for the key, and the recorded path
- * no longer leads to it. The recorded folder must be on this host. */
+/* Returns true if `local` is the same folder (by inode) that the record has for the key, and the
+ * recorded path no longer leads to it. The recorded folder must be on this host. */
 bool moved_checkout_is_here(const struct release_plan *r, const char *key, const char *local);
 /* Waits until the node has reported that the folder of this name is gone. From then on, a rollback
  * keeps the new path. */

@@ -14,10 +14,10 @@ const char *node_constraint_find(const struct declared_service *d, const struct 
 
 	if (strcmp(id, host->node_id) == 0)
 		return id;
-	/* A node that was removed does not count. */
+	/* Ignore a node that was removed. */
 	if (!n)
 		return nullptr;
-	/* Neither does the node that this host was before it joined again. */
+	/* Also ignore this host's former node, from before it joined again. */
 	if (strcmp(n->description.hostname, host->name) == 0 && n->status.state == NODE_DOWN)
 		return nullptr;
 	return id;

@@ -8,6 +8,7 @@
 
 /* Returns the id of the node to which an earlier `up` has constrained the service, or NULL. */
 const char *node_constraint_find(const struct declared_service *d, const struct host *host);
-/* Constrains the service to that node, or else to the manager that answers. */
+/* Constrains the service to the node from node_constraint_find, or else to the manager that
+ * answers. */
 void node_constraint_add(struct arena *a, struct declared_service *d, const struct host *host);
 #endif

@@ -1,13 +1,13 @@
 /* Implements own_checkout.h.
  *
  * Easy to get wrong: a client of 0.8, and any client in a swarm of level 7, stores only where the
- * last `up` came from. So that checkout counts, too, although the list lacks it. */
+ * last `up` came from. So that checkout belongs to the project, too, although the list lacks it. */
 #include "applets/stack/compose/data/own_checkout.h"
 #include <string.h>
 
 static const char *read_computer_name(struct cli *cli)
 {
-	struct errmsg ignored = { "" }; /* then the name is unknown */
+	struct errmsg ignored = { "" }; /* after an error, the name is unknown */
 	const char *text = nullptr;
 	struct buf name;
 
@@ -33,7 +33,7 @@ struct project_checkout own_checkout_describe(const struct project *p, struct ch
 					  .subfolder = git->remote ? subfolder : nullptr };
 }
 
-/* An old record may lack the computer. */
+/* Returns true for the same folder on the same computer. An old record may lack the computer. */
 static bool is_same_folder(const struct project_checkout *listed,
 			   const struct project_checkout *here)
 {
@@ -58,7 +58,7 @@ static struct slice cut_remote_part(struct slice *rest)
 	return part;
 }
 
-/* Git's hosting services ignore the case of a repository's name. */
+/* Compares two git origins, ignoring case, as git's hosting services do. */
 static bool has_same_remote(const struct project_checkout *listed,
 			    const struct project_checkout *here)
 {
@@ -75,7 +75,8 @@ static bool has_same_remote(const struct project_checkout *listed,
 	return true;
 }
 
-/* One repository may have several applications. An old record lacks the subfolder. */
+/* Returns true for the same subfolder of the same repository, since one repository may have several
+ * applications. An old record lacks the subfolder. */
 static bool is_clone_of(const struct project_checkout *listed, const struct project_checkout *here)
 {
 	if (listed->subfolder && !slice_is(slice_of(here->subfolder), listed->subfolder))
@@ -127,8 +128,9 @@ enum checkout_standing own_checkout_judge(struct arena *a, const struct project_
 							      CHECKOUT_UNLISTED;
 }
 
-/* Returns the index of the oldest clone of the newest checkout, or else of the oldest checkout. A
- * CI server with a new folder for each job thus displaces only its own folders. */
+/* Chooses the checkout to drop from a full list: the oldest clone of the newest checkout, or else
+ * the oldest checkout. A CI server with a new folder for each job thus displaces only its own
+ * folders. */
 static uint32_t choose_forgotten(const struct list *all)
 {
 	const struct project_checkout *items = all->items;
@@ -217,8 +219,8 @@ int own_checkout_ask(const struct project *p, const struct project_record *recor
 	return cli_require_consent(p->cli, step, q.has_yes, msg) < 0 ? ERR_DENIED : 1;
 }
 
-/* Sets the folder of the files that -p has kept the command from reading. Returns false if there
- * are none. */
+/* Finds the folder of the compose files that the command has not read because of -p. Returns false
+ * if there are none. */
 static bool find_unread_files(struct project *p)
 {
 	struct errmsg ignored = { "" }; /* the files need not be valid */

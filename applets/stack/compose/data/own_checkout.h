@@ -22,7 +22,7 @@ enum checkout_standing {
 	CHECKOUT_OF_OTHER_ORIGIN, /* it and the project have git origins, and these differ */
 };
 
-/* Describes the project's folder on this computer. git: gets what git says about that folder. */
+/* Describes the project's folder on this computer, and stores what git says about it in *git. */
 struct project_checkout own_checkout_describe(const struct project *p, struct checkout *git);
 /* Compares a checkout with a record, which is empty if the swarm has none. */
 enum checkout_standing own_checkout_judge(struct arena *a, const struct project_record *record,
@@ -37,7 +37,7 @@ struct checkout_verdict {
 /* Reads the project's record, and judges the folder of p's files by it. */
 [[nodiscard]] int own_checkout_read(const struct project *p, struct checkout_verdict *out,
 				    struct errmsg *msg);
-/* Returns the record's checkouts with this one among them, for record->checkouts. */
+/* Returns the new value for record->checkouts: the record's checkouts, including `here`. */
 struct list own_checkout_add(struct arena *a, const struct project_record *record,
 			     const struct project_checkout *here);
 
@@ -52,9 +52,9 @@ struct checkout_question {
 [[nodiscard]] int own_checkout_ask(const struct project *p, const struct project_record *record,
 				   const struct project_checkout *here, struct checkout_question q,
 				   struct errmsg *msg);
-/* Reads the record, asks in the same way, and stores a confirmation. Call it before the first
- * change of a command that deletes or replaces data. p may have been loaded without files: then it
- * checks the checkout in the working directory, if there is one. */
+/* Reads the record, asks like own_checkout_ask, and stores a confirmation. Call it before the first
+ * change of a command that deletes or replaces data. If p was loaded without files, it checks the
+ * checkout in the working directory, if there is one. */
 [[nodiscard]] int own_checkout_confirm(const struct project *p, struct checkout_question q,
 				       struct errmsg *msg);
 #endif

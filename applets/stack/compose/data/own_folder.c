@@ -9,17 +9,20 @@
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/stack/compose/data/untracked_content.h"
 
-/* What the record has in, or around, a root. */
+/* What the project's record says about the paths inside or around a bind root. */
 struct past {
 	int is_own;
-	int has_own_data; /* in a writable folder */
-	const char *own_node; /* the id of the node with the own folder's part, or NULL */
-	const struct volume_answer *data; /* a volume in a checkout */
-	const char *in_checkout; /* where that checkout has the root; NULL: its parts lie apart */
+	int has_own_data; /* the own folder has data for it, in a writable folder */
+	/* id of the node that has the root's part of the own folder, or NULL */
+	const char *own_node;
+	const struct volume_answer *data; /* its volume in a checkout, or NULL */
+	/* the root's path in that checkout; NULL if its parts are in several places */
+	const char *in_checkout;
 	int has_tie;
 };
 
-/* Returns where the root is by one of the record's folders, or NULL if that does not tell. */
+/* Derives the root's path on the host from a recorded folder, which is `path` in the project and
+ * `name` on the host. Returns NULL if that is not possible. */
 static const char *infer_root(struct arena *a, const struct bind_root *root, const char *path,
 			      const char *name)
 {
@@ -99,8 +102,8 @@ static enum location choose_location(const struct release_plan *r, const struct 
 		return LOCATION_CHECKOUT;
 	if (root->needs_checkout)
 		return LOCATION_CHECKOUT;
-	/* A path that tasks only read has no data to lose. It leaves its checkout with the first
-	 * change from another computer, because `up` writes into no checkout. */
+	/* A path that tasks only read has no data to lose. It moves to the own folder with the
+	 * first change from another computer, because `up` never writes into a checkout. */
 	if (past->has_tie && !root->is_written) {
 		if (r->host->is_here || r->is_one_off)
 			return LOCATION_CHECKOUT;
@@ -110,7 +113,8 @@ static enum location choose_location(const struct release_plan *r, const struct 
 	/* The path is new. No node can mount a checkout on another computer. */
 	if (!r->host->is_here)
 		return LOCATION_OWN_FOLDER;
-	/* On a manager it has Compose's meaning, unless the project has gone to the own folder. */
+	/* On a manager, use the checkout as Compose does, unless the project has switched to its
+	 * own folder. */
 	return r->stored.has_own_folder ? LOCATION_OWN_FOLDER : LOCATION_CHECKOUT;
 }
 
@@ -124,8 +128,8 @@ static bool is_file_gone(const struct bind_root *root, const struct past *past)
 	return !past->data->is_file || past->data->state == VOLUME_STATE_LOST;
 }
 
-/* For --folders=swarm: finds the data that the own folder begins with. That is the recorded
- * folder's, or else this checkout's. */
+/* For --folders=swarm: finds the data to copy into the own folder. This is the recorded folder's
+ * data, or else this checkout's. */
 static int choose_data_to_adopt(const struct release_plan *r, struct bind_root *root,
 				const struct past *past, struct errmsg *msg)
 {
@@ -178,7 +182,7 @@ static int choose_kind(const struct release_plan *r, struct bind_root *root, str
 
 	if (!root->is_written)
 		return 0;
-	/* The root begins afresh. */
+	/* The root starts without existing data. */
 	if (!root->adopted && !projects_is_own(was))
 		return 0;
 	const struct volume_answer *v = project_volume_find(p, was);
@@ -187,7 +191,7 @@ static int choose_kind(const struct release_plan *r, struct bind_root *root, str
 
 	if (was_file == root->is_file)
 		return 0;
-	/* The checkout may lack a file of data, so the swarm knows best. */
+	/* A checkout may lack a data file, so the swarm's information decides. */
 	if (p->edge->look(p->cli->arena, root->local, 1, &e, nullptr) < 0) {
 		root->is_file = was_file;
 		return 0;
@@ -212,14 +216,14 @@ static void choose_source(const struct release_plan *r, struct bind_root *root,
 	const int was_version = projects_version_of(last).len > 0;
 	const int has_data = root->is_written || root->adopted || past->has_own_data;
 
-	/* A folder with data has one path for good. */
+	/* A folder with data keeps one path permanently. */
 	if (has_data && !root->is_file) {
 		root->source = projects_folder(
 			a, p->name, arena_printf(a, "/" PROJECTS_WRITTEN "%s", root->path + 1));
 		root->volume = root->source;
 		return;
 	}
-	/* All else gets a version, whose path follows from its content. */
+	/* Anything else is stored as a version, whose path is derived from its content. */
 	root->volume = projects_folder(a, p->name, "/" PROJECTS_RELEASES);
 	root->source = arena_printf(
 		a, "%s/%s/%s", root->volume, release_version(a, root->path, &root->files),
@@ -295,8 +299,8 @@ static void warn_of_unreleased_change(const struct release_plan *r, const struct
 			   change);
 }
 
-/* binds.c knows a folder by its key. A wider or narrower bind has another one, and would get this
- * checkout's folder. */
+/* Refuses a widened or narrowed bind whose data is in another checkout. binds.c finds a folder by
+ * its key, which changes with the bind, so the service would get this checkout's folder instead. */
 static int check_changed_bind(const struct release_plan *r, const struct bind_root *root,
 			      const struct past *past, struct errmsg *msg)
 {
@@ -326,7 +330,8 @@ static int check_changed_bind(const struct release_plan *r, const struct bind_ro
 		root->bind->place, root->path, past->in_checkout);
 }
 
-/* v: its volume, or NULL. */
+/* Reads from the node's report which versions of the tracked files the root has. v is the root's
+ * volume, or NULL. */
 static void read_tracked(const struct release_plan *r, struct bind_root *root,
 			 const struct volume_answer *v)
 {
@@ -345,11 +350,12 @@ static void read_tracked(const struct release_plan *r, struct bind_root *root,
 	}
 }
 
-/* Sets the node of a root in the own folder, as far as its data tells. v: its volume, or NULL. */
+/* Sets the node of a root in the own folder, if its data determines one. v is the root's volume, or
+ * NULL. */
 static int choose_node(const struct release_plan *r, struct bind_root *root,
 		       const struct past *past, const struct volume_answer *v, struct errmsg *msg)
 {
-	/* A new writable root takes data over from the own folder's other parts. */
+	/* A new writable root takes over data from the own folder's other parts, on their node. */
 	if (!root->adopted && root->is_written && !labels_get(&r->folders, root->key))
 		root->node_id = past->own_node;
 	if (!v)
@@ -410,7 +416,7 @@ int own_folder_choose(struct release_plan *r, struct errmsg *msg)
 		has_own |= root->source != NULL;
 		has_checkout |= root->is_used && !root->source;
 	}
-	/* Where new paths will go. A project that has both kinds keeps its choice. */
+	/* Record where new paths will go. A project with paths of both kinds keeps its choice. */
 	r->next.has_own_folder |= is_asked(r, FOLDERS_SWARM) || (has_own && !has_checkout);
 	r->next.has_own_folder &= !is_asked(r, FOLDERS_CHECKOUT);
 	return 0;
@@ -420,7 +426,7 @@ const char *own_folder_list_versions(const struct release_plan *r)
 {
 	enum {
 		LINES_MAX = 3000
-	}; /* fits a query; for further folders, the services' labels tell */
+	}; /* fits into a query string; further folders rely on the services' labels */
 	struct arena *a = r->project->cli->arena;
 	const char *lines = "";
 
@@ -438,7 +444,8 @@ const char *own_folder_list_versions(const struct release_plan *r)
 
 /* ---- in a service ---- */
 
-/* A changed file replaces the tasks, as it does in a read-only bind. */
+/* Labels the container with the version of the bind's files, so that a changed file replaces the
+ * tasks, as it does in a read-only bind. */
 static void label_files(const struct release_plan *r, const struct bind_root *root,
 			struct declared_service *d, const char *path)
 {
@@ -458,13 +465,13 @@ static void label_files(const struct release_plan *r, const struct bind_root *ro
 	d->container->labels =
 		labels_with(a, &d->container->labels, PROJECTS_FILES_LABEL,
 			    before ? arena_printf(a, "%s,%s", before, entry) : entry);
-	/* Only an unchanged label needs more to replace the tasks. */
+	/* A changed label replaces the tasks anyway; an unchanged one may need force_update. */
 	if (r->is_one_off || !had || !strstr(had, entry))
 		return;
 	/* A rollback has restored the label, but not the files. */
 	if (release_files_find_change(r, root, path) && !strings_have(&root->tracked, entry))
 		d->spec->task_template.force_update = 1;
-	/* A restore has set the files back, but not the label. */
+	/* A restore has brought back older files, but not the older label. */
 	if (root->is_replaced && root->is_outdated)
 		d->spec->task_template.force_update = 1;
 }

@@ -4,7 +4,7 @@
 #include "applets/stack/compose/data/release_files.h"
 #include "applets/stack/compose/data/release_plan.h"
 
-/* About 2,000 files. Older content counts as the host's own, so it is set aside, and not lost. */
+/* About 2,000 files. Older content is treated as an edit on the host, and so is set aside. */
 enum { EARLIER_BYTES_MAX = 128 << 10 };
 
 /* Returns `replaced` of the root's volume, in decimal; or NULL. */
@@ -49,7 +49,7 @@ static void add_entry(struct history *h, const char *entry)
 	h->entries.items[h->entries.count++] = entry;
 }
 
-/* A file that has become data loses its past: no later `up` may remove it. */
+/* The digests of a file that has become data are dropped: no later `up` may remove it. */
 void past_releases_note_files(const struct release_plan *r, const struct bind_root *root,
 			      struct project_record *to)
 {
@@ -81,7 +81,7 @@ void past_releases_note_files(const struct release_plan *r, const struct bind_ro
 	map_done(&data);
 }
 
-/* The digests of one path must fit into a line of the node's list. */
+/* Adds a digest for the path, as long as all its digests fit into one line of the node's list. */
 static void add_digest(struct arena *a, struct map *files, const char *path, struct slice digest)
 {
 	enum { DIGESTS_BYTES_MAX = 16 << 10 };

@@ -1,11 +1,11 @@
-/* past_releases.h - what earlier releases have brought to writable folders. Pure.
+/* past_releases.h - remembers which files earlier releases have put into writable folders. Pure.
  *
  * The problem. A restore, an import or a failover replaces a folder's data. The folder then has the
- * files of some earlier release, and the next `up` would take these for edits on the host.
+ * files of some earlier release, and the next `up` would mistake these for edits on the host.
  *
- * The design. The record keeps the digests that past releases had for each file, and the
- * generation of the data that has last got a release. If that generation has changed, `up` sends
- * all files, and tells the node that it may overwrite any of those digests.
+ * The design. The record keeps the digests that each file had in past releases, and the version
+ * counter that the data had when it last received a release. If that counter has changed, `up`
+ * sends all files, and tells the node that it may overwrite a file with any of those digests.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_PAST_RELEASES_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_PAST_RELEASES_H
@@ -13,13 +13,14 @@
 
 /* Returns 1 if the root's data was replaced after the last `up`. */
 int past_releases_is_replaced(const struct release_plan *r, const struct bind_root *root);
-/* Notes in `to` that the root's present data has the release's files. */
+/* Notes in `to` that the root's current data has received the release's files. */
 void past_releases_note_sync(const struct release_plan *r, const struct bind_root *root,
 			     struct project_record *to);
-/* Adds the files of `to` that this release changes or removes to its earlier files. */
+/* Adds the files that this release changes or removes to to->earlier, with their old digests. */
 void past_releases_note_files(const struct release_plan *r, const struct bind_root *root,
 			      struct project_record *to);
-/* Adds path -> digests, with blanks, for the root's files in the last and earlier releases. */
+/* Adds to `files` a mapping from each of the root's paths to its digests in the last and earlier
+ * releases, separated by spaces. */
 void past_releases_list(const struct release_plan *r, const struct bind_root *root,
 			struct map *files);
 #endif

@@ -1,7 +1,7 @@
 /* Implements project_record.h.
  *
- * Easy to get wrong: a rollback or `stack deploy` may give a service another folder without a word
- * to the record. What the services use counts. */
+ * Easy to get wrong: a rollback or `stack deploy` may give a service another folder without
+ * updating the record. The folders that the services actually use take precedence. */
 #include "applets/stack/compose/data/project_record.h"
 #include "applets/stack/compose/data/own_checkout.h"
 #include "applets/stack/compose/data/past_releases.h"
@@ -24,7 +24,8 @@ static int is_key_of_project(const struct project *p, const char *key)
 	       (project_path_of_key(key) || slice_has_prefix(rest, "/"));
 }
 
-/* Returns key -> name. A recorded folder that any service uses wins over other ones. */
+/* Returns key -> volume name for the folders that the services use. If services use several folders
+ * for one key, the recorded folder wins. */
 static struct labels find_used_folders(const struct release_plan *r)
 {
 	const struct project *p = r->project;
@@ -85,7 +86,8 @@ static void describe_checkout(struct release_plan *r)
 		r->file_mode = e.mode;
 }
 
-/* The managers write that field. A record that has nothing else tells of no earlier `up`. */
+/* Clears `move`, which the managers write. A record with no other content is treated as absent,
+ * since no `up` has stored it. */
 static void drop_move(struct project_record *record)
 {
 	const struct project_record blank = { record->meta, .name = record->name };
@@ -101,7 +103,7 @@ static const char *path_of_record(const struct project *p)
 	return cli_path(p->cli->arena, "/swarm/projects/%s", p->name);
 }
 
-/* plan: gets what the answer tells beside the record. */
+/* Reads the record into *out, and the other facts of the answer into *plan. */
 static int read_record(const struct project *p, struct project_record *out,
 		       struct release_plan *plan, struct errmsg *msg)
 {
@@ -133,7 +135,7 @@ int project_record_get(const struct project *p, struct project_record *out, stru
 int project_record_has_other_origin(const struct release_plan *r, const char *name)
 {
 	const struct project other = { .cli = r->project->cli, .name = name };
-	struct errmsg ignored = { "" }; /* then the origin is unknown */
+	struct errmsg ignored = { "" }; /* after an error, the origin is unknown */
 	struct project_record found;
 
 	return project_record_get(&other, &found, &ignored) == 0 &&
@@ -161,8 +163,8 @@ static bool is_mounted_by_files(const struct project *p, const struct volume_ans
 	return volume_owner_lists_volume(&p->stack.volumes, v->stored.name);
 }
 
-/* A node looks for a volume's first file only once a minute, but that file decides where the
- * project must run. So the nodes look again. */
+/* Reads the project's volumes, and first makes the nodes check empty ones again. A node looks for a
+ * volume's first file only once a minute, but that file decides where the project must run. */
 static int read_present_volumes(const struct release_plan *r, struct errmsg *msg)
 {
 	struct project *p = r->project;
@@ -227,7 +229,7 @@ int project_record_confirm_checkout(struct release_plan *r, struct errmsg *msg)
 
 /* ---- writing ---- */
 
-/* Removes the paths within that one; with `adds`, it takes their place. */
+/* Removes from *all the paths inside `path`. With `adds`, it then adds `path`. */
 static void replace_paths(struct arena *a, struct strings *all, const char *path, int adds)
 {
 	struct strings rest = { 0 };
@@ -240,7 +242,7 @@ static void replace_paths(struct arena *a, struct strings *all, const char *path
 	strings_sort(all);
 }
 
-/* Replaces what the record has within the root. */
+/* Replaces the record's list of the files inside the root. */
 static void note_files(struct arena *a, const struct bind_root *root, struct project_record *to)
 {
 	const struct labels old = to->files;
@@ -263,7 +265,7 @@ static void note_files(struct arena *a, const struct bind_root *root, struct pro
 		replace_paths(a, &to->unsure, root->path, 1);
 }
 
-/* Paths that the project has dropped would fill the record. */
+/* Drops the files of paths that are no longer bound, if the record has too many files. */
 static void drop_unbound_files(const struct release_plan *r, struct project_record *to)
 {
 	struct arena *a = r->project->cli->arena;
@@ -306,7 +308,7 @@ static const char *name_of_source(const struct project *p, const char *path)
 	return arena_printf(p->cli->arena, "outside%s", path);
 }
 
-/* The files travel only if they have changed. */
+/* Adds the compose and env files to the record. They are sent only if they have changed. */
 static void note_sources(const struct release_plan *r, struct project_record *to)
 {
 	const struct project *p = r->project;
@@ -343,7 +345,7 @@ static void note_sources(const struct release_plan *r, struct project_record *to
 	buf_wipe(&text);
 }
 
-/* Unlike the API's form, this one has the sources. */
+/* Encodes the record as it is stored. Unlike the API's form, this includes the source files. */
 static struct slice encode_record(struct arena *a, const struct project_record *record)
 {
 	struct json_writer w;
@@ -358,7 +360,8 @@ static struct slice encode_record(struct arena *a, const struct project_record *
 	return text;
 }
 
-/* Returns 1, and takes the new version, if only a move has changed the stored record. */
+/* Returns 1, and adopts the record's new version number, if only `compose move` has changed the
+ * stored record. */
 static int follow_move(struct release_plan *r)
 {
 	struct project_record now;
@@ -389,7 +392,7 @@ static int send_record(struct release_plan *r, const struct project_record *next
 	return err;
 }
 
-/* Returns the record to store, as yet without the files of this command. */
+/* Returns the record to store, without this command's files yet. */
 static struct project_record begin_next_record(const struct release_plan *r,
 					       enum record_moment moment)
 {
@@ -423,7 +426,7 @@ static bool has_root_arrived(const struct release_plan *r, const struct bind_roo
 		return false;
 	if (moment != RECORD_AFTER_SYNC)
 		return true;
-	/* Only the deploy gives tasks a new version, or the copy of an adopted folder. */
+	/* Tasks get a new version, or a folder copied from a checkout, only with the deploy. */
 	if (projects_version_of(root->source).len || root->adopted)
 		return false;
 	return root->is_synced;
@@ -462,7 +465,8 @@ int project_record_save(struct release_plan *r, enum record_moment moment, struc
 		return 0;
 	const int err = send_record(r, &next, frees_containers ? "&up=1" : "", msg);
 
-	/* Without roots, the record only says where `up` came from; the other command's will do. */
+	/* Without bind roots, the record only says where `up` came from, so the other command's
+	 * record is good enough. */
 	if (err == ERR_STALE && !r->roots.count)
 		return 0;
 	if (err == ERR_STALE)
@@ -479,7 +483,7 @@ int project_record_save(struct release_plan *r, enum record_moment moment, struc
 void project_record_drop(struct project *p)
 {
 	struct release_plan r = { .project = p };
-	struct errmsg ignored = { "" }; /* the record merely stays */
+	struct errmsg ignored = { "" }; /* after an error, the record is just kept */
 
 	if (project_record_get(p, &r.stored, &ignored) < 0 || !r.stored.meta.id ||
 	    project_read_volumes(p, &p->stack.volumes, &ignored) < 0)

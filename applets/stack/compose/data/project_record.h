@@ -1,12 +1,12 @@
 /* project_record.h - reads and writes the swarm's record of a project (model/project.h). Pure.
  *
  * The problem. The next `up` may come from another computer. It must learn from the swarm which
- * folders have the data, and which files this `up` has brought, even if this one fails halfway.
+ * folders have the data, and which files this `up` has delivered, even if this `up` fails halfway.
  *
  * The design. A command reads the record once, and collects its changes in the plan's `next`. It
- * stores the files that it has changed in writable folders at once, and all else after the deploy.
- * Each write names the version that was read, so of two commands at
- * a time, one fails.
+ * stores the files that it has changed in writable folders at once, and everything else after the
+ * deploy. Each write includes the version that was read, so if two commands run at the same time,
+ * one fails.
  *
  * Errors are as in project/project.h.
  */
@@ -28,10 +28,10 @@ int project_record_has_other_origin(const struct release_plan *r, const char *na
 enum record_moment {
 	RECORD_AFTER_SYNC, /* stores only the files that have changed in writable folders */
 	RECORD_AFTER_RUN, /* after the deploy of `run`: only the folders that are new */
-	RECORD_AFTER_UP, /* after the deploy of `up`: all */
+	RECORD_AFTER_UP, /* after the deploy of `up`: everything */
 };
 
-/* Stores what the command has brought. ERR_STALE: another `up` has changed the record. */
+/* Stores the command's changes in the record. Returns ERR_STALE if another `up` has changed it. */
 [[nodiscard]] int project_record_save(struct release_plan *r, enum record_moment moment,
 				      struct errmsg *msg);
 /* After `down -v` of all services: removes the record, unless it has a folder. */

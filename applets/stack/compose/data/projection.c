@@ -23,9 +23,9 @@ struct projection {
 	const struct host *host;
 	struct strings written; /* sources that a service may write to */
 	struct map secrets; /* path -> name */
-	struct strings pointers; /* the paths among these that only stand for files in Git LFS */
-	uint64_t files, bytes; /* that are projected so far */
-	uint32_t binds; /* in the tree of the present service */
+	struct strings pointers; /* the paths in `secrets` that are Git LFS pointers */
+	uint64_t files, bytes; /* totals of the files projected so far */
+	uint32_t binds; /* number of binds in the current service's tree */
 };
 
 /* A file or a folder in a bind. */
@@ -41,7 +41,7 @@ static void add_bind_piece(struct arena *a, struct list *all, const struct piece
 	*LIST_AT(all, struct piece, all->count++) = *piece;
 }
 
-/* It changes with each `git status`, and its remote's URL may have a password. */
+/* Omits .git, which changes with each `git status`, and may have a password in a remote's URL. */
 static void omit_git_folder(struct strings *names)
 {
 	uint32_t count = 0;
@@ -95,7 +95,7 @@ static const char *list_pieces(struct projection *x, const char *source, struct 
 	return "it is empty";
 }
 
-/* The name does not depend on where the project lies. */
+/* Returns the name of a file's secret, which does not depend on the checkout's location. */
 static const char *secret_name_of(const struct project *p, const char *path)
 {
 	const char *own = host_path_is_within(path, p->folder) ? path + strlen(p->folder) : path;
@@ -108,7 +108,7 @@ static const char *secret_name_of(const struct project *p, const char *path)
 							  strrchr(path, '/') + 1, hex));
 }
 
-/* Makes a secret of the file, unless that exists. Returns why it cannot, or NULL. */
+/* Creates a secret for the file, unless it has one. Returns why that is not possible, or NULL. */
 static const char *add_file_secret(struct projection *x, const char *path)
 {
 	struct project *p = x->project;
@@ -151,7 +151,7 @@ static const char *add_file_secret(struct projection *x, const char *path)
 static void add_empty_folder(struct arena *a, struct list *mounts, const char *target,
 			     const struct tar_entry *e)
 {
-	/* It belongs to root, so another owner needs the rights of all. */
+	/* The tmpfs belongs to root, so a folder with another owner must be readable by all. */
 	const struct mount_draft draft = { .type = MOUNT_TMPFS,
 					   .target = target,
 					   .read_only = 1,
@@ -190,7 +190,8 @@ static void refer_to_piece(struct projection *x, struct declared_service *d, con
 	*LIST_AT(secrets, struct payload_reference, secrets->count++) = r;
 }
 
-/* Outside the tree, only a label tells the managers that the secret is no password. */
+/* Labels a file's secret as projected. For a file outside the projected tree, the managers could
+ * not otherwise tell it from a real secret. */
 static void label_as_file(struct projection *x, const char *path)
 {
 	const struct list *all = &x->project->stack.payloads[PAYLOAD_SECRET];
@@ -283,7 +284,9 @@ static int lacks_mount_point(struct projection *x, const struct mount *bind, con
 		       &found, NULL) < 0;
 }
 
-/* The engine cannot create a mount point in a read-only bind. */
+/* Returns 1 if the bind can be part of the projected tree. Its names must have no tabs or line
+ * breaks, and it must contain each mount point inside it, because the engine cannot create one in a
+ * read-only bind. */
 static int fits_in_tree(struct projection *x, const struct declared_service *d,
 			const struct mount *bind, const struct list *pieces)
 {
@@ -334,8 +337,8 @@ static int has_projected_files(const struct container_spec *c, const char *targe
 	return 0;
 }
 
-/* Notes whether the stored service has the bind in the same way. A live source gets its note only
- * with a second node. */
+/* Notes whether the stored service already has the bind in the same way, so that the user is not
+ * told again. A source that tasks mount directly is mentioned only once there is a second node. */
 static void compare_stored_bind(const struct projection *x, struct declared_service *d,
 				const struct mount *bind, int is_live)
 {
@@ -355,7 +358,8 @@ static void compare_stored_bind(const struct projection *x, struct declared_serv
 		d->told_sources = strings_with(a, &d->told_sources, bind->source);
 }
 
-/* Returns why one of the user's binds cannot be projected; or NULL, and lists what it has. */
+/* Returns why one of the user's binds cannot be projected. Otherwise it returns NULL, and lists the
+ * bind's files and folders in *pieces. */
 static const char *find_obstacle(struct projection *x, const struct declared_service *d,
 				 const struct mount *bind, struct list *pieces)
 {
@@ -457,13 +461,14 @@ void projection_prepare(struct project *p, const struct host *host)
 							 mounts[binds[i].mount].source);
 	}
 	map_init(&x.secrets);
-	/* Also services that are not chosen, so the limits always hit the same binds. */
+	/* Include the services that are not chosen, so that the limits always hit the same
+	 * binds. */
 	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++)
 		replace_service_binds(&x, d);
 	map_done(&x.secrets);
 }
 
-/* Only the managers can compare a secret's content. */
+/* Sets *past by comparing the file with the deployed secret, which only the managers can do. */
 static int compare_projected_file(const struct project *p, const char *path,
 				  enum pointer_past *past, struct errmsg *msg)
 {
@@ -529,7 +534,8 @@ void projection_tell(const struct project *p, const struct host *host)
 	}
 }
 
-/* Another placement alone replaces no container that fits it. */
+/* Returns 1 if the containers that read a copy survive the deploy. A change of only the placement
+ * replaces no container that still fits it. */
 static int keeps_copy_readers(const struct declared_service *d)
 {
 	struct task_spec now = d->stored->spec.task_template;

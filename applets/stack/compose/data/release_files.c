@@ -1,7 +1,7 @@
 /* Implements release_files.h.
  *
- * Easy to get wrong: tasks write into a checkout that has the project's folders. What differs there
- * from git is the host's change, and the record must not take it for a release. */
+ * Easy to get wrong: tasks write into a checkout that has the project's folders. A file that
+ * differs from git there was changed on the host, and must not be recorded as part of a release. */
 #include <string.h>
 #include "applets/lib/cli/stream.h"
 #include "applets/stack/compose/data/release_files.h"
@@ -19,9 +19,9 @@ struct lister {
 	struct map unwatched; /* for checkout_is_unwatched */
 	int has_git;
 	struct errmsg git_failure; /* empty if git has answered, or there is no repository */
-	uint64_t files, bytes, name_bytes; /* of the roots so far */
+	uint64_t files, bytes, name_bytes; /* totals of the roots so far */
 	struct map found; /* of the present root: path -> struct tar_entry */
-	struct errmsg why; /* the first reason against its list */
+	struct errmsg why; /* the first reason why the current root cannot be listed */
 };
 
 struct labels release_files_within(struct arena *a, const struct labels *files, const char *path)
@@ -37,7 +37,8 @@ struct labels release_files_within(struct arena *a, const struct labels *files, 
 
 /* ---- one file ---- */
 
-/* Returns NULL with msg. is_pointer: see release_is_pointer; may be NULL. */
+/* Returns the digest of a local file, or NULL with msg. Sets *is_pointer, unless that is NULL, if
+ * the file is a Git LFS pointer. */
 static const char *hash_local_file(const struct project *p, const char *local,
 				   const struct tar_entry *e, int *is_pointer, struct errmsg *msg)
 {
@@ -89,7 +90,8 @@ struct service_user release_files_find_user(const struct bind_root *root)
 	return found;
 }
 
-/* A folder may have files that no task reads, such as the sources of its pictures. */
+/* A new pointer inside a bound folder causes only a warning: the folder may have files that no task
+ * reads, such as the sources of its pictures. */
 int release_files_judge_pointer(struct cli *cli, const char *path, enum pointer_past past,
 				int is_bound, struct errmsg *msg)
 {
@@ -115,7 +117,7 @@ static int is_text(struct arena *a, struct slice name)
 	buf_init(&text, CLI_FILE_MAX);
 	json_begin(&w, &text);
 	json_write_str(&w, arena_str(a, name));
-	(void)json_parse(a, buf_slice(&text), &read, NULL); /* else the names differ */
+	(void)json_parse(a, buf_slice(&text), &read, NULL); /* after an error, the names differ */
 	const int is_same = slice_equal(json_string(read), name);
 
 	buf_done(&text);
@@ -161,7 +163,7 @@ static void add_read_only(struct lister *l, const char *top)
 
 		if (e && e->kind == TAR_FOLDER)
 			(void)l->project->edge->list(l->arena, project_path_local(l->project, path),
-						     &names, &l->why); /* that ends the loop */
+						     &names, &l->why); /* an error ends the loop */
 		for (uint32_t k = 0; k < names.count; k++) {
 			if (strcmp(names.items[k], ".git") == 0)
 				continue;
@@ -173,7 +175,7 @@ static void add_read_only(struct lister *l, const char *top)
 	}
 }
 
-/* Returns the path to which links lead, if that is in the project; else the same. */
+/* Returns the path with links resolved if the result is in the project, and otherwise `path`. */
 static const char *resolve_in_project(const struct lister *l, const char *path)
 {
 	const struct project *p = l->project;
@@ -185,7 +187,8 @@ static const char *resolve_in_project(const struct lister *l, const char *path)
 		       path;
 }
 
-/* A placeholder is tracked so that its folder exists. */
+/* Adds the files that git tracks under `top`. For a placeholder such as .gitkeep, only its folder
+ * is added. */
 static void add_tracked(struct lister *l, const char *top, int is_folder)
 {
 	const char *target = is_folder ? resolve_in_project(l, top) : top;
@@ -206,7 +209,8 @@ static void add_tracked(struct lister *l, const char *top, int is_folder)
 	}
 }
 
-/* Returns 0 if the checkout lacks a folder, and only git could tell that this is meant. */
+/* Adds the release's files in a writable bind. Returns 0 if the checkout lacks the folder, and
+ * without git we cannot tell whether its removal is intended. */
 static int add_writable(struct lister *l, const char *top)
 {
 	const struct labels brought =
@@ -298,7 +302,7 @@ static const char *find_unknown_files(struct lister *l, const struct bind_root *
 				"git tracks %.150s, but has not checked it out: run 'git "
 				"sparse-checkout disable', or commit its removal",
 				path);
-		/* The only folders that git lists are such submodules. */
+		/* The only folders that git lists are submodules that are not initialized. */
 		if (err == 0 && e.kind == TAR_FOLDER &&
 		    p->edge->list(l->arena, project_path_local(p, path), &names, NULL) == 0 &&
 		    (!names.count || project_path_is_within_any(path, &l->written)))
@@ -386,7 +390,7 @@ static bool may_be_written(struct lister *l, const char *path)
 	/* Tasks use another folder than this checkout's. */
 	if (!release_plan_is_live(l->release, path))
 		return false;
-	/* Only git can vouch for a file. */
+	/* Without git, we cannot tell whether the file is unchanged. */
 	if (!l->has_git)
 		return true;
 	return checkout_is_modified(p->cli, p->folder, path + 2, &l->modified) ||
@@ -400,8 +404,7 @@ static void choose_noted_files(struct lister *l, struct bind_root *root)
 	const struct release_plan *r = l->release;
 	const struct labels last = release_files_within(l->arena, &r->stored.files, root->path);
 
-	if (root->missing &&
-	    !root->why_unlisted) /* this checkout has nothing to say about the root */
+	if (root->missing && !root->why_unlisted) /* keep the last release's list */
 		root->files = last;
 	root->noted = root->files;
 	for (const struct label *f = last.items; f < last.items + last.count; f++) {
@@ -412,7 +415,8 @@ static void choose_noted_files(struct lister *l, struct bind_root *root)
 	}
 	const int is_recorded = project_path_is_within_any(root->path, &r->stored.listed);
 
-	/* A new file has no such digest. It may be a task's, or never reach the tasks' checkout. */
+	/* A new file has no digest in the last release. A task may have written it, or it may never
+	 * reach the checkout that the tasks use. */
 	for (const struct label *f = root->files.items; f < root->files.items + root->files.count;
 	     f++) {
 		if (!labels_get(&last, f->key) && release_plan_locate(r, f->key))
@@ -474,8 +478,9 @@ const char *release_files_find_change(const struct release_plan *r, const struct
 	return root->why_unlisted ? path : NULL;
 }
 
-/* Returns the path of the first file in the folder that `files` lacks, and that was written after
- * since_s; with `compares`, or that has other content. What cannot be read counts. */
+/* Returns the path of the first file in the folder that is not in `files` and was written after
+ * since_s. With `compares`, a file whose content differs is returned, too. So is a file that cannot
+ * be read. */
 static const char *find_other_file(const struct project *p, const char *folder, const char *path,
 				   const struct labels *files, int compares, int64_t since_s)
 {

@@ -52,7 +52,7 @@ void release_plan_note(struct release_plan *r, const char *key, const char *name
 
 	if (release_plan_is_frozen(r, key))
 		return;
-	/* The own folder has no part elsewhere. */
+	/* Everything inside a path of the own folder is stored there, so drop the inner entries. */
 	for (uint32_t i = 0; i < before.count && path && projects_is_own(name); i++) {
 		const char *inner = project_path_of_key(before.items[i].key);
 
@@ -64,7 +64,8 @@ void release_plan_note(struct release_plan *r, const char *key, const char *name
 
 /* ---- finding the roots ---- */
 
-/* Returns 1 for a bind in the project that its files have, and not only this `run`. */
+/* Returns 1 for a bind inside the project that the compose files declare, unlike one of `run
+ * -v`. */
 static int is_lasting_bind(const struct project *p, const struct declared_service *d,
 			   uint32_t index)
 {
@@ -73,7 +74,7 @@ static int is_lasting_bind(const struct project *p, const struct declared_servic
 }
 
 /* Returns the outermost bind that contains the path. Read-only binds that overlap a writable one
- * must show its data, so they lie with it. */
+ * must show its data, so they are stored with it. */
 static const char *find_outermost(const struct project *p, const char *path)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
@@ -87,7 +88,7 @@ static const char *find_outermost(const struct project *p, const char *path)
 	return path;
 }
 
-/* Returns the path of a host to which the service has written at that target, or NULL. */
+/* Returns the host path that the deployed service mounts writable at that target, or NULL. */
 static const char *find_written_source(const struct declared_service *d, const char *target)
 {
 	const struct container_spec *had =

@@ -14,22 +14,23 @@
 #include "applets/swarm/volume/copy_now.h"
 #include "base/timefmt.h"
 
-/* What one node gets. */
+/* The list of files that is sent to one node. */
 struct node_sync {
 	struct release_plan *release;
-	const char *node_id; /* NULL: the managers choose it */
+	const char *node_id; /* NULL lets the managers choose the node */
 	struct list entries; /* struct sync_entry */
-	struct strings sources; /* files and folders to adopt */
-	int is_precheck; /* it looks for conflicts in a folder to adopt, before that is copied */
-	int replaces; /* an entry may win a conflict */
-	int is_due; /* even without an entry: the node must learn that a file has become data */
+	/* files and folders to adopt, that is, to copy into the own folder */
+	struct strings sources;
+	int is_precheck; /* only look for conflicts in a folder to adopt, before it is copied */
+	int replaces; /* an entry may overwrite a file that was changed on the host */
+	int is_due; /* send even an empty list: the node must learn that a file has become data */
 	struct release_head head;
 	/* While it is sent: */
 	struct buf piece;
 	struct slice unsent_head;
-	uint32_t lines, next; /* that are sent; the next entry whose bytes may follow */
+	uint32_t lines, next; /* number of lines sent; the next entry whose bytes may follow */
 	const char *open; /* the file that is being read, or NULL */
-	uint64_t left; /* its bytes */
+	uint64_t left; /* bytes of that file that are still to send */
 };
 
 /* Who may use a file besides its owner: all may read it, or none, or all may write. */
@@ -39,7 +40,7 @@ struct sync_entry {
 	struct release_entry e;
 	const struct bind_root *root;
 	enum sharing sharing;
-	bool has_owner; /* and its mode, from the checkout */
+	bool has_owner; /* the owner and the mode come from the checkout */
 	bool is_probe; /* the check's answer about it tells whether the node lacks the root */
 };
 
@@ -50,9 +51,9 @@ static const char *below_own_folder(const struct project *p, const char *path)
 	return path + strlen(projects_folder(p->cli->arena, p->name, "/"));
 }
 
-/* The checkout's umask must change nothing, so a mode counts only where it differs from the compose
- * file's, as for a key or a folder of uploads. An empty file, such as Traefik's acme.json, is made
- * by hand. */
+/* Returns who may use a file. The checkout's umask must have no effect, so a mode matters only
+ * where it differs from the compose file's mode, as for a key or a folder of uploads. An empty
+ * file, such as Traefik's acme.json, is created by hand, so its private mode is kept. */
 static enum sharing find_sharing(const struct release_plan *r, const struct bind_root *root,
 				 const char *name)
 {
@@ -104,7 +105,7 @@ static struct release_entry *add_entry(struct node_sync *s, const struct bind_ro
 	return &LIST_AT(&s->entries, struct sync_entry, s->entries.count++)->e;
 }
 
-/* Returns the single files within the root that the own folder has had as roots of their own. */
+/* Returns the single files inside the root that the own folder has stored as separate roots. */
 static struct strings list_former_files(const struct release_plan *r, const struct bind_root *root)
 {
 	struct strings all = { 0 };
@@ -120,8 +121,9 @@ static struct strings list_former_files(const struct release_plan *r, const stru
 	return all;
 }
 
-/* The engine would create a missing source for root, and cannot create a mount point in a read-only
- * bind. A file of data begins empty, unless the own folder has it elsewhere. */
+/* Adds an entry for each bind source that is data. Otherwise the engine would create a missing
+ * source with root as its owner, and it cannot create a mount point in a read-only bind. A data
+ * file starts empty, unless the own folder has it elsewhere. */
 static void add_data_paths(struct node_sync *s, const struct bind_root *root)
 {
 	const struct project *p = s->release->project;
@@ -147,7 +149,8 @@ static void add_data_paths(struct node_sync *s, const struct bind_root *root)
 	}
 }
 
-/* Returns the digests of what the last `up` has brought to where tasks have the root now. */
+/* Returns the digests of the files that the last `up` is known to have delivered to the place where
+ * tasks now use the root. */
 static struct labels list_last_files(const struct release_plan *r, const struct bind_root *root)
 {
 	const struct labels all =
@@ -161,8 +164,8 @@ static struct labels list_last_files(const struct release_plan *r, const struct 
 	return sure;
 }
 
-/* Returns 1 if the file stays in its writable folder, and is no bind's own source. A folder that
- * the swarm has forgotten begins afresh. */
+/* Returns 1 if the file may have been deleted on the host on purpose: it stays in the same writable
+ * folder, and is not itself a bind's source. A folder that the swarm has forgotten starts empty. */
 static int is_hosts_to_delete(const struct release_plan *r, const struct bind_root *root,
 			      const char *name)
 {
@@ -205,8 +208,8 @@ static int has_bind_within(const struct bind_root *root, const char *path)
 	return i < root->bound.count;
 }
 
-/* Adds a file that the release no longer has to `gone`. Its folders go with their last file, as in
- * a checkout, unless they have data. */
+/* Adds a file that the release no longer has to `gone`. As in a git checkout, its parent folders
+ * are removed with their last file, unless they have data. */
 static void note_removal(const struct project *p, const struct bind_root *root, struct label file,
 			 struct map *gone)
 {
@@ -248,12 +251,13 @@ static void add_removals(struct node_sync *s, const struct bind_root *root,
 /* Which of a root's files go into the list. */
 enum sync_scope {
 	SYNC_NOTHING,
-	SYNC_CHANGES, /* those that differ from the last release */
+	SYNC_CHANGES, /* the files that differ from the last release */
 	SYNC_ALL, /* all: the node may lack some */
-	SYNC_AFRESH, /* all, and the sources of the binds: the last release has not been there */
+	SYNC_AFRESH, /* all, and the binds' sources: the last release was never sent there */
 };
 
-/* may_lack: the node may have lost the present version. */
+/* Chooses which of the root's files to list. may_lack is true if the node may have lost the current
+ * version. */
 static enum sync_scope choose_scope(const struct release_plan *r, const struct bind_root *root,
 				    bool may_lack)
 {
@@ -281,7 +285,7 @@ static void add_root_files(struct node_sync *s, const struct bind_root *root, bo
 	const struct release_plan *r = s->release;
 	const struct labels last = list_last_files(r, root);
 	const bool is_version = projects_version_of(root->source).len > 0;
-	/* Replaced data may have the files of any release, so the last one does not count. */
+	/* Replaced data may have the files of any release, not only those of the last one. */
 	const bool is_set_back = root->is_replaced && !is_version;
 	struct map earlier = {};
 
@@ -327,7 +331,7 @@ static void add_root(struct node_sync *s, const struct bind_root *root, bool may
 	/* The job reads an adopted file itself. An adopted folder is copied after its precheck. */
 	if (root->adopted && (root->is_file || s->is_precheck))
 		s->sources = strings_with(r->project->cli->arena, &s->sources, root->adopted);
-	/* The node must learn of a file that has become data, although that makes no entry. */
+	/* The node must learn of a file that has become data, although that adds no entry. */
 	if (root->is_off_record)
 		s->is_due = 1;
 	if (!projects_version_of(root->source).len &&
@@ -337,8 +341,9 @@ static void add_root(struct node_sync *s, const struct bind_root *root, bool may
 
 /* ---- the owners ---- */
 
-/* A checkout's ids mean nothing on a node. A user's name cannot be looked up here, so then all
- * may write; the own folder keeps the host's users out. */
+/* Chooses the owner and the mode of a sent file, since a checkout's user ids mean nothing on a
+ * node. If the service's user is a name, which cannot be looked up here, everyone may write; the
+ * own folder's permissions keep the host's users out. */
 static void choose_owner(struct sync_entry *entry)
 {
 	const struct service_user user = release_files_find_user(entry->root);
@@ -355,8 +360,8 @@ static void choose_owner(struct sync_entry *entry)
 	entry->e.gid = user.gid;
 }
 
-/* Lets the entry of a single file of data bring the checkout's content. With equal digests, the
- * node leaves a file that has appeared since the check. */
+/* Makes the entry of a single data file carry the checkout's content. Its old and new digests are
+ * equal, so the node keeps a file that has appeared since the check. */
 static int add_untracked_file(struct sync_entry *entry, const struct release_plan *r,
 			      struct errmsg *msg)
 {
@@ -506,7 +511,7 @@ static void tell_replaced(const struct node_sync *s, const struct sync_entry *en
 		   *kept == '/' ? "" : projects_folder(a, p->name, "/"), kept);
 }
 
-/* Takes the job's output (model/release.h). */
+/* Parses the output of the node's job (model/release.h). */
 static void take_news(struct node_sync *s, struct slice lines)
 {
 	while (lines.len && s->entries.count) {
@@ -594,7 +599,8 @@ static struct node_sync *find_node_sync(struct release_plan *r, const char *node
 	return &all[r->syncs.count++];
 }
 
-/* If the present version is gone, as with its host, its tasks do not run. */
+/* Returns 1 if no task of the root's service works. The current version of its files may then be
+ * gone, for example with its host. */
 static int may_lack_files(const struct bind_root *root, const struct list *tasks)
 {
 	const struct service *s = root->service->stored;
@@ -613,7 +619,8 @@ static int is_lost(const struct project *p, const struct bind_root *root)
 	return v && v->state == VOLUME_STATE_LOST;
 }
 
-/* Lists and checks all roots; or only those whose data has just been copied. */
+/* Lists and checks the roots: with is_copied, those whose data has just been copied into the own
+ * folder, and otherwise all the others. */
 static int check_roots(struct release_plan *r, const struct list *tasks, int is_copied,
 		       struct errmsg *msg)
 {
@@ -788,7 +795,8 @@ static void list_tracked_folders(struct node_sync *s)
 	s->head.folders = (struct list){ all, count };
 }
 
-/* If the deploy fails, the next `up` must still know what this one has written. */
+/* Sends the files to a node, and records them at once: if the deploy fails, the next `up` must
+ * still know what was written. */
 static int write_to_node(struct node_sync *s, struct errmsg *msg)
 {
 	struct release_plan *r = s->release;
@@ -831,7 +839,7 @@ static int copy_and_send(struct release_plan *r, struct errmsg *msg)
 			has_sent = 1;
 		}
 	}
-	/* The record must not take those imports for a restore. */
+	/* The record must not mistake these imports for a restore. */
 	if (err == 0 && (has_copied || has_sent))
 		err = project_read_volumes(r->project, &p->stack.volumes, msg);
 	if (err == 0 && has_copied)
@@ -858,7 +866,8 @@ static void tell_dry_sync(const struct release_plan *r)
 	}
 }
 
-/* After a failover, the tasks need the versions that the deploy is about to name. */
+/* Updates the copy of the release files before the deploy, because tasks would need the new
+ * versions after a failover. */
 static void copy_new_versions(const struct release_plan *r)
 {
 	const struct project *p = r->project;
@@ -909,7 +918,7 @@ int release_sync_run(struct release_plan *r, struct errmsg *msg)
 
 void release_sync_give_up(struct release_plan *r)
 {
-	struct errmsg ignored = { "" }; /* the first error counts */
+	struct errmsg ignored = { "" }; /* the caller reports the first error */
 
 	if (!r->project->is_dry)
 		(void)request_for_adopters(r, DESIRED_START, &ignored);
@@ -918,6 +927,6 @@ void release_sync_give_up(struct release_plan *r)
 		struct node_sync back = { r, s->node_id, .head.takes_back = 1 };
 
 		if (s->head.folders.count)
-			(void)send_list(&back, 0, &ignored); /* else `health` warns */
+			(void)send_list(&back, 0, &ignored); /* after an error, `health` warns */
 	}
 }

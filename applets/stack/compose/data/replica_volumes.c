@@ -11,7 +11,8 @@
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/lib/model/settings.h"
 
-/* A service in another's network runs where that one does. */
+/* Returns 1 if the replicas must run on different hosts. A service that shares another service's
+ * network runs wherever that service runs. */
 static int needs_spread(const struct project *p, const struct declared_service *d)
 {
 	const char *shared = settings_of_container(d->container).shared_network;
@@ -20,7 +21,8 @@ static int needs_spread(const struct project *p, const struct declared_service *
 	return persistent_needs_spread(d->spec) || (owner && persistent_needs_spread(owner->spec));
 }
 
-/* A node's last list may be older than a task's first write, so each task counts as data. */
+/* Returns 1 if the volumes have data on several hosts. A node's last report may be older than a
+ * task's first write, so each task is assumed to have data on its node. */
 static int has_split_data(const struct project *p, const struct declared_service *d,
 			  const struct strings *names, const struct list *tasks)
 {

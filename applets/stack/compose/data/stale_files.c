@@ -1,9 +1,8 @@
-/* Compares the services' files with the checkout's, and sends the changed ones with a start or
- * restart. Implements stale_files.h.
+/* Implements stale_files.h.
  *
- * Easy to get wrong: not each file that differs is an edit. An outdated clone has content that was
- * replaced, and with -p alone the files here may give a secret another file than its `up` did. The
- * managers have the facts about both (file_senders.h). */
+ * Easy to get wrong: a file that differs is not always an edit. An outdated clone has content that
+ * was replaced since. And with -p alone, the compose files here may use another file for a secret
+ * than the project's `up` did. The managers store the facts about both cases (file_senders.h). */
 #include <string.h>
 
 #include "applets/stack/compose/data/stale_files.h"
@@ -29,14 +28,16 @@ struct stale_files {
 	struct list tasks;
 	struct project checkout;
 	struct release_plan release; /* empty unless a service uses the swarm's own folder */
-	struct labels digests[PAYLOAD_KINDS]; /* id of a deployed version -> that of its file */
-	struct strings changed; /* ids among these */
-	struct strings rolled_back; /* those for which a rollback has taken the same file back */
-	struct strings former; /* those whose file here has content that was replaced elsewhere */
+	/* id of a deployed version -> digest of its file here */
+	struct labels digests[PAYLOAD_KINDS];
+	struct strings changed; /* the ids in `digests` whose file differs */
+	/* changed ids for which a rollback has undone this very content */
+	struct strings rolled_back;
+	struct strings former; /* changed ids whose file here has older content that was replaced */
 	struct labels files; /* id of a changed version -> `file` of struct payload, if known */
 	struct checkout_verdict verdict;
-	struct errmsg why; /* with CHECKOUT_UNKNOWN */
-	bool is_up; /* the files are those of `up --no-recreate`, whatever has named the project */
+	struct errmsg why; /* the reason for CHECKOUT_UNKNOWN */
+	bool is_up; /* the command is `up --no-recreate`, so these are the project's files */
 	int has_sent; /* the services may have changed since they were read */
 };
 
@@ -45,7 +46,7 @@ static const struct list *references_of_kind(const struct container_spec *c, int
 	return kind == PAYLOAD_SECRET ? &c->secrets : &c->configs;
 }
 
-/* Loads the services with their files. Its warnings are those of `up`. */
+/* Loads the services with their files, and suppresses the warnings, which `up` prints. */
 static int load_checkout(struct cli *cli, struct stale_files *x, int has_own_folder)
 {
 	static const struct host elsewhere = { .node_id = "", .name = "", .time = "" };
@@ -65,7 +66,8 @@ static int load_checkout(struct cli *cli, struct stale_files *x, int has_own_fol
 	for (uint32_t i = 0; i < x->checkout.count && err == 0; i++)
 		x->checkout.declared[i].is_chosen = 1;
 	if (err == 0 && has_own_folder)
-		(void)own_folder_choose(&x->release, &ignored); /* the roots so far still count */
+		/* the roots found so far are used */
+		(void)own_folder_choose(&x->release, &ignored);
 	cli->write = write;
 	return err;
 }
@@ -198,7 +200,7 @@ static const char *path_in_container(const struct container_spec *c,
 enum file_change {
 	FILE_EDITED,
 	FILE_FORMER, /* the project has had this content, and has replaced it */
-	FILE_DOUBTFUL, /* `up` may have read another file */
+	FILE_DOUBTFUL, /* the project's `up` may have read another file */
 };
 
 static enum file_change classify_change(const struct stale_files *x, int kind,
@@ -285,7 +287,7 @@ static int uses_own_folder(const struct container_spec *c)
 	return 0;
 }
 
-/* Then the checkout still has the release that has failed. */
+/* Returns 1 after a rollback, when the checkout still has the release that has failed. */
 static int is_rolled_back(const struct stale_files *x, const struct service *s)
 {
 	if (x->rolled_back.count)
@@ -321,7 +323,8 @@ static int has_read_all_payloads(const struct stale_files *x, const struct conta
 	return !missing;
 }
 
-/* A deleted file may stand for a revoked secret. */
+/* Warns if the checkout lacks the file of a secret or config, since the user may have deleted it to
+ * revoke the secret. */
 static void warn_of_unread_payload(const struct stale_files *x, const struct service *s,
 				   const char *key)
 {
@@ -404,7 +407,8 @@ static bool has_project_payload(const struct project *p, const struct container_
 	return false;
 }
 
-/* If the files cannot be compared, any of them may have an edit. Returns the exit status. */
+/* Fails because the files could not be compared, so that any of them may have an edit. Returns the
+ * exit status. */
 static int report_unchecked_files(const struct stale_files *x, const struct service *s)
 {
 	const struct project *p = x->project;
@@ -463,7 +467,7 @@ struct stale_files *stale_files_find(const struct project *p, const struct list 
 	return x;
 }
 
-/* A start leaves a running container alone. */
+/* Returns 1 if the command starts the service's containers. `start` leaves running ones alone. */
 static int is_started_by_command(const struct stale_files *x, const struct service *s)
 {
 	return x->kind == DESIRED_RESTART || project_all_rest(s, &x->tasks);

@@ -37,8 +37,8 @@ static bool would_start_empty(const struct release_plan *r, const struct bind_ro
 	return !is_recorded && !v->users.count && (root->is_absent || (home && home->is_empty));
 }
 
-/* Mentions content that the swarm's data does not get: once for each checkout, and after each
- * change, because the user may expect an edit to arrive. */
+/* Warns of untracked content that is not sent to the swarm: once for each checkout, and again after
+ * each change, because the user may expect an edit to arrive. */
 static void tell_of_unsent(const struct release_plan *r, const struct bind_root *root)
 {
 	const bool is_asked = r->options->untracked.given;
@@ -124,8 +124,8 @@ int untracked_content_choose(struct release_plan *r, struct errmsg *msg)
 
 /* ---- sending ---- */
 
-/* A local container may have given its files to a user of its image, so owners stay as they are.
- * But the checkout's own user means nothing on a node, so the service's user takes that place. */
+/* Owners are kept, because a local container may have given its files to a user of its image. But
+ * the checkout's owner means nothing on a node, and is replaced by the service's user. */
 void untracked_content_set_owner(const struct release_plan *r, const struct bind_root *root,
 				 struct tar_entry *e)
 {
@@ -154,7 +154,7 @@ struct sent_folder {
 	const struct bind_root *root;
 };
 
-/* Omits what the release brings itself, and what the swarm has as a bind of its own. */
+/* Omits the release's own files, and paths that the swarm stores as separate binds. */
 static bool choose_sent_entry(void *context, const char *below, struct tar_entry *e)
 {
 	const struct sent_folder *x = context;

@@ -6,9 +6,9 @@
  *
  * The design. The check of release_sync.h shows whether the node has the bind's path. If it does
  * not, and the checkout has untracked content there, the user chooses: on a terminal, or with
- * --untracked. A folder goes as an import of its volume, and a single file with the release's
+ * --untracked. A folder is sent as an import of its volume, and a single file with the release's
  * files, so each arrives whole or not at all. After that the path exists, and is data like any
- * other: no later command asks about it, or sends anything over it.
+ * other: no later command asks about it, or overwrites it.
  *
  * Errors are as in project/project.h.
  */
@@ -21,7 +21,7 @@ const char *untracked_content_find(const struct release_plan *r, const struct bi
 /* After release_sync_check: sets `sends_untracked` of each root, and mentions the content that is
  * not sent. ERR_DENIED if the user has not chosen. */
 [[nodiscard]] int untracked_content_choose(struct release_plan *r, struct errmsg *msg);
-/* Gives a file or folder of the root the owner and mode that it gets on the node. */
+/* Sets in *e the owner and mode that a file or folder of the root gets on the node. */
 void untracked_content_set_owner(const struct release_plan *r, const struct bind_root *root,
 				 struct tar_entry *e);
 /* Imports the untracked content of a root that is a folder. */

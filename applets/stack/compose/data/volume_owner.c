@@ -1,8 +1,8 @@
 /* Implements volume_owner.h.
  *
- * Easy to get wrong: a volume of an older release gets its `stacks` only with its next task. Until
- * then, only the labels of the last mount name a project, and a volume of which each node has its
- * own lacks even those. */
+ * Easy to get wrong: a volume from an older release gets its `stacks` field only with its next
+ * task. Until then, only the labels of its last mount identify a project, and a volume that exists
+ * separately on each node lacks even those. */
 #include "applets/stack/compose/data/volume_owner.h"
 #include <string.h>
 #include "applets/lib/cli/prefetch.h"
@@ -71,7 +71,7 @@ bool volume_owner_has_mounted(const struct project *p, const struct volume_answe
 	return slice_is(stack_of_last_mount(volume), p->name) || slice_has_prefix(key, prefix);
 }
 
-/* Only a swarm marks a volume. */
+/* Returns true if the data has a version counter, which only a swarm writes. */
 static bool has_mark(const struct holder_answer *holder)
 {
 	return holder->generation != 0;
@@ -118,7 +118,8 @@ int volume_owner_read(const struct project *p, struct volume_owner *o, struct er
 	return 0;
 }
 
-/* The managers learn only from a node's next report that a task has made a volume there. */
+/* Returns true if a task of the project has mounted the volume on that host. The managers learn of
+ * the new volume only from the node's next report. */
 static bool has_task_on_holder(const struct volume_owner *o, const char *name,
 			       const struct holder_answer *holder)
 {
@@ -152,10 +153,10 @@ static bool has_had_holder(const struct volume_owner *o, const struct volume_ans
 	/* The managers do not follow who mounts NFS, or another driver's volume. */
 	if (holder->is_shared && o->is_known)
 		return true;
-	/* Where each node has its own volume, only the tasks tell the hosts apart. */
+	/* If each node has its own volume, only the tasks show which hosts the project has used. */
 	if (holder->standing == HOLDER_OWN && o->tasks.count && !is_blank_holder(holder))
 		return false;
-	/* After `down`, nothing tells whose such a volume is, so a known project may have it. */
+	/* After `down`, such a volume's owner is unknown, so any known project may claim it. */
 	if (holder->standing == HOLDER_OWN && !has_any_stack(volume))
 		return o->is_known;
 	if (!volume_owner_has_mounted(p, volume))
@@ -163,11 +164,11 @@ static bool has_had_holder(const struct volume_owner *o, const struct volume_ans
 	/* The volume is the project's. An empty folder of its name has nothing to lose. */
 	if (is_blank_holder(holder))
 		return true;
-	/* Data that has stayed behind is ours if a swarm has marked it, or has failed to delete
-	 * it. */
+	/* Data left on a former home is ours if it has a swarm's version counter, or if its
+	 * deletion has failed. */
 	if (holder->standing == HOLDER_LEFT)
 		return has_mark(holder) || *holder->err;
-	/* Data that the managers have only found there may be anyone's. */
+	/* Data that the managers have only discovered there may belong to anyone. */
 	return holder->standing != HOLDER_UNSORTED;
 }
 
@@ -177,7 +178,8 @@ bool volume_owner_has_holder(const struct volume_owner *o, const struct volume_a
 	return is_on_this_host(o, holder) || has_had_holder(o, volume, holder);
 }
 
-/* An import into a new volume gives it no labels, so the project's prefix counts like them. */
+/* Returns true if the volume's name or key shows that it is the project's. The name's prefix must
+ * suffice, because an import into a new volume gives it no labels. */
 static bool is_named_for_project(const struct project *p, const struct volume_answer *volume)
 {
 	const struct volume *v = &volume->stored;
@@ -213,7 +215,8 @@ const char *volume_owner_explain_borrowed(const struct project *p,
 	return arena_printf(a, "project %s has created it", creator);
 }
 
-/* As volume_owner_may_delete, by the hosts on which the project has mounted the volume. */
+/* Like volume_owner_may_delete, but checks only on which hosts the project has mounted the
+ * volume. */
 static bool has_data_to_delete(const struct volume_owner *o, const struct volume_answer *volume,
 			       const char **spared)
 {
@@ -239,7 +242,7 @@ static bool has_data_to_delete(const struct volume_owner *o, const struct volume
 	cli_printf(cli, CLI_ERR,
 		   "warning: volume %s stays on %s, where project %s has never mounted it\n",
 		   volume_answer_title(volume), hosts, o->project->name);
-	/* A volume does not go without its home. */
+	/* A volume is not deleted if its home is spared. */
 	return has_own && !spares_home;
 }
 
@@ -271,7 +274,7 @@ static bool is_used_by_project(const struct project *p, const struct volume_answ
 	return false;
 }
 
-/* An import, a restore or `volume forget` has chosen the content. */
+/* Returns true if an import, a restore or `volume forget` has chosen the volume's content. */
 static bool is_chosen_by_operator(const struct volume_answer *volume)
 {
 	return volume->stored.replaced || volume->stored.import || volume->stored.arrival;
@@ -283,17 +286,18 @@ static bool is_strange_holder(const struct volume_owner *o, const struct volume_
 {
 	if (is_on_this_host(o, holder) || is_blank_holder(holder))
 		return false;
-	/* A home is strange if no operator has chosen it, and both the volume and the project are
-	 * new to the swarm. */
+	/* The home's data is foreign if no operator has chosen it, and both the volume and the
+	 * project are new to the swarm. */
 	if (holder->standing == HOLDER_HOME)
 		return !is_chosen_by_operator(volume) && !has_any_stack(volume) && !o->is_known;
 	if (*volume->node_id) /* tasks go to the home, or the managers ask */
 		return false;
 	if (holder->standing == HOLDER_OWN)
 		return !has_any_stack(volume) && !o->is_known;
-	if (holder->is_shared) /* that data is on no host */
+	if (holder->is_shared) /* data on shared storage is on no host */
 		return false;
-	/* Found data may become the home. It is known only if a stack's task has marked it. */
+	/* Discovered data may become the home. It is known only if a task of a project or stack has
+	 * written its version counter. */
 	return holder->standing == HOLDER_UNSORTED && !(has_mark(holder) && has_any_stack(volume));
 }
 

@@ -54,7 +54,7 @@ static void keep_chosen_services(struct up *u, const struct strings *keys, const
 				d->is_chosen && !recreation_passes_over(p, d->stored, keys, tasks);
 		d->is_chosen = d->skips_deploy;
 		if (!is_named && d->spec->mode.replicated)
-			d->spec->mode.replicated->replicas = nullptr; /* they stay as they are */
+			d->spec->mode.replicated->replicas = nullptr; /* keep the deployed number */
 	}
 }
 

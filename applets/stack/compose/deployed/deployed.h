@@ -1,12 +1,11 @@
-/* deployed.h - a project as the swarm runs it, for `run`, `scale` and `config` without a checkout.
- * Pure.
+/* deployed.h - lets `run`, `scale` and `config` use a deployed project without a checkout. Pure.
  *
- *	files_or_deployed.c	decides which of the two a command is about
+ *	files_or_deployed.c	decides whether a command uses the files or the deployed project
  *	deployed.c		makes a project of the stored services, and starts or scales them
  *
- * The services' specs are the only source, so rollbacks, scaling and `service update` count. The
- * compose and env files that the swarm keeps for backups never leave the managers, and only `save`
- * reads secrets' contents. Errors are as in project/project.h.
+ * The services' specs are the only source, so the effects of rollbacks, scaling and `service
+ * update` are included. The compose and env files that the swarm keeps for backups never leave the
+ * managers, and only `save` reads secrets' contents. Errors are as in project/project.h.
  *
  * docs/reference/projects.md has the rules that users see.
  */
@@ -15,18 +14,18 @@
 #include "applets/stack/compose/stored/as_compose_file.h"
 #include "applets/stack/compose/up/up.h"
 
-/* Returns 1 if the command is about the deployed project: --deployed asks for it, or the command
- * has a project's name and does not run in a checkout of that project (data/own_checkout.h). Beside
- * other files, it prints that choice. Returns 0 if the command is about the files, or
- * ERR_UNAVAILABLE. */
+/* Returns 1 if the command uses the deployed project: --deployed asks for it, or the command has a
+ * project's name and does not run in a checkout of that project (data/own_checkout.h). If the
+ * folder has unrelated compose files, it prints that choice. Returns 0 if the command uses the
+ * files, or ERR_UNAVAILABLE. */
 [[nodiscard]] int deployed_is_meant(struct cli *cli, bool is_asked, struct errmsg *msg);
-/* Reads the swarm, and gives each of the project's services a service with a copy of its spec. Its
- * networks, secrets and configs have their ids. ERR_NOT_FOUND: there is no such project, or it
- * lacks a service with one of these keys. */
+/* Reads the swarm, and creates a declared service with a copy of the spec for each of the project's
+ * stored services. Networks, secrets and configs keep their ids. Returns ERR_NOT_FOUND if there is
+ * no such project, or it lacks a service with one of these keys. */
 [[nodiscard]] int deployed_load(struct cli *cli, const struct strings *keys, struct project *p,
 				struct errmsg *msg);
-/* Like up_check, up_deploy and up_wait together, for a project from deployed_load: applies the
- * scales, and starts those of the named services and their dependencies that rest. It changes no
+/* Does the work of up_check, up_deploy and up_wait for a project from deployed_load: applies the
+ * scales, and starts the named services and their dependencies if they are stopped. It changes no
  * other setting. Prints its errors, and returns an exit status. */
 [[nodiscard]] int deployed_start(struct up *u, const struct strings *keys);
 #endif

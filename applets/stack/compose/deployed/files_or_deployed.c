@@ -13,7 +13,7 @@ static bool has_chosen_files(struct cli *cli, const struct compose_globals *glob
 int deployed_is_meant(struct cli *cli, bool is_asked, struct errmsg *msg)
 {
 	const struct compose_globals *globals = &((struct compose_edge *)cli->edge)->globals;
-	struct errmsg ignored = { "" }; /* the load of the files repeats it */
+	struct errmsg ignored = { "" }; /* loading the files reports the error again */
 	struct checkout_verdict verdict;
 	struct project p;
 
@@ -27,7 +27,7 @@ int deployed_is_meant(struct cli *cli, bool is_asked, struct errmsg *msg)
 	const int err = project_load(cli, PROJECT_TEXT_IF_ANY, &(struct strings){}, &p, &ignored);
 
 	if (!p.has_files)
-		return err == 0; /* an error before the merge ends the load of the files, too */
+		return err == 0; /* such an early error would also stop the load of the files */
 	if (globals->folder || !p.is_named_by_command)
 		return 0;
 	if (own_checkout_read(&p, &verdict, msg) < 0)

@@ -103,8 +103,8 @@ static int remove_leftovers(struct destruction *x)
 	return stack_prune(x->project.cli, &rest);
 }
 
-/* A load or import whose client has vanished may have left them. They expire, so a failure does not
- * stop the command. */
+/* Drops uploaded data that an interrupted load or import has left on the nodes. Such data expires
+ * anyway, so a failure does not stop the command. */
 static int drop_waiting_parts(struct destruction *x)
 {
 	const struct project *p = &x->project;
@@ -186,7 +186,7 @@ static int read_project(struct cli *cli, struct destruction *x, struct errmsg *m
 	    project_read_swarm(p, msg) < 0 ||
 	    compose_down_prepare_deletion(p, &x->down, &x->owner, msg) < 0)
 		return ERR_INVALID;
-	/* The files have only named the project. The swarm knows what belongs to it. */
+	/* The files have only supplied the project's name. The swarm knows what belongs to it. */
 	p->has_files = 0;
 	return destroy_plan_read(&x->owner, o->has_backups > 0, &x->plan, msg);
 }

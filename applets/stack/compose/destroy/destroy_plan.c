@@ -79,7 +79,8 @@ static const struct volume_answer *find_volume(const struct planning *x, const c
 	return nullptr;
 }
 
-/* The inventory lists such a volume only for the project from whose backup it has come. */
+/* Returns true for a volume that was restored from a backup, and that no project has mounted. The
+ * inventory lists it only for the project from whose backup it came. */
 static bool is_restored_copy(const struct volume_answer *v)
 {
 	return slice_of(v->stored.restored_from).len && !v->stored.stacks.count;
@@ -96,7 +97,8 @@ static bool is_strange(const struct planning *x, const struct volume_answer *v,
 	return !volume_owner_has_holder(x->owner, v, h);
 }
 
-/* The volume's driver might delete such data for all its users, also outside the swarm. */
+/* Returns true if the data is on external storage, such as NFS. The volume's driver might delete it
+ * for all its users, also outside the swarm. */
 static bool is_on_other_storage(const struct volume_answer *v)
 {
 	OBJECTS_EACH(holder_answer, h, &v->holders) {

@@ -9,11 +9,12 @@
 
 /* A line of the list. */
 struct destroy_entry {
-	const char *host; /* "" for what the managers store */
-	struct project_object what; /* kept_for is "" if it is removed */
+	const char *host; /* "" for an object that the managers store */
+	struct project_object what; /* the object; its kept_for is "" if it is removed */
 };
 
-/* A volume to delete, or a folder outside the project's own to forget with its copies. */
+/* A volume to delete; or a folder outside the project's own folder, which the swarm only forgets,
+ * and whose copies it deletes. */
 struct destroy_volume {
 	const char *name, *title;
 	bool deletes_data;
@@ -25,17 +26,17 @@ struct destroy_plan {
 	struct list volumes; /* struct destroy_volume */
 	struct strings silent_hosts; /* as in struct disk_usage */
 	struct list kept[PAYLOAD_KINDS]; /* struct stack_payload: secrets and configs that stay */
-	struct strings ready_nodes; /* ids */
-	bool has_work; /* some entry is removed */
+	struct strings ready_nodes; /* ids of the nodes that are ready and have answered */
+	bool has_work; /* at least one entry will be removed */
 	bool has_logins, has_built_images;
-	const char *repository; /* of the backups to remove, or NULL */
+	const char *repository; /* repository of the backups to remove, or NULL */
 };
 
 /* Reads what the managers store of the project, into a. */
 [[nodiscard]] int destroy_plan_read_objects(const struct project *p, struct arena *a,
 					    bool has_backups, struct destroy_answer *out,
 					    struct errmsg *msg);
-/* Also has the hosts measure their disks. */
+/* Makes the whole plan. It also makes the hosts measure their disks. */
 [[nodiscard]] int destroy_plan_read(const struct volume_owner *owner, bool has_backups,
 				    struct destroy_plan *out, struct errmsg *msg);
 /* Prints the entries to standard output: as two tables, or as --format of the command asks. */

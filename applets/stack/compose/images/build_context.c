@@ -18,20 +18,20 @@
 struct packer {
 	struct project *project;
 	const char *folder;
-	const char *name; /* of the folder in the archive; NULL for a build */
+	const char *name; /* the folder's name in the archive; NULL for a build */
 	struct slice dockerfile;
 	const char *dockerfile_name; /* in the archive */
 	struct slice ignore_text; /* empty, unless the Dockerfile is added to the folder's files */
 	struct dockerignore rules;
-	struct strings stack; /* paths below the folder that are still to come; the last is next */
+	struct strings stack; /* paths below the folder that are still to pack; the last is next */
 	struct map linked; /* for `cp`: "DEVICE:INODE" -> the file's first name in the archive */
 	const char *open; /* the file that is being read, or NULL */
-	uint64_t size, left; /* its bytes */
+	uint64_t size, left; /* size of the open file, and its unread bytes */
 	/* Only from build_context_open: */
 	bool (*choose)(void *context, const char *below, struct tar_entry *e);
 	void *context;
 	struct buf piece;
-	struct slice unread; /* of `piece` */
+	struct slice unread; /* the part of `piece` that is not read yet */
 	bool has_ended;
 };
 
@@ -96,7 +96,7 @@ static int complete_copied_entry(struct packer *x, const char *path, struct tar_
 	return 1;
 }
 
-/* The same for a build. */
+/* Completes an entry of a build. Returns 1, or 0 if the entry is left out. */
 static int complete_built_entry(struct tar_entry *e)
 {
 	e->uid = e->gid = 0;
@@ -121,7 +121,7 @@ static int pack_next_entry(struct packer *x, struct buf *out, struct errmsg *msg
 	if (err == 0 && e.kind == TAR_FOLDER)
 		err = push_folder_names(x, below, msg);
 	if (is_ignored || err < 0)
-		return is_ignored ? 0 : err; /* an ignored folder may be another user's */
+		return is_ignored ? 0 : err; /* an ignored folder may be unreadable for us */
 	e.path = slice_of(below);
 	err = x->name ? complete_copied_entry(x, path, &e, msg) : complete_built_entry(&e);
 	if (err <= 0)
@@ -220,7 +220,7 @@ static const char *find_sent_name(const struct packer *x, const char *path)
 		return NULL;
 	const char *below = path + folder_len + 1;
 
-	/* The archive has a link, and not what lies behind it. */
+	/* A link is archived as a link, without its target, so no part of the path may be one. */
 	for (const char *at = path; strlen(at) > folder_len; at = path_clean(a, at, SLICE(".."))) {
 		struct tar_entry e;
 

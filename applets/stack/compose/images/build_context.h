@@ -1,4 +1,6 @@
-/* build_context.h - the files of a build, and of `cp`. Pure. Errors are as in project/project.h. */
+/* build_context.h - packs the files of a build or of `cp` as a tar stream. Pure.
+ *
+ * Errors are as in project/project.h. */
 #ifndef SB_APPLETS_STACK_COMPOSE_IMAGES_BUILD_CONTEXT_H
 #define SB_APPLETS_STACK_COMPOSE_IMAGES_BUILD_CONTEXT_H
 #include "applets/stack/compose/project/project.h"
@@ -6,7 +8,8 @@
 /* Sends a build's folder and Dockerfile to the manager's engine. query: its other parameters. */
 [[nodiscard]] int build_context_build(struct project *p, const struct stack_build *b,
 				      const char *query, int quiet, struct errmsg *msg);
-/* Sends r with a tar archive of a file or folder, which has this name there; "": its content. */
+/* Sends request r with a tar archive of the file or folder at `path`. `name` is its name in the
+ * archive; with "", only the folder's content is sent. */
 [[nodiscard]] int build_context_send(struct project *p, struct cli_request *r, const char *path,
 				     const char *name, struct errmsg *msg);
 
@@ -17,15 +20,17 @@ struct packer;
 struct packer *build_context_open(struct project *p, const char *folder,
 				  bool (*choose)(void *, const char *below, struct tar_entry *e),
 				  void *context);
-/* Gives at most max of the archive's next bytes, valid until the next call; none at its end. */
+/* Reads at most `max` bytes of the archive into *bytes, which is valid until the next call, and
+ * empty at the end. */
 [[nodiscard]] int build_context_read(void *packer, size_t max, struct slice *bytes,
 				     struct errmsg *msg);
 void build_context_close(struct packer *x);
 
-/* For a build that is not remote: its Dockerfile's path, and its text, which may be inline. */
+/* These two return the Dockerfile's path, and its text, which may be inline. The build must not be
+ * remote. */
 const char *build_context_dockerfile(struct arena *a, const struct stack_build *b);
 [[nodiscard]] int build_context_read_dockerfile(struct cli *cli, const struct stack_build *b,
 						struct slice *text, struct errmsg *msg);
-/* As base64_decode, also for the alphabet of URLs. */
+/* Like base64_decode, but also accepts the URL-safe alphabet. */
 [[nodiscard]] int build_context_decode(struct arena *a, struct slice encoded, struct buf *out);
 #endif

@@ -59,7 +59,7 @@ static size_t element_length(const char *pattern)
 	return (size_t)(rest.data - pattern);
 }
 
-/* members: what stands between [ and ]. */
+/* Returns true if c matches a character class; `members` is the text between [ and ]. */
 static bool is_in_class(struct slice members, uint32_t c)
 {
 	const bool is_negated = slice_has_prefix(members, "^");

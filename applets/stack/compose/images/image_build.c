@@ -1,6 +1,7 @@
 /* `compose build`. The user's docker has BuildKit, the user's logins and agents, so it builds if it
- * can; its image then goes to the manager's engine (image_push.h). Else that engine's classic
- * builder gets the folder (build_context.c). A docker without buildx has such a builder, too. */
+ * can; its image is then sent to the manager's engine (image_push.h). Otherwise the folder is sent
+ * to that engine's classic builder (build_context.c). A docker without buildx uses a classic
+ * builder, too. */
 #include <string.h>
 
 #include "applets/lib/cli/words.h"
@@ -20,8 +21,8 @@
 	"install docker with buildx here, start it, and set neither DOCKER_BUILDKIT=0 nor --builder"
 
 enum {
-	PODMAN_HEREDOCS_MINOR = 8, /* of version 4 */
-	/* From the first version until the second, docker's client drives BuildKit by itself. */
+	PODMAN_HEREDOCS_MINOR = 8, /* Podman 4.8 is the first with heredocs */
+	/* From version 19 up to, but not including, 23, docker can use BuildKit without buildx. */
 	OWN_BUILDKIT_FIRST = 19,
 	OWN_BUILDKIT_END = 23,
 };
@@ -30,8 +31,8 @@ struct chosen_builder {
 	int is_users; /* the user's docker builds, and not the manager */
 	int has_buildkit;
 	int is_crossing; /* buildx builds for another processor than its own */
-	enum dockerfile_builder kind; /* without BuildKit */
-	const char *platform; /* of the engine that builds */
+	enum dockerfile_builder kind; /* the kind of classic builder, if BuildKit is not used */
+	const char *platform; /* platform of the engine that builds */
 	const char *managers_platform, *managers_processor;
 	const char *name; /* of a builder of buildx that the user has chosen, or NULL */
 };
@@ -142,7 +143,8 @@ static int read_managers_builder(struct cli *cli, struct chosen_builder *c, stru
 	return 0;
 }
 
-/* Lets the user's docker build, if it can do so for the manager's processor, or must. */
+/* Chooses the user's docker as the builder if it can build for the manager's processor, or if
+ * `must` is set. */
 static void consider_users_docker(struct project *p, int must, struct chosen_builder *c)
 {
 	const char *own = ask_users_docker(
@@ -189,7 +191,7 @@ static int check_classic_build(struct project *p, const struct stack_build *b,
 	return 0;
 }
 
-/* Returns the path of the Dockerfile's own rules for the context, or NULL. */
+/* Returns the path of the Dockerfile's own ignore file (NAME.dockerignore), or NULL. */
 static const char *find_own_rules(struct project *p, const struct stack_build *b)
 {
 	struct arena *a = p->cli->arena;
@@ -203,8 +205,8 @@ static const char *find_own_rules(struct project *p, const struct stack_build *b
 	return p->edge->look(a, rules, 1, &unused, &why) == 0 ? rules : NULL;
 }
 
-/* Keeps a classic builder if it reads the build correctly; else takes a builder that does, or
- * refuses. text: gets the Dockerfile for a classic builder. */
+/* Keeps a classic builder if it reads the build correctly; otherwise switches to a builder that
+ * does, or refuses. *text receives the Dockerfile for a classic builder. */
 static int settle_classic_builder(struct project *p, const struct stack_build *b, int is_requested,
 				  struct chosen_builder *c, struct slice *text, struct errmsg *msg)
 {
@@ -223,7 +225,7 @@ static int settle_classic_builder(struct project *p, const struct stack_build *b
 				  "a docker without buildx ignores %s: install buildx, or use "
 				  "--builder manager",
 				  rules);
-	if (rules) { /* build_context.c applies them */
+	if (rules) { /* build_context.c applies that ignore file */
 		*c = (struct chosen_builder){ 0 };
 		return read_managers_builder(p->cli, c, msg);
 	}
@@ -235,7 +237,8 @@ static int settle_classic_builder(struct project *p, const struct stack_build *b
 	return 0;
 }
 
-/* No refusal: most programs never write there. */
+/* Warns that a classic builder gives a new WORKDIR to root. It does not refuse, because most
+ * programs never write there. */
 static void warn_of_roots_workdir(struct cli *cli, struct slice dockerfile)
 {
 	const unsigned line = dockerfile_find_users_workdir(dockerfile);
@@ -248,8 +251,9 @@ static void warn_of_roots_workdir(struct cli *cli, struct slice dockerfile)
 			   line);
 }
 
-/* Gives a classic builder the arguments that BuildKit sets. The user's own come later, and win.
- * A passed argument outlasts a bare ARG before FROM, but would override the file's own default. */
+/* Gives a classic builder the build arguments that BuildKit sets. The user's arguments come later,
+ * and win. A passed argument survives a bare ARG before FROM, but would override a default in the
+ * Dockerfile, so it is omitted if there is one. */
 static void add_buildkits_arguments(struct arena *a, const struct chosen_builder *c,
 				    struct slice dockerfile, struct stack_build *b)
 {
@@ -300,7 +304,7 @@ static struct strings ulimit_words(struct arena *a, const struct stack_build *b)
 static const char *const *docker_build_words(struct arena *a, const struct stack_build *b,
 					     const struct chosen_builder *c, int quiet)
 {
-	/* `docker build` would not take the builder that has offered the platform. */
+	/* `docker build` would not use the buildx builder that supports the platform. */
 	const struct strings crossing = { (const char *[]){ "docker", "buildx", "build", "--load" },
 					  4 };
 	const struct strings usual = { (const char *[]){ "docker", "build" }, 2 };
@@ -356,8 +360,8 @@ static int bring_to_manager(struct project *p, const char *name, int quiet, stru
 	return image_push_send(p->cli, name, json_first(all), quiet, msg);
 }
 
-/* BuildKit writes both steps and errors to its standard error. A step's line begins with "#", or as
- * JSON with "{". */
+/* Copies the builder's steps to standard output, and its errors to standard error. BuildKit writes
+ * both to its standard error; a step's line begins with "#", or as JSON with "{". */
 static void sort_builders_lines(struct project *p)
 {
 	int to = CLI_OUT, is_line_start = 1;
@@ -382,7 +386,7 @@ static int build_with_docker(struct project *p, const struct stack_build *b,
 			     const struct chosen_builder *c, int quiet, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
-	/* BuildKit draws only if its standard error is the terminal. */
+	/* BuildKit shows its live display only if its standard error is the terminal. */
 	const int draws = p->cli->err_is_tty &&
 			  (p->cli->out_is_tty ||
 			   slice_is(slice_of(p->cli->env(p->cli, "BUILDKIT_PROGRESS")), "tty"));
@@ -548,7 +552,7 @@ static void warn_of_omission(struct project *p, const struct stack_build *b, con
 	cli_printf(p->cli, CLI_ERR, "warning: %s: building without %s: %s\n", b->place, what, why);
 }
 
-/* Leaves the platforms to build for. An image that is about to run needs only one. */
+/* Reduces b->platforms to those to build for. An image that is about to run needs only one. */
 static int settle_platforms(struct project *p, struct stack_build *b,
 			    const struct chosen_builder *c, int is_whole, struct errmsg *msg)
 {
@@ -581,7 +585,8 @@ static const char *attestation_if_wanted(const char *value, int is_whole)
 											   NULL;
 }
 
-/* Removes what the user has not allowed, and what a classic builder ignores under Compose, too. */
+/* Removes the build options that the user has not allowed, and those that a classic builder ignores
+ * under Compose, too. */
 static int settle_optional_keys(struct project *p, struct stack_build *b,
 				const struct chosen_builder *c, const struct build_options *o,
 				struct errmsg *msg)
@@ -614,7 +619,8 @@ static int settle_optional_keys(struct project *p, struct stack_build *b,
 	return 0;
 }
 
-/* A base is in docker's own store. A registry could have another image of that name. */
+/* Makes sure that the builder takes another service's image, which is a base, from docker's local
+ * store. A registry could have a different image of that name. */
 static int keep_bases_local(struct project *p, struct stack_build *b,
 			    const struct chosen_builder *c, struct errmsg *msg)
 {

@@ -6,10 +6,11 @@
 
 /* Returns 1 if `build` has left the manager an image for other `platforms`, which it cannot run. */
 int image_build_is_foreign(struct project *p, const struct declared_service *d);
-/* Builds a service's image after its bases, each once, and leaves them in the manager's engine. */
+/* Builds a service's image after its base images, each only once, and leaves them in the manager's
+ * engine. */
 [[nodiscard]] int image_build_service(struct project *p, const struct declared_service *d,
 				      const struct build_options *o, struct errmsg *msg);
-/* Does so for all chosen services that have `build`. */
+/* Calls image_build_service for all chosen services that have `build`. */
 [[nodiscard]] int image_build_chosen(struct project *p, const struct build_options *o,
 				     struct errmsg *msg);
 #endif

@@ -56,7 +56,7 @@ int image_origins_read(struct project *p, const char *name, enum image_origins_e
 		return 0;
 	const int err = cli_get(p->cli, a, path_of_origins(p, name, extent), &root, &why);
 
-	if (err == ERR_NOT_FOUND) /* the manager is of the release before */
+	if (err == ERR_NOT_FOUND) /* the manager runs the previous release */
 		return 0;
 	if (err < 0)
 		return errmsg_set(msg, err, "cannot tell which project owns the image %s: %s", name,
@@ -95,7 +95,7 @@ const struct image_gift *image_origins_find_holder(const struct image_origins *o
 	return nullptr;
 }
 
-/* *id: "" if the engine lacks the name. */
+/* Sets *id to the id of the image with this name, or to "" if the engine has none. */
 static int read_image_id(struct cli *cli, const char *name, const char **id, struct errmsg *msg)
 {
 	const struct json *image = nullptr;
@@ -165,7 +165,7 @@ int image_origins_end_move(struct project *p, const struct list *moves, bool is_
 
 		if (read_image_id(p->cli, now.name, &now.id, msg) < 0)
 			return ERR_IO;
-		/* An image that was put there by hand still counts for all projects. */
+		/* An image that was put there by hand stays available to all projects. */
 		now.holds_name = strcmp(now.id, before->id) != 0;
 		if (*now.id)
 			all[given.count++] = now;

@@ -1,8 +1,8 @@
-/* image_origins.h - reads and reports which images were given to which project. Pure.
+/* image_origins.h - reads and reports which project has built or pulled which image. Pure.
  *
- * The managers keep these facts in the projects' records (applets/manager/api/volumes/
- * project_images.h). An image that no project has built or pulled under its present name was put
- * there by hand, and counts for all projects.
+ * The managers keep these facts in the projects' records (project_images.h in
+ * applets/manager/api/volumes). An image that no project has built or pulled under its present name
+ * was put there by hand, and all projects may use it.
  *
  * containerd's store deletes an image when a build takes its last name. So before a build or pull
  * moves a name away from another project's image, that image gets a tag in OWN_TAGS_KEPT.
@@ -16,7 +16,7 @@
 #include "applets/lib/model/project.h"
 #include "applets/stack/compose/project/project.h"
 
-/* An image that some project was given under the name. */
+/* An image that a project has built or pulled under the name. */
 struct image_gift {
 	const char *project;
 	struct project_image image;
@@ -25,10 +25,10 @@ struct image_gift {
 /* What the swarm knows about one name in the engine of the manager that answers. */
 struct image_origins {
 	bool is_recorded; /* the swarm stores origins */
-	const struct project_image *own; /* this project's newest image, if that engine got it */
+	const struct project_image *own; /* this project's newest image, if it is in that engine */
 	struct list others; /* struct image_gift, of other projects */
 	struct strings users; /* other projects, stacks and services that use the name */
-	struct strings set; /* own services in which `stack set-image` has replaced the name */
+	struct strings set; /* this project's services whose image `stack set-image` has replaced */
 };
 
 enum image_origins_extent {
@@ -36,13 +36,14 @@ enum image_origins_extent {
 	ORIGINS_ALL,
 };
 
-/* Announces a brief image_origins_read (lib/cli/prefetch.h). It needs p->manager_id. */
+/* Requests the answer for a brief image_origins_read in advance (lib/cli/prefetch.h). It needs
+ * p->manager_id. */
 void image_origins_announce(const struct project *p, const char *name);
 [[nodiscard]] int image_origins_read(struct project *p, const char *name,
 				     enum image_origins_extent extent, struct image_origins *out,
 				     struct errmsg *msg);
 /* Returns the other project whose build or pull has given the name to the image with this id.
- * Returns nullptr if no project does, or if this project was given the same image. */
+ * Returns nullptr if there is none, or if this project has built or pulled the same image. */
 const struct image_gift *image_origins_find_holder(const struct image_origins *o, const char *id);
 
 /* Call these two before and after a build or pull that may move these names. *moves carries their

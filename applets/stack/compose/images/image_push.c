@@ -13,12 +13,13 @@ struct image_push {
 	const struct compose_edge *edge;
 	const char *name, *id;
 	int quiet;
-	struct image_offer offer; /* with this engine's blobs */
-	struct image_offer plan; /* with the manager's choice */
+	struct image_offer offer; /* lists the blobs of the user's engine */
+	struct image_offer plan; /* the offer, with the layers that the manager has chosen */
 	struct image_picker picker;
 	struct upload upload;
 	int is_saving; /* `docker save` runs */
-	struct buf saved, answer; /* its last output; the engine's answer to a load */
+	/* the last output of `docker save`; the engine's answer to a load */
+	struct buf saved, answer;
 	struct slice unread; /* in `saved` */
 };
 
@@ -58,7 +59,8 @@ static int has_settings_of(struct arena *a, const struct json *one, const struct
 	return 1;
 }
 
-/* Compares two engines' inspections, whose ids depend on their stores. */
+/* Returns 1 if two engines' inspections describe the same image. Their ids may differ, because an
+ * id depends on the engine's image store. */
 static int is_same_image(struct arena *a, const struct json *one, const struct json *other)
 {
 	return has_same_value(a, one, other, "Id") ||
@@ -94,7 +96,7 @@ static void finish_saving(struct image_push *s)
 	struct errmsg ignored;
 
 	while (s->is_saving)
-		(void)read_saved_piece(s, s->id, &ignored); /* nothing of it is needed */
+		(void)read_saved_piece(s, s->id, &ignored); /* only drains the output */
 }
 
 static int read_own_image(struct image_push *s, struct image_export *x, struct errmsg *msg)
@@ -170,7 +172,7 @@ static int load_archive(struct image_push *s, struct errmsg *msg)
 	return error ? IMAGE_OFFER_REFUSED : IMAGE_OFFER_LOADED;
 }
 
-/* Returns as load_archive. */
+/* Sends the layers that the manager has chosen. Results are as for load_archive. */
 static int load_chosen_layers(struct image_push *s, const struct json *choice, struct errmsg *msg)
 {
 	struct arena *a = s->cli->arena;
@@ -193,7 +195,7 @@ static int load_chosen_layers(struct image_push *s, const struct json *choice, s
 	return step;
 }
 
-/* Errors as cli_call. */
+/* Sends the offer to the manager. Errors are those of cli_call. */
 static int post_offer(const struct image_push *s, int step, const struct json **answer,
 		      struct errmsg *msg)
 {
@@ -216,7 +218,8 @@ static int post_offer(const struct image_push *s, int step, const struct json **
 	return err < 0 ? err : json_parse(s->cli->arena, got.body, answer, msg);
 }
 
-/* After a load that has failed, the manager asks for all layers. They travel only once. */
+/* Offers the image, and loads the layers that the manager asks for. After a failed load, the
+ * manager asks for all layers, but the whole image is sent only once. */
 static int offer_own_image(struct image_push *s, struct errmsg *msg)
 {
 	struct errmsg why = { "a layer is damaged: build the image again with --no-cache" };

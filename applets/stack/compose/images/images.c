@@ -17,7 +17,7 @@
 #include "docker/reference.h"
 #include "applets/lib/model/settings.h"
 
-enum { PULL_BY_POLICY = PULL_BUILD + 1 }; /* of --pull */
+enum { PULL_BY_POLICY = PULL_BUILD + 1 }; /* the value of `--pull policy` */
 enum { SHORT_ID_DIGITS = 12, OTHER_ENGINE_MS = 3000 };
 
 /* ---- the manager's engine ------------------------------------------------------ */
@@ -34,7 +34,7 @@ int images_inspect(struct project *p, struct declared_service *d, struct errmsg 
 	const char *written = labels_get(&d->spec->labels, STACK_IMAGE_LABEL);
 	int err = cli_get(p->cli, a, path, &d->image, msg);
 
-	/* The engine takes the start of an id, too. */
+	/* The engine also accepts a prefix of an image id. */
 	if (err == ERR_NOT_FOUND && strlen(written) >= SHORT_ID_DIGITS &&
 	    !written[strspn(written, "0123456789abcdef")]) {
 		err = cli_get(p->cli, a, cli_path(a, "/images/%s/json", written), &d->image, msg);
@@ -46,7 +46,9 @@ int images_inspect(struct project *p, struct declared_service *d, struct errmsg 
 	return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-/* Returns the answer's "Torn". Without an answer, the release is as safe as under Compose. */
+/* Sends a step of the image flush to the manager. Returns the answer's "Torn": an image whose pull
+ * a crash has interrupted, or "". Errors are ignored, since the release is then as safe as under
+ * Compose. */
 static const char *ask_for_flush(struct cli *cli, enum image_flush_step step, const char *name)
 {
 	struct cli_request r = { .method = "POST", .path = IMAGE_FLUSH_PATH };
@@ -84,9 +86,10 @@ static int post_image_pull(struct cli *cli, const char *name, int quiet, struct 
 	return err;
 }
 
-/* An engine deletes a layer only with an image, and may have lost the torn image's name. So whole
- * pulls come first, which also show that the registry has the images. The engine keeps an image
- * that a container uses; a container's creation has synced that one. */
+/* Deletes the images that may share the damaged layers of an interrupted (torn) pull. An engine
+ * deletes a layer only with an image, and may have lost the torn image's name. So each image is
+ * first pulled completely, which also proves that the registry has it. The engine keeps an image
+ * that a container uses, but creating that container has flushed the image to disk. */
 static void remove_torn_layers(struct cli *cli, const char *torn, const char *pulled)
 {
 	struct errmsg ignored = { "" };
@@ -137,7 +140,8 @@ int images_pull(struct project *p, struct declared_service *d, int quiet, struct
 	return pull_service_image(p, d, quiet, msg);
 }
 
-/* As in Compose, a registry's image spares the build. Usually the pull finds nothing. */
+/* Tries a pull first: as in Compose, an image from the registry makes the build unnecessary.
+ * Usually the pull finds nothing. */
 static int pull_before_build(struct project *p, struct declared_service *d, int quiet,
 			     struct errmsg *msg)
 {
@@ -157,13 +161,14 @@ struct engines {
 		built; /* names that are not pulled, because a service's build supplies them */
 	struct provenance provenance;
 	struct list taken; /* struct project_image: found in the engine, and not yet recorded */
-	struct strings told; /* names whose other owner has been reported */
-	/* By an image's name, since the last pull or build: */
+	/* image names for which the conflict with another project is printed */
+	struct strings told;
+	/* Caches by image name, valid until the next pull or build: */
 	struct map inspections; /* the engine's answer */
 	struct map origins; /* struct image_origins */
 	struct map other_engines; /* the entries of the other managers' engines */
-	struct strings whole; /* no unsynced pull has brought these */
-	enum image_origin origin; /* of the present service's image, as far as it is known */
+	struct strings whole; /* images that are known to be completely on disk */
+	enum image_origin origin; /* origin of the current service's image, as far as it is known */
 };
 
 /* Call it after a pull or a build. */
@@ -176,7 +181,7 @@ static void forget_known_images(struct engines *all)
 	all->whole = (struct strings){};
 }
 
-/* As images_inspect. */
+/* Like images_inspect, but with a cache. */
 static int inspect_image_once(struct project *p, struct declared_service *d, struct engines *all,
 			      struct errmsg *msg)
 {
@@ -190,7 +195,7 @@ static int inspect_image_once(struct project *p, struct declared_service *d, str
 	return err;
 }
 
-/* As image_origins_read, for the name in the service's file. */
+/* Like image_origins_read for the service's image name, but with a cache. */
 static int read_origins_once(struct project *p, const struct declared_service *d,
 			     struct engines *all, const struct image_origins **out,
 			     struct errmsg *msg)
@@ -254,7 +259,7 @@ static int ask_services_registry(struct project *p, struct declared_service *d)
 	return has_answered;
 }
 
-/* Returns 1 if that container names the engine's image, by one of its digests or by its id. */
+/* Returns 1 if container c refers to the engine's image, by one of its digests or by its id. */
 static int has_engines_version(struct arena *a, const struct declared_service *d,
 			       const struct container_spec *c, int is_built)
 {
@@ -273,7 +278,8 @@ static int has_engines_version(struct arena *a, const struct declared_service *d
 	return slice_is(slice_of(task_image_id_of(c)), json_text(a, d->image, "Id"));
 }
 
-/* Sets all->origin. is_new: the version is about to be deployed, which is worth more time. */
+/* Finds out whether the image came from a registry, and sets all->origin. If is_new, the version is
+ * about to be deployed, so a longer timeout applies. */
 static struct provenance_query ask_for_origin(struct project *p, const struct declared_service *d,
 					      struct engines *all, int is_new)
 {
@@ -290,8 +296,9 @@ static struct provenance_query ask_for_origin(struct project *p, const struct de
 	return q;
 }
 
-/* Returns 1 if the service names by its id what may be a registry's image. For a name with its own
- * registry, "built" is never final: that registry may get the image. */
+/* Returns 1 if the service refers to its image by id, although a registry may have the image. If
+ * the name includes a private registry, "built" is never final: the image may be pushed there
+ * later. */
 static int is_origin_open(struct arena *a, const struct declared_service *d,
 			  const struct container_spec *c)
 {
@@ -301,7 +308,8 @@ static int is_origin_open(struct arena *a, const struct declared_service *d,
 		!slice_is(reference_registry(a, c->image), REFERENCE_HUB));
 }
 
-/* Gives a kept version its registry's digest. A job would run again for that. */
+/* Replaces the image id of an unchanged service by its registry's digest. Jobs are skipped, because
+ * the change would run them again. */
 static void correct_running_version(struct project *p, struct declared_service *d,
 				    struct engines *all)
 {
@@ -330,7 +338,7 @@ static void use_image_id(struct arena *a, struct declared_service *d, const char
 		d->spec->task_template.placement->platforms = (struct list){ platform, 1 };
 }
 
-/* Names the version that the manager's engine has. */
+/* Makes the service's spec refer to the version of the image that the manager's engine has. */
 static void use_engines_version(struct project *p, struct declared_service *d, struct engines *all)
 {
 	struct arena *a = p->cli->arena;
@@ -360,7 +368,8 @@ static void use_engines_version(struct project *p, struct declared_service *d, s
 	use_image_id(a, d, arena_printf(a, "%s@%s", name, json_text(a, d->image, "Id")));
 }
 
-/* For an image that the manager cannot pull, as of another architecture. why: that error. */
+/* Leaves the pull to the nodes, for an image that the manager cannot pull, such as one for another
+ * architecture. `why` holds the manager's error. */
 static int leave_to_nodes(struct project *p, struct declared_service *d, struct errmsg *why)
 {
 	const char *name = d->container->image;
@@ -381,7 +390,7 @@ static const char *entry_of_id(struct arena *a, const char *node_id, const char 
 	return arena_printf(a, "%s=%.*s,", node_id, (int)strlen("sha256:") + SHORT_ID_DIGITS, id);
 }
 
-/* image: NULL if the engine has none of that name. */
+/* Returns a node's entry for IMAGE_ENGINES_LABEL. `image` is NULL if its engine lacks the name. */
 static const char *entry_of_engine(struct arena *a, const char *node_id, const struct json *image)
 {
 	return entry_of_id(a, node_id, json_text(a, image, "Id"));
@@ -415,7 +424,8 @@ static const struct json *inspect_running_image(struct project *p, const struct 
 }
 
 /* Returns 1 if this engine's image of the service's name has changed since the last deploy. If that
- * deploy has left no entry, the name must have moved on from the running image to a newer one. */
+ * deploy has recorded nothing for this engine, the name must now refer to a newer image than the
+ * running one. */
 static int has_engine_changed(struct project *p, const struct declared_service *d,
 			      const struct engines *all)
 {
@@ -476,7 +486,8 @@ static const char *list_engines(struct project *p, const struct declared_service
 			    all->origin == IMAGE_FIXED ? IMAGE_ENGINES_BUILT : "");
 }
 
-/* The record changes only with the version, so that an unchanged `up` changes nothing. */
+/* Sets IMAGE_ENGINES_LABEL. It changes only with the image's version, so that an `up` without
+ * changes creates no update. */
 static void record_engines(struct project *p, struct declared_service *d, const char *name,
 			   struct engines *all)
 {
@@ -491,7 +502,8 @@ static void record_engines(struct project *p, struct declared_service *d, const 
 					      list_engines(p, d, name, all));
 }
 
-/* Returns 1 if the service runs the file's image. `service update --image` leaves the label. */
+/* Returns 1 if the service runs the compose file's image. The label alone does not show this,
+ * because `service update --image` does not change it. */
 static int runs_written_image(struct arena *a, const struct declared_service *d)
 {
 	const char *image = d->stored->spec.task_template.container_spec->image;
@@ -504,7 +516,8 @@ static int runs_written_image(struct arena *a, const struct declared_service *d)
 	       slice_is(slice_cut(&running, '@'), d->container->image);
 }
 
-/* Returns 1 if the service runs a fixed version of the file's image, with no news here. */
+/* Returns 1 if the service runs a pinned version of the file's image, and this engine's image of
+ * that name has not changed. */
 static int keeps_running_version(struct project *p, const struct declared_service *d,
 				 const struct engines *all)
 {
@@ -515,7 +528,8 @@ static int keeps_running_version(struct project *p, const struct declared_servic
 	       image_version_short(c).len && !has_engine_changed(p, d, all);
 }
 
-/* Returns 1 if a prune has taken such an image from the only node, so that only a pull can help. */
+/* Returns 1 if a prune has removed the running image from the only node, and a registry may have it
+ * (is_origin_open), so that only a pull can help. */
 static int is_open_version_lost(struct project *p, const struct declared_service *d,
 				const struct engines *all)
 {
@@ -540,8 +554,8 @@ static int is_image_lacking(struct project *p, const struct declared_service *d,
 	return 0;
 }
 
-/* Returns 1 if the period of the service's pull_policy has not passed since the engine has named
- * its image. Compose goes by the same time, which Docker's classic store does not set at a pull. */
+/* Returns 1 if the engine has tagged the image within the period of the service's pull_policy.
+ * Compose uses the same timestamp, which Docker's classic store does not set at a pull. */
 static int is_image_recent(struct cli *cli, const struct declared_service *d)
 {
 	const struct json *named = json_get(json_get(d->image, "Metadata"), "LastTagTime");
@@ -560,13 +574,13 @@ struct image_rules {
 	bool may_build;
 	bool must_build;
 	/* Only if another project holds the name: */
-	const struct service *model; /* the service of this project whose version it gets */
+	const struct service *model; /* the service of this project whose version is copied */
 	bool has_lost_image; /* the project's own image is not deployed yet, and was pruned */
 };
 
 enum image_source {
 	SOURCE_RUNNING, /* the service keeps the version that it runs */
-	SOURCE_MODEL, /* likewise, the version of image_rules.model */
+	SOURCE_MODEL, /* it copies the version of image_rules.model */
 	SOURCE_REGISTRY,
 	SOURCE_BUILD,
 	SOURCE_ENGINE, /* what the manager's engine has under that name */
@@ -578,7 +592,8 @@ static bool has_written_name(struct arena *a, const struct service_spec *spec, c
 		      name) == 0;
 }
 
-/* Returns a service of the project that runs a version of that name, at best d itself; or NULL. */
+/* Returns a service of the project that runs a version of d's image name, preferring d itself; or
+ * NULL. */
 static const struct service *find_running_namesake(const struct project *p,
 						   const struct declared_service *d)
 {
@@ -610,8 +625,8 @@ static bool is_promoted_name(const struct project *p, const char *name)
 /* What a service gets when its image's name means another project's build or pull. */
 enum taken_name_choice {
 	CHOOSE_RUNNING, /* the version that the project runs */
-	CHOOSE_OWN, /* the newest image that the project was given */
-	CHOOSE_NEW, /* a build or pull of its own */
+	CHOOSE_OWN, /* the newest image that this project has built or pulled */
+	CHOOSE_NEW, /* a new build or pull for this project */
 	CHOOSE_NAMED, /* the other project's image, because the user has just asked for that name */
 };
 
@@ -655,7 +670,7 @@ static void tell_of_taken_name(struct project *p, const struct declared_service 
 		   remedy);
 }
 
-/* If the name means another project's image, replaces d->image by what it means to this one. */
+/* If the name refers to another project's image, replaces d->image by this project's image. */
 static void avoid_others_image(struct project *p, struct declared_service *d,
 			       const struct image_origins *origins, struct engines *all,
 			       struct image_rules *rules)
@@ -686,7 +701,7 @@ static void avoid_others_image(struct project *p, struct declared_service *d,
 		tell_of_taken_name(p, d, holder, all);
 }
 
-/* Also sets d->image, unless the image is built anyway. */
+/* Fills in *rules. It also sets d->image, unless the image is built anyway. */
 static int read_image_rules(struct project *p, struct declared_service *d,
 			    const struct up_options *o, struct engines *all,
 			    struct image_rules *rules, struct errmsg *msg)
@@ -709,7 +724,7 @@ static int read_image_rules(struct project *p, struct declared_service *d,
 	if (err < 0)
 		return err;
 	avoid_others_image(p, d, origins, all, rules);
-	/* A policy such as `daily` rests until its period has passed. */
+	/* A policy such as `daily` does not pull again until its period has passed. */
 	if (!has_option && is_image_recent(p->cli, d))
 		rules->policy = PULL_MISSING;
 	/* `build` has left an image for another processor under that name. */
@@ -725,7 +740,8 @@ static bool may_keep_version(struct project *p, const struct declared_service *d
 		return false;
 	if (rules->has_lost_image || is_open_version_lost(p, d, all))
 		return false;
-	/* This engine lacks the name, so it has no news; the nodes have what the service runs. */
+	/* This engine lacks the name, so it has no newer version; the nodes have the running
+	 * one. */
 	if (!d->image && !rules->may_build && runs_written_image(p->cli->arena, d))
 		return true;
 	return keeps_running_version(p, d, all);
@@ -766,7 +782,8 @@ static void take_running_image(struct project *p, struct declared_service *d, st
 	correct_running_version(p, d, all);
 }
 
-/* After `down`, only the record tells which image the project has run. */
+/* Notes the engine's image for the project's record. After `down`, only the record shows which
+ * image the project has run. */
 static int note_taken_image(struct project *p, const struct declared_service *d,
 			    struct engines *all, struct errmsg *msg)
 {
@@ -831,7 +848,7 @@ static int take_pulled_image(struct project *p, struct declared_service *d,
 		return leave_to_nodes(p, d, msg);
 	if (may_build && !d->image)
 		return take_built_image(p, d, o, all, msg);
-	/* The image of an earlier build serves, and no other service needs to try the pull. */
+	/* An earlier build's image is used, and no other service needs to try the pull. */
 	if (err < 0)
 		all->built = strings_with(p->cli->arena, &all->built, d->container->image);
 	return take_engines_image(p, d, false, all, msg);
@@ -916,7 +933,7 @@ static int choose_service_image(struct project *p, struct declared_service *d,
 	return err;
 }
 
-/* The engine's version tells which builder to use, and how to ask a registry. */
+/* Returns true if the engine's version may be needed, to choose a builder or to ask a registry. */
 static bool may_need_version(const struct project *p, const struct up_options *o)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)

@@ -5,12 +5,12 @@
  *
  * The design. A service keeps the version that it runs until a pull or a build changes that name in
  * the engine of the manager that answers; then that image runs on all nodes. choose_source decides
- * which of these happens. A registry's image is named by its digest, and any other by its id, which
- * the nodes fetch from the manager.
+ * which of these happens. A registry's image is referred to by its digest, and any other by its id,
+ * which the nodes fetch from the manager.
  *
- * Another project's pull or build does not count (image_origins.h): choose_for_taken_name then
- * decides what the name means to this project. An image from `stack set-image` stays until the
- * file names another.
+ * Another project's pull or build does not change the version (image_origins.h):
+ * choose_for_taken_name then decides what the name means to this project. An image from `stack
+ * set-image` stays until the compose file specifies another image.
  *
  * Errors are as in project/project.h.
  */
@@ -19,16 +19,18 @@
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/compose/project/up_options.h"
 
-/* Builds or pulls the chosen services' images as necessary, and puts the versions in the specs.
- * *taken: the images that it has found in the engine, for the record's `given_images`. */
+/* Builds or pulls the chosen services' images as necessary, and puts the versions into the specs.
+ * *taken receives the images that it has found in the engine, for the record's `given_images`. */
 [[nodiscard]] int images_prepare(struct project *p, const struct host *host,
 				 const struct up_options *o, struct list *taken,
 				 struct errmsg *msg);
-/* Lets the manager sync its images, and the checkout if that is on its host. */
+/* Makes the manager flush its images to disk, and the checkout, too, if it is on that host. */
 void images_flush(struct project *p, const struct host *host);
-/* Sets d->image; to NULL if the manager's engine lacks it. */
+/* Inspects the service's image in the manager's engine, and sets d->image, or NULL if it is
+ * missing. */
 [[nodiscard]] int images_inspect(struct project *p, struct declared_service *d, struct errmsg *msg);
-/* Pulls it there first. quiet: without the layers' progress. */
+/* Pulls the image into the manager's engine, and sets d->image. `quiet` hides the layers'
+ * progress. */
 [[nodiscard]] int images_pull(struct project *p, struct declared_service *d, int quiet,
 			      struct errmsg *msg);
 #endif

@@ -4,7 +4,8 @@
 #include "applets/swarm/volume/volume_show.h"
 #include "codec/gzip.h"
 
-enum { UPLOAD_TERMINAL_MS = 500, UPLOAD_LOG_MS = 5000 }; /* between two lines of progress */
+/* interval between two lines of progress */
+enum { UPLOAD_TERMINAL_MS = 500, UPLOAD_LOG_MS = 5000 };
 
 void upload_init(struct upload *u)
 {

@@ -16,34 +16,38 @@ enum {
 };
 
 enum {
-	NODE_LOOK_MS = 2000, /* between two looks at the nodes that a request waits for */
-	NODE_RETURN_MS = 30000, /* a stop waits so long for an absent node: an engine may restart */
+	NODE_LOOK_MS = 2000, /* interval for checking the nodes that a request waits for */
+	/* how long a stop waits for an absent node, whose engine may restart */
+	NODE_RETURN_MS = 30000,
 };
 
 enum entry_state {
 	ENTRY_WAITS,
-	ENTRY_DUE, /* only within a step */
+	ENTRY_DUE, /* its request is sent in this step */
 	ENTRY_SENT,
 	ENTRY_DONE,
-	ENTRY_FAILED, /* the last two only with goes_on */
+	ENTRY_FAILED, /* this state and the next occur only with goes_on */
 	ENTRY_PASSED_OVER,
 };
 
 struct order_entry {
 	const struct service *service;
 	enum entry_state state;
-	const struct service *obstacle; /* for whose sake it was passed over, or NULL */
-	uint64_t moved_ms; /* when none of its tasks last waited for a node or a volume */
-	uint64_t serial; /* of its request, which reaches the tasks a moment later */
-	int has_told_wait; /* the user knows that a task waits for its data or a node */
+	/* the failed service because of which it was skipped, or NULL */
+	const struct service *obstacle;
+	/* the last time at which none of its tasks waited for a node or a volume */
+	uint64_t moved_ms;
+	uint64_t serial; /* serial number of its request, which reaches the tasks a moment later */
+	int has_told_wait; /* the user was told that a task waits for its data or a node */
 	uint64_t looked_ms; /* when the request was sent, or its nodes were last looked at */
 	uint64_t sent_ms; /* when the request was sent */
 	bool is_unconfirmed; /* its stop has not reached a node */
-	uint32_t met; /* so many of its dependencies have come far enough */
+	uint32_t met; /* number of its dependencies whose condition is met */
 	struct strings running; /* ids of the tasks that a start has found running */
 };
 
-/* What one step reads: each list at most once, and all but `tasks` only if an entry needs it. */
+/* What one step reads from the swarm. Each list is read at most once, and all except `tasks` only
+ * if an entry needs them. */
 struct order_look {
 	const struct project *project;
 	struct arena arena;
@@ -75,7 +79,7 @@ static int read_newest_tasks(struct order_look *look, struct errmsg *msg)
 	return err;
 }
 
-/* Gives the service as it is now, in the look's arena. */
+/* Sets *now to the current state of the service, in look->arena. */
 static int find_present_service(struct order_look *look, const struct service *s,
 				const struct service **now, struct errmsg *msg)
 {
@@ -92,7 +96,8 @@ static int find_present_service(struct order_look *look, const struct service *s
 	return objects_check(&look->services, *now, msg);
 }
 
-/* Returns NULL if the node was removed, or if look->has_nodes is false afterwards. */
+/* Returns the node's current state. Returns NULL if the node was removed, or if the nodes could not
+ * be read; then look->has_nodes is false. */
 static const struct node *find_present_node(struct order_look *look, const char *id)
 {
 	if (!look->has_asked_nodes)
@@ -211,7 +216,7 @@ static int check_dependency(const struct project *p, const struct service *s, in
 	return result;
 }
 
-/* Returns 1 if a container without a check has only just been started by this command. */
+/* Returns 1 if this command has only just started a container that has no health check. */
 static int is_unsettled(const struct dependency_order *w, const struct order_entry *e,
 			const struct list *tasks)
 {
@@ -235,8 +240,8 @@ static int check_preparation(struct order_look *look, const struct service *s, s
 			  project_key_of(look->project, s), update->unprepared);
 }
 
-/* As check_dependency, but without an old task, which ends when its replacement is prepared:
- * neither its success nor its failure counts. */
+/* Like check_dependency, but ignores an old task that ends once its replacement is prepared:
+ * neither its success nor its failure matters. */
 static int check_newest_tasks(struct order_look *look, const struct service *s, int must_complete,
 			      struct errmsg *msg)
 {
@@ -260,9 +265,9 @@ static void put_off_failure(struct dependency_order *w, const struct errmsg *msg
 		w->failures = strings_with(a, &w->failures, arena_str(a, slice_of(msg->text)));
 }
 
-/* Returns true if s gets its request even after its forerunner has failed. A stop always goes on:
- * the user may be about to switch the host off. Under Compose, only `restart: true` makes a restart
- * depend on another. */
+/* Returns true if s gets its request even though a service that goes first has failed. A stop
+ * always continues: the user may be about to switch the host off. Under Compose, only `restart:
+ * true` makes a restart depend on another. */
 static bool can_do_without(const struct dependency_order *w, const struct service *s,
 			   const struct service *forerunner)
 {
@@ -275,13 +280,13 @@ static bool can_do_without(const struct dependency_order *w, const struct servic
 
 /* One item of a service's depends_on. */
 struct dependency {
-	const struct service *service; /* NULL: the command does not wait for it */
-	const struct order_entry *entry; /* its own in this command, or NULL */
+	const struct service *service; /* NULL if the command does not wait for it */
+	const struct order_entry *entry; /* its entry in this command, or NULL */
 	bool is_declared; /* the files have it, so a deploy may be replacing its tasks */
-	bool must_complete; /* else it must be healthy */
+	bool must_complete; /* otherwise it must be healthy */
 };
 
-/* item: "NAME" or "NAME:completed". */
+/* Looks up an item of e's start order, which is "NAME" or "NAME:completed". */
 static struct dependency find_dependency(const struct dependency_order *w,
 					 const struct order_entry *e, const char *item)
 {
@@ -294,17 +299,18 @@ static struct dependency find_dependency(const struct dependency_order *w,
 	for (uint32_t i = 0; i < w->entries.count; i++)
 		if (slice_is(name, all[i].service->spec.name))
 			on.entry = &all[i];
-	/* Only the services that the command is about count. */
+	/* Wait only for services that the command applies to. */
 	if (on.entry)
 		on.service = on.entry->service;
 	else if (d && d->is_chosen)
 		on.service = d->stored;
 	if (!on.service)
 		return on;
-	/* The order alone ensures a start. */
+	/* For service_started, the order of the requests is enough. */
 	if (strings_have(&e->service->start_only, on.service->spec.name))
 		return (struct dependency){};
-	/* A failure is reported already, and a settled service will not run again. */
+	/* Do not wait for a service whose failure is reported, or that a rollback has marked
+	 * done. */
 	if (on.entry ? has_entry_failed(on.entry) : project_is_settled(w->project, on.service))
 		return (struct dependency){};
 	return on;
@@ -341,7 +347,7 @@ static int check_condition(struct dependency_order *w, const struct order_entry 
 	return holds;
 }
 
-/* The same for all of the entry's dependencies. */
+/* Like check_condition, for all of the entry's dependencies. */
 static int check_conditions(struct dependency_order *w, struct order_entry *e,
 			    struct order_look *look, struct errmsg *msg)
 {
@@ -377,7 +383,7 @@ static bool is_forerunner(const struct dependency_order *w, const struct order_e
 					 project_depends_on(second->service, first->service);
 }
 
-/* Returns an entry that holds e back, for now or for good; or NULL. */
+/* Returns an entry that must go before e, and is still open or has failed; or NULL. */
 static const struct order_entry *find_open_forerunner(const struct dependency_order *w,
 						      const struct order_entry *e)
 {
@@ -410,7 +416,8 @@ static void make_entry_due(const struct dependency_order *w, struct order_entry 
 	tell_of_entry(w, e, tasks, events[w->kind]);
 }
 
-/* The deploy has made the request of a one-off service that runs again. */
+/* Returns true if the deploy has already requested the start, as it does for a one-off service that
+ * runs again. */
 static bool is_start_deployed(const struct dependency_order *w, const struct service *s)
 {
 	const struct declared_service *d =
@@ -486,7 +493,8 @@ static int is_waiting_for_others(const struct task *t)
 	       ((t->status.causes & CAUSES_OF_WAIT) || t->status.state == TASK_PENDING);
 }
 
-/* t has yet to carry out the request. Only its node's state shows that the node cannot. */
+/* Prints once that the node of t is unavailable, if it is. t has not carried out the request yet,
+ * and only the node's state shows why. */
 static void tell_of_absent_node(struct order_look *look, struct order_entry *e,
 				const struct task *t)
 {
@@ -532,7 +540,8 @@ static int fail_with_node(const struct dependency_order *w, const struct service
 			  n->description.hostname, is_stop ? "stops" : "starts");
 }
 
-/* t has yet to stop. Returns its node if the stop has waited long enough for that, else NULL. */
+/* Returns the node of t, which has not stopped yet, if that node is absent and the stop has waited
+ * long enough for it. Otherwise returns NULL. */
 static const struct node *find_hopeless_node(struct order_look *look, const struct order_entry *e,
 					     const struct task *t)
 {
@@ -562,13 +571,13 @@ static enum task_progress find_stop_progress(const struct dependency_order *w,
 	return t->status.causes & CAUSE_STOP_HANGS ? PROGRESS_STUCK : PROGRESS_UNDER_WAY;
 }
 
-/* last: the newest of the service's current tasks. */
+/* Returns how far t has come with a start. `last` is the newest of the service's current tasks. */
 static enum task_progress find_start_progress(const struct order_entry *e, const struct task *t,
 					      const struct task *last)
 {
 	if (start_outcome_failure(t, e->serial))
 		return PROGRESS_FAILED;
-	/* A task of the history counts only until it has a replacement. */
+	/* An ended task matters only until it has a replacement. */
 	if (!task_is_active(t) && t != last)
 		return PROGRESS_DONE;
 	if (has_carried_out(e, t) && task_has_begun(t))
@@ -576,7 +585,7 @@ static enum task_progress find_start_progress(const struct order_entry *e, const
 	return t->status.err || project_is_resting(t) ? PROGRESS_STUCK : PROGRESS_UNDER_WAY;
 }
 
-/* Gives up on a stuck task, or says once what it waits for. stuck: NULL if none is. */
+/* Gives up on a stuck task, or prints once what it waits for. `stuck` is NULL if there is none. */
 static int check_stuck_task(const struct dependency_order *w, struct order_entry *e,
 			    struct order_look *look, const struct task *stuck, struct errmsg *msg)
 {
@@ -646,7 +655,8 @@ static int check_sent_entry(const struct dependency_order *w, struct order_entry
 	return err < 0 ? err : is_done;
 }
 
-/* The API shows the task of a node that is down like a task that is about to stop. */
+/* Returns 1 if the task's node is down or removed. In the API, such a task looks like a task that
+ * is about to stop. */
 static int is_node_given_up(struct order_look *look, const struct task *t)
 {
 	const struct node *n = find_present_node(look, t->node_id);
@@ -654,7 +664,7 @@ static int is_node_given_up(struct order_look *look, const struct task *t)
 	return n ? n->status.state == NODE_DOWN : look->has_nodes;
 }
 
-/* As check_sent_entry. */
+/* Like check_sent_entry, for the stop of a job. */
 static int check_job_stop(const struct dependency_order *w, struct order_entry *e,
 			  struct order_look *look, struct errmsg *msg)
 {
@@ -670,7 +680,7 @@ static int check_job_stop(const struct dependency_order *w, struct order_entry *
 	return cut_off ? give_up_stop(w, e, look, cut_off, msg) : 1;
 }
 
-/* As check_sent_entry. A job has started with the first task of its run. */
+/* Like check_sent_entry, for a job. A job has started once the first task of its run has. */
 static int check_job_entry(const struct dependency_order *w, struct order_entry *e,
 			   struct order_look *look, struct errmsg *msg)
 {
@@ -733,8 +743,8 @@ static int review_sent_entries(struct dependency_order *w, struct order_look *lo
 	return is_busy;
 }
 
-/* Makes the entries due whose turn has come. is_busy: a sent request is still open. Returns 1 if
- * the command needs another step, else 0 or an error. */
+/* Marks the entries whose turn has come as due. is_busy is true if a sent request is still open.
+ * Returns 1 if the command needs another step, else 0 or an error. */
 static int review_waiting_entries(struct dependency_order *w, struct order_look *look, bool is_busy,
 				  struct errmsg *msg)
 {
@@ -767,7 +777,7 @@ static int review_waiting_entries(struct dependency_order *w, struct order_look 
 			make_entry_due(w, e, &look->tasks);
 		}
 	}
-	/* Services of different deploys may wait for each other. */
+	/* Break a cycle: services of different deploys may wait for each other. */
 	if (blocked && !is_busy)
 		make_entry_due(w, blocked, &look->tasks);
 	return is_busy || blocked;
@@ -787,7 +797,7 @@ static int step_with_tasks(struct dependency_order *w, struct order_look *look, 
 	return !result;
 }
 
-/* Names the services that have got no request, and empties the list. */
+/* Prints the services whose request was never sent, and empties the list. */
 static void end_order(struct dependency_order *w)
 {
 	static const char *const participles[] = { "started", "stopped", "restarted" };
@@ -815,11 +825,11 @@ int dependency_order_step(struct dependency_order *w, struct errmsg *msg)
 
 	if (!w->entries.count)
 		return 1;
-	/* After a deploy, a task of an older spec must not stand for its service. */
+	/* After a deploy, a task with an older spec must not represent its service. */
 	const enum project_which which =
 		w->project->count && w->kind == DESIRED_START ? TASKS_SERVING : TASKS_ALL;
 
-	/* Only a deploy's requests depend on services that get none. */
+	/* Only after a deploy may a request depend on a service without an entry. */
 	const struct order_entry *first = w->entries.items;
 	const struct service *only =
 		w->entries.count == 1 && !w->project->count ? first->service : NULL;

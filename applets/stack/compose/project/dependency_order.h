@@ -1,13 +1,13 @@
 /* dependency_order.h - stops, starts or restarts services in the order of depends_on. Pure.
  *
- * The problem. The managers take a stop or a start for a service, and store it as its containers'
+ * The problem. The managers accept a stop or a start for a service, and store it as its containers'
  * desired state (model/in_place.h). But Compose also starts each service only after those that it
  * depends on, and stops it before them.
  *
  * The design. Each service has an entry, and each step reads the tasks once. An entry waits for its
- * forerunners and their conditions; then its request is sent, and then its tasks carry that out.
- * Services whose turn comes in the same step go in one request. What was sent holds without this
- * command. Errors are as in project.h.
+ * forerunners, the services that must go first, and for their conditions. Then its request is sent,
+ * and its tasks carry it out. Services whose turn comes in the same step share one request. A sent
+ * request stays in effect even if this command ends. Errors are as in project.h.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_PROJECT_DEPENDENCY_ORDER_H
 #define SB_APPLETS_STACK_COMPOSE_PROJECT_DEPENDENCY_ORDER_H
@@ -17,36 +17,37 @@
 struct dependency_order {
 	struct project *project;
 	enum desired_action kind;
-	struct option_number timeout; /* seconds until the kill */
-	uint64_t limit_ms; /* for dependency_order_finish; 0: none */
+	struct option_number timeout; /* seconds until a container is killed */
+	uint64_t limit_ms; /* time limit of dependency_order_finish, or 0 for none */
 	int is_silent; /* prints no progress */
 	int is_final; /* does not wait for tasks that have no container yet */
-	bool precedes_removal; /* a stop that misses an absent node is no error */
-	int is_temporary; /* a stop that a reboot ends, because the command will not finish then */
-	/* After a service has failed, dependency_order_finish goes on with those that do not need
-	 * it. It prints the others' names and the earlier errors, and returns the last error. */
+	/* the services are removed next, so an unreachable node is no error */
+	bool precedes_removal;
+	int is_temporary; /* a reboot cancels the stop, because the command will not finish then */
+	/* If set, dependency_order_finish continues after a service has failed, with the services
+	 * that do not depend on it. It prints the skipped services and the earlier errors, and
+	 * returns the last error. */
 	bool goes_on;
 	struct strings renewed; /* ids of the secrets and configs that a start or restart renews */
 	struct list entries; /* private, at first zero */
-	struct strings failures; /* read: the errors that goes_on has put off */
+	struct strings failures; /* the errors that goes_on has postponed; callers may read them */
 	uint64_t begin_ms; /* private */
 };
 
-/* Returns 1 if the managers take stops and starts for the service: it restarts in place, or is a
- * job. */
+/* Returns 1 if the service supports stop and start requests: it restarts in place, or is a job. */
 int dependency_order_applies_to(const struct service *s);
-/* Adds a stored service. Unless dependency_order_applies_to it, it stops by scaling to 0. */
+/* Adds a stored service. If dependency_order_applies_to is false, it is stopped by scaling to 0. */
 void dependency_order_add(struct dependency_order *w, const struct service *s);
 /* Returns 1 if the service was added, and its request has yet to be carried out. */
 int dependency_order_is_open(const struct dependency_order *w, const struct service *s);
-/* Sends the requests whose turn has come. Returns 1 when all are carried out, else 0 or an error:
- * a start has failed, a dependency has, a task has waited for a node for a minute, or a stop
- * cannot reach a node. */
+/* Sends the requests whose turn has come. Returns 1 when all are carried out, and 0 if more steps
+ * are needed. Returns an error if a start or a dependency has failed, a task has waited for a node
+ * for a minute, or a stop cannot reach a node. */
 [[nodiscard]] int dependency_order_step(struct dependency_order *w, struct errmsg *msg);
-/* Steps until the end. Ctrl-C gives ERR_UNAVAILABLE. */
+/* Calls dependency_order_step until all is done. Returns ERR_UNAVAILABLE after Ctrl-C. */
 [[nodiscard]] int dependency_order_finish(struct dependency_order *w, struct errmsg *msg);
-/* Returns 1, with msg, if a chosen service has failed a condition that the service requires. entry:
- * of its start order. */
+/* Returns 1, with msg, if a chosen dependency has failed a condition that service s requires.
+ * `entry` is that dependency's item in the start order of s: "NAME" or "NAME:completed". */
 int dependency_order_is_hopeless(const struct project *p, const struct service *s,
 				 const char *entry, const struct list *tasks, struct errmsg *msg);
 #endif

@@ -14,10 +14,10 @@
 
 struct search {
 	struct project *project;
-	struct map values, ingredients; /* of the env files, as in struct dotenv */
-	bool has_named_env_files; /* the user has named them, in place of the folder's .env */
+	struct map values, ingredients; /* from the env files, as in struct dotenv */
+	bool has_named_env_files; /* the user has chosen env files instead of the folder's .env */
 	struct strings env_paths, env_texts; /* of the env files, in the order of reading */
-	struct strings texts; /* of all other files that were read */
+	struct strings texts; /* contents of all other files that were read */
 	struct strings files, warnings;
 	struct slice typed;
 	struct errmsg *msg;
@@ -87,7 +87,7 @@ static int read_project_file(void *context, const char *path, struct buf *out, s
 	return 0;
 }
 
-/* For the env files of the project, and of those that it includes. */
+/* Reads an env file of the project, or of a project that it includes, and remembers its text. */
 static int read_variables_file(void *context, const char *path, struct buf *out, struct errmsg *msg)
 {
 	struct search *s = context;
@@ -103,8 +103,9 @@ static int read_variables_file(void *context, const char *path, struct buf *out,
 	return 0;
 }
 
-/* A user's .env may have credentials of other programs, which must not reach the swarm. A file that
- * is also a service's env_file is among the sources already, and stays whole. */
+/* Keeps only the used variables of each env file for the backups: a .env may have credentials of
+ * other programs, which must not reach the swarm. A file that is also a service's env_file is among
+ * the sources already, and stays whole. */
 static void keep_used_variables(struct search *s)
 {
 	struct project *p = s->project;
@@ -258,7 +259,8 @@ static const char *working_folder(const struct search *s)
 	return path_clean(a, path_clean(a, here, slice_of(s->files.items[0])), SLICE(".."));
 }
 
-/* The .env of the working directory may name the files, and their folder may have another. */
+/* Finds the compose files. The working directory's .env may select them, and their folder may have
+ * a second .env. */
 static int find_project_files(struct search *s)
 {
 	struct project *p = s->project;
@@ -364,7 +366,7 @@ static const char *name_in_files(struct search *s, const struct stack_source *so
 	return name;
 }
 
-/* source: NULL without files. */
+/* Chooses and checks the project's name. `source` is NULL if there are no files. */
 static int choose_project_name(struct search *s, const struct stack_source *source)
 {
 	struct project *p = s->project;
@@ -461,7 +463,7 @@ static int exchange_for_project(struct cli *cli, const struct cli_request *r, st
 	const struct compose_edge *edge = cli->edge;
 	const char *method = r->method ? r->method : "GET";
 
-	/* A query may have a login. */
+	/* Omit the query string, which may contain a login. */
 	if (edge->globals.is_verbose > 0)
 		cli_printf(cli, CLI_ERR, "%s %.*s\n", method, (int)strcspn(r->path, "?"), r->path);
 	if (edge->globals.is_dry <= 0 || strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0)

@@ -18,7 +18,8 @@
 #include "applets/stack/compose/compose.h"
 #include "applets/stack/deploy/stack.h"
 
-/* On a service, with commas: its files, and the services whose restart it follows. */
+/* Service labels with comma-separated lists: the compose files, and the services whose restart also
+ * restarts this one. */
 #define PROJECT_FILES_LABEL    "com.docker.compose.project.config_files"
 #define PROJECT_RESTARTS_LABEL "com.docker.compose.depends_on.restart"
 #define PROJECT_NAME_VARIABLE  "COMPOSE_PROJECT_NAME"
@@ -31,23 +32,26 @@ struct declared_service {
 	struct container_spec *container;
 	struct stack_service *details;
 	struct strings *after;
-	int is_chosen; /* the command is about it */
+	int is_chosen; /* the command applies to it */
 	int skips_deploy; /* it is started and scaled, but not deployed, as with --no-recreate */
 	int has_void_ports; /* its networks are all internal, so it has lost its ports */
-	int is_constrained; /* after binds_prepare: a constraint keeps it on one host */
+	int is_constrained; /* set by binds_prepare: a constraint keeps it on one host */
 	const char *origin; /* after binds_prepare: id of the node that has its new data */
-	const struct service *stored; /* after project_read_swarm; NULL: the swarm lacks it */
-	const struct json *image; /* from the manager's engine, or NULL */
-	/* Of projected binds; the host's own tasks read the live ones themselves. */
+	const struct service *stored; /* set by project_read_swarm; NULL if it is not deployed */
+	const struct json *image; /* the image's inspection in the manager's engine, or NULL */
+	/* Sources of the projected binds (data/projection.h). Tasks get a copy, but tasks on this
+	 * host mount the live sources directly. */
 	struct strings copied_sources, live_sources;
-	struct strings told_sources; /* of both: the stored service has them in the same way */
-	const char *regained_source; /* a live one, of which the stored service had only a copy */
-	const struct task_spec *copy_readers; /* with it: that service's template */
-	struct strings pointers; /* the files in these that only stand for files in Git LFS */
+	/* those of both lists that the stored service already has in this way */
+	struct strings told_sources;
+	const char *regained_source; /* a live source of which the stored service had only a copy */
+	/* with regained_source: the stored service's task template */
+	const struct task_spec *copy_readers;
+	struct strings pointers; /* the projected files that are Git LFS pointers */
 	/* After data_nodes_locate: */
 	const char *data_node; /* id of the node that has its data so far, or NULL */
-	const char
-		*added_data_node; /* the same for data that no service of the project mounts yet */
+	/* id of the node with data that no service of the project mounts yet */
+	const char *added_data_node;
 	bool is_unfit_for_home; /* it cannot run on the project's home (data/home_choice.h) */
 	bool has_used_data; /* a deployed service of the project mounts some of that data */
 	struct list lan_needs; /* struct affinity_need, from host_networks_prepare */
@@ -58,39 +62,43 @@ struct project {
 	struct cli *cli;
 	const struct compose_edge *edge;
 	const char *name, *folder;
-	const char *files; /* their absolute paths, with commas */
-	int is_dry; /* requests that would change something succeed, and are not sent */
-	int is_quiet; /* no progress */
+	const char *files; /* absolute paths of the compose files, separated by commas */
+	int is_dry; /* requests that would change something are not sent, and succeed */
+	int is_quiet; /* progress is not printed */
 	int is_named_by_command; /* by -p, the environment or --env-file: not by its own files */
 	bool is_named_by_folder; /* the user has given no name, not even in the files */
-	int has_files; /* 0: only -p or a variable has named the project */
+	int has_files; /* 0 if no file was read, and only -p or a variable names the project */
 	struct labels sources; /* the compose and env files: absolute path -> base64 */
 	struct labels variables; /* from env files and options */
 	struct list env_file_values; /* struct label: all that the env files set */
 	struct stack stack;
 	struct declared_service *declared; /* one for each of stack.services */
 	uint32_t count;
-	const char *manager_id; /* of the node that answers; "": no manager; NULL: not asked yet */
+	/* node id of the manager that answers; "" if it is not a manager; NULL until it is asked */
+	const char *manager_id;
 	/* After project_read_swarm: */
 	struct plan_state state;
-	struct strings replaced; /* after network_changes_prepare: as in struct plan_state */
+	/* ids of the services and networks to remove and create again (network_changes_prepare) */
+	struct strings replaced;
 	const char *new_network; /* the name of a network that `up` has replaced, or NULL */
-	struct service *services; /* the stack's, in the swarm */
+	struct service *services; /* the project's services in the swarm */
 	uint32_t service_count;
 	struct list volumes; /* struct volume_answer, after project_read_volumes */
-	struct strings new_needs; /* from home_choice_label: services that begin to need a host */
-	struct list one_offs; /* struct service: those of `run`, which `services` lacks */
+	/* set by home_choice_label: services that newly depend on a host */
+	struct strings new_needs;
+	struct list one_offs; /* struct service: those of `run`, which are not in `services` */
 };
 
 /* The manager that answers. */
 struct host {
 	const char *node_id, *name, *time;
-	struct objects nodes; /* all of the swarm */
-	int is_here; /* the command runs on it */
+	struct objects nodes; /* all nodes of the swarm */
+	int is_here; /* the command runs on this manager */
 	int is_alone; /* the swarm has no other node */
-	int64_t grown_ns; /* otherwise, when its second node joined */
+	int64_t grown_ns; /* when the second node joined, unless is_alone */
 	uint64_t subnet_bits; /* the prefix length of a new network without a subnet; 0: unknown */
-	/* Its engine's addresses for ports without one: in new networks, and in "bridge"; or "". */
+	/* The engine's default addresses for published ports: in new networks, and in "bridge"; or
+	 * "". */
 	const char *network_binding, *bridge_binding;
 };
 
@@ -100,103 +108,108 @@ struct host {
 enum project_depth {
 	PROJECT_NAME, /* files are read only if nothing else names the project */
 	PROJECT_TEXT, /* the merged tree, with its variables */
-	PROJECT_TEXT_IF_ANY, /* the same, if there are files */
+	PROJECT_TEXT_IF_ANY, /* like PROJECT_TEXT, but the files are optional */
 	PROJECT_OUTLINE, /* the tree, profiles and volumes, if there are files */
-	PROJECT_UNCHECKED, /* the same, and there must be files */
+	PROJECT_UNCHECKED, /* like PROJECT_OUTLINE, but the files are required */
 	PROJECT_WHOLE,
 };
 
-/* Loads the project; for PROJECT_WHOLE, prints its warnings. named: keys of services whose profiles
- * are active. */
+/* Loads the project, and prints its warnings if depth is PROJECT_WHOLE. The profiles of the
+ * services whose keys are in `named` become active. */
 [[nodiscard]] int project_load(struct cli *cli, enum project_depth depth,
 			       const struct strings *named, struct project *p, struct errmsg *msg);
-/* The same with `typed` of struct stack_source. */
+/* Like project_load, with the command line's settings as `typed` of struct stack_source. */
 [[nodiscard]] int project_load_typed(struct cli *cli, enum project_depth depth,
 				     const struct strings *named, struct slice typed,
 				     struct project *p, struct errmsg *msg);
-/* Returns 1 if COMPOSE_REMOVE_ORPHANS or COMPOSE_IGNORE_ORPHANS is true. */
+/* Returns 1 if the variable `name`, COMPOSE_REMOVE_ORPHANS or COMPOSE_IGNORE_ORPHANS, is true. */
 int project_is_set(const struct project *p, const char *name);
-/* Returns 1 if the flag --remove-orphans says so, or without it the variable. */
+/* Returns 1 if --remove-orphans is set, or without that flag, if COMPOSE_REMOVE_ORPHANS is true. */
 int project_removes_orphans(const struct project *p, int flag);
-/* Returns 1 if a chosen service has fewer replicas than its service. */
+/* Returns 1 if a chosen service has fewer replicas than its deployed version. */
 int project_scales_down(const struct project *p);
 /* Returns the command's arguments. */
 struct strings project_arguments(const struct cli *cli);
 /* Chooses the services with these keys, or all without keys. */
 [[nodiscard]] int project_choose(struct project *p, const struct strings *keys,
 				 int with_dependencies, struct errmsg *msg);
-/* Refuses a chosen service that lacks a file. with_claims, for a deploy: also a service with
- * another's port or name, and a project without services. */
+/* Refuses a chosen service that lacks a file. With with_claims, as for a deploy, it also refuses a
+ * service that uses another's port or name, and a project without services. */
 [[nodiscard]] int project_check(const struct project *p, int with_claims, struct errmsg *msg);
 /* Returns the service with this key, or NULL. */
 struct declared_service *project_find_key(const struct project *p, struct slice key);
-/* Returns 1 if the spec has this network: a service's by its name, a stored one by its id. */
+/* Returns 1 if the spec has this network: a name for a declared spec, an id for a stored one. */
 int project_has_network(const struct service_spec *spec, const char *network);
-/* Returns the service with this name in the API, which a colon may end; or NULL. */
+/* Returns the service with this name in the API, or NULL. Text from a colon on is ignored. */
 struct declared_service *project_find(const struct project *p, const char *name);
-/* Returns the stack of the chosen services, with what they use. It spares the others. */
+/* Returns a stack of the chosen services and what they use. Deploying it leaves the others
+ * alone. */
 struct stack project_chosen_stack(const struct project *p);
 [[nodiscard]] int project_read_swarm(struct project *p, struct errmsg *msg);
-/* The same, in one round trip with what the checks of `up` ask for next. */
+/* Like project_read_swarm, and in the same round trip requests what the checks of `up` need
+ * next. */
 [[nodiscard]] int project_read_for_up(struct project *p, struct errmsg *msg);
-/* The same for p->state as it is. */
+/* Like project_read_swarm, but uses p->state as it is instead of asking the swarm. */
 [[nodiscard]] int project_take_state(struct project *p, struct errmsg *msg);
-/* Reads p->volumes: all that may concern the project, with those of its services or these names. */
+/* Reads p->volumes: all volumes that may concern the project, including those that its services
+ * mount and those in `names`. */
 [[nodiscard]] int project_read_volumes(struct project *p, const struct strings *names,
 				       struct errmsg *msg);
-/* Announces what `up` reads after its tasks run: the history, and the state for its prune. */
+/* Requests in advance what `up` reads once its tasks run: the history, and the state to prune. */
 void project_announce_review(const struct project *p, bool reads_history);
-/* Returns 1 if the service's stored service has come from a checkout at this path. */
+/* Returns 1 if the deployed version of the service came from a checkout at this path. */
 int project_has_deployed(const struct project *p, const struct declared_service *d);
 /* Returns 1 if this computer has nothing at that path; a link counts as its target. */
 int project_is_missing(const struct project *p, const char *path);
 /* Returns the number of replicas; 1 in another mode. */
 uint64_t project_replicas(const struct service_spec *spec);
-/* Discards standard output, or ends that. */
+/* Turns the discarding of standard output on or off. */
 void project_mute(const struct project *p, int is_on);
 /* Discards the text. As cli->write, it silences a load whose warnings are those of `up`. */
 void project_write_nothing(struct cli *cli, int to, struct slice text);
-/* Returns the stream for a build's steps: CLI_OUT, or CLI_ERR while that is discarded. */
+/* Returns the stream for a build's steps: CLI_OUT, or CLI_ERR while the project is muted. */
 int project_steps_stream(const struct cli *cli);
-/* For lists of const struct service *; a list that grows must have begun empty. */
+/* These two work on lists of const struct service *. A list that grows must have begun empty. */
 void project_add_service(const struct project *p, struct list *to, const struct service *s);
 int project_lists_service(const struct list *services, const struct service *s);
 /* Returns a stored service's key in the file. */
 const char *project_key_of(const struct project *p, const struct service *s);
-/* Returns ERR_NOT_FOUND with a msg that names the nearest key, also for "shop_web". */
+/* Returns ERR_NOT_FOUND with a msg that suggests the nearest key, also for "shop_web". */
 [[nodiscard]] int project_refuse_key(const struct project *p, const char *key, struct errmsg *msg);
-/* Gives the stored services with these keys, or all without keys. to: of const struct
- * service *. */
+/* Fills *to with the stored services (const struct service *) that have these keys, or with all if
+ * there are no keys. */
 [[nodiscard]] int project_stored(const struct project *p, const struct strings *keys,
 				 struct list *to, struct errmsg *msg);
-/* Loads the outline, reads the swarm, and gives the stored services with these keys; without keys,
- * the files' active services. to: as above. */
+/* Loads the project with PROJECT_OUTLINE, reads the swarm, and fills *to as project_stored does.
+ * Without keys, it lists the files' active services. */
 [[nodiscard]] int project_open(struct cli *cli, const struct strings *keys, struct project *p,
 			       struct list *to, struct errmsg *msg);
-/* The same with orphans. It loads the files only for a key that the swarm lacks. */
+/* Like project_open, but includes orphans. It loads the files only for a key that the swarm
+ * lacks. */
 [[nodiscard]] int project_open_lazily(struct cli *cli, const struct strings *keys,
 				      struct project *p, struct list *to, struct errmsg *msg);
 /* Prints a line of progress as Compose does, unless that is off: " Container p-web-1 Started". */
 void project_tell(const struct project *p, const char *kind, const char *name, const char *event);
-/* A staged task prepares to replace another one, or has failed to: it has never run. */
+/* Selects tasks. A staged task is preparing to replace another task, or has failed to; it has never
+ * run. */
 enum project_which {
-	TASKS_ALL, /* but the staged ones */
+	TASKS_ALL, /* all except staged tasks */
 	TASKS_WITH_STAGED, /* all; `replaces` of a staged one is "" */
-	TASKS_NEWEST, /* of their service's spec, also staged ones */
-	TASKS_SERVING, /* the same, with the old task in place of each staged one */
+	TASKS_NEWEST, /* tasks with their service's current spec, including staged ones */
+	TASKS_SERVING, /* like TASKS_NEWEST, with the old task in place of each staged one */
 };
-/* Gives the stack's tasks (struct task) in a. */
+/* Fills *to with the project's tasks (struct task), allocated in a. */
 [[nodiscard]] int project_tasks(const struct project *p, struct arena *a, enum project_which which,
 				struct list *to, struct errmsg *msg);
-/* The same, but it may omit the tasks of other services than s, which may be NULL. */
+/* Like project_tasks, but if s is not NULL, it may omit the tasks of other services. */
 [[nodiscard]] int project_tasks_of(const struct project *p, const struct service *s,
 				   struct arena *a, enum project_which which, struct list *to,
 				   struct errmsg *msg);
-/* Announces the request of project_tasks (lib/cli/prefetch.h). */
+/* Sends the request of project_tasks in advance (lib/cli/prefetch.h). */
 void project_announce_tasks(const struct project *p, enum project_which which);
 /* Moves *t, at first NULL, to the service's next task among these. Returns 0 at the end. */
 int project_next_task(const struct list *tasks, const struct service *s, const struct task **t);
-/* The same for the current task of each slot (model/condition.h). */
+/* Like project_next_task, but visits only the current task of each slot (model/condition.h). */
 int project_next_current(const struct list *tasks, const struct service *s, const struct task **t);
 /* Returns the slot of t, with those of these tasks that belong to it. The slot may be empty. */
 struct condition project_slot(const struct list *tasks, const struct task *t);
@@ -207,7 +220,7 @@ const struct task *project_find_task(const struct list *tasks, const char *id);
 /* Returns Compose's name for a task's container. */
 const char *project_container_name(const struct project *p, const struct service *s,
 				   const struct task *t);
-/* As project_tell, for that container. */
+/* Like project_tell, for the task's container. */
 void project_tell_task(const struct project *p, const struct service *s, const struct task *t,
 		       const char *event);
 /* Returns "web-1"; for a global service, "web-" and the start of the node's id. */

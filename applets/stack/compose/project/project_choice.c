@@ -43,7 +43,7 @@ static int is_key_chosen(const struct project *p, const char *key)
 int project_check(const struct project *p, int with_claims, struct errmsg *msg)
 {
 	struct stack_fault *faults = p->stack.faults.items;
-	struct map taken; /* the claims of chosen services */
+	struct map taken; /* ports and names that the chosen services use */
 	int err = 0;
 
 	if (with_claims && !p->count)
@@ -115,7 +115,8 @@ struct stack project_chosen_stack(const struct project *p)
 		const struct declared_service *d = &p->declared[i];
 
 		if (!d->is_chosen) {
-			/* What the swarm has under a manual job's name is an orphan. */
+			/* A deployed service with a manual job's name is an orphan, so it is not
+			 * spared. */
 			if (!project_jobs_is_manual(d))
 				s.spared = strings_with(a, &s.spared, d->spec->name);
 			continue;

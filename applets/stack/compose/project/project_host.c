@@ -16,7 +16,8 @@ static int64_t find_second_join(const struct objects *nodes)
 	return second_ns;
 }
 
-/* A socket may be forwarded from elsewhere, and two computers may have one name: both must fit. */
+/* The command runs on the manager only if both the address and the host name say so: a socket may
+ * be forwarded from elsewhere, and two computers may have the same name. */
 int project_find_host(struct cli *cli, struct host *host, struct errmsg *msg)
 {
 	struct slice address = slice_of(cli->host);

@@ -46,7 +46,8 @@ int project_jobs_refuse_manual(const struct project *p, const struct strings *ke
 	return 0;
 }
 
-/* The project's load has replaced each name that this computer knows. */
+/* Refuses an unknown time zone. The loader has already replaced each zone name that this computer
+ * knows. */
 static int check_time_zones(const struct declared_service *d, struct errmsg *msg)
 {
 	const char *zones = labels_get(&d->spec->labels, SCHEDULE_ZONE_LABEL);

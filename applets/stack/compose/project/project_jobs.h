@@ -1,7 +1,7 @@
-/* project_jobs.h - the entries of `jobs` among a project's services. Pure.
+/* project_jobs.h - handles the entries of `jobs` among a project's services. Pure.
  *
- * `up` deploys a job that has a schedule. A manual job has none, and exists only while `run` runs
- * it. Errors are as in project.h.
+ * `up` deploys a job that has a schedule. A manual job has no schedule, and exists only while `run`
+ * runs it. Errors are as in project.h.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_JOBS_H
 #define SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_JOBS_H
@@ -16,8 +16,8 @@ bool project_jobs_is_undeclared(const struct project *p, const struct service *s
 /* Refuses a key of a manual job, unless the swarm still has a service with that key. */
 [[nodiscard]] int project_jobs_refuse_manual(const struct project *p, const struct strings *keys,
 					     struct errmsg *msg);
-/* For a deploy, after project_choose: leaves out the manual jobs but `one_off`, which may be NULL,
- * and checks the time zones of the others. */
+/* Prepares a deploy, after project_choose: leaves out all manual jobs except `one_off`, which may
+ * be NULL, and checks the time zones of the other jobs. */
 [[nodiscard]] int project_jobs_choose(struct project *p, const struct strings *keys,
 				      const struct declared_service *one_off, struct errmsg *msg);
 

@@ -12,11 +12,11 @@
 
 /* Returns the key for an absolute path; or NULL if that lies outside the project. */
 const char *project_path_key(const struct project *p, const char *path);
-/* Returns a key's path of the project, or NULL. */
+/* Returns the project path in a key, such as "./data" for "shop:./data"; or NULL. */
 const char *project_path_of_key(const char *key);
-/* Returns 1 if a path of the project is that other one, or lies below it. */
+/* Returns 1 if the project path equals `outer`, or is below it. */
 int project_path_is_within(const char *path, const char *outer);
-/* Returns 1 if it is within one of these. */
+/* Returns 1 if the project path is within any of the `outer` paths. */
 int project_path_is_within_any(const char *path, const struct strings *outer);
 /* Returns the absolute path in this checkout. */
 const char *project_path_local(const struct project *p, const char *path);

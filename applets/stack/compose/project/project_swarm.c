@@ -10,7 +10,7 @@
 #include "base/typos.h"
 #include "codec/yaml.h"
 
-/* keys: as in struct stack_reading. */
+/* Reads the project's state from the swarm. `keys` is as in struct stack_reading. */
 static int read_with_namesakes(struct project *p, struct strings keys, struct errmsg *msg)
 {
 	const struct stack_reading r = { p->name, &p->stack, keys, .is_for_changes = p->is_dry };

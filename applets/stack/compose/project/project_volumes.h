@@ -8,13 +8,13 @@
 
 /* Returns the volume with this name if it has a home, or NULL. name may be NULL. */
 const struct volume_answer *project_volume_find(const struct project *p, const char *name);
-/* Returns a volume that has a home and this key, or NULL. Of several, that is one in use, or else
- * the newest. */
+/* Returns a volume that has a home and this key, or NULL. If there are several, it prefers one in
+ * use, and then the newest. */
 const struct volume_answer *project_volume_find_key(const struct project *p, const char *key);
 /* Returns the swarm's volume with this name, also if it has no home; or NULL. */
 const struct volume_answer *project_volume_named(const struct project *p, const char *name);
-/* Returns the name of a node that has a volume; else its id. */
+/* Returns the host name of a node that has one of the volumes, or else the node's id. */
 const char *project_volume_host(const struct project *p, const char *node_id);
-/* Returns 1 if the container mounts that volume. writes: only a writable mount counts. */
+/* Returns 1 if the container mounts that volume. With `writes`, the mount must be writable. */
 int project_mounts_volume(const struct container_spec *c, const char *name, int writes);
 #endif

@@ -1,5 +1,6 @@
 /* Implements removal_guard.h. One host has many addresses, and a local socket may be forwarded to
- * another host. So both ends are asked who they are; spelling counts only if one is silent. */
+ * another host. So both ends are asked who they are; the addresses are compared only if one end
+ * does not answer. */
 #include "applets/stack/compose/project/removal_guard.h"
 #include "applets/stack/compose/compose.h"
 #include <string.h>
@@ -15,7 +16,8 @@ static bool is_local_socket(const char *address)
 	return slice_has_prefix(slice_of(address), "unix://");
 }
 
-/* Returns the host of [SCHEME://][USER@]HOST[:PORT][/PATH]. An IP address has one spelling. */
+/* Returns the host of [SCHEME://][USER@]HOST[:PORT][/PATH], with an IP address in canonical
+ * form. */
 static struct slice host_in_url(struct arena *a, const char *address)
 {
 	const char *scheme_end = strstr(address, "://");
@@ -50,7 +52,8 @@ static const struct json *ask_swarm_host(struct cli *cli)
 	struct cli_answer answer = { .status = 0 };
 	struct errmsg ignored = { "" };
 
-	(void)cli_call(cli, &info_request, cli->arena, &answer, &ignored); /* the status tells */
+	/* the status shows a failure */
+	(void)cli_call(cli, &info_request, cli->arena, &answer, &ignored);
 	return parse_host_info(cli->arena, &answer);
 }
 
@@ -59,7 +62,8 @@ static bool has_same_text(const struct json *a, const struct json *b, const char
 	return slice_equal(json_string(json_get(a, key)), json_string(json_get(b, key)));
 }
 
-/* Clones share the engine's id, and unrelated hosts may share a name. */
+/* Returns true if the docker context leads to the swarm's host. Both the name and the engine's id
+ * must match: cloned hosts share the id, and unrelated hosts may share a name. */
 static bool leads_to_swarm_host(struct cli *cli, const char *context)
 {
 	const struct compose_edge *edge = cli->edge;

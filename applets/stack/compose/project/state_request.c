@@ -44,7 +44,7 @@ static int post_action(const struct state_request *w, struct strings ids, struct
 	return err;
 }
 
-/* Only the managers know how much they store of a service. */
+/* Halves the batch while it is refused as too large: only the managers know its stored size. */
 int state_request_send(const struct state_request *w, struct strings rest, struct errmsg *msg)
 {
 	uint32_t most = DESIRED_STATES_AT_ONCE_MAX;

@@ -7,8 +7,8 @@
 struct state_request {
 	struct cli *cli;
 	enum desired_action kind;
-	struct option_number timeout; /* seconds until the kill */
-	bool is_temporary; /* a stop that a reboot ends */
+	struct option_number timeout; /* seconds until a container is killed */
+	bool is_temporary; /* a reboot cancels this stop */
 	struct strings renewed; /* ids of the secrets and configs that a start or restart renews */
 };
 

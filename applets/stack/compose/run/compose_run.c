@@ -1,6 +1,7 @@
-/* `compose run`: a service of its own with one task (ONE_OFF_LABEL), prepared as `up` would. It has
- * the same volumes and folders, so it runs where they are; but no name, port, address or route that
- * would bring it the service's traffic. Without a checkout, it copies the deployed service. */
+/* `compose run`: creates a separate service with one task (ONE_OFF_LABEL), prepared as `up` would
+ * prepare it. It has the same volumes and folders, so it runs where they are. But it has no name,
+ * port, address or route that would bring it the service's traffic. Without a checkout, it copies
+ * the deployed service. */
 #include <string.h>
 
 #include "applets/lib/cli/prefetch.h"
@@ -14,7 +15,7 @@
 #include "crypt/sha256.h"
 #include "applets/lib/model/settings.h"
 
-/* How long the managers keep the end of a `run --rm` for a client that reads slowly. */
+/* How long the managers keep a finished `run --rm`, so that a slow client can read its result. */
 #define REMOVE_AFTER "30s"
 
 static void put_typed_list(struct json_writer *w, const char *key, const struct strings *list)
@@ -74,7 +75,7 @@ static struct slice write_typed_options(struct cli *cli, const struct strings *e
 	for (uint32_t i = 0; i < o->volumes.count; i++) {
 		const char *v = o->volumes.items[i];
 
-		/* A relative path begins here, and not in the project's folder. */
+		/* A relative path starts at the working directory, not at the project's folder. */
 		volumes = strings_with(
 			cli->arena, &volumes,
 			*v == '.' ? arena_printf(cli->arena, "%s/%s", cli->folder(cli), v) : v);
@@ -116,7 +117,8 @@ static void apply_run_command(struct cli *cli, struct container_spec *c, int has
 	c->open_stdin = o->interactive >= 0;
 }
 
-/* With the service's own secrets, a changed file would replace its running tasks. */
+/* Gives the one-off service its own copies of the secrets or configs. If it shared them, a changed
+ * file would replace the deployed service's running tasks. */
 static void own_one_off_payloads(struct project *p, const struct declared_service *d,
 				 enum payload_kind kind)
 {
@@ -163,10 +165,10 @@ static void shun_services_traffic(struct arena *a, struct declared_service *d, i
 		if ((s && s->type == SETTING_ROUTES) || slice_has_prefix(slice_of(key), "traefik."))
 			d->container->labels = labels_without(a, &d->container->labels, key);
 	}
-	/* The engine resolves a host name for the other containers of its node. */
+	/* Drop the host name: the engine would resolve it for the other containers of its node. */
 	if (!uses_aliases && d->stored)
 		d->container->hostname = NULL;
-	/* In the mesh, the service would keep its ports after its task has ended. */
+	/* In the routing mesh, the service would keep its ports after its task has ended. */
 	for (uint32_t i = 0; i < ports->count; i++)
 		LIST_AT(ports, struct port_config, i)->publish_mode = PUBLISH_HOST;
 	d->spec->endpoint_spec->mode = ENDPOINT_DNSRR;
@@ -220,7 +222,8 @@ static const char *name_one_off(const struct project *p, const char *key)
 					   arena_printf(a, "%s-%s-run-%.12s", p->name, key, hex));
 }
 
-/* Replicas on several nodes have a volume on each, so the managers cannot choose. */
+/* Constrains the one-off service to the first replica's node. Replicas on several nodes have a
+ * volume on each node, so the managers could not choose. */
 static void join_first_replica(const struct up *u, const struct declared_service *d)
 {
 	struct strings *constraints = &d->spec->task_template.placement->constraints;
@@ -252,7 +255,8 @@ static void join_first_replica(const struct up *u, const struct declared_service
 					    arena_printf(a, "node.id==%s", first->node_id));
 }
 
-/* Turns the prepared service into the one-off service, and returns the stack of that alone. */
+/* Turns the prepared service into the one-off service, and returns a stack with only that
+ * service. */
 static struct stack make_one_off(struct up *u, const char *name)
 {
 	struct project *p = &u->project;
@@ -300,7 +304,8 @@ static int check_one_off(struct up *u, const char *name)
 	return 0;
 }
 
-/* Both prepare the service and its dependencies, and return an exit status. */
+/* This function and the next prepare the service and its dependencies, and return an exit
+ * status. */
 static int prepare_from_files(struct up *u, const struct strings *key, const char *name)
 {
 	struct project *p = &u->project;

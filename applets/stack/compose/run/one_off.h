@@ -15,7 +15,7 @@
 #include "applets/stack/compose/project/up_options.h"
 
 struct one_off_options {
-	struct up_options up; /* first, so that the rows of `up` fit */
+	struct up_options up; /* must be first, so that the option table of `up` applies */
 	struct strings env, env_files, labels, volumes, ports, cap_add, cap_drop;
 	const char *name, *user, *working_dir, *entrypoint;
 	int removes, interactive, tty, no_tty, uses_aliases, has_service_ports, quiet;
@@ -24,9 +24,9 @@ struct one_off_options {
 
 /* Runs the command, and returns its exit status. */
 [[nodiscard]] int compose_run_one_off(struct cli *cli);
-/* Makes a service from deployed_load fit for `run`: gives it anonymous volumes of its own, and the
- * command's options. typed: as in struct stack_source. 0, or an error with msg; ERR_UNSUPPORTED: an
- * option needs the checkout. */
+/* Prepares a service from deployed_load for `run`: gives it its own anonymous volumes, and the
+ * command's options. `typed` is as in struct stack_source. Returns 0, or an error with msg:
+ * ERR_UNSUPPORTED if an option needs the checkout. */
 [[nodiscard]] int one_off_deployed_prepare(struct project *p, struct declared_service *d,
 					   struct slice typed, struct errmsg *msg);
 /* Refuses a job with `manual: false`, and runs the jobs on which d depends. Prints its errors, and
@@ -34,8 +34,8 @@ struct one_off_options {
 [[nodiscard]] int one_off_run_earlier_jobs(struct project *p, const struct declared_service *d);
 /* After up_deploy: warns of each dependency that `up` would change, and that `run` has kept. */
 void one_off_tell_of_dependencies(const struct project *p);
-/* Creates the one-off service's service by `stack`, starts its task, and unless that is detached,
- * passes input, output and signals on until its end. */
+/* Creates the one-off service by deploying `stack`, and starts its task. Unless the command is
+ * detached, it passes input, output and signals on until the task ends. */
 [[nodiscard]] int one_off_task_follow(struct project *p, const struct declared_service *d,
 				      const struct stack *stack);
 #endif

@@ -1,7 +1,8 @@
 /* Applies the options of `run` to a deployed service. Implements a part of one_off.h.
  *
- * The loader reads the options over a service that has only an image, so they mean the same as with
- * a checkout. An option is refused if the files could restrict it, or tell where it applies. */
+ * The loader merges the options into a service that has only an image, so they mean the same as
+ * with a checkout. An option is refused if the compose files could restrict it, or change where it
+ * applies. */
 #include <string.h>
 #include "applets/stack/compose/deployed/deployed.h"
 #include "applets/stack/compose/project/project_volumes.h"
@@ -90,8 +91,9 @@ static const struct mount *find_volume_by_key(const struct project *p, const cha
 	return nullptr;
 }
 
-/* For a source that is no known key. The files may still have that key, for a volume that is
- * external or that no deployed service mounts. Then it stands for another name. */
+/* Checks a volume source that is no known key of the project. The compose files may still have that
+ * key, for a volume that is external or that no deployed service mounts, and then it would mean
+ * another name. */
 static int check_full_name(struct project *p, const char *source, struct errmsg *msg)
 {
 	const char *prefixed = arena_printf(p->cli->arena, "%s_%s", p->name, source);

@@ -10,8 +10,10 @@
 #include "applets/lib/model/condition.h"
 
 enum {
-	SILENCE_MS = 1000, /* then the client asks whether the task still exists */
-	END_REPORT_MS = 10000, /* from the stream's end until the managers know the exit status */
+	/* after this much silence, the client asks whether the task still exists */
+	SILENCE_MS = 1000,
+	/* time from the stream's end until the managers know the exit status */
+	END_REPORT_MS = 10000,
 };
 
 enum stage { STAGE_CREATED, STAGE_STARTED, STAGE_ENDED };
@@ -20,14 +22,14 @@ struct follower {
 	struct project *project;
 	struct cli *cli;
 	const struct declared_service *service;
-	const char *path; /* of the service */
+	const char *path; /* API path of the service */
 	struct arena look;
 	struct task task; /* in `look`; zero until the task exists */
 	struct logmux mux;
-	enum stage stage; /* that it waits for */
-	uint64_t begin_ms; /* of that waiting */
+	enum stage stage; /* the stage that the client waits for */
+	uint64_t begin_ms; /* when that wait began */
 	int is_started, is_told, err;
-	int is_left; /* its removal has failed: the guard tries again after this process */
+	int is_left; /* its removal has failed, so the guard process tries again after we exit */
 	struct errmsg msg;
 };
 
@@ -102,7 +104,7 @@ static int poll_one_off(void *context, struct arena *unused, struct errmsg *msg)
 	int result = look_at_one_off(f);
 	const char *why = f->stage == STAGE_ENDED ? NULL : f->task.status.err;
 
-	(void)unused; /* the task must outlast the loop */
+	(void)unused; /* the task must outlast the loop, so it has its own arena */
 	if (result == 0)
 		result = check_one_off_stage(f, f->stage);
 	if (result == 0 && waited_ms >= SILENCE_MS)
@@ -135,7 +137,8 @@ static int await_one_off(struct follower *f, enum stage stage)
 	return result < 0 ? result : 0;
 }
 
-/* For a signal and a size, which need a container that runs. After its end, neither matters. */
+/* Sends a signal or a resize, once the container runs. Errors are ignored, since neither matters
+ * after the container has ended. */
 static void post_to_one_off(struct follower *f, const char *verb)
 {
 	if (await_one_off(f, STAGE_STARTED) == 0)
@@ -221,11 +224,11 @@ static int attach_to_one_off(struct follower *f)
 
 	logmux_init(&f->mux, c->tty);
 	err = cli_call(f->cli, &r, f->cli->arena, &answer, &f->msg);
-	(void)f->cli->pass_input(f->cli, NULL, NULL); /* it only ends that */
+	(void)f->cli->pass_input(f->cli, NULL, NULL); /* only stops passing input */
 	if (f->err < 0 || (err < 0 && !f->is_started))
 		return ERR_IO;
-	/* The connection is also reset if a program leaves input unread. Only a stream that ends in
-	 * a frame, or long before its container, shows a loss. */
+	/* The connection is also reset if a program leaves input unread. So output is lost only if
+	 * the stream ends inside a frame, or long before its container. */
 	const uint64_t end_ms = f->cli->now_ms(f->cli);
 
 	err = await_one_off(f, STAGE_ENDED);
@@ -236,7 +239,8 @@ static int attach_to_one_off(struct follower *f)
 			  project_exit_code(&f->task));
 }
 
-/* Runs in the guard's process. */
+/* Forwards a signal, or cleans up after the command has died. Runs in the guard, a child
+ * process. */
 static void guard_one_off(void *context, int signal)
 {
 	struct follower *f = context;
@@ -244,11 +248,12 @@ static void guard_one_off(void *context, int signal)
 
 	if (signal)
 		post_to_one_off(f, arena_printf(f->cli->arena, "kill?signal=%d", signal));
-	else if (o->removes > 0) /* after a failure, the managers remove it when it has ended */
+	else if (o->removes > 0) /* if this fails, the managers remove it when it has ended */
 		(void)cli_send(f->cli, "DELETE", f->path, SLICE(""), &f->msg);
 }
 
-/* Waits, as a script may go on to delete the container's volume or image. */
+/* Removes the one-off service, and waits until its container is gone, since a script may delete the
+ * container's volume or image next. */
 static void remove_one_off(struct follower *f)
 {
 	const struct cli_request r = { .method = "POST",
@@ -310,7 +315,7 @@ int one_off_task_follow(struct project *p, const struct declared_service *d,
 	if (status == 0)
 		status = follow_created_service(&f);
 	if (!f.is_left)
-		(void)p->edge->guard(NULL, NULL, NULL); /* it only ends that */
+		(void)p->edge->guard(NULL, NULL, NULL); /* only ends the guard process */
 	arena_done(&f.look);
 	return status;
 }

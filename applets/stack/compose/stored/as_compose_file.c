@@ -1,8 +1,8 @@
 /* Implements as_compose_file.h.
  *
- * import/unload.h converts what Docker's API has. This file first undoes what `up` has added to the
- * specs, and then adds the keys that only Compose has. What no key can say stands under "x-" keys,
- * so nothing that is deployed is missing. */
+ * import/unload.h converts the settings that Docker's API has. This file first undoes what `up` has
+ * added to the specs, and then adds the keys that only Compose has. Settings that no key can
+ * express are written under "x-" keys, so nothing that is deployed is missing. */
 #include "applets/stack/compose/stored/as_compose_file.h"
 #include <string.h>
 #include "applets/stack/compose/project/project_paths.h"
@@ -20,7 +20,8 @@ struct describer {
 	const struct project *project;
 	struct arena *arena;
 	struct tree *file;
-	struct tree *declared; /* by section and key: replaces what unload_service declares */
+	/* declarations by section and key; they replace those of unload_service */
+	struct tree *declared;
 };
 
 static struct tree *add_declaration(struct describer *describer, const char *section,
@@ -138,7 +139,8 @@ static void rename_mounts(struct describer *describer, struct container_spec *c)
 	}
 }
 
-/* The swarm has their contents, so they count as external. Files of binds are left out. */
+/* Gives secrets or configs their keys, and declares them as external, since the swarm has their
+ * contents. The files of projected binds are left out. */
 static void rename_payloads(struct describer *describer, const struct container_spec *c,
 			    struct list *all, const char *section)
 {
@@ -161,7 +163,7 @@ static void rename_payloads(struct describer *describer, const struct container_
 	all->count = kept;
 }
 
-/* A planned service has the name in place of the id. */
+/* Finds a network by id or by name, since a planned service has the name in place of the id. */
 static const struct json *find_network_by_id(const struct project *p, const char *id)
 {
 	const struct json *n = json_first(p->state.networks);
@@ -254,7 +256,7 @@ static const char *find_network_mode(const struct task_spec *t)
 
 /* ---- Compose's own keys ---- */
 
-/* Returns the value of `restart`; "" for its absence; NULL if only a restart_policy can say it. */
+/* Returns the value of `restart`; "" to omit the key; or NULL if a restart_policy is needed. */
 static const char *word_restart(struct arena *a, const struct declared_service *d)
 {
 	const struct restart_policy *policy = d->spec->task_template.restart_policy;
@@ -335,7 +337,7 @@ static void put_projected_binds(struct arena *a, const struct declared_service *
 		tree_set_list(a, service, "x-release-files", targets);
 }
 
-/* Says where the service's key is not among its aliases. */
+/* Sets use_service_name_alias to false in each network in which the service's key is no alias. */
 static void put_omitted_aliases(struct describer *describer, const struct declared_service *d,
 				struct tree *service)
 {
@@ -373,7 +375,8 @@ static void put_compose_keys(struct describer *describer, const struct declared_
 
 /* ---- the file ---- */
 
-/* Returns a copy of the service's spec without what `up` has added, and what other keys say. */
+/* Returns a copy of the service's spec without what `up` has added, and without the settings that
+ * Compose's own keys express. */
 static struct service_spec *make_written_spec(struct describer *describer,
 					      const struct declared_service *d)
 {

@@ -11,6 +11,6 @@
  * the file, but in each service's details->env. Its jobs are among the services, until
  * job_tree_separate moves them (load/job_tree.h). */
 struct tree *as_compose_file_describe(const struct project *p, struct errmsg *msg);
-/* The same, but sets p->stack.tree to the file. */
+/* Like as_compose_file_describe, but stores the file in p->stack.tree. */
 [[nodiscard]] int as_compose_file_load(struct project *p, struct errmsg *msg);
 #endif

@@ -94,7 +94,8 @@ static int add_service_step(struct change_preview *v, const struct plan_step *st
 	return check_planned_service(v, &s, msg);
 }
 
-/* The secrets that carry a bind's files appear only under their services. */
+/* Notes a secret or config that gets new content. Those that carry a bind's files are shown only
+ * under their services. */
 static void add_payload_step(struct change_preview *v, const struct plan_step *step)
 {
 	const struct project *p = v->project;
@@ -186,7 +187,7 @@ static struct list list_host_ports(struct arena *a, const struct service_spec *s
 	return ports;
 }
 
-/* Predicts the managers' task_is_dirty. */
+/* Returns true if the update replaces the containers. It predicts the managers' task_is_dirty. */
 static bool needs_new_containers(const struct project *p, const struct service *old,
 				 const struct service *now)
 {
@@ -208,7 +209,7 @@ static void add_content_change(struct arena *a, struct list *keys, const char *k
 	*LIST_AT(keys, struct key_change, keys->count++) = (struct key_change){ .key = key };
 }
 
-/* A rollback's services have ids, which differ with the content. */
+/* Returns true if a secret or config gets new content. For a rollback, a changed id shows this. */
 static bool has_other_content(const struct change_preview *v, const struct list *had,
 			      const struct payload_reference *r)
 {
@@ -303,7 +304,7 @@ static int describe_version(struct project_version *version, struct strings *sec
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		struct replicated_mode *mode = d->spec->mode.replicated;
 
-		/* The managers store the default. */
+		/* The managers would store the default of one replica. */
 		if (mode && !mode->replicas) {
 			mode->replicas = arena_new(p->cli->arena, sizeof(*mode->replicas));
 			*mode->replicas = 1;
@@ -323,7 +324,7 @@ static const struct tree *find_member(const struct tree *parent, const char *key
 	return member;
 }
 
-/* d may be NULL. */
+/* Returns the keys and variables of d in this version, which are empty if d is NULL. */
 static struct described_service find_description(const struct project_version *version,
 						 const struct declared_service *d)
 {
@@ -343,7 +344,8 @@ struct comparison {
 	struct list changes; /* struct object_change */
 };
 
-/* Looks at the variables of recent releases, and at those of the command's files. */
+/* Returns true if the service uses a variable whose name suggests a secret, in a recent release or
+ * in the command's files. */
 static bool interpolates_secret(const struct comparison *x, const char *key)
 {
 	const struct declared_service *d = project_find_key(x->preview->project, slice_of(key));
@@ -395,7 +397,8 @@ static bool has_declaration(const struct project_version *version, const char *s
 	return false;
 }
 
-/* The swarm does not know a volume of Docker's Compose before the takeover. */
+/* Returns true if the volume exists. It also asks the engine, because the swarm does not know a
+ * volume of Docker's Compose before the takeover. */
 static bool has_volume(const struct project *p, const char *name)
 {
 	struct arena *a = p->cli->arena;
@@ -406,7 +409,8 @@ static bool has_volume(const struct project *p, const char *name)
 	       cli_get(p->cli, a, cli_path(a, "/volumes/%s", name), &found, &ignored) == 0;
 }
 
-/* A volume stays when no service mounts it, and a network until the deploy has succeeded. */
+/* Adds the volumes and networks that are new or no longer used. An unused volume is never removed,
+ * and a network only after the deploy has succeeded. */
 static void compare_declarations(struct comparison *x)
 {
 	struct change_preview *v = x->preview;

@@ -10,7 +10,7 @@
 #define SB_APPLETS_STACK_COMPOSE_STORED_CHANGE_PREVIEW_H
 #include "applets/stack/compose/project/project.h"
 
-/* Zeroed at first, except for the first two members. */
+/* The caller sets the first two members, and zeroes the others. */
 struct change_preview {
 	const struct project *project; /* after project_read_swarm */
 	bool is_json;

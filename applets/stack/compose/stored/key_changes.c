@@ -4,7 +4,7 @@
 #include "applets/lib/routes/redact.h"
 #include "base/map.h"
 
-enum { SECRET_BYTES_MIN = 4 }; /* a shorter value, such as "1", is a part of too many others */
+enum { SECRET_BYTES_MIN = 4 }; /* a shorter secret, such as "1", occurs in too many other values */
 
 /* A member of a service that has yet to be added to the map. */
 struct pending_key {
@@ -127,7 +127,7 @@ static const char *write_key_value(struct arena *a, const struct tree *value)
 	return written;
 }
 
-/* Several ports may have one target. */
+/* Adds a value, or appends it if the key exists, since several ports may have one target. */
 static void add_key_value(struct arena *a, struct map *all, const char *key, const char *value)
 {
 	const char *first = map_get(all, slice_of(key));
@@ -154,7 +154,8 @@ static const char *name_list_entry(struct arena *a, const struct tree *entry)
 	return name ? write_key_value(a, name) : nullptr;
 }
 
-/* other: the keys of the other version. An entry that both have is split into its own keys. */
+/* Splits a key into its members. `other` has the keys of the other version: a list entry is split
+ * only if both versions have it. */
 static void expand_key(struct arena *a, struct pending_key k, const struct map *other,
 		       struct list *todo, struct map *all)
 {
@@ -208,7 +209,7 @@ static void flatten_against(struct arena *a, const struct described_service *s,
 	map_done(&others);
 }
 
-/* Returns true for what each new service has. */
+/* Returns true for a default value that every new service has. */
 static bool is_default_of_new(const struct key_change *c)
 {
 	if (c->old)

@@ -11,11 +11,11 @@
 
 struct key_change {
 	const char *key; /* as "healthcheck.interval", or "volumes[/data]" */
-	const char *old, *now; /* NULL: that version lacks the key */
+	const char *old, *now; /* NULL if that version lacks the key */
 };
 
 struct described_service {
-	const struct tree *keys; /* NULL: there is no such service */
+	const struct tree *keys; /* NULL if there is no such service */
 	struct strings env; /* NAME=VALUE */
 	/* The file of either version uses a variable whose name suggests a secret. Its value is
 	 * unknown here, and may be a part of any command or label. */

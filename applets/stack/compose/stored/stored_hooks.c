@@ -78,10 +78,10 @@ static void shorten_limits(struct arena *a, struct tree *keys)
 	tree_remove(keys, "deploy");
 }
 
-/* Returns the keys of a container. What no key can say stands under an "x-" key. */
+/* Returns the keys of a container. Settings that no key can express go under an "x-" key. */
 static struct tree *describe_container(struct arena *a, struct tree *file, struct task_spec task)
 {
-	static const char name[] = "a step"; /* no service's */
+	static const char name[] = "a step"; /* not a valid service name */
 	struct json_writer w;
 	struct errmsg why;
 	struct buf text;
@@ -161,7 +161,8 @@ static bool lacks_inherited(struct arena *a, const struct tree *inherited, const
 	return false;
 }
 
-/* Returns the keys for which the step's file had a tag, since a tree has no tags. */
+/* Returns the keys that the step must not inherit. Its compose file had a tag such as !override on
+ * them, but a tree cannot hold tags. */
 static struct strings list_uninherited(struct arena *a, const struct tree *inherited,
 				       const struct tree *own)
 {
@@ -177,7 +178,8 @@ static struct strings list_uninherited(struct arena *a, const struct tree *inher
 	return keys;
 }
 
-/* The written service may lack its variables, so only the patch tells this. */
+/* Returns true if the step replaces the service's variables. Only its patch shows this, because the
+ * described service may lack its variables. */
 static bool replaces_variables(struct arena *a, const struct hook *step)
 {
 	const struct json *patch = nullptr;

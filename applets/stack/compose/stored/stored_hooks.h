@@ -5,12 +5,13 @@
 #include "applets/lib/model/hooks.h"
 
 struct written_step {
-	const struct task_spec *service; /* with the file's keys for volumes, secrets and configs */
+	/* its volumes, secrets and configs have their keys from the file */
+	const struct task_spec *service;
 	const struct hook *hook;
 	uint32_t index;
 };
 
-/* Writes the keys that all hooks have, and those for a pre_start's image, network and replicas. */
+/* Writes the keys that all hooks have, and a pre_start step's image, network and replicas. */
 void stored_hooks_put(struct arena *a, struct tree *to, const struct hook *h);
 /* Writes the other keys in which a step differs from its service. Declares its volumes, secrets and
  * configs in `file`. */

@@ -4,7 +4,7 @@
 #include "applets/stack/compose/project/project_jobs.h"
 #include "applets/stack/import/unload.h"
 
-/* Unlike tree_remove, takes a key with dots. */
+/* Removes a member. Unlike tree_remove, it accepts a key with dots. */
 static void remove_tree_member(struct tree *parent, const char *key)
 {
 	for (struct tree **link = &parent->first; *link; link = &(*link)->next) {
@@ -57,7 +57,7 @@ static void put_triggers(struct arena *a, const struct settings *set, struct tre
 	}
 }
 
-/* Removes from `deploy` what `triggers` says, and what each job has. */
+/* Removes from `deploy` the settings that `triggers` expresses, and those that every job has. */
 static void remove_implied_keys(struct arena *a, struct tree *job)
 {
 	static const char *const implied[] = { SCHEDULE_LABEL, SCHEDULE_MANUAL_LABEL,

@@ -5,8 +5,9 @@
 
 struct tree;
 
-/* If the service has come from `jobs`, gives its description `triggers` in place of its mode and
- * labels. A job with later settings that `jobs` cannot express is still described as a service. */
+/* If the service came from `jobs`, replaces the mode and the schedule labels in its description by
+ * `triggers`. A job with later settings that `jobs` cannot express is still described as a
+ * service. */
 void stored_jobs_describe(const struct project *p, const struct declared_service *d,
 			  struct tree *job);
 #endif

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include "applets/lib/model/persistent.h"
 
-/* A loaded spec has all of these, but another client's need not. */
+/* Adds the parts that a spec from our loader always has, but that another client may omit. */
 static void complete_spec(struct arena *a, struct service_spec *spec)
 {
 	struct task_spec *t = &spec->task_template;
@@ -45,7 +45,7 @@ static int compare_services(const void *a, const void *b)
 	return rows_compare_names(x->details->key, y->details->key);
 }
 
-/* A dependency may have been removed since. */
+/* Lists the service's dependencies in d->after, except those that have been removed since. */
 static void link_dependencies(const struct project *p, const struct declared_service *d)
 {
 	const struct strings *all = &d->stored->start_after;

@@ -5,7 +5,7 @@
 
 /* Replaces p's declared services by copies of p->services, sorted by their keys. */
 void stored_services_declare(struct project *p);
-/* Takes the names that `up` has given from a container's anonymous volumes, and drops those of its
- * image. */
+/* Removes the names that `up` has given to a container's anonymous volumes, and drops the volumes
+ * that its image declares. */
 void stored_services_unname_volumes(struct container_spec *c);
 #endif

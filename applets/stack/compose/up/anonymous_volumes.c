@@ -16,9 +16,9 @@
 struct adoption {
 	const struct project *project;
 	const struct host *host;
-	const struct json *containers; /* of Docker's Compose */
+	const struct json *containers; /* the project's containers of Docker's Compose */
 	int renews;
-	struct list tasks; /* of the project; read when they are needed */
+	struct list tasks; /* the project's tasks, read when they are first needed */
 };
 
 /* Returns the name of the container's anonymous volume at this target, or NULL. */

@@ -38,7 +38,7 @@ static void label_service(const struct project *p, struct declared_service *d)
 	const struct strings *followed = &d->details->restarts_with;
 	struct labels *labels = &d->spec->labels;
 	struct arena *a = p->cli->arena;
-	const char *files = p->edge->has_unpacked_files ? "" : p->files; /* those are temporary */
+	const char *files = p->edge->has_unpacked_files ? "" : p->files; /* temporary paths */
 	const struct label origin[] = { { PROJECT_FILES_LABEL, files },
 					{ PROJECT_FOLDER_LABEL, p->folder },
 					{ PROJECT_LABELS "image", json_text(a, d->image, "Id") },
@@ -66,7 +66,8 @@ static void label_service(const struct project *p, struct declared_service *d)
 		*labels = labels_with(a, labels, PROJECT_COMPATIBLE_LABEL, "True");
 }
 
-/* Applies `restart: true` of depends_on: the dependency's new settings change a label. */
+/* It also applies `restart: true` of depends_on: a dependency's new settings change a label of the
+ * dependent service. */
 void config_hash_label_services(struct project *p)
 {
 	struct arena *a = p->cli->arena;

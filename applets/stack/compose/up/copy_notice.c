@@ -65,8 +65,8 @@ static int look_at_copy(void *context, struct arena *scratch, struct errmsg *msg
 		       msg);
 }
 
-/* Tells of all parts with the peer of `first`. A larger set is copied from the start, beside its
- * former copy. */
+/* Prints all parts that are copied to the same node as `first`, and warns if that node lacks room.
+ * When volumes are added, all are copied again from the start, beside the former copy. */
 static void tell_of_peer(const struct project *p, const struct list *parts,
 			 const struct copied_part *first)
 {

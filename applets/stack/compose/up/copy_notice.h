@@ -6,7 +6,7 @@
 #define SB_APPLETS_STACK_COMPOSE_UP_COPY_NOTICE_H
 #include "applets/stack/compose/project/project.h"
 
-/* Prints on stderr. p->volumes must be from before the deploy. If something is newly copied, waits
- * a few seconds for its size and its peer. */
+/* Prints on stderr. p->volumes must be from before the deploy. If something is newly copied, it
+ * waits a few seconds to learn its size and the node that holds the copy. */
 void copy_notice_tell(const struct project *p);
 #endif

@@ -1,5 +1,5 @@
-/* Implements fetched_backup.h. Compose makes a folder of a missing source. Here that would replace
- * a configuration file which the backup has not brought. */
+/* Implements fetched_backup.h. Compose creates a missing bind source as a folder. Here that folder
+ * would take the place of a configuration file that the backup did not include. */
 #include "applets/stack/compose/up/fetched_backup.h"
 #include "applets/stack/compose/data/release_plan.h"
 #include "base/path.h"
@@ -19,7 +19,8 @@ static int is_written_by_any(const struct project *p, const char *source)
 	return 0;
 }
 
-/* files: the lines of OFFSITE_FETCHED_FILE. */
+/* Returns 1 if the bind source had files from a release. `files` has the lines of
+ * OFFSITE_FETCHED_FILE. */
 static int had_release_files(const struct project *p, struct slice files, const char *source)
 {
 	while (files.len) {

@@ -13,12 +13,12 @@ struct attachment {
 	struct up *up;
 	struct project *project;
 	const struct up_options *o;
-	struct map told; /* ends of tasks, and reasons for waiting */
-	struct strings lines; /* for the end, after the last logs */
+	struct map told; /* task exits and reasons for waiting that have been printed */
+	struct strings lines; /* lines to print at the end, after the last logs */
 	struct dependency_order stop;
 	uint64_t deadline_ms; /* for the dependencies, from --wait-timeout; 0: none */
 	int must_stop, is_stopping, is_interrupted, status;
-	int is_placed; /* all chosen services have begun */
+	int is_placed; /* the tasks of all chosen services have begun */
 };
 
 static void tell_once(struct attachment *x, const char *key, const char *line, int to)
@@ -62,7 +62,7 @@ static int is_completion_awaited(const struct project *p, const struct declared_
 	return 0;
 }
 
-/* Returns a name for the task's last end, or NULL without any. */
+/* Returns a unique key for the task's last exit, or NULL if it has never exited. */
 static const char *name_task_end(struct arena *a, const struct task *t)
 {
 	if (t->status.run && t->status.run->ended_at && task_is_active(t))
@@ -101,12 +101,13 @@ static void note_task_end(struct attachment *x, struct arena *a, const struct de
 			CLI_ERR);
 }
 
-/* What a service's tasks have come to. */
+/* A summary of the states of a service's tasks. */
 struct fate {
 	int has_any, is_live, is_pending;
 };
 
-/* A service without tasks is about to get them, unless another command has removed it. */
+/* Returns true if another command has removed the service. Otherwise a service without tasks is
+ * about to get them. */
 static bool is_service_removed(struct cli *cli, struct arena *a, const struct service *s)
 {
 	struct errmsg ignored = { "" };
@@ -141,7 +142,7 @@ static struct fate look_at_service(struct attachment *x, struct arena *a,
 	return f;
 }
 
-/* A service that waits for a failed service would wait forever. */
+/* Aborts if a service waits for a dependency that has failed, since it would wait forever. */
 static void check_dependencies(struct attachment *x, const struct fate *fates,
 			       const struct list *tasks)
 {
@@ -305,7 +306,7 @@ int foreground_run(struct up *u)
 
 	x.deadline_ms = timeout_ms ? p->cli->now_ms(p->cli) + timeout_ms : 0;
 	map_init(&x.told);
-	/* Ends before this command do not count. */
+	/* Do not report exits from before this command. */
 	for (uint32_t i = 0; i < u->before.count; i++)
 		map_set(&x.told, slice_of(name_task_end(a, LIST_AT(&u->before, struct task, i))),
 			&x);

@@ -2,7 +2,7 @@
 #include "applets/stack/compose/up/healthchecks.h"
 #include "codec/yaml.h"
 
-/* The spec cannot tell a missing key from 0s, so the file's tree does. */
+/* The spec cannot distinguish a missing key from 0s, so this reads the file's tree. */
 int healthchecks_check_periods(const struct project *p, const struct declared_service *d,
 			       struct errmsg *msg)
 {
@@ -18,7 +18,8 @@ int healthchecks_check_periods(const struct project *p, const struct declared_se
 			  d->details->place);
 }
 
-/* An image that only other nodes have may bring a check. Podman has its own place for one. */
+/* Returns 1 if the service surely has no health check; an image that only other nodes have may
+ * include one. Podman reports an image's check outside of "Config". */
 static int is_check_missing(const struct declared_service *d)
 {
 	const struct health_config *own = d->container->healthcheck;

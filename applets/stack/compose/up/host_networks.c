@@ -15,8 +15,9 @@
 struct lans {
 	struct project *project;
 	struct objects nodes;
-	const struct json *engines; /* the manager's networks */
-	struct labels drivers; /* of the project's networks, by name; also of local networks */
+	const struct json *engines; /* the networks of the manager's engine */
+	/* network name -> driver, for the project's networks, also local ones */
+	struct labels drivers;
 };
 
 static const struct json *find_in_list(const struct json *networks, const char *name)
@@ -34,7 +35,8 @@ static const char *driver_in_list(struct arena *a, const struct json *networks, 
 	return found ? json_text(a, found, "Driver") : NULL;
 }
 
-/* The manager's engine knows a new network before its node has reported it. */
+/* Returns a local network's driver, or NULL. The manager's engine is asked first, because it knows
+ * a new network before its node has reported it. */
 static const char *driver_of_local(const struct lans *l, const char *name)
 {
 	struct arena *a = l->project->cli->arena;
@@ -62,7 +64,8 @@ static void mark_local_network(struct lans *l, const char *name)
 	}
 }
 
-/* An external network that is nowhere stays in the list: the plan refuses it. */
+/* Finds the drivers of the project's networks. An external network that exists nowhere stays in the
+ * list, and the plan refuses it. */
 static void find_network_drivers(struct lans *l)
 {
 	struct stack *stack = &l->project->stack;
@@ -130,7 +133,8 @@ static int is_direct_network(const struct lans *l, const char *name)
 	return interface_is_direct_driver(labels_get(&l->drivers, name));
 }
 
-/* Another manager's engine may have other networks, so the stored service keeps its answer. */
+/* Notes whether the service depends on a local bridge network of its host. A deployed service keeps
+ * its stored answer, because another manager's engine may have other networks. */
 static void note_local_bridges(const struct lans *l, struct declared_service *d)
 {
 	const struct list *targets = &d->spec->task_template.networks;
@@ -209,9 +213,9 @@ static int is_used_by_service(const struct project *p, const char *network)
 	return 0;
 }
 
-/* A declared network that a user or Docker's Compose has made on the manager becomes an external
- * one: the swarm's own would need its name there. The project's former network is taken over,
- * unless another project has joined it first. */
+/* Treats a declared network as external if a user or Docker's Compose has created it on the
+ * manager, since a swarm network would need the same name there. The project's own former network
+ * is taken over instead, unless another project has joined it first. */
 static int join_local_networks(const struct lans *l, struct errmsg *msg)
 {
 	struct project *p = l->project;
@@ -244,7 +248,8 @@ static int needs_nodes_networks(const struct project *p)
 	return p->stack.externals.count > 0;
 }
 
-/* The loader has checked the options for the declared networks. A local one gets them all. */
+/* Checks the driver options for the swarm's external networks. The loader has checked those for
+ * declared networks, and a local network accepts all options. */
 static int check_external_options(const struct lans *l, const struct declared_service *d,
 				  struct errmsg *msg)
 {

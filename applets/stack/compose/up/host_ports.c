@@ -36,7 +36,7 @@ int host_ports_has_busy(const struct project *p, const struct host *host)
 	return 0;
 }
 
-/* name: "80/tcp", or NULL for any. */
+/* Returns 1 if a chosen service publishes the port `name`, such as "80/tcp"; NULL matches any. */
 static int has_chosen_port(const struct project *p, const char *name)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
@@ -62,10 +62,11 @@ struct port_report {
 	const struct project *project;
 	const struct host *host;
 	int was_busy;
-	const char *problem; /* of the host, with a port of the chosen services; or NULL */
+	const char *problem; /* the host's problem with a chosen service's port, or NULL */
 };
 
-/* The report lags either way: it may yet come, or be about a port that the user has just freed. */
+/* Polls the health report for port problems. The report lags: a problem may not be listed yet, or
+ * may concern a port that the user has just freed. */
 static int look_at_ports(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct port_report *x = context;

@@ -18,7 +18,7 @@ static int has_writable_mount(const struct container_spec *c)
 	return 0;
 }
 
-/* The first name that a replica is offered counts. */
+/* Lets a replica inherit the container's short id as its host name, unless it already has one. */
 static void offer_container_id(struct cli *cli, const struct declared_service *d, struct task heir,
 			       const char *id)
 {

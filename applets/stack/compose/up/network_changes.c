@@ -52,7 +52,8 @@ static const char *add_network_users(const struct project *p, const struct list 
 	return NULL;
 }
 
-/* A network without the hash is not from `up`, so other labels do not replace it. */
+/* Returns 1 if the network lacks one of the file's labels. A network without the config hash is not
+ * from `up`, and is not replaced because of labels. */
 static int lacks_wanted_label(const struct network_spec *want, const struct json *labels)
 {
 	for (uint32_t i = 0; i < want->labels.count; i++) {
@@ -91,7 +92,8 @@ static const struct json *find_outdated_network(const struct project *p,
 	return strings_have(changed, want->name) || lacks_wanted_label(want, labels) ? have : NULL;
 }
 
-/* The managers accept any parent, since a node that has it may come later. */
+/* Refuses a parent interface that no node has. The managers would accept it, since such a node may
+ * join later. */
 static int check_new_parent(const struct project *p, const struct network_spec *want,
 			    struct errmsg *msg)
 {
@@ -148,7 +150,7 @@ int network_changes_check(struct project *p, const struct strings *changed, int 
 	return 0;
 }
 
-/* Counts only what holds an address for good, so a job's tasks are left out. */
+/* Counts only the addresses that are held permanently, so a job's tasks are left out. */
 static uint64_t count_needed_addresses(const struct project *p, const struct network_spec *network)
 {
 	const struct slice id = json_string(json_get(find_stored_network(p, network->name), "Id"));
@@ -173,7 +175,8 @@ static uint64_t count_needed_addresses(const struct project *p, const struct net
 	return count;
 }
 
-/* Leaves out the subnet's first and last address, and the gateway. 0: the size is unknown. */
+/* Returns the number of usable addresses, without the first, the last and the gateway; or 0 if the
+ * size is unknown. */
 static uint64_t room_of_prefix(uint64_t bits)
 {
 	return bits && bits <= 30 ? (UINT64_C(1) << (32 - bits)) - 3 : 0;
@@ -194,7 +197,8 @@ static uint64_t room_of_stored_network(const struct json *network)
 	return room_of_subnet(json_string(json_get(config, "Subnet")));
 }
 
-/* An outdated network may stay or be replaced, so the larger one counts. */
+/* Returns the network's number of addresses. An outdated network may be kept or replaced, so the
+ * larger of the two sizes is used. */
 static uint64_t find_network_room(const struct project *p, const struct host *host,
 				  const struct strings *changed, const struct network_spec *want)
 {
@@ -344,7 +348,7 @@ static int meets_stored_service(const struct project *p, const struct declared_s
 	return 0;
 }
 
-/* Both specs are declared, or both are stored. */
+/* Returns a network that both specs have, or NULL. Both must be declared, or both stored. */
 static const char *find_common_network(const struct service_spec *one,
 				       const struct service_spec *other)
 {
@@ -354,7 +358,8 @@ static const char *find_common_network(const struct service_spec *one,
 	return NULL;
 }
 
-/* Returns the keys of the services whose present containers would lose d, with commas; or "". */
+/* Returns the keys of the services whose current containers could no longer reach d, separated by
+ * commas; or "". */
 static const char *list_parted_services(const struct project *p, const struct declared_service *d)
 {
 	const char *keys = "";

@@ -34,7 +34,8 @@ void one_host_warn_of_bridge(const struct project *p)
 
 /* ---- routes ---- */
 
-/* A release that the managers judge would fail for ending a route of the project itself. */
+/* Makes the warning cover the project's own routes, too: a release that the managers monitor would
+ * fail if it removed one of them. */
 static void guard_own_routes(const struct project *p, struct taken_ports *ports)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
@@ -86,7 +87,8 @@ static int has_default_routers(const struct declared_service *d)
 	return reads_containers;
 }
 
-/* Without any labels, `health` cannot tell which services are meant for visitors. */
+/* Warns that a Traefik with default routers sees only its own host. `health` cannot warn of this,
+ * because without labels it cannot tell which services are meant for visitors. */
 static void warn_of_default_routers(const struct project *p, const struct host *host)
 {
 	const struct declared_service *traefik = NULL;
@@ -135,7 +137,7 @@ void one_host_warn_of_traefik(const struct project *p, const struct host *host)
 
 /* ---- reservations ---- */
 
-/* What a node has not promised yet. */
+/* The resources of a node that no task has reserved yet. */
 struct node_room {
 	const char *id;
 	int64_t nano_cpus, memory_bytes;
@@ -170,7 +172,8 @@ static int list_node_rooms(struct cli *cli, struct list *rooms, struct errmsg *m
 	return 0;
 }
 
-/* Returns 1 if a node has room for one replica, and takes that. only: the node's id, or NULL. */
+/* Returns 1 if a node has room for one replica, and subtracts it. `only` limits the choice to one
+ * node id, unless it is NULL. */
 static int take_node_room(const struct list *rooms, const struct resource_limits *wanted,
 			  const char *only)
 {
@@ -215,7 +218,7 @@ static int needs_composes_host(struct arena *a, const struct declared_service *d
 	       (project_replicas(d->spec) <= 1 && home_choice_needs_host(a, d->spec));
 }
 
-/* Returns 1 if all replicas have got room. keeps: they take it from `rooms`. */
+/* Returns 1 if all replicas fit. With `keeps`, their reservations are subtracted from `rooms`. */
 static int place_service_replicas(struct arena *a, const struct list *rooms,
 				  const struct declared_service *d, const char *only, int keeps)
 {
@@ -230,9 +233,9 @@ static int place_service_replicas(struct arena *a, const struct list *rooms,
 	return !left;
 }
 
-/* A refusal must be certain. The services that need Compose's host come first. The scheduler may
- * pack the others better than this code, and a job gives its room back, so each of those must only
- * fit by itself. The last round sums them, for a warning. */
+/* It refuses only if the lack of room is certain. The services that must stay on Compose's host are
+ * placed first. The scheduler may pack the others better than this code, and a job frees its room
+ * again, so each of them only has to fit by itself. The last round adds them up, for a warning. */
 int one_host_check_reservations(const struct project *p, const struct host *host,
 				struct errmsg *msg)
 {

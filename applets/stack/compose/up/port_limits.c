@@ -77,7 +77,8 @@ static struct port_network read_port_network(const struct openings *o,
 	return n;
 }
 
-/* Returns true if the engine prefers a for the default route. Compose's `priority` has no say. */
+/* Returns true if the engine prefers a to b for the default route. Compose's `priority` has no
+ * effect on that. */
 static bool is_preferred_gateway(const struct port_network *a, const struct port_network *b)
 {
 	if (a->is_internal != b->is_internal)
@@ -115,7 +116,8 @@ static bool has_local_network(const struct declared_service *d)
 
 /* ---- ports ---- */
 
-/* A local network has got the engine's default among its options when it was created. */
+/* Returns the engine's default binding address for the network. It is NULL for a local network,
+ * which received the default among its options when it was created. */
 static const char *find_default_binding(const struct openings *o, const struct port_network *n)
 {
 	if (slice_is(slice_of(n->name), "bridge"))
@@ -123,7 +125,8 @@ static const char *find_default_binding(const struct openings *o, const struct p
 	return n->is_local ? NULL : o->host->network_binding;
 }
 
-/* To the engine, "0.0.0.0" is the default binding, with both families. */
+/* Applies the network's binding address to the service's ports. The engine treats "0.0.0.0" as the
+ * default binding, for both IPv4 and IPv6. */
 static int bind_service_ports(const struct openings *o, const struct declared_service *d,
 			      const struct port_network *network)
 {
@@ -160,7 +163,8 @@ static bool is_same_mapping(const struct port_config *a, const struct port_confi
 	       a->published_port == b->published_port && a->publish_mode == b->publish_mode;
 }
 
-/* Makes one port of two that differ only in their families, or that a binding has made equal. */
+/* Merges two ports that differ only in their IP family, or that a binding address has made
+ * equal. */
 static void join_equal_ports(struct list *ports)
 {
 	struct port_config *all = ports->items;
@@ -181,7 +185,8 @@ static void join_equal_ports(struct list *ports)
 	ports->count = kept;
 }
 
-/* Returns where the stored port stays open, if that is less than before; else NULL. */
+/* Returns where the stored port is closed, such as "for IPv6", if the new ports narrow it; else
+ * NULL. */
 static const char *find_narrowed_reach(struct arena *a, const struct port_config *had,
 				       const struct list *ports)
 {

@@ -82,7 +82,7 @@ static bool skips_deploy(const struct up *u, const struct declared_service *d, b
 		return true;
 	if (u->o.no_recreate <= 0)
 		return false;
-	/* --no-recreate spares existing containers, so it needs some that can run. */
+	/* --no-recreate keeps existing containers, so it applies only if some can run. */
 	return !has_ended && project_replicas(&s->spec) != 0;
 }
 
@@ -101,12 +101,13 @@ static void choose_for_service(struct up *u, struct declared_service *d, const s
 		d->skips_deploy =
 			is_named || !recreation_passes_over(p, d->stored, keys, &u->before);
 		if (!is_named && d->spec->mode.replicated)
-			d->spec->mode.replicated->replicas = nullptr; /* they stay as they are */
+			d->spec->mode.replicated->replicas = nullptr; /* keep the deployed number */
 		return;
 	}
 	if (skips_deploy(u, d, has_ended)) {
 		d->is_chosen = 0;
-		/* What a rollback has settled drops out of the command: it is not even started. */
+		/* A service that a rollback has marked as done is left out: it is not even
+		 * started. */
 		d->skips_deploy = !starts || !project_pass_over_settled(p, d->stored, keys);
 	} else if (starts && must_prove_update(d)) {
 		u->proving = strings_with(p->cli->arena, &u->proving, d->spec->name);
@@ -156,7 +157,7 @@ static int label_hooks(struct cli *cli, const struct declared_service *d, struct
 	return 0;
 }
 
-/* Keeps the replicas that --no-start adds to a service that is not stopped from starting. */
+/* Makes the replicas that `up --no-start` adds to a running service begin stopped. */
 static int choose_stopped_replicas(struct up *u, const struct declared_service *d)
 {
 	if (up_starts_containers(u) || !d->stored || project_is_stopped(d->stored))
@@ -175,8 +176,8 @@ static int choose_stopped_replicas(struct up *u, const struct declared_service *
 			  d->details->place, ADDED_STOPPED_LEVEL);
 }
 
-/* The managers let nothing wait for a stopped service. So beside one, new services begin stopped,
- * too, and this command starts all in their order. */
+/* The managers let no service wait for a stopped one. So if one is stopped, new services begin
+ * stopped, too, and this command starts all of them in order. */
 int recreation_choose_stopped(struct up *u)
 {
 	struct project *p = &u->project;
@@ -225,7 +226,7 @@ static void rerun_dependency(const struct up *u, const struct declared_service *
 		d->spec->task_template.force_update = 1;
 }
 
-/* The managers would take an earlier run of a migration as the go for a changed dependent. */
+/* Otherwise the managers would start a changed service because of a migration's earlier run. */
 void recreation_rerun_awaited(struct up *u)
 {
 	const struct project *p = &u->project;
@@ -249,7 +250,8 @@ static bool must_stop_first(const struct up *u, const struct declared_service *d
 	/* An update would start the replacement of a running task. */
 	if (!up_starts_containers(u))
 		return true;
-	/* An update would stop the task with its own grace period. A policy for updates wins. */
+	/* An update would use the task's own grace period, not --timeout. But update_config
+	 * wins. */
 	return u->o.timeout.given && !d->spec->update_config &&
 	       !project_all_rest(d->stored, &u->before);
 }
@@ -270,7 +272,8 @@ struct dependency_order recreation_list_stops(struct up *u)
 	return stop;
 }
 
-/* A task that the deploy has replaced starts by itself, and must not run twice. */
+/* Returns 1 if the service needs a start request. A task that the deploy has replaced starts by
+ * itself, and must not run twice. */
 static int needs_start_request(const struct up *u, const struct service *s,
 			       const struct list *newest)
 {
@@ -314,7 +317,7 @@ int recreation_choose_starts(struct up *u)
 		err = project_tasks(p, p->cli->arena, TASKS_NEWEST, &newest, &u->msg);
 	for (struct declared_service *d = p->declared; d < p->declared + p->count && err == 0;
 	     d++) {
-		/* From here on, the command is about all that it starts. */
+		/* From here on, is_chosen includes every service that the command starts. */
 		d->is_chosen = (d->is_chosen || d->skips_deploy) && d->stored;
 		if (!d->is_chosen)
 			continue;

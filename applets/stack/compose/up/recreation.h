@@ -1,13 +1,15 @@
-/* recreation.h - which services `up` recreates, leaves as they are, stops and starts. Pure.
+/* recreation.h - decides which services `up` recreates, leaves alone, stops and starts. Pure.
  *
  * The problem. Compose recreates and starts containers itself. Here the managers do that, and they
- * act only on a changed spec or on a stored stop or start. So `up` must turn --no-recreate,
- * --force-recreate, --no-start and --timeout into those, and must start what has ended.
+ * act only on a changed spec or on a stored stop or start. So `up` must translate --no-recreate,
+ * --force-recreate, --no-start and --timeout into spec changes and requests, and must start what
+ * has ended.
  *
  * The design. Before the deploy, each service is either deployed, perhaps with a forced update, or
- * left as it is stored (skips_deploy). After the deploy, all that still rest get a start.
+ * left as it is stored (skips_deploy). After the deploy, all services that are still stopped get a
+ * start request.
  *
- * A function that returns an int gives 0, or an error with u->msg. They run in this order.
+ * A function that returns an int returns 0, or an error with u->msg. They run in this order.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_RECREATION_H
 #define SB_APPLETS_STACK_COMPOSE_UP_RECREATION_H
@@ -16,13 +18,15 @@
 /* Reads u->before, and decides for each chosen service that the swarm has. */
 [[nodiscard]] int recreation_choose(struct up *u, const struct strings *keys);
 /* Returns true if `run` and `scale` must neither start nor await a deployed dependency. A migration
- * that a rollback has settled would apply the undone release again, and a wait for a paused update
- * would fail although the old version serves. keys: the named services. tasks: the project's. */
+ * that a rollback has marked as done would apply the undone release again, and a wait for a paused
+ * update would fail although the old version works. `keys` are the named services, and `tasks` are
+ * the project's tasks. */
 bool recreation_passes_over(const struct project *p, const struct service *s,
 			    const struct strings *keys, const struct list *tasks);
-/* Lets the services restart in place, and chooses those that begin stopped. */
+/* Makes the services restart in place, and chooses those that begin stopped. */
 [[nodiscard]] int recreation_choose_stopped(struct up *u);
-/* Once the services have their hashes: runs a job again that a changed service waits for. */
+/* Runs a one-off service again if a changed service waits for its completion. Call it once the
+ * services have their hashes. */
 void recreation_rerun_awaited(struct up *u);
 /* Returns the services that must stop before the deploy, for dependency_order_finish. */
 struct dependency_order recreation_list_stops(struct up *u);

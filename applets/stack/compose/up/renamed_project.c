@@ -1,6 +1,6 @@
-/* A project that gets another name is a second project: `up` ends none of the first one's
- * containers, so their node lets both write. The name changes with `name:`, with .env, with the
- * name of the project's folder, or with a link to it.
+/* Implements renamed_project.h. A project that gets another name is a second project: `up` stops
+ * none of the first project's containers, so their node lets both write. The name changes with
+ * `name:`, with .env, with the name of the project's folder, or with a link to it.
  *
  * Easy to get wrong: one folder may run twice on purpose, as "blue" and "green". The command then
  * names the project, and the managers only warn. */
@@ -22,10 +22,11 @@ struct namesake {
 	const struct strings *created; /* the folders that this `up` makes */
 	const struct declared_service *service;
 	struct service_spec spec;
-	const char *stack, *folder; /* of its project */
+	const char *stack, *folder; /* name and checkout of the other project */
 };
 
-/* A path may also be merely hidden from the node's container. */
+/* Returns 1 if the path is really missing, and not only hidden from the container that we run
+ * in. */
 static int is_gone(const struct project *p, const struct host *host, const char *path)
 {
 	return host->is_here && project_is_missing(p, path) &&
@@ -42,7 +43,8 @@ static int is_same_path(const struct project *p, const struct host *host, const 
 	return strcmp(p->edge->resolve(a, one), p->edge->resolve(a, other)) == 0;
 }
 
-/* Returns where a folder of the namesake is now, if it has moved with the project's; or NULL. */
+/* Returns the new path of one of the other project's folders, if it has moved with the checkout; or
+ * NULL. */
 static const char *find_moved_path(const struct namesake *n, const char *path)
 {
 	const struct project *p = n->project;
@@ -85,7 +87,8 @@ static int refuse_new_name(const struct namesake *n, const char *path, int may_r
 		may_run_both ? both : "");
 }
 
-/* Returns 1 if this project's own checkout has gone, too: then that is the moved one. */
+/* Returns 1 if this project's own former checkout is gone, too. Then the current folder is that
+ * checkout after a move, and not the other project's. */
 static int has_moved_itself(const struct namesake *n)
 {
 	const struct declared_service *d = n->service;

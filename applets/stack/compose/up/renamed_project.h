@@ -7,7 +7,7 @@
 #include "applets/stack/compose/data/release_plan.h"
 
 /* Returns ERR_IN_USE if the project still runs under a former name, on data that a chosen service
- * would write to. created: the folders that this `up` makes. */
+ * would write to. `created` lists the folders that this `up` creates. */
 [[nodiscard]] int renamed_project_check(const struct release_plan *r, const struct strings *created,
 					struct errmsg *msg);
 #endif

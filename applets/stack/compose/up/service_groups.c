@@ -23,7 +23,7 @@ static int has_stopped_owner(const struct project *p, const struct declared_serv
 
 void service_groups_scale(struct project *p, const struct declared_service *d)
 {
-	/* Each round may stop the guests of a guest. */
+	/* Each round may stop the sidecars of a sidecar. */
 	for (int has_stopped = 1; has_stopped;) {
 		has_stopped = 0;
 		for (struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
@@ -37,7 +37,7 @@ void service_groups_scale(struct project *p, const struct declared_service *d)
 	}
 }
 
-/* A project's service has its container's name as an alias in its networks. */
+/* Returns 1 if a project's service has a container of this name, which is among its aliases. */
 static int has_container_named(struct arena *a, const struct service_spec *spec, const char *name)
 {
 	if (!*objects_label(&spec->labels, STACK_SERVICE_LABEL))
@@ -50,7 +50,8 @@ static int has_container_named(struct arena *a, const struct service_spec *spec,
 	return 0;
 }
 
-/* Sets *found to the one service that has this name, or a container of this name. */
+/* Replaces the name in *found by that of the one service that has this name, or a container of this
+ * name. */
 static int find_outside_owner(const struct project *p, const struct declared_service *d,
 			      const char **found, struct errmsg *msg)
 {

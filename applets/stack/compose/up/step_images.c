@@ -5,7 +5,8 @@
 #include "applets/stack/compose/images/engine_progress.h"
 #include "docker/reference.h"
 
-/* Returns the service that builds the step's image, or NULL; also if that is d's own image. */
+/* Returns the service that builds the step's image. Returns NULL if there is none, or if the step
+ * uses d's own image. */
 static const struct declared_service *find_step_builder(const struct project *p,
 							const struct declared_service *d,
 							const struct hook *step)
@@ -57,7 +58,8 @@ static bool is_kept_on_host(const struct declared_service *d, const struct host 
 	return host->is_alone;
 }
 
-/* Returns true if the service's data, its needs or its project's home put it on that host. */
+/* Returns true if the service will start on the manager that answers, because its data or its
+ * project's home is there. */
 static bool starts_on_host(const struct up *u, const struct declared_service *d)
 {
 	const struct release_plan *r = &u->release;

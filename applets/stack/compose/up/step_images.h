@@ -1,7 +1,8 @@
 /* step_images.h - refuses a pre_start step whose image its node cannot get. Pure.
  *
- * A node is sent only the built image of a task itself. If a step names an image that another
- * service or a job builds, only the manager that has built it has it, and other nodes pull it.
+ * A built image is sent to a node only if it is the task's own image. If a step uses an image that
+ * another service or a job builds, only the manager that has built it has it, and other nodes try
+ * to pull it.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_STEP_IMAGES_H
 #define SB_APPLETS_STACK_COMPOSE_UP_STEP_IMAGES_H

@@ -13,7 +13,7 @@
 #define ROUTES_PATH "/swarm/health?routes=1"
 #define NODE_PATH   "/info?scope=swarm"
 
-enum { ADDRESSES_MAX = 8, HTTP_PORT = 80, HTTPS_PORT = 443 }; /* the first is for one service */
+enum { ADDRESSES_MAX = 8, HTTP_PORT = 80, HTTPS_PORT = 443 }; /* ADDRESSES_MAX is per service */
 
 /* Returns NULL after an error. */
 static const struct json *get_if_told(struct cli *cli, const char *path)
@@ -47,7 +47,7 @@ static const char *format_route_address(struct arena *a, const struct lb_route *
 			    paths->count ? paths->items[0] : "");
 }
 
-/* served: an entry of the managers' list. Traefik's routers are at the usual ports. */
+/* Returns the URL of a route from the managers' list. Traefik's routers use the default ports. */
 static const char *address_of_route(struct arena *a, const struct service *s,
 				    const struct route_answer *served, const char *node)
 {
@@ -136,7 +136,7 @@ static void print_service_addresses(const struct project *p, const struct servic
 			   i < ADDRESSES_MAX ? all.items[i] : "...");
 }
 
-/* Most projects have no such bind, and save the requests. */
+/* Returns 1 if a service binds a path outside the project. Most do not, which saves requests. */
 static int has_outside_bind(const struct project *p)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {

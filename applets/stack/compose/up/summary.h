@@ -1,4 +1,4 @@
-/* summary.h - the last lines of `up`, and the addresses that `ls` shows, too. Pure. */
+/* summary.h - prints the last lines of `up`, and finds the addresses that `ls` shows, too. Pure. */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_SUMMARY_H
 #define SB_APPLETS_STACK_COMPOSE_UP_SUMMARY_H
 #include "applets/lib/model/table.h"
@@ -13,9 +13,9 @@ struct summary_site {
 	const char *node; /* the address of the manager that answers */
 };
 
-/* Lets the requests of summary_read_site travel with the next one (cli/prefetch.h). */
+/* Sends the requests of summary_read_site along with the next request (cli/prefetch.h). */
 void summary_announce_site(struct cli *cli);
-/* Omits what the managers do not tell. */
+/* Reads the routes and the manager's address. What the managers do not supply is left empty. */
 struct summary_site summary_read_site(struct cli *cli);
 /* Returns the addresses of the service's routes and ports; in a. */
 struct strings summary_list_addresses(struct arena *a, const struct summary_site *site,
@@ -23,9 +23,10 @@ struct strings summary_list_addresses(struct arena *a, const struct summary_site
 
 /* Returns the folders outside the project that the backups save so far. */
 struct strings summary_list_saved(const struct project *p);
-/* Names the folders that the deploy has added to those. before: from summary_list_saved. */
+/* Prints the folders that the deploy has added to the backups. `before` is the result of
+ * summary_list_saved before the deploy. */
 void summary_tell_saved(const struct project *p, const struct strings *before);
-/* For a terminal: prints the project's revision, and the addresses of its routes and ports. Omits
- * what the managers do not tell: the deploy has succeeded anyway. */
+/* Prints the project's revision, and the addresses of its routes and ports, for a terminal. What
+ * the managers do not supply is omitted, since the deploy has succeeded anyway. */
 void summary_print(struct project *p);
 #endif

@@ -65,7 +65,7 @@ static int has_network_named(const struct stack *stack, const char *name)
 	return 0;
 }
 
-/* Gives Compose's networks that the swarm's must replace: their ids by their names. */
+/* Fills *ids with name -> id for Compose's networks that the swarm's networks must replace. */
 static int list_composes_networks(struct project *p, struct labels *ids, struct errmsg *msg)
 {
 	const char *path = path_of_networks(p);
@@ -148,7 +148,7 @@ int takeover_find(struct project *p, const struct host *host, const struct json 
 	return 0;
 }
 
-/* Returns 1 if the project's bind gets the content of that path of the manager. */
+/* Returns 1 if the project's bind gets the content of `former`, a path on the manager. */
 static int continues_source(const struct release_plan *r, const struct mount *bind,
 			    const char *former)
 {
@@ -263,7 +263,7 @@ static int save_own_files(struct project *p, const struct declared_service *d,
 	return cli_call(p->cli, &r, a, &answer, msg);
 }
 
-/* With `restart: always` the engine would start them again, beside the tasks. */
+/* The containers must go: with `restart: always`, the engine would start them beside the tasks. */
 void takeover_remove_containers(struct project *p, const struct json *containers)
 {
 	struct arena *a = p->cli->arena;

@@ -68,7 +68,8 @@ static bool removes_orphans(const struct up *u)
 	return project_removes_orphans(&u->project, u->o.remove_orphans);
 }
 
-/* To replace a network takes its containers down, which only a whole `up` makes good. */
+/* Returns true if the command may replace networks. That removes their containers, which only an
+ * `up` that starts containers brings back. */
 static bool replaces_networks(const struct up *u)
 {
 	return !u->one_off && up_starts_containers(u);
@@ -95,7 +96,8 @@ static int wants_plain_progress(const struct project *p)
 	return slice_is(slice_of(kind ? kind : p->cli->env(p->cli, "COMPOSE_PROGRESS")), "plain");
 }
 
-/* The board needs a terminal, and a wait during which it can change. */
+/* Returns true if `up` shows a live status line for each service. That needs a terminal, and a wait
+ * during which the lines can change. */
 static bool shows_board(const struct up *u)
 {
 	const struct project *p = &u->project;
@@ -237,7 +239,7 @@ static bool removes_anything(const struct up *u)
 	return removes_orphans(u) || u->o.renews_volumes > 0 || project_scales_down(&u->project);
 }
 
-/* A dry run only names what would need a yes. */
+/* Asks before `up` takes over or abandons existing data. A dry run only prints the warnings. */
 static int confirm_takeover(struct up *u)
 {
 	struct project *p = &u->project;
@@ -327,7 +329,7 @@ static int prepare_host(struct up *u)
 	return takeover_remove_networks(p, &u->composes_networks, &u->msg);
 }
 
-/* Names what the release leaves behind, and refuses a second writer on the same data. */
+/* Warns of data that the release stops using, and refuses a second writer on the same data. */
 static int check_before_switch(struct up *u)
 {
 	struct project *p = &u->project;
@@ -400,7 +402,7 @@ static int stop_outdated_tasks(struct up *u)
 static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
 {
 	struct project *p = &u->project;
-	struct cli real = p->edge->plain; /* a comparison is a POST that changes nothing */
+	struct cli real = p->edge->plain; /* bypasses --dry-run: this POST changes nothing */
 	struct change_preview preview = { p, .is_json = u->o.format != nullptr };
 	struct plan plan;
 
@@ -476,7 +478,8 @@ static int switch_release(struct up *u)
 
 /* ---- 4. finish ---- */
 
-/* deployed: the stack as it was before the switch. */
+/* Stores the record and cleans up after the deploy. `deployed` is the stack from before the
+ * switch. */
 static int record_release(struct up *u, const struct stack *deployed)
 {
 	struct project *p = &u->project;
@@ -512,7 +515,8 @@ int up_deploy(struct up *u)
 	return record_release(u, &deployed) < 0 ? cli_failed(p->cli, &u->msg) : 0;
 }
 
-/* saved: from summary_list_saved before the deploy. Returns the exit status. */
+/* Finishes `up` in the foreground, and returns the exit status. `saved` is the result of
+ * summary_list_saved before the deploy. */
 static int finish_in_foreground(struct up *u, const struct strings *saved)
 {
 	const struct project *p = &u->project;
@@ -539,16 +543,17 @@ static int clean_up_release(struct up *u)
 	return 0;
 }
 
-/* Returns true if the history has the last word on the command's success. */
+/* Returns true if the revision's outcome in the history decides whether the command succeeds. */
 static bool needs_good_revision(const struct up *u, const struct strings *keys)
 {
 	if (!up_needs_working_services(u) || u->project.is_dry)
 		return false;
-	/* Without a revision of its own, only a deploy of all services repeats the newest one. */
+	/* If the command has made no revision, it is equivalent to the newest one only if it has
+	 * deployed all services. */
 	return u->revision || (!keys->count && u->o.no_recreate <= 0);
 }
 
-/* As finish_in_foreground, for --detach, --wait, --no-start and a dry run. */
+/* Like finish_in_foreground, for --detach, --wait, --no-start and a dry run. */
 static int finish_by_waiting(struct up *u, const struct strings *saved, const struct strings *keys)
 {
 	struct project *p = &u->project;

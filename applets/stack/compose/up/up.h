@@ -1,4 +1,4 @@
-/* up.h - the parts of `up`, which `run` has, too. Pure.
+/* up.h - the phases of `up`, which `run` uses, too. Pure.
  *
  * up.c has the order of all steps. docs/reference/projects.md has the rules that users see.
  */
@@ -12,26 +12,27 @@
 enum up_stage { UP_PREPARING, UP_SYNCING, UP_SWITCHING, UP_SWITCHED };
 
 struct up {
-	struct project project; /* loaded as a whole */
+	struct project project; /* loaded with PROJECT_WHOLE */
 	struct up_options o;
-	struct declared_service *one_off; /* is prepared, but not deployed; or NULL */
-	/* The parts fill in the rest, which is at first zero. */
+	/* the service of `run`: prepared, not deployed; or NULL */
+	struct declared_service *one_off;
+	/* The remaining fields start as zero, and the phases fill them in. */
 	struct host host;
 	struct release_plan release;
 	enum up_stage stage;
-	const struct json *containers; /* of Docker's Compose */
-	struct labels composes_networks; /* likewise: name -> id */
-	struct strings folders; /* to create */
+	const struct json *containers; /* the project's containers of Docker's Compose */
+	struct labels composes_networks; /* networks of Docker's Compose: name -> id */
+	struct strings folders; /* bind folders to create */
 	struct strings changed_networks;
-	struct strings proving; /* services whose start is no success yet */
+	struct strings proving; /* services that must do more than start for `up` to succeed */
 	int is_first; /* the swarm had no service of the project */
 	int has_busy_port;
 	int has_board; /* one line for each service replaces the usual progress */
-	int has_new_route; /* of a service that may keep its tasks */
+	int has_new_route; /* a service that may keep its tasks has a new route */
 	const char *routes; /* as in struct stack_deploy */
-	uint64_t revision; /* that the deploy has made; 0: none */
+	uint64_t revision; /* the revision that the deploy has made, or 0 */
 	struct list before; /* struct task: the newest ones, before the deploy */
-	struct dependency_order starts; /* of the services that the deploy has left at rest */
+	struct dependency_order starts; /* starts the services that the deploy has left stopped */
 	struct errmsg msg;
 };
 
@@ -55,25 +56,27 @@ static inline bool up_needs_working_services(const struct up *u)
 
 /* Chooses the services and checks them. Changes nothing. 0, or an error with u->msg. */
 [[nodiscard]] int up_check(struct up *u, const struct strings *keys);
-/* The same for a dry project, which also gives the services the labels of a deploy. */
+/* Like up_check for a dry run, and also gives the services the labels that a deploy would. */
 [[nodiscard]] int up_preview(struct up *u, const struct strings *keys);
 
 /* Prepares the release, and deploys it. Like up_wait and foreground_run, it prints its errors, and
  * returns an exit status. */
 [[nodiscard]] int up_deploy(struct up *u);
-/* If the deploy has changed nothing, announces all reads of up_wait and of the rest of `up`. */
+/* If the deploy has changed nothing, sends all reads of up_wait and of the rest of `up` in
+ * advance. */
 void up_announce_wait(const struct up *u);
-/* Starts what rests, and waits for the services. */
+/* Starts the services that are stopped, and waits for all chosen services. */
 [[nodiscard]] int up_wait(struct up *u);
-/* In place of that, shows the logs until the named services end, or stops them after Ctrl-C. */
+/* The foreground alternative to up_wait: shows the logs until the named services end, or stops them
+ * after Ctrl-C. */
 [[nodiscard]] int foreground_run(struct up *u);
 /* Runs a whole `up` with other options and arguments. Returns the exit status. */
 [[nodiscard]] int up_services(struct cli *cli, const struct up_options *o,
 			      const struct strings *keys);
-/* Returns 1 if another chosen service needs more of this one than its start. suffix: ":completed",
- * or "" for its health. */
+/* Returns 1 if another chosen service waits for more than the start of d: for its completion if
+ * `suffix` is ":completed", or for its health if `suffix` is "". */
 int up_is_awaited(const struct up *u, const struct declared_service *d, const char *suffix);
-/* Returns how `up --wait` waits. timeout: in seconds. */
+/* Returns the goal that `up --wait` waits for. `timeout` is in seconds. */
 struct progress_goal up_goal(const struct project *p, const struct option_number *timeout);
 /* Returns 1 if another service awaits this one with service_healthy, and not as an optional one. */
 int up_must_be_healthy(const struct up *u, const struct declared_service *d);

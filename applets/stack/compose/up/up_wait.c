@@ -72,13 +72,14 @@ static void tell_of_service(const struct up *u, const struct declared_service *d
 		project_tell_task(p, d->stored, t, project_is_resting(t) ? "Exited" : "Healthy");
 }
 
-/* Tools that find containers by Compose's labels would take a replaced one for a replica. It stays
- * for its logs unless its replacement has started. */
+/* Removes the containers that `replacement` has replaced, since tools that search by Compose's
+ * labels would mistake them for replicas. They are kept for their logs until the replacement has
+ * started. */
 static void remove_replaced_containers(const struct up *u, const struct declared_service *d,
 				       const struct task *replacement, const struct list *tasks)
 {
 	struct cli *cli = u->project.cli;
-	struct errmsg ignored = { "" }; /* the container goes with its task at the latest */
+	struct errmsg ignored = { "" }; /* the container is removed with its task anyway */
 
 	if (project_find_task(&u->before, replacement->meta.id) || !task_has_begun(replacement))
 		return;
@@ -94,7 +95,8 @@ static void remove_replaced_containers(const struct up *u, const struct declared
 	}
 }
 
-/* An earlier command has told of the hooks of a task that it has made. */
+/* Reports one task. Its hooks are checked only if it is new: an earlier command has reported those
+ * of an older task. */
 static int conclude_task(struct up *u, const struct declared_service *d, const struct task *t,
 			 const struct list *tasks)
 {
@@ -109,11 +111,12 @@ static int conclude_task(struct up *u, const struct declared_service *d, const s
 
 struct conclusion {
 	struct up *up;
-	uint64_t end_ms; /* of the wait for the replicas that scaling drops */
-	struct stack_removal dropped; /* those replicas */
+	uint64_t end_ms; /* when to stop waiting for the replicas that scaling removes */
+	struct stack_removal dropped; /* the replicas that scaling removes */
 };
 
-/* The history may also have lost the task that an update has replaced, but not its slot. */
+/* Notes the replicas that scaling has removed. The task history may also have dropped a task that
+ * an update has replaced, but then its slot still has a current task. */
 static void note_dropped_replicas(struct conclusion *x, const struct list *tasks)
 {
 	const struct project *p = &x->up->project;
@@ -126,7 +129,7 @@ static void note_dropped_replicas(struct conclusion *x, const struct list *tasks
 				stack_removal_add(p->cli->arena, &x->dropped, was);
 }
 
-/* When those have gone, says what became of the others. */
+/* Waits until the removed replicas are gone, and then reports the state of the other tasks. */
 static int look_at_services(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct conclusion *x = context;
@@ -199,8 +202,8 @@ static int is_only_optional(const struct up *u, const struct declared_service *d
 	return is_optional;
 }
 
-/* After a dependency has failed, the new services that still wait are only created, so that none
- * starts unattended. Returns the exit status. */
+/* After a dependency has failed, stops the new services that still wait for it, so that none starts
+ * unattended. Returns the exit status. */
 static int hold_dependents(struct up *u)
 {
 	struct project *p = &u->project;
@@ -236,7 +239,8 @@ static int hold_dependents(struct up *u)
 	return status;
 }
 
-/* A container that has restarted may only be between two crashes. */
+/* Returns 1 if the service was running without restarts before the deploy. A container that has
+ * restarted may only be between two crashes. */
 static int was_running_well(const struct up *u, const struct declared_service *d)
 {
 	for (const struct task *t = NULL; project_next_task(&u->before, d->stored, &t);)
@@ -253,7 +257,8 @@ static void announce_conclusion(const struct up *u)
 	home_choice_announce(&u->project, &u->host);
 }
 
-/* The tasks for the conclusion come last, so that they are as new as those of the progress. */
+/* The tasks for the final report are requested last, so that they are not older than those of the
+ * progress. */
 void up_announce_wait(const struct up *u)
 {
 	const struct project *p = &u->project;
@@ -304,7 +309,7 @@ static void add_to_goal(const struct up *u, const struct declared_service *d,
 		goal->started = strings_with(a, &goal->started, name);
 }
 
-/* names: gets the services to wait for. */
+/* Returns the goal of the wait, and adds the services to wait for to *names. */
 static struct progress_goal make_goal(const struct up *u, struct strings *names)
 {
 	const struct project *p = &u->project;
@@ -316,7 +321,7 @@ static struct progress_goal make_goal(const struct up *u, struct strings *names)
 			progress_add_order(a, &goal, d->after);
 		if (!d->is_chosen)
 			continue;
-		/* With --no-start, only a stopped or larger service has containers to come. */
+		/* With --no-start, only a stopped or scaled-up service gets new containers. */
 		if (!up_starts_containers(u) && !project_is_stopped(d->stored) &&
 		    !d->details->adds_stopped)
 			continue;

@@ -4,7 +4,7 @@
 #include "applets/lib/cli/swarm_level.h"
 #include "codec/yaml.h"
 
-/* The record keeps this many entries for a service, hashes in an entry, and digits of a hash. */
+/* Limits of the record: entries per service, hashes per entry, and digits per hash. */
 enum { ENTRIES_MAX = 4, HASHES_MAX = 8, HASH_DIGITS = 12 };
 
 /* Returns the start of the configuration hash, or "". */
@@ -153,7 +153,7 @@ int vanished_variables_confirm(struct up *u)
 				   u->o.agrees > 0, &u->msg);
 }
 
-/* The next entries of one service. */
+/* One service's entries for the next record. */
 struct entries {
 	struct arena *arena;
 	struct project_variables *items;
@@ -176,8 +176,9 @@ static bool has_noted_hash(const struct entries *all, const char *hash)
 	return false;
 }
 
-/* Notes that the release with this hash has used those variables. Call it for the newest release
- * first, because the first note for a hash counts, and the last ones may find no room. */
+/* Notes that the release with this hash has used these variables. Call it for the newest release
+ * first, because the first note for a hash wins, and later notes are dropped if there is no
+ * room. */
 static void note_release(struct entries *all, const struct project_variables *used,
 			 const char *hash)
 {
@@ -197,8 +198,8 @@ static void note_release(struct entries *all, const struct project_variables *us
 		v->hashes = strings_with(all->arena, &v->hashes, hash);
 }
 
-/* Returns the variables of the release that runs. Without an entry, it is safe to assume that it
- * has all values of the next one. */
+/* Returns the variables of the running release. If it has no entry, it is safe to assume that it
+ * had values for all that the next release has. */
 static struct project_variables describe_running(const struct release_plan *r,
 						 const struct declared_service *d)
 {

@@ -5,10 +5,10 @@
  *
  * The design. The project's record has the names of the variables that each service used in its
  * recent releases, and whether they had a value (struct project_variables). The configuration hash
- * tells which of these releases runs, as after a rollback; in doubt, the last `up` counts. A
- * variable has vanished if the service uses it without a value now, and it had one then. If the
- * service did not use it then, the other services and the saved .env file tell. No value is stored
- * or printed.
+ * shows which of these releases runs, for example after a rollback; in doubt, the last `up` is
+ * assumed. A variable has vanished if the service uses it without a value now, and it had a value
+ * then. If the service did not use it then, the other services and the saved .env file are
+ * consulted. No value is stored or printed.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_VANISHED_VARIABLES_H
 #define SB_APPLETS_STACK_COMPOSE_UP_VANISHED_VARIABLES_H
