@@ -22,7 +22,8 @@
 
 enum { STANDBY_START_MS = 20000, STANDBY_LOOK_MS = 10 };
 
-/* The engine restarts containers before the daemon runs, and these mount what Docker's path is. */
+/* The systemd unit that takes over Docker's socket at boot. The engine restarts containers before
+ * the daemon runs, and they mount whichever socket is at Docker's path at that time. */
 #define BOOT_UNIT_TEXT \
 	"# 'swarmbox docker-socket off' removes this file.\n" \
 	"[Unit]\n" \
@@ -47,7 +48,8 @@ struct docker_socket_options {
 	const char *data_dir, *run_dir;
 };
 
-/* Returns the daemon's places, or NULL after it has told the user why it cannot act on them. */
+/* Returns a config with the daemon's folders and socket. If the command cannot change them, prints
+ * the reason and returns NULL. */
 static struct daemon_config *find_socket_places(struct cli *cli)
 {
 	const struct docker_socket_options *o = cli->options;
@@ -130,7 +132,8 @@ static int run_socket_status(struct cli *cli)
 	return c ? show_docker_socket(cli, c) : CLI_FAILED;
 }
 
-/* `docker swarm leave` and `import-swarm` would reach swarmbox instead of that swarm. */
+/* Returns true if the engine is in Docker's swarm mode. With the socket replaced, `docker swarm
+ * leave` and `import-swarm` would reach swarmbox instead of that swarm. */
 static bool would_hide_swarm(struct cli *cli)
 {
 	struct errmsg ignored = { "" };
@@ -189,7 +192,7 @@ static int run_socket_off(struct cli *cli)
 		return cli_failed(cli, &msg);
 	docker_socket_give_back(c);
 	if (was_on)
-		(void)unlink(DOCKER_SOCKET_MOVED); /* of an engine that has ended */
+		(void)unlink(DOCKER_SOCKET_MOVED); /* left by an engine that has exited */
 	remove_boot_unit();
 	return show_docker_socket(cli, c);
 }

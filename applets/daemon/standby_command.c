@@ -72,7 +72,8 @@ static const char *find_daemon_option(const struct option_result *r, const char 
 	return value;
 }
 
-/* Sets the socket that the daemon's options name. Returns false before it runs its program. */
+/* Sets c's socket from the daemon's command line. Returns false if the daemon has not executed its
+ * program yet. */
 static bool read_daemon_places(struct cli *cli, pid_t daemon, struct daemon_config *c)
 {
 	char *words[COMMAND_WORDS_MAX + 1] = { NULL };
@@ -82,7 +83,7 @@ static bool read_daemon_places(struct cli *cli, pid_t daemon, struct daemon_conf
 	int count = 0;
 
 	buf_init(&line, COMMAND_LINE_MAX);
-	/* Else it has no words. */
+	/* On failure, the command line has no words. */
 	(void)file_read(arena_printf(cli->arena, "/proc/%d/cmdline", (int)daemon), COMMAND_LINE_MAX,
 			&line, NULL);
 	for (struct slice rest = buf_slice(&line); rest.len && count < COMMAND_WORDS_MAX;)
@@ -105,7 +106,7 @@ static int wait_for_daemon(struct cli *cli)
 	struct slice answer;
 	uint64_t daemon = 0;
 
-	/* systemd names the service's process; without it, the options count. */
+	/* systemd passes the service's pid. Without it, use this command's options. */
 	(void)slice_to_u64(slice_of(cli->env(cli, "MAINPID")), INT32_MAX, &daemon);
 	for (bool is_known = !daemon; clock_now_ms() < end_ms; (void)poll(NULL, 0, LOOK_AGAIN_MS)) {
 		if (daemon && kill((pid_t)daemon, 0) < 0)
@@ -140,7 +141,8 @@ static pid_t find_any_helper(const struct daemon_config *c)
 	return pid ? pid : helper_find_alive(netmap);
 }
 
-/* Returns true if no helper is left within that time. Each look sends one the signal, unless 0. */
+/* Returns true if all helpers exit within wait_ms. Each poll sends `signal` to one remaining
+ * helper, unless the signal is 0. */
 static bool wait_for_helpers(const struct daemon_config *c, uint64_t wait_ms, int signal)
 {
 	uint64_t end_ms = clock_now_ms() + wait_ms;

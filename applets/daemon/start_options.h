@@ -26,7 +26,8 @@ struct start_options {
  * the files for TLS, unless they are the defaults. They are words of a shell, with absolute paths,
  * in a. A new node's engine is left out, because the node stores it. */
 const char *start_options_text(struct arena *a, const struct daemon_config *c);
-/* Replaces c by what such a text says; c borrows from a. ERR_INVALID with msg. */
+/* Parses a text from start_options_text into c, which then borrows from a. Returns ERR_INVALID with
+ * msg. */
 [[nodiscard]] int start_options_parse(struct arena *a, const char *text, struct daemon_config *c,
 				      struct errmsg *msg);
 

@@ -14,7 +14,7 @@
 
 /* ---- event_merge.c ---- */
 
-/* The engine's events and the manager's, as one stream for each client. */
+/* Merges the engine's events and the manager's events into one stream for each client. */
 struct event_merge {
 	struct loop *loop;
 	struct daemon_config *config;
@@ -27,17 +27,18 @@ struct event_merge {
 };
 
 void event_merge_begin(struct event_merge *m);
-/* Frees the stream of that request, if it has one. */
+/* Frees the event stream of the request with this id, if the request has a stream. */
 void event_merge_close(struct event_merge *m, uint64_t id);
 void event_merge_end(struct event_merge *m);
-/* Carries out a reply with API_SWARM_EVENTS or API_ALL_EVENTS. */
+/* Opens the event stream for a manager's reply with API_SWARM_EVENTS or API_ALL_EVENTS. */
 void event_merge_open(struct event_merge *m, const struct effect_reply *x);
-/* Takes a piece of such a reply. Returns 0 if the piece belongs to another answer. */
+/* Handles a piece of the manager's event stream. Returns 0 if the piece belongs to another
+ * reply. */
 int event_merge_take(struct event_merge *m, const struct effect_reply_chunk *x);
 
 /* ---- engine_calls.c ---- */
 
-/* Questions to the engine for clients' requests. */
+/* The calls that the daemon makes to the engine in order to answer its clients' requests. */
 struct engine_calls {
 	struct loop *loop;
 	struct daemon_config *config;
@@ -48,7 +49,7 @@ struct engine_calls {
 	struct managing *managing;
 	struct event_merge *events;
 	struct authors *authors;
-	/* Gets a request back, with the engine's part. */
+	/* Continues a client's request after the engine's part of the answer has been added. */
 	void (*resume)(void *context, struct event *ev);
 	void *context;
 	struct engine_client engine;
@@ -60,19 +61,21 @@ struct engine_calls {
 
 void engine_calls_begin(struct engine_calls *c);
 void engine_calls_end(struct engine_calls *c);
-/* Takes a request that manager and engine answer together: asks the engine, then gives the request
- * to the manager. 0: it is no such request. */
+/* Handles a request that the manager and the engine answer together: asks the engine, then passes
+ * the request to the manager. Returns 0 for any other request. */
 int engine_calls_ask(struct engine_calls *c, uint64_t id, const struct http_head *head,
 		     struct slice body);
-/* Returns 1 if the request for the manager must first wait for a lookup (lookups_omitted). */
+/* Returns 1 if the request must wait until the daemon has looked up the image's digest in place of
+ * the client (see lookups_omitted). */
 int engine_calls_look_up(struct engine_calls *c, const struct http_head *head,
 			 const struct event_request *r);
-/* Takes a request, before its body, if it is about a task's container that this engine does not
- * know by that word. A local container of that name comes first. 0: it is no such request. */
+/* Holds a request before its body is read, if it refers to a task's container by a name or id that
+ * the local engine does not know. A local container of that name takes precedence. Returns 0 for
+ * any other request. */
 int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_head *head);
 /* Lets the engine answer a request that has been received. */
 void engine_calls_pass(struct engine_calls *c, uint64_t id);
-/* Takes the manager's reply to a volume's removal. 0: it is another reply. */
+/* Handles the manager's reply to the removal of a volume. Returns 0 for any other reply. */
 int engine_calls_take_reply(struct engine_calls *c, const struct effect_reply *x);
 /* The client of a request left. */
 void engine_calls_gone(struct engine_calls *c, uint64_t id);
@@ -92,16 +95,17 @@ struct engine_choice {
 
 /* Gives the API's socket the engine's group, and searches for an engine until there is one. */
 void engine_choice_begin(struct engine_choice *e);
-/* Reads the parameter `engine` of a request that creates the node. *path: in the arena; NULL if
- * there is none. ERR_INVALID; ERR_IN_USE: the daemon's own --engine names another socket. */
+/* Reads the parameter `engine` of a request that creates the node. Sets *path to a string in the
+ * arena, or to NULL without the parameter. Returns ERR_INVALID for a bad path, or ERR_IN_USE if the
+ * daemon was started with another --engine. */
 [[nodiscard]] int engine_choice_check(struct engine_choice *e, struct slice target,
 				      const char **path, struct errmsg *msg);
-/* Sets a new node's engine: that path, or for NULL the result of a new search. */
+/* Sets a new node's engine to the socket at `path`. If path is NULL, searches for an engine. */
 void engine_choice_take(struct engine_choice *e, const char *path);
 
 /* ---- answers.c ---- */
 
-/* The parts that may wait for a reply. */
+/* The parts of the daemon that may be waiting for a reply from the manager. */
 struct answers {
 	struct api_server *server;
 	struct page *page;
@@ -142,17 +146,18 @@ struct waiting {
 int waiting_is_outside(struct waiting *w);
 /* Answers a request while there is neither manager nor worker. */
 void waiting_request(struct waiting *w, const struct event_request *ev);
-/* Run the loop until a client creates or joins a swarm, and then describe the new node in
- * config; or until the data folder is open. If the queue has ended, the
- * process was stopped, or the node has left. 0, or an error with msg. */
+/* These functions run the event loop while the node cannot start. waiting_outside runs it until a
+ * client creates or joins a swarm, and then describes the new node in config. waiting_locked runs
+ * it until the data folder is unlocked. If the queue has ended afterwards, the process was stopped
+ * or the node has left its swarm. Both return 0, or an error with msg. */
 [[nodiscard]] int waiting_outside(struct waiting *w, struct errmsg *msg);
 [[nodiscard]] int waiting_locked(struct waiting *w, struct errmsg *msg);
-/* Lets a locked node pass the engine's requests on, if and only if `docker-socket` is on. */
+/* Makes a locked node forward requests to the engine if `docker-socket` is on, and only then. */
 void waiting_follow_socket(struct waiting *w);
 
 /* ---- local_api.c ---- */
 
-/* The parts behind the requests that the daemon itself answers. */
+/* The parts of the daemon that it needs for the requests that it answers itself. */
 struct local_api {
 	struct daemon_config *config;
 	struct api_server *server;
@@ -169,7 +174,7 @@ struct local_api {
 
 /* Returns the same as api_serves, and 1 for the requests that the daemon itself answers. */
 int local_serves(struct slice method, struct slice target);
-/* Answers the request and returns 1, if it is one of these. */
+/* Answers the request and returns 1 if it is a request that the daemon answers itself. */
 int local_request(struct local_api *l, uint64_t id, const struct http_head *head,
 		  struct slice body);
 
@@ -191,8 +196,9 @@ struct api_clients {
 	struct waiting *waiting;
 	struct local_api *local;
 	struct authors *authors;
-	int listeners[SERVER_LISTENERS]; /* the API's listeners for the next program; -1:
-						 * none */
+	/* the API's listening sockets, kept for the program that runs after a restart (exec), or
+	 * -1 */
+	int listeners[SERVER_LISTENERS];
 };
 
 /* Gives a client's request, with its author, to the manager, or to waiting_request if no manager
@@ -200,11 +206,11 @@ struct api_clients {
 void daemon_request(void *context, struct event *ev);
 /* Serves the API at its socket and port. 0, or an error with msg. */
 [[nodiscard]] int daemon_listen(struct api_clients *c, struct errmsg *msg);
-/* Sends the last replies, and keeps the listeners for the next program. */
+/* Sends the last replies, and keeps the listening sockets open for a restart (exec). */
 void clients_end(struct api_clients *c);
-/* Names these listeners in the environment. */
+/* Writes the descriptors of the kept listening sockets into the environment, for after the exec. */
 void clients_bequeath(const struct api_clients *c);
-/* Returns 1 if the previous program has passed the API's socket on. */
+/* Returns 1 if this process inherited the API's socket from before a restart (exec). */
 int clients_has_inherited(void);
 
 /* ---- api_tls.c ---- */

@@ -1,5 +1,5 @@
-/* Implements asker.h. Clients that the kernel does not name count as one group: those of plain TCP,
- * and those outside of this process's namespace. */
+/* Implements asker.h. Clients for which the kernel reports no pid are treated as one group. These
+ * are clients over plain TCP, and clients outside of this process's pid namespace. */
 #include "applets/daemon/api/asker.h"
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -7,7 +7,8 @@
 
 enum { PEER_PIDFD = 77 }; /* SO_PEERPIDFD, which musl lacks */
 
-/* Since Linux 6.9, a process of any namespace has an inode of its own. Returns it, or 0. */
+/* Returns the inode of the client's pidfd, or 0. Since Linux 6.9, this inode identifies a process
+ * in any pid namespace. */
 static uint32_t find_peers_inode(int fd)
 {
 	struct stat s = { 0 };
@@ -15,7 +16,7 @@ static uint32_t find_peers_inode(int fd)
 
 	if (getsockopt(fd, SOL_SOCKET, PEER_PIDFD, &process, &(socklen_t){ sizeof(process) }) < 0)
 		return 0;
-	(void)fstat(process, &s); /* else it stays 0 */
+	(void)fstat(process, &s); /* on failure, the inode stays 0 */
 	close(process);
 	return (uint32_t)s.st_ino;
 }
@@ -38,7 +39,7 @@ struct slice asker_mark(const struct tls_port *port, int fd, struct slice target
 {
 	struct slice query = target, path = slice_cut(&query, '?');
 
-	/* The most frequent requests; all others may be spelled in many ways. */
+	/* Skip the most frequent requests. Mark all others: their paths have many spellings. */
 	if (slice_has_prefix(path, "/v1/"))
 		return target;
 	const struct asker who = asker_identify(port, fd);

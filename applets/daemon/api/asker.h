@@ -4,9 +4,10 @@
 #include "applets/daemon/ports/tls_port.h"
 #include "base/buf.h"
 
-/* Returns who is behind a client's socket, which may come from that port. */
+/* Identifies the process and process group of the client at fd. If the connection is relayed by the
+ * TLS port, the port supplies the identity. */
 struct asker asker_identify(const struct tls_port *port, int fd);
-/* Returns the target, in `out` with a first parameter "asker=GROUP.PROCESS" if it may open a
- * stream. */
+/* Returns the request's target. If the request may open a stream, the result is a copy in `out`
+ * whose first query parameter is "asker=GROUP.PROCESS". */
 struct slice asker_mark(const struct tls_port *port, int fd, struct slice target, struct buf *out);
 #endif

@@ -1,8 +1,9 @@
 /* Implements authors.h.
  *
  * Easy to get wrong: two kinds of clients have this daemon's own process id. The TLS port relays
- * through a pair of sockets without a name. A release (managing/releases.h) connects to the API's
- * socket, and passes on the author that its own client has got here or at the page's gate.
+ * through an unnamed socket pair. A release (managing/releases.h) connects to the API's socket, and
+ * forwards the author that was already determined for its own client, either here or by the web
+ * page's gate.
  */
 #include "applets/daemon/api/authors.h"
 #include <stdio.h>
@@ -27,7 +28,7 @@ static void look_up_user(uid_t uid, char name[AUTHOR_NAME_MAX + 1])
 
 	(void)snprintf(name, AUTHOR_NAME_MAX + 1, "%u", (unsigned)uid); /* it fits */
 	buf_init(&text, PASSWD_BYTES_MAX);
-	(void)file_read("/etc/passwd", PASSWD_BYTES_MAX, &text, NULL); /* else the number */
+	(void)file_read("/etc/passwd", PASSWD_BYTES_MAX, &text, NULL); /* on failure, use the uid */
 	for (struct slice rest = buf_slice(&text); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n'), user = slice_cut(&line, ':');
 		uint64_t number;
@@ -54,8 +55,8 @@ static const char *name_user(struct authors *all, uid_t uid)
 	return all->known_name;
 }
 
-/* The user of a container may have the number of any person on the host. So only a process that is
- * known to run on the host gets a user's name. */
+/* Returns the author for a client on this host. A container's uid may equal the uid of any person
+ * on the host, so only a process that is known to run outside of containers gets a user's name. */
 static struct author name_local_client(struct authors *all, struct arena *a,
 				       const struct ucred *peer, const char *host)
 {
@@ -109,7 +110,8 @@ static const char *name_certified(struct arena *a, const char *name)
 	return *name ? name : "(no name)";
 }
 
-/* Returns 1 with the author; 0 for a release, whose target has its author; or ERR_NOT_FOUND. */
+/* Sets *author and returns 1. Returns 0 if the client is a release (managing/releases.h), whose
+ * target already contains the author. Returns ERR_NOT_FOUND if a TLS client has disconnected. */
 static int find_author(struct authors *all, struct arena *a, int fd, struct author *author)
 {
 	struct ucred peer = { .uid = (uid_t)-1 };
@@ -152,7 +154,7 @@ int authors_mark(struct authors *all, struct arena *a, uint64_t id, struct slice
 	author.claimed = read_claim(a, &head, *target);
 	author.level = author_parse_level(http_head_find(&head, AUTHOR_LEVEL_HEADER));
 	*target = author_mark(a, &author, *target);
-	/* For a stack's history. */
+	/* The parameter `by` is recorded in the history of a project or stack. */
 	if (!slice_is(head.method, "GET"))
 		*target = slice_of(arena_printf(
 			a, "%.*s%s", SLICE_ARGS(*target),
@@ -169,7 +171,8 @@ void authors_note(struct authors *all, uint64_t id, const char *action, const ch
 	ev.request.id = api_server_draw(all->server); /* no client gets the answer */
 	ev.request.target = slice_of(cli_path(&a, "/swarm/audit?stale&do=%s&object=%s", action,
 					      object_id ? object_id : ""));
-	(void)authors_mark(all, &a, id, &ev.request.target); /* else its author is unknown */
+	/* on failure, the entry has no author */
+	(void)authors_mark(all, &a, id, &ev.request.target);
 	daemon_deliver(all->queue, MANAGER, &ev);
 	arena_done(&a);
 }

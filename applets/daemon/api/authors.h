@@ -9,18 +9,20 @@
 struct authors {
 	struct api_server *server;
 	struct event_queue *queue;
-	const struct tls_port *port; /* of the API */
+	const struct tls_port *port; /* the API's TLS port */
 	const struct command_runs *runs;
-	uid_t known_user; /* private, as all below: the last name that was looked up, and when */
+	/* The fields from here on are private. They cache the last user name that was looked up. */
+	uid_t known_user;
 	char known_name[AUTHOR_NAME_MAX + 1];
 	uint64_t known_ms;
 };
 
-/* Puts the author of an unanswered request into *target, which is then in a. ERR_NOT_FOUND: the
- * client has left, and with it the proof of its name. */
+/* Adds the author of an unanswered request to *target, which is then allocated in a. Returns
+ * ERR_NOT_FOUND if the client has disconnected, so that its name cannot be verified. */
 [[nodiscard]] int authors_mark(struct authors *all, struct arena *a, uint64_t id,
 			       struct slice *target);
-/* Has the audit log record what the daemon or an engine does for such a request. Only on a manager.
- * object_id: of a task or a volume, or NULL. The request does not wait for that. */
+/* Writes an audit log entry for a request that the daemon or an engine carries out. Works only on a
+ * manager. object_id is the id of a task or a volume, or NULL. The request does not wait for the
+ * entry. */
 void authors_note(struct authors *all, uint64_t id, const char *action, const char *object_id);
 #endif

@@ -17,7 +17,8 @@
 
 enum { SEARCH_EVERY_MS = 1000 };
 
-/* The engine's group is root here anyway, and its members keep their tools. */
+/* Gives the API's socket the group of the engine's socket. Members of that group already have root
+ * access through the engine, and their tools should keep working. */
 static void share_api_socket(const struct daemon_config *c)
 {
 	struct stat engine;
@@ -94,7 +95,8 @@ int engine_choice_check(struct engine_choice *e, struct slice target, const char
 				  "--engine unix://%s: this is swarmbox's own socket: name the "
 				  "engine's",
 				  text);
-	/* At its next start the daemon would return to its own option. */
+	/* Refuse another engine, because the daemon would use its own --engine again at its next
+	 * start. */
 	if (c->engine_origin == ORIGIN_OPTION && strcmp(text, c->engine_path) != 0 &&
 	    !same_file(text, c->engine_path))
 		return errmsg_set(msg, ERR_IN_USE,

@@ -24,16 +24,22 @@ struct proxied_request {
 	int client;
 	struct loop_watch watch;
 	struct loop_timer timer;
-	uint64_t request, input_request; /* the latter is 0 while no input is on its way */
-	char stream[ID_LEN + 1]; /* the leader's id; "": not open yet */
-	struct proxied_exec exec; /* without an instance, only its node */
+	uint64_t request, input_request; /* input_request is 0 while no input is in flight */
+	char stream[ID_LEN + 1]; /* the leader's id of the stream, or "" until it is open */
+	struct proxied_exec exec; /* the exec instance; without an instance, only node_id is set */
 	struct relayed answer;
-	size_t sent; /* of answer.out, which grows by at most a window before it is empty again */
-	struct window window; /* of the input that goes ahead of input_request's answer */
-	uint64_t inputs, asked_ms; /* all that were sent; the time of input_request */
-	uint32_t ahead, full_ahead; /* pieces since input_request; those of them that are full */
-	uint32_t full_before; /* the full pieces that its answer confirms */
-	struct http_body body; /* of a feed, once it has_head */
+	/* the bytes of answer.out that were sent; the buffer grows by at most one window before it
+	 * is emptied */
+	size_t sent;
+	struct window window; /* limits the input that is sent before input_request is answered */
+	/* the number of input pieces sent; the time when input_request was sent */
+	uint64_t inputs, asked_ms;
+	/* the pieces sent since input_request; how many of them were full */
+	uint32_t ahead, full_ahead;
+	/* the number of full pieces that the answer to input_request confirms */
+	uint32_t full_before;
+	/* the body parser of a request that feeds input; valid once has_head is set */
+	struct http_body body;
 	bool is_feed, has_head, is_raw;
 	bool creates_exec, owes_credit, has_all_input, has_ended;
 	bool is_whole; /* the engine has ended its answer */
@@ -69,7 +75,7 @@ static void read_created_exec(struct proxied_request *p, struct arena *a)
 		snprintf(p->exec.id, sizeof(p->exec.id), "%s", json_text(a, body, "Id"));
 }
 
-/* why: NULL if the engine has closed the connection. */
+/* Ends the proxied request. `why` is the error, or NULL if the engine has closed the connection. */
 static void end_proxied(struct proxied_request *p, int status, const char *why)
 {
 	if (p->has_ended)
@@ -102,7 +108,7 @@ static void close_proxied(struct proxied_request *p)
 	event_queue_gone(queue, request);
 }
 
-/* id: NULL if the answer does not matter. */
+/* Sends a POST to the manager. Stores the request's id in *id; pass NULL to ignore the answer. */
 static void post_to_manager(struct proxied_request *p, uint64_t *id, const char *target,
 			    struct slice body)
 {
@@ -117,8 +123,9 @@ static void post_to_manager(struct proxied_request *p, uint64_t *id, const char 
 	daemon_deliver(p->all->queue, MANAGER, &ev);
 }
 
-/* Replaces `in` by its part of the request's body, and notes its end. The relay writes a whole head
- * at once. Returns false if the request is malformed or cut off. */
+/* Replaces *in by the bytes of the request's body that it contains, and records whether the body is
+ * complete. The relay always writes the HTTP head in one piece. Returns false if the request is
+ * malformed or cut off. */
 static bool unwrap_feed(struct proxied_request *p, struct slice *in)
 {
 	static char body[WINDOW_PIECE_MAX]; /* memmove within the input is several times slower */
@@ -146,8 +153,8 @@ static bool unwrap_feed(struct proxied_request *p, struct slice *in)
 	return got == 0 || got == ERR_MORE;
 }
 
-/* One request at a time waits until the node has written all input so far. Meanwhile a window of
- * further pieces goes ahead. */
+/* Sends a piece of input. One request at a time waits until the node has written all input so far.
+ * While it waits, up to a window of further pieces is sent without waiting. */
 static void post_input_piece(struct proxied_request *p, struct slice bytes)
 {
 	const bool is_ahead = p->input_request != 0;
@@ -184,7 +191,8 @@ static bool pass_clients_input(struct proxied_request *p)
 	const ssize_t n = p->has_all_input ? -1 : recv(p->watch.fd, bytes, sizeof(bytes), 0);
 	struct slice piece = { bytes, n < 0 ? 0 : (size_t)n };
 
-	/* Pieces that went ahead need a request that waits, even an empty one. */
+	/* Pieces that were sent without waiting need a request that confirms them, even an empty
+	 * one. */
 	if (n < 0 && (p->input_request || !p->ahead))
 		return false;
 	if (n >= 0 && p->is_feed && !unwrap_feed(p, &piece)) {
@@ -197,8 +205,9 @@ static bool pass_clients_input(struct proxied_request *p)
 	return true;
 }
 
-/* A client that has left looks like the end of its input. A silent command would then keep its
- * place among the node's few. */
+/* Returns true if the client has disconnected. A disconnect looks like the end of the input, so the
+ * socket is polled. Otherwise a silent command would keep occupying one of the node's few
+ * streams. */
 static bool has_client_left(struct proxied_request *p)
 {
 	if (!p->has_all_input || p->input_request)
@@ -207,8 +216,9 @@ static bool has_client_left(struct proxied_request *p)
 	return poll(&(struct pollfd){ .fd = p->client }, 1, 0) > 0;
 }
 
-/* To close a socket with unread input would reset it, and `docker exec -i` would fail after all its
- * output. So a whole answer ends with a half-close. Returns false once the client has closed. */
+/* Half-closes the socket after a complete answer, and discards further input. Closing a socket with
+ * unread input would reset it, and `docker exec -i` would fail after all its output. Returns false
+ * once the client has closed its end. */
 static bool await_clients_close(struct proxied_request *p)
 {
 	char dropped[1 << 14];
@@ -225,7 +235,8 @@ static void continue_proxied(struct loop_timer *timer)
 {
 	struct proxied_request *p = timer->context;
 	struct buf *out = &p->answer.out;
-	/* The client must not learn of an instance before we do. */
+	/* Hold the answer back until the new exec instance is recorded, so the client cannot use it
+	 * earlier. */
 	const size_t due = p->creates_exec && !p->has_ended ? 0 : out->len - p->sent;
 	const ssize_t n = due ? send(p->watch.fd, out->data + p->sent, due, MSG_NOSIGNAL) : 0;
 
@@ -286,7 +297,7 @@ struct slice engine_proxy_fed_command(struct slice method, struct slice target)
 	struct slice id = { NULL, 0 };
 
 	target.len = slice_find(target, '?');
-	(void)http_path_version(&target); /* only removes it */
+	(void)http_path_version(&target); /* only strips the version */
 	if (!slice_is(method, "POST") || !http_path_match(target, "/swarm/exec/{}/input", &id) ||
 	    id.len != ID_LEN || !name_is_valid(id))
 		id.len = 0;
@@ -302,7 +313,7 @@ int engine_proxy_open_feed(struct engine_proxy *all, struct slice command, int c
 		return ERR_LIMIT;
 	p->is_feed = true;
 	snprintf(p->stream, sizeof(p->stream), "%.*s", SLICE_ARGS(command));
-	p->request = api_server_draw(all->server); /* never sent: it lists the proxied request */
+	p->request = api_server_draw(all->server); /* never sent; only a key for the map */
 	map_set(&all->requests, map_id_key(&p->request), p);
 	return other;
 }
@@ -321,7 +332,7 @@ int engine_proxy_open(struct engine_proxy *all, const struct engine_route *to, i
 	snprintf(p->exec.node_id, sizeof(p->exec.node_id), "%s", to->node_id);
 	snprintf(target, sizeof(target), "/nodes/%s/engine?raw=1", p->exec.node_id);
 	buf_init(&marked, ERRMSG_MAX);
-	(void)asker_mark(all->port, client, slice_of(target), &marked); /* it is a stream */
+	(void)asker_mark(all->port, client, slice_of(target), &marked); /* always marks a stream */
 	post_to_manager(p, &p->request, buf_str(&marked), SLICE(""));
 	buf_done(&marked);
 	return other;
@@ -379,7 +390,8 @@ int engine_proxy_take_reply(struct engine_proxy *all, const struct effect_reply 
 		window_adapt(&p->window, p->full_before, loop_now_ms(all->loop) - p->asked_ms);
 	}
 	arena_init(&a);
-	if (is_input && x->status == 404 && !p->is_feed) /* the output tells how it has ended */
+	/* The command has ended, and its output reports how. */
+	if (is_input && x->status == 404 && !p->is_feed)
 		p->has_all_input = true;
 	else if (x->status >= 300)
 		end_proxied(p, x->status, docker_error(&a, x->status, x->body));

@@ -21,7 +21,7 @@ const char *lookups_image(struct arena *a, struct slice method, struct slice tar
 	    !memmem(target.data, target.len, LOOKUP_FOLDER, strlen(LOOKUP_FOLDER)) ||
 	    http_url_split(target, &url) < 0 || http_path_normal(a, url.path, &name) < 0)
 		return NULL;
-	(void)http_path_version(&name); /* only removes it */
+	(void)http_path_version(&name); /* only strips the version */
 	if (!slice_has_prefix(name, LOOKUP_FOLDER))
 		return NULL;
 	name = slice_after(name, LOOKUP_FOLDER);
@@ -48,7 +48,7 @@ struct slice lookups_omitted(struct slice method, struct slice target, struct sl
 	struct slice path = slice_cut(&target, '?');
 	uint64_t major;
 
-	(void)http_path_version(&path); /* only removes it */
+	(void)http_path_version(&path); /* only strips the version */
 	if (!slice_is(method, "POST") || !target.len || !slice_has_prefix(path, "/services/") ||
 	    !slice_is(slice_cut(&agent, '/'), "Docker-Client") ||
 	    slice_to_u64(slice_cut(&agent, '.'), UINT32_MAX, &major) < 0 || major < OMITTING_CLIENT)

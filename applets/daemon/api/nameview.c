@@ -66,7 +66,8 @@ static struct strings find_matching_tasks(const struct netview *v, const struct 
 	return ids;
 }
 
-/* A task's id is a part of its container's name in the engine. */
+/* Adds the ids of the tasks whose Compose names match to the filter `name`. The engine then finds
+ * their containers, because a task's id is part of its container's name. */
 static struct slice add_matching_tasks(const struct netview *v, struct slice filters)
 {
 	const struct json *root = parse_or_null(v->arena, filters);
@@ -94,7 +95,8 @@ static struct slice add_matching_tasks(const struct netview *v, struct slice fil
 	return end_renamed(v->arena, &text, filters);
 }
 
-/* For the filters `before` and `since`, which take one container each. */
+/* Replaces Compose's name of a container by its id in the filter `key`, which is `before` or
+ * `since`. Each of these filters has one value. */
 static struct slice replace_name_by_id(const struct netview *v, struct slice filters,
 				       const char *key)
 {

@@ -1,12 +1,14 @@
 /* nameview.h - shows a project's containers under Compose's names. Pure.
  *
- * An engine knows a task's container as SERVICE.SLOT.TASK-ID, because a slot may have several
+ * In the engine, a task's container is called SERVICE.SLOT.TASK-ID, because a slot may have several
  * containers at once. Clients of swarmbox's socket see the slot's current container under Compose's
- * name, and all others under the engine's. These functions translate like those of netview.h, with
- * the same view. A request that names a container is left to applets/manager/api/engine_routing.h.
+ * name, and all other containers under the engine's name. These functions translate like those of
+ * netview.h, and use the same view. applets/manager/api/engine_routing.h handles requests that
+ * refer to a container by name.
  *
- * An event may be older than the view, and may come before the worker knows its container. So its
- * name follows from its labels, and is the slot's for each of the slot's containers.
+ * An event may be older than the view, and may arrive before the worker knows its container. So the
+ * name in an event is derived from the container's labels, and is the same for all containers of a
+ * slot.
  */
 #ifndef SB_APPLETS_DAEMON_API_NAMEVIEW_H
 #define SB_APPLETS_DAEMON_API_NAMEVIEW_H

@@ -15,7 +15,7 @@ enum { SHORT_ID_BYTES = 12 }; /* as "docker network ls" prints ids */
 
 struct view_request {
 	enum netview_kind kind;
-	struct slice path, query; /* the path is normal, with its version */
+	struct slice path, query; /* the path is normalised, and includes the API version */
 	struct slice bare; /* the path without its version */
 	struct slice part; /* its variable segment, still encoded */
 };
@@ -37,7 +37,7 @@ static struct view_request read_view_request(struct arena *a, struct slice targe
 		return r;
 	r.query = url.query;
 	r.bare = r.path;
-	(void)http_path_version(&r.bare); /* removes it */
+	(void)http_path_version(&r.bare); /* only strips the version */
 	for (int kind = NETVIEW_CONTAINER; !r.kind && kind <= NETVIEW_EVENTS; kind++) {
 		if (http_path_match(r.bare, patterns[kind], &r.part))
 			r.kind = (enum netview_kind)kind;
@@ -191,7 +191,7 @@ static struct slice filters_without_identity(struct arena *a, const struct json 
 	return end_view_text(a, &t);
 }
 
-/* Returns a target whose parameter has this value; empty: it lacks the parameter. */
+/* Returns the target with the parameter set to `value`, or removed if `value` is empty. */
 static struct slice target_with(struct arena *a, const struct view_request *r, const char *name,
 				struct slice value)
 {
@@ -334,7 +334,7 @@ static struct netmap find_published_ports(const struct netview *v, const struct 
 
 	if (text && json_get(labels, PROJECT_PORTS_LABEL) &&
 	    (slice_is(json_string(state), "running") || json_is_true(json_get(state, "Running"))))
-		(void)netmap_parse(v->arena, slice_of(text), &map, NULL); /* else it has none */
+		(void)netmap_parse(v->arena, slice_of(text), &map, NULL); /* on failure, no ports */
 	return map;
 }
 
@@ -368,7 +368,7 @@ static const struct netmap_port *find_port_to(const struct netmap *map,
 	return NULL;
 }
 
-/* Writes the Ports of a list's container. own: the engine's. */
+/* Writes the Ports of a container in a list: the engine's ports (`own`) and the swarm's. */
 static void write_listed_ports(struct json_writer *w, const struct json *own,
 			       const struct netmap *map)
 {
@@ -376,7 +376,7 @@ static void write_listed_ports(struct json_writer *w, const struct json *own,
 	for (const struct json *e = json_first(own); e; e = json_next(e)) {
 		uint64_t target = 0;
 
-		(void)json_to_u64(json_get(e, "PrivatePort"), &target); /* else it stays */
+		(void)json_to_u64(json_get(e, "PrivatePort"), &target); /* on failure, 0 */
 		if (json_get(e, "PublicPort") ||
 		    !find_port_to(map, map->ports, target, json_string(json_get(e, "Type"))))
 			json_write_node(w, e);
@@ -409,7 +409,8 @@ static void write_port_bindings(struct arena *a, struct json_writer *w, const st
 	json_close_array(w);
 }
 
-/* Writes NetworkSettings.Ports, or without bindings Config.ExposedPorts. own: the engine's. */
+/* Writes NetworkSettings.Ports if has_bindings is set, and otherwise Config.ExposedPorts. `own` is
+ * the engine's value. */
 static void write_port_members(struct arena *a, struct json_writer *w, const struct json *own,
 			       const struct netmap *map, int has_bindings)
 {
@@ -440,7 +441,8 @@ static void write_port_members(struct arena *a, struct json_writer *w, const str
 	map_done(&firsts);
 }
 
-/* networks: the container's. Without managers, a node may know only its bridges' names. */
+/* Returns 1 for the ingress network if it is hidden from a container with these networks. Without
+ * managers, a node may know only its bridges' names, so the name's prefix then decides. */
 static int is_hidden_network(const struct netview *v, const struct json *networks,
 			     struct slice name)
 {
@@ -528,7 +530,7 @@ static struct slice id_in_label(const struct json *network)
 	return json_string(json_get(json_get(network, "Labels"), LABEL_NETWORK_ID));
 }
 
-/* Returns the id of the network that it stands for now. */
+/* Returns the id of the swarm's network that the engine's network represents now. */
 static struct slice id_in_swarm(const struct netview *v, const struct json *network)
 {
 	const struct netview_network *n =
@@ -580,7 +582,8 @@ static void write_serving_task(struct json_writer *w, const struct netmap_task *
 	json_close_object(w);
 }
 
-/* A user's container has a record, too, under the id of its only task. */
+/* Writes a service from its netmap record. Skips a user's own container, which also has a record,
+ * under the id of its only task. */
 static void write_recorded_service(struct arena *a, struct json_writer *w, const struct netmap *map,
 				   const struct netmap_network *n)
 {
@@ -625,7 +628,8 @@ static void write_recorded_services(const struct netview *v, struct json_writer 
 static void write_viewed_network(const struct netview *v, struct json_writer *w,
 				 const struct json *network, int is_verbose)
 {
-	/* The engine's Status counts only its own addresses. The spec has the members after it. */
+	/* Status is dropped, because the engine counts only its own addresses. The members from
+	 * "Name" on are replaced only if the network's spec is known. */
 	const char *replaced[] = { "Id",      "Scope", "Driver",  "Status", "Name", "Attachable",
 				   "Ingress", "IPAM",  "Options", "Labels", NULL };
 	const struct netview_network *n =
@@ -693,7 +697,7 @@ struct slice netview_answer(const struct netview *v, struct slice target, struct
 		return body;
 	struct json_writer *w = begin_view_text(&t);
 
-	(void)http_query_find(r.query, "scope", v->arena, &scope); /* else any */
+	(void)http_query_find(r.query, "scope", v->arena, &scope); /* if absent, any scope */
 	if (r.kind == NETVIEW_NETWORK && scope.len && !slice_equal(scope, scope_of_network(root))) {
 		*status = 404;
 		json_open_object(w);

@@ -33,20 +33,24 @@ struct slice netview_filters(struct arena *a, struct slice target);
 /* Returns the target of a GET for the engine. Filters that the engine would get wrong are left to
  * netview_answer and nameview_event. */
 struct slice netview_target(const struct netview *v, struct slice target);
-/* For an inspection that the engine has not found: returns the target with the whole id, if the
- * client has named the start of one network's id; else an empty slice. So names come first. */
+/* Prepares a second attempt after the engine has not found a network. If the client gave a prefix
+ * of exactly one network's id, returns the target with the whole id; otherwise an empty slice.
+ * Names therefore take precedence over ids. */
 struct slice netview_whole_id(const struct netview *v, struct slice target);
-/* Returns the engine's answer to a GET for the client, whose target this is. *status: the
- * engine's; becomes 404 if the network is not in the scope that the client has asked for. */
+/* Translates the engine's answer to a GET for the client. `target` is the client's target. *status
+ * is the engine's status, and becomes 404 if the network is not in the scope that the client asked
+ * for. */
 struct slice netview_answer(const struct netview *v, struct slice target, struct slice body,
 			    int *status);
 /* Returns a line of /events, without its line break, for the client. */
 struct slice netview_event(const struct netview *v, struct slice line);
 
-/* Returns the target of the GET that finds a fact of engine/netview.h; empty: none is needed. */
+/* Returns the target of a GET that asks the engine for a fact that the manager needs for this
+ * request (see engine/netview.h). Returns an empty slice if no fact is needed. */
 struct slice netview_question(const struct netview *v, struct slice method, struct slice target,
 			      struct slice body);
-/* Returns the client's target with the fact, if the engine's answer shows it, as a parameter. */
+/* Returns the client's target. If the engine's answer to netview_question confirms the fact, the
+ * fact is added as a query parameter. */
 struct slice netview_with_fact(const struct netview *v, struct slice target, struct slice question,
 			       struct slice answer);
 #endif

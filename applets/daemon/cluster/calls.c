@@ -149,7 +149,7 @@ int calls_check_restored(const struct daemon_config *c, struct errmsg *msg)
 	int err = 0;
 
 	if (datadir_look(&n.dir, c->data_dir, NULL) < 0)
-		return 0; /* the start tells why */
+		return 0; /* the node's start reports the error */
 	arena_init(&a);
 	const struct strings all = strings_with(&a, &c->node.contacts, c->node.advertise_addr);
 

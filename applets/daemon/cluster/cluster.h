@@ -13,20 +13,22 @@
 
 /* ---- join.c ---- */
 
-/* Requests a certificate from the manager at config->node.contacts: sets n->trust and the node's
- * id. Waits for at most 20 s. 0, or an error with msg. */
+/* Requests a certificate from the manager at config->node.contacts, and sets n->trust and the
+ * node's id. Waits for at most 20 s. Returns 0, or an error with msg. */
 [[nodiscard]] int join_swarm(struct own_node *n, struct errmsg *msg);
 
 struct joining;
 struct join_wish {
 	const char *token;
-	struct manager_config *node; /* borrowed: its contacts are asked, and then extended */
-	void (*answered)(void *context); /* from the loop, within 20 s and one attempt */
+	struct manager_config *node; /* borrowed; its contacts are tried, and more are added */
+	/* called from the loop, after at most 20 s plus one attempt */
+	void (*answered)(void *context);
 	void *context;
 };
 
-/* The two halves of join_swarm. A node with a certificate asks for its repair. join_finish frees j,
- * and fills in t; ERR_DENIED: the managers refuse. */
+/* The two asynchronous halves of join_swarm. A node that already has a certificate asks the
+ * managers to repair its membership. join_finish frees j and fills in t; it returns ERR_DENIED if
+ * the managers refuse. */
 [[nodiscard]] int join_begin(struct own_node *n, const struct join_wish *wish, struct joining **j,
 			     struct errmsg *msg);
 [[nodiscard]] int join_finish(struct joining *j, struct identity *t, struct errmsg *msg);
@@ -40,7 +42,7 @@ struct starter {
 	struct arena *arena;
 	struct api_server *server;
 	struct daemon_process *process;
-	uint64_t id; /* until it is answered; 0: none */
+	uint64_t id; /* the request's id until it is answered, or else 0 */
 	struct loop_timer timer;
 };
 
@@ -49,8 +51,8 @@ struct starter {
 void waiting_answer(struct starter *s, int status, const char *why);
 /* Carries out API_START_ALONE. */
 void waiting_alone(struct starter *s, const struct effect_reply *x);
-/* Notes that the node has started, and limits the time until waiting_answer: other managers may be
- * locked, and then there is no leader. */
+/* Records that the node has started, and sets a time limit for waiting_answer. The limit is needed
+ * because there is no leader while other managers are locked. */
 void waiting_ended(struct starter *s);
 
 /* ---- contacts.c ---- */
@@ -59,17 +61,17 @@ struct manager_contacts {
 	struct daemon_config *config;
 	struct own_node *node;
 	struct working *working;
-	struct arena saved_arena; /* of config->node.contacts, since links_remember */
+	struct arena saved_arena; /* owns config->node.contacts after links_remember */
 	struct arena managers_arena;
-	struct manager_address *managers; /* the last list, if it has both families */
+	struct manager_address *managers; /* the last list, if it has both IPv4 and IPv6 */
 	uint32_t manager_count;
 };
 
-/* Keeps the list, for the time when the netmap has more paths. */
+/* Keeps the list of managers, so that it can be tried again when the netmap has more paths. */
 void contacts_keep_managers(struct manager_contacts *m, const struct manager_address *managers,
 			    uint32_t count);
 void contacts_done(struct manager_contacts *m);
-/* Saves where the other managers are, for the next start. Returns 1 if that was not known yet. */
+/* Saves the other managers' addresses for the next start. Returns 1 if they were not known yet. */
 int links_remember(struct manager_contacts *m, const struct manager_address *managers,
 		   uint32_t count);
 
@@ -89,15 +91,15 @@ struct links {
 	struct agent_server_handler agents_handler;
 	struct cluster_port_handler port_handler;
 	uint64_t last_session;
-	uint32_t calls; /* under way */
-	int sends; /* of links_offer */
-	struct agent_client *seeker; /* of links_await_call */
+	uint32_t calls; /* the number of calls in progress (calls.c) */
+	int sends; /* the last argument of links_offer */
+	struct agent_client *seeker; /* the last argument of links_await_call */
 };
 
 /* Asks this node's own manager, and so the leader, for a certificate: renewal_answer follows
  * later. */
 void links_ask(struct links *l, uint64_t id, struct slice request);
-/* Replies to a node that requested a certificate. Returns 0 if the request was not such a one. */
+/* Replies to a node that requested a certificate. Returns 0 if x answers another request. */
 int links_answer(struct links *l, const struct effect_reply *x);
 /* Carries out EFFECT_SESSION_DROP for an agent on another node. */
 void links_agent_drop(struct links *l, const struct effect_session_drop *x);
@@ -105,23 +107,27 @@ void links_agent_drop(struct links *l, const struct effect_session_drop *x);
 [[nodiscard]] int links_start(struct links *l, struct errmsg *msg);
 /* Carries out EFFECT_TRANSFERS: opens or closes a worker's cluster port. */
 void links_offer(struct links *l, int sends);
-/* Opens a worker's cluster port, and passes the leader's calls to the client; NULL ends that. */
+/* Opens a worker's cluster port, and passes the leader's calls to `seeker`. NULL stops this. */
 void links_await_call(struct links *l, struct agent_client *seeker);
 /* Closes the port, and all connections with agents and managers. */
 void links_done(struct links *l);
 
 /* ---- calls.c ---- */
 
-enum { CALLS_OPEN_MAX = 4 * LEADER_CALLS_MAX }; /* a silent host takes the time of three steps */
+/* a call to a silent host lasts as long as three steps */
+enum { CALLS_OPEN_MAX = 4 * LEADER_CALLS_MAX };
 
 /* Carries out EFFECT_CALL_WORKER. The call ends by itself, or with the process. */
 void calls_start(struct links *l, struct slice address);
-/* Before a manager starts on a host that lacks its address: if this very node answers there, saves
- * that this host is a clone. Waits for the attempt. Errors of loop_run and own_node_save. */
+/* Detects a cloned host. Call it before a manager starts on a host that lacks the manager's
+ * address. If the same node answers at that address, saves that this host is a clone. Blocks until
+ * the attempt has ended. Returns the errors of loop_run and own_node_save. */
 [[nodiscard]] int calls_seek_original(struct own_node *n, struct errmsg *msg);
-/* Before a restored node becomes a swarm: ERR_IN_USE with msg if most managers of its backup still
- * answer. The copy would attract their workers in the next outage, and set their services back.
- * Waits up to 3 seconds. A locked folder cannot ask, and passes. Also errors of loop_init. */
+/* Checks that the original swarm is gone before a restored node starts a swarm. Returns ERR_IN_USE
+ * with msg if most managers in the backup still answer: the restored swarm would attract their
+ * workers in the next outage, and revert their services. Waits up to 3 seconds. The check passes if
+ * the data folder is locked, because the node cannot connect then. Also returns the errors of
+ * loop_init. */
 [[nodiscard]] int calls_check_restored(const struct daemon_config *c, struct errmsg *msg);
 
 /* ---- rejoin.c ---- */
@@ -152,7 +158,7 @@ struct node_renewal {
 	struct daemon_network *network;
 	struct loop_timer timer;
 	struct enrol enrol;
-	uint64_t id; /* of the request to this node's own manager; 0 = none */
+	uint64_t id; /* the id of the request to this node's own manager, or 0 */
 	int asking;
 	int own; /* 1: this node's own manager was asked */
 	int now; /* 1: the present certificate has the wrong role or
@@ -188,7 +194,7 @@ struct own_session {
 	struct manager_contacts *contacts;
 	struct links *links;
 	struct node_renewal *renewal;
-	uint32_t heartbeat_ms; /* as the leader has told in this session; 0: not yet */
+	uint32_t heartbeat_ms; /* the period that the leader set in this session, or 0 until then */
 	bool has_fences;
 	struct agent_client agent; /* only on a worker */
 	struct agent_client_handler agent_handler;
@@ -202,8 +208,8 @@ void agent_session_begin(struct own_session *s);
 void agent_session_end(struct own_session *s);
 /* Tries the last list of managers again, because a new netmap may have more paths to them. */
 void agent_session_follow_netmap(struct own_session *s);
-/* Sets whether a task here must stop when the managers are lost. The node must then notice that
- * at once, whatever its heartbeat is. */
+/* Sets whether any task on this node must stop when the managers become unreachable (fencing). The
+ * node must then detect the loss at once, regardless of its heartbeat period. */
 void agent_session_fences(struct own_session *s, bool has_fences);
 /* Carries out EFFECT_NODE. */
 void agent_session_node(struct own_session *s, const struct effect_node *x);

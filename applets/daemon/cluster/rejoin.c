@@ -21,7 +21,8 @@ static int keep_repaired(struct repair *r, struct errmsg *msg)
 	err = links_trust(n, next, msg);
 	if (err < 0)
 		return err;
-	/* A manager keeps its connections: its log may lack the others' new addresses. */
+	/* A manager restarts only if its role or addresses change. It should keep its connections,
+	 * because its log may lack the other managers' new addresses. */
 	if (!n->is_manager || !identity_is_manager(n->trust) ||
 	    strcmp(node->advertise_addr, r->wanted.advertise_addr) != 0 ||
 	    strcmp(node->listen_addr, r->wanted.listen_addr) != 0)
@@ -73,7 +74,8 @@ static int begin_repair(struct repair *r, const struct swarm_entry *e, struct er
 		err = address_advertise(n->arena, e->advertise_addr, NULL, wanted, msg);
 	if (err < 0)
 		return err;
-	/* If all managers have new addresses, they have no leader before they meet. */
+	/* If all managers have new addresses, they cannot elect a leader until they are
+	 * connected. */
 	for (uint32_t i = 0; n->is_manager && i < wanted->contacts.count; i++)
 		manager_links_dial(&r->links->peers->links, slice_of(wanted->contacts.items[i]));
 	return join_begin(n, &(struct join_wish){ e->join_token, wanted, on_repair_answer, r },

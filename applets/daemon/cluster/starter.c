@@ -8,7 +8,7 @@
 enum {
 	ACTIVE_MS = 2000, /* longest time between an unlocked node's start and the answer; an
 				 * election takes less */
-	ENTER_MS = 60000, /* the same for a new node, which may have to copy a large log */
+	ENTER_MS = 60000, /* the limit for a new node, which may have to copy a large log */
 };
 
 /* Answers an init as Docker does. */
@@ -39,7 +39,8 @@ void waiting_answer(struct starter *s, int status, const char *why)
 	s->id = 0;
 }
 
-/* The next program does the same as `swarmbox init --force-new-cluster` on a stopped node. */
+/* Restarts the daemon, which then acts like `swarmbox init --force-new-cluster` on a stopped
+ * node. */
 void waiting_alone(struct starter *s, const struct effect_reply *x)
 {
 	struct swarm_entry *e = arena_new(s->arena, sizeof(*e));

@@ -75,8 +75,8 @@ static int is_mount_denied(struct arena *a, const char *process, const char *pat
 		(writes && is_denied_by_selinux(a, process, label, "write")));
 }
 
-/* Takes the mounts of a container or of a service's spec. The system's folders have files with many
- * labels, of which a monitor may need only some. */
+/* Reports the mounts of a container or a service's spec that the policy denies. System folders are
+ * skipped: their files have many labels, and a monitoring tool may need only some of them. */
 static void check_selinux_mounts(struct arena *a, const char *service, const char *process,
 				 const struct json *owner, struct buf *found)
 {

@@ -27,7 +27,7 @@ struct event_queue {
 	struct loop *loop;
 	/* Steps a machine, and carries out its effects. */
 	void (*step)(void *context, enum who who, struct event *ev, struct effects *fx);
-	/* Follows each step. Its own events come before those that wait. */
+	/* Called after each step. Events that it causes are delivered before the queued ones. */
 	void (*stepped)(void *context);
 	void *context;
 	int began; /* the machines have got their first events */
@@ -46,7 +46,7 @@ void event_queue_begin(struct event_queue *q);
 void event_queue_release(struct event_queue *q);
 /* Sets `ended`, and stops the loop. */
 void event_queue_end(struct event_queue *q);
-/* Tell the manager that a client has got all pieces so far, or has left. */
+/* These tell the manager that a client has received all pieces so far, or has disconnected. */
 void event_queue_sent(struct event_queue *q, uint64_t id);
 void event_queue_gone(struct event_queue *q, uint64_t id);
 
@@ -81,6 +81,6 @@ int daemon_inherit(const char *name);
 void daemon_removed(struct daemon_process *p);
 /* Stops the node in order: a leader hands over. With `restart`, new clients wait. */
 void daemon_stop(struct daemon_process *p);
-/* Takes ready_fd from the previous program, if that has passed it on. */
+/* Inherits ready_fd from before a restart (exec), if it was passed on. */
 void daemon_inherit_ready(struct daemon_config *c);
 #endif

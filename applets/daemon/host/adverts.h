@@ -1,11 +1,12 @@
 /* adverts.h - keeps the host's routes from router advertisements while it forwards IPv6. I/O.
  *
  * An engine turns forwarding on for a network with IPv6. The kernel then drops the default route of
- * each interface whose accept_ra is 1, and ignores its routers; with 2 it does neither. After a
- * boot, Docker forwards before this daemon starts, and the host then looks like a router that must
- * ignore advertisements. So the data folder has the names of the interfaces that took them.
+ * each interface whose accept_ra is 1, and ignores its routers. With accept_ra 2, it does neither.
+ * After a boot, Docker turns forwarding on before this daemon starts, and the host then looks like
+ * a router that must ignore advertisements. So the data folder stores the names of the interfaces
+ * that accepted advertisements.
  *
- * settings: the folder of /proc/sys/net. A setting that cannot be written stays as it is.
+ * `settings` is the path of /proc/sys/net. A setting that cannot be written stays as it is.
  *
  * Containers cannot advertise routes to the host.
  */

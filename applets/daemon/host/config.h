@@ -31,7 +31,7 @@ struct daemon_config {
 	char run_dir[FILE_PATH_MAX];
 	char engine_path[FILE_PATH_MAX]; /* the engine's socket */
 	enum engine_origin engine_origin;
-	char api_path[FILE_PATH_MAX]; /* our own */
+	char api_path[FILE_PATH_MAX]; /* swarmbox's own API socket */
 	/* "127.0.0.1:2375": an address where the API is also served; "": none. */
 	char api_tcp[IP_TEXT_MAX];
 	const char *tls_files[TLS_FILES]; /* for api_tcp; all NULL: no TLS, only loopback */
@@ -48,7 +48,7 @@ struct daemon_config {
 	int awaits_repair; /* `join` has started an existing node: it is "ready" at once */
 	/* For a daemon that goes to the background: its options (detached.h). Else NULL. */
 	const char *background_options;
-	int has_taken_over; /* this service has ended such a daemon */
+	int has_taken_over; /* this service has stopped a daemon that ran in the background */
 	/* All below are set by the daemon. create: it creates a new node (as founder if node.begin
 	 * is RAFT_FOUND), and removes it again if it cannot start. */
 	int create;

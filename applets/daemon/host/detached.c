@@ -28,7 +28,8 @@ void detached_mark(const struct daemon_config *c)
 
 	if (!c->background_options)
 		return;
-	/* For the next programs of this process, which may have inherited a service's variables. */
+	/* This process may have inherited a service's variables. Override them for restarts
+	 * (exec). */
 	(void)setenv(DETACHED_STARTED_BY, "background", 1);
 	arena_init(&a);
 	buf_init(&text, MARK_MAX);

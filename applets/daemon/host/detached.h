@@ -1,10 +1,12 @@
 /* detached.h - lets a service take over from a daemon that runs in the background. I/O.
  *
- * `init`, `join` and `manager --foreground=false` start such a daemon. It holds (file_hold) the
- * file `background` in the runtime folder, which has its data folder, a NUL, and its options.
+ * `init`, `join` and `manager --foreground=false` start such a daemon. It locks (file_hold) the
+ * file `background` in the runtime folder. The file contains the daemon's data folder, a NUL, and
+ * its options.
  *
- * Only a service takes over, and only from such a daemon. So no two daemons end each other in turn.
- * Two versions share the file and the variable SWARMBOX_STARTED_BY: keep them.
+ * Only a service takes over, and only from a background daemon, so two daemons never keep stopping
+ * each other. Different versions of swarmbox share the file and the variable SWARMBOX_STARTED_BY,
+ * so do not change either.
  */
 #ifndef SB_APPLETS_DAEMON_HOST_DETACHED_H
 #define SB_APPLETS_DAEMON_HOST_DETACHED_H
@@ -17,19 +19,20 @@
 struct detached {
 	pid_t pid; /* 0: no such daemon runs, and the texts are NULL */
 	const char *data_dir; /* absolute */
-	const char *options; /* as of start_options_text */
+	const char *options; /* in the format of start_options_text */
 };
 
-/* Marks this process, if c->background_options is set. Call it once the API's socket is ours. Only
- * logs an error: the node works without the mark. */
+/* Writes and locks the file `background`, if c->background_options is set. Call it once this
+ * process owns the API's socket. A failure is only logged, because the node works without the
+ * file. */
 void detached_mark(const struct daemon_config *c);
 /* Returns the daemon that has this runtime folder, in a. That daemon itself must not call this
  * function, which would release its lock. */
 struct detached detached_find(struct arena *a, const char *run_dir);
 /* Returns true if an init system has started this process as a service. */
 bool detached_is_service(void);
-/* If this process is a service, stops that daemon as for a restart, waits for its end, and sets
- * c->has_taken_over. With msg: ERR_IN_USE (it has another data folder, or serves an address that
- * this process lacks), ERR_DENIED, ERR_TIMEOUT. */
+/* If this process is a service, stops the background daemon as for a restart, waits until it has
+ * exited, and sets c->has_taken_over. Returns ERR_IN_USE if that daemon has another data folder or
+ * serves an address that this process does not, or else ERR_DENIED or ERR_TIMEOUT, all with msg. */
 [[nodiscard]] int detached_take_over(struct daemon_config *c, struct arena *a, struct errmsg *msg);
 #endif

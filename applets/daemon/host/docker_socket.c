@@ -88,8 +88,9 @@ static int fail_docker_socket(struct errmsg *msg)
 			  strerror(errno));
 }
 
-/* systemd gives a socket its group a moment after it has created it, and by then reaches ours.
- * The link gets the group, too: scripts read it with stat(1), which does not follow links. */
+/* Keeps the group of the engine's socket. systemd sets the group a moment after it creates the
+ * socket, and by then the path leads to our socket. The link gets the group too, because scripts
+ * read it with stat(1), which does not follow links. */
 static void keep_engine_group(const struct stat *fresh)
 {
 	gid_t group = fresh->st_gid;
@@ -119,7 +120,7 @@ static int take_docker_socket(const struct daemon_config *c, struct errmsg *msg)
 		return errmsg_set(msg, ERR_EXISTS, DAEMON_DOCKER_SOCKET " is no socket: remove it");
 	if ((found.st_mode & 0777) == 0)
 		return 0; /* dockerd is about to set the group and the mode */
-	(void)unlink(DOCKER_SOCKET_NEXT); /* of an interrupted attempt */
+	(void)unlink(DOCKER_SOCKET_NEXT); /* left by an interrupted attempt */
 	if (symlink(hard_link, DOCKER_SOCKET_NEXT) < 0 ||
 	    syscall(SYS_renameat2, AT_FDCWD, DOCKER_SOCKET_NEXT, AT_FDCWD, DAEMON_DOCKER_SOCKET,
 		    EXCHANGE_NAMES) < 0)
@@ -134,7 +135,8 @@ static void return_docker_socket(const struct daemon_config *c)
 		(void)unlink(DAEMON_DOCKER_SOCKET); /* the host had no such socket */
 }
 
-/* The daemon, the standby and a command may act at once. Returns what the caller closes, or -1. */
+/* Takes a lock, because the daemon, the standby process and a command may act at once. Returns a
+ * descriptor that the caller closes, or -1. */
 static int lock_docker_socket(const struct daemon_config *c)
 {
 	char path[STANDBY_PATH_MAX];

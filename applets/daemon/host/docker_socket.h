@@ -1,11 +1,12 @@
 /* docker_socket.h - puts swarmbox's socket in the place of Docker's, and back. I/O.
  *
- * The engine's settings stay as they are. Its socket gets another name, which a listener does not
- * notice, and Docker's path becomes a symbolic link to the name that the standby preserves
- * (standby.h). When the engine or its socket unit creates a new socket, the standby repeats that.
- * The file `docker-socket` in the data folder says that the user wants it; `leave` spares the file.
+ * The engine's settings stay as they are. Its socket is renamed, which does not affect a listener.
+ * Docker's path becomes a symbolic link to the name of swarmbox's socket that the standby process
+ * preserves (standby.h). When the engine or its socket unit creates a new socket, the standby
+ * process replaces it again. The file `docker-socket` in the data folder records that the user has
+ * turned this on; `leave` keeps the file.
  *
- * At a boot with systemd, `swarmbox-docker-socket.service` takes the socket before the engine
+ * At a boot with systemd, `swarmbox-docker-socket.service` replaces the socket before the engine
  * starts containers.
  *
  * docs/reference/install.md has the rules that users see.
@@ -18,7 +19,8 @@
 
 #define DOCKER_SOCKET_FOLDER "/var/run"
 #define DOCKER_SOCKET_MOVED  DOCKER_SOCKET_FOLDER "/swarmbox-engine.sock"
-/* A POST to its /on or /off makes the daemon read the setting, and check that it says so. */
+/* A POST to this path plus /on or /off makes the daemon read the setting again, and check that it
+ * matches the request. */
 #define DOCKER_SOCKET_ROUTE "/v1/docker-socket"
 
 extern const struct command docker_socket_commands[];
@@ -31,8 +33,8 @@ void docker_socket_forget(const struct daemon_config *c);
 bool docker_socket_is_ours(const struct daemon_config *c);
 /* If c->engine_path is Docker's socket, sets it to that socket's new name or to its usual name. */
 void docker_socket_follow(struct daemon_config *c, bool is_moved);
-/* Makes the files and c->engine_path what the setting says. A socket that does not exist yet is no
- * error. Errors of file_code, or ERR_EXISTS, with msg. */
+/* Moves the sockets and sets c->engine_path to match the setting. A socket that does not exist yet
+ * is not an error. Returns the errors of file_code, or ERR_EXISTS, with msg. */
 [[nodiscard]] int docker_socket_apply(struct daemon_config *c, struct errmsg *msg);
 /* Gives the engine its path back, if that leads to this daemon. The setting stays. */
 void docker_socket_give_back(const struct daemon_config *c);

@@ -28,8 +28,8 @@ static void set_engine_socket(struct daemon_config *c, const char *path, enum en
 	docker_socket_follow(c, docker_socket_is_ours(c));
 }
 
-/* Returns 1 if a later socket of the list is the same. The node then stores that one: installing
- * Docker replaces the link. */
+/* Returns 1 if the path leads to a socket that comes later in the list. The node then stores the
+ * later path, because installing Docker replaces the link. */
 static int is_link_to_later(const char *path, size_t index)
 {
 	for (size_t i = index + 1; i < USUAL_SOCKETS; i++) {

@@ -14,11 +14,11 @@
 
 struct datadir;
 
-/* Sets engine_path and engine_origin, unless --engine has: to the node's engine, or else as
- * engine_socket_search. Errors of file_read, or ERR_CORRUPT. */
+/* Sets engine_path and engine_origin to the node's stored engine, or else by engine_socket_search.
+ * Does nothing if --engine has set them. Returns the errors of file_read, or ERR_CORRUPT. */
 [[nodiscard]] int engine_socket_choose(struct daemon_config *c, struct errmsg *msg);
-/* Sets both to the first socket of Docker, Podman and balenaEngine that accepts a connection.
- * Without one, sets Docker's path and ORIGIN_NONE. */
+/* Sets engine_path and engine_origin to the first socket of Docker, Podman and balenaEngine that
+ * accepts a connection. If none does, sets Docker's path and ORIGIN_NONE. */
 void engine_socket_search(struct daemon_config *c);
 /* Stores the engine as the node's own, durably. Errors of file_write. */
 [[nodiscard]] int engine_socket_save(const struct daemon_config *c, const struct datadir *dir,

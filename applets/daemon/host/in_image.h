@@ -16,8 +16,8 @@ bool in_image(void);
 const char *in_image_net_settings(void);
 /* Sets a problem for each missing option of `docker run`. Does nothing on a host. */
 void in_image_check(struct problems *found);
-/* Adds them to a doctor's findings (problems_write), and removes the findings that follow from
- * them: these would advise to change the host. */
+/* Adds the missing options to the findings of `doctor` (problems_write). Removes the findings that
+ * those options cause, because they would wrongly advise changing the host. */
 void in_image_explain(struct buf *found);
 /* As service_manager_list_jobs, with the host's systemctl. ERR_NOT_FOUND: the container sees no
  * systemd. */

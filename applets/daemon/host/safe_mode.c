@@ -62,7 +62,7 @@ static void on_crash(int number, siginfo_t *info, void *context)
 		(void)!write(fd, "\n", 1);
 	for (int i = 0; i < CRASH_SIGNALS; i++)
 		(void)sigaction(crash_signals[i], &watch.former[i], NULL);
-	/* A wrong access repeats by itself, and so keeps its address. */
+	/* A bad memory access faults again on return, which preserves its address. */
 	if (number != SIGSEGV || info->si_code <= 0)
 		(void)raise(number);
 }

@@ -1,19 +1,19 @@
 /* safe_mode.h - chooses a manager's safe mode, and counts the crashes that call for it. I/O.
  *
- * A stored object that crashes one leader crashes each. A leader in safe mode runs no control loop
- * (applets/manager/config.h), so the operator can remove that object.
+ * A stored object that crashes one leader crashes every leader. A leader in safe mode runs no
+ * control loop (applets/manager/config.h), so the operator can remove that object.
  *
- * The file `crashes` in the runtime folder has a byte for each time that a manager's daemon has
- * died of its own fault. It is emptied once the manager has worked in its swarm for a minute, and
- * by a start in safe mode.
+ * The file `crashes` in the runtime folder grows by one byte each time that a manager's daemon
+ * crashes. It is emptied once the manager has worked in its swarm for a minute, and by a start in
+ * safe mode.
  */
 #ifndef SB_APPLETS_DAEMON_HOST_SAFE_MODE_H
 #define SB_APPLETS_DAEMON_HOST_SAFE_MODE_H
 #include "applets/daemon/host/config.h"
 #include "applets/lib/model/problem.h"
 
-/* Carries the mode to the next programs of this process. Users need it if the installed binary,
- * which reads the options first, is too old for --safe-mode. */
+/* The variable that preserves safe mode across restarts (exec). Users must set it themselves if the
+ * installed binary, which reads the options first, is too old for --safe-mode. */
 #define SAFE_MODE_VARIABLE "SWARMBOX_SAFE_MODE"
 
 /* Decides by the option (OPTION_YES, OPTION_NO or 0), or else by the variable.

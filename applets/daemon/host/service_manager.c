@@ -41,7 +41,7 @@ void service_manager_unit_of(pid_t pid, char unit[UNIT_NAME_MAX])
 	(void)snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)pid);
 	buf_init(&groups, GROUPS_TEXT_MAX);
 	if (service_manager_is_systemd())
-		(void)file_read(path, GROUPS_TEXT_MAX, &groups, NULL); /* else it has no lines */
+		(void)file_read(path, GROUPS_TEXT_MAX, &groups, NULL); /* on failure, no lines */
 	for (struct slice rest = buf_slice(&groups); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n');
 		struct slice last = line;
@@ -57,7 +57,8 @@ void service_manager_unit_of(pid_t pid, char unit[UNIT_NAME_MAX])
 	buf_done(&groups);
 }
 
-/* A unit that stops may send SIGTERM to all its processes, also to this new one. */
+/* Starts systemctl with SIGTERM ignored, because a stopping unit may send SIGTERM to all its
+ * processes. */
 static pid_t start_systemctl(const char *const *words, const struct loop *l, int output)
 {
 	const char *argv[5] = { "systemctl" };
@@ -158,7 +159,7 @@ void service_manager_note_restart(const char *run_dir)
 	char path[FILE_PATH_MAX + 16];
 
 	(void)snprintf(path, sizeof(path), "%s/stopping", run_dir);
-	/* Else lb ends with the daemon, and the next one starts it again. */
+	/* On failure, lb exits with the daemon, and the next daemon starts it again. */
 	(void)file_write(path, SLICE("restart\n"), 0644, FILE_VOLATILE, NULL);
 }
 
@@ -202,7 +203,7 @@ static bool is_in_group_of_procd(void)
 	bool is_found = false;
 
 	buf_init(&groups, GROUPS_TEXT_MAX);
-	(void)file_read("/proc/self/cgroup", GROUPS_TEXT_MAX, &groups, NULL); /* else it has none */
+	(void)file_read("/proc/self/cgroup", GROUPS_TEXT_MAX, &groups, NULL); /* or no lines */
 	for (struct slice rest = buf_slice(&groups); rest.len && !is_found;)
 		is_found = slice_has_prefix(slice_cut(&rest, '\n'), "0::/services/");
 	buf_done(&groups);

@@ -15,7 +15,7 @@ enum { UNIT_NAME_MAX = 256 }; /* with the NUL, systemd.unit(5) */
 
 /* Why the daemon ends. */
 enum stop_reason {
-	STOP_FAILURE, /* by itself, without a signal: its service starts it again */
+	STOP_FAILURE, /* without a signal; the init system starts it again */
 	STOP_RESTART,
 	STOP_ASKED, /* an explicit stop */
 	STOP_SHUTDOWN, /* of the host */
@@ -36,11 +36,12 @@ bool service_manager_wants(const char *unit);
 [[nodiscard]] bool service_manager_run(const char *const *words);
 /* Starts the program that writes systemd's jobs to the descriptor. Returns as spawn_start. */
 pid_t service_manager_list_jobs(const struct loop *l, int output);
-/* Returns what such a list means for a unit that got SIGTERM. */
+/* Derives from the output of service_manager_list_jobs why the unit received SIGTERM. */
 enum stop_reason service_manager_parse_jobs(struct slice jobs, const char *unit);
-/* Returns what the file `stopping` says, and removes it; STOP_ASKED without the file. */
+/* Returns the reason in the file `stopping` and removes the file, or STOP_ASKED without the
+ * file. */
 enum stop_reason service_manager_take_note(const char *run_dir);
-/* Writes that file: the next SIGTERM is for a restart. */
+/* Writes the file `stopping`, to record that the next SIGTERM is for a restart. */
 void service_manager_note_restart(const char *run_dir);
 /* Moves a process out of the unit's control group. Returns false if the kernel refuses. */
 [[nodiscard]] bool service_manager_release(pid_t pid);

@@ -64,13 +64,14 @@ int standby_link(const char *api_path, struct errmsg *msg)
 	/* A version that has failed its trial boot may have removed the first name. */
 	if (same_file(api_path, hard_link) || link(hard_link, api_path) == 0)
 		return 0;
-	(void)unlink(hard_link); /* of a socket that is dead */
+	(void)unlink(hard_link); /* left by a dead socket */
 	if (link(api_path, hard_link) < 0)
 		return errmsg_set(msg, file_code(errno), "%s: %s", hard_link, strerror(errno));
 	return 1;
 }
 
-/* Any user of a container may connect. The folder keeps the host's users out. */
+/* Any user in a container may connect to the socket. The folder's mode keeps the host's users
+ * out. */
 int standby_listen_reading(const char *run_dir, struct errmsg *msg)
 {
 	char path[FILE_PATH_MAX + sizeof(DAEMON_READING_SOCKET)];
@@ -91,7 +92,8 @@ void standby_note_new(const char *api_path)
 	char path[STANDBY_PATH_MAX];
 
 	standby_path(api_path, STANDBY_NEW, path);
-	(void)file_write(path, SLICE(""), 0600, FILE_VOLATILE, NULL); /* this daemon knows it */
+	/* on failure, this daemon still knows that the socket is new */
+	(void)file_write(path, SLICE(""), 0600, FILE_VOLATILE, NULL);
 }
 
 void standby_unlink(const char *api_path)

@@ -18,8 +18,9 @@ enum standby_word {
 	STANDBY_SILENT = 0, /* no standby answers */
 	STANDBY_ASK = '?',
 	STANDBY_TAKE = 'T', /* the request of a daemon; as an answer it comes with the listener */
-	STANDBY_READING = 'R', /* likewise for the read-only socket, if the standby has it */
-	STANDBY_GIVE_BACK = 'G', /* of a daemon that cannot start; also the answer */
+	/* like STANDBY_TAKE, for the read-only socket if the standby has it */
+	STANDBY_READING = 'R',
+	STANDBY_GIVE_BACK = 'G', /* the request of a daemon that cannot start; also the answer */
 	STANDBY_HAS_DAEMON = 'D',
 	STANDBY_IS_ALONE = 'A',
 };
@@ -30,7 +31,7 @@ void standby_path(const char *api_path, const char *suffix, char path[STANDBY_PA
 enum standby_word standby_ask(const char *api_path, enum standby_word request, int *listener);
 /* Sends one byte over the standby's socket, with the listener unless that is -1. */
 void standby_send(int fd, enum standby_word word, int listener);
-/* Waits for such a byte. *listener: set if a listener comes with it; may be NULL. */
+/* Waits for a byte from standby_send. Sets *listener if one comes with it; listener may be NULL. */
 enum standby_word standby_receive(int fd, int *listener);
 /* Gives the API's socket its second name. Returns 1 if that name is new, 0 if it had the name, or
  * an error of file_code with msg. */

@@ -29,7 +29,8 @@ static int ask_for_nftables(void)
 	return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-/* A kernel with VXLAN calls a device without a network's id invalid. */
+/* Asks for a VXLAN device without a network id. A kernel with VXLAN rejects that as invalid rather
+ * than unsupported. */
 static bool has_vxlan_driver(void)
 {
 	struct buf request;
@@ -48,7 +49,8 @@ static bool has_wireguard_driver(void)
 	return netlink_send_buf(NETLINK_TUNNELS, &question, NULL) == 0;
 }
 
-/* A tunnel that runs has both the port and its interface. */
+/* Returns true if another program has bound the port. If the interface exists, the port belongs to
+ * our own tunnel. */
 static bool is_tunnel_port_taken(void)
 {
 	if (if_nametoindex(TUNNEL_INTERFACE))

@@ -12,7 +12,7 @@ enum tunnel_lack {
 	TUNNEL_LACKS_NFTABLES,
 	TUNNEL_LACKS_VXLAN,
 	TUNNEL_LACKS_DEVICE, /* the kernel has neither WireGuard nor /dev/net/tun */
-	TUNNEL_LACKS_ACCESS, /* to /dev/net/tun, in a kernel without WireGuard */
+	TUNNEL_LACKS_ACCESS, /* no access to /dev/net/tun, and no WireGuard */
 	TUNNEL_LACKS_PORT, /* another program has it */
 };
 

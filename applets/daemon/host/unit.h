@@ -11,14 +11,14 @@
 struct unit_capability {
 	const char *name;
 	int number;
-	int is_optional; /* few nodes need it: the code that does says so itself */
+	int is_optional; /* few nodes need it, and the code that does reports its absence */
 	const char *purpose; /* completes "it is needed for" */
 };
 
-/* Those of tools/units/swarmbox.service; ends with name = NULL. */
+/* The capabilities of tools/units/swarmbox.service. The list ends with name = NULL. */
 extern const struct unit_capability unit_capabilities[];
 
-/* Returns the names of those that are not optional and that this process can never have, in a;
- * none unless systemd has started it. */
+/* Returns the names of the required capabilities that this process can never have, in a. The list
+ * is empty unless systemd has started the process. */
 struct strings unit_lacks(struct arena *a);
 #endif

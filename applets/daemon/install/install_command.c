@@ -33,13 +33,13 @@ enum {
 struct installation {
 	struct arena *arena;
 	const struct setup_system *system;
-	bool is_booted; /* by that system; else the service is only enabled */
-	bool is_own_file; /* or there is none yet */
+	bool is_booted; /* that init system is running; otherwise the service is only enabled */
+	bool is_own_file; /* we wrote the service's file, or it does not exist yet */
 	struct setup_facts facts;
 	const char *defaults; /* the text of SETUP_DEFAULTS */
 	const char *options; /* for the service */
-	struct daemon_config config; /* from these */
-	const char *folder; /* of the binary, with is_own_file */
+	struct daemon_config config; /* the config that results from the options */
+	const char *folder; /* the binary's folder; set if is_own_file */
 	bool has_copied;
 	struct errmsg msg;
 };
@@ -169,7 +169,8 @@ static bool is_data_folder_used(const char *path)
 	return is_used;
 }
 
-/* systemd calls the service active while it only waits for another daemon's data folder. */
+/* Returns true if a daemon outside of the service has locked the data folder. systemd reports the
+ * service as active even while it only waits for that lock. */
 static bool is_data_folder_foreign(struct installation *in)
 {
 	const char *pid = "", *cgroups = "";
@@ -195,7 +196,8 @@ static int check_present_node(struct installation *in)
 		return errmsg_set(&in->msg, ERR_IN_USE,
 				  "a daemon runs in the foreground, in another version or with "
 				  "another --run-dir: stop it first (its containers keep running)");
-	/* procd's script leads the usual folder to /opt, but only if that folder does not exist. */
+	/* procd's script redirects the default folder to /opt, but only if the folder does not
+	 * exist yet. */
 	if (in->facts.system == INIT_PROCD && statfs(c->data_dir, &disk) == 0 &&
 	    disk.f_type == TMPFS_MAGIC)
 		return errmsg_set(
@@ -249,7 +251,7 @@ static int find_installed_binary(struct installation *in, struct slice own)
 			  differing);
 }
 
-/* Takes the first folder that is writable; the error names the last. */
+/* Copies this binary into the first writable folder. The error message names the last folder. */
 static int copy_own_binary(struct installation *in, struct slice own)
 {
 	for (const char *const *folder = in->system->folders; *folder; folder++) {
@@ -328,7 +330,8 @@ static const char *await_own_service(struct installation *in)
 
 static int start_own_service(struct cli *cli, struct installation *in)
 {
-	/* Beside a daemon in the background, the service may be failing with its old options. */
+	/* While a daemon runs in the background, the service may be failing with old options, so
+	 * restart it. */
 	const char *command = in->facts.background ? in->system->restart : in->system->start;
 	int err = run_setup_command(in->arena, command, NULL);
 	const char *state = err < 0 ? NULL : await_own_service(in);

@@ -116,7 +116,7 @@ void alerter_follow(struct alerter *a, const struct settings *set, const char *a
 		return;
 	start_alerter(a, api_path);
 	if ((has_changed && is_news) || problems_find(a->problems, PROBLEM_ALERTS, NULL))
-		(void)order_alerter(a, ALERTS_PROVE); /* a failed start is a problem already */
+		(void)order_alerter(a, ALERTS_PROVE); /* a failed start is already reported */
 }
 
 void alerter_try(struct alerter *a, uint64_t id)

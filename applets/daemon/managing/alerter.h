@@ -13,18 +13,18 @@
 
 struct alerter {
 	struct loop *loop;
-	struct problems *problems; /* gets a hook that fails */
-	struct api_server *server; /* of trials */
+	struct problems *problems; /* where a failing hook is reported */
+	struct api_server *server; /* answers the requests for test alerts */
 	struct loop_child child; /* private, as all below */
 	struct loop_watch reports;
 	bool is_running;
 	uint8_t url_hash[SHA256_LEN];
 	int format;
-	uint64_t trial; /* the request that waits; 0: none */
+	uint64_t trial; /* the id of the request that waits for a test alert, or 0 */
 };
 
-/* Starts, replaces or stops the process, as the settings ask. is_news: they were made just now, so
- * a changed hook gets a trial alert. */
+/* Starts, replaces or stops the process to match the settings. is_news means that the settings have
+ * just changed, so a changed hook receives a test alert. */
 void alerter_follow(struct alerter *a, const struct settings *set, const char *api_path,
 		    bool is_news);
 /* Answers the request to ALERTS_TRIAL_PATH, maybe later. */

@@ -252,7 +252,8 @@ void command_runs_take(struct command_runs *all, const struct event_request *req
 				   .limit = { .call = interrupt_run, .context = r } };
 	arena_init(&r->arena);
 	buf_init(&r->output, OUTPUT_MAX);
-	/* The gate has admitted this request, and the command needs more than a limited login. */
+	/* The page's gate has already authorised this request. The author's limits are dropped,
+	 * because the command needs more rights than a limited login has. */
 	r->author = (struct author){ author->via,
 				     .name = arena_str(&r->arena, slice_of(author->name)) };
 	const char *const *argv = read_run_request(r, request->target);

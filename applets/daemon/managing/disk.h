@@ -8,7 +8,7 @@
 /* A snapshot that a forked copy of this process is writing. */
 struct saving {
 	struct loop_child child;
-	int result_fd; /* the copy reports the result here */
+	int result_fd; /* the forked process writes the result here */
 };
 
 /* ---- recorder.c ---- */
@@ -25,7 +25,7 @@ struct recorder {
 
 /* Begins the recording at config->record, if that is set. 0, or ERR_IO with msg. */
 [[nodiscard]] int recorder_open(struct recorder *r, struct errmsg *msg);
-/* Record what recovery reads (recover.h), and its end. */
+/* These record what the recovery reads (recover.h), and the end of the recovery. */
 void recorder_recovers(struct recorder *r);
 void recorder_piece(struct recorder *r, struct slice piece);
 void recorder_record(struct recorder *r, uint64_t number, struct slice body);
@@ -50,12 +50,12 @@ struct manager_disk {
 	struct saving saving; /* valid while storage.saving_index is set */
 	struct loop_timer probe_timer; /* after a disk failure: tests whether the disk is writable
 					 * again */
-	struct metrics_histogram syncs; /* of the log */
-	uint64_t sync_us; /* the last one; written by the syncing thread */
+	struct metrics_histogram syncs; /* the durations of the log's syncs */
+	uint64_t sync_us; /* the duration of the last sync; written by the syncing thread */
 };
 
 /* Syncs the log in a thread; the loop reports the result. Returns 1 if the manager has already
- * heard of it, because the system gives no thread or the log cannot be written. */
+ * received the result, because no thread is available or the log cannot be written. */
 [[nodiscard]] int disk_sync_log(struct manager_disk *d);
 /* Carry out EFFECT_SNAPSHOT_STORE, EFFECT_SNAPSHOT_SAVE and EFFECT_LEVEL; storage.h
  * has the other effects on the disk. */
@@ -83,7 +83,7 @@ struct backup_sender {
 	int is_running;
 };
 
-/* Returns 0 if a request for a backup may have one. Else refuses it, and returns ERR_DENIED. */
+/* Returns 0 if the request for a backup is allowed. Otherwise refuses it and returns ERR_DENIED. */
 [[nodiscard]] int backup_admit(struct backup_sender *b, uint64_t id);
 /* Answers a request that was just admitted. */
 void backup_request(struct backup_sender *b, uint64_t id);

@@ -19,18 +19,19 @@ struct managing {
 	struct own_node *node;
 	struct recorder *recorder;
 	struct manager *manager; /* NULL on a worker */
-	struct local_node *local; /* of a worker */
+	struct local_node *local; /* what a worker runs in place of the manager */
 	struct committed committed;
 };
 
-/* Tells EVENT_START what was committed before the restart. */
+/* Adds to the EVENT_START which log entry was committed before the restart. */
 void managing_begin(struct managing *m, struct event *start);
-/* Steps the manager, or what a worker has in its place. */
+/* Steps the manager. On a worker, steps the local_node that takes its place. */
 void managing_step(struct managing *m, const struct event *ev, struct effects *fx);
-/* Returns the name of a node that is older (model/older.h), borrowed from the state; else NULL, as
- * always on a worker. */
+/* Returns the name of a node whose swarmbox is too old (model/older.h), borrowed from the state.
+ * Returns NULL if there is no such node, and always on a worker. */
 const char *managing_find_older_node(const struct managing *m);
-/* Returns NULL on a worker, which must not call the next four functions. */
+/* Returns the manager's Raft state. Returns NULL on a worker, which must not call the next four
+ * functions. */
 const struct raft *managing_raft(const struct managing *m);
 /* Returns this node in the swarm's state, until the next step; or NULL. */
 const struct node *managing_own_node(const struct managing *m);
@@ -43,18 +44,20 @@ int managing_is_ready(const struct managing *m);
 void managing_review_time(const struct managing *m, struct problems *problems);
 /* Appends the manager's metrics. */
 void managing_metrics(const struct managing *m, struct metrics *out);
-/* Returns the plain tag in an update's body, in a, if that may cost the service its digest; else
- * NULL. *login: the service's, until the next step, or NULL. Only on a manager. */
+/* Returns the plain tag (without a digest) in the body of a service's update, in a, if the update
+ * may make the service lose its digest. Otherwise returns NULL. Sets *login to the service's
+ * registry login, valid until the next step, or to NULL. Call it only on a manager. */
 const char *managing_unpinned(const struct managing *m, struct arena *a, struct slice service_id,
 			      struct slice body, const char **login);
-/* As engine_routing_find. Fills in what the origin says about this node and its manager. */
+/* Calls engine_routing_find, after filling in the fields of `origin` that describe this node and
+ * its manager. */
 struct engine_route managing_reach(const struct managing *m, struct arena *a,
 				   const struct http_head *head,
 				   struct engine_routing_origin origin);
 
 /* ---- requests.c ---- */
 
-/* As api_serves and api_adds_engine. */
+/* These forward to the manager's api_serves_client and api_adds_engine. */
 int managing_serves(struct slice method, struct slice target);
 int managing_adds_engine(struct arena *a, struct slice method, struct slice target,
 			 struct slice *asked);
@@ -66,8 +69,8 @@ int managing_adds_engine(struct arena *a, struct slice method, struct slice targ
 void managing_error(struct effects *fx, uint64_t id, int status, const char *why);
 /* Answers with this HTTP status and an error text. */
 void daemon_refuse(struct api_server *server, uint64_t id, int status, const char *why);
-/* Writes the header lines of all answers, always to the same place and with the same length.
- * engines: as for api_version_minor. */
+/* Returns the header lines that all answers include. They are always written to the same buffer,
+ * with the same length. `engines` is the argument for api_version_minor. */
 struct slice clients_headers(int engines);
 /* Carries out EFFECT_ENGINE_VERSIONS. */
 void clients_versions(struct api_server *server, const struct effect_engine_versions *x);

@@ -23,7 +23,7 @@
 
 enum {
 	ROUND_MS = 1000,
-	ROUNDS_PER_COMPARISON = 5, /* that reads all files */
+	ROUNDS_PER_COMPARISON = 5, /* a comparison reads all files, so it is rarer */
 	MOUNTS_TEXT_MAX = 1 << 20,
 };
 
@@ -78,7 +78,8 @@ static const struct projected_entry *find_sent_entry(const struct list *all,
 	return NULL;
 }
 
-/* A source that is gone has not changed: the copy is all there is. */
+/* Returns 1 if the source differs from the copy. A missing source counts as unchanged, because only
+ * the copy is left. */
 static int has_source_changed(const struct watched *w)
 {
 	const struct list all =
@@ -111,7 +112,7 @@ static int has_source_changed(const struct watched *w)
 
 /* ---- what a task gets at its next start ---- */
 
-/* The text lasts until the end of the round. */
+/* Returns the mountinfo of a process. The text is cached until the end of the round. */
 static struct slice read_process_mounts(const struct watched *w, int64_t pid)
 {
 	const struct slice key = { (const char *)&pid, sizeof(pid) };
@@ -128,8 +129,8 @@ static struct slice read_process_mounts(const struct watched *w, int64_t pid)
 	return slice_of(map_get(&w->sources->mounts, key));
 }
 
-/* The container's mount is read-only without recursion (engine/container.c), so the container could
- * write to a file system that is mounted within the source. */
+/* Returns true if a file system is mounted inside the source. The container could write to it,
+ * because its read-only mount is not recursive (engine/container.c). */
 static bool has_mount_in_source(const struct watched *w)
 {
 	char real[PATH_MAX];
@@ -231,7 +232,8 @@ static const char *find_mounted_root(const struct watched *w, int64_t pid)
 	return found;
 }
 
-/* restarted: collects the next s->restarted. */
+/* Restarts a task whose folder was deleted, once. Adds its pid to `restarted`, which becomes the
+ * next s->restarted. */
 static void restart_emptied_task(const struct watched *w, const struct task *t,
 				 struct map *restarted)
 {
@@ -252,7 +254,8 @@ static void restart_emptied_task(const struct watched *w, const struct task *t,
 	engine_client_call(&s->api, &request);
 }
 
-/* Tends a task of this node. Returns 1 if it runs, and does not read the source. */
+/* Updates the link of a task on this node, and restarts the task if its folder was deleted. Returns
+ * 1 if the task runs and does not read the source itself. */
 static int tend_local_reader(const struct watched *w, const struct task *t, struct map *restarted)
 {
 	const struct list all = projected_list(w->arena, t->spec.container_spec);
@@ -332,7 +335,7 @@ static uint64_t digest_sources(const struct watched *w)
 		for (uint32_t i = 0; i < all.count; i++) {
 			struct stat s = { 0 };
 
-			(void)stat(all.items[i].value, &s); /* or it is gone */
+			(void)stat(all.items[i].value, &s); /* zeros if it is gone */
 			digest = digest * 31 + w->state->applied + s.st_ino +
 				 (uint64_t)s.st_ctim.tv_sec + (uint64_t)s.st_ctim.tv_nsec;
 		}

@@ -1,10 +1,10 @@
-/* projected_sources.h - the sources of projected files (model/projected.h) that this manager's host
- * has. I/O.
+/* projected_sources.h - watches the originals of projected files on this manager's host. I/O.
  *
- * A task of this node starts with the source itself, unless that is gone, is hidden from the
- * node's container, or has changed and the service was rolled back. A task whose folder is deleted
- * restarts in place. A task on any node that reads a copy of a changed source is a problem of this
- * node.
+ * A projected file (model/projected.h) is a bind mount whose content is copied to the nodes. A task
+ * on this node mounts the original instead of the copy, unless the original is gone, is hidden from
+ * the node's container, or has changed and the service was rolled back. A task whose folder is
+ * deleted restarts in place. If a task on any node reads a copy whose original has changed, this
+ * node reports a problem.
  *
  * docs/reference/mounts.md has the rules that users see.
  */
@@ -20,12 +20,13 @@ struct projected_sources {
 	struct problems *problems;
 	/* private */
 	struct loop_timer timer;
-	struct engine_client api; /* this node's own */
+	struct engine_client api; /* a client of this node's own API */
 	struct engine_client_handler handler;
-	struct problems stale; /* of the last comparison */
-	struct map restarted; /* the processes that have lost their folders, by their ids */
+	struct problems stale; /* the outdated copies that the last comparison found */
+	/* the pids of the tasks that were restarted because their folder was deleted */
+	struct map restarted;
 	struct map mounts; /* during a round: a process's id -> the text of its mounts */
-	uint64_t digest; /* of the state and the sources at the last round */
+	uint64_t digest; /* a hash of the state and the sources at the last round */
 	uint64_t rounds, calls;
 };
 

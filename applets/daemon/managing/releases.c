@@ -11,7 +11,7 @@
 
 enum {
 	RELEASE_POLL_MS = 250,
-	RELEASE_PARAMETERS_MAX = 64, /* with their digests, so many images fit a request's head */
+	RELEASE_PARAMETERS_MAX = 64, /* this many images with digests fit into a request's head */
 };
 
 struct release_reply {
@@ -28,11 +28,11 @@ struct release {
 	uint64_t id;
 	struct arena arena;
 	const char *stack;
-	const char *query; /* for the managers */
+	const char *query; /* the query of the request to the managers */
 	int is_rollback;
 	struct strings images; /* "[SERVICE=]IMAGE": those that are still to be looked up */
-	int needs_registry; /* for the first of these */
-	const char *answer; /* of the managers to the change */
+	int needs_registry; /* the first of the images must be found in its registry */
+	const char *answer; /* the managers' answer to the change */
 	uint64_t revision, answered_ms;
 	void (*next)(struct release *r, const struct release_reply *reply);
 	struct loop_timer timer;
@@ -50,7 +50,7 @@ void releases_gone(struct releases *all, uint64_t id)
 	mem_free(r);
 }
 
-/* text: JSON with the status 200, else a message. */
+/* Answers the client and frees the release. `text` is JSON for status 200, or else a message. */
 static void answer_release(struct release *r, int status, const char *text)
 {
 	const struct http_reply reply = { .status = status,
@@ -100,7 +100,8 @@ static int is_revision_open(const struct json *revision)
 	       (slice_is(outcome, "failed") && json_is_true(json_get(revision, "RollsBack")));
 }
 
-/* ours: NULL if later revisions have displaced it. undo: the rollback that followed, or NULL. */
+/* Answers with the revision's outcome. `ours` is NULL if later revisions have pushed it out of the
+ * history. `undo` is the rollback that followed it, or NULL. */
 static void answer_outcome(struct release *r, const struct json *ours, const struct json *undo)
 {
 	struct arena *a = &r->arena;
@@ -164,7 +165,8 @@ static void take_stack_change(struct release *r, const struct release_reply *rep
 
 static void look_up_next_image(struct release *r);
 
-/* digest: "" keeps the image as the client has named it. */
+/* Accepts the first pending image and continues with the next. An empty digest keeps the image as
+ * the client gave it. */
 static void accept_first_image(struct release *r, const char *digest)
 {
 	const char *image = *r->images.items++;
@@ -181,9 +183,10 @@ static void accept_first_image(struct release *r, const char *digest)
 static void take_registry_answer(struct release *r, const struct release_reply *reply)
 {
 	const char *digest = json_text(reply->arena, json_get(reply->root, "Descriptor"), "digest");
-	/* Podman lacks this route. Only its errors have a cause, or are not JSON. */
+	/* Podman lacks this route. Its 404 differs from Docker's: it has a "cause" or is not
+	 * JSON. */
 	int cannot_ask = reply->status == 404 && (!reply->root || json_get(reply->root, "cause"));
-	/* With an expired login, nodes still lend each other an image that has run. */
+	/* Even with an expired login, nodes can copy an image that has run from each other. */
 	int is_locked_out = r->is_rollback && strchr(*r->images.items, '@') &&
 			    (reply->status == 401 || reply->status == 403);
 
@@ -215,7 +218,8 @@ static void ask_image_registry(struct release *r, const char *image)
 	engine_client_call(&r->all->api, &call);
 }
 
-/* Only the repositories of the stack's services are ever asked for. */
+/* Looks up the first pending image. Only the image repositories that the stack's services already
+ * use are ever queried. */
 static void look_up_new_image(struct release *r)
 {
 	const struct state *state = manager_state(r->all->managing->manager);
@@ -272,7 +276,8 @@ static void look_up_next_image(struct release *r)
 	}
 }
 
-/* The rollback itself repeats an error of its check. */
+/* Collects the images that the rollback must pull. An error of the check is ignored here, because
+ * the rollback itself reports it again. */
 static void take_rollback_check(struct release *r, const struct release_reply *reply)
 {
 	for (const struct json *e = json_first(json_get(reply->root, "Pulls")); e; e = json_next(e))
@@ -283,7 +288,8 @@ static void take_rollback_check(struct release *r, const struct release_reply *r
 
 /* ---- requests ---- */
 
-/* Other parameters could hide a change from the history. 0, or ERR_INVALID with msg. */
+/* Reads the request's parameters. Unknown ones are refused, because they could hide a change from
+ * the history. Returns 0, or ERR_INVALID with msg. */
 static int read_release_form(struct release *r, struct slice form, struct errmsg *msg)
 {
 	const char *own = r->is_rollback ?
@@ -318,7 +324,7 @@ int releases_wants(const struct releases *all, const struct event_request *reque
 {
 	struct slice query = request->target, path = slice_cut(&query, '?'), stack;
 
-	(void)http_path_version(&path); /* only removes it */
+	(void)http_path_version(&path); /* only strips the version */
 	return all->managing && slice_is(request->method, "POST") &&
 	       (http_path_match(path, "/swarm/stacks/{}/images", &stack) ||
 		http_path_match(path, "/swarm/stacks/{}/rollback", &stack)) &&
@@ -336,7 +342,7 @@ void releases_take(struct releases *all, struct api_server *server,
 	r->timer = (struct loop_timer){ .call = ask_stack_history, .context = r };
 	arena_init(&r->arena);
 	map_set(&all->open, map_id_key(&r->id), r);
-	(void)http_path_version(&path); /* only removes it */
+	(void)http_path_version(&path); /* only strips the version */
 	path = slice_after(path, "/swarm/stacks/");
 	r->stack = arena_str(&r->arena, slice_cut(&path, '/'));
 	r->is_rollback = slice_is(path, "rollback");

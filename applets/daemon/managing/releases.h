@@ -1,9 +1,9 @@
 /* releases.h - carries out a release or a stack's rollback within one request. I/O.
  *
- * The managers can neither ask a registry nor keep a request through a change of the leader. So
- * this daemon is a client of its own API: it looks the images up with the services' logins, posts
- * the change (router/stack_images.h), and reads the history until the revision has ended. It stores
- * nothing: if the client leaves, the managers continue.
+ * The managers can neither query a registry nor keep a request open across a change of leader. So
+ * this daemon acts as a client of its own API. It looks the images up with the services' logins,
+ * posts the change (router/stack_images.h), and polls the history until the revision has ended. It
+ * stores nothing: if the client disconnects, the managers continue the change.
  *
  * docs/reference/revisions.md says where a rollback looks for its images.
  */
@@ -14,7 +14,7 @@
 #include "applets/lib/step/step.h"
 
 struct releases {
-	struct managing *managing; /* read: NULL before releases_start */
+	struct managing *managing; /* callers may read it; NULL before releases_start */
 	struct loop *loop; /* private, as all below */
 	struct engine_client api;
 	struct engine_client_handler handler;
@@ -26,8 +26,8 @@ void releases_start(struct releases *all, struct loop *loop, struct managing *ma
 void releases_done(struct releases *all);
 /* Returns 1 if a request at the API's socket is for releases_take. */
 int releases_wants(const struct releases *all, const struct event_request *request);
-/* Answers POST /swarm/stacks/STACK/images or rollback, maybe later. Parameters are in the query or
- * in a form, and only the documented ones pass. */
+/* Answers POST /swarm/stacks/STACK/images or rollback, possibly later. Parameters come from the
+ * query or a form; only the documented ones are accepted. */
 void releases_take(struct releases *all, struct api_server *server,
 		   const struct event_request *request);
 /* Forgets a request whose client has left. Ignores other ids. */

@@ -60,5 +60,5 @@ struct slice clients_headers(int engines)
 void clients_versions(struct api_server *server, const struct effect_engine_versions *x)
 {
 	api_server_engine_versions(server, x->lowest, x->highest);
-	(void)clients_headers(x->highest); /* the server has this slice */
+	(void)clients_headers(x->highest); /* updates the server's slice in place */
 }

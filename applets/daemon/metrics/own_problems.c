@@ -1,5 +1,5 @@
-/* Implements own_problems.h. It counts its own calls instead of reading the clock: after the whole
- * host has stood still, the helpers are no later than the daemon. */
+/* Implements own_problems.h. It counts its own calls instead of reading the clock, so that the
+ * helpers do not appear to hang after the whole host was paused. */
 #include "applets/daemon/metrics/own_problems.h"
 #include <signal.h>
 #include "applets/daemon/host/tunnel_needs.h"
@@ -27,7 +27,8 @@ static void read_helper_problems(struct own_problems *own, const struct helper_p
 	}
 }
 
-/* A host that has passed is checked again only while its tunnel cannot start. */
+/* Checks whether this host can encrypt. After a success, the check is repeated only while the
+ * tunnel cannot start. */
 static void review_encryption(struct own_problems *own)
 {
 	const bool has_failed = problems_find(&own->all, PROBLEM_TUN, NULL) ||

@@ -12,7 +12,7 @@ struct own_problems {
 	struct problems *problems;
 	struct working *working;
 	struct helpers *helpers;
-	struct problems all; /* for worker_config, as the next */
+	struct problems all; /* all problems; worker_config refers to this field and the next */
 	const char *encryption_obstacle;
 	struct prober prober; /* private, as the following */
 	struct diversion diversion;
@@ -23,8 +23,9 @@ struct own_problems {
 	} pulses[WATCHED_HELPERS];
 };
 
-/* Call it every SESSION_LOAD_MS. is_alone: no leader answers, so failed probes would only blame a
- * firewall for the lost link, or for an outdated netmap. */
+/* Gathers the problems. Call it every SESSION_LOAD_MS. is_alone means that no leader answers.
+ * Failed probes are not reported then, because they would blame a firewall for the lost link or for
+ * an outdated netmap. */
 void own_problems_gather(struct own_problems *own, bool is_alone);
 void own_problems_done(struct own_problems *own);
 #endif

@@ -44,8 +44,9 @@ int address_watch_follow(struct address_watch *a)
 	if (has_moved)
 		log_printf(LOG_INFO, "this node's address is now %s", c->node.advertise_addr);
 	if (has_moved && a->queue->began)
-		(void)setenv(ADDRESS_FORMER_NAME, former, 1); /* else no clone is noticed */
-	/* A folder that the recovery refuses must stay as it is. */
+		(void)setenv(ADDRESS_FORMER_NAME, former, 1); /* to detect a cloned host */
+	/* Save before the start only if the address has changed: a data folder that the recovery
+	 * refuses must stay unchanged. */
 	if ((((a->queue->began || has_moved) && address_settle(a->arena, &c->node)) || has_moved) &&
 	    own_node_save(a->node, &msg) < 0)
 		log_printf(LOG_ERROR, "%s", msg.text);
@@ -64,7 +65,7 @@ static void on_addresses_timer(struct loop_timer *t)
 	address_watch_restore_routes(a);
 	if (address_watch_follow(a))
 		daemon_restart(a->process);
-	else /* a wait may end, or a route may come, without news */
+	else /* poll: a wait may expire, or a route may appear, without a notification */
 		loop_timer_set(a->loop, t, loop_now_ms(a->loop) + ADDRESS_WAIT_MS / 10);
 }
 

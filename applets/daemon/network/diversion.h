@@ -1,8 +1,9 @@
 /* diversion.h - finds out whether the host routes its tasks' packets past their bridges. I/O.
  *
- * A VPN that takes all traffic puts its own routing table before the main one. Tasks then run, but
- * nothing reaches them, and the probes alone would blame a firewall. The kernel chooses a source
- * address on the interface by which it would send, so a question for that address shows the fault.
+ * A VPN that captures all traffic puts its own routing table before the main one. Tasks then run,
+ * but nothing reaches them, and the probes alone would blame a firewall. The kernel chooses a
+ * source address on the interface through which it would send. So asking the kernel for the source
+ * address towards a task reveals the problem.
  */
 #ifndef SB_APPLETS_DAEMON_NETWORK_DIVERSION_H
 #define SB_APPLETS_DAEMON_NETWORK_DIVERSION_H
@@ -13,8 +14,9 @@ struct problems;
 
 /* Zeroed at first. */
 struct diversion {
-	uint32_t turn; /* chooses the network; it stays while that network is diverted */
-	bool was_diverted; /* at the last check */
+	/* selects the network to check; stays the same while that network is diverted */
+	uint32_t turn;
+	bool was_diverted; /* the result of the last check */
 };
 
 /* Checks one network, and sets or clears PROBLEM_DIVERTED. Call it regularly. Sends no packet. */

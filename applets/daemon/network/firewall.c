@@ -19,11 +19,11 @@
 #include "applets/lib/net/nft.h"
 
 enum {
-	LOOK_MS = 5000, /* between two looks at what changes without news */
-	IPV6_LOOKS_MAX = 512, /* between two attempts with an ip6tables that refuses */
+	LOOK_MS = 5000, /* the polling period for changes that send no notification */
+	IPV6_LOOKS_MAX = 512, /* the most polls between two retries of a failing ip6tables */
 	RULES_MAX = 4 << 20, /* bytes of a list of rules */
-	/* conntrack forgets a half-closed connection after 60 s, and with it the way back for a
-	 * late answer. kube-proxy sets the same time. */
+	/* conntrack forgets a half-closed connection after 60 s, so a late answer could not be
+	 * translated back. kube-proxy sets the same time. */
 	CLOSE_WAIT_S = 3600,
 	NO_IPTABLES = 3, /* an exit status of firewall.sh */
 };
@@ -67,8 +67,9 @@ static int raise_setting(const char *name, uint64_t least, struct errmsg *msg)
 	return err < 0 ? err : value < least;
 }
 
-/* Returns what raise_setting does for forwarding. Podman turns that on only for its first
- * container, and Docker with nftables never. */
+/* Raises the kernel settings that tasks need. Returns the result of raise_setting for IPv4
+ * forwarding. Podman turns forwarding on only for its first container, and Docker with nftables
+ * never does. */
 static int keep_settings(struct daemon_firewall *f)
 {
 	struct errmsg msg = { { 0 } };
@@ -102,8 +103,9 @@ static int has_vrrp_socket(void)
 	return file_has_text("/proc/net/raw", ":0070 ");
 }
 
-/* Returns a number that changes with the table "filter" of iptables-legacy, of which the kernel
- * sends no news; 0: that table does not exist, and asking for it would create it. */
+/* Returns a number that changes with the table "filter" of iptables-legacy, for which the kernel
+ * sends no notifications. Returns 0 if the table does not exist, because querying it would create
+ * it. */
 static uint64_t measure_legacy_filter(void)
 {
 	enum { GET_INFO = 64 }; /* IPT_SO_GET_INFO; its header clashes with the C library's */
@@ -124,7 +126,8 @@ static uint64_t measure_legacy_filter(void)
 	return (uint64_t)info.bytes << 32 | (uint64_t)info.last[2] << 1 | 1;
 }
 
-/* Counts a look. An ip6tables that refuses is tried again at the looks 1, 2, 4, 8 and so on. */
+/* Counts a poll, and returns 1 if a failing ip6tables should be retried: at the polls 1, 2, 4, 8
+ * and so on. */
 static int is_ip6tables_due(struct daemon_firewall *f)
 {
 	unsigned *looks = &f->ipv6_looks;
@@ -162,7 +165,8 @@ static void list_table_rules(struct nft_table table, struct buf *listed)
 	buf_done(&request);
 }
 
-/* If the engine removes a chain meanwhile, this fails, and the news of that cause another try. */
+/* Adds our rules to Docker's table in nftables. If the engine removes a chain meanwhile, this
+ * fails, and the notification of that removal causes another attempt. */
 static void open_docker_table(struct daemon_firewall *f, enum ip_family family)
 {
 	struct buf listed, rules;
@@ -200,7 +204,7 @@ static void on_firewall_done(struct loop_child *c, int status)
 	struct buf rules;
 
 	buf_init(&rules, RULES_MAX);
-	(void)child_output_end(f->output, &rules); /* then no closed port is named */
+	(void)child_output_end(f->output, &rules); /* on failure, no closed port is reported */
 	f->has_seen_docker |= slice_has_prefix(buf_slice(&rules), HAS_DOCKER "\n");
 	if (in_image() && strstr(buf_str(&rules), IS_REFUSED "\n"))
 		problems_set(f->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION, "firewalld");
@@ -242,10 +246,11 @@ void firewall_set(struct daemon_firewall *f, int families)
 	firewall_stop(f);
 	problems_clear(f->problems, PROBLEM_FORWARDING, NULL);
 	if (families) {
-		/* Before the script: a change during it then causes another run. */
+		/* Measure before the script runs, so that a change during the script causes another
+		 * run. */
 		f->legacy = measure_legacy_filter();
 		f->has_vrrp = has_vrrp_socket();
-		(void)keep_settings(f); /* the answer says if it fails */
+		(void)keep_settings(f); /* on_firewall_done reports a failure */
 		for (enum ip_family family = IP_V4; (int)family < families; family++)
 			open_docker_table(f, family);
 		f->timer = (struct loop_timer){ .call = on_firewall_timer, .context = f };

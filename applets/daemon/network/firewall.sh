@@ -40,8 +40,8 @@ report_service() {
 	done
 }
 
-# firewalld rejects in a table of its own. It may trust the tunnel's interface, because our own
-# rules guard that.
+# firewalld rejects packets in a table of its own. It can trust the tunnel's interface, because our
+# own rules filter that interface.
 open_and_report_firewalld() {
 	[ -e /run/firewalld ] || return 0
 	if ! default=$(firewall-cmd --get-default-zone) ||

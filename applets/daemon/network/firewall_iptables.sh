@@ -69,7 +69,7 @@ add_after_users_rules() {
 	ipt -I "$into" "$position" "$@"
 }
 
-# At the end, but before a rule that logs or refuses all the rest.
+# Adds the rule at the end, but before a rule that logs or refuses all remaining packets.
 add_last() {
 	into=$1
 	shift
@@ -83,7 +83,8 @@ add_last() {
 	fi
 }
 
-# The engine moves that jump, too, and adds one if it finds none. So it must move in one step.
+# Moves the jump to DOCKER-USER in one transaction, because the engine also moves that jump, and
+# adds another if it finds none.
 move_docker_jump() {
 	printf '%s\n' '*filter' '-D FORWARD -j DOCKER-USER' '-I FORWARD -j DOCKER-USER' COMMIT |
 		"$program-restore" -w 10 -n >/dev/null
@@ -108,7 +109,8 @@ repair_docker_jump() {
 
 open_input() { each_input_rule ensure add_first INPUT; }
 
-# open_forward DOCKER: as for firewall.sh. Prints $HAS_DOCKER if Docker uses iptables, or has done.
+# open_forward DOCKER: the argument is that of firewall.sh. Prints $HAS_DOCKER if Docker uses
+# iptables, or used it earlier.
 open_forward() {
 	chain=FORWARD
 	if ipt -S DOCKER-USER >/dev/null; then

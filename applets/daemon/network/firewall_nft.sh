@@ -77,7 +77,8 @@ print_fw4_rules() {
 	print_rule fw4 input "$refusal" "iifname $TUNNEL_INTERFACE meta l4proto udp accept"
 }
 
-# That chain drops what passes between two bridges, as a connection to a published port may.
+# Podman's chain drops packets between two bridges. A connection to a published port may take that
+# path, so these rules accept it.
 print_netavark_rules() {
 	print_rule netavark "$PODMAN_CHAIN" iifname 'iifname "sb-*" ct status dnat accept'
 	print_rule netavark "$PODMAN_CHAIN" iifname 'oifname "sb-*" ct status dnat accept'
@@ -96,7 +97,7 @@ print_rule_removals() {
 	nft_list chain inet "$1" "$2" | sed -n "s/.*$our_comment #/delete rule inet $1 $2/p"
 }
 
-# print_for_our_chains VERB
+# print_for_our_chains VERB: prints that nft command for each of our chains in fw4.
 print_for_our_chains() {
 	nft_list table inet fw4 | sed -n "s/^.chain \(swarmbox[^ ]*\).*/$1 chain inet fw4 \1/p"
 }

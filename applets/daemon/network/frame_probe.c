@@ -26,7 +26,7 @@ enum {
 	SEEN_FRAME = 2,
 };
 
-/* RFC 1071. sum: of further words. */
+/* Returns the Internet checksum (RFC 1071). `sum` is the sum of any further words to include. */
 static uint16_t sum_header_words(const uint8_t *header, size_t size, uint32_t sum)
 {
 	for (size_t i = 0; i < size; i += 2)
@@ -76,7 +76,8 @@ static size_t build_probe_frame(const struct connectivity_probe *t,
 	return size;
 }
 
-/* Lets pass the frame itself, and its answer: to the task, and for a name from that node. */
+/* Attaches a filter that accepts only the probe's frame and its answer. The answer to a SYN must be
+ * addressed to the task, and a DNS answer must come from the probed node. */
 static int filter_probe_frames(int fd, const struct connectivity_probe *t)
 {
 	const uint8_t *mac = t->to_mac.bytes;
@@ -98,7 +99,8 @@ static int filter_probe_frames(int fd, const struct connectivity_probe *t)
 	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program));
 }
 
-/* Without the right to enter a container, only the VXLAN device leads into a bridge (RFC 7348). */
+/* Injects the frame through this node's own VXLAN device (RFC 7348). Without the right to enter a
+ * container, that device is the only way into a bridge. */
 static bool send_to_own_vxlan(const struct connectivity_probe *t, const uint8_t *frame, size_t size)
 {
 	const union sock_address from = sock_address_of(ip_of_v4(INADDR_LOOPBACK), OWN_VXLAN_PORT);

@@ -1,11 +1,11 @@
-/* frame_probe.h - probes a node's dns or port in a task's name, by a frame in its network. I/O. */
+/* frame_probe.h - probes a node's dns or port with an Ethernet frame that imitates a task. I/O. */
 #ifndef SB_APPLETS_DAEMON_NETWORK_FRAME_PROBE_H
 #define SB_APPLETS_DAEMON_NETWORK_FRAME_PROBE_H
 #include "applets/worker/network/connectivity_probes.h"
 #include "io/background.h"
 
-/* The kernel takes many milliseconds to close such a socket, so a thread does that. Zeroed at
- * first; all private. */
+/* The packet sockets that wait to be closed. The kernel needs many milliseconds to close one, so a
+ * thread does that. Zeroed at first; all private. */
 struct frame_sockets {
 	struct background closer;
 	int closing; /* the thread's socket */
@@ -17,7 +17,8 @@ struct frame_sockets {
 /* Sends the frame of a PROBE_NAME or PROBE_SYN. Returns a socket, which the caller passes to
  * frame_probe_close; or -1. */
 [[nodiscard]] int frame_probe_send(const struct connectivity_probe *t);
-/* Reads that socket when it is readable. PROBE_UNANSWERED: it has seen only the frame itself. */
+/* Reads the socket from frame_probe_send when it is readable. Returns PROBE_UNANSWERED if the
+ * socket has seen only the probe's own frame. */
 enum probe_outcome frame_probe_read(int fd);
 void frame_probe_close(struct frame_sockets *s, struct loop *l, int fd);
 /* Closes the remaining sockets, and ends the thread. */

@@ -36,13 +36,13 @@ struct daemon_network {
 	struct helpers *helpers;
 	const struct own_node *node;
 	struct netlink_watch links_watch;
-	int rules_fd; /* of netlink_send_kept */
+	int rules_fd; /* the socket for netlink_send_kept */
 	struct connections connections;
 	struct probe probe;
 	char tunnel_key[64]; /* public, in base64 */
-	struct loop_child check; /* of the network (doctor.c) */
-	uint64_t check_id; /* of EFFECT_CHECK; 0: no check is running */
-	int check_output; /* descriptor of a file in memory */
+	struct loop_child check; /* the process that checks the network (doctor.c) */
+	uint64_t check_id; /* the id of the running EFFECT_CHECK, or 0 */
+	int check_output; /* the check's output, a file in memory */
 	int64_t counters_ns; /* when lb had written the counters that the worker has; -1: never */
 	bool keeps_routes; /* adverts_keep has run */
 };
@@ -55,7 +55,7 @@ void network_wipe(struct daemon_network *n);
 void network_start(struct daemon_network *n);
 /* Tells the worker whether the engine stays out of the firewall (working/dns_settings.h). */
 void network_tell_of_engine(struct daemon_network *n);
-/* EFFECT_NETWORK. */
+/* Carries out EFFECT_NETWORK. */
 void network_tell(struct daemon_network *n, const struct effect_network *x);
 /* Starts a program and watches it for its exit. out: its output; -1: it is discarded. Returns 0 if
  * it cannot start. */
@@ -75,13 +75,13 @@ void network_probe(struct daemon_network *n, const struct effect_probe *x);
 void network_traffic(struct daemon_network *n);
 /* Gives the worker lb's counters at the first call, and whenever lb has written them again. */
 void network_follow_traffic(struct daemon_network *n);
-/* Closes the sockets; the helpers go on. */
+/* Closes the sockets. The helper processes keep running. */
 void network_done(struct daemon_network *n);
 
 /* ---- tunnel_start.c ---- */
 
-/* Starts the tunnel if the last daemon needed one, and it has ended since: the worker asks for it
- * only when it has a netmap. */
+/* Restarts the tunnel if the previous daemon needed one and it has exited since. The worker would
+ * ask for it only after it has received a netmap. */
 void network_resume_tunnel(struct daemon_network *n);
 /* Replaces a tunnel whose key is not that of the node's identity. */
 void network_follow_tunnel_key(struct daemon_network *n);
@@ -102,13 +102,13 @@ struct daemon_firewall {
 	struct problems *problems;
 	struct event_queue *queue;
 	struct daemon_network *network;
-	int has_ipv6; /* it is open for networks with IPv6, too */
-	unsigned ipv6_looks; /* of the timer, since ip6tables began to refuse */
-	struct loop_child script; /* changes it */
-	int output; /* the script's: descriptor of a file in memory */
-	struct loop_timer timer; /* set while it is open */
+	int has_ipv6; /* the firewall is also open for networks with IPv6 */
+	unsigned ipv6_looks; /* the timer's polls since ip6tables began to fail */
+	struct loop_child script; /* the script that changes the firewall */
+	int output; /* the script's output, a file in memory */
+	struct loop_timer timer; /* set while the firewall is open */
 	uint64_t legacy; /* the state of iptables-legacy before the script */
-	int has_vrrp; /* likewise: a program speaks VRRP */
+	int has_vrrp; /* a program used VRRP before the script ran */
 	int has_seen_docker; /* Docker has had its chain in iptables */
 };
 
@@ -132,7 +132,7 @@ struct address_watch {
 
 /* Calls adverts_restore for this host (adverts.h). */
 void address_watch_restore_routes(const struct address_watch *a);
-/* Follows a change now, and saves it. Returns 1 if this node has a new address. */
+/* Adopts and saves a changed address of this host. Returns 1 if the node has a new address. */
 int address_watch_follow(struct address_watch *a);
 /* From now on, restarts the node when its address changes. */
 void address_watch_start(struct address_watch *a);

@@ -89,8 +89,8 @@ static void on_frame_seen(struct loop_watch *w, uint32_t events)
 		close_open_probe(o);
 }
 
-/* A frame for this node counts only when it was seen in its network: a firewall may close the port
- * of VXLAN, which a single node does not need. */
+/* Sends a frame probe. A probe of this node itself is skipped unless its frame is seen in the
+ * network, because a firewall may close the VXLAN port, which a single node does not need. */
 static enum probe_outcome begin_frame_probe(struct open_probe *o)
 {
 	int fd = frame_probe_send(o->probe);
@@ -142,7 +142,7 @@ void prober_next_round(struct prober *t, struct loop *l, const struct data_plane
 	end_open_probes(t);
 	connectivity_probes_judge(r);
 	if (d->nodes.node_count > 1 && data_plane_is_needed(d))
-		(void)probe_listen(t->probe, l, NULL); /* else only invitations are lost */
+		(void)probe_listen(t->probe, l, NULL); /* on failure, only invitations are lost */
 	r->pace.is_invited |= t->probe->is_invited;
 	t->probe->is_invited = false;
 	connectivity_probes_plan(r, d);

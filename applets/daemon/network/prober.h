@@ -6,14 +6,14 @@
 
 /* Zeroed at first. */
 struct prober {
-	struct probe *probe; /* set by the caller: it carries the invitations */
-	struct connectivity_probes probes; /* read: its problems */
+	struct probe *probe; /* set by the caller; sends and receives the invitations */
+	struct connectivity_probes probes; /* callers may read its problems */
 	struct open_probe *open; /* private, as the following */
 	struct loop *loop;
 	struct frame_sockets names;
 };
 
-/* Judges the last round, whose probes have had their time, and begins the next. */
+/* Evaluates the last round of probes, whose time is up, and starts the next round. */
 void prober_next_round(struct prober *t, struct loop *l, const struct data_plane *d);
 void prober_done(struct prober *t);
 #endif

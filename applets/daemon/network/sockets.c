@@ -1,7 +1,7 @@
 /* Reads the tables of tasks' sockets, which every user may read. Implements a part of network.h.
  *
- * The table of TCP begins with the listeners, and may go on with very many connections. Even
- * an empty table costs milliseconds, whereas its count costs nothing. */
+ * The TCP table begins with the listeners, and may continue with very many connections. Reading
+ * even an empty table takes milliseconds, whereas reading the number of sockets is free. */
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>

@@ -20,7 +20,8 @@
 #include "io/log.h"
 #include "io/spawn.h"
 
-/* A clone that has become another node has the same seed. */
+/* Derives the key from the seed and the node's id. The id is needed because a cloned host that has
+ * become another node has the same seed. */
 static void derive_private_key(const struct daemon_network *n, const struct seal_key *seed,
 			       struct noise_key *out)
 {
@@ -32,7 +33,8 @@ static void derive_private_key(const struct daemon_network *n, const struct seal
 	mem_wipe(&key, sizeof(key));
 }
 
-/* Gives the next processes a file in memory with both keys as their input. */
+/* Writes the current and the former key to a file in memory, the input of future tunnel
+ * processes. */
 static void prepare_private_keys(struct daemon_network *n)
 {
 	static const char *argv[] = { "swarmbox", "tunnel", "--netmap", NULL, "--key-stdin", NULL };
@@ -93,7 +95,7 @@ void network_resume_tunnel(struct daemon_network *n)
 	char path[HELPER_PATH_MAX];
 
 	network_follow_tunnel_key(n);
-	/* The process of another version stays until a manager answers: its key may differ. */
+	/* Keep another version's process until a manager answers, because its key may differ. */
 	if (helper_process_find(n->config->run_dir, p->applet))
 		return;
 	name_public_key(p, path);

@@ -165,7 +165,7 @@ int links_trust(struct own_node *n, struct identity *next, struct errmsg *msg)
 	n->tls_info = next->tls_info;
 	free_older(next, loop_now_ms(n->loop));
 	show_identity(n);
-	daemon_deliver(n->queue, WORKER, &look); /* it reports the new certificate */
+	daemon_deliver(n->queue, WORKER, &look); /* the worker reports the new certificate */
 	return 0;
 }
 

@@ -20,15 +20,16 @@ struct own_node {
 	int founder; /* as in node.json, until the swarm is founded */
 	int is_manager; /* from the certificate's role */
 	struct identity *trust; /* our certificate, and the roots that we trust */
-	struct tls_info tls_info; /* for the worker's report */
-	int64_t cert_ends_s; /* likewise */
+	struct tls_info tls_info; /* the trusted roots and the issuer, for the worker's report */
+	int64_t cert_ends_s; /* when the certificate expires, for the worker's report */
 	struct channel_config channels;
 };
 
 /* As datadir_open, but waits 2 s for the lock: a killed daemon holds it until the kernel has closed
  * all its files. */
 [[nodiscard]] int daemon_open_folder(struct datadir *dir, const char *path, struct errmsg *msg);
-/* Opens the data folder. Errors of datadir_open; ERR_EXISTS: a new node finds another in it. */
+/* Opens the data folder. Returns the errors of datadir_open, or ERR_EXISTS if a new node is being
+ * created and the folder already contains one. */
 [[nodiscard]] int own_node_open(struct own_node *n, struct errmsg *msg);
 /* Reads node.json. Errors of node_file_load, or ERR_INVALID for a restored backup. */
 [[nodiscard]] int own_node_load(struct own_node *n, struct errmsg *msg);
@@ -38,7 +39,7 @@ struct own_node {
 [[nodiscard]] int own_node_save(struct own_node *n, struct errmsg *msg);
 /* Stores a new node: first its certificate and engine, then node.json. 0, or an error with msg. */
 [[nodiscard]] int own_node_save_new(struct own_node *n, struct errmsg *msg);
-/* Gives config->node its source of secrets, and a founder's root. */
+/* Sets the source of secrets in config->node, and on a founder also the root certificate. */
 void own_node_take_keys(struct own_node *n);
 /* Notes in node.json that the swarm exists, so that this node never founds it again after losing
  * its log. Removes the root's key from the data folder, because the log contains it now. */
@@ -66,8 +67,8 @@ void lock_seal(struct own_node *n, struct storage *storage, const struct effect_
 void lock_open(struct own_node *n);
 /* Opens the data folder with an unlock key. 0, or an error of datadir_unlock. */
 [[nodiscard]] int lock_try(struct own_node *n, const struct seal_key *key, struct errmsg *msg);
-/* Passes the unlock key to the next program, so that the node need not be unlocked again. */
+/* Passes the unlock key on for a restart (exec), so that the node need not be unlocked again. */
 void lock_bequeath(struct own_node *n);
-/* Opens the data folder if the previous program passed its key. */
+/* Unlocks the data folder if the key was passed on from before a restart (exec). */
 void lock_inherit(struct own_node *n);
 #endif

@@ -8,9 +8,9 @@
 #include "base/ip.h"
 #include "io/loop.h"
 
-/* Opens, moves or closes the second listener of a TCP port. It gets the callback, the lane and
- * the events of `first`, and is closed if `first` is not registered. 0, also on a host without that
- * family; or an error of sock_bind_ahead or loop_watch. */
+/* Opens, moves or closes the second listener of a TCP port. It copies the callback, the lane and
+ * the events of `first`, and is closed if `first` is not registered. Returns 0, also on a host
+ * without that IP family, or an error of sock_bind_ahead or loop_watch. */
 [[nodiscard]] int dual_stack_follow(struct loop *l, const struct loop_watch *first,
 				    struct loop_watch *second, enum ipv6_reach reach,
 				    struct errmsg *msg);

@@ -14,17 +14,18 @@
 struct ports {
 	struct daemon_config *config;
 	struct problems *problems;
-	struct cluster_port cluster; /* cluster/links.c serves it */
+	struct cluster_port cluster; /* served by cluster/links.c */
 	struct tls_port page; /* managing/page.c; site.cert is NULL while the page is off */
 	struct tls_port api; /* api/api_tls.c */
-	bool is_open, has_ipv6_peers; /* of ports_set_ipv6 */
+	bool is_open, has_ipv6_peers; /* the arguments of ports_set_ipv6 */
 };
 
 /* Gives the cluster port, the page and the API's port their second listeners (dual_stack.h). Call
  * it after one of them was opened. A failure is logged, and may set PROBLEM_IPV6_PORT. */
 void ports_open_dual_stack(struct ports *p);
-/* Does that again, without the log, while that problem exists. Call it every SESSION_LOAD_MS. */
+/* Repeats ports_open_dual_stack without logging, while PROBLEM_IPV6_PORT exists. Call it every
+ * SESSION_LOAD_MS. */
 void ports_retry_dual_stack(struct ports *p);
-/* Takes the swarm's setting for IPv6 clients, and whether some node is reached by IPv6. */
+/* Sets whether the swarm is open to IPv6 clients, and whether any node is reached over IPv6. */
 void ports_set_ipv6(struct ports *p, bool is_open, bool has_ipv6_peers);
 #endif

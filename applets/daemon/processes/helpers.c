@@ -1,5 +1,5 @@
-/* What the daemon takes over from its predecessor, and leaves to its successor: the API's socket
- * with its standby (standby.h), and the other helpers. Implements its part of processes.h. */
+/* Takes over the API's socket with its standby process (standby.h) and the other helpers from the
+ * previous daemon, and leaves them to the next. Implements its part of processes.h. */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +19,7 @@
 /* A killed daemon releases its folder a moment before the standby sees its end. */
 enum { TAKE_TRIES = 50, TAKE_AGAIN_MS = 10 };
 
-/* In a container, all processes end with the first. */
+/* A container has no standby process, because all its processes exit with the first one. */
 static bool may_have_standby(const struct helpers *h)
 {
 	return h->config->api_path[0] == '/' && !getenv(HOST_ROOT_IN_IMAGE) && !h->is_trial_boot;
@@ -66,7 +66,8 @@ static bool take_standbys_listener(struct helpers *h)
 
 int helpers_listen(struct helpers *h, struct errmsg *msg)
 {
-	/* A background daemon's helpers belong to a login, and lack the unit's limits. */
+	/* Replace a background daemon's helpers: they belong to a login session, and lack the
+	 * unit's limits. */
 	h->lb.is_outdated = h->acme.is_outdated = h->dns.is_outdated = h->tunnel.is_outdated =
 		h->standby.is_outdated = h->config->has_taken_over;
 	if (may_have_standby(h) && take_standbys_listener(h))
@@ -84,7 +85,8 @@ void helpers_listen_reading(struct helpers *h)
 	int fd = -1;
 
 	if (may_have_standby(h))
-		(void)standby_ask(h->config->api_path, STANDBY_READING, &fd); /* else fd stays */
+		/* on failure, fd stays -1 */
+		(void)standby_ask(h->config->api_path, STANDBY_READING, &fd);
 	if (fd < 0) {
 		fd = standby_listen_reading(h->config->run_dir, &msg);
 		h->standby.is_outdated |= fd >= 0;
@@ -156,7 +158,8 @@ int helpers_docker_socket(struct helpers *h, bool is_wanted, struct errmsg *msg)
 	return keep_api_socket(h, msg);
 }
 
-/* Returns true if the running helpers were started for this node; from now on they are. */
+/* Returns true if the running helpers were started for this node. Also records this node's id for
+ * the next call. */
 static bool claim_helpers(const struct helpers *h)
 {
 	struct slice id = slice_of(h->config->node.node_id);
@@ -170,7 +173,8 @@ static bool claim_helpers(const struct helpers *h)
 
 	buf_done(&last);
 	if (!is_same)
-		(void)file_write(path, id, 0644, FILE_VOLATILE, NULL); /* else they restart again */
+		/* on failure, they are restarted once more */
+		(void)file_write(path, id, 0644, FILE_VOLATILE, NULL);
 	return is_same;
 }
 
@@ -180,8 +184,9 @@ void helpers_begin(struct helpers *h)
 	(void)service_manager_take_note(h->config->run_dir); /* it was for an earlier daemon */
 	in_image_check(h->problems);
 	helpers_keep_api(h);
-	/* The tunnel's address comes from its node's id. And a first report without its key would
-	 * make the other nodes drop this peer. */
+	/* Replace another node's tunnel, because its address derives from the node's id. Adopt the
+	 * tunnel now, because a first report without its key would make the other nodes drop this
+	 * peer. */
 	h->tunnel.is_outdated |= !claim_helpers(h);
 	helper_process_adopt(&h->tunnel);
 }

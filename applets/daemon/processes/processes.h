@@ -1,16 +1,16 @@
-/* processes.h - the daemon's helpers, and its orderly stop. I/O.
+/* processes.h - the daemon's helper processes, and its orderly stop. I/O.
  *
- * The helpers and the API's socket outlive a restart. This folder calls managing/, working/ and
- * the folders below them.
+ * The helpers (lb, acme, dns, the tunnel and the standby) and the API's socket outlive a restart.
+ * This folder calls managing/, working/ and the folders below them.
  *
  * After a restart or a crash, the API's clients wait up to 10 seconds for the next daemon, and the
- * tasks stay if the daemon is back within 15 seconds.
+ * tasks stay on the node if the daemon is back within 15 seconds.
  *
- * After a stop, and while the host shuts down, dns and the tunnel go on, commands fail at once, and
- * the node gets no new tasks. At a shutdown, lb ends after the tasks. After `leave`, the helpers
- * end, but the socket still answers.
+ * After a stop, and while the host shuts down, dns and the tunnel keep running, commands fail at
+ * once, and the node receives no new tasks. At a shutdown, lb exits after the tasks. After `leave`,
+ * the helpers exit, but the socket still answers.
  *
- * Ctrl-C ends the helpers and closes the socket.
+ * Ctrl-C stops the helpers and closes the socket.
  */
 #ifndef SB_APPLETS_DAEMON_PROCESSES_PROCESSES_H
 #define SB_APPLETS_DAEMON_PROCESSES_PROCESSES_H
@@ -30,23 +30,25 @@ struct helpers {
 	struct daemon_process *process;
 	struct working *working;
 	struct helper_process lb, acme, dns, tunnel, standby;
-	struct arena standby_arena; /* of its arguments */
+	struct arena standby_arena; /* owns the standby's arguments */
 	int api_is_new; /* running tasks may mount an earlier socket of the API */
-	bool is_trial_boot; /* of this program (program.h) */
+	bool is_trial_boot; /* this is the test run of a new binary (program.h) */
 };
 
-/* Returns 1 if running containers may mount a socket that is dead. has_listener: the previous
- * program has passed the API's socket on. */
+/* Returns 1 if running containers may have mounted an earlier API socket that no longer works.
+ * has_listener means that this process inherited the API's socket from before a restart. */
 int helpers_is_api_new(const struct helpers *h, int has_listener);
-/* Notes when the worker has replaced these containers. */
+/* Records when the worker has replaced all containers that mounted an earlier API socket. */
 void helpers_check_api(struct helpers *h);
 /* Listens with the standby's socket, or else with a new socket. Errors of api_server_listen. */
 [[nodiscard]] int helpers_listen(struct helpers *h, struct errmsg *msg);
-/* The same for the read-only socket. Only logs an error: most nodes do not need that socket. */
+/* Listens at the read-only socket, like helpers_listen. An error is only logged, because most nodes
+ * do not need that socket. */
 void helpers_listen_reading(struct helpers *h);
 /* Starts or adopts the standby if the daemon needs it, and applies docker_socket.h. */
 void helpers_keep_api(struct helpers *h);
-/* Does the same for a request of `swarmbox docker-socket`. 0, or an error with msg. */
+/* Does the work of helpers_keep_api for a request of `swarmbox docker-socket`. Returns 0, or an
+ * error with msg. */
 [[nodiscard]] int helpers_docker_socket(struct helpers *h, bool is_wanted, struct errmsg *msg);
 /* Takes over from the last daemon, before network_start. */
 void helpers_begin(struct helpers *h);
@@ -54,12 +56,12 @@ void helpers_begin(struct helpers *h);
 void helpers_end_all(struct helpers *h);
 /* Restarts no helper from now on. */
 void helpers_release(struct helpers *h);
-/* At the end of the process: ends what the reason does not spare. */
+/* Stops the helpers that must not outlive a daemon that exits for this reason. */
 void helpers_leave(struct helpers *h, enum stop_reason reason);
 
 /* ---- stopping.c ---- */
 
-/* From SIGTERM on. */
+/* The state of the daemon's stop, from SIGTERM until the exit. */
 struct stopping {
 	struct loop *loop;
 	struct daemon_config *config;
@@ -75,7 +77,7 @@ struct stopping {
 	struct loop_child child; /* lists systemd's jobs */
 	int jobs; /* its output, a file in memory */
 	struct loop_timer timer;
-	uint64_t began_ms; /* of STOPPING_TELLS */
+	uint64_t began_ms; /* when STOPPING_TELLS began */
 	uint64_t until_ms; /* the end of a wait that makes no progress */
 	bool has_ended_lb;
 };

@@ -36,13 +36,13 @@ struct standby {
 	int reading; /* the read-only socket's listener, or -1 */
 	pid_t daemon; /* 0: none runs */
 	struct loop_watch daemon_end; /* a pidfd; since Linux 5.3 */
-	char unit[UNIT_NAME_MAX]; /* of the last daemon, until that unit has stopped */
+	char unit[UNIT_NAME_MAX]; /* the last daemon's unit, until that unit has stopped */
 	uint64_t alone_ms; /* since when no daemon runs */
-	int helpers[HELPER_APPLETS]; /* their pidfds from that moment, or -1 */
+	int helpers[HELPER_APPLETS]; /* the helpers' pidfds, opened when the daemon exited, or -1 */
 	unsigned missing_ticks;
 	bool is_serving;
-	bool had_served; /* when the daemon took the listener */
-	bool has_start_failed; /* so the time without a daemon goes on */
+	bool had_served; /* is_serving at the time when the daemon took the listener */
+	bool has_start_failed; /* the daemon failed to start, so alone_ms is not reset */
 	struct loop_timer tick;
 	struct loop_watch control, folder;
 	struct api_server server;
@@ -63,7 +63,7 @@ bool standby_is_below(struct slice target, const char *const *folders)
 		bool is_own_api = slice_has_prefix(path, "/v1/");
 
 		if (!is_own_api)
-			(void)http_path_version(&path); /* only removes it */
+			(void)http_path_version(&path); /* only strips the version */
 		(void)slice_cut(&path, '/');
 		path = slice_cut(&path, '/');
 	}
@@ -118,7 +118,7 @@ static void serve_without_daemon(struct standby *k)
 	(void)unlink(c->api_path); /* the daemon may have done that */
 	if (c->engine_origin != ORIGIN_OPTION)
 		c->engine_origin = ORIGIN_NONE;
-	(void)engine_socket_choose(c, NULL); /* else the last engine stays */
+	(void)engine_socket_choose(c, NULL); /* on failure, keep the last engine */
 	follow_docker_socket(k);
 	/* Each connection ends after its answer, so its client finds the next daemon. */
 	api_server_stop(&k->server);
@@ -155,7 +155,8 @@ static void lose_daemon(struct standby *k)
 	loop_timer_set(&k->loop, &k->tick, k->alone_ms);
 }
 
-/* Does not wait for the loop: a new daemon may ask before the loop has reported the last one. */
+/* Checks now whether the daemon has exited. A new daemon may connect before the event loop has
+ * reported the exit of the previous one. */
 static void look_at_daemon(struct standby *k)
 {
 	struct pollfd end = { .fd = k->daemon_end.fd, .events = POLLIN };
@@ -215,7 +216,8 @@ static void on_standby_asked(struct loop_watch *w, uint32_t events)
 
 /* ---- while no daemon runs ---- */
 
-/* The helpers' lock files may be gone, with the whole runtime folder. */
+/* Stops the helpers and the standby. It prefers pidfds, because the helpers' lock files may be gone
+ * along with the runtime folder. */
 static void end_with_helpers(struct standby *k)
 {
 	for (int i = 0; i < HELPER_APPLETS; i++) {
@@ -253,7 +255,8 @@ static bool end_if_needless(struct standby *k)
 	return true;
 }
 
-/* A service that was stopped between two starts has had no daemon to end lb. */
+/* Stops lb and acme if the unit was stopped while it waited for a restart. No daemon was running
+ * then to stop them. */
 static void end_lb_of_stopped_unit(struct standby *k)
 {
 	if (!k->unit[0] || !helper_process_find(k->config->run_dir, "lb") ||
@@ -328,7 +331,7 @@ static int start_standby(struct standby *k, struct errmsg *msg)
 						  NULL,
 						  NULL };
 	api_server_init(&k->server, &k->loop, &k->handler, SLICE(""), k->config->engine_path);
-	(void)engine_socket_choose(k->config, NULL); /* the daemon reports that */
+	(void)engine_socket_choose(k->config, NULL); /* the daemon reports errors */
 	watch_docker_socket(k);
 	standby_path(k->config->api_path, STANDBY_CONTROL, path);
 	(void)unlink(path); /* the predecessor may release its lock before its socket */
@@ -354,9 +357,9 @@ int standby_run(struct daemon_config *c, pid_t daemon, int listener)
 	k.tick = (struct loop_timer){ .call = on_standby_tick, .context = &k };
 	k.daemon_end = (struct loop_watch){ .call = on_daemon_end, .context = &k };
 	memset(k.helpers, -1, sizeof(k.helpers));
-	/* SIGTERM keeps its default: a standby that has got it answers no further request. */
+	/* Keep SIGTERM's default action, so that the standby answers no request after it. */
 	(void)signal(SIGPIPE, SIG_IGN);
-	(void)program_installed_path(); /* while that file exists */
+	(void)program_installed_path(); /* resolve the path while the file exists */
 	int err = start_standby(&k, &msg);
 
 	if (err >= 0) {

@@ -1,21 +1,22 @@
 /* standby.h - the process that keeps the API's socket open while no daemon runs. I/O.
  *
- * A container mounts the socket's inode, which is dead for good once its last listener has closed.
- * So the standby holds the listener, too, and gives it to the next daemon. Beside the socket API:
+ * A container mounts the socket's inode, which never works again once its last listener has closed.
+ * So the standby process also holds the listener, and passes it to the next daemon. These files
+ * exist beside the socket, whose path is API:
  *
  *	API.kept	a hard link, which stays while the daemon is stopped
- *	API.standby	the standby's own socket: a request of one byte, and an answer of one
+ *	API.standby	the standby's own socket: requests and answers are one byte each
  *	API.new		exists until a daemon has replaced the tasks that mount an earlier socket
  *
- * Without a daemon, clients first wait for the next daemon. After an explicit stop, or after
- * STANDBY_WAIT_MS, the name API is removed, so commands see that no daemon runs.
- * The standby then passes containers' requests to the engine, and refuses those about the swarm.
- * A daemon that cannot start changes nothing of this.
+ * While no daemon runs, clients first wait for the next one. After an explicit stop, or after
+ * STANDBY_WAIT_MS, the name API is removed, so commands see that no daemon runs. The standby then
+ * forwards containers' requests to the engine, and refuses those about the swarm. A daemon that
+ * fails to start does not change this state.
  *
- * It holds the read-only socket (server/read_only_api.h) in the same way.
+ * The standby holds the read-only socket (server/read_only_api.h) in the same way.
  *
- * It also ends all helpers when swarmbox is uninstalled, and keeps Docker's socket in its place
- * (docker_socket.h). Two versions share these files and bytes: keep them.
+ * It also stops all helpers when swarmbox is uninstalled, and keeps Docker's socket replaced
+ * (docker_socket.h). Different versions share these files and bytes, so do not change them.
  */
 #ifndef SB_APPLETS_DAEMON_PROCESSES_STANDBY_H
 #define SB_APPLETS_DAEMON_PROCESSES_STANDBY_H

@@ -17,15 +17,17 @@
 #include "io/log.h"
 
 enum {
-	JOBS_MS = 5000, /* for systemd's answer */
+	JOBS_MS = 5000, /* the time limit for systemd's list of jobs */
 	JOBS_TEXT_MAX = 1 << 20,
-	NOTED_MS = 2000, /* for a majority to store that the daemon stops */
-	/* For the managers to take the tasks away, and for the tasks to end. The second covers a
-	 * drain and the usual grace period, and is below systemd's limit for a stop. */
+	NOTED_MS = 2000, /* the time limit for a majority to store that the daemon stops */
+	/* The time limits for the managers to take the tasks away, and for the tasks to exit.
+	 * VACATED_MS covers a drain and the usual grace period, and is below systemd's limit for a
+	 * stop. */
 	DISMISSED_MS = 5000,
 	VACATED_MS = 30000,
 	SHUTDOWN_LOOK_MS = 20,
-	LULL_MS = 200, /* after the last answer: no client is within a series of requests */
+	/* after this much silence, no client is in the middle of a series of requests */
+	LULL_MS = 200,
 	LULL_WAIT_MS = 2000,
 };
 
@@ -40,7 +42,7 @@ static void finish_stopping(struct stopping *s)
 static void on_lull_time(struct loop_timer *t)
 {
 	struct stopping *s = t->context;
-	uint64_t now_ms = loop_now_ms(s->loop); /* a slow turn is no pause of the clients */
+	uint64_t now_ms = loop_now_ms(s->loop); /* a slow loop turn must not count as silence */
 	uint64_t lull_ms = api_server_busy_ms(s->process->server) + LULL_MS;
 
 	if (now_ms < lull_ms && now_ms < s->until_ms) {
@@ -48,12 +50,13 @@ static void on_lull_time(struct loop_timer *t)
 		return;
 	}
 	if (now_ms >= lull_ms)
-		api_server_hold(s->process->server); /* or an idle client would begin a series */
+		api_server_hold(s->process->server); /* so no client begins a new series */
 	finish_stopping(s);
 }
 
-/* Traefik drops its routes if it gets the list of services, but then no tasks. So a daemon that
- * leaves its clients to the standby stops between their series of requests. */
+/* Stops during a pause in the clients' requests. Traefik drops its routes if it receives the list
+ * of services but then no tasks, so the daemon must not leave its clients to the standby in the
+ * middle of such a series. */
 static void finish_in_lull(struct stopping *s)
 {
 	if (s->reason != STOP_ASKED || !s->queue->began || !s->node->is_manager) {
@@ -152,7 +155,7 @@ static void on_jobs_listed(struct loop_child *c, int status)
 	service_manager_unit_of(getpid(), unit);
 	const enum stop_reason told = service_manager_parse_jobs(buf_slice(&jobs), unit);
 
-	/* The end of a container is neither a restart nor a stop that the helpers outlive. */
+	/* In a container, the helpers always exit too, so only a shutdown changes the reason. */
 	if (status == 0 && (s->reason != STOP_ALL || told == STOP_SHUTDOWN))
 		s->reason = told;
 	buf_done(&jobs);

@@ -73,7 +73,8 @@ static bool may_command_run(const char *folder)
 		return false;
 	if (!S_ISREG(stored.st_mode) || !is_only_ours(&stored))
 		return false;
-	/* After an upgrade and the way back, the stored binary has the installed version. */
+	/* After an upgrade and a downgrade, the stored binary has the installed version, so it may
+	 * be this very program. */
 	if (stored.st_dev == self.st_dev && stored.st_ino == self.st_ino)
 		return false;
 	if (access(path_of_binary(folder, ".failed", path), F_OK) == 0)
@@ -96,7 +97,8 @@ void stored_binary_run(const char *data_dir, char **argv)
 		const struct spawn_program stored = { .path = path_of_binary(folder, "", path),
 						      .argv = (const char *const *)argv };
 
-		(void)spawn_replace(&stored, NULL); /* then the installed command serves */
+		/* on failure, the installed binary runs the command */
+		(void)spawn_replace(&stored, NULL);
 	}
 	close(fd);
 }

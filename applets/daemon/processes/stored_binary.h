@@ -6,14 +6,14 @@
 #define SB_APPLETS_DAEMON_PROCESSES_STORED_BINARY_H
 #include <stdbool.h>
 
-/* Returns true if the folder has a binary that has taken the place of this installed version. */
+/* Returns true if the data folder contains a binary that replaces this installed version. */
 bool stored_binary_replaces(const char *data_dir, const char *installed_version);
 /* Returns true if only this user can write to the file or folder. */
 bool stored_binary_is_ours(const char *path);
 /* Notes whether the daemon has given up the stored binary. */
 void stored_binary_set_failed(const char *data_dir, bool has_failed);
-/* Replaces this process, a command, by the stored binary. Returns if the folder has no binary for
- * our version, or if the binary has failed, is this very program, cannot run, or could be another
- * user's work. */
+/* Replaces this process, which runs a command, by the stored binary. Returns instead if the folder
+ * has no binary for our version, or if that binary has failed, is the running program, cannot run,
+ * or could have been written by another user. */
 void stored_binary_run(const char *data_dir, char **argv);
 #endif

@@ -16,7 +16,7 @@
 
 struct request_job {
 	bool takes_spool, sweeps;
-	struct effect_requests page; /* id 0: none */
+	struct effect_requests page; /* the page to read; its id is 0 if there is none */
 	bool has_stored, has_files; /* results, as are the following */
 	struct event_requests answer;
 	struct buf frames;
@@ -30,7 +30,7 @@ struct request_keeper {
 	struct background thread;
 	struct request_store store;
 	struct arena projects_arena;
-	uint64_t listed_changes; /* of the data plane, when store.projects was filled */
+	uint64_t listed_changes; /* the data plane's change count when store.projects was filled */
 	struct request_job job;
 	struct buf pages; /* struct effect_requests that wait */
 	bool is_spool_due, is_sweep_due;
@@ -42,8 +42,8 @@ static void name_request_folder(const struct daemon_config *config, char path[HE
 	(void)snprintf(path, HELPER_PATH_MAX, "%s/" DATADIR_REQUESTS, config->data_dir);
 }
 
-/* lb may be in hostile hands, so the spool may be any kind of file. If lb holds the lock, its close
- * causes the next call. */
+/* Reads and removes the spool. lb may be compromised, so the spool may be any kind of file. If lb
+ * holds the lock, nothing is read; lb's close of the file then triggers another call. */
 static void take_spool(const char *path, struct buf *out)
 {
 	const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
@@ -120,7 +120,8 @@ static void prepare_request_job(struct request_keeper *k)
 	}
 }
 
-/* A delivery may ask for the next page at once, and so begin the next job. */
+/* Delivers the results from a copy of the job, because a delivery may request the next page at
+ * once, and so start the next job. */
 static void tell_job_results(struct request_keeper *k)
 {
 	struct request_job job = k->job;
@@ -229,5 +230,5 @@ void request_keeper_wipe(struct request_keeper *k, const struct daemon_config *c
 		background_end(&k->thread);
 	}
 	name_request_folder(config, folder);
-	(void)dir_remove(folder); /* the next node here deletes the rest */
+	(void)dir_remove(folder); /* this host's next node deletes what remains */
 }

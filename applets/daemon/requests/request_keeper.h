@@ -1,7 +1,7 @@
-/* request_keeper.h - moves lb's spool into the request log, and reads that for the worker. I/O.
+/* request_keeper.h - moves lb's spool into the request log, and reads the log for the worker. I/O.
  *
- * A thread does all of that, because a manager that waits for its disk misses heartbeats. The
- * thread begins with the first request that lb keeps, or with the first reader.
+ * A thread does all of this work, because a manager that waits for its disk misses heartbeats. The
+ * thread starts with the first request that lb records, or with the first reader.
  *
  * This folder calls working/ and the folders below it.
  */
@@ -13,7 +13,8 @@ struct effect_requests;
 struct request_keeper;
 struct working;
 
-/* Starts to follow the spool beside that netmap. Borrows what `working` borrows. */
+/* Starts to watch lb's spool, which is beside the file `netmap`. Borrows the same objects as
+ * `working`. */
 struct request_keeper *request_keeper_new(struct working *working, const char *netmap);
 /* Stores the rest of the spool, and ends the thread. k may be NULL. */
 void request_keeper_free(struct request_keeper *k);

@@ -20,8 +20,8 @@ struct lost_requests {
 };
 
 struct series_files {
-	uint64_t first, last; /* numbers */
-	uint64_t bytes; /* while its project is trimmed */
+	uint64_t first, last; /* the numbers of the oldest and the newest file */
+	uint64_t bytes; /* the total size; valid while its project is trimmed */
 };
 
 /* The folder during one call. */
@@ -173,7 +173,8 @@ static struct slice project_of_series(const struct request_store *s, struct slic
 	return project ? slice_of(project) : service_of_series(series);
 }
 
-/* A series keeps at least an empty file, so that its numbers go on for those who follow it. */
+/* Deletes the oldest file of a series, and returns its size. A series keeps at least an empty file,
+ * so that the numbering continues for readers that follow the log. */
 static uint64_t drop_oldest_file(struct request_folder *f, const struct map_entry *series)
 {
 	struct series_files *files = series->value;
@@ -349,7 +350,7 @@ struct series_reader {
 	struct slice name;
 	struct series_files files;
 	uint64_t place;
-	struct slice lines; /* whole ones, from that place on */
+	struct slice lines; /* the whole lines from `place` on */
 	bool has_more; /* further lines may follow these */
 };
 
@@ -457,7 +458,7 @@ static bool merge_series_lines(struct series_reader all[REQUEST_SERIES], int64_t
 	}
 }
 
-/* While the disk is full, only the memory knows of the lost entries. */
+/* Appends the entry about lost requests, which exists only in memory while the disk is full. */
 static void add_unwritten_loss(const struct request_store *s, const struct effect_requests *page,
 			       struct buf *frames)
 {

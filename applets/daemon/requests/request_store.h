@@ -20,8 +20,8 @@
 enum {
 	REQUEST_STORE_PROJECT_BYTES = 10 << 20, /* some 30,000 requests */
 	REQUEST_STORE_FILE_BYTES = 512 << 10, /* a file ends with the line that exceeds this */
-	REQUEST_STORE_PAGE_BYTES = 64 << 10, /* of each series */
-	REQUEST_STORE_UNKNOWN_MAX = 4096, /* files, beyond which only known services get one */
+	REQUEST_STORE_PAGE_BYTES = 64 << 10, /* the size of a page, for each series */
+	REQUEST_STORE_UNKNOWN_MAX = 4096, /* with more files, only known services get a new one */
 };
 
 /* Set `folder`; the rest is zeroed at first. */
@@ -30,7 +30,7 @@ struct request_store {
 	/* A service's id -> its project's name, as from record_stacks_list. The caller fills
 	 * it. Until it is complete, each unknown service counts as a project of its own. */
 	struct map projects;
-	bool is_complete; /* other services are gone */
+	bool is_complete; /* `projects` lists all services that exist */
 	struct map losses; /* private: a service's id -> the entries that could not be written */
 };
 

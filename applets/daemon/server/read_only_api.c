@@ -25,7 +25,7 @@ static struct slice plain_path_of(struct slice target)
 	    !slice_equal(normal, path))
 		path = SLICE("");
 	arena_done(&a);
-	(void)http_path_version(&path); /* only removes it */
+	(void)http_path_version(&path); /* only strips the version */
 	return path;
 }
 
@@ -34,7 +34,8 @@ int read_only_api_check(const struct http_head *head, struct errmsg *msg)
 	struct slice path = plain_path_of(head->target), part;
 	int reads = slice_is(head->method, "GET") ||
 		    (slice_is(head->method, "HEAD") && slice_is(path, "/_ping"));
-	/* An engine that declines an upgrade would take the next bytes for a request. */
+	/* Refuse upgrades and bodies. An engine that declines an upgrade would parse the following
+	 * bytes as another request. */
 	int is_bare = !head->upgrade.len && !head->chunked && !head->content_length;
 
 	for (const char *const *route = reading_routes; reads && is_bare && *route; route++) {

@@ -10,6 +10,7 @@
 
 /* Returns 0 for a listed request, else ERR_DENIED with msg. */
 [[nodiscard]] int read_only_api_check(const struct http_head *head, struct errmsg *msg);
-/* Returns the target under which the node answers a listed request: static, or the argument. */
+/* Returns the target that the node answers in place of an allowed request's target. The result is
+ * static or is the argument. */
 struct slice read_only_api_target(struct slice target);
 #endif

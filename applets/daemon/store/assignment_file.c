@@ -96,7 +96,7 @@ int assignment_file_write(const struct folder *f, const struct seal_key *master,
 		err = seal_assignments(f, &key, text, msg);
 	mem_wipe(&key, sizeof(key));
 	if (err < 0)
-		(void)assignment_file_wipe(f, NULL); /* the first error counts */
+		(void)assignment_file_wipe(f, NULL); /* the first error is reported */
 	return err;
 }
 

@@ -1,8 +1,8 @@
-/* assignment_file.h - an autonomous node's assignments in its data folder. I/O.
+/* assignment_file.h - an autonomous node's tasks, secrets and configs in its data folder. I/O.
  *
  * `assignments` is a sealed file (sealed.h). Its key is derived from the folder's key and the
- * random bytes in `assignments.key`. Overwriting those makes all earlier versions unreadable, whose
- * blocks may still be on the disk.
+ * random bytes in `assignments.key`. Blocks of earlier versions may remain on the disk; overwriting
+ * the random bytes makes them unreadable.
  */
 #ifndef SB_APPLETS_STORE_ASSIGNMENT_FILE_H
 #define SB_APPLETS_STORE_ASSIGNMENT_FILE_H

@@ -1,9 +1,9 @@
 /* committed.h - the file raft/committed: the last entry that a manager knew as committed. I/O.
  *
- * The log does not say which of its entries are in force. With this file, a manager that restarts
- * without a majority returns to the state that it had. The file is never synced, so after a reboot
- * it may name an earlier entry; the kernel's boot id in it tells that. A missing or damaged file
- * is no error.
+ * The log does not record which of its entries are committed. With this file, a manager that
+ * restarts without a majority returns to the state that it had. The file is never synced, so after
+ * a reboot it may refer to an earlier entry. It contains the kernel's boot id, which reveals a
+ * reboot. A missing or damaged file is not an error.
  */
 #ifndef SB_APPLETS_STORE_COMMITTED_H
 #define SB_APPLETS_STORE_COMMITTED_H
@@ -12,7 +12,8 @@
 #include "applets/daemon/store/folder.h"
 #include "raft/raft.h"
 
-/* In this host's byte order: elsewhere the raft id does not match. */
+/* The file's content, in this host's byte order. With another byte order, the raft id does not
+ * match, so the file is ignored. */
 struct committed_content {
 	uint64_t raft_id, index, term;
 	char boot_id[40];

@@ -37,7 +37,7 @@
 enum { NICEST = 19 };
 enum { MOUNT_LOOK_MS = 100 }; /* a dead mount answers at once, and all starts wait for the list */
 
-/* Returns 1 if the managers count on the node's data of that name. */
+/* Returns 1 if the managers rely on this node's data for the volume. */
 static int is_volume_kept(const struct job *job, const char *name)
 {
 	const struct list *marks = &job->order.what->marks;
@@ -205,8 +205,9 @@ static uint64_t digest_of_volume(struct job *job, const struct json *about)
 	return volume_digest(&driver);
 }
 
-/* An engine may have thousands of anonymous volumes that no service needs. And the swarm would
- * offer to remove the node's own volume. */
+/* Returns 1 if the inventory includes the volume. Anonymous volumes and the node's own volume are
+ * left out unless the swarm tracks them: an engine may have thousands that no service needs, and
+ * the swarm would offer to remove the node's own. */
 static int is_volume_listed(struct job_volumes *volumes, const char *name, const struct json *about,
 			    const char *own)
 {
@@ -216,7 +217,7 @@ static int is_volume_listed(struct job_volumes *volumes, const char *name, const
 	       marks_read(volumes, json_text(&volumes->job->arena, about, "Mountpoint")) != 0;
 }
 
-/* Docker and Podman keep that folder when their last volume is removed. */
+/* Identifies the engine's folder `volumes`, which Docker and Podman keep even without volumes. */
 static uint64_t identify_volume_store(struct job *job)
 {
 	const char *root = job->order.request;
@@ -316,7 +317,7 @@ void inventory_job_run(struct job_volumes *volumes)
 		folders_judge_replacement(volumes, &listed[count], &items[count]);
 		count += listed[count].exists || items[count].is_off_disk;
 	}
-	for (uint32_t i = 0; i < count; i++) { /* these may lie beside a link's target */
+	for (uint32_t i = 0; i < count; i++) { /* old data may be beside a link's target */
 		if (listed[i].place)
 			items[i].displaced = marks_surely_displaced(volumes, listed[i].place,
 								    VOLUME_DISPLACED_MAX);

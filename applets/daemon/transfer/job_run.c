@@ -62,7 +62,7 @@ void job_run_init(struct job_run *run)
 	job_fail_through(end_failed_job, run);
 }
 
-/* A job changes its working directory. '@': see io/sock.h. */
+/* Makes the path absolute, because a job changes its working directory. For '@', see io/sock.h. */
 static void make_absolute(struct job *job, const char **path)
 {
 	char folder[FILE_PATH_MAX];
@@ -75,7 +75,7 @@ static void send_data(struct job_run *run)
 {
 	const struct transfer *x = run->job.order.what;
 
-	if (transfer_is_move(x)) { /* its source stores nothing */
+	if (transfer_is_move(x)) { /* a move's source stores nothing */
 		move_job_send(&run->copy);
 		return;
 	}

@@ -35,8 +35,8 @@ struct job_run {
 	struct copy_job copy;
 };
 
-/* Joins the subjects of a zeroed struct, and makes job_fail clean up after them. The caller sets
- * its fields of `job` and `peer`, before or afterwards. The struct must last until the exit. */
+/* Connects the parts of a zeroed struct, and makes job_fail clean them up. The caller sets its
+ * fields of `job` and `peer`, before or afterwards. The struct must last until the exit. */
 void job_run_init(struct job_run *run);
 
 /* Carries out the order. The exit status is the negated `err` of struct event_transfer_done. The

@@ -40,7 +40,7 @@ struct order_head {
 	struct owners owners;
 	int fd;
 	struct tls_moved connection; /* if it is accepted */
-	uint8_t key[TLS_KEY_LEN]; /* to dial, as are the following */
+	uint8_t key[TLS_KEY_LEN]; /* this field and the following are used to dial */
 	struct tls_anchor anchors[TLS_ANCHORS_MAX];
 	uint32_t anchor_count;
 };
@@ -98,7 +98,8 @@ static void add_order_keys(const struct launch *l, struct order_head *head, stru
 	}
 }
 
-/* Only restic's job, which talks to no node, gets what may have a proxy's password. */
+/* Returns the job's environment. Only restic's job, which talks to no node, gets the variables that
+ * may contain a proxy's password. */
 static const char *const *make_job_environment(struct arena *a, const struct transfer *x)
 {
 	struct strings all = { 0 };
@@ -167,7 +168,7 @@ static struct slice read_job_order(struct job *job, struct order_head *head)
 	return (struct slice){ rest, len };
 }
 
-/* Returns 0 if *rest has fewer. */
+/* Reads `count` writers from *rest. Returns 0 if it has fewer. */
 static int take_writers(struct job *job, uint32_t count, struct slice *rest)
 {
 	struct effect_transfer *order = &job->order;

@@ -1,9 +1,10 @@
 /* launch.h - starts a job (job.h) in a new program, `swarmbox transfer`. I/O.
  *
- * That program has none of the daemon's memory. Of all keys, it gets those of its connection, or
- * if it dials the node's own for its handshake. They travel in a file in memory, which the
- * program closes at once. Its environment is empty, but for the image's mark (io/host_root.h),
- * and in restic's job for the variables of lib/runner/tool_policy.h.
+ * That program has none of the daemon's memory. The only keys that it receives are those of its
+ * connection, or, if it dials, the node's key for the handshake. They are passed in a file in
+ * memory, which the program closes at once. Its environment is empty, except for the variable that
+ * marks swarmbox's image (io/host_root.h) and, in restic's job, the variables of
+ * lib/runner/tool_policy.h.
  */
 #ifndef SB_APPLETS_TRANSFER_LAUNCH_H
 #define SB_APPLETS_TRANSFER_LAUNCH_H
@@ -20,7 +21,7 @@ struct launch {
 	const struct channel_config *channels;
 	int result_fd; /* gets the text of an error, or a note for the log */
 	int fd; /* as in struct peer_connection; else -1 */
-	struct tls *tls; /* its state, in which the request is still unread; else NULL */
+	struct tls *tls; /* the TLS state of fd, with the request still unread, or NULL */
 };
 
 /* Replaces a forked copy of the daemon by the job. It runs the daemon's own binary, even if that

@@ -9,8 +9,9 @@ struct offsite_call {
 	const char *folder; /* for the job's files; the caller removes it */
 };
 
-/* Waits for the job. 0 and *report, in a. Else with msg: ERR_NOT_FOUND (the repository or the
- * part), ERR_DENIED (the key), ERR_LOCKED, ERR_TIMEOUT, ERR_FULL, or another error. */
+/* Runs the job and waits for it. Returns 0 and sets *report, in a. Otherwise returns ERR_NOT_FOUND
+ * for a missing repository or part, ERR_DENIED for a wrong key, ERR_LOCKED, ERR_TIMEOUT, ERR_FULL
+ * or another error, with msg. */
 [[nodiscard]] int offsite_call(const struct offsite_call *call, struct arena *a,
 			       struct restic_report *report, struct errmsg *msg);
 #endif

@@ -2,8 +2,8 @@
  * Confines each kind of job (io/sandbox.h). Implements rights.h.
  *
  * A job keeps the daemon's user, who owns the copies and may use the engine. Easy to get wrong: no
- * job may read from its connection before the last of these calls. A sender that dials must: after
- * rights_capture, it learns the step of the copy from the authenticated receiver.
+ * job may read from its connection before the last of these calls. The exception is a sender that
+ * dials: after rights_capture, it reads the step of the copy from the authenticated receiver.
  */
 #include "applets/daemon/transfer/rights.h"
 #include <stdlib.h>
@@ -239,7 +239,8 @@ void rights_move_blocks(struct job *job)
 {
 	unsigned rights = SANDBOX_STORE | right_for_owner(".");
 
-	/* This holds also where the root directory cannot change. A sender has such a limit. */
+	/* Limit the files too, for hosts on which the root directory cannot be changed. A sender
+	 * already has such a limit. */
 	if (job->order.what->action == TRANSFER_FETCH || job->order.what->action == TRANSFER_STAGE)
 		sandbox_limit_files(&(struct sandbox_folder){ ".", SANDBOX_ALL }, 1);
 	sandbox_enter();

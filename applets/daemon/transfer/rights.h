@@ -12,37 +12,43 @@
 #define SB_APPLETS_TRANSFER_RIGHTS_H
 #include "applets/daemon/transfer/volumes/job_volumes.h"
 
-/* Each of these leaves the job only what its next step needs. */
-/* The engine's socket, and no files but the open ones. */
+/* Each of these functions drops all rights of the job except those that its comment lists. */
+/* Keeps the engine's socket, and only the files that are already open. */
 void rights_load_image(struct job *job);
-/* The same, until rights_send_image. The working directory must be the job's folder. */
+/* Keeps the same rights as rights_load_image, until rights_send_image. The working directory must
+ * be the job's folder. */
 void rights_save_image(struct job *job);
-/* Only the open descriptors, in an empty root directory. */
+/* Keeps only the open descriptors, in an empty root directory. */
 void rights_send_image(void);
-/* The slot's folder, the volumes and the freezer, until rights_move_blocks. No new sockets. Call
- * blocks_enter and job_volumes_find first. */
+/* Keeps the slot's folder, the volumes and the freezer, until rights_move_blocks. Allows no new
+ * sockets. Call blocks_enter and job_volumes_find first. */
 void rights_capture(struct job_volumes *volumes);
-/* After that, for a job without a folder: only reads the volumes. */
+/* Keeps only read access to the volumes. Follows rights_capture in a job without a slot's
+ * folder. */
 void rights_stream(struct job_volumes *volumes);
-/* Only reads the working directory, and the volumes with these names. */
+/* Keeps only read access to the working directory and to the volumes with these names. */
 void rights_compare(struct job_volumes *volumes, const struct job_volume *all,
 		    const struct strings *names);
-/* The engine's socket and all copies. */
+/* Keeps the engine's socket and all copies. */
 void rights_remove(struct job *job);
-/* The slot's folder and the volumes, with files of any owner; likewise. */
+/* Keeps the slot's folder and the volumes, with files of any owner. Call blocks_enter and
+ * job_volumes_find first. */
 void rights_restore(struct job_volumes *volumes);
-/* The same, and the place of an unpacked archive, which it may have to copy. */
+/* Keeps the same rights as rights_restore, and the place of an unpacked archive, which the job may
+ * have to copy. */
 void rights_import(struct job_volumes *volumes, const char *place);
-/* Only the folders of the order's volumes, with files of any owner. */
+/* Keeps only the folders of the order's volumes, with files of any owner. */
 void rights_mark(struct job_volumes *volumes);
-/* The same, and it may create files in the own folders of the order's `tracked`. */
+/* Keeps the same rights as rights_mark, and may also create files in the projects' folders of the
+ * order's `tracked`. */
 void rights_fit(struct job_volumes *volumes);
-/* Reads these volumes' and the projects' own folders, and the copies if the order lists them. */
+/* Keeps read access to these volumes, to the projects' folders, and to the copies if the order
+ * lists them. */
 void rights_inventory(struct job_volumes *volumes, const struct job_volume *listed, size_t count);
-/* Only the slot's folder, which becomes the root directory. */
+/* Keeps only the slot's folder, which becomes the root directory. */
 void rights_move_blocks(struct job *job);
-/* Only the working directory, which becomes the root directory, with files of any owner. */
+/* Keeps only the working directory, which becomes the root directory, with files of any owner. */
 void rights_unpack(void);
-/* The working directory with files of any owner; and it may read the order's source. */
+/* Keeps the working directory with files of any owner, and read access to the order's source. */
 void rights_copy_source(struct job *job);
 #endif

@@ -1,4 +1,5 @@
-/* Implements dns_settings.h. Each file that is read here may be missing: it then says nothing. */
+/* Implements dns_settings.h. Each file that is read here may be missing, and then adds no
+ * settings. */
 #include "applets/daemon/working/dns_settings.h"
 #include <glob.h>
 #include <stdio.h>
@@ -40,8 +41,9 @@ static void name_bindings_file(const char *run_dir, char path[HELPER_PATH_MAX])
 	(void)snprintf(path, HELPER_PATH_MAX, "%s/engine-bindings", run_dir);
 }
 
-/* In the image, an absolute link does not lead to the host's file. The container's own file then
- * stands in: the engine has copied resolv.conf there. */
+/* Reads a file of the host. In swarmbox's container, an absolute link does not lead to the host's
+ * file. The container's own file is then read instead, because the engine has copied resolv.conf
+ * there. */
 static void read_file_of_host(struct slice name, struct buf *out)
 {
 	char path[FILE_PATH_MAX];

@@ -1,7 +1,7 @@
 /* flush.h - answers a request to IMAGE_FLUSH_PATH (images/image_flush.h). I/O.
  *
- * The note of a pull lies among the copies, under a name that their sweeps skip. It has a volatile
- * copy in the run folder, which a boot empties.
+ * A pull in progress is recorded in a note in the folder of the copies, under a name that their
+ * sweeps skip. The note has a volatile copy in the runtime folder, which a reboot empties.
  */
 #ifndef SB_DAEMON_WORKING_FLUSH_H
 #define SB_DAEMON_WORKING_FLUSH_H
@@ -17,6 +17,7 @@ struct flush_folders {
  * error of file_write; with msg. */
 [[nodiscard]] int flush_answer(const struct flush_folders *folders, struct slice body,
 			       struct buf *out, struct errmsg *msg);
-/* Syncs the pulls whose clients have left, and drops their notes: an orderly stop tears nothing. */
+/* Syncs the pulls whose clients have disconnected, and removes their notes, because an orderly stop
+ * leaves no image damaged. */
 void flush_at_exit(struct arena *a, const struct flush_folders *folders);
 #endif

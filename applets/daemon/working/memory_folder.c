@@ -81,15 +81,17 @@ static pid_t find_listener(const char *engine_path)
 	return peer.pid;
 }
 
-/* Returns false for a process that has ended, and for a proxy in a container of its own. */
+/* Returns true if the process sees the folder. That is false for a process that has exited, and for
+ * a proxy in a container of its own. */
 static bool has_folder(struct arena *a, pid_t pid, const char *path)
 {
 	return access(arena_printf(a, "/proc/%d/root%s", (int)pid, path), F_OK) == 0 ||
 	       errno != ENOENT;
 }
 
-/* A service unit or a container can give the daemon a mount namespace that passes no mount on.
- * Without the engine's process to look at, a host's first process stands for it. */
+/* Returns true if the engine sees the mount at the path. A service unit or a container can give the
+ * daemon a mount namespace that does not propagate mounts. If the engine's process cannot be
+ * inspected, the host's first process is checked instead. */
 static bool is_seen_by_engine(struct arena *a, const char *path, const char *engine_path)
 {
 	const pid_t engine = find_listener(engine_path);
@@ -165,7 +167,7 @@ static int copy_entry(void *context, const struct dir_entry *e)
 	if (err < 0)
 		return err;
 	if (e->depth > 0)
-		(void)selinux_share(to); /* then its container reports the denial */
+		(void)selinux_share(to); /* on failure, the container reports the denial */
 	if (chmod(to, e->st.st_mode & MODE_BITS) < 0 || chown(to, e->st.st_uid, e->st.st_gid) < 0)
 		return errmsg_set(copy->msg, file_code(errno), "%s: %s", to, strerror(errno));
 	return 0;

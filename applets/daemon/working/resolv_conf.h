@@ -8,16 +8,18 @@
 /* Appends the settings of Docker's engine. arguments: those of dockerd, each ended by a NUL.
  * config: the text of its daemon.json. Either may be empty or malformed, and then adds nothing. */
 void resolv_conf_of_engine(struct slice arguments, struct slice config, struct buf *out);
-/* Returns 1 if the same two texts give logs a maximal size. */
+/* Returns 1 if the engine's arguments or daemon.json set a maximum size for logs. */
 int resolv_conf_engine_limits_logs(struct slice arguments, struct slice config);
-/* Returns the families, as bits, in which the same two texts keep the engine out of the firewall.
- * "iptables" counts for both, since engines before 27 write no rules for IPv6 by default. */
+/* Returns the IP families, as bits, for which the engine's arguments or daemon.json turn off its
+ * firewall rules. "iptables" counts for both, since engines before 27 write no rules for IPv6 by
+ * default. */
 unsigned resolv_conf_engine_spares(struct slice arguments, struct slice config);
-/* Returns true if an engine with the same two texts and that highest API version translates the
- * IPv6 clients of a network with IPv6 in the kernel. Otherwise docker-proxy relays them. */
+/* Returns true if an engine with these settings and this highest API version translates the IPv6
+ * clients of a network with IPv6 in the kernel. Otherwise docker-proxy relays them. */
 bool resolv_conf_engine_forwards_ipv6(struct slice arguments, struct slice config, int api_version);
-/* Appends a JSON object with the addresses that the same two texts give to ports without one:
- * "NetworkBinding" in new networks, "BridgeBinding" in the network "bridge". "": not set. */
+/* Appends a JSON object with the engine's default addresses for ports without one: "NetworkBinding"
+ * for new networks, and "BridgeBinding" for the network "bridge". An address that is not set is
+ * "". */
 void resolv_conf_engine_bindings(struct slice arguments, struct slice config, struct buf *out);
 /* Returns the path of the daemon.json that a dockerd with these arguments reads. */
 struct slice resolv_conf_engine_path(struct slice arguments);

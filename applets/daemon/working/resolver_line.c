@@ -10,7 +10,7 @@
 
 enum {
 	RESOLVER_BYTES_MAX = 16 << 10,
-	GATEWAYS_MAX = 2, /* programs ask three servers, and the last must be a former one */
+	GATEWAYS_MAX = 2, /* programs ask three servers, and one must be an original one */
 };
 
 /* Writes the changed file. Returns an error's text, or NULL. */

@@ -53,7 +53,7 @@ static struct slice read_note(const struct working *w, const char *name, struct 
 	char path[NOTE_PATH_MAX];
 
 	buf_init(text, JSON_TEXT_MAX);
-	(void)file_read(path_of_note(w, name, path), JSON_TEXT_MAX, text, NULL); /* else none */
+	(void)file_read(path_of_note(w, name, path), JSON_TEXT_MAX, text, NULL); /* or empty */
 	return buf_slice(text);
 }
 
@@ -177,7 +177,8 @@ void engine_calls_start(struct working *w, const struct effect_engine_call *x)
 	/* Without the query: a client may have put a registry's login into it. */
 	log_printf(LOG_DEBUG, "engine call %llu: %.*s %.*s", (unsigned long long)request.id,
 		   SLICE_ARGS(request.method), SLICE_ARGS(path));
-	/* The kernel announces no new emulator, and the worker is about to judge an image. */
+	/* Read the emulators again before the worker checks an image, because the kernel does not
+	 * announce new ones. */
 	if (slice_has_prefix(path, "/images/") && !query.len)
 		w->emulated = emulation_read();
 	if (x->is_fresh)

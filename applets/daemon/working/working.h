@@ -24,7 +24,7 @@ struct working {
 	char files_dir[FILE_PATH_MAX + 8]; /* task_files.h */
 	char reading_path[FILE_PATH_MAX + 32];
 	struct engine_client_handler engine_handler;
-	int engine_limits_logs; /* for worker_config, like the next two */
+	int engine_limits_logs; /* worker_config refers to this field and the next two */
 	char dns_options[DNS_SETTINGS_OPTIONS_MAX];
 	uint32_t emulated;
 };
@@ -39,7 +39,7 @@ void working_store(const struct working *w, struct slice text);
 struct netview engine_calls_view(const struct working *w, struct arena *a, int with_aliases);
 /* Prepares `engine`, which connects at the first call. */
 void working_init(struct working *w);
-/* EFFECT_ENGINE_CALL of the worker. */
+/* Carries out the worker's EFFECT_ENGINE_CALL. */
 void engine_calls_start(struct working *w, const struct effect_engine_call *x);
 /* Carry out EFFECT_ENGINE_FLOW, EFFECT_TASK_FILES and EFFECT_PROCESSES. */
 void working_engine_flow(struct working *w, const struct effect_engine_flow *x);
@@ -75,9 +75,9 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x);
 void jobs_asked(struct jobs *j, struct channel *c, struct slice request);
 /* Starts the job for a request to IMAGE_OFFER_PATH. There is no answer after jobs_done. */
 void jobs_offer(struct jobs *j, struct slice body, struct jobs_client client);
-/* The same for IMAGE_FLUSH_PATH. */
+/* Starts the job for a request to IMAGE_FLUSH_PATH. There is no answer after jobs_done. */
 void jobs_flush(struct jobs *j, struct slice body, struct jobs_client client);
-/* Also thaws the containers that a killed daemon has left frozen. */
+/* Initialises the struct, and thaws the containers that a killed daemon has left frozen. */
 void jobs_init(struct jobs *j);
 void jobs_done(struct jobs *j);
 /* Removes all copies of volumes. */

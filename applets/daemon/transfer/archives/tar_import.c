@@ -27,7 +27,8 @@ static const char *copy_staged_tree(struct job_volumes *volumes, const struct st
 	return u->warning;
 }
 
-/* An earlier job has taken the content. If it was interrupted, the volume has its former one. */
+/* Handles a repeated import, whose content an earlier job has already taken. Fails if that job was
+ * interrupted, because the volume then still has its former content. */
 static void confirm_earlier_import(struct job_volumes *volumes, const char *root)
 {
 	struct errmsg why;

@@ -6,7 +6,8 @@
 
 struct job_volumes;
 
-/* For TRANSFER_RESTORE in a slot's folder. Returns false unless the slot has such an archive for
- * the order's one volume. Else it puts the content in its place. */
+/* Carries out TRANSFER_RESTORE in a slot's folder if the slot has an unpacked archive for the
+ * order's only volume: moves that content into place. Returns false if the slot has no such
+ * archive. */
 [[nodiscard]] bool tar_import_place(struct job_volumes *volumes);
 #endif

@@ -1,12 +1,12 @@
 /*
  * Exports a volume, or unpacks an archive for its import. Implements tar_jobs.h.
  *
- * Both jobs use a folder of their own, which the daemon removes (jobs.c). Their
- * connection leads to the daemon, and looks like that of a command in a container: plain input, and
- * output in frames (docker/logmux.h).
+ * Both jobs use a folder of their own, which the daemon removes (jobs.c). Their connection leads to
+ * the daemon, and looks like that of a command in a container: plain input, and output in frames
+ * (docker/logmux.h).
  *
- * Easy to get wrong: the client may stall at any time, so nothing is sent during the capture. An
- * idle volume needs neither a capture nor that folder.
+ * Easy to get wrong: the client may stall at any time, so nothing is sent while the snapshot of the
+ * volume is taken. An idle volume needs neither a snapshot nor the job's folder.
  */
 #include "applets/daemon/transfer/archives/tar_jobs.h"
 #include <errno.h>
@@ -31,7 +31,7 @@
 #include "io/file.h"
 
 enum {
-	STALLED_S = 600, /* a client that moves no byte for so long loses its job */
+	STALLED_S = 600, /* the job fails if its client transfers nothing for this long */
 	PIECE_BYTES = 64 << 10,
 	OUTPUT_MAX = PIECE_BYTES + MANIFEST_BLOCK + 2 * TAR_EXTENSION_MAX,
 	NEW_VOLUME_MODE = 0755, /* as the engines create it */
@@ -111,11 +111,11 @@ struct fingerprints {
 
 struct idle_export {
 	struct job *job;
-	struct peer_connection *peer; /* takes the archive, unless the next does */
+	struct peer_connection *peer; /* receives the archive if `unpacker` is NULL */
 	struct tar_unpacker *unpacker;
 	struct tar_walk walk;
 	struct buf out;
-	struct fingerprints sent; /* of all entries */
+	struct fingerprints sent; /* the fingerprints of all entries sent */
 };
 
 static void pass_when_full(struct idle_export *x, size_t bytes_min)
@@ -167,7 +167,8 @@ static void send_idle_entry(void *context, const struct volume_file *f)
 	close(f->fd);
 }
 
-/* A container may start meanwhile. The archive gets its end only if nothing has changed. */
+/* Sends volumes that no container uses. A container may start meanwhile, so the archive's end
+ * marker is written only if nothing has changed. */
 static void pass_idle_folders(struct idle_export x, const struct strings *names,
 			      const char *const *roots)
 {
@@ -194,7 +195,8 @@ void tar_jobs_copy_folder(struct tar_unpacker *to, const char *name, const char 
 			  &(struct strings){ &name, 1 }, &root);
 }
 
-/* A client tells the volumes apart by their order, so none may be missing. */
+/* Returns the volumes' folders, and fails if one is missing, because the client identifies the
+ * volumes by their position in the archive. */
 static const char **require_roots(struct capture *capture)
 {
 	const struct strings *names = &capture->job->order.what->volumes;
@@ -249,7 +251,8 @@ void tar_jobs_export(struct capture *capture, struct peer_connection *peer)
 
 /* ---- import ---- */
 
-/* An archive without the volume's own folder must not lock the task out of it. */
+/* Uses the volume's present owner and mode as the default, so that an archive without an entry for
+ * the top folder does not lock the task out. */
 static void take_present_owner(struct job_volumes *volumes, struct tar_tree_config *config)
 {
 	const char *root = job_volumes_get(volumes, config->volume)->root;
@@ -291,7 +294,7 @@ static void tell_omissions(struct peer_connection *peer, const struct tar_unpack
 					       "extended attributes that belong to a host are not "
 					       "imported: %" PRIu64 " skipped\n",
 					       t->attributes));
-	/* The only folder in a project's releases is a version, as it should be. */
+	/* Do not warn about a project's releases: their only folder is rightly a version. */
 	if (wrapper.len && !projects_is_releases(t->config.volume))
 		send_remark(peer,
 			    arena_printf(a,
@@ -322,8 +325,8 @@ static void read_source_folder(struct tar_unpacker *u, const char *source)
 			     is_file ? source : arena_printf(&u->job->arena, "%s/.", source));
 }
 
-/* Leaves the slot as the fetch of a backup's dump does: beside the dump, it has a copy without
- * files, whose import empties a volume. */
+/* Stores a dump in the slot in the same form as a fetch from a backup does. Beside the dump, the
+ * slot has a copy without files, whose import empties a volume. */
 static void stage_dump(struct peer_connection *peer, struct blocks *blocks)
 {
 	static char bytes[PIECE_BYTES];

@@ -18,10 +18,11 @@ void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 		    struct blocks *blocks);
 /* Exports a folder that nothing writes to. */
 void tar_jobs_send_folder(struct peer_connection *peer, const char *folder);
-/* Likewise, but gives the archive to an unpacker. name: a path if `root` is a single file. */
+/* Packs a folder like tar_jobs_send_folder, but feeds the archive to an unpacker. `name` is a path
+ * if `root` is a single file. */
 void tar_jobs_copy_folder(struct tar_unpacker *to, const char *name, const char *root);
-/* Gives TRANSFER_RELEASE the same connection. */
+/* Carries out TRANSFER_RELEASE over the same kind of connection as an export. */
 void tar_jobs_release(struct peer_connection *peer);
-/* Likewise for TRANSFER_DISCARD. */
+/* Carries out TRANSFER_DISCARD over the same kind of connection as an export. */
 void tar_jobs_discard(struct peer_connection *peer, struct job_volumes *volumes);
 #endif

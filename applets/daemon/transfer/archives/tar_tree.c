@@ -11,7 +11,7 @@ enum {
 	IMPLIED_MODE = 0755,
 };
 
-/* What one or more names stand for. */
+/* A file, folder or link. Several names share a node if they are hard links. */
 struct tar_node {
 	uint32_t mode, uid, gid, mtime_ns; /* mode 0: a hard link whose target is still unknown */
 	int64_t mtime_s;

@@ -1,8 +1,8 @@
 /* tar_tree.h - turns a tar archive into the calls that create its files, as it arrives. Pure.
  *
- * Nothing in the archive is trusted. No name leaves the volume, and nothing lies below a symbolic
- * link; such a link's own target may be anything, because no job follows it. Entries may come in
- * any order, a missing folder is implied, and the last entry of a name counts.
+ * Nothing in the archive is trusted. No name may lead out of the volume, and nothing may be below a
+ * symbolic link. A symbolic link's target may be anything, because no job follows it. Entries may
+ * come in any order, a missing folder is implied, and the last entry of a name wins.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
@@ -21,19 +21,21 @@ enum {
 enum tar_tree_kind {
 	TAR_TREE_FOLDER,
 	TAR_TREE_FILE, /* the archive must have one regular file, which becomes the volume */
-	/* A file if the archive has nothing but a file that is named as the volume's path ends. */
+	/* The volume is a file if the archive contains only one file, whose name is the last part
+	 * of the volume's path. Otherwise it is a folder. */
 	TAR_TREE_EITHER,
 };
 
-/* Creates the files. A path is "" for the volume's own folder, and otherwise like "/a/b". All that
- * lies above a path is a folder of an earlier `create`, so no call passes through a link. */
+/* The callbacks that create the files. A path is "" for the volume's top folder, and otherwise like
+ * "/a/b". Every parent of a path is a folder from an earlier `create`, so no call passes through a
+ * link. */
 struct tar_tree_sink {
 	/* Creates a name that is free, with the kind of the entry. A file is empty. */
 	void (*create)(void *context, struct slice path, const struct manifest_entry *e);
 	/* Writes to the last file that was created. Blocks of zeros are left out. */
 	void (*write)(void *context, struct slice bytes, uint64_t offset);
-	/* Gives the size, owner, mode, time and attributes: to a folder after all that is in it,
-	 * and to anything else before the next call for another name. */
+	/* Sets the size, owner, mode, time and attributes. It is called for a folder after all of
+	 * the folder's content, and for anything else before the next call for another name. */
 	void (*finish)(void *context, struct slice path, const struct manifest_entry *e);
 	/* Neither of these is called for a folder. The link's path is free. */
 	void (*link)(void *context, struct slice path, struct slice target);
@@ -42,7 +44,7 @@ struct tar_tree_sink {
 
 struct tar_tree_config {
 	const char *volume;
-	size_t manifest_max; /* bytes; an archive is refused if a copy could not hold it */
+	size_t manifest_max; /* in bytes; a larger archive could not be copied, and is refused */
 	uint64_t strip; /* how many parts to remove from the start of each path */
 	/* For the volume's own folder if the archive lacks it; implied folders get its owner. */
 	uint32_t mode, uid, gid;
@@ -53,8 +55,9 @@ struct tar_tree_config {
 };
 
 struct tar_tree {
-	uint64_t devices, attributes; /* read: how many of them were omitted */
-	struct slice single_file; /* read at the end: its path if it is the volume, or empty */
+	uint64_t devices, attributes; /* the numbers of omitted devices and attributes */
+	/* after tar_tree_finish: the path of the file that is the volume, or empty */
+	struct slice single_file;
 	/* private: */
 	struct tar_tree_config config;
 	struct tar_reader reader;
@@ -70,12 +73,13 @@ struct tar_tree {
 /* Copies *config, but borrows its name. */
 void tar_tree_init(struct tar_tree *t, const struct tar_tree_config *config);
 void tar_tree_done(struct tar_tree *t);
-/* Takes the archive's next bytes. 0; ERR_INVALID (a name or link), ERR_LIMIT or an error of
- * tar_read_next, with msg. After an error, only tar_tree_done works. */
+/* Processes the archive's next bytes. Returns 0, ERR_INVALID for a bad name or link, ERR_LIMIT, or
+ * an error of tar_read_next, with msg. After an error, only tar_tree_done may be called. */
 [[nodiscard]] int tar_tree_feed(struct tar_tree *t, struct slice bytes, struct errmsg *msg);
-/* At the archive's end: completes the files. Errors likewise. */
+/* Completes the files at the archive's end. Returns the same errors as tar_tree_feed. */
 [[nodiscard]] int tar_tree_finish(struct tar_tree *t, struct errmsg *msg);
-/* Then returns the name of the folder that has all else in it, if the archive does not have the
- * volume's own folder; else empty. Its author has probably meant that folder's content. */
+/* Call it after tar_tree_finish. If the archive has no entry for the volume's top folder, and a
+ * single folder contains everything else, returns that folder's name; otherwise an empty slice. The
+ * user probably meant to import that folder's content. */
 struct slice tar_tree_wrapper(const struct tar_tree *t);
 #endif

@@ -6,7 +6,7 @@
 #include "applets/daemon/transfer/capture/capture.h"
 #include "applets/daemon/transfer/restore/mirror.h"
 
-enum { DISK_UNIT_BYTES = 4096 }; /* in which most file systems give room */
+enum { DISK_UNIT_BYTES = 4096 }; /* the allocation unit of most file systems */
 
 static const char *locate_unpacked(const struct tar_unpacker *u, struct slice path, char *out)
 {
@@ -117,7 +117,7 @@ void tar_unpacker_finish(struct tar_unpacker *u)
 
 void tar_unpacker_sync(struct tar_unpacker *u)
 {
-	tar_tree_done(&u->tree); /* or the sync would write its memory to the disk */
+	tar_tree_done(&u->tree); /* first, or the sync would also write the tree's memory to disk */
 	job_check(syncfs(u->disk_fd), u->top);
 	close(u->disk_fd);
 }

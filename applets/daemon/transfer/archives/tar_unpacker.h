@@ -15,15 +15,16 @@ struct tar_unpacker {
 	struct job *job;
 	const char *top; /* the folder to create */
 	bool is_bare_file; /* the archive has only one file, which becomes `top` itself */
-	struct tar_tree tree; /* read, as are the next two */
-	uint64_t taken_bytes; /* about so much room on the disk */
+	struct tar_tree tree; /* callers may read this field and the next two */
+	uint64_t taken_bytes; /* the approximate disk space used */
 	const char *warning; /* or nullptr */
 	int disk_fd, file_fd; /* private, as are the following */
 	uint64_t position;
 	char path[PATH_MAX], target[PATH_MAX];
 };
 
-/* Of the config, it needs only `volume`, `strip`, `kind`, and the owner and mode. */
+/* Prepares the unpacker. It uses only `volume`, `strip`, `kind`, the owner and the mode of the
+ * config. */
 void tar_unpacker_init(struct tar_unpacker *u, struct tar_tree_config config);
 /* Takes the archive's next bytes. */
 void tar_unpacker_feed(struct tar_unpacker *u, struct slice bytes);

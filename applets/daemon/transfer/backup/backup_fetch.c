@@ -61,7 +61,8 @@ static const char *find_fetched_part(struct job *job, const char *folder,
 	return path;
 }
 
-/* fetched: restic's folder, which goes before the room for the swap is checked; NULL: no check. */
+/* Stores the fetched files as a copy in the slot. `fetched` is restic's folder. It is removed, and
+ * then the free space for replacing the volumes is checked. NULL skips both steps. */
 static void stage_fetched_volumes(struct capture *capture, const char *const *roots,
 				  const char *fetched)
 {
@@ -85,7 +86,8 @@ static void stage_fetched_volumes(struct capture *capture, const char *const *ro
 	buf_done(&s.out);
 }
 
-/* A pushed image was saved under our tag alone, so `compose up` would build it again. */
+/* Loads a fetched image, and restores its original name. A pushed image was saved under our own tag
+ * only, so `compose up` would otherwise build it again. */
 static void load_fetched_image(struct job *job, const struct restic_part *part, const char *path)
 {
 	struct arena *a = &job->arena;
@@ -130,7 +132,8 @@ static void use_fetched_file(struct job *job, const struct restic_part *part, co
 				 part->kind == RESTIC_VOLUME ? single_file_name(job, name) : name);
 }
 
-/* Returns the folder that a volume is to bind, if the engine lacks that volume; else `name`. */
+/* If the engine lacks the volume and the part has options, returns the folder that the volume will
+ * bind. Otherwise returns `name`. */
 static const char *find_target_path(struct job *job, const struct restic_part *part,
 				    const char *name)
 {
@@ -167,7 +170,7 @@ static const char *enter_fetch_slot(struct capture *capture, const char *slot)
 	return folder;
 }
 
-/* paths: in the order's snapshot. */
+/* Restores these paths of the order's snapshot into the folder. */
 static void fetch_paths(struct restic_client *repository, const struct strings *paths,
 			const char *folder)
 {
@@ -262,7 +265,7 @@ void backup_fetch(struct capture *capture, struct restic_client *repository, str
 			use_fetched_file(job, part, roots[x->volumes.count]);
 	}
 	x->generation = ARCHIVE_GENERATION;
-	/* The room is not known for a folder that a volume binds. */
+	/* Skip the check of free space for a volume that binds a folder, where it is unknown. */
 	if (x->slot && is_kept)
 		stage_fetched_volumes(
 			capture, roots,

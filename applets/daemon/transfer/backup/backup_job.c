@@ -34,7 +34,8 @@ static void prune_repository(struct restic_client *repository, const struct stri
 	run_restic_words(repository, "prune");
 }
 
-/* `snapshots` omits what it cannot read, and succeeds. count: of those that exist. */
+/* Lists the snapshots, and reports an error if fewer than `count` appear. restic's `snapshots`
+ * silently omits those that it cannot read. */
 static struct restic_report list_snapshots(struct restic_client *repository, uint32_t count)
 {
 	struct arena *a = &repository->job->arena;
@@ -55,7 +56,8 @@ static uint32_t count_snapshots(struct restic_client *repository)
 	return run_restic_words(repository, LIST_IDS).snapshots.count;
 }
 
-/* A damaged snapshot must not keep new credentials out; the next check names it. */
+/* Returns the origins of the recent snapshots. Damaged snapshots are ignored, so that they cannot
+ * block new credentials; the next check reports them. */
 static struct restic_report list_recent_origins(struct restic_client *repository)
 {
 	const struct restic_report all = list_snapshots(repository, count_snapshots(repository));
@@ -64,7 +66,8 @@ static struct restic_report list_recent_origins(struct restic_client *repository
 								       &all.origins) };
 }
 
-/* An append-only repository keeps more ids than a report can hold. */
+/* Reduces the report's snapshots to the wanted ids, because an append-only repository keeps more
+ * ids than a report can hold. */
 static struct restic_report with_wanted_ids(struct job *job, struct restic_report report,
 					    const struct strings *wanted)
 {
@@ -113,7 +116,7 @@ static struct restic_report run_restic_verb(struct capture *capture,
 					    const char *folder)
 {
 	switch ((enum restic_verb)x->backup->verb) {
-	case RESTIC_INIT: /* its lock is a write */
+	case RESTIC_INIT: /* taking the lock tests write access */
 		run_restic_words(repository, "cat config --json");
 		restic_client_check_unlocking(repository);
 		return list_recent_origins(repository);
@@ -156,7 +159,8 @@ static struct transfer *begin_backup_job(struct job *job)
 	if (order->verb != RESTIC_LOAD &&
 	    (!order->destination || !order->repository || !order->password))
 		job_fail(ERR_INVALID, "the order names no repository");
-	/* To the code of copies, the job is that of an archive: it changes no mark. */
+	/* Present the job as an export or import to the code for copies, so that it changes no
+	 * version mark. */
 	x->action = order->verb == RESTIC_FETCH ? TRANSFER_STAGE : TRANSFER_EXPORT;
 	x->volumes = (struct strings){ 0 };
 	job->order.what = x;

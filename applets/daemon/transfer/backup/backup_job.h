@@ -1,9 +1,10 @@
 /* backup_job.h - carries out TRANSFER_BACKUP (model/restic.h). I/O; an error ends the job (job.h).
  *
- * A backup must open without swarmbox, so restic writes it (restic_client.h), from plain files of
- * one moment (staging.h). Calls restore/, images/ and the folders below it.
+ * A backup must be readable without swarmbox, so restic writes it (restic_client.h), from a
+ * consistent snapshot in plain files (staging.h). Calls restore/, images/ and the folders below it.
  *
- * The job starts containers, so no sandbox could limit it. Its note is a struct restic_report.
+ * The job starts containers, so no sandbox could limit it. Its result note is a struct
+ * restic_report.
  */
 #ifndef SB_APPLETS_TRANSFER_BACKUP_JOB_H
 #define SB_APPLETS_TRANSFER_BACKUP_JOB_H
@@ -18,17 +19,18 @@ void backup_job_run(struct capture *capture);
  * that the client wants; the daemon removes it. */
 const char *backup_job_fetch_for_client(struct capture *capture);
 
-/* For those functions. x: the job's own order, which these adapt. folder: of restic_client_open. */
+/* The steps that backup_job_run and backup_job_fetch_for_client call. `x` is the job's own copy of
+ * its order, which the steps modify. `folder` is the result of restic_client_open. */
 struct restic_report backup_save(struct capture *capture, struct restic_client *repository,
 				 struct transfer *x, const char *folder);
 void backup_fetch(struct capture *capture, struct restic_client *repository, struct transfer *x,
 		  const char *folder);
-/* Comes before that. Returns those of the part's `vacant` that have data. If there are any, it has
- * staged a slot that replaces nothing, and the fetch is over. */
+/* Call it before backup_fetch. Returns the volumes in the part's `vacant` list that contain data.
+ * If there are any, it has staged a slot that replaces nothing, and the fetch is finished. */
 struct strings backup_fetch_keep_data(struct capture *capture, struct transfer *x);
 const char *backup_fetch_inside(struct capture *capture, struct restic_client *repository,
 				const struct transfer *x);
-/* RESTIC_COPY from a snapshot. */
+/* Carries out RESTIC_COPY from a restic snapshot. */
 struct restic_report backup_fetch_copy(struct restic_client *repository, const struct transfer *x);
 /* These need no repository. */
 struct restic_report backup_save_capture(struct capture *capture, struct transfer *x);

@@ -1,7 +1,7 @@
-/* Gives a staged dump to its database. Implements backup_load_dump of backup_job.h.
+/* Loads a staged dump into its database. Implements backup_load_dump of backup_job.h.
  *
- * Easy to get wrong: a node repeats an assignment after a restart. A second load would meet the
- * rows of the first, and many programs then succeed with each row twice. */
+ * Easy to get wrong: a node repeats an order after a restart. A second load would add to the rows
+ * of the first, and many programs then succeed with each row duplicated. */
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -18,8 +18,9 @@
 #include "applets/lib/model/restic.h"
 
 #define STARTED_FILE "loading"
-/* Succeeds unless a shell still runs the image's entrypoint, while nothing listens at all
- * addresses. The official images then run their init scripts against a temporary server. */
+/* A script that fails while a shell still runs the image's entrypoint and nothing listens on all
+ * addresses. In that phase, the official images run their init scripts against a temporary
+ * server. */
 #define IS_SET_UP \
 	"grep -qs ' 00*:[0-9A-F]* 00*:0000 0A' /proc/net/tcp /proc/net/tcp6 && exit\n" \
 	"for p in /proc/[0-9]*; do\n" \
@@ -27,8 +28,8 @@
 	"done; exit 0"
 
 enum {
-	SET_UP_MS = 600000, /* for init scripts */
-	START_MS = 30000, /* for the server after them */
+	SET_UP_MS = 600000, /* the time limit for init scripts */
+	START_MS = 30000, /* the time limit for the server's start after those scripts */
 	PROBE_PAUSE_MS = 250, /* grows with each attempt */
 };
 
@@ -88,8 +89,9 @@ static void await_probe(struct job *job, const char *task_id, const char *comman
 	}
 }
 
-/* A temporary server may have passed the health check. The dump's command may fail on an empty
- * database, too, so the load follows in any case. */
+/* Waits for the real server, because a temporary one may have passed the health check. The load
+ * follows even if the probe fails, because the dump's command may also fail on an empty
+ * database. */
 static void await_server(struct job *job, const struct restic_part *part)
 {
 	job_progress(job, "waiting until the server has set itself up");
@@ -107,7 +109,8 @@ static void watch_room(int signal)
 	alarm(1);
 }
 
-/* The former data, and other services, need room on that disk, too. */
+/* Checks the free space every second during the load, because the former data and other services
+ * need space on that disk too. */
 static void begin_watching_room(struct job *job, const struct json *container, int dump_fd)
 {
 	const struct sigaction action = { .sa_handler = watch_room, .sa_flags = SA_RESTART };

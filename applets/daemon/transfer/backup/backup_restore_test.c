@@ -18,7 +18,7 @@
 
 enum {
 	COPY_BYTES_MAX = 1 << 30, /* a media library must not fill the node's disk each week */
-	COPY_ENTRY_BYTES = 4096, /* what a name counts for, so their number has a limit, too */
+	COPY_ENTRY_BYTES = 4096, /* the size charged for each entry, which limits their number */
 	COPY_DEPTH_MAX = 64,
 	TAIL_BYTES_MAX = 1 << 20, /* engines split a line at 16 KiB */
 };
@@ -47,7 +47,7 @@ const char *backup_restore_test_folder(struct job *job, const struct transfer *x
 
 	job_enter_copies(job);
 	(void)mkdir(slot, 0700); /* an earlier copy may have made it */
-	/* With these, the daemon keeps the slot exactly as long as an assignment names it. */
+	/* These files make the daemon keep the slot exactly as long as an order refers to it. */
 	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++)
 		close(job_check(creat(arena_printf(a, "%s/%s", slot, signs[i]), 0600), slot));
 	job_remove_tree(folder);

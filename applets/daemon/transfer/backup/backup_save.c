@@ -58,7 +58,8 @@ static void thaw_same_writers(struct capture *capture)
 	}
 }
 
-/* Returns 1 if tasks follow the volume. Its mark then tells whether its data is there. */
+/* Returns 1 if the swarm places tasks where this volume's data is. The volume's version mark then
+ * shows whether the data is on this node. */
 static int is_followed(const struct transfer *x, const char *name)
 {
 	for (uint32_t i = 0; i < x->marks.count; i++) {
@@ -113,7 +114,8 @@ static int is_left_out(struct job *job, const struct restic_part *part)
 	return path && !job_check_path(job, path) && access(path, F_OK) < 0 && errno == ENOENT;
 }
 
-/* A followed volume's disk is noted, too: it loses its mark with its last service. */
+/* Returns 1 if the disk of a volume without a version mark is not mounted. The disk of a marked
+ * volume is recorded too, because the volume loses its mark along with its last service. */
 static int is_disk_absent(struct job_volumes *volumes, const struct transfer *x,
 			  const struct restic_part *part)
 {
@@ -122,7 +124,8 @@ static int is_disk_absent(struct job_volumes *volumes, const struct transfer *x,
 	return root && folders_has_lost_disk(volumes, root) && !is_followed(x, part->name);
 }
 
-/* A reflink must be on the volume's disk. Nothing is put beside a user's folder. */
+/* Returns the folder for the volume's staging copy. That is beside a named volume, because reflinks
+ * need the same disk. Nothing is put beside a user's own folder. */
 static const char *choose_staging_folder(struct job_volumes *volumes, const char *name)
 {
 	struct job *job = volumes->job;
@@ -140,9 +143,9 @@ static const char *choose_staging_folder(struct job_volumes *volumes, const char
 	return folder;
 }
 
-/* Sets is_live of each folder that may be live and has no room for a capture. Returns their names.
- * An upload follows the choice of its capture, which has removed the staging copies of these
- * folders. */
+/* Sets is_live for each folder that may be read in place and has no space for a snapshot, and
+ * returns their names. An upload repeats the choice of its snapshot step, which has removed the
+ * staging copies of these folders. */
 static struct strings choose_live_folders(struct job_volumes *volumes, const struct transfer *x)
 {
 	struct job *job = volumes->job;
@@ -172,7 +175,8 @@ static struct strings choose_live_folders(struct job_volumes *volumes, const str
 	return names;
 }
 
-/* A single file has a moment of its own. Its writers are frozen only if it changes meanwhile. */
+/* Copies a volume that is a single file, separately from the other volumes. Its writers are frozen
+ * only if the file has changed recently or during the copy. */
 static void capture_single_file(struct capture *capture, struct transfer *x, const char *path,
 				const char *to)
 {
@@ -191,7 +195,8 @@ static void capture_single_file(struct capture *capture, struct transfer *x, con
 	x->volumes = others;
 }
 
-/* Returns what restic must mount. Adds the volume to those of the capture, unless it is live. */
+/* Returns the path or volume that restic must mount. Unless the volume is read in place (is_live),
+ * also adds it to the volumes of the snapshot. */
 static const char *plan_saved_volume(struct capture *capture, struct transfer *x,
 				     const struct restic_part *part, const char **stagings,
 				     const char *file)
@@ -244,7 +249,7 @@ static struct strings list_empty_volumes(struct capture *capture, const struct t
 					   find_saved_root(capture->volumes, x, part);
 
 		if (*part->name == '/' && container_mounts_find(capture->job, AT_FDCWD, part->name))
-			continue; /* the node's notice names it, or its part fails */
+			continue; /* the node's notice reports it, or its part fails */
 		if (root && dir_walk(root, 0, stop_at_file, NULL) == 0)
 			empty = strings_with(a, &empty, part->name);
 	}
@@ -319,8 +324,8 @@ static int write_saved_file(struct job *job, const struct restic_part *part, con
 
 /* ---- captures and uploads ---- */
 
-/* Returns the folder in which a part waits between its capture and its upload. It has `run.TIME`,
- * which tells the capture's run, and for a dump or a single file `file`. */
+/* Returns the folder in which a part waits between its snapshot and its upload. The folder contains
+ * `run.TIME`, which identifies the backup run, and `file` for a dump or a single file. */
 static const char *folder_of_capture(struct job *job, const struct restic_part *part)
 {
 	return arena_printf(&job->arena, "%s/own",
@@ -333,8 +338,8 @@ static const char *stamp_of_capture(struct job *job, const struct restic_part *p
 			    job->order.what->backup->run_at);
 }
 
-/* Returns a guest that may have data of the folder's, or NULL. Only the folder of the container
- * that has mounted it is expected under a guest. */
+/* Returns a mount made by a container that may hold some of the folder's data, or NULL. The only
+ * folder that is expected below such a mount is the bind folder of the container that made it. */
 static const struct container_mount *find_guest_with_data(struct job_volumes *volumes,
 							  const char *folder)
 {
@@ -380,8 +385,9 @@ static void note_unread_volume(struct job_volumes *volumes, const struct transfe
 						 g->path));
 }
 
-/* Reads the parts, unless a capture has. Returns restic's mounts; none if there is nothing to save.
- * folder: for files that are uploaded at once; NULL for a capture and its upload. */
+/* Reads the parts, unless an earlier snapshot step has read them. Returns restic's mounts, which
+ * are empty if there is nothing to save. `folder` is for files that are uploaded at once; it is
+ * NULL if the snapshot and the upload are separate steps. */
 static struct labels read_parts(struct capture *capture, struct transfer *x, const char *folder,
 				struct restic_report *report)
 {
@@ -430,7 +436,7 @@ static void remove_captures(struct job *job, const struct list *parts)
 		job_remove_tree(folder_of_capture(job, LIST_AT(parts, struct restic_part, i)));
 }
 
-/* Podman's description of a container lacks them. */
+/* Returns the VOLUME paths of the task's image, which Podman's description of a container lacks. */
 static struct strings read_image_volumes(struct job *job, const char *task_id)
 {
 	struct arena *a = &job->arena;
@@ -475,7 +481,8 @@ struct restic_report backup_save_capture(struct capture *capture, struct transfe
 	return report;
 }
 
-/* restic reads a live folder itself. Its patterns take a backslash before any character. */
+/* Excludes the mounts that containers have made inside a folder that restic reads in place. In
+ * restic's patterns, a backslash escapes any character. */
 static void exclude_guests(struct job *job, const struct restic_part *part, struct strings *words)
 {
 	const struct list all = container_mounts_list(job);

@@ -1,5 +1,5 @@
-/* Implements restic_client.h. DATA/copies/restic.ID has restic's cache, the job's folder, and the
- * file `busy`, which tells that the last run was cut short.
+/* Implements restic_client.h. DATA/copies/restic.ID contains restic's cache, the job's folder, and
+ * the file `busy`, which shows that the last run was interrupted.
  *
  * Easy to get wrong: each run spends half a second on the password, so `init` and `unlock` run only
  * when they are needed.
@@ -31,7 +31,8 @@ enum restic_status {
 	EXIT_KILLED = 128 + SIGKILL,
 };
 
-/* restic may end before it has passed on ssh's error, so that goes to the container's output. */
+/* ssh writes its errors directly to the container's output, because restic may exit before it has
+ * passed them on. */
 #define SSH_OPTIONS \
 	"-i /tmp/key -o UserKnownHostsFile=/tmp/hosts -o StrictHostKeyChecking=yes " \
 	"-o BatchMode=yes -o ConnectTimeout=20 -o ServerAliveInterval=20 " \
@@ -124,7 +125,7 @@ static void describe_destination(struct restic_client *repository, const struct 
 
 		if (!*proof && host_root_find(place, NULL) < 0) {
 			job_refuse_unseen(job_check_path(repository->job, place));
-			(void)mkdir(place, 0700); /* the next check tells */
+			(void)mkdir(place, 0700); /* the next check reports a failure */
 		}
 		const int err = host_root_find(arena_printf(a, "%s%s", place, proof), &why);
 
@@ -143,7 +144,7 @@ static void describe_destination(struct restic_client *repository, const struct 
 				     order->repository));
 	set_restic_pair(repository, &repository->restic.variables, "RESTIC_PASSWORD",
 			order->password);
-	if (*c.authorities) /* restic has only one server, so these replace all others */
+	if (*c.authorities) /* restic uses only one server, so these CAs can replace all others */
 		set_restic_pair(repository, &repository->restic.variables, "RESTIC_CACERT",
 				"/tmp/only-authorities");
 	set_restic_pair(repository, &repository->restic.files, "only-authorities", c.authorities);
@@ -181,14 +182,16 @@ const char *restic_client_open(struct restic_client *repository, struct job_volu
 	job_remove_tree("own/job");
 	job_check(mkdir("own/job", 0700), folder);
 	(void)mkdir("own/cache", 0700); /* it may exist */
-	(void)gethostname(host, HOST_NAME_MAX); /* the folder's identity tells hosts apart, too */
+	/* on failure, the folder's identity still distinguishes hosts */
+	(void)gethostname(host, HOST_NAME_MAX);
 	repository->restic = (struct tool_program){
 		.image = order->image ? order->image : RESTIC_IMAGE,
 		.hostname = arena_printf(a, "%jx-%.40s", marks_identify(volumes, folder), host),
 		.capabilities =
 			with_blank_separated(repository, (struct strings){ 0 }, capabilities),
 		.line = take_restic_line,
-		/* A person waits for `enable`, which sends almost nothing. */
+		/* Do not count traffic for `enable`: it sends almost nothing, and a person waits
+		 * for it. */
 		.traffic = order->verb == RESTIC_INIT ? NULL : take_restic_traffic,
 		.context = repository,
 	};
@@ -229,8 +232,9 @@ static int run_restic_once(struct restic_client *repository, struct tool_program
 	return tool_run(&job->runner, &p);
 }
 
-/* A lock of this host is stale if no process has its id, and each container has the same ids.
- * Returns restic's status. */
+/* Runs `restic unlock`, and returns its status. restic treats a lock of this host as stale if no
+ * process has the lock's pid. All containers would use the same pids, so this run uses other
+ * ones. */
 static int remove_stale_locks(struct restic_client *repository)
 {
 	struct tool_program p = repository->restic;
@@ -242,12 +246,12 @@ static int remove_stale_locks(struct restic_client *repository)
 static void begin_locking_run(struct restic_client *repository)
 {
 	if (faccessat(repository->own_folder_fd, "own/busy", F_OK, 0) == 0)
-		(void)remove_stale_locks(repository); /* the next run tells */
+		(void)remove_stale_locks(repository); /* the next run reports a failure */
 	const int busy_fd =
 		job_check(openat(repository->own_folder_fd, "own/busy", O_WRONLY | O_CREAT, 0600),
 			  repository->job->folder);
 
-	(void)fsync(busy_fd); /* or the lock heals later */
+	(void)fsync(busy_fd); /* on failure, the stale lock is removed later */
 	close(busy_fd);
 }
 
@@ -262,7 +266,8 @@ static _Noreturn void explain_restic_status(struct restic_client *repository, in
 	const struct restic_order *order = repository->job->order.what->backup;
 	const struct restic_output failed = repository->output;
 
-	if (order->verb == RESTIC_SAVE && failed.report.snapshots.count) /* it lacks some files */
+	/* the snapshot lacks some files */
+	if (order->verb == RESTIC_SAVE && failed.report.snapshots.count)
 		(void)run_restic_once(repository, repository->restic, "forget",
 				      failed.report.snapshots);
 	repository->output = failed;
@@ -295,7 +300,8 @@ struct restic_report restic_client_run(struct restic_client *repository, const c
 {
 	const int verb = repository->job->order.what->backup->verb;
 	const int takes_lock = !restic_is_restore(verb) && verb != RESTIC_LIST;
-	/* Only `enable` begins a destination: an empty one may be a server without its disk. */
+	/* Only `enable` may create the state's repository, because an empty destination may be a
+	 * server whose disk is not mounted. */
 	const int may_create =
 		verb == RESTIC_INIT ||
 		(verb == RESTIC_SAVE &&
@@ -310,7 +316,7 @@ struct restic_report restic_client_run(struct restic_client *repository, const c
 	int status = run_restic_once(repository, p, words, more);
 
 	if (status == EXIT_LOCKED) {
-		(void)remove_stale_locks(repository); /* the next run tells */
+		(void)remove_stale_locks(repository); /* the next run reports a failure */
 		status = run_restic_once(repository, p, words, more);
 	} else if (status == EXIT_ABSENT && may_create) {
 		status = run_restic_once(repository, repository->restic, "init --json",
@@ -321,7 +327,7 @@ struct restic_report restic_client_run(struct restic_client *repository, const c
 		explain_restic_status(repository, status);
 	if (takes_lock)
 		(void)unlinkat(repository->own_folder_fd, "own/busy",
-			       0); /* or it costs an unlock */
+			       0); /* a failure only costs an extra unlock */
 	return repository->output.report;
 }
 

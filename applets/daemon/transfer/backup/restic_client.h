@@ -23,19 +23,19 @@ struct job_volumes;
 /* The caller zeroes it, and sets `job`. */
 struct restic_client {
 	struct job *job;
-	struct tool_program restic; /* what all runs share */
-	struct labels options; /* for their -o */
-	struct restic_output output; /* of the last run */
+	struct tool_program restic; /* the settings that all runs share */
+	struct labels options; /* the values of restic's option -o */
+	struct restic_output output; /* the output of the last run */
 	int own_folder_fd;
 	const char *beside; /* a fetch's folder on another disk (direct_restore.h), or NULL */
-	int beside_fd; /* of that folder */
+	int beside_fd; /* the open descriptor of `beside` */
 };
 
 /* Waits for this host's other jobs with that repository. Returns an empty folder for the job. */
 const char *restic_client_open(struct restic_client *repository, struct job_volumes *volumes);
-/* Runs a command, whose fixed words precede `more`; it must succeed. mounts: as in struct
- * tool_program; only a fetch may write to them. Removes stale locks, and creates a missing
- * repository as enum restic_verb says. */
+/* Runs restic with `words` followed by `more`, and fails the job if restic fails. `mounts` is as in
+ * struct tool_program; only a fetch may write to them. Removes stale locks, and creates a missing
+ * repository where enum restic_verb says so. */
 struct restic_report restic_client_run(struct restic_client *repository, const char *words,
 				       struct strings more, struct labels mounts);
 /* Fails because `forget` has left a snapshot. */

@@ -70,7 +70,8 @@ static int take_restic_complaint(struct restic_output *o, struct slice line, uin
 	const struct slice name = slice_cut(&rest, ')');
 	char request[RESTIC_REQUEST_MAX];
 
-	(void)snprintf(request, sizeof(request), "%.*s", SLICE_ARGS(name)); /* the id comes early */
+	/* cutting keeps the id */
+	(void)snprintf(request, sizeof(request), "%.*s", SLICE_ARGS(name));
 	if (slice_has_prefix(rest, " operation successful")) {
 		forget_restic_errors(o, request);
 		return 1;
@@ -94,7 +95,7 @@ static void append_restic_origin(struct arena *a, struct list *all, const struct
 	*LIST_AT(all, struct restic_origin, all->count++) = o;
 }
 
-/* Each of these two returns 1 for progress. */
+/* This function and the next return 1 if the line shows progress. */
 static int take_restic_message(struct restic_output *o, const struct json *m)
 {
 	const struct slice id = json_string(json_get(m, "snapshot_id"));

@@ -17,13 +17,14 @@ struct peer_connection;
 
 struct blocks {
 	struct job *job;
-	struct manifest_file last; /* read; the following are private */
+	/* the last complete manifest; the following fields are private */
+	struct manifest_file last;
 	struct append_map loose; /* the blocks that have a file: hash -> enum block_flag */
 	struct packs packs;
 	struct buf unsynced;
 	int folder_fd;
 	uint64_t synced_ms, short_count, whole_count;
-	int has_unused_blocks; /* it may have some that the last manifest does not use */
+	int has_unused_blocks; /* the store may have blocks that the last manifest does not use */
 };
 
 /* Sets the fields. It opens nothing, and the memory lasts until the job ends. */
@@ -31,18 +32,21 @@ void blocks_init(struct blocks *blocks, struct job *job);
 
 /* Makes the slot's folder the working directory. */
 void blocks_enter(struct blocks *blocks);
-/* Then locks that folder. Returns the last whole manifest; at least its head. It is valid
- * until blocks_commit stores another. */
+/* Locks the slot's folder; call it after blocks_enter. Returns the last complete manifest, or only
+ * a head if there is no such manifest. The result is valid until blocks_commit stores another. */
 struct slice blocks_open(struct blocks *blocks);
-/* Return a reader of the manifest's entries, and like manifest_next the next entry. */
+/* blocks_reader returns a reader of the manifest's entries. blocks_next reads the next entry, like
+ * manifest_next. */
 struct manifest_reader blocks_reader(struct slice manifest);
 int blocks_next(struct manifest_reader *r, struct manifest_entry *e);
-/* Takes the first of a file's hashes, with its repetitions. */
+/* Returns the first of a file's hashes, and removes it from *hashes along with its direct
+ * repeats. */
 const char *blocks_next_hash(struct slice *hashes);
 /* Returns 1 if all these blocks are stored. */
 int blocks_have(struct blocks *blocks, struct slice hashes);
-/* Return a block, valid until the next call. blocks_peek: empty if it is missing. blocks_check:
- * also if it has the wrong digest, and then removes it. blocks_read fails in both cases. */
+/* These return a block, which is valid until the next call. blocks_peek returns an empty slice if
+ * the block is missing. blocks_check does that also if the digest is wrong, and then removes the
+ * block. blocks_read fails the job in both cases. */
 struct slice blocks_peek(struct blocks *blocks, const char *hash);
 struct slice blocks_check(struct blocks *blocks, const char *hash);
 struct slice blocks_read(struct blocks *blocks, const char *hash);
@@ -51,10 +55,10 @@ struct slice blocks_add(struct blocks *blocks, struct slice bytes);
 /* Adds these blocks from the next messages. */
 void blocks_receive(struct peer_connection *peer, struct blocks *blocks, struct slice hashes);
 void blocks_sync(struct blocks *blocks);
-/* In place of blocks_open, for a job that only reads the draft. Other jobs may then add copies, but
- * they remove neither the draft nor any block until this job ends. */
+/* Replaces blocks_open for a job that only reads the draft (manifest_file.h). Other jobs may still
+ * add copies, but they remove neither the draft nor any block until this job ends. */
 void blocks_open_draft(struct blocks *blocks);
-/* Returns true while such a job reads the draft of that slot's folder. Works outside a job, too. */
+/* Returns true while a job has opened the draft in that slot's folder. Also works outside a job. */
 bool blocks_is_draft_open(int folder_fd);
 /* Removes the draft, and the blocks that are neither in the last manifest nor in this one. Does
  * nothing while the draft is open. */

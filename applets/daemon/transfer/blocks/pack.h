@@ -14,7 +14,7 @@
 #define PACK_FIRST_SUFFIX ".pack1" /* only read */
 
 enum {
-	PACK_BYTES_MAX = 16 << 20, /* of blocks: a rewrite needs that much room */
+	PACK_BYTES_MAX = 16 << 20, /* the blocks' total size; a rewrite needs that much space */
 	PACK_BLOCKS_MAX = 16384,
 	PACK_ROW = SHA256_LEN + 4,
 	PACK_END = 4 + SHA256_LEN,
@@ -25,7 +25,8 @@ enum {
 void pack_add_row(struct buf *table, const char *hash, uint32_t length);
 /* Completes a table: it is then all that follows the blocks. */
 void pack_end_table(struct buf *table);
-/* Finds the rows in the last bytes of a file of that size, of which PACK_TAIL_MAX are enough. Each
- * length is at most MANIFEST_BLOCK, and they add up to the file's start. 0, or ERR_CORRUPT. */
+/* Finds the table's rows in `tail`, the end of a file of file_bytes. PACK_TAIL_MAX bytes are always
+ * enough. Checks that each block's length is at most MANIFEST_BLOCK, and that the lengths add up to
+ * the table's offset. Returns 0 or ERR_CORRUPT. */
 [[nodiscard]] int pack_parse(struct slice tail, uint64_t file_bytes, struct slice *rows);
 #endif

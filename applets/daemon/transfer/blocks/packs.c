@@ -1,5 +1,5 @@
-/* Implements packs.h. Easy to get wrong: after a crash in a rewrite, two packs have one block.
- * Only the first that was read counts, so a sweep removes the other. */
+/* Implements packs.h. Easy to get wrong: after a crash during a rewrite, two packs contain the same
+ * block. Only the pack that was read first is used, so a sweep removes the other. */
 #include "applets/daemon/transfer/blocks/packs.h"
 #include <fcntl.h>
 #include <stdio.h>
@@ -29,8 +29,8 @@ struct packed {
 
 struct pack {
 	char name[1 + NAME_LENGTH + 1]; /* "+", then its final name */
-	uint32_t first, count; /* its blocks */
-	uint32_t size_bytes; /* of these */
+	uint32_t first, count; /* the index of its first block, and the number of blocks */
+	uint32_t size_bytes; /* the total size of its blocks */
 	/* Open until the pack is durable: another descriptor may not learn of a write error. */
 	int fd;
 };
@@ -164,7 +164,7 @@ unsigned packs_flag(struct packs *packs, const char *hash, unsigned flags)
 
 	if (at == HASH_INDEX_NONE)
 		return 0;
-	if (flags) /* a write makes the kernel store that page again */
+	if (flags) /* avoid needless writes: each makes the kernel write the page again */
 		packed_at(packs, at)->flags |= flags;
 	return packed_at(packs, at)->flags;
 }
@@ -204,7 +204,8 @@ static void begin_pack(struct packs *packs)
 		packs->job->folder);
 }
 
-/* Lets the disk work while further blocks are hashed. That may wait, so a frozen job leaves it. */
+/* Starts writing the pack to disk while further blocks are hashed. The call may block, so it is
+ * skipped while containers are frozen. */
 static void start_writeback(struct packs *packs)
 {
 	if (!packs->job->is_frozen) /* after an error, packs_sync does it all */

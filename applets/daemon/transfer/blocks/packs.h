@@ -22,9 +22,9 @@ struct packs {
 	int folder_fd;
 	struct buf packs, blocks; /* arrays of struct pack and struct packed */
 	struct hash_index hashes; /* positions in `blocks` */
-	uint32_t durable_count; /* the first so many packs have their final names */
-	struct buf table; /* of the pack that takes blocks, which is the last one; else empty */
-	uint32_t reading; /* 1 + the number of the pack that reading_fd is; 0: none */
+	uint32_t durable_count; /* the number of leading packs that have their final names */
+	struct buf table; /* the table of the last pack while it accepts blocks; otherwise empty */
+	uint32_t reading; /* 1 + the number of the pack that reading_fd refers to, or 0 */
 	int reading_fd;
 };
 
@@ -33,9 +33,10 @@ struct packs {
 void packs_open(struct packs *packs, int folder_fd);
 /* Returns 1 for the name of a finished pack. */
 int packs_is_name(const char *name);
-/* Adds flags to a block, also in an unfinished pack, and returns all of them; 0: no pack has it. */
+/* Adds flags to a block, also in an unfinished pack. Returns all its flags, or 0 if no pack has
+ * it. */
 unsigned packs_flag(struct packs *packs, const char *hash, unsigned flags);
-/* Reads such a block into MANIFEST_BLOCK bytes. Returns it; empty if it cannot be read. */
+/* Reads a block into `bytes` (MANIFEST_BLOCK bytes), and returns it; empty if it cannot be read. */
 struct slice packs_read(struct packs *packs, const char *hash, char *bytes);
 /* Adds a block to the last unfinished pack, or to a new one if that is full. */
 void packs_add(struct packs *packs, const char *hash, struct slice bytes);
@@ -44,6 +45,7 @@ void packs_sync(struct packs *packs);
 /* Removes the packs without a used block. If there is room, rewrites those of which more than a
  * quarter is unused. No pack may be unfinished. */
 void packs_sweep(struct packs *packs);
-/* Removes one block, and keeps the others of its pack if there is room to rewrite that. */
+/* Removes one block. The other blocks of its pack are kept if there is space to rewrite the
+ * pack. */
 void packs_drop(struct packs *packs, const char *hash);
 #endif

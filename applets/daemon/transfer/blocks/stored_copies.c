@@ -101,7 +101,8 @@ static void remove_slot(const char *path)
 	if (fd < 0)
 		return;
 	(void)flock(fd, LOCK_EX); /* a cancelled job may still write */
-	(void)unlinkat(fd, STORED_COPY, 0); /* first, so that no half passes for a copy */
+	/* first, so that a partial folder never looks like a copy */
+	(void)unlinkat(fd, STORED_COPY, 0);
 	job_remove_tree(path);
 	close(fd);
 }
@@ -114,7 +115,7 @@ static bool may_remove_slot(const struct transfer *x, const struct stored_slot *
 	/* An archive that waits for its import is no copy of the removed volume. */
 	if (slice_has_prefix(slice_of(s->slot), ARCHIVE_FOLDER))
 		return false;
-	/* The managers that order the removal do not know a newer copy. */
+	/* Keep a newer copy, because the managers that ordered the removal do not know about it. */
 	return bytes_get_u64(s->file.manifest.data) <= x->generation;
 }
 

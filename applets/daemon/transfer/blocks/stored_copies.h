@@ -7,7 +7,7 @@
 
 struct job;
 
-/* Adds to `sizes`, by measure_add, the room that the node's copies take for each volume. */
+/* Adds to `sizes` (with measure_add) the space that the node's copies use for each volume. */
 void stored_copies_measure(struct job *job, struct list *sizes);
 /* Removes the copies that have the volume, unless they are newer or the order keeps them. Also
  * removes its last capture for a backup. */

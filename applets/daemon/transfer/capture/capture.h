@@ -1,8 +1,8 @@
-/* capture.h - stores volumes as they are at one moment. I/O; an error ends the job.
+/* capture.h - stores a consistent snapshot of volumes. I/O; an error ends the job.
  *
- * A database's files are only usable if all are of one moment, but its container may stand still
- * only briefly. So a capture reads while the writers run, and freezes them for the last changes.
- * Calls blocks/, volumes/, job/, manifest/ and lib/runner.
+ * A database's files are only usable if they are all from the same moment, but its container may be
+ * frozen only briefly. So a capture reads while the writing containers run, and freezes them only
+ * for the last changes. Calls blocks/, volumes/, job/, manifest/ and lib/runner.
  *
  * After the thaw, the capture checks that no other file has changed meanwhile, and otherwise tries
  * again.
@@ -14,7 +14,7 @@
 #include "applets/daemon/transfer/blocks/blocks.h"
 #include "applets/daemon/transfer/volumes/job_volumes.h"
 
-enum { CAPTURE_RECENT_MAX = 4096 }; /* takes about 10 ms */
+enum { CAPTURE_RECENT_MAX = 4096 }; /* checking so many entries takes about 10 ms */
 
 /* The caller zeroes it, and sets the first three fields. */
 struct capture {
@@ -23,7 +23,7 @@ struct capture {
 	struct blocks *blocks;
 	struct buf newest; /* the manifest of the last pass */
 	struct frozen *frozen; /* for freezer.c: the writers' cgroups */
-	uint32_t locked_count; /* of these */
+	uint32_t locked_count; /* the number of locked cgroups in `frozen` */
 	struct staging *stagings; /* for a backup (staging_pool.h): one for each volume */
 	uint32_t staging_count;
 };
@@ -31,14 +31,17 @@ struct capture {
 struct capture_pause {
 	void (*freeze)(struct capture *capture); /* NULL: nothing writes to the volumes */
 	void (*thaw)(struct capture *capture);
-	uint32_t recent_max; /* files, and folders, that a short freeze looks at on suspicion */
+	/* how many recently changed files, and as many folders, a short freeze checks */
+	uint32_t recent_max;
 };
 
-/* Marks the volumes, and returns their roots; NULL: the engine lacks it. Fails without any. */
+/* Writes the volumes' marks, and returns their folders, with NULL for a volume that the engine
+ * lacks. Fails if the engine lacks them all. */
 const char **capture_roots(struct capture *capture);
 /* Stores the volumes as they are at one moment, and returns their manifest. */
 struct slice capture_volumes(struct capture *capture, struct slice old_manifest);
-/* Likewise, with another way to stop the writers. The manifest is valid until the next call. */
+/* Works like capture_volumes, but stops the writers with `pause`. The manifest is valid until the
+ * next call. */
 struct slice capture_with(struct capture *capture, struct slice old_manifest,
 			  const struct capture_pause *pause);
 /* Asks the engine for the order's writers: containers outside the swarm write to volumes, too. A

@@ -20,15 +20,15 @@
 enum {
 	STAT_BLOCK = 512, /* the unit of st_blocks */
 	TOUCHED_MAX =
-		16 << 20, /* bytes of the next manifest that get their pages before a freeze */
+		16 << 20, /* how much of the next manifest's memory is touched before a freeze */
 };
 
 /* A folder that the pass is in. */
 struct level {
 	int fd;
 	struct dir names; /* zeroed: the folder is unchanged, so the base has its names */
-	uint32_t next, end; /* those entries of the base; else 0 */
-	int has_moved; /* they have another depth there */
+	uint32_t next, end; /* the range of the folder's entries in the base; otherwise 0 */
+	int has_moved; /* these entries have another depth in the base */
 	size_t path_length;
 	dev_t device;
 	int is_in_memory; /* tmpfs does not note a write through mmap in the ctime */
@@ -37,8 +37,8 @@ struct level {
 struct walk {
 	struct capture *capture;
 	struct scan *scan;
-	uint32_t volume; /* its entry in the base, or HASH_INDEX_NONE */
-	dev_t device; /* of its folder */
+	uint32_t volume; /* the volume's entry in the base, or HASH_INDEX_NONE */
+	dev_t device; /* the device of the volume's folder */
 	int is_file_in_memory; /* as in struct level, for a volume that is a single file */
 	int pool; /* see staging_pool */
 	const char *store; /* see volume_reader_find_store */
@@ -46,7 +46,7 @@ struct walk {
 	struct level levels[MANIFEST_DEPTH_MAX + 1];
 	struct buf data;
 	struct append_map firsts; /* see hard_links_add_entry */
-	uint64_t total_bytes; /* of the files that were looked at */
+	uint64_t total_bytes; /* the total size of the files that were visited */
 	struct hash_index counted; /* the blocks that SCAN_COUNT has seen */
 	int has_zeros;
 	char zeros_hash[SHA256_LEN]; /* of a whole block of zeros */
@@ -164,7 +164,8 @@ static void check_manifest_limits(const struct walk *w)
 		job_fail(ERR_LIMIT, MANIFEST_TOO_LARGE);
 }
 
-/* Takes fd. known: the base's entry if that has the folder's names, else HASH_INDEX_NONE. */
+/* Enters a folder, and takes ownership of fd. `known` is the folder's entry in the base if that
+ * still lists the folder's names, or else HASH_INDEX_NONE. */
 static void enter_folder(struct walk *w, int fd, dev_t device, const char *name, uint32_t known)
 {
 	struct level *l = &w->levels[w->depth];
@@ -216,7 +217,8 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 	f.volume_device = w->device;
 	f.is_in_memory = is_entry_in_memory(w);
 	(void)snprintf(f.name, sizeof(f.name), "%s", name);
-	if (w->capture->job->order.what->action != TRANSFER_EXPORT) /* which backups are, too */
+	/* backups also use that action */
+	if (w->capture->job->order.what->action != TRANSFER_EXPORT)
 		volume_reader_check_size(&f, &w->total_bytes);
 	struct manifest_entry e = volume_reader_describe(w->capture->job, &f);
 	uint32_t known = manifest_index_find(s->base, w->volume, e.numbers[ENTRY_INODE], &old);
@@ -264,8 +266,9 @@ static int is_assumed_entry(const struct walk *w, uint32_t known)
 	return w->scan->kind == SCAN_CHOSEN && !w->scan->base->nodes[known].is_chosen;
 }
 
-/* Returns 1 if a container's mount hides that file of the folder fd, and adds it under `name`. What
- * lies there cannot change, so the base's entry stays. Without one, the copy gets a mount point. */
+/* Returns 1 if a container's mount hides `file` in the folder fd, and then adds it under `name`.
+ * Hidden content cannot change, so the base's entry is kept. Without such an entry, the copy gets
+ * an empty mount point. */
 static int keep_hidden_tree(struct walk *w, int fd, const char *file, const char *name,
 			    uint32_t known)
 {
@@ -292,13 +295,13 @@ static int keep_hidden_tree(struct walk *w, int fd, const char *file, const char
 	return 1;
 }
 
-/* Adds a name of the open folder. known: the entry that the base probably has for it, or
- * HASH_INDEX_NONE; old: its content, or NULL. */
+/* Adds an entry of the open folder. `known` is its probable number in the base, or HASH_INDEX_NONE.
+ * `old` is that entry of the base, or NULL. */
 static void visit_name(struct walk *w, const char *name, uint32_t known, struct manifest_entry *old)
 {
 	const struct level *l = &w->levels[w->depth - 1];
 	uint64_t mode = old ? old->numbers[ENTRY_MODE] : 0;
-	/* 7f8de1ea has left out the capabilities of programs. */
+	/* Manifests from the commit 7f8de1ea lack the capabilities of programs. */
 	int may_lack_attributes = w->scan->kind == SCAN_FIRST && S_ISREG(mode) && (mode & 0111);
 	struct stat st;
 	int fd;
@@ -431,7 +434,7 @@ static int open_volume_root(struct job *job, const struct scan *s, const char *n
 	return -1;
 }
 
-/* Each assumed entry in a folder that cannot be opened is a doubt. */
+/* An assumed entry in a folder that cannot be opened counts as changed. */
 uint32_t scan_doubts(struct job *job, struct scan *s)
 {
 	struct manifest_reader r = blocks_reader(buf_slice(&s->out));

@@ -1,8 +1,9 @@
 /* scan.h - one pass over the order's volumes, which reads what differs from an earlier manifest.
  * For capture.c. I/O; an error ends the job (job.h).
  *
- * A stamp (manifest.h) is the proof that an entry is unchanged: each later write, new name, link or
- * attribute alters that ctime, from any process, and whether or not swarmbox runs.
+ * An entry's stamp (its ctime; see manifest.h) proves that the entry is unchanged. Each later
+ * write, new name, link or attribute changes the ctime, from any process, and whether or not
+ * swarmbox runs.
  */
 #ifndef SB_APPLETS_TRANSFER_SCAN_H
 #define SB_APPLETS_TRANSFER_SCAN_H
@@ -24,7 +25,8 @@ enum scan_kind {
 /* The caller zeroes it, and sets the fields up to `room_bytes`. */
 struct scan {
 	enum scan_kind kind;
-	const char *const *roots; /* of the order's volumes; NULL: the engine lacks that one */
+	/* the folders of the order's volumes; NULL for a volume that the engine lacks */
+	const char *const *roots;
 	const struct manifest_index *base; /* the earlier manifest */
 	uint64_t room_bytes;
 	struct buf out; /* the new manifest, which the caller frees */
@@ -38,8 +40,9 @@ struct scan {
 void scan_init(struct blocks *blocks, struct scan *s);
 /* Makes the pass. While the job is frozen, it never waits for a sync. */
 void scan_run(struct capture *capture, struct scan *s);
-/* Looks at the entries that SCAN_CHOSEN has assumed, and returns how many of them have changed by
- * now. If none has, none had changed during that pass. Call it once after such a pass. */
+/* Checks the entries that SCAN_CHOSEN assumed to be unchanged, and returns how many have changed by
+ * now. A result of 0 proves that none had changed during that pass. Call it once after such a
+ * pass. */
 uint32_t scan_doubts(struct job *job, struct scan *s);
 /* Returns 1 if the entry's stamp proves that the file is unchanged. of_volume: the device of the
  * volume's folder. */

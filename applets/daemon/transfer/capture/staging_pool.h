@@ -15,10 +15,10 @@ struct staging {
 	struct manifest_file old;
 };
 
-/* Returns the descriptor of the volume's pool; -1: it has blocks. */
+/* Returns the descriptor of the volume's pool, or -1 if the volume is stored as blocks. */
 [[nodiscard]] int staging_pool(struct capture *capture, struct slice volume);
-/* Puts the file into the pool, and into `data` what stands for this content in place of hashes.
- * Leaves the reader at its end. */
+/* Puts the file into the pool. Appends to `data` a version of this content, in place of the blocks'
+ * hashes. Leaves the reader at the file's end. */
 void staging_pool_file(struct capture *capture, int pool, struct volume_reader *r,
 		       const struct manifest_entry *e, struct buf *data);
 void staging_pool_link(int pool, const struct manifest_entry *e, const char *path);

@@ -220,7 +220,7 @@ struct source_visitor {
 	void (*visit)(void *context, const struct volume_file *f);
 	void *context;
 	struct volume_file file;
-	int is_in_memory[MANIFEST_DEPTH_MAX + 1]; /* of the entries at each depth */
+	int is_in_memory[MANIFEST_DEPTH_MAX + 1]; /* for each depth: its entries are on tmpfs */
 };
 
 static int visit_source(void *context, const struct dir_entry *e)
@@ -271,7 +271,8 @@ void volume_reader_walk(struct job *job, const char *volume, const char *root,
 {
 	struct source_visitor v = { job, volume, strlen(root), visit, .context = context };
 
-	(void)dir_walk(root, DIR_FOLLOW_TOP | DIR_PINNED, visit_source, &v); /* or the job fails */
+	/* an error fails the job */
+	(void)dir_walk(root, DIR_FOLLOW_TOP | DIR_PINNED, visit_source, &v);
 }
 
 void volume_reader_list(struct job *job, const char *volume, const char *root,
@@ -279,5 +280,5 @@ void volume_reader_list(struct job *job, const char *volume, const char *root,
 {
 	struct source_visitor v = { job, volume, strlen(root), visit, .context = context };
 
-	(void)dir_walk(root, DIR_FOLLOW_TOP, visit_source, &v); /* or the job fails */
+	(void)dir_walk(root, DIR_FOLLOW_TOP, visit_source, &v); /* an error fails the job */
 }

@@ -27,10 +27,11 @@ struct volume_file {
  * close the file's descriptor. Omits what containers have mounted. */
 void volume_reader_walk(struct job *job, const char *volume, const char *root,
 			void (*visit)(void *context, const struct volume_file *f), void *context);
-/* The same, but faster: it opens no file, so `visit` can only call volume_reader_describe. */
+/* Works like volume_reader_walk, but faster. It opens no file, so `visit` can only call
+ * volume_reader_describe. */
 void volume_reader_list(struct job *job, const char *volume, const char *root,
 			void (*visit)(void *context, const struct volume_file *f), void *context);
-/* Fails unless a manifest can have that as the volume itself. */
+/* Fails unless a file of this type can be the top of a volume in a manifest. */
 void volume_reader_check_top(const char *volume, const struct stat *st);
 /* Adds the file's size to *total_bytes, and fails if that exceeds MANIFEST_DATA_MAX. */
 void volume_reader_check_size(const struct volume_file *f, uint64_t *total_bytes);
@@ -50,7 +51,8 @@ struct volume_reader {
 	int is_after_zeros;
 };
 
-/* Opens a regular file. Clears *stamp unless each write that the reader misses alters the ctime. */
+/* Opens a regular file. Clears *stamp if a write could escape the reader without changing the
+ * ctime. */
 struct volume_reader volume_reader_open(struct job *job, const struct volume_file *f,
 					uint64_t *stamp);
 /* Returns the next block, valid until the next call; a whole block of zeros is volume_reader_zeros.

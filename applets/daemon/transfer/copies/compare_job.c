@@ -16,7 +16,7 @@
 #include "io/dir.h"
 #include "io/spawn.h"
 
-/* A JSON number holds it, and it is not 0. */
+/* Returns the hash as a nonzero number that JSON can represent exactly. */
 static uint64_t shorten_hash(uint64_t hash)
 {
 	return hash % (LINEAGE_NUMBER_MAX - 1) + 1;
@@ -46,7 +46,8 @@ uint64_t compare_job_fingerprint(const char *folder)
 	return d.error ? 0 : shorten_hash(sum);
 }
 
-/* Makes the job's order that of the copy's own transfer, which the other modules expect. */
+/* Replaces the job's order by the transfer of this one copy, because the other modules expect such
+ * an order. */
 static void take_order_of(struct job *job, const struct transfer *round, const struct idle_copy *c)
 {
 	struct transfer *x = arena_new(&job->arena, sizeof(*x));
@@ -65,7 +66,8 @@ static void take_order_of(struct job *job, const struct transfer *round, const s
 
 /* ---- the peer ---- */
 
-/* is_touched: something has changed the copy's files, so all blocks are checked. */
+/* Returns true if the copy is intact and its obstacle is as the order says. is_touched means that
+ * the copy's files have changed, so all blocks are checked. */
 static bool inspect_copy(struct copy_job *copy, const struct idle_copy *c, bool is_touched)
 {
 	obstacles_check(copy->volumes);
@@ -136,7 +138,7 @@ static struct job_volume *find_all_volumes(struct copy_job *copy, const struct t
 	return all;
 }
 
-/* Returns false if a transfer would refuse the volume, or would have to mend its mark. */
+/* Returns false if a transfer would refuse the volume, or would have to repair its mark. */
 static bool is_fit_for_copy(struct copy_job *copy, const char *name, const struct job_volume *v)
 {
 	const struct transfer *x = copy->job->order.what;

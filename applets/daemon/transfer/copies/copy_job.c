@@ -57,11 +57,11 @@ void copy_job_send(struct copy_job *copy)
 	copy_steps_meet(copy);
 	blocks_refuse_older(copy->blocks, x->generation);
 	copy_steps_check(copy);
-	/* Then the engine has an empty volume in its place, which must not replace the copies. The
-	 * leader will restore that volume. */
+	/* If the engine has lost a volume, it has an empty one in its place, which must not replace
+	 * the copies. The leader will restore that volume. */
 	if (unpack_is_needed(copy->volumes, manifest))
 		job_fail(ERR_NO_VOLUME, "the engine has lost a volume that the last copy has");
-	blocks_sweep(copy->blocks, manifest); /* of a capture that was killed */
+	blocks_sweep(copy->blocks, manifest); /* removes the blocks of a killed capture */
 	manifest = capture_volumes(copy->capture, manifest);
 	copy_steps_advance(copy);
 	blocks_commit(copy->blocks, manifest);
@@ -189,7 +189,7 @@ void copy_job_fetch(struct copy_job *copy)
 	    bytes_get_u64(manifest.data) != copy->job->order.what->generation)
 		job_fail(ERR_CORRUPT, "invalid manifest");
 	(void)scrub_some_blocks(copy, manifest, true); /* the missing ones come next */
-	blocks_sweep(copy->blocks, manifest); /* of a transfer that broke */
+	blocks_sweep(copy->blocks, manifest); /* removes the blocks of an interrupted transfer */
 	buf_init(&wanted, MANIFEST_MAX);
 	blocks_require_room(copy->blocks, manifest, list_wanted(copy, manifest, &wanted));
 	peer_send(copy->peer, buf_slice(&wanted));

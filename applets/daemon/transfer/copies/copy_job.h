@@ -24,7 +24,8 @@ struct copy_job {
 	struct job_volumes *volumes;
 	struct blocks *blocks;
 	struct capture *capture;
-	/* Of this copy. 0 if that lacks a volume, whose first mark would then seem too old. */
+	/* This copy's step (model/lineage.h). It is 0 if the copy lacks a volume, whose first mark
+	 * would otherwise seem too old. */
 	uint64_t step;
 };
 
@@ -34,9 +35,9 @@ void copy_job_fetch(struct copy_job *copy);
 void move_job_send(struct copy_job *copy);
 void move_job_fetch(struct copy_job *copy);
 
-/* The last part of copy_job_send: gives the receiver what it lacks of that stored copy. */
+/* The last part of copy_job_send: sends the receiver the parts of the stored copy that it lacks. */
 void copy_job_pass(struct copy_job *copy, struct slice manifest);
-/* For a receiver: blocks_enter and blocks_open, with its connection and its rights. */
+/* Prepares a receiver: calls blocks_enter and blocks_open, connects, and drops its rights. */
 struct slice copy_job_begin_fetch(struct copy_job *copy);
 /* Checks a few of the stored copy's blocks, or all, and removes the damaged ones. Returns false if
  * one of them is missing or was damaged. */

@@ -1,4 +1,4 @@
-/* Implements failover_room.h. A disk is known by its size, as in job/room.c. */
+/* Implements failover_room.h. Disks are identified by their size, as in job/room.c. */
 #include "applets/daemon/transfer/copies/failover_room.h"
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -18,7 +18,7 @@ enum { MEGABYTE = 1 << 20 };
 struct volume_disk {
 	const char *path; /* a folder on it; nullptr: the volume needs no room, or we cannot tell */
 	uint64_t size_bytes, left_bytes;
-	uint64_t unit_bytes; /* in which it gives room to a file */
+	uint64_t unit_bytes; /* the disk's allocation unit */
 };
 
 struct failover_room {
@@ -29,7 +29,7 @@ struct failover_room {
 
 /* ---- the room that is free ---- */
 
-/* Returns where the volume's files would lie, or nullptr. */
+/* Returns the path to which a failover would write the volume's files, or nullptr. */
 static const char *find_volume_path(struct job_volumes *volumes, const char *name)
 {
 	struct job *job = volumes->job;
@@ -102,7 +102,8 @@ static uint64_t count_file_bytes(const struct manifest_entry *e, const char *zer
 	return bytes;
 }
 
-/* links: the files with several names so far, which count once. */
+/* Returns the disk space for an entry. `links` records the hard-linked files seen so far, so that
+ * each is counted once. */
 static uint64_t count_entry_bytes(const struct manifest_entry *e, uint64_t unit_bytes,
 				  const char *zeros_hash, struct append_map *links)
 {

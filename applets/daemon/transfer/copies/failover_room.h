@@ -1,7 +1,8 @@
-/* failover_room.h - tells whether a peer could unpack the copy that it has stored. I/O.
+/* failover_room.h - checks whether a node could unpack the copy that it has stored. I/O.
  *
- * A copy lies in DATA/copies, but a failover writes each volume to its own disk, beside any old
- * content there. The data grows and disks fill up, so each fetch compares the two again.
+ * A copy is stored in DATA/copies, but a failover writes each volume to its own disk, beside any
+ * old content there. The data grows and disks fill up, so each fetch compares the copy's size with
+ * the free space again.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
@@ -20,8 +21,8 @@ struct job_volumes;
  * once the copy is stored, because that may have taken room on the same disk. */
 [[nodiscard]] const char *failover_room_explain(const struct failover_room *room,
 						struct blocks *blocks, struct slice manifest);
-/* Fails with that explanation, for data that is staged before the tasks stop. room may be
- * nullptr. */
+/* Fails with the text of failover_room_explain, if there is one. It is for data that is staged
+ * before the tasks stop. `room` may be nullptr. */
 void failover_room_require(const struct failover_room *room, struct blocks *blocks,
 			   struct slice manifest);
 #endif

@@ -1,9 +1,9 @@
 /*
  * Streams volumes to their next home (move_offer.h). Implements the move part of copy_job.h.
  *
- * Easy to get wrong: while the tasks run, nothing freezes them, so the files are of different
- * moments. The target keeps that as a draft, which never replaces its copy. The final pass reads
- * only the files whose stamps differ from the draft's.
+ * Easy to get wrong: while the tasks run, nothing freezes them, so the files are from different
+ * moments. The target keeps these files as a draft, which never replaces its copy. The final pass
+ * reads only the files whose stamps differ from the draft's.
  */
 #include <sys/resource.h>
 #include <unistd.h>
@@ -18,8 +18,8 @@
 #include "applets/lib/model/tracked.h"
 
 enum {
-	/* Each of the first three ends an offer, which costs a round trip. */
-	BATCH_MAX = 2048, /* files in question, with a descriptor each */
+	/* Reaching any of the first three limits ends an offer, which costs a round trip. */
+	BATCH_MAX = 2048, /* files asked about in one offer; each holds a descriptor */
 	WINDOW_BYTES = 8 << 20,
 	WINDOW_BLOCKS = 8192,
 	OTHER_DESCRIPTORS = MANIFEST_DEPTH_MAX + 32,
@@ -33,7 +33,7 @@ struct mover {
 	uint32_t file_count, files_max;
 	struct slice blocks[WINDOW_BLOCKS]; /* of the offer: in `window`, or zeros */
 	uint32_t block_count;
-	uint64_t total_bytes; /* of the files so far */
+	uint64_t total_bytes; /* the total size of the files so far */
 	size_t window_used;
 	char window[WINDOW_BYTES + MANIFEST_BLOCK];
 	char zeros_hash[SHA256_LEN];
@@ -229,7 +229,8 @@ static void receive_offers(struct copy_job *copy, struct move_offer_reader *r)
 	peer_send(copy->peer, SLICE(""));
 }
 
-/* If the move breaks, stored_copies.c must know whose blocks these are. */
+/* Stores a draft with only the volumes' names, so that stored_copies.c knows whose blocks these are
+ * if the move is interrupted. */
 static void store_empty_draft(struct copy_job *copy, const struct transfer *x)
 {
 	struct buf names;
@@ -278,6 +279,6 @@ void move_job_fetch(struct copy_job *copy)
 		blocks_commit(copy->blocks, buf_slice(&r.manifest));
 	else
 		blocks_commit_draft(copy->blocks, buf_slice(&r.manifest));
-	copy_steps_report(copy, NULL, ""); /* the move finds out about the room when it unpacks */
+	copy_steps_report(copy, NULL, ""); /* a move checks the space when it unpacks */
 	move_offer_done(&r);
 }

@@ -44,7 +44,7 @@ static int complete_from_base(struct move_offer_reader *r, struct manifest_entry
 	return 1;
 }
 
-/* A run of equal blocks, as in a hole, travels once. */
+/* Handles a block's digest. A run of equal blocks, as in a hole, is requested only once. */
 static int take_offered_block(struct move_offer_reader *r, struct slice *rest)
 {
 	const struct slice hash = { rest->data, SHA256_LEN };

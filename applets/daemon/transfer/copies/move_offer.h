@@ -1,12 +1,13 @@
 /* move_offer.h - the messages from which a move's target builds a manifest. Pure.
  *
- * The source keeps neither blocks nor a manifest, so it needs no room, and constant memory.
+ * The source keeps neither blocks nor a manifest, so it needs no disk space, and constant memory.
  *
- *	source	an offer: records, each a byte of enum move_offer_kind and what that names
+ *	source	an offer: records, each a byte of enum move_offer_kind and that kind's data
  *	target	a byte for each question and each block: 1 if it lacks that content
  *	source	each block that the target lacks, as a message
  *
- * An empty offer is the last. Another node writes the offers, so the reader trusts nothing in them.
+ * An empty offer is the last. Another node writes the offers, so the reader trusts nothing in
+ * them.
  */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_COPIES_MOVE_OFFER_H
 #define SB_APPLETS_DAEMON_TRANSFER_COPIES_MOVE_OFFER_H
@@ -17,7 +18,7 @@ enum { MOVE_OFFER_MAX = 2 << 20 }; /* bytes; half of them are for one file's att
 
 enum move_offer_kind {
 	MOVE_OFFER_QUESTION =
-		1, /* a file's entry without data: has the target that inode and stamp? */
+		1, /* a file's entry without data; asks if the target has that inode and stamp */
 	MOVE_OFFER_SAME, /* such an entry, whose attributes and data the target has */
 	MOVE_OFFER_BLOCK, /* the BLAKE2b digest of the next file's next block */
 	MOVE_OFFER_ENTRY, /* an entry; a file's data are the blocks since the last entry */
@@ -28,7 +29,8 @@ struct move_offer_reader {
 	int (*has_blocks)(void *context, struct slice hashes); /* set, as is the next */
 	void *context;
 	struct buf manifest; /* read: valid, and whole after move_offer_is_whole */
-	struct buf answer, wanted; /* read: for the last offer; the digests of the lacking blocks */
+	/* the answer to the last offer, and the digests of the blocks that it lacks */
+	struct buf answer, wanted;
 	struct buf hashes; /* private, as are the following */
 	struct append_map firsts;
 	uint64_t depth_max;
@@ -38,7 +40,7 @@ struct move_offer_reader {
 /* Call it on a zeroed struct with the first two fields. max: of the manifest, in bytes. */
 void move_offer_init(struct move_offer_reader *r, uint64_t generation, size_t max);
 void move_offer_done(struct move_offer_reader *r);
-/* 0, ERR_CORRUPT, or ERR_LIMIT for the manifest. */
+/* Processes one offer. Returns 0, ERR_CORRUPT, or ERR_LIMIT if the manifest grows too large. */
 [[nodiscard]] int move_offer_take(struct move_offer_reader *r, struct slice offer);
 /* Returns 1 if the offers may end here. */
 int move_offer_is_whole(const struct move_offer_reader *r);

@@ -64,7 +64,8 @@ static const char *read_containerd_root(struct job *job)
 	return root;
 }
 
-/* dockerd starts its own containerd unless the system's runs. From API 1.46 on, it tells which. */
+/* Returns 1 if dockerd uses the system's containerd. It starts its own unless the system's is
+ * running, and reports which one it uses from API 1.46 on. */
 static int has_system_containerd(struct job *job, const struct json *info)
 {
 	const char *address = json_text(&job->arena, json_get(info, "Containerd"), "Address");
@@ -121,7 +122,7 @@ void engine_store_end_turn(const struct engine_store *d)
 	job_check(flock(d->lock_fd, LOCK_UN), d->job->folder);
 }
 
-/* A disk is known by its size: the subvolumes of btrfs have their own ids. */
+/* Compares disks by their size, because the subvolumes of btrfs have ids of their own. */
 static int is_same_disk(int one_fd, int other_fd)
 {
 	struct statvfs a, b;

@@ -26,13 +26,15 @@ struct engine_store {
 /* Opens the disks, so call it before the job is confined. */
 void engine_store_init(struct engine_store *d, struct job *job);
 void engine_store_done(struct engine_store *d);
-/* A node exports or unpacks one image at a time, so that no two count on the same free room. Never
- * wait for another node during a turn. engine_store_done ends it, too. */
+/* These lock and unlock the engine's store (a turn). A node exports or unpacks one image at a time,
+ * so that two jobs never rely on the same free space. Never wait for another node during a turn.
+ * engine_store_done also ends the turn. */
 void engine_store_begin_turn(const struct engine_store *d);
 void engine_store_end_turn(const struct engine_store *d);
 /* Fails with ERR_FULL unless the engine can load these layers. */
 void engine_store_require_load(const struct engine_store *d, struct image_totals cargo);
-/* Likewise for an export of that image. Returns how much of other_fd's disk the export takes. */
+/* Fails with ERR_FULL unless the engine has space to export the image. Returns how many bytes the
+ * export uses on other_fd's disk. */
 uint64_t engine_store_require_export(const struct engine_store *d, const char *id, int other_fd);
 
 /* Returns the engine's description of the image, or NULL after any failure. */
@@ -57,7 +59,8 @@ void engine_store_abandon(struct job *job);
 const char *engine_store_name(struct job *job, enum own_tag_kind kind, const char *id);
 /* Returns the engine's id of the image that has our tag of that kind, or the id itself; or NULL. */
 const char *engine_store_find(struct job *job, enum own_tag_kind kind, const char *id);
-/* Returns the engine's id of the order's image if the node has borrowed it, or NULL. */
+/* Returns the engine's id of the order's image if the node got it from another node, or else
+ * NULL. */
 const char *engine_store_find_borrowed(struct job *job);
 void engine_store_tag(struct job *job, const char *image, const char *name);
 void engine_store_untag(struct job *job, const char *name);

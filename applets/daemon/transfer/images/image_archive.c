@@ -82,7 +82,8 @@ static struct image_totals measure_whole_archive(struct job *job, int fd)
 	const char *config = json_text(&job->arena, about, "Config");
 	struct image_totals cargo = { 0 };
 
-	(void)seek_archived_file(job, fd, *config ? config : "a configuration"); /* it exists */
+	/* only checks that it exists */
+	(void)seek_archived_file(job, fd, *config ? config : "a configuration");
 	for (const struct json *l = json_first(json_get(about, "Layers")); l; l = json_next(l)) {
 		const struct image_blob blob =
 			measure_archived_layer(job, fd, arena_str(&job->arena, json_string(l)));

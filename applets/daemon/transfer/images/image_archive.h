@@ -11,6 +11,6 @@ struct job;
 void image_archive_require_whole(struct job *job, int fd);
 /* Writes the engine's whole export to a new file. Fails with ERR_FULL if there is no room. */
 void image_archive_save(struct job *job, const char *image, int fd);
-/* Loads an archive if it is whole, likewise. */
+/* Loads an archive into the engine. Fails if it is incomplete, or with ERR_FULL without space. */
 void image_archive_load(struct job *job, int fd);
 #endif

@@ -1,9 +1,10 @@
 /*
  * Implements image_receiver.h.
  *
- * The classic store reuses a layer only above the same layers, and Podman anywhere. containerd's
- * store reuses a blob, but its API shows only diff ids. Mostly it has the sender's blobs, as an
- * archive without layers proves at once. Otherwise an export of its image tells which it has.
+ * The classic store reuses a layer only on top of the same lower layers; Podman reuses it anywhere.
+ * containerd's store reuses blobs, but its API shows only diff ids. It usually has the same blobs
+ * as the sender, which loading an archive without layers confirms at once. Otherwise an export of
+ * the engine's image shows which blobs it has.
  */
 #include "applets/daemon/transfer/images/image_receiver.h"
 #include <unistd.h>
@@ -19,8 +20,8 @@ enum {
 /* An image of the engine, compared with the offer. */
 struct base {
 	const char *id;
-	uint32_t common; /* so many of their first layers are equal */
-	uint8_t has[IMAGE_LAYERS_MAX]; /* for each layer of the offer */
+	uint32_t common; /* the number of leading layers that both images share */
+	uint8_t has[IMAGE_LAYERS_MAX]; /* for each layer of the offer: this image has it */
 	int is_twin; /* only the configurations may differ */
 };
 
@@ -122,7 +123,7 @@ static int has_senders_blobs(struct job *job, const struct image_offer *o, uint3
 	return has;
 }
 
-/* Returns the image whose export promises most, or NULL. */
+/* Returns the image whose export would save the most bytes, or NULL. */
 static struct base *choose_base(const struct list *bases, const struct image_offer *o)
 {
 	uint64_t most = BASE_GAIN_MIN;
@@ -167,8 +168,9 @@ static int reuse_exported_blobs(struct job *job, const char *id, struct image_of
 
 /* ---- the plan ---- */
 
-/* Returns the engine's id of the offered image if the search finds it, else NULL. A layer of a
- * worker stays only if this engine vouches for it: the offer's digests and sizes may be false. */
+/* Marks the layers that the engine can reuse. Returns the engine's id of the offered image if the
+ * search finds it, or else NULL. A layer from a worker is reused only if this engine confirms it,
+ * because a worker's digests and sizes may be false. */
 static const char *reuse_layers(const struct engine_store *d, struct image_offer *o)
 {
 	const struct list bases = list_bases(d->job, o);

@@ -1,16 +1,16 @@
-/* image_receiver.h - what the receiver of an image decides, for a node's and a client's offer alike
+/* image_receiver.h - what the receiver of an image decides, for an offer from a node or a client
  * (images/image_offer.h). I/O; an error ends the job.
  *
- * containerd's store loads an image whose layers are missing or damaged. So an image gets its
- * lasting tags only after image_receiver_settle, beginning with OWN_TAG_CONFIG.
+ * containerd's store loads an image even if its layers are missing or damaged. So an image gets its
+ * permanent tags only after image_receiver_settle, beginning with OWN_TAG_CONFIG.
  */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_IMAGES_IMAGE_RECEIVER_H
 #define SB_APPLETS_DAEMON_TRANSFER_IMAGES_IMAGE_RECEIVER_H
 #include "applets/daemon/transfer/images/engine_store.h"
 
-/* Returns 0 if the engine has the image, which then has that tag. Otherwise marks the layers that
- * must travel, checks the room for them, and returns 1. A layer that stays gets the engine's own
- * blob. reuses 0: all travel. */
+/* Returns 0 if the engine already has the image, and tags it with OWN_TAG_CONFIG. Otherwise marks
+ * the layers that must be sent, checks the space for them, and returns 1. A layer that is not sent
+ * uses the engine's own blob. If `reuses` is 0, all layers are sent. */
 int image_receiver_plan(const struct engine_store *d, struct image_offer *o, int reuses);
 /* Ends a load, which the engine may have refused. Returns 1 if the image is whole, and tags it. */
 [[nodiscard]] int image_receiver_settle(const struct engine_store *d, const struct image_offer *o,

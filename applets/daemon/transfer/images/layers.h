@@ -3,11 +3,11 @@
  * An image may be in no registry. So a node exports it from its engine, and sends the layers that
  * the receiver needs. Calls rights.c, job/ and lib/runner.
  *
- * - The nodes may have different image stores. A version travels to a node once, and
- *   without the layers that the node can reuse (image_receiver.h). On a slow link, layers that the
- *   engine exports plain are compressed (images/adaptive_gzip.h).
- * - An image also comes from workers. The receiver checks each of their layers, and the digest of
- *   a pushed image. Such a worker gets five minutes to begin, and 30 seconds for each MB.
+ * - The nodes may have different image stores. A version is sent to a node once, and without the
+ *   layers that the node can reuse (image_receiver.h). On a slow link, layers that the engine
+ *   exports uncompressed are compressed (images/adaptive_gzip.h).
+ * - An image may also come from a worker. The receiver then checks each layer, and the digest of a
+ *   pushed image. A worker has five minutes to begin, and 30 seconds for each MB.
  */
 #ifndef SB_APPLETS_TRANSFER_LAYERS_H
 #define SB_APPLETS_TRANSFER_LAYERS_H

@@ -192,7 +192,7 @@ struct list container_mounts_list(struct job *job)
 	return job->container_mounts.found;
 }
 
-/* Without a mask, FUSE answers to any user, and asks no server. */
+/* Calls statx without a mask, which FUSE answers for any user, without asking its server. */
 const struct container_mount *container_mounts_find(struct job *job, int fd, const char *name)
 {
 	const int how = AT_STATX_DONT_SYNC | (fd == AT_FDCWD ? 0 : AT_SYMLINK_NOFOLLOW);
@@ -259,7 +259,7 @@ void container_mounts_expect(struct job *job, const char *source, uint64_t ident
 			source, LIST_AT(&rows, struct table_row, i)->mount.path);
 	buf_init(&text, TABLE_MAX);
 	buf_add(&text, source, strlen(source) + 1);
-	(void)stat(source, &st); /* else the engine creates it */
+	(void)stat(source, &st); /* if it is missing, the engine creates it */
 	buf_printf(&text, "%ju %u %u %u\n%u\n", identity, st.st_mode & 07777, st.st_uid, st.st_gid,
 		   under_count);
 	for (uint32_t i = 0; i < rows.count; i++) {
@@ -305,6 +305,6 @@ void container_mounts_forget(struct job *job, const char *folder)
 			LIST_AT(&job->container_mounts.notes, struct container_mounts_note, i);
 
 		if (host_path_is_within(note->source, file_resolve(&job->arena, folder)))
-			(void)unlink(note->file); /* as above */
+			(void)unlink(note->file); /* another job may be faster */
 	}
 }

@@ -8,12 +8,13 @@ struct job;
 
 /* In a slot's folder: */
 #define STORED_COPY  "manifest" /* the last whole copy */
-#define STORED_DRAFT "draft" /* what a move has read while its task ran; blocks may be missing */
-#define STORED_FULL  "full" /* an empty file: a move has not fitted, so its blocks need not stay */
-#define STORED_STEP  "./step" /* the copy's generation and step, in the format of a mark */
+#define STORED_DRAFT "draft" /* what a move read while its task ran; blocks may be missing */
+/* an empty file: a move ran out of space, so its blocks can be removed */
+#define STORED_FULL "full"
+#define STORED_STEP "./step" /* the copy's generation and step, in the format of a mark */
 
 struct manifest_file {
-	struct slice manifest; /* at least its head */
+	struct slice manifest; /* the manifest; only a head if it is not whole */
 	int is_whole; /* 0: the file is missing or damaged */
 };
 

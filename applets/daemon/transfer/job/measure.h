@@ -9,14 +9,15 @@
 
 struct job;
 
-/* Returns the bytes of a folder or file on the disk, or NULL. Each name counts its share. */
+/* Returns the disk space of a folder or file, or NULL. A hard-linked file's size is divided among
+ * its names. */
 uint64_t *measure_folder(struct job *job, const char *path);
 /* Returns 1 if anything in the folder has changed after that time, or cannot be read. */
 int measure_is_newer(const char *path, int64_t since_ns);
 /* Returns true for an entry of the folder fd that belongs to its disk, and is no part of its data:
  * OLD_DATA_FOLDER, or an empty lost+found. */
 bool measure_is_no_data(int fd, const char *name);
-/* Returns 1 for a folder that can be read, and has no other entries than those. */
+/* Returns 1 for a readable folder that has only entries for which measure_is_no_data is true. */
 int measure_is_empty(const char *path);
 /* Returns the bytes that a folder or file takes on the disk; 0 if that is not known. */
 uint64_t measure_bytes(struct job *job, const char *path);

@@ -32,7 +32,7 @@ static const struct json *find_own_mount(struct job *job, const char *path, cons
 						  runner_ask(&job->runner, "/volumes/%s", name, 0),
 						  "Mountpoint") :
 					json_text(a, m, "Source");
-			/* Without a view of the host, only the place tells. */
+			/* Without access to the host's files, only the path can be compared. */
 			if (host_root_is_file(inside, *source) ||
 			    (is_blind && !is_task && strcmp(inside, data) == 0))
 				return m;

@@ -82,7 +82,8 @@ static void map_stored_id(const struct owners *o, enum owners_way way, enum owne
 	memcpy(end - sizeof(id), &id, sizeof(id));
 }
 
-/* An ACL's entry begins with its tag. The id ends it, as it ends capabilities of version 3. */
+/* An ACL's entry begins with its tag and ends with the id. Capabilities of version 3 also end with
+ * an id. */
 void owners_map_attribute(const struct owners *o, enum owners_way way, const char *name,
 			  char *value, size_t size)
 {

@@ -19,7 +19,7 @@
 enum {
 	DEAD_HOST_MS = 30000,
 	SILENT_MS = 3600000, /* the other end reads a whole image before it sends */
-	CAPTURE_MS = 24 * SILENT_MS, /* or a volume: 4 TB at 50 MB/s */
+	CAPTURE_MS = 24 * SILENT_MS, /* the other end reads a whole volume: 4 TB at 50 MB/s */
 	HANDSHAKE_STACK_BYTES = 32 << 10, /* BearSSL needs about 4 KB */
 };
 

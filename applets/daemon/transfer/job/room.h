@@ -14,7 +14,7 @@ struct job;
 void room_init(struct job *job);
 /* Returns how many bytes the job may still write to fd's disk; UINT64_MAX if that is unknown. */
 uint64_t room_left(struct job *job, int fd);
-/* Returns whose disk it is, for a message: "sender's". */
+/* Returns whose disk it is, for a message, such as "sender's". */
 const char *room_name_owner(struct job *job);
 /* Fails with ERR_FULL. needed_bytes: 0 if only known to be more than left_bytes. */
 _Noreturn void room_refuse(struct job *job, uint64_t needed_bytes, uint64_t left_bytes);

@@ -35,7 +35,7 @@ static int give_label(const char *path, const char *label)
 
 int selinux_is_on(void)
 {
-	return getxattr("/run", ATTRIBUTE, NULL, 0) > 0; /* a disk may have labels of past times */
+	return getxattr("/run", ATTRIBUTE, NULL, 0) > 0; /* not a disk, which may have old labels */
 }
 
 int selinux_share(const char *path)
@@ -84,7 +84,7 @@ static int set_label(const char *path)
 void selinux_copy(const char *model, const char *path)
 {
 	if (needs_label(model, path))
-		(void)set_label(path); /* else labels do not matter there */
+		(void)set_label(path); /* where it fails, labels do not matter */
 }
 
 static int label_entry(void *context, const struct dir_entry *e)

@@ -17,6 +17,7 @@ void selinux_open_to_engine(const char *folder);
 /* For a job, which an error ends: gives the path the label of `model`, which may be missing. New
  * files in a folder inherit that label's type. */
 void selinux_copy(const char *model, const char *path);
-/* The same, durably, for the path and all below it, unless the path has that label already. */
+/* Works like selinux_copy, but durably, and also for everything below the path. Does nothing if the
+ * path already has that label. */
 void selinux_relabel(const char *model, const char *path);
 #endif

@@ -13,9 +13,11 @@
 #include "base/mem_spill.h"
 
 enum {
-	ARRAY_HEAP_MAX = 3 << 20, /* what grows is mostly read in order */
-	TABLE_HEAP_MAX = 16 << 20, /* the rest is not: a lookup of 1.2 million items */
-	FULL_HEAP_MAX = 64 << 20, /* either, if the disk takes no such file */
+	/* the most heap for a growing array, which is mostly read in order */
+	ARRAY_HEAP_MAX = 3 << 20,
+	/* the most heap for a table with random access: 1.2 million items */
+	TABLE_HEAP_MAX = 16 << 20,
+	FULL_HEAP_MAX = 64 << 20, /* the most heap for either if the disk cannot hold the file */
 	TRIM_BYTES = 4 << 20,
 	FROZEN_TRIM_BYTES = 16 << 20,
 	REGIONS_MAX = 128, /* the largest append_map has about 40 */
@@ -25,7 +27,7 @@ static struct region {
 	void *at;
 	size_t size;
 	int fd;
-	int is_array; /* its pages leave the process as the job goes on */
+	int is_array; /* its pages are released as the job proceeds */
 } regions[REGIONS_MAX];
 static size_t region_count, passed_bytes;
 static struct job *spilling; /* the allocator, and so this file, serves the whole process */
@@ -123,7 +125,8 @@ static int release_spilled(void *p)
 	return 1;
 }
 
-/* The pages stay in the kernel's cache. A frozen task should wait for few page faults. */
+/* Releases the arrays' pages, which stay in the kernel's cache. This happens less often during a
+ * freeze, so that the frozen task waits for fewer page faults. */
 static void trim_regions(size_t n)
 {
 	passed_bytes += n;

@@ -6,7 +6,7 @@
 
 struct job;
 
-/* Takes over base/mem.h. Further calls do nothing. */
+/* Routes the large allocations of base/mem.h to files. Further calls do nothing. */
 void spill_init(struct job *job);
 /* Returns the content of a file that never changes, for spill_unload. Empty: it is unreadable. */
 struct slice spill_load(struct job *job, const char *path);

@@ -55,7 +55,8 @@ char *append_map_copy(struct append_map *l, struct slice bytes)
 	return copy;
 }
 
-/* Others choose the keys, so they must not be able to find many with one number. */
+/* Hashes the key with BLAKE2b, because others choose the keys and must not be able to cause
+ * collisions. */
 static uint64_t number_of_key(struct slice key)
 {
 	uint8_t hash[BLAKE2B_LEN];

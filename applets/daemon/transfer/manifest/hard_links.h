@@ -4,8 +4,9 @@
 #include "applets/daemon/transfer/manifest/append_map.h"
 #include "applets/daemon/transfer/manifest/manifest.h"
 
-/* As manifest_add, but a further name of a file repeats its first entry: the file may have changed
- * since, and readers link only equal entries. firsts: empty at the start of each volume. */
+/* Works like manifest_add, but a further name of a file repeats the file's first entry. The file
+ * may have changed since then, and readers link only equal entries. `firsts` must be empty at the
+ * start of each volume. */
 void hard_links_add_entry(struct buf *out, struct append_map *firsts,
 			  const struct manifest_entry *e);
 #endif

@@ -7,7 +7,7 @@
 
 struct manifest_index_node {
 	uint32_t offset; /* of the entry in the manifest */
-	uint32_t end; /* the number of the first entry that is not this one, or below it */
+	uint32_t end; /* the number of the first entry after this one and all entries below it */
 	uint8_t is_chosen; /* see manifest_index_choose */
 };
 
@@ -32,7 +32,7 @@ uint32_t manifest_index_volume(const struct manifest_index *o, const char *name)
  * HASH_INDEX_NONE. `volume` is a result of manifest_index_volume. */
 uint32_t manifest_index_find(const struct manifest_index *o, uint32_t volume, uint64_t inode,
 			     struct manifest_entry *e);
-/* Chooses the entries without a stamp; of the others the most recently changed, at most `most`
- * folders and as many files; and the folders above all of these. */
+/* Sets is_chosen for all entries without a stamp, for the most recently changed of the others (at
+ * most `most` folders and `most` files), and for the parent folders of all chosen entries. */
 void manifest_index_choose(struct manifest_index *o, int64_t now_ns, uint32_t most);
 #endif

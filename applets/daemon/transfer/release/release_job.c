@@ -22,9 +22,9 @@ struct item {
 	struct release_entry e;
 	enum release_step step;
 	int has_own_content; /* the file at `from` is not the release's */
-	int is_replacing; /* the release wins a conflict with the host's content */
-	int sets_aside; /* that content is at the entry's path */
-	struct stat former; /* of the file whose place it takes; st_mode 0: none */
+	int is_replacing; /* the release replaces conflicting content on the host */
+	int sets_aside; /* the host's content at the entry's path is moved aside */
+	struct stat former; /* the file that the entry replaces; st_mode is 0 without one */
 };
 
 struct release_job {
@@ -42,7 +42,7 @@ struct release_job {
 
 /* ---- the input ---- */
 
-/* Returns at least one byte, without taking it. */
+/* Returns at least one byte of the input, without consuming it. */
 static struct slice peek_input(struct release_job *r)
 {
 	if (!r->unread.len) {
@@ -169,7 +169,8 @@ static void decide_item(struct release_job *r, struct item *x)
 	x->is_replacing = x->sets_aside || release_is_file(at_from);
 }
 
-/* The flag drops the checkout's change of each, so the line names as many as fit. */
+/* Fails with the names of as many conflicting files as fit, because --keep-host-files would drop
+ * the checkout's change of each of them. */
 static _Noreturn void refuse_conflicts(struct release_job *r)
 {
 	struct arena *a = &r->job->arena;
@@ -239,8 +240,9 @@ static int needs_bytes(const struct item *x)
 
 /* ---- the changes ---- */
 
-/* Versions share their files, but not with a folder that tasks write to. A file that tasks have
- * changed is always shared, because they go on writing until the deploy replaces them. */
+/* Stages a file that is carried over from an existing path. Versions share their files by hard
+ * links, but a folder that tasks write to gets a copy. A file that tasks have changed is always
+ * linked, because they keep writing to it until the deploy replaces them. */
 static void stage_carried_file(struct release_job *r, const struct item *x, const char *name)
 {
 	const char *from = x->e.from;
@@ -263,7 +265,8 @@ static void stage_carried_file(struct release_job *r, const struct item *x, cons
 	close(above);
 }
 
-/* A container may have given the former file to its user. */
+/* Sets the owner and mode. It keeps those of the replaced file, because a container may have
+ * changed the owner to its own user. */
 static void set_staged_owner(struct release_job *r, const struct item *x, const char *name)
 {
 	const struct stat *former = S_ISREG(x->former.st_mode) ? &x->former : NULL;
@@ -286,7 +289,7 @@ static void finish_staged(struct release_job *r, const struct item *x)
 	if (needs_bytes(x)) {
 		set_staged_owner(r, x, name);
 	} else if (x->step == RELEASE_CARRY) {
-		(void)unlinkat(r->staging_fd, name, 0); /* its bytes may have come */
+		(void)unlinkat(r->staging_fd, name, 0); /* the client may have sent its bytes */
 		stage_carried_file(r, x, name);
 	} else if (x->step == RELEASE_WRITE && *x->e.next == RELEASE_LINK) {
 		job_check(symlinkat(x->e.target, r->staging_fd, name), x->e.name);
@@ -297,7 +300,8 @@ static void rename_staged(struct release_job *r, const struct item *x, int above
 {
 	const char *staged = staged_name(r, x), *name = release_paths_name(x->e.path);
 
-	if (x->step != RELEASE_CARRY) /* that is a link to the file which the running tasks read */
+	/* a carried file is a link to the file that running tasks read */
+	if (x->step != RELEASE_CARRY)
 		selinux_copy(arena_printf(&r->job->arena, "/proc/self/fd/%d", above),
 			     arena_printf(&r->job->arena, "%s/" STAGING "/%s", r->folder, staged));
 	if (renameat(r->staging_fd, staged, above, name) == 0)
@@ -309,7 +313,8 @@ static void rename_staged(struct release_job *r, const struct item *x, int above
 	job_check(renameat(above, RELEASE_PATHS_PART, above, name), x->e.name);
 }
 
-/* The store's index must not get ahead of a folder. Its syncs cover only the own folder's disk. */
+/* Syncs a folder that is on another disk than the project's folder. The store's own syncs cover
+ * only that one disk, and its index must not be durable before the files. */
 static void sync_other_disk(const struct release_job *r, int fd, const char *name)
 {
 	struct stat top, other;
@@ -384,7 +389,7 @@ static void set_aside(struct release_job *r, const struct item *x)
 	close(to);
 	for (struct item *other = r->items; other < r->items + r->head.count; other++) {
 		if (other->step == RELEASE_REMOVE && host_path_is_within(other->e.path, path))
-			other->step = RELEASE_LEAVE; /* it has gone with that path */
+			other->step = RELEASE_LEAVE; /* it was moved along with that path */
 	}
 }
 
@@ -436,7 +441,8 @@ static void write_release(struct release_job *r)
 	job_check(syncfs(r->top_fd), r->folder);
 }
 
-/* An earlier job may have written this release's versions, of which no manager knows yet. */
+/* Removes old versions. The versions in this release's list are kept too, because an earlier job
+ * may have written them before any manager knew them. */
 static void prune_versions(struct release_job *r)
 {
 	struct arena *a = &r->job->arena;

@@ -51,7 +51,7 @@ void release_paths_make_top(struct job *job, const char *path)
 		job_check(-1, PROJECTS_FOLDER);
 	if (mkdir(top, 0700) < 0)
 		return;
-	(void)selinux_share(top); /* else `doctor` names the mounts */
+	(void)selinux_share(top); /* on failure, `doctor` reports the mounts */
 	release_paths_give(job, AT_FDCWD, top, &(struct release_entry){ .name = top });
 }
 
@@ -167,7 +167,7 @@ void release_paths_copy_part(struct job *job, int from_fd, const char *name, int
 {
 	const ssize_t n = readlinkat(from_fd, name, block, sizeof(block) - 1);
 
-	(void)unlinkat(to_fd, RELEASE_PATHS_PART, 0); /* of a killed job */
+	(void)unlinkat(to_fd, RELEASE_PATHS_PART, 0); /* left by a killed job */
 	if (n >= 0) {
 		block[n] = '\0';
 		job_check(symlinkat(block, to_fd, RELEASE_PATHS_PART), name);

@@ -10,8 +10,8 @@
 
 #define RELEASE_PATHS_PART ".swarmbox-part" /* a file on its way to another name */
 
-/* Returns a descriptor of the folder above the path, or -1 with errno. owner: if not NULL, missing
- * folders are created for it. */
+/* Returns a descriptor of the path's parent folder, or -1 with errno. If `owner` is not NULL,
+ * missing folders are created with that owner. */
 [[nodiscard]] int release_paths_open_above(struct job *job, int top_fd, const char *path,
 					   const struct release_entry *owner);
 /* Returns the path's last part. */
@@ -20,15 +20,16 @@ const char *release_paths_name(const char *path);
 [[nodiscard]] int release_paths_open(struct job *job, int top_fd, const char *path);
 /* Returns the digest of what is at the path, and fills *st; NULL if nothing is there. */
 const char *release_paths_look(struct job *job, int top_fd, const char *path, struct stat *st);
-/* The same for an open file. */
+/* Returns the digest of an open file, and fills *st. */
 const char *release_paths_hash(struct job *job, int fd, struct stat *st);
 /* Creates a folder unless it exists. */
 void release_paths_make_folder(struct job *job, int above_fd, const char *name,
 			       const struct release_entry *owner);
-/* Creates the own folder in which an absolute path lies, unless it exists. Its files are readable
- * for all containers, so it keeps the host's users out. Does nothing for other paths. */
+/* Creates the project's folder (under PROJECTS_FOLDER) that contains an absolute path, unless it
+ * exists. Its mode keeps the host's users out, because its files are readable for all containers.
+ * Does nothing for other paths. */
 void release_paths_make_top(struct job *job, const char *path);
-/* Gives a name to the entry's owner. */
+/* Changes the owner of the file `name` to that of the entry. */
 void release_paths_give(struct job *job, int above_fd, const char *name,
 			const struct release_entry *owner);
 /* Copies an open file with its owner and mode. The name must be free. */

@@ -16,11 +16,12 @@ enum { OPEN_FOLDER = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
 
 struct open_store {
 	struct job *job;
-	const char *path, *bind; /* of the store; the folder's path of the project */
-	int fd, top_fd; /* of the store and of the own folder; -1: it is missing */
+	const char *path, *bind; /* the store's path; the folder's path within the project */
+	int fd, top_fd; /* the store and the project's folder, or -1 if missing */
 };
 
-/* Returns the path below the own folder, or NULL unless it lies below the store's folder. */
+/* Returns the path relative to the project's folder, or NULL if it is not below the tracked
+ * folder. */
 static const char *locate_tracked(const struct open_store *s, const char *path)
 {
 	if (!host_path_is_within(path, s->bind) || path[strlen(s->bind)] != '/')
@@ -55,7 +56,7 @@ static void write_stored(const struct tracked *t, const char *name, struct slice
 {
 	const struct open_store *s = t->context;
 
-	(void)unlinkat(s->fd, RELEASE_PATHS_PART, 0); /* of a killed job */
+	(void)unlinkat(s->fd, RELEASE_PATHS_PART, 0); /* left by a killed job */
 	const int fd = job_check(
 		openat(s->fd, RELEASE_PATHS_PART, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600),
 		s->path);
@@ -73,7 +74,7 @@ static void sweep_stored(const struct tracked *t, const struct map *needed)
 
 	for (struct dir d = dir_open(s->path); dir_next(&d);) {
 		if (!map_find(needed, slice_of(d.name)))
-			(void)unlinkat(s->fd, d.name, 0); /* else it only takes room */
+			(void)unlinkat(s->fd, d.name, 0); /* a leftover only wastes space */
 	}
 }
 
@@ -86,7 +87,8 @@ static const char *look_at_tracked(const struct tracked *t, const char *path)
 	return below ? release_paths_look(s->job, s->top_fd, below, &st) : RELEASE_OF_OTHER;
 }
 
-/* A task may write meanwhile, so the copy's digest decides. */
+/* Copies a file into the store. A task may write meanwhile, so the copy is kept only if its digest
+ * matches. */
 static void keep_tracked(const struct tracked *t, struct label file)
 {
 	const struct open_store *s = t->context;
@@ -146,7 +148,7 @@ static int put_tracked(const struct tracked *t, struct label file, const char *p
 
 	if (!below || stat(t->folder->volume, &st) < 0)
 		return 0;
-	/* New folders are like the top one. */
+	/* New folders get the owner and mode of the top folder. */
 	const struct release_entry owner = {
 		.name = file.key,
 		.uid = owners_map(&s->job->owners, OWNERS_FROM_HOST, OWNERS_USER, st.st_uid),
@@ -256,10 +258,10 @@ void release_store_arrive(struct job *job, const char *volume, const char *next)
 		close_store(&t);
 		return;
 	}
-	job_remove_tree(store); /* of an earlier stay on this host */
+	job_remove_tree(store); /* left from the volume's earlier time on this host */
 	if (lstat(carried, &st) < 0 || !S_ISDIR(st.st_mode) ||
 	    lstat(arena_printf(&job->arena, "%s/" TRACKED_INDEX, carried), &st) < 0)
 		return; /* a task may have made a folder of that name */
-	if (rename(carried, store) < 0) /* to another disk: only later releases can return */
+	if (rename(carried, store) < 0) /* across disks; then only later releases can be restored */
 		job_remove_tree(carried);
 }

@@ -11,16 +11,17 @@
 enum release_store_use {
 	RELEASE_STORE_READ,
 	RELEASE_STORE_CHANGE, /* locks the store */
-	RELEASE_STORE_CREATE, /* likewise, and creates it if it is missing */
+	RELEASE_STORE_CREATE, /* locks the store, and creates it if it is missing */
 };
 
 /* Opens the store, until the job ends. The folder must have a tracked_object_store. */
 struct tracked release_store_open(struct job *job, const struct tracked_folder *folder,
 				  enum release_store_use use);
-/* Gives each of the order's tracked folders the files of its versions. */
+/* Updates the files in each of the order's tracked folders to the folder's versions. */
 void release_store_fit(struct job *job);
-/* Adds what its store says to a holding of any kind. */
+/* Adds the state of the folder's store to its report. Does nothing if h has no store. */
 void release_store_report(struct job *job, struct session_holding *h);
-/* Takes the store out of a volume's next content; for an import, tells the present store. */
+/* Moves the store out of a volume's next content. For an import, informs the present store
+ * instead. */
 void release_store_arrive(struct job *job, const char *volume, const char *next);
 #endif

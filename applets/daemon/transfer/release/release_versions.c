@@ -11,7 +11,7 @@
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/volume.h"
 
-enum { FRESH_S = 120 }; /* so long, a version may wait for the deploy that names it */
+enum { FRESH_S = 120 }; /* how long a version may wait for the deploy that uses it */
 
 struct version {
 	const char *name, *path;
@@ -76,7 +76,7 @@ void release_versions_seal(struct job *job, int top_fd, const char *path, int is
 		return;
 	const char *version = arena_str(&job->arena, slice_cut(&rest, '/'));
 
-	/* Without the time, the version merely stays. */
+	/* On failure, the version is merely never pruned. */
 	(void)utimensat(top_fd, arena_printf(&job->arena, PROJECTS_RELEASES "/%s", version),
 			is_edited ? long_ago : NULL, AT_SYMLINK_NOFOLLOW);
 }
@@ -151,8 +151,9 @@ static int carry_entry(void *context, const struct dir_entry *e)
 	return 0;
 }
 
-/* A changed file is data, which its versions share. If the next content has its own state of that
- * file under another version, this version gets that state, too. */
+/* Links this version's file to the restored one. A file that tasks have changed is data, and its
+ * versions share it. So if the next content has its own state of that file under another version,
+ * this version gets that state too. */
 static void share_restored_file(struct job *job, int next_fd, const struct list *all,
 				const struct version *v)
 {

@@ -84,5 +84,5 @@ void bind_device_create_folder(struct job_volumes *volumes)
 	if (file_mkdirs(v->device, 0755, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 	if (!volumes->is_unconfined)
-		(void)selinux_share(v->device); /* else `doctor` names the mount */
+		(void)selinux_share(v->device); /* on failure, `doctor` reports the mount */
 }

@@ -14,7 +14,8 @@ struct job_volumes;
 const char *bind_device_of_options(struct job *job, const struct labels *options);
 /* Stores a volume's options durably in the working directory, which is a slot's folder. */
 void bind_device_stage_options(struct job *job, const char *volume, const struct labels *options);
-/* Returns those options, in the job's arena; none if the slot has none for that volume. */
+/* Returns the options that bind_device_stage_options stored for the volume, in the job's arena. The
+ * list is empty if the slot has no such options. */
 struct labels bind_device_read_options(struct job *job, const char *volume);
 /* Creates the folder that the order's one volume binds, if it is missing and gets new content.
  * Call job_volumes_find first. */

@@ -1,12 +1,12 @@
 /* Implements direct_restore.h.
  *
  *	FOLDER.swarmbox-SLOT/files	restic's target
- *	FOLDER.swarmbox-SLOT/tree	the next content, once it is whole
+ *	FOLDER.swarmbox-SLOT/tree	the next content, once it is complete
  *	SLOT/beside.ID			a link to FOLDER.swarmbox-SLOT, for precopy_sweep
- *	SLOT/inode.ID			that of the tree, in the format of a mark
+ *	SLOT/inode.ID			the tree's inode, in the format of a mark
  *
  * Easy to get wrong: the managers may repeat the order with another generation after the tree has
- * taken its place. The inode tells that. */
+ * replaced the folder. The job detects this by the inode. */
 #include "applets/daemon/transfer/restore/direct_restore.h"
 #include <fcntl.h>
 #include <stdio.h>
@@ -55,7 +55,8 @@ const char *direct_restore_begin(struct job_volumes *volumes, const char *name)
 	marks_follow_link(volumes, name);
 	const char *target = marks_link_target(volumes, name);
 
-	/* A missing folder such as /data turns out to be a fixed one. */
+	/* Create a missing folder such as /data first, so that it is recognised as a fixed
+	 * folder. */
 	if (!target && fixed_folder_is_at_top(job, name))
 		folders_create(volumes, name);
 	const bool is_fixed = marks_is_fixed(volumes, name);
@@ -70,7 +71,7 @@ const char *direct_restore_begin(struct job_volumes *volumes, const char *name)
 	if (!target && file_mkdirs(path_clean(a, name, SLICE("..")), 0755, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 	marks_make_store(volumes, name);
-	job_remove_tree(folder); /* of this job before a restart */
+	job_remove_tree(folder); /* left by this job before a restart */
 	job_check(mkdir(folder, 0700), folder);
 	selinux_open_to_engine(folder);
 	job_check(mkdir(files, 0700), files);

@@ -15,7 +15,7 @@ struct job_volumes;
 const char *direct_restore_begin(struct job_volumes *volumes, const char *name);
 /* Makes `tree`, which lies in that folder, the next content of `name`. */
 void direct_restore_stage(struct job_volumes *volumes, const char *name, const char *tree);
-/* For TRANSFER_RESTORE. Returns false unless the slot has staged the volume in this way. Else it
- * puts the content in its place. */
+/* Carries out TRANSFER_RESTORE if direct_restore_stage has staged the volume in this slot: moves
+ * the content into place. Returns false otherwise. */
 bool direct_restore_place(struct job_volumes *volumes, const char *name);
 #endif

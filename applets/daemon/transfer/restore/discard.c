@@ -15,7 +15,7 @@
 /* What becomes of the volume's own content. */
 enum own_fate {
 	OWN_STAYS,
-	OWN_FOLDER_GOES, /* a folder of the host: it becomes a displaced content, and goes as one */
+	OWN_FOLDER_GOES, /* a host's folder: renamed as old data, and then deleted */
 	OWN_VOLUME_EMPTIES, /* an engine's volume: it gets an empty content, and loses its mark */
 };
 
@@ -24,7 +24,8 @@ static bool exists_at(const char *path)
 	return stat(path, &(struct stat){}) == 0;
 }
 
-/* name: of the volume with that path, or the path itself. */
+/* Fails if a container uses the path or it contains a mount. `name` is the name of the volume at
+ * that path, or the path itself. */
 static void refuse_busy_path(struct job_volumes *volumes, const char *name, const char *path)
 {
 	const struct json *user = *volume_users_list(volumes->job, name, 0);
@@ -41,8 +42,8 @@ static void refuse_busy_path(struct job_volumes *volumes, const char *name, cons
 		job_fail(ERR_IN_USE, "%s is a mount point: unmount it first", mount);
 }
 
-/* People may go on working in a folder of theirs. A filesystem without birth times, such as NFS,
- * may even show the live data. */
+/* Fails if a user's folder may contain a person's work, because people may keep working in their
+ * own folder. A file system without birth times, such as NFS, may even show the live data. */
 static void refuse_users_work(struct job_volumes *volumes, const char *name, const char *place)
 {
 	const char *why = NULL;
@@ -61,15 +62,15 @@ static void refuse_users_work(struct job_volumes *volumes, const char *name, con
 
 static bool is_left_folder(struct job_volumes *volumes, const char *place)
 {
-	/* With another generation, the data has been here again since the managers have decided. */
+	/* Another generation means that the data has returned here since the managers decided. */
 	if (marks_read(volumes, place) != volumes->job->order.what->generation)
 		return false;
-	/* The mark lies elsewhere, so it outlasts a folder that the user replaces. */
+	/* The mark is stored elsewhere, so it survives when the user replaces the folder. */
 	return marks_covers_content(volumes, place);
 }
 
-/* The folder first gets the name of a displaced content, so that half of it never passes for
- * data. */
+/* Renames the folder as old data before its deletion, so that a half-deleted folder is never
+ * mistaken for the data. */
 static void retire_left_folder(struct job_volumes *volumes, const char *name, const char *place)
 {
 	/* People do not work in a project's own folder. */
@@ -105,8 +106,8 @@ static void require_unchanged(struct job_volumes *volumes, const char *place, co
 			 displaced ? displaced : name);
 }
 
-/* Returns the displaced contents that the order takes. known: all that were there before the job
- * retired the folder, which it takes, too; or NULL. */
+/* Returns the old contents that the order deletes. `known` lists those that existed before the job
+ * renamed the volume's folder, which is then included too. It may be NULL. */
 static struct strings choose_displaced(struct job_volumes *volumes, const char *place,
 				       const struct strings *known)
 {
@@ -126,7 +127,7 @@ static struct strings choose_displaced(struct job_volumes *volumes, const char *
 
 static enum own_fate choose_own_fate(const struct transfer *x, const char *place)
 {
-	/* The managers ask for the own content by naming its generation. */
+	/* The managers request the deletion of the present content by giving its generation. */
 	if (!x->generation)
 		return OWN_STAYS;
 	/* A prune may have deleted a folder together with the folder around it. */

@@ -1,13 +1,13 @@
 /* discard.h - deletes a volume's old data. I/O; an error ends the job.
  *
- * Old data is what new content has displaced (marks.h), and the content that a move or a failover
- * has left behind. The managers decide what may go, but people and containers may have used it
+ * Old data is content that was replaced by new content (marks.h), or that a move or a failover has
+ * left behind. The managers decide what may be deleted, but people and containers may have used it
  * since the node's last report. So the job makes all its checks before it deletes anything:
  *
- * - Nothing goes that a running container uses, or that has a mount point in it.
- * - The volume's own content goes only if its mark has the order's generation. A user's folder must
- *   also be provably untouched since that mark.
- * - An order that names paths, as a prune does, fails if one of them has changed.
+ * - Nothing is deleted that a running container uses, or that contains a mount point.
+ * - The volume's present content is deleted only if its mark has the order's generation. A user's
+ *   folder must also be provably unchanged since that mark.
+ * - An order that lists paths, as a prune does, fails if one of them has changed.
  */
 #ifndef SB_APPLETS_TRANSFER_RESTORE_DISCARD_H
 #define SB_APPLETS_TRANSFER_RESTORE_DISCARD_H

@@ -1,16 +1,17 @@
 /* Implements displaced.h.
  *
- * Easy to get wrong: the return deletes the present content, and may be repeated after it has
- * succeeded, even with another generation. So it first notes the inode of the content to return
- * to, and does nothing once the volume has that. The inode also finds the content again after an
- * interrupted exchange has given it another name. */
+ * Easy to get wrong: the undo deletes the present content, and may be repeated after it has
+ * succeeded, even with another generation. So it first records the inode of the content to bring
+ * back, and does nothing once the volume has that inode. The inode also finds the content again
+ * after an interrupted exchange has renamed it. */
 #include "applets/daemon/transfer/restore/displaced.h"
 #include <assert.h>
 #include <string.h>
 #include "applets/daemon/transfer/restore/restore_target.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 
-/* Returns what the first import after that generation has displaced; NULL: the volume was empty. */
+/* Returns the content that the first import after the generation `since` replaced, or NULL if the
+ * volume was empty then. */
 static const char *find_first_displaced(const struct strings *all, uint64_t since)
 {
 	const char *first = NULL;

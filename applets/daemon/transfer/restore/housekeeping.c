@@ -54,8 +54,9 @@ static const struct json *refuse_earlier_tasks(struct job_volumes *volumes, cons
 	return starting;
 }
 
-/* A user may have emptied the path on purpose. The managers then withdraw their demand, so a start
- * without them, which has no step, stops only at a missing disk. */
+/* Fails if a host path that the tasks read (a tie) has no files. A user may have emptied the path
+ * on purpose; the managers then drop the requirement. So a start without managers, which has no
+ * added_steps, fails only if the path's disk is missing. */
 static void require_tie_files(struct job_volumes *volumes)
 {
 	const struct transfer_check *x = transfer_as_check(volumes->job->order.what);
@@ -189,7 +190,7 @@ static int is_ended_task(const struct json *container)
 	       (slice_is(state, "exited") || slice_is(state, "dead") || slice_is(state, "stopped"));
 }
 
-/* The containers of ended tasks do not keep a volume or folder. Any other container does. */
+/* Fails if a container uses the volume or folder, except for the containers of ended tasks. */
 static void refuse_other_users(struct job *job, const char *name, const struct json **users)
 {
 	for (const struct json **c = users; *c; c++) {

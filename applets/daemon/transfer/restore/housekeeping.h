@@ -15,6 +15,7 @@ void housekeeping_check(struct job_volumes *volumes);
 void housekeeping_clear(struct job_volumes *volumes);
 /* Carries out TRANSFER_REMOVE. Without deletes_files, a folder is only forgotten. */
 void housekeeping_remove(struct job_volumes *volumes);
-/* Gives the order's one volume an empty content. root: from restore_target_outdated. */
+/* Replaces the content of the order's only volume by an empty one. `root` is the result of
+ * restore_target_outdated. */
 void housekeeping_empty(struct job_volumes *volumes, const char *name, const char *root);
 #endif

@@ -1,5 +1,6 @@
-/* Implements mirror.h. An entry stays if it still has its path, inode, kind and attributes.
- * Of a file's names only the first can stay, so a changed block reaches no other file. */
+/* Implements mirror.h. An entry is kept if it still has its path, inode, kind and attributes. Only
+ * the first name of a hard-linked file can be kept, so a changed block never affects another
+ * file. */
 #include "applets/daemon/transfer/restore/mirror.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -52,7 +53,8 @@ static struct tree_level *enter_tree_level(struct mirror *t, const struct manife
 
 /* ---- what stays ---- */
 
-/* n: the number of `old`, which has the inode of l's entry. */
+/* Returns true if `old`, which is entry number n and has the inode of l's entry, also has its
+ * path. */
 static bool has_same_path(const struct mirror *t, const struct tree_level *l,
 			  const struct manifest_entry *old, uint32_t n)
 {
@@ -62,8 +64,8 @@ static bool has_same_path(const struct mirror *t, const struct tree_level *l,
 		return false;
 	if (l == t->levels)
 		return true;
-	/* It must lie in the folder that has stayed above it. No number is above
-	 * HASH_INDEX_NONE. */
+	/* The entry must be inside the kept parent folder. If no parent was kept, `kept` is
+	 * HASH_INDEX_NONE, which no number exceeds. */
 	return n > l[-1].kept && n < t->old.nodes[l[-1].kept].end;
 }
 
@@ -208,10 +210,11 @@ static void create_tree_entry(struct mirror *t, const struct tree_level *l)
 
 /* ---- metadata ---- */
 
-/* Data matters more than these. A unit of 7f8de1ea withholds the right to set them. */
+/* Sets a file's capabilities. A failure is only a warning, because the data matters more, and the
+ * service unit of the commit 7f8de1ea lacks the right to set them. */
 static const char *set_capability(struct job *job, const char *path, struct slice value)
 {
-	static const char *warning; /* the first one, or the arena would grow with each file */
+	static const char *warning; /* only the first, or the arena would grow with each file */
 
 	if (lsetxattr(path, CAPTURE_CAPABILITY, value.data, value.len, 0) == 0)
 		return NULL;
@@ -282,8 +285,9 @@ static void set_metadata(struct mirror *t, const struct tree_level *l)
 	t->warning = t->warning ? t->warning : warning;
 }
 
-/* Attributes are set again, so that the last job has the warning. In a staging copy, restic would
- * then read the file, and only a stamp proves that staging_pool_file has left it alone. */
+/* Returns 1 if the entry needs no writing. An entry with attributes is written again, so that the
+ * last job reports any warning. In a staging copy that would make restic read the file again, so
+ * the stamp decides there: only a stamp proves that staging_pool_file has not touched the file. */
 static int is_entry_unchanged(const struct mirror *t, const struct tree_level *l)
 {
 	const uint64_t stamp = l->entry.numbers[ENTRY_STAMP];

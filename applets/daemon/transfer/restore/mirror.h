@@ -10,12 +10,12 @@
 struct blocks;
 struct job;
 
-/* After so many bytes of a file, the disk begins to write. Else the last sync would do it all. */
+/* After so many bytes of a file, writeback is started. Otherwise the final sync would do it all. */
 enum { MIRROR_WRITE_BEHIND_BYTES = 32 * MANIFEST_BLOCK };
 
-/* Writes, durably, only what differs from `old`: the manifest from which the folder was last
- * written. If that lacks the volume, the folder must not exist. from: at the volume's own entry.
- * pool: as from staging_pool. Returns a warning, or NULL. */
+/* Writes the volume durably, but only what differs from `old`, the manifest from which the folder
+ * was last written. If `old` lacks the volume, the folder must not exist. `from` is positioned at
+ * the volume's top entry. `pool` is the result of staging_pool. Returns a warning, or NULL. */
 const char *mirror_write(struct blocks *blocks, const char *root, struct manifest_reader from,
 			 struct slice old, int pool);
 /* Creates the entry's folder, symbolic link or FIFO, without its metadata. */

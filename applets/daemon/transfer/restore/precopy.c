@@ -98,12 +98,12 @@ static void prepare_volume(struct job_volumes *volumes, struct blocks *blocks, c
 	const char *root = job_volumes_get(volumes, name)->root;
 
 	if (root)
-		(void)marks_settle(volumes, root); /* restore_target_outdated has the error */
+		(void)marks_settle(volumes, root); /* restore_target_outdated reports a failure */
 	if (!restore_target_outdated(volumes, name))
 		return;
 	const char *folder = precopy_folder(volumes, root);
 
-	(void)marks_fresh(volumes, root); /* refuses now what it would refuse after the stop */
+	(void)marks_fresh(volumes, root); /* fail now, not after the tasks have stopped */
 	if (access(folder, F_OK) < 0)
 		job_check(mkdir(folder, 0700), folder);
 	int fd = open_precopy_folder(folder);

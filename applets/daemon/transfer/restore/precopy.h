@@ -1,8 +1,9 @@
 /* precopy.h - unpacks a move's draft while the tasks still run. I/O; an error ends the job.
  *
- * The tasks stand still during a move's last copy and its unpacking. So the target first unpacks a
- * draft, which is of no single moment, into a folder beside each volume. After the last copy, it
- * only writes the differences into that folder, which then takes the volume's place.
+ * The tasks are stopped during a move's final copy and its unpacking. So the target first unpacks a
+ * draft, which is not a consistent snapshot, into a folder beside each volume. After the final
+ * copy, it writes only the differences into that folder, which then replaces the volume's
+ * content.
  */
 #ifndef SB_APPLETS_TRANSFER_RESTORE_PRECOPY_H
 #define SB_APPLETS_TRANSFER_RESTORE_PRECOPY_H
@@ -21,10 +22,11 @@ const char *precopy_folder(struct job_volumes *volumes, const char *root);
 bool precopy_has_begun(struct job *job, uint32_t index);
 /* Carries out a TRANSFER_RESTORE with is_precopy: unpacks the draft into those folders. */
 void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks);
-/* Fills the folder of marks_fresh, from that folder if there is one. Returns a warning, or NULL. */
+/* Fills the folder of marks_fresh, starting from the precopy_folder if that exists. Returns a
+ * warning, or NULL. */
 const char *precopy_finish(struct job_volumes *volumes, struct blocks *blocks, const char *root,
 			   struct manifest_reader from);
-/* Outside a job: removes what a move has unpacked, unless a job has the slot's folder. The blocks
- * stay for the next attempt, if they have fitted. */
+/* Removes what a move has unpacked, unless a job has locked the slot's folder. Runs outside a job.
+ * The blocks are kept for the next attempt, unless the move ran out of space. */
 void precopy_sweep(const char *note, const char *slot_folder);
 #endif

@@ -69,8 +69,9 @@ const char *restore_target_outdated(struct job_volumes *volumes, const char *nam
 	return v->root;
 }
 
-/* The engine creates a volume's folder with this mode. A rootless engine owns the folder above.
- * For a dump, the folder stays as its database has needed it. */
+/* The new folder gets the mode with which the engine creates volumes, and the owner of its parent,
+ * which matters for a rootless engine. For a dump, it keeps the owner and mode that the database
+ * needed. */
 const char *restore_target_make_empty(struct job_volumes *volumes, const char *root)
 {
 	struct job *job = volumes->job;

@@ -18,8 +18,8 @@ const char *restore_target_of(struct job *job, const struct manifest_entry *e);
 /* Creates a volume in the engine, unless it exists. options: of the local driver; may be NULL. */
 void restore_target_create(struct job_volumes *volumes, const char *name,
 			   const struct labels *labels, const struct labels *options);
-/* Returns the volume's root if it needs the content of the order's generation; NULL if it has that.
- * Fails if the content cannot be replaced. Call marks_settle first. */
+/* Returns the volume's root if it needs the content of the order's generation, or NULL if it
+ * already has that content. Fails if the content cannot be replaced. Call marks_settle first. */
 const char *restore_target_outdated(struct job_volumes *volumes, const char *name);
 /* Creates the empty folder or file of marks_fresh for the order's one volume, and returns it. */
 const char *restore_target_make_empty(struct job_volumes *volumes, const char *root);

@@ -40,11 +40,12 @@ void single_file_replace(struct job_volumes *volumes, const char *place,
 	const char *fresh = marks_fresh(volumes, place);
 
 	if (access(place, F_OK) < 0) {
-		/* No displaced content tells marks_settle of this exchange. If it ends before the
-		 * mark, the file must not pass for the user's. */
+		/* Without an old file, marks_settle cannot detect this exchange. If the job ends
+		 * before it writes the mark, this note keeps the file from being mistaken for the
+		 * user's. */
 		replaceable_note(volumes, place, fresh);
 		if (!volumes->is_unconfined)
-			(void)selinux_share(fresh); /* else `doctor` names the mount */
+			(void)selinux_share(fresh); /* on failure, `doctor` reports the mount */
 	}
 	if (is_present_file_redundant(volumes->job, place, e))
 		marks_replace_and_delete(volumes, place, fresh);

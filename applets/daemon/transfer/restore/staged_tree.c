@@ -57,8 +57,9 @@ static const char *find_target_folder(struct job_volumes *volumes)
 	return path;
 }
 
-/* Two mounts of one file system have the same device. But Linux compares the mounts before it looks
- * at the names, and then refuses to rename ".". */
+/* Returns true if a rename can cross from one folder to the other. The device is not enough,
+ * because two mounts of one file system share it. So this tries to rename ".", which always fails,
+ * but with EXDEV only across mounts. */
 static bool may_rename_between(struct job *job, const char *from, const char *to)
 {
 	struct stat first, second;
@@ -98,8 +99,9 @@ static struct staged_tree_disk measure_target_disk(struct job *job, const char *
 	return disk;
 }
 
-/* The link is durable first, so that no crash leaves a place that the daemon cannot find. A
- * rootless engine's user could put another folder in its place. */
+/* Creates and enters the place. The link to it is made durable first, so that no crash leaves a
+ * place that the daemon cannot find. The owner is checked, because a rootless engine's user could
+ * swap the folder. */
 static void enter_new_place(struct job *job, const char *folder)
 {
 	const char *name = name_staging_place(job);
@@ -137,7 +139,7 @@ struct staged_tree_disk staged_tree_enter(struct job_volumes *volumes)
 				       (struct staged_tree_disk){};
 }
 
-/* A disk is known by its size, as in job/room.c. */
+/* Disks are identified by their size, as in job/room.c. */
 void staged_tree_require_room(struct job *job, const struct staged_tree_disk *disk, uint64_t bytes)
 {
 	if (!disk->path)

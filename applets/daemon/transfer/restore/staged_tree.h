@@ -1,12 +1,12 @@
 /* staged_tree.h - the place in which an archive is unpacked until its import. I/O; an error ends
  * the job.
  *
- * The files should be written only once, so they wait on the volume's own file system, from where a
- * rename brings them in. But they never wait in or beside a user's folder, which a container may
- * see, and which another part of the same load may replace. So the place is the first of these that
- * a rename can leave for the volume: the slot's folder, the engine's folder, and the folder in
- * which the engine has that volume. If there is none, the files wait in the slot, and the import
- * copies them. The place is removed with the slot.
+ * The files should be written only once, so they are unpacked on the volume's own file system, and
+ * then renamed into place. But they are never unpacked in or beside a user's folder, which a
+ * container may see, and which another part of the same load may replace. So the place is in the
+ * first of these folders from which a rename can reach the volume: the slot's folder, the engine's
+ * folder, and the engine's folder for that volume. If no rename can, the files are unpacked in the
+ * slot, and the import copies them. The place is removed with the slot.
  */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_RESTORE_STAGED_TREE_H
 #define SB_APPLETS_DAEMON_TRANSFER_RESTORE_STAGED_TREE_H

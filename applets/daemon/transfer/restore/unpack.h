@@ -22,12 +22,15 @@ void unpack_stage_keeping(void);
  * manifest: from blocks_open. */
 void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks, struct slice manifest);
 
-/* Three of its steps, for content from another source. The first creates and finds the volume,
- * before the job is confined. The second then settles it, and refuses a newer one. */
+/* These two functions and unpack_replace are steps of unpack_volumes, for content from another
+ * source. unpack_find_target creates and finds the volume, before the job is confined.
+ * unpack_settle_target then calls marks_settle, and refuses a volume that is newer than the
+ * order. */
 void unpack_find_target(struct job_volumes *volumes, const char *name);
 void unpack_settle_target(struct job_volumes *volumes);
-/* Makes that of marks_fresh the content. file: the entry of a single file, which only a copy needs
- * to fill; NULL for a folder. warning: for the node's log, or NULL. */
+/* Makes the folder or file of marks_fresh the volume's content. `file` is NULL for a folder. For a
+ * single file it is the file's entry, which only a copy needs to fill in. `warning` is for the
+ * node's log, or NULL. */
 void unpack_replace(struct job_volumes *volumes, const char *root,
 		    const struct manifest_entry *file, const char *warning);
 #endif

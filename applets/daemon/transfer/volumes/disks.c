@@ -81,7 +81,8 @@ uint64_t disks_identify_folder(struct job *job, const char *folder)
 	return bytes_get_u64((const char *)hash) % (LINEAGE_NUMBER_MAX / 2) + LINEAGE_NO_FOLDER + 1;
 }
 
-/* The length tells a mount from the one above it, where folders have only their type. */
+/* Adding the path's length distinguishes a mount from its parent mount on file systems where a
+ * folder's identity is only the file system's type. */
 uint64_t disks_identify(struct job *job, const char *path)
 {
 	const char *top = find_mount_point(job, path);
@@ -89,7 +90,8 @@ uint64_t disks_identify(struct job *job, const char *path)
 	return disks_identify_folder(job, top) + strlen(top);
 }
 
-/* Devices do not tell: a bind mount has the same one, and a subvolume another. */
+/* Reads the mount table. Device numbers would mislead: a bind mount has the same one as its parent,
+ * and a btrfs subvolume has another without being a mount. */
 const char *disks_find_inner_mount(struct job *job, const char *folder)
 {
 	char real[FILE_PATH_MAX];

@@ -1,9 +1,9 @@
-/* disks.h - tells folders and disks apart, also after a boot. I/O.
+/* disks.h - identifies folders and disks, also across reboots. I/O.
  *
- * The numbers are identities (model/lineage.h). Call the functions before the job is confined.
+ * The results are identities (model/lineage.h). Call the functions before the job is confined.
  *
- * A mark cannot tell that the folder behind a bind or a symbolic link was replaced. The folder's
- * inode and time of creation can.
+ * A mark does not reveal that the folder behind a bind or a symbolic link was replaced. The
+ * folder's inode and creation time do.
  */
 #ifndef SB_APPLETS_TRANSFER_DISKS_H
 #define SB_APPLETS_TRANSFER_DISKS_H

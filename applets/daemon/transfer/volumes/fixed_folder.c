@@ -1,4 +1,5 @@
-/* Implements fixed_folder.h. Easy to get wrong: a listing may skip names while others leave it. */
+/* Implements fixed_folder.h. Easy to get wrong: a directory listing may skip names while other
+ * names are moved out of the folder. */
 #include "applets/daemon/transfer/volumes/fixed_folder.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -84,12 +85,13 @@ static void copy_acl(const char *from, const char *to, const char *name)
 	const ssize_t size = getxattr(from, name, value, sizeof(value));
 
 	if (size >= 0)
-		(void)lsetxattr(to, name, value, (size_t)size, 0); /* as below */
+		(void)lsetxattr(to, name, value, (size_t)size, 0); /* best effort */
 	else if (errno == ENODATA)
 		(void)lremovexattr(to, name); /* it seldom exists */
 }
 
-/* A job that only undoes an interrupted exchange lacks these rights, as does root on some NFS. */
+/* Errors in setting the metadata are ignored. A job that only undoes an interrupted exchange lacks
+ * these rights, as does root on some NFS servers. */
 void fixed_folder_copy_metadata(const char *from, const char *to)
 {
 	struct stat st, present;

@@ -31,8 +31,9 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
-enum { QUIET_MS = 3000 }; /* without a change, after which a copy or a build counts as finished */
-/* For a look at a tie's path. All starts on the node wait for the list, but a disk may sleep. */
+enum { QUIET_MS = 3000 }; /* after so long without a change, a copy or a build counts as finished */
+/* The time limits for checking a tie's path. All task starts on the node wait for the list of
+ * volumes, so its limit is short. Other checks allow for a disk that has to spin up. */
 enum { LIST_LOOK_MS = 1000, OTHER_LOOK_MS = 15000 };
 
 static const char *path_in_record(struct job_volumes *volumes, const char *name, const char *file)
@@ -75,8 +76,9 @@ int folders_is_hidden(const char *path)
 	return host_root_check(path, NULL) == ERR_UNSUPPORTED;
 }
 
-/* The managers would count a folder that the node has once reported as lost. So its mark alone
- * speaks for it, or without a mark the folder in the host's root. */
+/* Describes a folder that the node's container cannot see. The managers would treat a folder as
+ * lost if the node stopped reporting it. So it is described by its mark alone, or without a mark by
+ * the folder in the host's root. */
 static struct job_volume find_hidden_folder(struct job_volumes *volumes, const char *name,
 					    struct job_volume v)
 {
@@ -91,8 +93,9 @@ static struct job_volume find_hidden_folder(struct job_volumes *volumes, const c
 	return v;
 }
 
-/* A project's export also reads paths that are no volumes, such as a release's version. A record
- * would make volumes of them, so their links lie in the job's own folder, and go with that. */
+/* Returns the folder's place. A project's export also reads paths that are not volumes, such as a
+ * release's version. A record would turn them into volumes, so their links are put in the job's own
+ * folder, and are removed with it. */
 static const char *choose_place(struct job_volumes *volumes, const char *name)
 {
 	struct job *job = volumes->job;
@@ -250,7 +253,8 @@ int folders_find_files(struct job_volumes *volumes, const char *name)
 				     &(struct tie_look){ volumes, name });
 }
 
-/* The record is that of a tie without a project. It has no name, so the node does not report it. */
+/* Uses the record of a tie without a project. That record has no name, so the node does not report
+ * it. */
 int folders_has_lost_disk(struct job_volumes *volumes, const char *path)
 {
 	const char *name = arena_printf(&volumes->job->arena, ":%s", path);
@@ -260,7 +264,8 @@ int folders_has_lost_disk(struct job_volumes *volumes, const char *path)
 	       folders_find_files(volumes, name) == TIE_UNMOUNTED;
 }
 
-/* Each boot empties a disk in memory, and nothing can bring those files back. */
+/* A path on a disk in memory is exempt: each boot empties that disk, and nothing can bring the
+ * files back. */
 void folders_require_path(struct job_volumes *volumes, const char *name)
 {
 	const char *path = persistent_path(name), *above = path;
@@ -413,7 +418,8 @@ void folders_create(struct job_volumes *volumes, const char *name)
 		job_fail(ERR_IO, "%s", why.text);
 	/* That label would close a folder such as /var/www to the host's own services. */
 	if (!volumes->is_unconfined || slice_has_prefix(slice_of(name), PROJECTS_FOLDER "/"))
-		(void)selinux_share(persistent_path(name)); /* else `doctor` names the mount */
+		/* on failure, `doctor` reports the mount */
+		(void)selinux_share(persistent_path(name));
 }
 
 void folders_forget(struct job_volumes *volumes, const char *name)

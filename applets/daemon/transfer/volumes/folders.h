@@ -1,14 +1,16 @@
-/* folders.h - gives the jobs a user's folder (model/persistent.h) in the shape of a volume. I/O.
+/* folders.h - presents a user's folder (model/persistent.h) to the jobs as if it were a volume.
+ * I/O.
  *
- * DATA/folders/ID has the files `name` and `disk`, the mark, and `_data`: a symbolic link to the
- * folder, or to a single file. A tie has an empty directory instead, so that it moves without
- * content. Nothing here deletes a user's file, or writes into the folder. Errors end the job.
+ * DATA/folders/ID contains the files `name` and `disk`, the mark, and `_data`, a symbolic link to
+ * the folder or single file. A tie (a host path that tasks need, but keep no data in) has an empty
+ * directory instead, so that it moves without content. Nothing here deletes a user's file, or
+ * writes into the folder. Errors end the job.
  *
- * On the disk of its last start, only the user can have replaced a folder. On any other disk, the
- * data may merely be unmounted.
+ * If a folder differs on the disk of its last start, only the user can have replaced it. On any
+ * other disk, the data may merely be unmounted.
  *
- * A task starts on a folder or file that has replaced its own once no container runs on that path,
- * and no file has changed for 3 seconds.
+ * A task starts on a replaced folder or file once no container runs on that path, and no file has
+ * changed for 3 seconds.
  *
  * If the folder is missing or empty, a running task keeps running, and `health` warns. With a copy,
  * or a setting that ends the waiting, the task stops at once. If the path leads to another disk,
@@ -17,8 +19,8 @@
  * A container's own mount (job/container_mounts.h) replaces nothing: the folder under it keeps its
  * identity.
  *
- * A folder within another one of its set has no content of its own to unpack. It comes with the
- * outer folder, and then only gets its mark.
+ * A folder inside another folder that is copied with it has no content of its own to unpack. It
+ * arrives with the outer folder, and then only gets its mark.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
@@ -43,9 +45,10 @@ struct job_volume folders_find(struct job_volumes *volumes, const char *name);
 const char *folders_check_target(struct job_volumes *volumes, const char *path);
 /* Returns why no new content could take the place of this folder or file, or NULL. */
 [[nodiscard]] const char *folders_find_fixture(struct job_volumes *volumes, const char *path);
-/* Notes the folder's disk, at a start. */
+/* Records on which disk the folder is. Called when a task starts. */
 void folders_note_disk(struct job_volumes *volumes, const char *name);
-/* Returns 1 if the path leads to another disk now, or may: the host lacks a hidden folder. */
+/* Returns 1 if the path now leads to another disk than the recorded one. For a folder that the
+ * node's container cannot see, returns 1 if the host lacks it. */
 int folders_is_off_disk(struct job_volumes *volumes, const char *name);
 /* Returns the enum tie_files for any volume's name. Call it before the job is confined. */
 int folders_find_files(struct job_volumes *volumes, const char *name);
@@ -54,15 +57,16 @@ int folders_find_files(struct job_volumes *volumes, const char *name);
 int folders_has_lost_disk(struct job_volumes *volumes, const char *path);
 /* Fails if a tie's path has had files and is missing, because the engine would create it. */
 void folders_require_path(struct job_volumes *volumes, const char *name);
-/* Returns another folder that comes with the order, and contains this folder or tie; or NULL. */
+/* Returns another folder of the order that contains this folder or tie, or NULL. */
 const char *folders_find_outer(struct job_volumes *volumes, const char *name);
-/* Returns the folders that come with the order, and lie within that path. */
+/* Returns the folders of the order that are inside the path. */
 struct strings folders_list_inner(struct job_volumes *volumes, const char *path);
-/* Returns 1 if the folder exists within that outer one, and no link leads out of it. */
+/* Returns 1 if the folder exists inside its outer folder (folders_find_outer), and no link leads
+ * out of the outer folder. */
 int folders_is_carried(struct job_volumes *volumes, const char *name);
-/* If the managers know another folder of h's name, says in h whether this one is empty but for
- * placeholders, or may follow it: it has files, they have stopped changing, and no container runs
- * on the former folder. */
+/* Handles a folder that differs from the folder known to the managers by h's name. Records in h
+ * whether the new folder is empty except for placeholders, or may succeed the former one. It may if
+ * it has files, they have stopped changing, and no container runs on the former folder. */
 void folders_judge_replacement(struct job_volumes *volumes, const struct job_volume *v,
 			       struct session_holding *h);
 /* Returns 1 if the managers know the path as a single file. */

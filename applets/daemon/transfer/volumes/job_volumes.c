@@ -18,8 +18,9 @@
 
 enum { UNMOUNT_LOOKS = 100, UNMOUNT_PAUSE_MS = 100 };
 
-/* Only the engine's own volumes can be at such a path, so it needs no proof. The folder of all
- * volumes comes first, because one mount then mends them all. */
+/* Returns why the node's container cannot see the volume's folder, or NULL. Only the engine's
+ * volumes can be at such a path, so no further proof is needed. An error about the folder of all
+ * volumes is preferred, because one mount then fixes them all. */
 static const char *check_volume_root(struct job_volumes *volumes, const char *root)
 {
 	const char *all = path_clean(&volumes->job->arena, root, SLICE("../.."));
@@ -139,7 +140,8 @@ const char *job_volumes_find_fixture(struct job_volumes *volumes, const char *na
 	return find_fixture_of(volumes, &v);
 }
 
-/* The engine would give the next container that mount, which leads to the displaced content. */
+/* Fails if the volume's device is still mounted without a container. The engine would reuse that
+ * mount for the next container, which would then see the old content. */
 static void refuse_leftover_mount(struct job *job, const struct job_volume *v)
 {
 	/* Podman unmounts a volume a moment after its container's end. */
@@ -206,7 +208,8 @@ static void refuse_any_mount(struct job *job, struct job_volume *v)
 	job_volumes_refuse_mount(v);
 }
 
-/* Only notes these: the content may need no replacing (restore_target_outdated). */
+/* Records what would prevent replacing the volume's content, without failing, because the content
+ * may not need replacing (restore_target_outdated). */
 static void note_hindrances(struct job *job, const char *name, struct job_volume *v)
 {
 	const struct json *user = v->place ? *volume_users_list(job, name, 0) : NULL;

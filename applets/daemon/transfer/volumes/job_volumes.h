@@ -12,16 +12,16 @@
 /* What the engine says about one of the order's volumes. */
 struct job_volume {
 	const char *root; /* its folder or single file; NULL: it has none that we can copy */
-	/* Where it has its mark: also the folder on which its device is mounted. NULL: its data is
-	 * not on this host. */
+	/* The path beside which the volume's mark is stored. For a volume with a device, this is
+	 * the folder on which the device is mounted. NULL if the data is not on this host. */
 	const char *place;
-	uint64_t identity; /* of the folder that has its data */
-	uint64_t generation; /* of a link: that of its mark before identity was read */
+	uint64_t identity; /* the identity (disks.h) of the folder with its data */
+	uint64_t generation; /* for a link: its mark's generation before `identity` was read */
 	/* Why the job must not touch its data (job_check_path), or NULL. Only a check or a list
 	 * goes on without the data. */
 	const char *unseen;
-	/* The host's folder that it binds, or NULL. marks.h treats that like a link's target. Only
-	 * for a job that unpacks an archive, such a volume has a root and is not foreign. */
+	/* The host's folder that the volume binds, or NULL. marks.h treats it like a link's target.
+	 * Such a volume has a root and is not foreign only in a job that unpacks an archive. */
 	const char *device;
 	int exists;
 	int is_foreign; /* it has a device or a driver, or is neither a folder nor a file */
@@ -29,7 +29,7 @@ struct job_volume {
 	int is_covered; /* a container's mount hides its folder (job/container_mounts.h) */
 	/* A running container that mounts it; only for TRANSFER_RESTORE and TRANSFER_CLEAR. */
 	const char *user;
-	const char *inner_mount; /* a mount point below its folder; likewise */
+	const char *inner_mount; /* a mount point below its folder; set for the same jobs */
 };
 
 struct job_volumes {
@@ -47,8 +47,9 @@ struct job_volumes {
 struct job_volume job_volumes_read(struct job_volumes *volumes, const struct json *about);
 /* Asks the engine about all of the order's volumes, while the job may still do so. */
 void job_volumes_find(struct job_volumes *volumes);
-/* Finds one volume for a job that only compares it with a manifest, which tells a wrong folder by
- * its inode. Asks the engine only if its usual folder lacks a mark of the order's generation. */
+/* Finds one volume for a job that only compares it with a manifest. That comparison detects a wrong
+ * folder by its inode, so the engine is asked only if the usual folder lacks a mark of the order's
+ * generation. */
 struct job_volume job_volumes_find_marked(struct job_volumes *volumes, const char *name);
 /* Fails if a container has mounted something on or in the folder. Call it before the job is
  * confined. */
@@ -59,8 +60,8 @@ void job_volumes_refuse_mount(const struct job_volume *v);
 /* Describes any volume or folder of this host; a user's folder gets the shape of a volume that
  * binds it. Call it while the job may still ask the engine. */
 struct job_volume job_volumes_describe(struct job_volumes *volumes, const char *name);
-/* Returns why no new content could take the place of that volume or folder, or NULL. Likewise asks
- * the engine. */
+/* Returns why new content could not replace the volume or folder, or NULL. Call it while the job
+ * may still ask the engine. */
 [[nodiscard]] const char *job_volumes_find_fixture(struct job_volumes *volumes, const char *name);
 /* Returns one of the order's volumes. Fails if it has a device or a driver. */
 const struct job_volume *job_volumes_get(struct job_volumes *volumes, const char *name);

@@ -57,7 +57,7 @@ static const char *path_beside(struct job_volumes *volumes, const char *place, c
 	return arena_printf(&volumes->job->arena, "%s.%s", place, suffix);
 }
 
-/* Not by realpath: after an interrupted exchange, the target is missing. */
+/* Does not use realpath, because the target is missing after an interrupted exchange. */
 void marks_follow_link(struct job_volumes *volumes, const char *place)
 {
 	const char *path = place;
@@ -294,7 +294,7 @@ struct strings marks_displaced(struct job_volumes *volumes, const char *place, u
 			all = strings_with(&volumes->job->arena, &all,
 					   path_beside(volumes, content, end.data + 1));
 	}
-	(void)dir_close(&d); /* a folder that the list lacks merely stays */
+	(void)dir_close(&d); /* unlisted folders are merely kept */
 	strings_sort(&all);
 	return all;
 }
@@ -424,7 +424,8 @@ int marks_is_replacing(struct job_volumes *volumes, const char *place)
 		has_name(marks_name_beside(volumes, place, "out")));
 }
 
-/* Gives the content another name. A single file keeps its own, too, until the next one takes it. */
+/* Renames the content. A single file is hard-linked instead, so that its path exists until the next
+ * file replaces it. */
 static int vacate_name(const char *content, const char *other)
 {
 	return link(content, other) == 0 ? 0 : rename(content, other);
@@ -448,8 +449,8 @@ static int is_same_file(const char *a, const char *b)
 	       first.st_ino == second.st_ino;
 }
 
-/* Gives a folder its lasting name, and returns that; or removes it if it is empty, and returns
- * NULL. kind: a part of that name. */
+/* Renames a folder to its permanent name, which includes `kind`, and returns that name. If the
+ * folder is empty, removes it and returns NULL. */
 static const char *keep_aside(struct job_volumes *volumes, const char *place, const char *folder,
 			      const char *kind)
 {
@@ -479,8 +480,8 @@ static const char *path_of_history(struct job_volumes *volumes, const char *plac
 			    marks_ending(volumes, place, displaced));
 }
 
-/* The folder's own time tells of a removed file, and of another folder in its place. Only the
- * present content can be asked for it: to keep a folder aside changes that time. */
+/* The top folder's ctime reveals a removed file, or another folder in its place. It is checked only
+ * for the present content, because moving a folder aside changes that time. */
 struct marks_history marks_history(struct job_volumes *volumes, const char *place,
 				   const char *displaced)
 {
@@ -538,8 +539,8 @@ void marks_remove(struct job_volumes *volumes, const char *place)
 enum exchange_state {
 	EXCHANGE_NONE,
 	EXCHANGE_LINKED, /* a single file has its second name, and nothing else has happened */
-	EXCHANGE_UNDECIDED, /* the last content has left its place, but the mark is still its own */
-	EXCHANGE_DECIDED, /* the new content has its mark, but the last one no lasting name */
+	EXCHANGE_UNDECIDED, /* the old content was moved away, but the mark is still the old one */
+	EXCHANGE_DECIDED, /* the new mark is in place, but the old content has no permanent name */
 };
 
 static enum exchange_state classify_exchange(const char *content, const char *old, const char *next)
@@ -551,7 +552,8 @@ static enum exchange_state classify_exchange(const char *content, const char *ol
 	return has_name(next) ? EXCHANGE_UNDECIDED : EXCHANGE_DECIDED;
 }
 
-/* Finishes the way back of a fixed folder, or keeps a next content that has not begun to move. */
+/* Finishes undoing the exchange of a fixed folder, or keeps aside a next content whose entries have
+ * not begun to move. */
 static void settle_entries(struct job_volumes *volumes, const char *place)
 {
 	const char *out = marks_name_beside(volumes, place, "out");
@@ -560,7 +562,7 @@ static void settle_entries(struct job_volumes *volumes, const char *place)
 	if (has_name(out)) {
 		fixed_folder_move_entries(out, content_folder(volumes, place));
 		keep_aside(volumes, place, out,
-			   "undone"); /* has only names that were taken since */
+			   "undone"); /* has only entries whose names were reused since */
 	}
 	if (has_name(in))
 		keep_aside(volumes, place, in, "undone");
@@ -643,8 +645,8 @@ const char *marks_fresh(struct job_volumes *volumes, const char *place)
 	return fresh;
 }
 
-/* A rename keeps the inode. The folder from which entries were moved is deleted, so another one may
- * get its inode. */
+/* Uses the inode, which a rename keeps. For a fixed folder, the birth time is added: the source
+ * folder is deleted after its entries have moved, so another folder may reuse its inode. */
 uint64_t marks_identify_content(struct job_volumes *volumes, const char *place, const char *folder)
 {
 	struct stat st;
@@ -661,7 +663,7 @@ uint64_t marks_identify_present(struct job_volumes *volumes, const char *place)
 	return marks_identify_content(volumes, place, content_folder(volumes, place));
 }
 
-/* The part of an exchange that two renames do for any other folder. */
+/* Exchanges the entries of a fixed folder. For any other folder, two renames do this. */
 static void exchange_entries(struct job_volumes *volumes, const char *place, const char *from)
 {
 	const char *content = content_folder(volumes, place);

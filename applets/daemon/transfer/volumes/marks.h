@@ -1,14 +1,16 @@
-/* marks.h - keeps a volume's generation, and replaces its content. I/O; an error ends the job.
+/* marks.h - keeps a volume's version, and replaces its content. I/O; an error ends the job.
  *
- * Several hosts may have data under one volume's name, and a disk may be set back. So each volume
- * has a mark beside its folder (model/lineage.h). A container starts only on data with the newest
- * mark, also for a restart in place or without a manager.
+ * Several hosts may have data under one volume's name, and a disk may be restored to an earlier
+ * state. So each volume has a mark beside its folder, a file with version counters
+ * (model/lineage.h). A container starts only on data with the newest mark, also for a restart in
+ * place or without a manager.
  *
- * Content and mark must change together, though a job may end at any step. So new content is built
- * beside the volume (marks_fresh), and exchanged by renames (marks_replace), of which that of the
- * mark decides. The next job undoes or finishes the exchange (marks_settle). The last content stays
- * beside the volume as *displaced* content, until a user discards it. For a mount point, and a
- * folder such as /data, "beside" means in a store within the folder (fixed_folder.h).
+ * Content and mark must change together, although a job may end at any step. So new content is
+ * built beside the volume (marks_fresh), and exchanged by renames (marks_replace). Renaming the
+ * mark commits the exchange. The next job undoes or finishes an interrupted exchange
+ * (marks_settle). The previous content stays beside the volume as *displaced* content, until a user
+ * discards it. For a mount point, and a folder such as /data, "beside" means in a subfolder
+ * (fixed_folder.h).
  *
  * If `_data` is a symbolic link, the link stays. New content replaces the link's target, which must
  * exist, and the older content is kept in TARGET.before-GENERATION. Removing the volume deletes
@@ -18,7 +20,7 @@
 #define SB_APPLETS_TRANSFER_MARKS_H
 #include "applets/daemon/transfer/volumes/job_volumes.h"
 
-enum { MARKS_DISPLACED_MAX = 10000 }; /* that a job looks at; each move or import adds one */
+enum { MARKS_DISPLACED_MAX = 10000 }; /* the most that a job lists; each move or import adds one */
 
 /* Reads a file with a mark; zeros if it is missing. */
 struct volume_mark marks_load(struct job_volumes *volumes, const char *path);
@@ -32,42 +34,45 @@ uint64_t marks_step_of_copy(struct job_volumes *volumes, const char *folder, uin
 uint64_t marks_identify(struct job_volumes *volumes, const char *folder);
 /* Returns the volume's mark, without its name. */
 struct volume_mark marks_of_volume(struct job_volumes *volumes, const struct job_volume *v);
-/* Returns 1 if another job may have replaced v's folder, so that this result of marks_of_volume has
- * the new generation with the old identity. The managers would refuse the new folder for good. */
+/* Returns 1 if another job may have replaced v's folder meanwhile, so that `mark` (from
+ * marks_of_volume) combines the new generation with the old identity. If that were reported, the
+ * managers would refuse the new folder permanently. */
 int marks_is_torn(struct job_volumes *volumes, const struct job_volume *v, struct volume_mark mark);
-/* Fails with ERR_NO_VOLUME unless the order allows that mark (lineage_allows); if the volume is
- * unseen, with that refusal instead. */
+/* Fails with ERR_NO_VOLUME unless the order allows the volume's mark (lineage_allows). If the
+ * node's container cannot see the volume, fails with that error instead. */
 void marks_require(struct job_volumes *volumes, const char *name, const struct job_volume *v);
 
-/* Each of these takes a volume's `place`. Returns its generation; 0: it has none. */
+/* Returns the volume's generation, or 0 without a mark. Here and below, `place` is that of struct
+ * job_volume. */
 uint64_t marks_read(struct job_volumes *volumes, const char *place);
 /* Notes where the place leads if it is a symbolic link, while the job may still read links. */
 void marks_follow_link(struct job_volumes *volumes, const char *place);
-/* Likewise for a volume that binds that folder of the host. */
+/* Records the target like marks_follow_link, for a volume that binds the host's folder `device`. */
 void marks_follow_device(struct job_volumes *volumes, const char *place, const char *device);
-/* Returns that folder, which may be missing; NULL: the place is no link. */
+/* Returns the recorded target, which may not exist, or NULL if the place is not a link. */
 const char *marks_link_target(struct job_volumes *volumes, const char *place);
 /* Returns true if the volume's folder cannot be renamed. */
 bool marks_is_fixed(struct job_volumes *volumes, const char *place);
 /* Returns a path on the volume's disk, outside its data, for a purpose such as "ready". Call
  * marks_make_store before you create it. */
 const char *marks_name_beside(struct job_volumes *volumes, const char *place, const char *purpose);
-/* These create the folder for such paths, and remove it if it is empty. Only a fixed folder has
- * one. */
+/* These create the subfolder for the paths of marks_name_beside, and remove it if it is empty. Only
+ * a folder that cannot be renamed has such a subfolder. */
 void marks_make_store(struct job_volumes *volumes, const char *place);
 void marks_drop_empty_store(struct job_volumes *volumes, const char *place);
-/* Returns a number for a folder that is to become the content; 0 if it is missing. Once it has,
- * marks_identify_present returns the same number. */
+/* Returns a number that identifies a folder that will become the volume's content, or 0 if it is
+ * missing. After the exchange, marks_identify_present returns the same number. */
 uint64_t marks_identify_content(struct job_volumes *volumes, const char *place, const char *folder);
 uint64_t marks_identify_present(struct job_volumes *volumes, const char *place);
-/* Fails with ERR_STALE if that generation is newer than the order's. */
+/* Fails with ERR_STALE if the volume's generation is newer than the order's. */
 void marks_refuse_newer(struct job_volumes *volumes, const char *place);
-/* Raises the mark as marks_store does, with the order's line, unless marks_refuse_newer fails. */
+/* Writes the volume's mark with the order's generation and lineage, and a step of at least
+ * least_step. Calls marks_refuse_newer first. Returns as marks_store does. */
 [[nodiscard]] int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_step,
 			      struct errmsg *msg);
 /* Returns at most so many paths of the folders with content that was replaced, sorted. */
 struct strings marks_displaced(struct job_volumes *volumes, const char *place, uint32_t max);
-/* The same without the folders that a user may have named so. */
+/* Works like marks_displaced, but omits folders that a user may have given such a name. */
 struct strings marks_surely_displaced(struct job_volumes *volumes, const char *place, uint32_t max);
 /* Returns the Unix ns of the mark, which each start and each copy writes; 0: there is no mark. */
 int64_t marks_written_at(struct job_volumes *volumes, const char *place);
@@ -83,11 +88,11 @@ struct marks_history marks_history(struct job_volumes *volumes, const char *plac
 void marks_forget_history(struct job_volumes *volumes, const char *place, const char *displaced);
 /* Returns the end of that path after the name of the present content, such as ".before-12". */
 const char *marks_ending(struct job_volumes *volumes, const char *place, const char *displaced);
-/* Returns 1 if the place has a mark, and its content was not created later. A checkout of git must
- * also be unchanged since. Call it before the job is confined. */
+/* Returns 1 if the place has a mark, and its content was not created after the mark. A git checkout
+ * must also be unchanged since the mark. Call it before the job is confined. */
 int marks_covers_content(struct job_volumes *volumes, const char *place);
-/* Makes the content a displaced content, and leaves nothing in its place, or an empty fixed
- * folder. */
+/* Turns the present content into displaced content. Leaves nothing in its place, or an empty folder
+ * if the folder cannot be renamed. */
 void marks_retire(struct job_volumes *volumes, const char *place);
 /* Removes the mark, as if the swarm had never used the volume. */
 void marks_remove(struct job_volumes *volumes, const char *place);
@@ -99,10 +104,11 @@ int marks_is_replacing(struct job_volumes *volumes, const char *place);
 /* Returns the name of the folder for new content, which a failure or marks_settle removes. Fails if
  * the volume's disk is missing. */
 const char *marks_fresh(struct job_volumes *volumes, const char *place);
-/* Makes that folder, which must be durable, the volume's content, of the order's generation. Keeps
- * the earlier content beside it, and takes its SELinux label. */
+/* Makes the folder of marks_fresh, which must be durable, the volume's content, with the order's
+ * generation. Keeps the earlier content beside it, and copies its SELinux label. */
 void marks_replace(struct job_volumes *volumes, const char *place);
-/* Likewise, but the content comes from `displaced`, beside the present one, which is deleted. */
+/* Works like marks_replace, but the new content is the folder `displaced` beside the volume, and
+ * the present content is deleted. */
 void marks_replace_and_delete(struct job_volumes *volumes, const char *place,
 			      const char *displaced);
 #endif

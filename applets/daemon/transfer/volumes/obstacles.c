@@ -73,7 +73,7 @@ void obstacles_require_bare(struct job_volumes *volumes, const char *name)
 
 /* ---- a peer's data ---- */
 
-/* What lies at the path to which a folder or a single file is to come. */
+/* What exists at the path at which a folder or a single file will arrive. */
 enum occupant {
 	OCCUPANT_NONE,
 	OCCUPANT_WANTED, /* the content that the order brings */
@@ -147,7 +147,7 @@ static enum occupant classify_occupant(struct job_volumes *volumes, const char *
 	/* This very folder had the data during an earlier stay on this host. */
 	if (marks_covers_content(volumes, place))
 		return OCCUPANT_SWARMS;
-	/* It is merely the folder above such folders. */
+	/* The folder contains only other folders of the order that belong to the swarm. */
 	if (has_only_members(volumes, path))
 		return OCCUPANT_SWARMS;
 	return OCCUPANT_USERS_FOLDER;
@@ -205,7 +205,8 @@ static const char *find_obstacle(struct job_volumes *volumes, const char *name)
 	return NULL;
 }
 
-/* The outer folder would bring only the link. */
+/* Fails if an inner folder is reached through a link, because the outer folder would bring only the
+ * link. */
 static void refuse_linked_members(struct job_volumes *volumes)
 {
 	const struct strings *names = &volumes->job->order.what->volumes;

@@ -1,8 +1,8 @@
 /* obstacles.h - the check of a target, before any data is fetched for it. I/O; an error ends the
  * job.
  *
- * This is the first step of the sequence (swarm/volume/sequence.h) on a node, for each source of
- * data. No service has stopped yet, so whatever would make the swap fail must fail here.
+ * This is a node's first step of the sequence in swarm/volume/sequence.h, for every source of data.
+ * No service has stopped yet, so anything that would make the later exchange fail must fail here.
  *
  * An import or a restore replaces what is at the target, because the user has asked for that. A
  * move, a failover and a recovery must not replace files that the swarm has never seen, such as
@@ -19,14 +19,16 @@ struct job_volumes;
 /* Fails unless new content can take the place of that volume or folder: the job sees it, no mount
  * lies inside, its disk is writable, and no container outside the swarm uses it. */
 void obstacles_require_place(struct job_volumes *volumes, const char *name);
-/* The same without the containers, for a dry run: they may be stopped for a real restore. */
+/* Works like obstacles_require_place, but ignores containers. It is for a dry run: the containers
+ * may be stopped before a real restore. */
 void obstacles_require_disk(struct job_volumes *volumes, const char *name);
 /* Returns true unless the volume, folder or file is missing or empty. */
 bool obstacles_has_data(struct job_volumes *volumes, const char *name);
 /* Fails if the volume or folder would keep its old data inside, as a mount point does. */
 void obstacles_require_bare(struct job_volumes *volumes, const char *name);
-/* Follows folders_begin in each job, and checks the targets if the job brings a peer's data. A tie
- * brings no content, so its path must be there already. A move or a failover fails with ERR_EXISTS
- * at an obstacle. The fetch of a copy only sets volumes->obstacle, because it replaces nothing. */
+/* Checks the targets if the job brings another node's data. Call it after folders_begin in each
+ * job. A tie brings no content, so its path must already exist. A move or a failover fails with
+ * ERR_EXISTS at an obstacle. The fetch of a copy only sets volumes->obstacle, because it replaces
+ * nothing. */
 void obstacles_check(struct job_volumes *volumes);
 #endif

@@ -28,7 +28,7 @@ struct session_content old_content_examine(struct job_volumes *volumes, const ch
 					   const char *place, const char *displaced)
 {
 	const struct marks_history past = marks_history(volumes, place, displaced);
-	/* To remove such a volume leaves the link's target. */
+	/* Removing a volume that is a link does not delete the link's target. */
 	const bool is_link = !displaced && *name != '/' && marks_link_target(volumes, place);
 
 	return (struct session_content){

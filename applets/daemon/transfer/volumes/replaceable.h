@@ -1,9 +1,9 @@
-/* replaceable.h - knows whether new content may replace a volume that is a single file. I/O.
+/* replaceable.h - decides whether new content may replace a volume that is a single file. I/O.
  *
  * Such a file is often a program's settings, which the user edits, so its mark proves little. It is
- * *replaceable* if the swarm has had its content elsewhere: the last copy has taken it, or it
- * equals a copy, as in a second checkout of the project. The node notes the file's time then, so a
- * later edit shows. A task's start ends the note.
+ * *replaceable* if the swarm has its content elsewhere: the last copy included it, or it equals a
+ * copy, as in a second checkout of the project. The node then notes the file's modification time,
+ * so that a later edit is detected. A task's start removes the note.
  *
  * Each function takes the volume's `place` (job_volumes.h).
  */
@@ -21,8 +21,8 @@ int64_t replaceable_read(struct job_volumes *volumes, const char *place);
 int replaceable_is_unchanged(struct job_volumes *volumes, const char *place, const char *path);
 /* Returns 1 if both the path and the entry are regular files, with the same bytes. */
 int replaceable_equals(struct job *job, const char *path, const struct manifest_entry *e);
-/* Returns 1 if the file of the volume with this name, its path, keeps the order from bringing that
- * volume. Notes the file if it is replaceable. A fetch may not have the content to compare yet, and
- * then leaves the answer to the next job. Call it before the job is confined. */
+/* Returns 1 if the existing file prevents the order from bringing this volume, whose name is the
+ * file's path. Notes the file if it is replaceable. A fetch may not yet have the content to
+ * compare, and then leaves the decision to the next job. Call it before the job is confined. */
 int replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, const char *name);
 #endif

@@ -63,7 +63,8 @@ static int may_mount(struct job *job, const struct json *container)
 	return may;
 }
 
-/* A bind of one of the system's paths, such as /, would count each later disk as its mount. */
+/* Skips binds of system paths such as /, for which every disk mounted later would be attributed to
+ * the container. */
 void volume_users_expect_mounts(struct job *job, const struct json *container)
 {
 	const struct strings shared = container_mounts_shared_binds(job, container);

@@ -13,10 +13,10 @@ const struct json **volume_users_list(struct job *job, const char *name, int all
 const char *volume_users_name(struct job *job, const struct json *container);
 /* Returns 1 if a container of the engine's list binds the folder, or something below it. */
 int volume_users_binds(struct job *job, const struct json *container, const char *name);
-/* Before the start of such a container, prepares for the mounts that it may make
- * (job/container_mounts.h). container: may be NULL. */
+/* Prepares for the mounts that a container with shared binds may make (job/container_mounts.h).
+ * Call it before the container starts. `container` may be NULL. */
 void volume_users_expect_mounts(struct job *job, const struct json *container);
-/* Returns 1 if a running task writes on or in that mount, and has not declined backups of that. A
- * bind that expects a mount counts only if the mount may be a disk. */
+/* Returns 1 if a running task has write access on or in the mount, and has not opted out of backups
+ * for it. A bind that expects a container's mount counts only if the mount may be a disk. */
 int volume_users_write_to_mount(struct job *job, const struct container_mount *g);
 #endif
