@@ -30,7 +30,7 @@ static int has_container_on(const struct objects *tasks, uint64_t slot, const st
 	return 0;
 }
 
-/* Returns 0, or ERR_UNAVAILABLE with msg, which names all absent nodes. */
+/* Returns 0, or ERR_UNAVAILABLE with a list of all absent nodes in msg. */
 static int check_log_nodes(struct cli *cli, const struct absent_logs_choice *choice,
 			   struct errmsg *msg)
 {
@@ -67,8 +67,8 @@ int absent_logs_print(struct log_reader *r, const char *path, bool follows,
 		cli_printf(r->cli, CLI_ERR, "warning: %s\n", absence.text);
 	const int err = log_reader_print(r, path, follows, msg);
 
-	/* A reader such as `head` has had all that it wants. And if a node goes down during a
-	 * followed stream, the manager ends that with an error. */
+	/* If the output is closed, a reader such as `head` needs no more lines. If a node goes down
+	 * during a followed stream, the manager itself ends the stream with an error. */
 	if (err < 0 || r->cli->has_lost_output || (follows && !has_warned))
 		return err;
 	return check_log_nodes(r->cli, choice, msg);

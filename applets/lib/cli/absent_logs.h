@@ -6,7 +6,7 @@
 /* The tasks whose logs a command shows. */
 struct absent_logs_choice {
 	struct strings filters; /* "service=ID" or "id=ID" */
-	uint64_t slot; /* 0: all */
+	uint64_t slot; /* the only slot to show, or 0 for all slots */
 };
 
 /* As log_reader_print, but also returns ERR_UNAVAILABLE with msg if a chosen task has a container

@@ -42,7 +42,7 @@ static const char *find_shells_machine(struct cli *cli)
 	return has_default_address(cli) || slice_is(docker, cli->host) ? name : NULL;
 }
 
-/* Returns the advice for a reader whose docker uses another host, and whose swarmbox does not. */
+/* Returns the advice for a user whose docker points to another host, while swarmbox does not. */
 static const char *advise_following_docker(struct cli *cli)
 {
 	const char *machine = find_shells_machine(cli);
@@ -59,7 +59,7 @@ static const char *advise_following_docker(struct cli *cli)
 	return "only docker follows $DOCKER_HOST: name the manager with -H or $SWARMBOX_HOST";
 }
 
-/* A socket cannot be read, but the error tells whether it exists. */
+/* Returns true if the path exists. Reading a socket fails, but not with ERR_NOT_FOUND. */
 static bool has_host_file(struct cli *cli, const char *path)
 {
 	struct buf nothing;
@@ -94,7 +94,8 @@ static const char *read_host_settings(struct cli *cli, const char *path)
 	return kept;
 }
 
-/* Returns NULL if this host has no service. A daemon beside it would keep it from starting. */
+/* Returns advice on using the installed swarmbox service, or NULL if this host has none. A daemon
+ * started by hand would prevent that service from starting. */
 static const char *advise_about_service(struct cli *cli)
 {
 	const char *const *unit = service_file_paths(INIT_SYSTEMD);
@@ -189,7 +190,7 @@ const char *advice_no_swarm(struct cli *cli)
 			    cli->host);
 }
 
-/* A daemon in the background leaves that file (applets/daemon/host/detached.h). */
+/* A daemon in the background creates /run/swarmbox/background (applets/daemon/host/detached.h). */
 const char *advice_no_service(struct cli *cli)
 {
 	if (!has_default_address(cli) || !has_host_file(cli, "/run/swarmbox/background") ||

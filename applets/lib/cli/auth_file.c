@@ -57,7 +57,7 @@ struct strings auth_file_podman_paths(struct cli *cli)
 		return strings_with(a, &paths, named);
 	if (variable_or(cli, "DOCKER_CONFIG", nullptr))
 		return paths;
-	/* root has a runtime folder in a session of its own, but not under sudo. */
+	/* root has a runtime folder when it logs in directly, but not under sudo. */
 	paths = strings_with(a, &paths, arena_printf(a, "%s/containers/auth.json", runtime));
 	paths = strings_with(a, &paths, arena_printf(a, "/run/containers/%u/auth.json", cli->uid));
 	return strings_with(a, &paths, arena_printf(a, "%s/containers/auth.json", config));

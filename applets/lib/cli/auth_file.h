@@ -7,11 +7,11 @@
 #define SB_APPLETS_CLI_AUTH_FILE_H
 #include "applets/lib/cli/cli.h"
 
-/* What an image's name says about its login. The texts are in an arena. */
+/* The parts of an image's name that select its login. The texts are in an arena. */
 struct auth_subject {
 	const char *host; /* with its port; REFERENCE_HUB for each name of Docker Hub */
 	const char *address; /* the registry as Docker names it: the host, or Docker Hub's URL */
-	const char *path; /* of the repository: "library/nginx" */
+	const char *path; /* the repository's path: "library/nginx" */
 };
 
 struct auth_subject auth_file_subject(struct arena *a, const char *image);

@@ -30,7 +30,7 @@ const char command_hints_help[] =
 
 #define OF_PROJECTS "swarmbox compose"
 
-/* The first row that matches counts. Among the parents, "swarmbox" stands for none. */
+/* The first matching row is used. In `parents`, "swarmbox" means the top level. */
 static const struct {
 	const char *parents; /* NULL: any */
 	const char *words, *commands;

@@ -1,7 +1,8 @@
-/* command_hints.h - leads from what people want to the command that does it. Pure.
+/* command_hints.h - suggests the right command for a word that a user has tried. Pure.
  *
- * The same word can mean another thing here: `backup` saves no volume, and `logs` shows no service.
- * So these tables go before any guess by spelling. All texts are static.
+ * A familiar word can have another meaning here: `backup` saves no volume, and `logs` shows no
+ * service's log. So these tables are searched before any guess by spelling. All texts are
+ * static.
  */
 #ifndef SB_APPLETS_LIB_CLI_COMMAND_HINTS_H
 #define SB_APPLETS_LIB_CLI_COMMAND_HINTS_H
@@ -9,8 +10,8 @@
 /* The help for a terminal. With the next prompt, it fits 24 lines of 80 columns. */
 extern const char command_hints_help[];
 
-/* Returns the quoted commands for a word that is no command, or NULL. parent: the applet before
- * that word, or "". */
+/* Returns the quoted commands to suggest for an unknown command word, or NULL. parent: the applet
+ * that precedes the word, or "". */
 const char *command_hints_of_word(const char *parent, const char *word);
 /* Returns a remark for a command whose arguments are wrong, with its leading blank; or "".
  * path: as in struct cli. */

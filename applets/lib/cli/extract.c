@@ -1,5 +1,6 @@
-/* Implements struct extractor. Each path is opened part by part, so no link leads out of the
- * folder, be it from the archive or older. A new file replaces an old one only when it is whole. */
+/* Implements struct extractor. Each path is opened one component at a time, so no symbolic link can
+ * lead out of the folder, whether it comes from the archive or existed before. A new file replaces
+ * an old one only when it is complete. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -13,10 +14,11 @@
 enum { KEPT_MODE = 01777 }; /* the files become the user's, so they must not be set-user-ID */
 
 static struct {
-	int root, folder, file; /* the latter two are the entry's, or -1 */
+	/* descriptors; folder and file belong to the current entry, or are -1 */
+	int root, folder, file;
 	char name[NAME_MAX + 1], partial[32];
 	struct tar_entry entry; /* without its texts */
-	struct temporary temporary; /* partial, in folder */
+	struct temporary temporary; /* tracks the file `partial` in `folder` for cleanup */
 } target;
 
 static int fail_extraction(struct slice path, struct errmsg *msg)
@@ -34,7 +36,8 @@ static void close_keeping_errno(int fd)
 	errno = before;
 }
 
-/* Returns the folder of the path's last part, which becomes `name`; or -1 with errno. */
+/* Opens the folder that contains the path's last component, and copies that component to `name`.
+ * Returns the descriptor, or -1 with errno. */
 static int open_entrys_folder(struct slice path, char name[NAME_MAX + 1])
 {
 	int folder = dup(target.root);
@@ -67,7 +70,7 @@ static int finish_extracted(int is_whole, struct errmsg *msg)
 	if (target.file >= 0) {
 		if (is_whole && ftruncate(target.file, (off_t)e->size) < 0)
 			err = fail_extraction(slice_of(target.name), msg);
-		(void)fchmod(target.file, e->mode & KEPT_MODE); /* some file systems cannot */
+		(void)fchmod(target.file, e->mode & KEPT_MODE); /* some file systems lack modes */
 		(void)futimens(target.file, times);
 		if (close(target.file) < 0 && is_whole)
 			err = fail_extraction(slice_of(target.name), msg);
@@ -96,7 +99,8 @@ static int link_extracted(const struct tar_entry *e)
 	return result;
 }
 
-/* An existing folder keeps its mode. The owner can write to a new one, whose entries follow. */
+/* Creates a folder; an existing one keeps its mode. A new folder is always writable by its owner,
+ * because its entries are extracted next. */
 static int create_extracted_folder(const struct tar_entry *e)
 {
 	struct stat old;
@@ -111,7 +115,7 @@ static int create_extracted_folder(const struct tar_entry *e)
 
 	if (folder < 0)
 		return -1;
-	(void)fchmod(folder, (e->mode & KEPT_MODE) | S_IRWXU); /* some file systems cannot */
+	(void)fchmod(folder, (e->mode & KEPT_MODE) | S_IRWXU); /* some file systems lack modes */
 	return close(folder);
 }
 

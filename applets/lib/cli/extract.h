@@ -8,9 +8,10 @@
 struct extractor {
 	int (*open)(const char *folder, struct errmsg *msg);
 	int (*add)(const struct tar_entry *e, struct errmsg *msg);
-	int (*write)(struct slice bytes, uint64_t at, struct errmsg *msg); /* to the last entry */
+	/* appends to the last entry */
+	int (*write)(struct slice bytes, uint64_t at, struct errmsg *msg);
 	int (*close)(int is_whole, struct errmsg *msg); /* unless is_whole, drops the last entry */
 };
 
-extern const struct extractor extract_to_disk; /* of the edge */
+extern const struct extractor extract_to_disk; /* the implementation that does the I/O */
 #endif

@@ -1,4 +1,5 @@
-/* Implements failure_log.h. The text is a program's, so it passes the filter for terminals. */
+/* Implements failure_log.h. The text comes from a container's program, so it is filtered for the
+ * terminal. */
 #include "applets/lib/cli/failure_log.h"
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/wording.h"
@@ -8,7 +9,7 @@
 
 enum { ANSWER_MS = 5000, LAST_LINE_MAX = 1000, LINES_SHOWN = 40, LINES_READ = 300 };
 
-/* Returns 2 for a task that has failed, 1 if it may never have been well, else 0. */
+/* Returns 2 for a task that has failed, 1 for a task that may never have worked, else 0. */
 static int rank_troubled_task(const struct task *t, int64_t since_ns)
 {
 	const struct task_run *run = t->status.run;
@@ -63,7 +64,8 @@ static struct strings read_last_lines(struct cli *cli, const struct task *t)
 	return lines;
 }
 
-/* A container that keeps crashing prints the same lines in each run. Returns their number. */
+/* Returns the number of lines of one run. A container that keeps crashing prints the same lines in
+ * each run. */
 static uint32_t count_lines_of_run(const struct strings *lines)
 {
 	for (uint32_t period = 1; period < lines->count; period++) {
@@ -77,14 +79,15 @@ static uint32_t count_lines_of_run(const struct strings *lines)
 	return lines->count;
 }
 
-/* A long trace must not push its error out of sight. */
+/* Prints the task's last lines, and also the last error line if a long trace has followed it. */
 static void print_last_lines(struct cli *cli, const char *who, const struct task *t)
 {
 	struct strings lines = read_last_lines(cli, t);
 	const uint32_t of_run =
 		t->status.run && t->status.run->restarts ? count_lines_of_run(&lines) : lines.count;
 
-	/* The next run may have printed only its first lines. A longer log has lost its start. */
+	/* Drop the lines of an incomplete last run. That is possible only if the whole log was
+	 * read, so that it begins with a run's first line. */
 	if (of_run && lines.count < LINES_READ)
 		lines.count -= lines.count % of_run;
 	const uint32_t first = lines.count - (of_run < LINES_SHOWN ? of_run : LINES_SHOWN);

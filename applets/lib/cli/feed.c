@@ -39,7 +39,8 @@ static int ignore_feed_answer(void *context, struct slice bytes)
 
 int feed_run(struct feed *f)
 {
-	/* With `piece` there is no time limit: the command reads its input when it wants to. */
+	/* Setting `piece` disables the time limit, because the remote command reads its input at
+	 * its own pace. */
 	const struct cli_request r = { .method = "POST",
 				       .path = arena_printf(f->cli->arena, "%s/input%s", f->path,
 							    f->is_raw ? "?raw=1" : ""),

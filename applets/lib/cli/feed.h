@@ -1,5 +1,5 @@
-/* feed.h - sends the command's stream to a command in a task, in a single request, and splits that
- * command's answer. Pure. */
+/* feed.h - sends this command's input stream to a process in a task, in a single request, and
+ * splits the answer of that process into parts. Pure. */
 #ifndef SB_APPLETS_CLI_FEED_H
 #define SB_APPLETS_CLI_FEED_H
 #include "applets/lib/cli/cli.h"
@@ -8,25 +8,25 @@
 struct feed {
 	struct cli *cli; /* its stream is open for reading */
 	const char *path; /* "/swarm/exec/ID" */
-	struct slice first; /* goes before the stream's bytes */
-	/* Takes the place of the stream's function; or NULL. */
+	struct slice first; /* bytes to send before those of the stream */
+	/* Replaces the stream's read function; may be NULL. */
 	int (*read)(void *context, size_t max, struct slice *bytes, struct errmsg *msg);
 	void (*count)(void *context, size_t bytes); /* called for each piece; or NULL */
 	void *context;
 	int is_raw; /* see feed_is_raw */
-	struct errmsg why; /* out */
+	struct errmsg why; /* output: the reason for a failure */
 };
 
 /* Returns 1 if the first line of a command's answer says that the input needs no base64 on its way
  * to the node. */
 int feed_is_raw(struct arena *a, struct slice line);
-/* Sends all input, and its end. ERR_NOT_FOUND: the command has ended, and its output tells how.
- * Other errors as cli_call, or of the stream; all with f->why. */
+/* Sends all input, and then signals its end. Returns ERR_NOT_FOUND if the remote command has ended;
+ * its output shows why. Other errors are those of cli_call or of the stream. All set f->why. */
 [[nodiscard]] int feed_run(struct feed *f);
 
 /* The answer to a request with `?raw=1`: lines of JSON, and between them the bytes of stdout. */
 struct feed_answer {
-	struct lines lines; /* private, as is the next */
+	struct lines lines; /* private, as is raw_left */
 	uint64_t raw_left; /* bytes that come before the next line */
 };
 

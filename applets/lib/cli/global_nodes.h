@@ -1,14 +1,14 @@
 /* global_nodes.h - the nodes for which a command waits when a global service changes. Pure.
  *
- * Such a service has no number of replicas, and its new tasks appear one after the other. So the
- * tasks of older specs tell how many are still to come. */
+ * A global service has no replica count, and its new tasks appear one after the other. So the tasks
+ * of older specs show how many new tasks to expect. */
 #ifndef SB_APPLETS_CLI_GLOBAL_NODES_H
 #define SB_APPLETS_CLI_GLOBAL_NODES_H
 #include "applets/lib/cli/cli.h"
 
 struct global_nodes {
-	struct strings usable; /* ids of the ready and active nodes: an update passes over others */
-	struct strings occupied; /* those of them with a task that should run, of any spec */
+	struct strings usable; /* ids of the ready and active nodes; an update skips other nodes */
+	struct strings occupied; /* the usable nodes with a task that should run, of any spec */
 };
 
 /* Reads both lists into a. tasks_path: lists all the service's tasks. Returns 0, or an error of

@@ -6,9 +6,11 @@
 
 /* Adds an anonymous volume, unless the container mounts something at that path. */
 void image_volumes_add(struct arena *a, struct container_spec *c, const char *path);
-/* Does so for each VOLUME of its image, if the engine behind the API has the image. */
+/* Calls image_volumes_add for each VOLUME of the container's image, if the engine behind the API
+ * has the image. */
 void image_volumes_add_all(struct cli *cli, struct container_spec *c);
-/* Under KEEP_LABEL, adds those of the image, so that the managers keep them. Without that label,
- * warns if a single replica would lose them. Asks only the engine behind the API. */
+/* If the service has KEEP_LABEL, adds the image's volumes to the spec, so that the managers keep
+ * their data. Otherwise warns if a service with one replica would lose that data. Asks only the
+ * engine behind the API. */
 void image_volumes_apply(struct cli *cli, struct service_spec *spec);
 #endif

@@ -1,4 +1,4 @@
-/* job_cells.h - words the managers' report on a job or a one-off service for lists. Pure.
+/* job_cells.h - formats the managers' report on a job or one-off service as table cells. Pure.
  *
  * The report is a service's member "SwarmboxJob" (applets/manager/api/services/job_outcome.h).
  * Without it, all cells are empty.
@@ -8,12 +8,12 @@
 #include "applets/lib/cli/rows.h"
 #include "codec/json.h"
 
-/* Tables show the first two, which are for people. */
+/* The cells. Tables show only the first two, which are written for people. */
 enum {
 	JOB_CELL_LAST_RUN, /* "Failed (3) 5 seconds ago" */
 	JOB_CELL_NEXT_RUN, /* "In 4 hours" */
 	JOB_CELL_RESULT, /* "completed", "failed" or "stopped" */
-	JOB_CELL_ENDED_AT, /* RFC 3339, as the next */
+	JOB_CELL_ENDED_AT, /* RFC 3339, as is JOB_CELL_NEXT_AT */
 	JOB_CELL_NEXT_AT,
 	JOB_CELLS
 };
@@ -30,10 +30,11 @@ struct job_cells {
 	bool has_report;
 	bool is_at_rest; /* no run is under way */
 	uint64_t slots,
-		completed; /* of the present run: all so far, and those that have completed */
+		completed; /* the current run's slots so far, and those that have completed */
 };
 
-/* service: as GET /services?status=true or GET /services/ID has it, or NULL. now_ns: Unix time. */
+/* Returns the cells. service: from GET /services?status=true or GET /services/ID, or NULL. now_ns:
+ * Unix time. */
 struct job_cells job_cells_of(struct arena *a, const struct json *service, int64_t now_ns);
 /* Returns how many of the job's columns a table needs for this row: 0, 1 or 2. */
 unsigned job_cells_width(const struct job_cells *job);

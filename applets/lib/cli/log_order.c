@@ -34,7 +34,7 @@ static void write_due_text(struct log_order *o)
 	buf_reset(&o->due);
 }
 
-/* A write for each line would take most of a command's time. */
+/* Collects text for one large write. A write for each line would take most of a command's time. */
 static void add_due_text(struct log_order *o, int to, struct slice text)
 {
 	if (to != o->due_to || o->due.len >= WRITE_BYTES)

@@ -9,18 +9,19 @@
 
 enum {
 	LOG_ORDER_BYTES_MAX = 64 << 20, /* a longer log is sorted in parts of this size */
-	LOG_ORDER_IDLE_MS = 300, /* without a line for so long, a followed stream has caught up; */
-	LOG_ORDER_WAIT_MS = 2000, /* also so long after its first line */
+	/* a followed stream has caught up after this time without a line */
+	LOG_ORDER_IDLE_MS = 300,
+	LOG_ORDER_WAIT_MS = 2000, /* or at the latest this long after its first line */
 };
 
 struct log_order {
-	size_t tail; /* the caller may set it: print only the last held lines of CLI_OUT */
+	size_t tail; /* optional: print only this many of the last held lines of CLI_OUT */
 	struct cli *cli; /* private, as are the following */
-	struct buf text, lines; /* held */
-	struct buf due; /* for the next write */
+	struct buf text, lines; /* the text and the index of the held lines */
+	struct buf due; /* the text collected for the next write */
 	int due_to;
 	uint64_t first_ms, last_ms;
-	size_t seen_bytes; /* of `lines`, at last_ms */
+	size_t seen_bytes; /* the size of `lines` at last_ms */
 	int is_live;
 };
 
@@ -30,7 +31,7 @@ void log_order_init(struct log_order *o, struct cli *cli);
 void log_order_add(struct log_order *o, int64_t time_ns, int to, struct slice prefix,
 		   struct slice text);
 /* Prints the added lines if the stream has caught up. Call it after each piece of a followed
- * stream, and when that is idle. */
+ * stream, and whenever the stream is idle. */
 void log_order_follow(struct log_order *o);
 /* Prints the held lines, and frees the memory. */
 void log_order_done(struct log_order *o);

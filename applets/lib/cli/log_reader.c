@@ -7,8 +7,9 @@
 #include "docker/docker.h"
 
 enum {
-	FRAME_MAX = 8 << 20, /* the leader's are much shorter */
-	REST_MAX = 64 << 20, /* of a longer line, other tasks' lines may come between the parts */
+	FRAME_MAX = 8 << 20, /* the leader's frames are much shorter */
+	/* a longer line is printed in parts, between which other tasks' lines may appear */
+	REST_MAX = 64 << 20,
 };
 
 #define NOT_A_LOG "the API's answer is not a log stream"
@@ -17,9 +18,9 @@ struct reading {
 	struct log_reader *reader;
 	bool follows;
 	struct logmux mux;
-	struct buf frame; /* incomplete */
+	struct buf frame; /* the frame that is still being received */
 	struct buf prefix;
-	struct log_task *task; /* of the last frame */
+	struct log_task *task; /* the task of the last frame */
 	struct log_order order;
 	bool has_begun;
 	const char *error;
@@ -157,7 +158,7 @@ static int take_stream_piece(void *context, struct slice bytes)
 	return x->follows && r->is_over && r->is_over(r->context);
 }
 
-/* Prints the lines that the end of the stream has cut. */
+/* Prints the lines that are still unfinished when the stream ends. */
 static void end_open_lines(struct reading *x)
 {
 	for (struct map_entry *e = map_first(&x->reader->tasks); e; e = map_next(e)) {

@@ -1,8 +1,8 @@
 /* log_reader.h - prints a stream of the tasks' logs, for `service logs` and `compose logs`. Pure.
  *
- * The leader sends whole lines (docs/reference/api.md, `lines=1`). This module asks for them, puts
- * them in order of time, and prints their text unchanged. A command only decides which lines it
- * shows, and what stands before them. A stream that lacks lines is an error.
+ * The leader sends whole lines (docs/reference/api.md, `lines=1`). This module requests them, sorts
+ * them by time, and prints their text unchanged. A command only decides which lines it shows, and
+ * their prefix. It is an error if lines are missing from the stream.
  */
 #ifndef SB_APPLETS_CLI_LOG_READER_H
 #define SB_APPLETS_CLI_LOG_READER_H
@@ -14,11 +14,11 @@
 /* A task with lines in the stream. It lives in the command's arena. */
 struct log_task {
 	const char *id, *service_id, *node_id;
-	void *own; /* for the command; at first NULL */
-	int64_t order_ns; /* private, as is the next: the latest time of its lines */
+	void *own; /* free for the command's use; initially NULL */
+	int64_t order_ns; /* private, as is `rest`: the latest time of the task's lines */
 	struct log_rest {
 		struct buf text; /* an unfinished line, with its prefix */
-		int to; /* where that goes; 0: nowhere */
+		int to; /* CLI_OUT or CLI_ERR, or 0 if the line is omitted */
 		bool is_open;
 	} rest[LOGMUX_STREAMS];
 };
@@ -27,9 +27,9 @@ struct log_line {
 	struct log_task *task;
 	enum logmux_stream stream;
 	int64_t time_ns;
-	struct slice stamp; /* that time, as the engine wrote it */
+	struct slice stamp; /* time_ns as the engine wrote it */
 	struct slice attributes; /* "a=b,c=d" from log options such as `labels`; may be empty */
-	struct slice text; /* or its first part */
+	struct slice text; /* the line's text, or the first part of a long line */
 };
 
 struct log_reader {
@@ -37,10 +37,11 @@ struct log_reader {
 	void *context;
 	/* Appends the line's prefix. Returns CLI_OUT or CLI_ERR, or 0 to omit the line. */
 	int (*begin_line)(void *context, const struct log_line *line, struct buf *out);
-	/* True ends a followed stream. Called at least every LOG_READER_IDLE_MS; may be NULL. */
+	/* Returns true to end a followed stream. Called at least every LOG_READER_IDLE_MS; may be
+	 * NULL. */
 	bool (*is_over)(void *context);
 	bool replaces_text; /* begin_line appends the whole line, not only a prefix */
-	size_t tail; /* of all tasks' past together, print only so many lines; 0: all */
+	size_t tail; /* print only this many past lines, over all tasks; 0 prints all */
 	struct map tasks; /* private; at first zeroed */
 };
 

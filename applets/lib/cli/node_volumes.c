@@ -103,8 +103,8 @@ static struct list read_project_entries(struct cli *cli, const struct node_volum
 	return health_answer_decode(cli->arena, root).problems;
 }
 
-/* Prints the entry of the volume's project, unless `told` has that project. Returns false if no
- * entry has the volume. */
+/* Prints the entry of the volume's project, unless that project is already in `told`. Returns false
+ * if no entry lists the volume. */
 static bool print_project(struct cli *cli, const struct list *entries, const char *volume,
 			  const char *lead, struct strings *told)
 {
@@ -174,14 +174,14 @@ void node_volumes_print(struct cli *cli, const struct node_volumes *s)
 
 /* ---- after a removal ---- */
 
-/* Returns what becomes of the volume without the data of that holder. */
+/* Returns a text that says what happens to the volume when the data on holder h is gone. */
 static const char *explain_removal(struct arena *a, const struct volume_answer *v,
 				   const struct holder_answer *h)
 {
 	const char *users = name_pinned_users(a, v), *who = *users ? users : "its next task";
 	const bool is_home = h->standing == HOLDER_HOME;
 	const bool is_old = h->standing == HOLDER_LEFT || h->standing == HOLDER_DOOMED;
-	/* Without a home, or with an open question, any holder may have the data that counts. */
+	/* If the volume has no home, or awaits a decision, any holder may have the valid data. */
 	const bool may_count = is_home || !*v->node_id || *v->question;
 
 	if (is_old && *v->host)

@@ -7,7 +7,7 @@
 
 struct object_source {
 	const struct json *json;
-	const char *unread; /* the error about a value that counts as absent, or NULL */
+	const char *unread; /* the error about an unknown value in the object, or NULL */
 };
 
 static void *item_at(const struct objects *all, uint32_t i)
@@ -15,7 +15,7 @@ static void *item_at(const struct objects *all, uint32_t i)
 	return (char *)all->items + i * all->table->size;
 }
 
-/* Returns the member with the object's name; for other kinds, that with its id. */
+/* Returns the member that holds the object's name, or its id if this kind has no name. */
 static const char **name_member(const struct table *table, void *object)
 {
 	if (table == &service_table)
@@ -43,7 +43,7 @@ static int decode_object(struct arena *a, const struct table *table, const struc
 		int *availability = &((struct node *)out)->spec.availability;
 
 		if (availability_parse(json_string(text), availability) < 0)
-			*availability = AVAILABILITY_PAUSE; /* absent, it would be active */
+			*availability = AVAILABILITY_PAUSE; /* the default would be active */
 	}
 	return err;
 }

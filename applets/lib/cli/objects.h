@@ -1,14 +1,15 @@
 /* objects.h - reads services, tasks, nodes, secrets, configs and the swarm as structs. Pure.
  *
- * A newer manager may answer with a value that this version does not know, and that must not end a
- * command which needs only a name. So such a value counts as absent, and a node with an unknown
- * availability as paused. A command that would print that guess, judge a task by it or send it
- * back uses the `exact` functions or objects_check, which fail instead. Unknown members are never
- * an error, and specs keep them (model/table.h).
+ * A newer manager may answer with a value that this version does not know. A command that needs
+ * only a name must not fail because of it. So an unknown value is treated as absent, and a node
+ * with an unknown availability as paused. A command that prints such a value, bases a decision on
+ * it or sends it back uses the `exact` functions or objects_check, which fail instead. Unknown
+ * members are never an error, and specs keep them (model/table.h).
  *
  * `table` describes a struct that begins with struct meta. Its id, a node's host name, and the name
- * of a service, secret or config are never NULL. Results live in `a`; after a request has failed,
- * they are empty. The API's networks have another form than the model's, so they remain JSON.
+ * of a service, secret or config are never NULL. Results are allocated in `a`, and are empty if the
+ * request has failed. The API's networks have another form than the model's, so they remain
+ * JSON.
  */
 #ifndef SB_APPLETS_CLI_OBJECTS_H
 #define SB_APPLETS_CLI_OBJECTS_H
@@ -31,8 +32,9 @@ struct objects {
 	for (const struct type *(x) = (all)->items; \
 	     (x) && (x) < LIST_AT(all, const struct type, (all)->count); (x)++)
 
-/* Each sends GET path. Returns 0, or an error of cli_get with msg, which may be NULL. The exact
- * ones also return the errors of objects_check, and then fill *out as the others do. */
+/* Each function sends GET path, and returns 0 or an error of cli_get with msg, which may be NULL.
+ * The `exact` functions also return the errors of objects_check, but still fill *out in that
+ * case. */
 [[nodiscard]] int objects_get(struct cli *cli, struct arena *a, const char *path,
 			      const struct table *table, void *out, struct errmsg *msg);
 [[nodiscard]] int objects_get_exact(struct cli *cli, struct arena *a, const char *path,
@@ -47,14 +49,15 @@ struct objects {
 void objects_decode(struct arena *a, const struct table *table, const struct json *json, void *out);
 struct objects objects_of(struct arena *a, const struct table *table, const struct json *array);
 
-/* Returns ERR_INVALID with msg if this item has a value that counts as absent; else 0. item NULL:
- * if any has. */
+/* Returns ERR_INVALID with msg if the item had an unknown value, which was treated as absent; else
+ * 0. If item is NULL, checks all items. */
 [[nodiscard]] int objects_check(const struct objects *all, const void *item, struct errmsg *msg);
 /* Returns an item's JSON, for the members that the API computes and no table has. */
 const struct json *objects_json(const struct objects *all, const void *item);
-/* Adds a shallow copy of an item of `from` to a list in a, which has begun zeroed. */
+/* Appends a shallow copy of an item of `from` to the list `to`, in a. A new list must be zeroed. */
 void objects_add(struct arena *a, struct objects *to, const struct objects *from, const void *item);
-/* Both return an item, or NULL, also for a key that is NULL. A node's name is its host's. */
+/* Both return the matching item, or NULL if there is none or the key is NULL. A node's name is its
+ * host name. */
 const void *objects_find(const struct objects *all, const char *id);
 const void *objects_find_named(const struct objects *all, const char *name);
 

@@ -1,5 +1,5 @@
-/* Implements placement_notes.h. A need's text comes from a user's file, so the answer is parsed
- * without control characters. */
+/* Implements placement_notes.h. The text of a host-dependent setting comes from a user's file, so
+ * control characters are removed from the answer. */
 #include "applets/lib/cli/placement_notes.h"
 
 static const struct json *placement_of(const struct objects *all, const struct service *s)
@@ -13,7 +13,7 @@ struct objects placement_notes_read(struct cli *cli)
 	struct errmsg ignored = { "" };
 	const struct json *all = NULL;
 
-	(void)cli_call_shown(cli, &r, cli->arena, &all, &ignored); /* else there are none */
+	(void)cli_call_shown(cli, &r, cli->arena, &all, &ignored); /* else the list is empty */
 	return objects_of(cli->arena, &service_table, all);
 }
 

@@ -14,16 +14,19 @@
 /* Returns all services with their placement, ready to print, in the command's arena. Returns none
  * if the managers do not answer: the command's own request then has the error. */
 struct objects placement_notes_read(struct cli *cli);
-/* Returns "Hold; WayOut" of a service, in a; "" without the member. */
+/* Returns the members Hold and WayOut of the service's placement as "Hold; WayOut", in a. Returns
+ * "" if the service has no placement. */
 const char *placement_notes_hold(struct arena *a, const struct json *service);
-/* Returns 1 if a neighbour of other services needs that node. */
+/* Returns 1 if that node is required by a service that must share its host with other services. */
 int placement_notes_is_needed(const struct objects *all, const char *node_id);
-/* Warns of each need that a node meets and that a service now loses. all: from before the change.
- * node_id NULL: any node. names: the services that leave; NULL: all. */
+/* Warns of each service with a host-dependent setting that is about to leave the node which
+ * satisfies that setting. all: read before the change. node_id: the node, or NULL for any. names:
+ * the services that leave, or NULL for all. */
 void placement_notes_warn_lifted(struct cli *cli, const struct objects *all, const char *node_id,
 				 const struct strings *names);
-/* Warns of each need whose service has left its node since `all` was read, and of each service that
- * could not follow its neighbour. told: the names of the services that have had their warning. */
+/* Warns of each service with a host-dependent setting that has left its node since `all` was read.
+ * Also warns of each service that could not follow a service whose host it must share. told: the
+ * names of the services for which a warning was already printed. */
 void placement_notes_warn_left(struct cli *cli, const struct objects *all,
 			       const struct strings *told);
 #endif

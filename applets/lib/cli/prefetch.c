@@ -1,10 +1,11 @@
-/* Implements prefetch.h. A read costs the manager a round trip with the other managers, too. Once
- * that has confirmed its state, the state is new enough for all reads until a change or a pause. */
+/* Implements prefetch.h. To answer a read, the manager needs a round trip to the other managers to
+ * confirm its state. After one confirmation, the state is recent enough for all reads until the
+ * next change or pause. */
 #include "applets/lib/cli/prefetch.h"
 #include <string.h>
 #include "http/url.h"
 
-enum { REQUEST_BYTES = 96 }; /* of a request, beside its path */
+enum { REQUEST_BYTES = 96 }; /* the size of a request without its path */
 
 struct prefetch_read {
 	const char *path;

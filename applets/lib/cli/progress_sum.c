@@ -19,7 +19,8 @@ static int is_scheduled_job(const struct service *s)
 	return settings_of_service(&s->spec).schedule.is_set && s->job_status;
 }
 
-/* Returns 1 if the change of that time has not started a run: the service's schedule will. */
+/* Returns 1 if the change at changed_ns has not started a run, which the service's schedule will
+ * start later. */
 static int runs_later(const struct service *s, int64_t changed_ns)
 {
 	return is_scheduled_job(s) &&
@@ -38,7 +39,8 @@ static const char *explain_last_attempt(const struct service *s)
 						"it has no successor";
 }
 
-/* The last failure outweighs a wait. A container that has recovered in place has no error. */
+/* Records the slot's error. The last failure takes precedence over a reason for waiting. A
+ * container that has recovered in place has no error. */
 static void note_slot_error(struct arena *a, const struct condition *c, struct progress *out)
 {
 	const char *error = c->failed ? condition_reason_of_task(a, c->failed) : NULL;
@@ -108,8 +110,8 @@ static uint64_t count_desired(const struct service *s, const struct progress *p)
 	return p->started || !(mode->global || mode->global_job) ? p->started : !p->deferred;
 }
 
-/* Adds the nodes that an update has yet to reach, and those on which the new task has failed. Any
- * other ended slot is history. */
+/* Counts the nodes that an update has yet to reach, and those on which the new task has failed.
+ * Other slots that have ended belong to the past, and are ignored. */
 static void count_global_nodes(const struct conditions *all, const struct global_nodes *nodes,
 			       struct progress *out)
 {

@@ -30,7 +30,7 @@ struct list provenance_platforms(struct arena *a, const struct json *from)
 
 		all[n].os = json_text(a, one, "os");
 		all[n].architecture = json_text(a, one, "architecture");
-		/* Such nodes report their variant: armv7l. */
+		/* ARM nodes report a variant, such as armv7l, instead of "arm". */
 		if (strcmp(all[n].architecture, "arm") == 0)
 			all[n].architecture = NULL;
 	}
@@ -81,7 +81,8 @@ static int ask_with_either_login(struct provenance *p, struct provenance_query *
 	return status;
 }
 
-/* Podman lists the digests of an index and of this platform's manifest alike. */
+/* Finds the digest of the image's index. Podman's RepoDigests do not distinguish it from the digest
+ * of this platform's manifest. */
 static int find_podmans_index(struct provenance *p, struct provenance_query *q)
 {
 	const struct json *names = json_get(q->about, "RepoDigests");
@@ -152,7 +153,8 @@ enum image_origin provenance_find(struct provenance *p, struct provenance_query 
 	found = image_describe(a, q->about, q->name, provenance_store(p));
 	q->digest = strchr(found.with_digest, '@') + 1;
 	const int status = ask_once_for_digest(p, q, found.with_digest);
-	/* The result is stored, and a user's repository on Docker Hub may just be private. */
+	/* The result is stored, so do not trust a refusal: a user's repository on Docker Hub may
+	 * just be private. */
 	const int may_be_private =
 		(status == 401 || status == 403) && strchr(reference_familiar(a, q->name), '/');
 

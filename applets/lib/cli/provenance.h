@@ -5,30 +5,32 @@
 #include "applets/lib/cli/cli.h"
 #include "applets/lib/engine/images/image.h"
 
-/* For one command. Zeroed at first, but for `cli`. */
+/* The state for one command. Set `cli`, and zero the other fields. */
 struct provenance {
 	struct cli *cli;
 	int knows_store; /* private, as the following */
 	enum image_store store;
-	struct strings silent; /* registries that are not asked again */
-	struct list answers; /* for services with the same image */
+	struct strings silent; /* registries that did not answer, and are not asked again */
+	struct list answers; /* cached answers, for services with the same image */
 };
 
 struct provenance_query {
-	const char *name; /* with a tag */
-	const struct json *about; /* its inspection */
+	const char *name; /* the image's name, with a tag */
+	const struct json *about; /* the engine's inspection of the image */
 	const char *login; /* as in the header X-Registry-Auth, or NULL */
 	uint64_t timeout_ms; /* for each question to the registry */
-	int is_pulled; /* by this command */
+	int is_pulled; /* this command has pulled the image */
 	/* Results: */
-	const char *digest; /* for IMAGE_PULLED; of an index if the image has one */
+	const char *digest; /* set for IMAGE_PULLED; the index's digest if the image has an index */
 	struct list platforms; /* struct platform; empty if the registry has not named them */
-	struct errmsg why; /* the registry has not confirmed the image */
+	struct errmsg why; /* why the registry has not confirmed the image */
 };
 
 enum image_store provenance_store(struct provenance *p);
-/* Returns IMAGE_UNSURE only if neither the registry nor the engine tells. */
+/* Returns the image's origin. It is IMAGE_UNSURE only if neither the registry nor the engine
+ * reveals it. */
 enum image_origin provenance_find(struct provenance *p, struct provenance_query *q);
-/* Returns struct platform for an array of OCI's platforms, or of descriptors with one. In a. */
+/* Converts an array of OCI platforms, or of descriptors with a platform, to a list of struct
+ * platform in a. */
 struct list provenance_platforms(struct arena *a, const struct json *from);
 #endif

@@ -138,7 +138,8 @@ int request_printer_run(struct cli *cli, const struct request_choice *choice)
 		return cli_usage(cli, "%s", msg.text);
 	(void)slice_to_u64(slice_of(choice->tail), SIZE_MAX, &tail); /* else all */
 	reader.tail = (size_t)tail;
-	/* The nodes would count their last entries, and not the last ones before --until. */
+	/* With --until, the nodes must not apply --tail: they would send their newest entries, and
+	 * not the last ones before that time. */
 	const bool nodes_count = choice->tail && (!choice->until || !tail);
 	const char *path =
 		cli_path(cli->arena, "/swarm/requests?services=%s&since=%s&tail=%s&project=%s",

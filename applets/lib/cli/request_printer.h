@@ -1,7 +1,7 @@
 /* request_printer.h - prints the request log, for `service logs` and `compose logs`. Pure.
  *
- * The entries come like the lines of tasks (log_reader.h). Visitors have written parts of them, and
- * a node may be in hostile hands, so no control character is passed on.
+ * The entries arrive like the log lines of tasks (log_reader.h). Parts of them come from visitors,
+ * and a node may be compromised, so no control character is printed.
  */
 #ifndef SB_APPLETS_LIB_CLI_REQUEST_PRINTER_H
 #define SB_APPLETS_LIB_CLI_REQUEST_PRINTER_H
@@ -13,10 +13,10 @@
 /* The values of --format. */
 extern const char *const request_printer_formats[];
 
-/* The texts are the values of the options; NULL: not given. */
+/* The requests to print. Each text is the value of an option, or NULL if it was not given. */
 struct request_choice {
 	const char *service_ids; /* separated by commas */
-	const char *project; /* whose later services a followed log includes; or NULL */
+	const char *project; /* a followed log also includes this project's new services; or NULL */
 	const char *since, *until, *tail;
 	bool follows, as_json;
 };

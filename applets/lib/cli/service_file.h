@@ -11,7 +11,8 @@ enum init_system { INIT_SYSTEMD, INIT_OPENRC, INIT_PROCD, INIT_SYSTEMS };
 #define SERVICE_FILE_DEFAULTS "/etc/default/swarmbox" /* has the service's options */
 #define SERVICE_FILE_SCRIPT   "/etc/init.d/swarmbox" /* of OpenRC and procd */
 
-enum { SERVICE_FILE_MAX = 64 << 10 }; /* of such a file, or of the options: far more than ours */
+/* the largest service or options file; ours are far smaller */
+enum { SERVICE_FILE_MAX = 64 << 10 };
 
 /* Returns the places of the service's file by precedence, and then NULL. */
 const char *const *service_file_paths(enum init_system system);

@@ -8,7 +8,8 @@ struct stack_look;
 
 /* Announces these requests (prefetch.h). a: scratch memory. */
 void stack_look_announce(struct cli *cli, struct arena *a, const char *stack);
-/* Returns the answers in a. If a request has failed, stack_look_find returns its error. */
+/* Sends both requests, and returns the answers in a. If a request has failed, stack_look_find
+ * returns its error. */
 const struct stack_look *stack_look_read(struct cli *cli, struct arena *a, const char *stack);
 /* Gives the service of this name and its tasks, which borrow from the look. Errors as
  * objects_get_exact. */

@@ -6,7 +6,8 @@
 #include "applets/lib/model/level.h"
 #include "applets/lib/model/node.h"
 
-/* Below /swarm/: Docker's routes, and those that show what an upgrade lacks. */
+/* The routes below /swarm/ that are always allowed: Docker's, and those that show what an upgrade
+ * still needs. */
 #define OPEN_ROUTES "check health init join leave unlock unlockkey update"
 
 static bool is_read(const struct cli_request *r)
@@ -23,7 +24,8 @@ static bool is_always_open(const struct cli_request *r)
 
 	if (slice_has_prefix(path, "/swarm/"))
 		return words_have(OPEN_ROUTES, slice_after(path, "/swarm/"));
-	/* Safe mode converts nothing, and there the operator removes what crashes the managers. */
+	/* Safe mode does not convert old data, and the operator must be able to remove the object
+	 * that crashes the managers. */
 	if (slice_is(slice_of(r->method), "DELETE"))
 		return true;
 	/* An upgrade changes nodes, and /v1/ has the daemon's own routes, such as the backup's. */
@@ -62,7 +64,7 @@ static int read_with_level(struct swarm_level *known, struct cli *cli, const str
 	prefetch_announce(cli, SWARM_LEVEL_PATH);
 	const int err = known->exchange(cli, r, a, answer, msg);
 
-	/* No answer follows a server's error. */
+	/* After a server error, the pipelined request is not answered. */
 	if (err < 0 || answer->status >= 500)
 		return err;
 	return ask_for_level(known, cli, a, msg);

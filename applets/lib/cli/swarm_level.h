@@ -1,10 +1,12 @@
 /* swarm_level.h - refuses a command's requests to a swarm below LEVEL_OLDEST. Pure.
  *
- * Such managers would ignore a part of what we send, so no change and none of our own routes may
- * reach them. Docker's reads and removals stay open, and so does all that an upgrade needs.
+ * Managers of such a level would ignore a part of what we send, so no change and no request to our
+ * own routes may reach them. Docker's reads and removals stay allowed, and so does everything that
+ * an upgrade needs.
  *
- * The question for the level travels behind the command's first read (prefetch.h). Only a command
- * that begins with a change waits for it, and the manager then answers without asking the others.
+ * The request for the level is pipelined behind the command's first read (prefetch.h). Only a
+ * command that begins with a change waits for the level, and the manager then answers without
+ * asking the other managers.
  */
 #ifndef SB_APPLETS_CLI_SWARM_LEVEL_H
 #define SB_APPLETS_CLI_SWARM_LEVEL_H
@@ -19,7 +21,7 @@ struct swarm_level {
 			struct cli_answer *answer, struct errmsg *msg);
 	bool is_held;
 	bool is_asked;
-	uint32_t level; /* 0: the manager cannot tell, as outside a swarm */
+	uint32_t level; /* 0 if the manager reports no level, as outside a swarm */
 };
 
 /* As cli->exchange. The refusal is an answer with the status 501. */

@@ -4,8 +4,8 @@
 #include <stdbool.h>
 #include "applets/lib/cli/terminal.h"
 
-/* Finds where a context leads, in a. "default" stands for $DOCKER_HOST, which may be empty. 0, or
- * an error of file_read or docker_context_host with msg. */
+/* Finds a context's endpoint, in a. "default" stands for $DOCKER_HOST, which may be empty. Returns
+ * 0, or an error of file_read or docker_context_host with msg. */
 [[nodiscard]] int terminal_context_find(struct arena *a, const char *name, struct cli_endpoint *out,
 					struct errmsg *msg);
 /* Sets $SWARMBOX_HOST and $SWARMBOX_CERT_PATH from the context; "default" stands for $DOCKER_HOST,

@@ -1,4 +1,4 @@
-/* terminal_program.h - lets a command ask another program. I/O. */
+/* terminal_program.h - lets a command run another program and read its answer. I/O. */
 #ifndef SB_APPLETS_CLI_TERMINAL_PROGRAM_H
 #define SB_APPLETS_CLI_TERMINAL_PROGRAM_H
 #include "applets/lib/cli/cli.h"

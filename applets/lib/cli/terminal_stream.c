@@ -19,10 +19,12 @@ static struct open_stream {
 	const char *name; /* for messages */
 	enum cli_stream_mode mode;
 	size_t unstarted; /* bytes that the disk was not yet asked to write */
-	char final[PATH_MAX], partial[PATH_MAX + 16]; /* partial "": there is no such file */
-	struct temporary temporary; /* of partial */
+	/* `partial` is "" if there is no temporary file */
+	char final[PATH_MAX], partial[PATH_MAX + 16];
+	struct temporary temporary; /* tracks `partial` for cleanup */
 	char piece[READ_BYTES_MAX];
-} streams[2], *stream = streams; /* the second one only during a call of terminal_stream_second */
+	/* `stream` is the second one only during a call of terminal_stream_second */
+} streams[2], *stream = streams;
 
 static int stream_error(struct errmsg *msg)
 {
@@ -94,7 +96,7 @@ static int open_cli_stream(const char *path, enum cli_stream_mode mode, uint64_t
 		return errmsg_set(msg, ERR_INVALID, "%s is a %s: give a file, or use a pipe",
 				  stream->name, S_ISDIR(st.st_mode) ? "folder" : "terminal");
 	}
-	if (S_ISFIFO(st.st_mode)) /* its two ends take fewer turns; the system may refuse */
+	if (S_ISFIFO(st.st_mode)) /* a larger pipe needs fewer context switches; this may fail */
 		(void)fcntl(stream->fd, F_SETPIPE_SZ, PIPE_BYTES);
 	*size = reads && S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0;
 	return 0;
@@ -155,7 +157,7 @@ static int name_partial_file(struct errmsg *msg)
 		return stream_error(msg);
 	folder = open(dirname(stream->final), O_RDONLY | O_CLOEXEC);
 	if (folder >= 0) {
-		(void)fsync(folder); /* some file systems cannot */
+		(void)fsync(folder); /* some file systems cannot sync a folder */
 		close(folder);
 	}
 	return 0;

@@ -4,6 +4,6 @@
 #include "applets/lib/cli/stream.h"
 
 extern const struct cli_stream terminal_stream;
-/* Stays open while the command uses the first one for other files. */
+/* A second stream, which can stay open while the command uses terminal_stream for other files. */
 extern const struct cli_stream terminal_stream_second;
 #endif

@@ -20,8 +20,8 @@ enum { VOLUME_QUERY_MEASURE_MS = 3000 }; /* for a command that only shows the si
 /* Returns volume_answer_title for a stored name, in cli->arena or borrowed. Only a volume without a
  * name of its own costs a request. If that request fails, the result is the name. */
 const char *volume_query_title(struct cli *cli, const char *name);
-/* Returns the stored name for an alias that a user has typed, likewise. Any other text, and an
- * alias of no volume, is returned as it is. */
+/* Returns the stored name for an alias that a user has typed, in cli->arena or borrowed. Any other
+ * text, or an alias that matches no volume, is returned unchanged. */
 const char *volume_query_resolve(struct cli *cli, const char *typed);
 /* Has the nodes list and measure the volumes at that path, and waits at most limit_ms for them.
  * Returns 0, also after Ctrl-C or the limit; or an error of cli_get with msg, which may be NULL. */

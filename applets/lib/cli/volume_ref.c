@@ -4,8 +4,8 @@
 #include "applets/lib/model/host_path.h"
 #include "base/path.h"
 
-/* Returns the folder for which a path stands in the checkout of a project's last `up`, or the path
- * itself. */
+/* If the path is in the checkout of a project's last `up`, returns the folder in which the swarm
+ * keeps that data. Otherwise returns the path itself. */
 static const char *follow_project(struct cli *cli, struct arena *a, const char *path)
 {
 	struct errmsg ignored = { "" }; /* the command that follows reports the error */
@@ -34,7 +34,7 @@ static const char *follow_project(struct cli *cli, struct arena *a, const char *
 
 const char *volume_ref_of(struct cli *cli, struct arena *a, const char *name)
 {
-	if (!*name) /* no route has an empty name, and no volume has this one */
+	if (!*name) /* no route accepts an empty name, so use a name that no volume has */
 		return "''";
 	if (*name != '.' && name[strcspn(name, "/:")] != '/')
 		return strchr(name, '/') ? cli_path(a, "%s", name) : name;

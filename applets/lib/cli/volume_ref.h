@@ -9,7 +9,7 @@
 #define SB_APPLETS_LIB_CLI_VOLUME_REF_H
 #include "applets/lib/cli/cli.h"
 
-/* Returns what stands for the volume among the arguments of cli_path; in a, or borrowed. Only a
+/* Returns the volume's reference, for use as an argument of cli_path; in a, or borrowed. Only a
  * relative path costs a request. */
 const char *volume_ref_of(struct cli *cli, struct arena *a, const char *name);
 /* Returns "/swarm/volumes/REF", in a. */

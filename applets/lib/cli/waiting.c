@@ -5,9 +5,10 @@ enum {
 	EAGER_MS = 5000,
 	EAGER_PAUSE_MIN_MS = 5,
 	EAGER_PAUSE_MAX_MS = 40,
-	EAGER_SHARE = 25, /* a pause is that part of the time so far */
-	/* A look costs the manager and the command about 0.1 ms for each task. An engine that stops
-	 * many containers needs all processors, so the looks get a tenth of one. */
+	EAGER_SHARE = 25, /* the pause is the time waited so far, divided by this number */
+	/* A poll costs the manager and the command about 0.1 ms for each task. An engine that stops
+	 * many containers needs all processors, so polling is limited to a tenth of one
+	 * processor. */
 	EAGER_PAUSE_PER_TASK_MS = 1,
 };
 

@@ -14,15 +14,17 @@ enum {
 
 struct waiting_loop {
 	struct cli *cli;
-	/* Returns 1 when the waiting is over, 0 to look again, or an error with msg. The arena is
-	 * emptied before each look. */
+	/* Polls the swarm. Returns 1 when the waiting is over, 0 to poll again, or an error with
+	 * msg. The arena is emptied before each call. */
 	int (*look)(void *context, struct arena *a, struct errmsg *msg);
 	void *context;
-	int is_eager; /* looks more often during the first seconds */
+	int is_eager; /* polls more often during the first seconds */
 	int outlasts_elections; /* ignores ERR_UNAVAILABLE for WAITING_STALL_MS */
-	uint64_t limit_ms; /* gives up after so long; 0: never */
-	uint64_t pause_ms; /* between two looks; 0: it grows up to WAITING_PAUSE_MAX_MS */
-	uint32_t task_count; /* that a look reads; with many, an eager loop pauses longer */
+	uint64_t limit_ms; /* gives up after this time, or never if 0 */
+	/* the pause between two polls; if 0, it grows up to WAITING_PAUSE_MAX_MS */
+	uint64_t pause_ms;
+	/* the number of tasks that one poll reads; with many, an eager loop pauses longer */
+	uint32_t task_count;
 };
 
 /* Returns 1 when the waiting is over, 0 after Ctrl-C or the limit, or the error of a look. */

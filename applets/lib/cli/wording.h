@@ -1,6 +1,7 @@
-/* wording.h - speaks of a project in Compose's words, in code that stacks share. Pure.
+/* wording.h - chooses Compose's or a stack's terms, in code that serves both. Pure.
  *
- * The command that the user has typed decides. Texts are borrowed, or in the command's arena.
+ * The choice depends on the command that the user has typed. Texts are borrowed, or in the
+ * command's arena.
  */
 #ifndef SB_APPLETS_CLI_WORDING_H
 #define SB_APPLETS_CLI_WORDING_H

@@ -72,7 +72,7 @@ int container_mac_is_free(uint64_t number, const char *address_text)
 		return 0;
 	if (prefix == DERIVED_PREFIX)
 		return (number ^ container_mac_derived(address)) >> (32 - bits) != 0;
-	/* The lowest bit of the first byte marks a group of interfaces. */
+	/* The lowest bit of the first byte marks a multicast address. */
 	return number && prefix <= UINT16_MAX && !(prefix & 0x100) && prefix != PLAIN_NODE_PREFIX &&
 	       prefix != ENCRYPTED_NODE_PREFIX;
 }

@@ -1,15 +1,16 @@
-/* Implements dockerfile.h. Options count by a list of the harmless ones, because each version of
- * BuildKit adds others. */
+/* Implements dockerfile.h. Options are checked against a list of the harmless ones, because each
+ * version of BuildKit adds new ones. */
 #include "applets/lib/engine/dockerfile.h"
 #include "base/buf.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
-enum { STAGES_MAX = 64 }; /* the bits of a set; with more, each stage counts as needed */
+/* the bits in a set of stages; with more stages, all are treated as needed */
+enum { STAGES_MAX = 64 };
 
 struct dockerfile_reader {
 	struct slice rest;
-	unsigned line; /* the number of the last one */
+	unsigned line; /* the number of the last line read */
 	char escape;
 	struct slice syntax;
 };
@@ -132,7 +133,7 @@ static int skip_heredocs(struct dockerfile_reader *r, struct slice instruction)
 	return 1;
 }
 
-/* The classic builder would download the repository's web page. */
+/* Returns 1 if a source is a git repository. The classic builder would download its web page. */
 static int has_git_source(struct slice words)
 {
 	while (words.len) {
@@ -176,7 +177,7 @@ static struct slice find_new_feature(struct slice words, enum dockerfile_builder
 									     SLICE("");
 }
 
-/* Any other frontend may have a language of its own. */
+/* Returns 1 for Docker's own frontend. Any other frontend may have a language of its own. */
 static int is_dockers_syntax(struct slice image)
 {
 	for (; image.len; (void)slice_cut(&image, '/')) {
@@ -310,7 +311,7 @@ int dockerfile_check(struct slice text, const char *target, enum dockerfile_buil
 		else if (feature.len && is_needed)
 			err = errmsg_set(msg, ERR_UNSUPPORTED, "line %u of the Dockerfile has %.*s",
 					 line, SLICE_SHOWN(feature));
-		(void)skip_heredocs(&r, words); /* after a doubt, all stages are needed */
+		(void)skip_heredocs(&r, words); /* if this fails, all stages are already needed */
 		if (!slice_is_nocase(slice_word(&words), "from"))
 			continue;
 		if (is_last_stage)

@@ -10,9 +10,9 @@
 
 enum dockerfile_builder {
 	DOCKERFILE_CLASSIC,
-	DOCKERFILE_PODMAN_4, /* judges an instruction's options itself */
+	DOCKERFILE_PODMAN_4, /* checks an instruction's options itself */
 	DOCKERFILE_PODMAN_4_8, /* also reads heredocs */
-	DOCKERFILE_PODMAN_5, /* and later: reads all instructions, but ignores the syntax */
+	DOCKERFILE_PODMAN_5, /* 5 and later: reads all instructions, but ignores `# syntax` */
 };
 
 /* Returns 0 if that builder builds the same as BuildKit; else ERR_UNSUPPORTED, with the line and
@@ -20,8 +20,9 @@ enum dockerfile_builder {
  * passes if it has only Docker's instructions. target: the last stage, or NULL. */
 [[nodiscard]] int dockerfile_check(struct slice text, const char *target,
 				   enum dockerfile_builder builder, struct errmsg *msg);
-/* Returns the line of a WORKDIR whose new folder only BuildKit would give to the stage's USER, or
- * 0. After a `chown`, the author is trusted. */
+/* Returns the line of a WORKDIR whose new folder would belong to the stage's USER only with
+ * BuildKit. Returns 0 if there is none. After a `chown`, it assumes that the author has set the
+ * owners. */
 unsigned dockerfile_find_users_workdir(struct slice text);
 /* Returns "NAME=value" for BuildKit's TARGET* and BUILD* arguments, in a. A platform is
  * [OS/]ARCHITECTURE[/VARIANT]. text: only those that this Dockerfile mentions; NULL: all. */

@@ -29,7 +29,7 @@ static int may_have_data(const struct mount *m)
 	return m && !m->read_only && slice_of(m->source).len && !projects_version_of(m->source).len;
 }
 
-/* A folder around the source counts. */
+/* Returns 1 if the service mounts the source, or a folder that contains it. */
 static int mounts_source(const struct service_spec *s, const char *source)
 {
 	const struct list *mounts = &s->task_template.container_spec->mounts;
@@ -82,8 +82,8 @@ static const struct service_spec *find_renamed(const struct dropped_change *chan
 	return found;
 }
 
-/* Returns the name that the mount's data has in a slot. Of the slots that share one name, only the
- * first gets it; NULL also for a slot that the service lacks. */
+/* Returns the name of the mount's data in a slot. Returns NULL if the service has no such slot, or
+ * if all slots share one name and this is not the first slot. */
 static const char *name_in_slot(struct arena *a, const struct service_spec *s,
 				const struct mount *m, uint64_t slot)
 {
@@ -144,7 +144,7 @@ static void add_if_dropped(struct arena *a, const struct dropped_change *change,
 
 		d.title = find_title(a, former, had, d.name);
 		d.heir_title = find_title(a, next, heir, d.heir);
-		/* The plain alias will mean the new data. */
+		/* After the change, the plain alias refers to the new data. */
 		if (d.title != d.name && same)
 			d.title = persistent_lasting_alias(a, d.title, d.name);
 		d.fact = arena_printf(

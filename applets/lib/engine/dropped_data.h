@@ -1,8 +1,8 @@
-/* dropped_data.h - the data that a release or a rollback leaves behind, with the remedy. Pure.
+/* dropped_data.h - finds the data that a release or rollback stops using, with advice. Pure.
  *
- * A service that gets another volume starts empty and looks healthy, so only a message can tell.
- * The same happens to the anonymous volumes of a renamed service. To the swarm, a rename is one
- * service that goes and another that comes; a new volume at the same target gives it away.
+ * A service that gets another volume starts empty and looks healthy, so the user needs a warning.
+ * The same happens to the anonymous volumes of a renamed service. The swarm sees a rename as one
+ * removed and one added service, and recognizes it by a new volume at the same target.
  */
 #ifndef SB_APPLETS_LIB_ENGINE_DROPPED_DATA_H
 #define SB_APPLETS_LIB_ENGINE_DROPPED_DATA_H
@@ -14,17 +14,18 @@ struct dropped_change {
 };
 
 struct dropped {
-	const char *name; /* of the volume, or the folder's path; the swarm may not have it */
-	const char *heir; /* the same for the new data in its place, or NULL */
-	const struct service_spec *user; /* of the heir */
-	const char *title, *heir_title; /* what messages call them, also after the change */
-	const char *fact; /* a sentence that says so */
+	const char *name; /* the volume's name or the folder's path; the swarm may not have it */
+	const char *heir; /* the name or path of the new data that replaces it, or NULL */
+	const struct service_spec *user; /* the service that mounts the heir */
+	/* the names of both in messages; still valid after the change */
+	const char *title, *heir_title;
+	const char *fact; /* a sentence that reports the dropped data */
 };
 
 /* Adds a service to one side. Its members are borrowed. */
 void dropped_data_add(struct arena *a, struct list *side, const struct service_spec *spec);
-/* Returns what one of the former services writes to, and loses by the change: struct dropped, in
- * a. A release's single files (model/project.h) are not among them. */
+/* Returns the data that the service `former` writes to and no longer mounts after the change, as a
+ * list of struct dropped in a. Single release files (model/project.h) are not included. */
 struct list dropped_data_find(struct arena *a, const struct dropped_change *change,
 			      const struct service_spec *former);
 /* Returns a sentence with the command that saves the data; in a. */

@@ -16,7 +16,8 @@ static int borrows_hostname(struct arena *a, const struct task_spec *spec)
 	       run_get(a, &spec->container_spec->labels, RUN_UTS).count;
 }
 
-/* Programs with the engine's socket take their host name for their container's id. */
+/* Returns 1 if the container mounts the engine's socket. Such programs assume that their host name
+ * is their container's id. */
 static int mounts_engine_socket(const struct container_spec *c)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {

@@ -36,8 +36,10 @@ struct netview {
 	struct list names; /* struct netview_name */
 };
 
-/* Two changes depend on facts that only the engine of the client's host has. */
-#define NETVIEW_NAME_TAKEN "localName" /* =1: it has a network with the new network's name */
-#define NETVIEW_UNATTACHED "unattached" /* =NODE: none of its containers is in the network */
+/* Query parameters for the two changes that depend on facts known only to the engine of the
+ * client's host. */
+/* =1: the engine has a network with the new network's name */
+#define NETVIEW_NAME_TAKEN "localName"
+#define NETVIEW_UNATTACHED "unattached" /* =NODE: no container of that node is in the network */
 #define NETVIEW_REWRITTEN  SLICE("rewritten") /* the type of a body that the daemon has changed */
 #endif

@@ -6,8 +6,8 @@
 
 /* Returns the mount points of a container, from the engine's list or inspection; in a. */
 struct strings own_files_list_mounts(struct arena *a, const struct json *container);
-/* Returns the longest path in the answer to GET /containers/ID/changes, in a; or "". What lies in
- * or leads to one of the `ignored` paths does not count. */
+/* Returns the longest path in the answer to GET /containers/ID/changes, in a; or "". Skips paths
+ * that are inside or above one of the `ignored` paths. */
 const char *own_files_find(struct arena *a, const struct json *changes,
 			   const struct strings *ignored);
 #endif

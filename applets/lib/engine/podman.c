@@ -5,8 +5,9 @@
 #include "applets/lib/engine/container_run.h"
 #include "applets/lib/model/run.h"
 
-/* Podman creates a bind's missing source only if its path is absolute. This leads from Podman's
- * working directory to the root, and Podman stores the path without it. */
+/* Podman creates a bind's missing source only if its path is absolute. This prefix makes a path
+ * relative: it leads from Podman's working directory to the root. Podman stores the path without
+ * it. */
 #define UP_TO_ROOT "../../../../../../../../../../../../../../../../../../../../../../../.."
 
 /* ---- mounts ---- */
@@ -20,7 +21,8 @@ static const char *expand_path(struct arena *a, const struct template_values *va
 	return text ? text : "";
 }
 
-/* Only the short form keeps these options. It cannot express a path with a colon. */
+/* Converts the mount to the short form, because Podman drops the option otherwise. The short form
+ * cannot express a path with a colon. */
 static void shorten_mount(struct arena *a, const struct template_values *values, struct mount *m,
 			  const char *option)
 {
@@ -44,8 +46,8 @@ static void fit_bind(struct arena *a, const struct template_values *values, stru
 			      slice_of(o->propagation).len ? o->propagation : "rprivate");
 }
 
-/* Returns the mount as a value of RUN_TMPFS, or NULL. In TmpfsOptions, Podman takes an absent mode
- * or size for 0. */
+/* Returns the mount as a value of RUN_TMPFS, or NULL. In TmpfsOptions, Podman would treat an absent
+ * mode or size as 0. */
 static const char *tmpfs_as_flag(struct arena *a, const struct template_values *values,
 				 const struct mount *m)
 {
@@ -117,7 +119,8 @@ static int splits_checks(const char *version)
 	       (major < 5 || (major == 5 && minor < 8));
 }
 
-/* These versions read one word with a JSON array as a program and its arguments. */
+/* Rewrites a check as one word that holds a JSON array. Podman before 5.8 reads such a word as a
+ * program and its arguments. */
 static void fit_check(struct arena *a, struct strings *test)
 {
 	struct json_writer w;
@@ -146,7 +149,7 @@ void podman_fit(struct arena *a, struct task *t, const struct template_node *nod
 	struct container_spec *c = t->spec.container_spec;
 	size_t work = 0;
 
-	/* Podman takes a seccomp profile for a path. */
+	/* Podman would interpret a seccomp profile's text as a path. */
 	if (c->privileges && container_seccomp_profile(a, c->privileges->seccomp)) {
 		struct privileges *own = arena_new(a, sizeof(*own));
 

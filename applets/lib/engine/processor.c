@@ -1,12 +1,13 @@
-/* Implements processor.h. Few 64-bit processors lack their 32-bit mode, and no engine tells. */
+/* Implements processor.h. It assumes that a 64-bit processor also runs 32-bit programs: few lack
+ * that mode, and no engine reports it. */
 #include "applets/lib/engine/processor.h"
 
-enum { MACHINE_DIGITS_AT = 2 * 18 }; /* e_machine of elf(5), in hex */
+enum { MACHINE_DIGITS_AT = 2 * 18 }; /* the offset of e_machine (elf(5)) in an entry's hex digits */
 
 static const struct processor {
 	const char *name, *uname, *platform;
 	const char *machine; /* the bytes of e_machine */
-	const char *also; /* what its kernel may run, too */
+	const char *also; /* another architecture that its kernel may run */
 } processors[] = {
 	{ "amd64", "x86_64", "linux/amd64", "3e00", "386" },
 	{ "386", "i686", "linux/386", "0300", "" },

@@ -9,7 +9,7 @@ struct labels project_labels_passed(const struct labels *service)
 
 	if (!labels_get(service, PROJECT_VERSION_LABEL))
 		return passed;
-	/* Labels are sorted, so these are neighbours. */
+	/* Labels are sorted, so those with this prefix are adjacent. */
 	for (uint32_t i = 0; i < service->count; i++)
 		if (slice_has_prefix(slice_of(service->items[i].key), PROJECT_LABELS) &&
 		    passed.count++ == 0)

@@ -8,7 +8,8 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/task.h"
 
-/* With this variable, `compose` knows a project only as the swarm has it, and reads no files. */
+/* If this variable is set, `compose` reads no files, and uses only what the swarm has stored about
+ * the project. */
 #define PROJECT_WITHOUT_FILES "SWARMBOX_COMPOSE_WITHOUT_FILES"
 
 #define PROJECT_LABELS	      "com.docker.compose."
@@ -19,45 +20,48 @@
 #define PROJECT_FOLDER_LABEL  PROJECT_LABELS "project.working_dir"
 /* The service's container_name. */
 #define PROJECT_CONTAINER_LABEL PROJECT_LABELS "container-name"
-/* With it, the containers' names have "_" in place of "-". */
+/* If this label is set, the containers' names have "_" in place of "-". */
 #define PROJECT_COMPATIBLE_LABEL PROJECT_LABELS "compatibility"
-/* The services, with commas, that this one awaits only until they fail. */
+/* The optional dependencies, separated by commas. The service stops waiting for one if it fails. */
 #define PROJECT_OPTIONAL_LABEL PROJECT_LABELS "depends_on.optional"
 /* On a service that has come from the section `jobs`: its key there. */
 #define PROJECT_JOB_LABEL PROJECT_LABELS "job"
-/* The jobs, with commas, that `run` runs before this one: "KEY", or "KEY:completed". */
+/* The jobs that `run` runs before this service, separated by commas: "KEY" or "KEY:completed". */
 #define PROJECT_JOBS_FIRST_LABEL PROJECT_LABELS "depends_on.jobs"
-/* Those of the service's networks, with commas, whose `attachable: true` opens them on any node. */
+/* The service's networks with `attachable: true`, separated by commas. Containers on any node may
+ * join them. */
 #define PROJECT_ATTACHABLE_LABEL PROJECT_LABELS "attachable"
 /* "True" on the service and the container of a `run`. */
 #define PROJECT_ONE_OFF_LABEL PROJECT_LABELS "oneoff"
 /* On a service or network: the hash of its settings. */
 #define PROJECT_HASH_LABEL PERSISTENT_COMPOSE_LABEL
-/* With it, swarmbox's socket shows the container's published ports. Containers of 0.5 lack it, so
- * an upgrade alone gives a proxy no new route. */
+/* If a container has this label, swarmbox's socket shows its published ports. Containers created by
+ * 0.5 lack it, so an upgrade alone gives a proxy no new route. */
 #define PROJECT_PORTS_LABEL PROJECT_LABELS "shows-ports"
-/* Only a service with this label passes labels on. */
+/* Only a service with this label passes its project labels on to its containers. */
 #define PROJECT_VERSION_LABEL PROJECT_LABELS "version"
 /* On a container: the config hashes of the services that it restarts with. */
 #define PROJECT_HASHES_LABEL "com.docker.compose.depends_on.hashes"
 /* The value of PROJECT_VERSION_LABEL. It is in every spec, so a change would replace containers. */
 #define PROJECT_VERSION "5.5.0"
 
-/* Returns those of a service's labels that it passes on; borrowed. */
+/* Returns the labels that a service passes on to its containers; borrowed. */
 struct labels project_labels_passed(const struct labels *service);
-/* Returns the labels of the task's container spec, with those of its project. */
+/* Returns the labels of the task's container spec, plus the project's labels. */
 struct labels project_labels_of_task(struct arena *a, const struct task *t);
 /* Returns Compose's name for the task's container, or NULL if the service is in no project. */
 const char *project_labels_name(struct arena *a, const struct service *s, const struct task *t);
-/* Returns the same from the labels that the task passes on, as its node knows them. */
+/* Returns Compose's name for the task's container, using only the labels that the task carries.
+ * This works on the task's node, without the service. */
 const char *project_labels_name_of_task(struct arena *a, const struct task *t);
-/* Returns the same from a container's labels, a JSON object. name: the engine's, with or without
- * its slash. NULL for a container that has only inherited such labels from its image. */
+/* Returns Compose's name for a container, given its labels as a JSON object. name: the engine's
+ * name, with or without its slash. Returns NULL if the container has only inherited such labels
+ * from its image. */
 const char *project_labels_name_of_container(struct arena *a, const struct json *labels,
 					     struct slice name);
 /* Returns 0 if no container of the service can have this name. */
 int project_labels_may_name(const struct service *s, const char *name);
-/* Returns 1 if these are the labels of a `run`. */
+/* Returns 1 if these are the labels of a one-off from `compose run`. */
 int project_labels_is_one_off(const struct labels *labels);
 /* Returns 1 if PROJECT_OPTIONAL_LABEL has the name. */
 int project_labels_is_optional(const struct service_spec *spec, const char *name);

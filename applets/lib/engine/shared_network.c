@@ -59,7 +59,8 @@ const struct network_target *shared_network_find(const struct service_spec *spec
 	return NULL;
 }
 
-/* Returns the service's place in the network if its project declares the network; else NULL. */
+/* Returns the service's attachment to the network if its project declares the network; else
+ * NULL. */
 static const struct network_target *find_declared_place(const struct service_spec *spec,
 							const struct shared_network *n)
 {
@@ -72,7 +73,7 @@ static const struct network_target *find_declared_place(const struct service_spe
 	return shared_network_find(spec, n);
 }
 
-/* The service's own name follows its aliases. */
+/* Returns the alias with this index, or the service's own name after the last alias. */
 static const char *name_in_network(const struct service_spec *spec, const struct network_target *t,
 				   uint32_t index)
 {

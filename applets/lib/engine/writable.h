@@ -1,13 +1,13 @@
 /* writable.h - the volumes and folders that a container may write to. Pure.
  *
- * Two containers can damage each other's data if they have such a place in common. Each place is
- * a text that does not depend on the service, the project or the mount's target:
+ * Two containers can damage each other's data if both may write to the same place. Each place is a
+ * text that does not depend on the service, the project or the mount's target:
  *
  *	shop_db			a volume; as a whole, because older engines ignore a subpath
  *	/srv/shop/data		the source of a bind, or the device of a volume
  *	:/export/db		the device of a volume on NFS
  *
- * A bind of the host's own paths, such as the engine's socket, does not count
+ * Binds of the host's system paths, such as the engine's socket, are ignored
  * (host_path_is_of_system). Symbolic links are not followed. All results are in `a`, or borrowed
  * from the arguments.
  */
@@ -21,15 +21,16 @@ struct strings writable_of_task(struct arena *a, const struct task *t,
 				const struct template_node *node);
 /* Returns the places of a service's first slot. */
 struct strings writable_of_service(struct arena *a, const struct service_spec *spec);
-/* Returns the first place that two lists have in common, or NULL. If one place lies within
- * another, that is the inner one. */
+/* Returns the first place that two lists have in common, or NULL. If one place contains the other,
+ * returns the inner one. */
 const char *writable_find_common(const struct strings *a, const struct strings *b);
 /* Returns true if one of the places overlaps with that place. */
 bool writable_has(const struct strings *places, const char *place);
 /* Returns "volume shop_db" or "/srv/shop/data", for messages. */
 const char *writable_describe(struct arena *a, const char *place);
 /* Returns true if two services run the same command from the same image, in any version or under
- * any pushed name. On a common place, they are most likely one service under two names. */
+ * any pushed name. If they also write to the same place, they are most likely one service under two
+ * names. */
 bool writable_is_same_program(struct arena *a, const struct task_spec *one,
 			      const struct task_spec *other);
 #endif

@@ -1,4 +1,4 @@
-/* Implements api_mounts.h. A socket has many paths, so its file's name decides. */
+/* Implements api_mounts.h. A socket can have many paths, so it is recognized by its file name. */
 #include "applets/lib/flags/api_mounts.h"
 #include <string.h>
 #include "http/url.h"
@@ -70,7 +70,8 @@ static int key_has(const char *text, const char *word)
 	return 0;
 }
 
-/* Other unknown labels of a container only get a warning; this one would leave it all rights. */
+/* Refuses a misspelt SOCKET_LABEL, because the container would get full access to the API. Other
+ * unknown labels only cause a warning. */
 static int check_socket_spelling(const struct labels *labels, struct errmsg *msg)
 {
 	for (uint32_t i = 0; i < labels->count; i++) {

@@ -5,13 +5,13 @@
 
 /* Returns 1 for a bind of the socket of swarmbox or of an engine. */
 int api_mounts_is_socket(const struct mount *m);
-/* Returns 1 if the bind gets one of swarmbox's sockets, whatever its source has. */
+/* Returns 1 if the bind's source is replaced by one of swarmbox's sockets. */
 int api_mounts_is_redirected(const struct container_spec *spec, const struct mount *m);
 /* Returns 1 if the container gets one of swarmbox's sockets. spec may be NULL. */
 int api_mounts_exist(const struct container_spec *spec);
-/* Gives these binds their sources on the node, and borrows the paths. With SOCKET_LABEL, each bind
- * of a socket of swarmbox or of an engine gets reading_path. Without it, only Docker's usual path
- * is replaced. */
+/* Replaces the sources of socket binds by this node's paths, which it borrows. With SOCKET_LABEL,
+ * each bind of a socket of swarmbox or of an engine gets reading_path. Without that label, only
+ * Docker's usual path is replaced. */
 void api_mounts_redirect(struct container_spec *spec, const char *full_path,
 			 const char *reading_path);
 /* Returns 0, or ERR_INVALID if SOCKET_LABEL is misspelt, or has no effect. msg may be NULL. */

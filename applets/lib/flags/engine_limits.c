@@ -9,7 +9,7 @@
 
 #define MOUNTS_PATH "TaskTemplate.ContainerSpec.Mounts."
 
-/* An older engine mounts the whole volume. */
+/* Returns true if a mount has a subpath. An older engine would mount the whole volume. */
 static bool has_subpath(struct arena *a, const struct task_spec *spec)
 {
 	(void)a;

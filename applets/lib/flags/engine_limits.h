@@ -1,6 +1,6 @@
-/* engine_limits.h - the restricting settings that an older engine drops without a word. Pure.
+/* engine_limits.h - the restricting settings that an older engine silently ignores. Pure.
  *
- * The commands refuse these, and the API warns of them (key_class.h).
+ * The commands refuse these settings, and the API warns of them (key_class.h).
  */
 #ifndef SB_APPLETS_SPEC_ENGINE_LIMITS_H
 #define SB_APPLETS_SPEC_ENGINE_LIMITS_H
@@ -13,10 +13,10 @@
 struct engine_description;
 
 struct engine_limit {
-	const char *key; /* as a compose file has it */
-	const char *path; /* as the API has it */
+	const char *key; /* the setting's key in a compose file */
+	const char *path; /* the setting's path in the API */
 	uint64_t docker; /* the first version that applies it, as for engine_is_older */
-	uint64_t minor; /* of that version */
+	uint64_t minor; /* the minor number of that Docker version */
 	bool steers; /* the managers place the task only on a node that applies it */
 };
 
@@ -28,12 +28,12 @@ bool engine_limits_is_dropped(const struct engine_limit *limit,
 
 /* Returns the struct engine_limit of the settings that the spec or its steps have, in a. */
 struct list engine_limits_find(struct arena *a, const struct task_spec *spec);
-/* Returns what such a version means, as "Docker 26 or later", in a. */
+/* Returns the required engine in words, such as "Docker 26 or later", in a. */
 const char *engine_limits_name(struct arena *a, uint64_t docker, uint64_t minor);
-/* Refuses a setting that `before` lacks, and that a node would drop. Only the managers evaluate
- * constraints, so with these, one node that applies it is enough, as for a limit that steers.
- * before: may be NULL.
- * 0, ERR_UNSUPPORTED or an error of cli_get, with msg. */
+/* Refuses a restricting setting that is new in `spec` and that a node would ignore. If the spec has
+ * constraints, one node that applies the setting is enough, because only the managers evaluate
+ * constraints. One node is also enough for a limit with `steers`. before: the previous spec, or
+ * NULL. Returns 0, ERR_UNSUPPORTED or an error of cli_get, with msg. */
 [[nodiscard]] int engine_limits_check(struct cli *cli, const struct task_spec *spec,
 				      const struct task_spec *before, struct errmsg *msg);
 #endif

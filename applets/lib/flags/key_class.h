@@ -1,10 +1,11 @@
-/* key_class.h - whether a key or an option restricts, or may be dropped. Pure.
+/* key_class.h - whether a key or option is a restriction, or may safely be ignored. Pure.
  *
- * What restricts is applied, or the command that reads it refuses. So each row that some command
- * drops has a class: in the loader's tables (stack/load/private.h), and in driver_opts.h.
- * A row without a class restricts, and tools/docs fails for it.
+ * A restriction is either applied, or the command that reads it fails. So each row that some
+ * command ignores has a class, both in the loader's tables (stack/load/private.h) and in
+ * driver_opts.h. A row without a class is treated as a restriction, and makes tools/docs fail.
  *
- * Only files and flags are judged. The API warns, so stored settings are never refused.
+ * Only files and flags are checked in this way. The API only warns, so stored settings are never
+ * refused.
  */
 #ifndef SB_APPLETS_SPEC_KEY_CLASS_H
 #define SB_APPLETS_SPEC_KEY_CLASS_H
@@ -15,15 +16,17 @@ enum key_effect { EFFECT_UNKNOWN, EFFECT_HARMLESS, EFFECT_RESTRICTING };
 
 struct key_class {
 	enum key_effect effect;
-	/* The values that restrict nothing, with blanks between them, in any case; or NULL. "a*"
-	 * stands for all that begin with "a", and ">=64m" for all sizes from that on. */
+	/* The values that restrict nothing, separated by blanks and compared ignoring case; or
+	 * NULL. "a*" matches every value that begins with "a", and ">=64m" every size of at least
+	 * 64m. */
 	const char *lax;
 	const char *instead; /* what to write in its place, as advice; or NULL */
 };
 
 #define CLASS_HARMLESS(instead)	      { EFFECT_HARMLESS, NULL, instead }
 #define CLASS_RESTRICTS(lax, instead) { EFFECT_RESTRICTING, lax, instead }
-/* Of a container and of a build, as a key and as a flag. Only Windows has other kinds. */
+/* The class of `isolation` for containers and builds, as a key and as a flag. Only Windows has
+ * other values. */
 #define CLASS_OF_ISOLATION CLASS_RESTRICTS("default process", NULL)
 
 /* Returns true if a key of this class restricts with this value. */

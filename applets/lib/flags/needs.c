@@ -1,7 +1,7 @@
-/* The needs of a service's own settings. Implements a part of needs.h.
+/* Finds the host-dependent settings of one service. Implements a part of needs.h.
  *
- * Easy to get wrong: values are read from the spec, and not from the file. There they have one
- * form, also if a label has set them, and a bind has the source that tasks get. */
+ * Easy to get wrong: values are read from the spec, and not from the file. In the spec they have
+ * one form, even if a label has set them, and a bind has the source that tasks get. */
 #include "applets/lib/flags/needs.h"
 #include <string.h>
 
@@ -17,7 +17,7 @@
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/pre_start.h"
 
-enum { NEED_TEXT_MAX = 200 }; /* bytes; a task's error has room for that and for the way out */
+enum { NEED_TEXT_MAX = 200 }; /* bytes; a task's error must hold this text and the remedy */
 
 struct finding {
 	struct arena *arena;
@@ -75,10 +75,11 @@ static int is_projects_gateway(const struct finding *f, struct ip address)
 				LIST_AT(&n->ipam.config, struct ipam_config, k);
 			struct ip_subnet subnet = { 0 };
 
-			(void)ip_parse_subnet(slice_of(c->subnet), &subnet); /* else it has none */
+			/* else there is no subnet */
+			(void)ip_parse_subnet(slice_of(c->subnet), &subnet);
 			subnet.first.bytes[sizeof(subnet.first.bytes) - 1]++;
 			(void)ip_parse(slice_of(c->gateway),
-				       &subnet.first); /* else the first one */
+				       &subnet.first); /* else the first address */
 			if (ip_equal(subnet.first, address))
 				return 1;
 		}
@@ -86,8 +87,9 @@ static int is_projects_gateway(const struct finding *f, struct ip address)
 	return 0;
 }
 
-/* Docker's pools are 172.17-31.0.0/16 and 192.168.0.0/16 in parts of /20, and Podman's is
- * 10.89.0.0/16. 192.168.0.1 is mostly a router. */
+/* Returns 1 for the usual gateway of an engine's bridge. Docker's pools are 172.17-31.0.0/16 and
+ * 192.168.0.0/16 in parts of /20, and Podman's is 10.89.0.0/16. 192.168.0.1 is excluded, because it
+ * is usually a router. */
 static int is_bridges_gateway(struct ip address)
 {
 	const uint8_t *b = address.bytes + IPV4_AT;
@@ -97,8 +99,8 @@ static int is_bridges_gateway(struct ip address)
 		(b[0] == 192 && b[1] == 168 && b[2] && b[2] % 16 == 0));
 }
 
-/* Returns 1 if, to a container, a name or an address without a port means its host. The loopback
- * does not: it is the container's own. */
+/* Returns 1 if a name or an address without a port refers to the container's host. The loopback
+ * address does not, because each container has its own. */
 static int is_host_itself(const struct finding *f, struct slice host)
 {
 	struct ip address;
@@ -134,7 +136,8 @@ static int is_daemons_host(const struct finding *f, struct slice host)
 	       (ip_parse(host, &address) == 0 && ip_is_loopback(address));
 }
 
-/* A daemon takes that for its own host. Within a longer value, it may be a part of a password. */
+/* Returns 1 for ":PORT", by which a daemon means its own host. Only a whole value matches: within a
+ * longer one, it may be part of a password. */
 static int is_port_alone(struct slice value)
 {
 	uint64_t port;
@@ -143,7 +146,8 @@ static int is_port_alone(struct slice value)
 	       slice_to_u64(slice_skip(value, 1), UINT16_MAX, &port) == 0;
 }
 
-/* Options may have passwords, so a need shows only the word that has decided, and its scheme. */
+/* Adds a need for each option that refers to the host. Options may contain passwords, so the need
+ * shows only the matching word and its scheme. */
 static void judge_addresses(struct finding *f, const char *prefix, const struct labels *options)
 {
 	for (const struct label *o = options->items; o < options->items + options->count; o++) {
@@ -192,8 +196,9 @@ static void judge_dns(struct finding *f)
 #define DIGITS	     "0123456789"
 #define NAME_LETTERS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ._-"
 
-/* A subnet, and mostly a further bridge's gateway without a port, only say whom a program trusts.
- * Programs put all kinds of signs around an address, as in "tcp:HOST:80" and "HOST#53". */
+/* Adds a need for each text that contains an address of the host. Ignores subnets, and gateways of
+ * other bridges without a port, because those usually only say whom a program trusts. Any
+ * punctuation may surround an address, as in "tcp:HOST:80" and "HOST#53". */
 static void judge_words(struct finding *f, const char *key, const struct strings *texts)
 {
 	for (uint32_t i = 0; i < texts->count; i++) {
@@ -249,7 +254,7 @@ static void judge_logging(struct finding *f)
 		need_host(f, "logging.driver", log->name);
 }
 
-/* A range has many ports, and one says it all. */
+/* Adds a need for the first port in host mode only, because a range would give many. */
 static void judge_ports(struct finding *f)
 {
 	const struct endpoint_spec *e = f->spec->endpoint_spec;
@@ -290,7 +295,7 @@ static void judge_hooks(struct finding *f)
 
 /* ---- mounts ---- */
 
-/* In these lists, a folder that ends with a slash includes what lies in it. */
+/* In these lists, a folder that ends with a slash includes everything below it. */
 #define HARMLESS_PATHS \
 	"/etc/localtime /etc/timezone /usr/share/zoneinfo/ /etc/ssl/certs " \
 	"/etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-bundle.crt /lib/modules/ " \
@@ -299,7 +304,7 @@ static void judge_hooks(struct finding *f)
 #define ENGINE_PATHS \
 	"/var/lib/docker/ /var/lib/containers/ /run/containerd/ /run/docker/ /run/podman/ " \
 	"/run/swarmbox/"
-/* The host fills these, so services pass nothing to each other there. */
+/* The host provides these paths, so services do not exchange data through them. */
 #define UNSHARED_PATHS \
 	"/proc/ /sys/ /dev/disk/ /dev/dri/ /dev/log /run/udev/ /run/dbus/ /etc/machine-id " \
 	"/etc/os-release /etc/hostname /etc/hosts /etc/resolv.conf /etc/passwd /etc/group " \
@@ -321,7 +326,7 @@ static int is_listed_path(const char *path, const char *list)
 	return 0;
 }
 
-/* Returns 1 for the folder of one volume that does not follow the project. */
+/* Returns 1 if the path is the folder of one volume that does not belong to the project. */
 static int is_strangers_volume(const struct finding *f, const char *path)
 {
 	struct slice rest = slice_of(strstr(path, "/volumes/"));
@@ -335,7 +340,8 @@ static int is_strangers_volume(const struct finding *f, const char *path)
 	       !strings_have(&f->project->volumes, arena_str(f->arena, name));
 }
 
-/* is_kept: the managers hold the service with that path, as with data. */
+/* Adds the needs of a host path. is_persistent: the managers already keep the service on the host
+ * of that path, as they do for data. */
 static void judge_path(struct finding *f, const struct mount *m, const char *path,
 		       int is_persistent, const char *text)
 {
@@ -392,7 +398,8 @@ static int is_local_plugin(struct arena *a, const char *name)
 	return 0;
 }
 
-/* The managers hold a service with a plain volume, which is data. */
+/* Adds the needs of a volume with a driver. A plain volume needs nothing here, because the managers
+ * keep a service with its data. */
 static void judge_volume(struct finding *f, const struct mount *m)
 {
 	const struct driver_config *d = m->volume_options->driver;
@@ -481,8 +488,7 @@ struct needs_row {
 	const char *mapping; /* as for needs_class_of; a volume's or network's begins with "/" */
 	const char *keys; /* with blanks between them */
 	enum needs_class class;
-	void (*judge)(
-		struct finding *f); /* NULL: a row with NEEDS_NOTHING, or another's mechanism */
+	void (*judge)(struct finding *f); /* NULL: no need, or found elsewhere */
 };
 
 /* The text is for the manual, where {NAME} stands for the words of that macro. */
@@ -491,7 +497,7 @@ struct needs_row {
 #endif
 #define HARMLESS(mapping, keys) NEEDS_ROW(mapping, keys, NOTHING, NULL, "")
 
-/* A key without rows for its own mapping has its class with all that it contains. */
+/* If a key has no rows for its own mapping, its class applies to everything below it. */
 static const struct needs_row needs_rows[] = {
 	NEEDS_ROW("", "network_mode networks", BY_VALUE, judge_networks,
 		  "`host`, and a local bridge of the manager, need the host for all replicas. "
@@ -605,7 +611,7 @@ static void add_unjudged(struct arena *a, struct list *queue, const char *mappin
 	*LIST_AT(queue, struct unjudged, queue->count++) = (struct unjudged){ mapping, node };
 }
 
-/* The value of such a key may be a password. */
+/* Adds a need for each unknown key. Its value is not shown, because it may be a password. */
 static void judge_unknown_keys(struct finding *f)
 {
 	struct arena *a = f->arena;
@@ -641,7 +647,7 @@ static void judge_container(struct finding *f)
 	}
 }
 
-/* The service's list has the mounts of its steps, too. */
+/* Adds the needs of the pre_start steps. Their mounts are already in the service's list. */
 static void judge_steps(struct finding *f)
 {
 	const struct list *steps = &f->service->hooks.at[HOOK_PRE_START];
@@ -651,7 +657,7 @@ static void judge_steps(struct finding *f)
 		struct service_spec spec = *f->spec;
 		struct finding own = *f;
 
-		step.privileged = 0; /* judge_hooks has named it */
+		step.privileged = 0; /* judge_hooks has added that need */
 		spec.task_template = pre_start_spec(f->arena, &f->spec->task_template, &step);
 		own.spec = &spec;
 		own.container = spec.task_template.container_spec;

@@ -1,13 +1,14 @@
-/* needs.h - what a service's settings need of its place (model/affinity_label.h). Pure.
+/* needs.h - finds the settings of a service that depend on its host. Pure.
  *
- * One table gives each key a class. Only what is known to be harmless needs nothing, so a key or a
- * value that the table does not know needs its host. tools/docs copies the table to
- * docs/reference/placement.md, and fails for a key of the loader that has no class.
+ * Such a setting is called a need (model/affinity_label.h). One table gives each key a class. A key
+ * or value that the table does not know is assumed to depend on the host. tools/docs copies the
+ * table to docs/reference/placement.md, and fails if a key of the loader has no class.
  *
- * A need's text is stored, and shown to everyone who may read the service. So it has no password,
- * and nothing that differs between checkouts.
+ * A need's text is stored, and shown to everyone who may read the service. So it contains no
+ * password, and nothing that differs between checkouts.
  *
- * A list of needs has struct affinity_need, in `a`. A spec names its networks, and has no ids.
+ * A list of needs holds struct affinity_need, in `a`. The specs refer to networks by name, not by
+ * id.
  */
 #ifndef SB_APPLETS_SPEC_NEEDS_H
 #define SB_APPLETS_SPEC_NEEDS_H
@@ -22,12 +23,12 @@ enum needs_class { NEEDS_UNKNOWN, NEEDS_NOTHING, NEEDS_HOST, NEEDS_NEIGHBOURS, N
 struct needs_project {
 	const char *name;
 	/* For needs_find: */
-	struct list networks; /* struct network_spec: those that it declares */
-	struct strings volumes; /* likewise, by name */
+	struct list networks; /* struct network_spec: the networks that the project declares */
+	struct strings volumes; /* names of the volumes that the project declares */
 	/* For needs_add_of_addresses: */
 	struct list specs; /* struct service_spec: of all its services */
 	struct strings externals; /* names of its external networks */
-	struct labels drivers; /* of all its networks, by name */
+	struct labels drivers; /* the name of each of its networks -> its driver */
 };
 
 struct needs_service {
@@ -42,14 +43,17 @@ enum needs_class needs_class_of(const char *mapping, struct slice key);
 /* Returns the needs of a service's own settings. */
 struct list needs_find(struct arena *a, const struct needs_project *project,
 		       const struct needs_service *service);
-/* Appends a need, unless the list has it. So do the next three. */
+/* Appends a need, unless the list already has it. The other needs_add functions also skip
+ * duplicates. */
 void needs_add(struct arena *a, struct list *needs, struct affinity_need need);
-/* Appends the need of a bridge that only one host's engine has. */
+/* Appends the need for a bridge network that exists only in one host's engine. */
 void needs_add_bridge(struct arena *a, struct list *needs, const char *network);
-/* Appends what brings fixed addresses together with the services in the host's network. */
+/* Appends the needs that keep services with a fixed address on the same host as the services with
+ * `network_mode: host`. */
 void needs_add_of_addresses(struct arena *a, struct list *needs,
 			    const struct needs_project *project, const struct service_spec *spec);
-/* Appends those needs of another member of its group (model/share.h) that a service shares. */
+/* Appends the needs that a service inherits from another member of its sidecar group
+ * (model/share.h). theirs: that member's needs. */
 void needs_add_of_group(struct arena *a, struct list *needs, const struct list *theirs);
 /* Returns true if a network's name is meant for other projects, too. */
 bool needs_is_common_name(struct arena *a, const char *project, const char *network);

@@ -1,5 +1,5 @@
-/* The needs that a service has because of its networks and of its project's other services.
- * Implements a part of needs.h. */
+/* Finds the placement needs that come from a service's networks and from its project's other
+ * services. Implements a part of needs.h. */
 #include <string.h>
 #include "applets/lib/flags/needs.h"
 #include "applets/lib/model/interface.h"
@@ -98,9 +98,9 @@ static void add_own_address(struct arena *a, struct list *needs, const struct ne
 	needs_add(a, needs, need);
 }
 
-/* Only a host with a task in a network reaches its addresses. So the services in the host's network
- * share "address:NETWORK", and the owner of an address shares a name within that. Two such owners
- * are no neighbours by themselves. */
+/* Only a host with a task in a network can reach that network's addresses. So the services in the
+ * host's network all share the name "address:NETWORK", and a service with a fixed address gets a
+ * name below it. Two services with fixed addresses are not tied to each other by this alone. */
 void needs_add_of_addresses(struct arena *a, struct list *needs,
 			    const struct needs_project *project, const struct service_spec *spec)
 {

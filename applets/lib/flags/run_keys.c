@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-/* Keys whose option has another name than the key with dashes. */
+/* Keys whose option is not simply the key with dashes in place of underscores. */
 static const struct {
 	const char *key;
 	enum run_id id;

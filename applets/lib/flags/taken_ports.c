@@ -1,5 +1,5 @@
-/* Implements taken_ports.h. The routes come from the services' labels, so a route counts even while
- * lb refuses it, as for a missing secret. */
+/* Implements taken_ports.h. The routes are read from the services' labels, so a route is included
+ * even while lb refuses it, for example because a secret is missing. */
 #include "applets/lib/flags/taken_ports.h"
 #include <string.h>
 #include "applets/lib/cli/objects.h"
@@ -27,7 +27,8 @@ struct route_port {
 struct port_search {
 	const struct taken_ports *deploy;
 	bool serves_routers;
-	struct strings warnings; /* several routes of a service may have one host */
+	/* those already printed; several routes of a service may have the same host */
+	struct strings warnings;
 	struct taken_routes found;
 };
 
@@ -134,7 +135,7 @@ static void warn_of_route_port(struct port_search *x, const struct route_port *r
 			cli_printf(cli, CLI_ERR, "%s", warning);
 			x->warnings = strings_with(cli->arena, &x->warnings, warning);
 		}
-		/* Other nodes may keep the route, and the managers judge that. */
+		/* Other nodes may keep the route, which the managers check. */
 		if (route->is_guarded && w->port.publish_mode == PUBLISH_HOST)
 			continue;
 		x->found.has_guarded |= route->is_guarded;

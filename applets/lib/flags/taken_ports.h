@@ -1,7 +1,7 @@
-/* taken_ports.h - finds the ports that a deploy would newly take from the routes of others. Pure.
+/* taken_ports.h - finds the ports that a deploy would take from other services' routes. Pure.
  *
- * A published port wins over a route at that port. The managers accept such a deploy from any
- * client, so each command that deploys asks its user first (cli_require_consent).
+ * A published port takes precedence over a route at the same port. The managers accept such a
+ * deploy from any client, so each command that deploys asks its user first (cli_require_consent).
  *
  * docs/reference/load-balancer.md has the rules that users see.
  */
@@ -15,25 +15,27 @@
  * specs. */
 struct taken_ports {
 	struct cli *cli;
-	const char *stack; /* whose routes are the deploy's own; NULL: it has no stack */
-	const char *service; /* the same for one service; may be NULL */
+	const char *stack; /* the deployed stack, whose own routes are not checked; or NULL */
+	const char *service; /* the deployed service, whose own routes are not checked; or NULL */
 	struct list held, wanted, guarded; /* private */
 };
 
 /* What taken_ports_warn has found. */
 struct taken_routes {
-	const char *step; /* the first loss that needs a yes, for cli_require_consent; or NULL */
-	bool has_guarded; /* a route of taken_ports_guard needs a yes */
+	/* the first loss that needs confirmation, for cli_require_consent; or NULL */
+	const char *step;
+	bool has_guarded; /* a route added by taken_ports_guard needs confirmation */
 };
 
-/* Adds the ports of a stored service of the deploy: these are no new ports. */
+/* Adds the ports that a service of the deploy already publishes, so that they do not count as
+ * new. */
 void taken_ports_hold(struct taken_ports *t, const struct service_spec *stored);
 /* Adds the ports that the deploy publishes for a service, which messages call `name`. in_host_mode:
  * the deploy gives all of them that mode. */
 void taken_ports_want(struct taken_ports *t, const char *name, const struct service_spec *spec,
 		      bool in_host_mode);
-/* Also warns of this service's routes, though they are the deploy's own. They need a yes only if
- * they would lose a port on all nodes. */
+/* Also checks this service's routes, although they belong to the deploy itself. They need
+ * confirmation only if they would lose a port on all nodes. */
 void taken_ports_guard(struct taken_ports *t, const struct service_spec *own);
 /* Prints a warning for each route that would lose a port. Sends no request unless a port is new.
  * Errors as cli_get. */

@@ -1,5 +1,6 @@
-/* Implements io/helper_problems.h. A confined helper can neither replace nor shorten the file, so
- * it writes the whole list in place, and a NUL ends the list. The last beat comes first. */
+/* Implements io/helper_problems.h. A confined helper can neither replace nor truncate the file, so
+ * it overwrites the whole list in place, and ends it with a NUL. The file begins with the last
+ * heartbeat. */
 #include "applets/lib/io/helper_problems.h"
 #include <fcntl.h>
 #include <stdio.h>

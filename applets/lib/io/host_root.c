@@ -56,13 +56,13 @@ int host_root_check(const char *path, struct errmsg *msg)
 
 	if (err < 0)
 		same_path_explain(err, path, option, msg);
-	if (err < 0 && msg && uname(&host) == 0) /* the reader may sit at another node */
+	if (err < 0 && msg && uname(&host) == 0) /* the user may be on another node */
 		errmsg_prefix(msg, err, "on %s", host.nodename);
 	arena_done(&a);
 	return err;
 }
 
-/* Without the host's root, this process's own view is all there is. */
+/* Finds a file on the host. If the host's root is not mounted, uses this process's own view. */
 static bool look_at_host_file(const char *path, struct same_path_file *out)
 {
 	struct stat st;

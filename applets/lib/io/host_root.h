@@ -1,7 +1,8 @@
-/* host_root.h - the host's files, for a swarmbox that runs in its own image. I/O.
+/* host_root.h - the host's files, for a swarmbox that runs in its own container image. I/O.
  *
- * That image has no other file. The firewall must be changed by the host's own iptables, which
- * knows the engine's kind of tables, and the host's list of authorities is kept up to date.
+ * The image contains only swarmbox. It uses the host's iptables, which matches the kind of tables
+ * that the engine uses, and the host's list of certificate authorities, which is kept up to
+ * date.
  */
 #ifndef SB_IO_HOST_ROOT_H
 #define SB_IO_HOST_ROOT_H
@@ -19,12 +20,14 @@ bool host_root_is_apart(void);
  * mount. */
 const char *host_root_path(void);
 /* Checks that an absolute path means the same file to this process and to the engine, as it always
- * does on a host. Call it before using a path that the engine mounts. 0, or an error of
- * same_path_compare (model/same_path.h) with a msg that names the `-v`; msg may be NULL. */
+ * does outside a container. Call it before using a path that the engine mounts. Returns 0, or an
+ * error of same_path_compare (model/same_path.h) with the missing `-v` option in msg, which may be
+ * NULL. */
 [[nodiscard]] int host_root_check(const char *path, struct errmsg *msg);
-/* The same, but instead of a message it gives that option, in `a`. */
+/* Like host_root_check, but sets *option to the missing `-v` option, in `a`, instead of writing a
+ * message. */
 [[nodiscard]] int host_root_compare(struct arena *a, const char *path, const char **option);
-/* Returns 0 if the host has that absolute path, which this process then need not see;
+/* Returns 0 if the absolute path exists on the host, even if this process cannot see it. Returns
  * ERR_NOT_FOUND, without msg, if the host lacks it; or an error of host_root_check. */
 [[nodiscard]] int host_root_find(const char *path, struct errmsg *msg);
 /* Returns true if this process's file is known to be the host's file at that path. */

@@ -11,7 +11,8 @@ static const char *get_proxy_variable(const char *name)
 	return getenv(name);
 }
 
-/* Completes the request's head for its way. A proxy's login never goes into the tunnel. */
+/* Completes the request's headers for a direct or proxied connection. A proxy's login is never sent
+ * through the tunnel. */
 static void address_request(struct arena *a, const struct proxy_url *to, struct api_client_web *web,
 			    struct http_request *request)
 {

@@ -12,9 +12,9 @@ enum { BUNDLE_MAX = 4 << 20 }; /* Mozilla's list has 220 KB */
 static const char *const bundles[] = {
 	"/etc/ssl/certs/ca-certificates.crt", /* Debian, Ubuntu, Alpine, Arch, OpenWrt */
 	"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora, RHEL, Amazon Linux */
-	"/etc/pki/tls/certs/ca-bundle.crt", /* their older versions */
+	"/etc/pki/tls/certs/ca-bundle.crt", /* older Fedora and RHEL */
 	"/etc/ssl/ca-bundle.pem", /* SUSE */
-	"/var/lib/ca-certificates/ca-bundle.pem", /* the target of that link */
+	"/var/lib/ca-certificates/ca-bundle.pem", /* the target of SUSE's link */
 	"/etc/ssl/cert.pem", /* systems with LibreSSL */
 };
 static const char usual_folders[] = "/etc/ssl/certs:/etc/pki/tls/certs";

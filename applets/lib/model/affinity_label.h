@@ -1,9 +1,10 @@
-/* affinity_label.h - what a project's service needs of its place: the label NEEDS_LABEL. Pure.
+/* affinity_label.h - NEEDS_LABEL, which lists a service's host-dependent settings. Pure.
  *
- * A compose file was written for one host, and no list has all the ways in which it relies on that.
+ * A compose file was written for one host, and can rely on that in more ways than any list covers.
  * So a project stays on one host, its home, and `compose up` tells the managers which of a
- * service's settings are not known to work elsewhere. Only the client reads a compose file, and
- * only the managers place tasks (applets/manager/project_placement/affinity.h).
+ * service's settings are not known to work elsewhere. Each such setting is a need. Only the client
+ * reads a compose file, and only the managers place tasks
+ * (applets/manager/project_placement/affinity.h).
  *
  * The label has a line for each need: the kind, what is shared, and the key with its value, with
  * tabs between them. A service without a need has the line "nothing". A service without the label
@@ -20,17 +21,19 @@
 
 enum affinity_kind {
 	AFFINITY_NOTHING,
-	AFFINITY_HOST, /* a single replica stays on its host; several each have their own */
+	/* a lone replica stays on its host; several replicas each use their own host */
+	AFFINITY_HOST,
 	AFFINITY_NETWORK, /* a network of the host: all replicas stay on that host */
-	AFFINITY_NEIGHBOURS, /* it runs with the services that share the same thing */
+	AFFINITY_NEIGHBOURS, /* runs on the same host as the services that share the same thing */
 	AFFINITY_ENGINE, /* it sees its host's containers or volumes, so it follows its project */
 	AFFINITY_KINDS,
 };
 
 struct affinity_need {
 	enum affinity_kind kind;
-	/* For AFFINITY_NEIGHBOURS, else "": an absolute path, or any other name, such as "ipc" or
-	 * "volume:shop_sockets". It is also shared with those within and around it, by slashes. */
+	/* What is shared, for AFFINITY_NEIGHBOURS; else "". It is an absolute path or another name,
+	 * such as "ipc" or "volume:shop_sockets". Two names also match if one continues the other
+	 * after a slash. */
 	const char *shared;
 	const char *text; /* "KEY: VALUE", as in the file */
 };

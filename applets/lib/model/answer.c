@@ -1,5 +1,5 @@
-/* Implements answer.h, apart from the two functions that decode.c and encode.c have. The recursion
- * follows the static tables, as there. */
+/* Implements answer.h, except for two functions that are in decode.c and encode.c. As in those
+ * files, the recursion is bounded by the static tables. */
 #include "applets/lib/model/answer.h"
 
 static void fill_list(const struct table *table, const struct list *all)

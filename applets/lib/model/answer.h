@@ -14,7 +14,8 @@
 #define SB_MODEL_ANSWER_H
 #include "applets/lib/model/table.h"
 
-/* The row of an open enum. Does not compile unless MEMBER_text is in front of the member. */
+/* Defines the table row of an open enum. Does not compile unless MEMBER_text directly precedes the
+ * member. */
 #define ANSWER_OPEN_ENUM(type, member, json, names_) \
 	{ .name = (json), \
 	  .kind = FIELD_ENUM, \

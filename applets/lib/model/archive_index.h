@@ -8,10 +8,10 @@
 
 enum {
 	ARCHIVE_FORMAT = 1, /* rises if an older `load` would misread the archive */
-	ARCHIVE_INDEX_MAX = 1 << 20, /* bytes; 500 parts take a tenth */
+	ARCHIVE_INDEX_MAX = 1 << 20, /* bytes; an index of 500 parts uses a tenth of this */
 };
 
-/* In the order in which they lie in an archive, except that the last three mix. */
+/* The kinds of parts, in their order in an archive. The last three kinds may be mixed. */
 enum archive_kind {
 	ARCHIVE_OF_RELEASE, /* a read-only folder or file of the project */
 	ARCHIVE_OF_IMAGE,
@@ -28,14 +28,14 @@ struct archive_part {
 	const char *name;
 	const char *path; /* in the archive */
 	const char *service, *target; /* a mount of the whole part; may be NULL */
-	uint64_t slot; /* of a volume that each replica has of its own; else 0 */
-	const char *id; /* of an image, in the engine that has exported it */
-	struct strings users; /* of an image: the keys of its services */
+	uint64_t slot; /* the replica's slot if each replica has its own volume; else 0 */
+	const char *id; /* an image's id in the engine that exported it */
+	struct strings users; /* the keys of the services that use an image */
 };
 
 /* A secret or config. */
 struct archive_payload {
-	const char *key, *name; /* in the compose file, and in the swarm */
+	const char *key, *name; /* its key in the compose file, and its name in the swarm */
 	int has_value; /* the archive has its file */
 };
 
@@ -53,7 +53,7 @@ extern const struct table archive_index_table;
 
 /* Returns true for a volume, and for a folder or file to which services write. */
 bool archive_index_is_data(const struct archive_part *part);
-/* Returns true if the path is that other one, or lies below it. */
+/* Returns true if the path equals `outer`, or is below it. */
 bool archive_index_is_within(struct slice path, const char *outer);
 /* Decodes and checks an index, into a. No path of a part leads out of the archive.
  * 0; ERR_UNSUPPORTED for a later format, or ERR_CORRUPT; with msg. */

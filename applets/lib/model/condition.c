@@ -1,5 +1,5 @@
-/* Implements condition.h. Clients judge the tasks of older managers, too, so an internal field may
- * only add to what the API's fields say. */
+/* Implements condition.h. Clients also evaluate the tasks of older managers, so an internal field
+ * may only add to what the API's fields say. */
 #include "applets/lib/model/condition.h"
 #include <assert.h>
 #include "base/timefmt.h"
@@ -12,7 +12,8 @@ int condition_has_long_delay(const struct task *t)
 	return p && p->delay && *p->delay / MS_NS > CONDITION_DELAY_MS;
 }
 
-/* The API does not show that a task is staged, and all must judge it alike. */
+/* Returns 1 if the task is active or staged. Uses only public fields, because the API does not show
+ * staging, and clients and managers must agree. */
 static int is_meant_to_run(const struct task *t)
 {
 	return task_is_active(t) || (t->replaces && t->desired_state == TASK_READY);
@@ -39,7 +40,8 @@ static enum condition_kind condition_in_delay(const struct task *ended, const st
 	return has_exited_well(ended) ? SLOT_RESTING : SLOT_PUT_OFF;
 }
 
-/* The managers give an ended task up in the change that creates its replacement. */
+/* Returns the condition of a task that has ended. The managers shut such a task down in the same
+ * change that creates its replacement. */
 static enum condition_kind condition_after_end(const struct task *t)
 {
 	const struct restart_policy *p = t->spec.restart_policy;
@@ -104,7 +106,7 @@ enum refusal_stage condition_of_port(const struct task *t)
 	return (enum refusal_stage)t->status.refusal->stage;
 }
 
-/* Unlike condition_of_port, this heeds the refusal of a task that is about to stop. */
+/* Unlike condition_of_port, this also considers the refusal of a task that is about to stop. */
 int condition_is_serving(const struct task *t)
 {
 	const struct task_refusal *refusal = t->status.refusal;
@@ -127,8 +129,9 @@ int condition_shares_slot(const struct task *a, const struct task *b)
 	       (a->slot || slice_equal(slice_of(a->node_id), slice_of(b->node_id)));
 }
 
-/* The API does not show a task's start time. But the change that creates a restart also gives up
- * its predecessor, while an update finds the tasks that ended earlier given up already. */
+/* Returns 1 if t is the restart of `ended`. The API does not show a task's start time. But a
+ * restart shuts its predecessor down in the change that creates it, whereas tasks that ended before
+ * an update were shut down earlier. */
 static int is_restart_of(const struct task *t, const struct task *ended)
 {
 	return t->desired_state == TASK_READY && !task_is_active(ended) &&
@@ -159,8 +162,8 @@ void condition_init(struct conditions *all, struct arena *a, const struct servic
 	all->places = arena_array(a, all->place_count, sizeof(*all->places));
 }
 
-/* The managers count the slots after each change, so a hash table finds them. Its entries are
- * indexes from 1. */
+/* Returns the task's slot, adding it if needed. A hash table finds it, because the managers count
+ * the slots after each change. The table's entries are indexes from 1. */
 static struct condition *find_or_add_slot(struct conditions *all, const struct task *t)
 {
 	const struct slice node = slice_of(all->is_global ? t->node_id : NULL);
@@ -196,7 +199,8 @@ int condition_is_newer(const struct task *t, const struct task *other)
 	return !other || t->meta.created_at > other->meta.created_at;
 }
 
-/* A task's observed state stays RUNNING through pauses, stops and restarts in place. */
+/* How strongly a task claims to be its slot's current task, weakest first. A task's observed state
+ * stays RUNNING through pauses, stops and restarts in place. */
 enum claim { CLAIM_STAGED, CLAIM_GIVEN_UP, CLAIM_WANTED, CLAIM_ESTABLISHED };
 
 static enum claim claim_of_task(const struct task *t)
@@ -212,8 +216,9 @@ static int keeps_its_slot(const struct task *older, const struct task *newer)
 
 	if (claim != claim_of_task(newer))
 		return claim > claim_of_task(newer);
-	/* A lost or stopped task may have outlasted a release that was rolled back. The end of any
-	 * other task says nothing: a node that was down reports it late. */
+	/* A lost or stopped task may have outlived a release that was rolled back. For any other
+	 * task, the time of its end proves nothing, because a node that was down reports it
+	 * late. */
 	if (claim == CLAIM_GIVEN_UP)
 		return (!task_is_dead(older) || in_place_is_at_rest(older)) &&
 		       older->meta.updated_at >= newer->meta.updated_at;
@@ -233,8 +238,9 @@ static int has_task_container(const struct task *t)
 	return t->status.container_status && slice_of(t->status.container_status->container_id).len;
 }
 
-/* Beside a third release that fails, the second may serve for long while the first is down. The
- * newest task must wait for the managers: without a check, it seems to serve between crashes. */
+/* Returns 1 if another task serves while the incumbent does not. This can last: while a third
+ * release fails, the second may serve and the first be down. The newest task is excluded, because
+ * without a health check it seems to serve between crashes. */
 static int is_incumbent_relieved(const struct condition *c)
 {
 	return c->task != c->wanted && task_is_active(c->task) && condition_is_serving(c->task) &&
@@ -338,7 +344,8 @@ const char *condition_reason(struct arena *a, const struct condition *c)
 	return own ? own : failure;
 }
 
-/* The history may be too short for all failures, but the scheduler remembers the quick ones. */
+/* The task history may be too short to hold all failures, so this also counts the quick failures
+ * that the scheduler has recorded. */
 int condition_has_failed(const struct condition *c)
 {
 	const struct list *earlier = c->failed ? &c->failed->failures : &(struct list){ 0 };

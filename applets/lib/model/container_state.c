@@ -54,7 +54,8 @@ int64_t container_state_last_exit(const struct task *t)
 	return c && task_is_dead(t) ? c->exit_code : -1;
 }
 
-/* The managers end the task of a lost node without a report. */
+/* Checks the state, because `awaited` can be outdated: the managers end the task of a lost node
+ * without a report from it. */
 const char *container_state_awaited(const struct task *t)
 {
 	return t->status.state == TASK_PREPARING ? t->status.awaited : NULL;
@@ -69,7 +70,8 @@ const char *container_state_complaint(const struct task *t)
 	return container_state_is_up(t) ? t->status.run->health_output : NULL;
 }
 
-/* When Docker starts, it forgets a stop by hand, except for `unless-stopped`. */
+/* When Docker starts, it restarts manually stopped containers, except those with
+ * `unless-stopped`. */
 int container_state_returns_with_engine(const struct task_spec *spec, const struct task_run *run)
 {
 	const struct restart_policy *p = spec->restart_policy;

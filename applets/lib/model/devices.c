@@ -68,7 +68,7 @@ static int has_uncounted_gpu(const struct node_description *node, const char *dr
 	} signs[] = {
 		{ "amd", "/dev/kfd" },
 		{ "nvidia", "/dev/dxg" }, /* Windows' subsystem for Linux */
-		{ "nvidia", "/dev/nvgpu" }, /* Jetson, as is the next */
+		{ "nvidia", "/dev/nvgpu" }, /* Jetson, as is nvhost-gpu */
 		{ "nvidia", "/dev/nvhost-gpu" },
 	};
 
@@ -120,6 +120,6 @@ int devices_has_gpus(const struct node_description *node, const struct run_gpus 
 
 int devices_has_runtime(const struct node_description *node, const char *name)
 {
-	/* Docker also takes a shim of containerd that it does not list: "io.containerd.kata.v2". */
+	/* Docker also accepts a containerd shim that it does not list: "io.containerd.kata.v2". */
 	return !node->runtimes.count || strings_have(&node->runtimes, name) || strchr(name, '.');
 }

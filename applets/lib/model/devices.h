@@ -1,7 +1,8 @@
 /* devices.h - the list of a node's devices, by which the scheduler places tasks. Pure.
  *
  * The list (node_description.devices) has the paths in /dev, the CDI names, and the UUIDs of
- * NVIDIA's GPUs. Where it cannot tell, a node counts as having the device, and its engine decides.
+ * NVIDIA's GPUs. If the list is inconclusive, the node is assumed to have the device, and its
+ * engine decides.
  *
  * docs/reference/containers.md has the rules that users see.
  */
@@ -10,12 +11,13 @@
 #include "applets/lib/model/node.h"
 #include "applets/lib/model/run.h"
 
-enum { DEVICES_BYTES_MAX = 24 << 10 }; /* of a list, which managers store; a PC has about 5 KB */
-#define DEVICES_MORE   "..." /* in a list that is incomplete */
+/* the size of a list, which managers store; a PC's is about 5 KB */
+enum { DEVICES_BYTES_MAX = 24 << 10 };
+#define DEVICES_MORE   "..." /* marks a list as incomplete */
 #define DEVICES_NVIDIA "/dev/nvidia" /* the number of a GPU follows */
 
-/* Returns 1 if a complete list has this path when the node has it. Lists omit what is outside /dev,
- * what comes and goes with processes, and the virtual consoles. */
+/* Returns 1 if this kind of path appears in a node's list. Lists omit paths outside /dev, paths
+ * that come and go with processes, and the virtual consoles. */
 int devices_is_listed(struct slice path);
 /* Returns 1 if the node may have this path, a device below it, or this CDI name. */
 int devices_has(const struct node_description *node, struct slice name);

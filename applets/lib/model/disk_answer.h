@@ -13,7 +13,8 @@ enum data_kind {
 	DATA_KIND_VOLUME, /* a named volume that the project has declared */
 	DATA_KIND_ANONYMOUS,
 	DATA_KIND_OWN_FOLDER, /* a writable folder in the project's own folder (project.h) */
-	DATA_KIND_RELEASES, /* the read-only files of its releases, likewise */
+	/* the read-only files of its releases, also in the project's own folder */
+	DATA_KIND_RELEASES,
 	DATA_KIND_CHECKOUT, /* a folder or file in a checkout */
 	DATA_KIND_HOST_PATH, /* a folder or file elsewhere on a host */
 	DATA_KIND_EXTERNAL, /* a volume that the project has only mounted */
@@ -32,7 +33,7 @@ struct disk_place {
 	const char *node_id, *host; /* the node may have been removed */
 	struct slice use_text;
 	int use; /* enum disk_use */
-	uint64_t *bytes; /* as last measured; NULL: not known */
+	uint64_t *bytes; /* the last measured size, or NULL if unknown */
 	int has_outdated; /* with DISK_USE_OLD: the volume itself is old on that host */
 };
 
@@ -42,8 +43,9 @@ struct disk_item {
 	const char *title; /* its alias, or else its name; `volume` commands take both */
 	struct slice kind_text;
 	int kind; /* enum data_kind */
-	struct strings mounts; /* "SERVICE:/path": the present ones, or else the last known */
-	int is_mounted; /* by a service of the project */
+	/* "SERVICE:/path" of the current mounts, or else of the last known ones */
+	struct strings mounts;
+	int is_mounted; /* a service of the project mounts it */
 	/* Names of the services outside the project that mount it or a part of it, and of the other
 	 * projects that have mounted it and are down. */
 	struct strings other_users;
@@ -55,8 +57,9 @@ struct disk_item {
 struct disk_image {
 	const char *name; /* as the user has written it */
 	struct strings marks; /* an engine's image has one of them as its id, digest or tag */
-	int is_built; /* for this project */
-	struct strings other_users; /* of a built image: as project_images_list_sharers */
+	int is_built; /* the image was built for this project */
+	/* for a built image: the result of project_images_list_sharers */
+	struct strings other_users;
 };
 
 /* A node of the swarm. */
@@ -64,7 +67,8 @@ struct disk_host {
 	const char *node_id, *host;
 	int is_ready;
 	int is_measuring; /* it has yet to answer ?measure */
-	uint64_t *log_bytes; /* of the project's containers; NULL: it has reported none */
+	/* the size of the project's container logs, or NULL if none was reported */
+	uint64_t *log_bytes;
 };
 
 struct disk_answer {
@@ -73,19 +77,20 @@ struct disk_answer {
 	struct list hosts; /* struct disk_host */
 };
 
-/* Something of a project that the managers store. */
+/* An object that the managers store for a project. */
 struct project_object {
 	const char *type; /* such as "secret", "history" or "token" */
 	const char *name;
-	const char *kept_for; /* why `compose destroy` leaves it; absent: it is removed */
+	const char *kept_for; /* why `compose destroy` keeps it; absent if it is removed */
 	uint64_t *bytes; /* may be NULL */
 };
 
 /* GET /swarm/projects/NAME/destroy. */
 struct destroy_answer {
 	struct list objects; /* struct project_object */
-	int is_deleting_images; /* a host that is ready has yet to delete some */
-	struct strings awaited_hosts; /* that are not ready, and must delete an image's name */
+	int is_deleting_images; /* a host that is ready has yet to delete some images */
+	/* hosts that are not ready, and must still delete an image's name */
+	struct strings awaited_hosts;
 };
 
 extern const struct table disk_answer_table, destroy_answer_table;

@@ -1,11 +1,11 @@
 /* encryption.h - which networks cross the hosts through the tunnel (applets/tunnel). Pure.
  *
- * Encryption is the swarm's setting, ENCRYPTION_LABEL, and holds for all overlay networks. A
- * network's option "encrypted" holds whatever the swarm has chosen.
+ * The swarm's setting ENCRYPTION_LABEL applies to all overlay networks. A network with the option
+ * "encrypted" is encrypted regardless of that setting.
  *
  * The setting can change while containers run, but a container's MTU and its gateway's MAC address
- * cannot. So a network keeps these two as it was made, for the tunnel or for plain VXLAN, and only
- * its path follows the setting.
+ * cannot. So a network keeps the MTU and MAC address with which it was created, for the tunnel or
+ * for plain VXLAN. Only the path of its packets follows the setting.
  *
  * docs/reference/networks.md has the rules that users see.
  */

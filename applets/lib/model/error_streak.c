@@ -3,7 +3,8 @@
 #include "applets/lib/model/error_streak.h"
 #include "base/timefmt.h"
 
-/* A short streak may still reach the share with its next answers. */
+/* Returns true if the share of errors is too low for a streak. A short streak is rated as if it had
+ * ERROR_STREAK_ANSWERS answers, because its next answers may still be errors. */
 static bool is_streak_diluted(const struct error_count *c)
 {
 	const uint64_t judged =

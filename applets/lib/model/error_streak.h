@@ -1,6 +1,6 @@
-/* error_streak.h - a time in which a route has answered nearly only with 5xx. Pure.
+/* error_streak.h - detects a period in which a route answers almost only with 5xx. Pure.
  *
- * Each node follows its own lb (worker/reports/route_answers.h), and the leader follows the sum of
+ * Each node tracks its own lb (worker/reports/route_answers.h), and the leader tracks the sum of
  * all nodes (applets/manager/health/failing_routes.h). Both use these rules.
  *
  * docs/reference/health.md has the rules that users see.
@@ -10,11 +10,14 @@
 #include <stdint.h>
 
 enum {
-	ERROR_STREAK_ANSWERS = 20, /* fewer answers prove nothing */
-	ERROR_STREAK_PERCENT = 90, /* more than this share of the answers are errors */
-	ERROR_STREAK_RECOVERY = 10, /* so many more good answers than errors end a streak */
-	ERROR_STREAK_CALM_S = 300, /* one more is enough after so long a time without an error */
-	ERROR_STREAK_IDLE_S = 3600, /* after this time, none is needed */
+	ERROR_STREAK_ANSWERS = 20, /* the fewest answers that can make a streak */
+	/* in a streak, more than this percentage of the answers are errors */
+	ERROR_STREAK_PERCENT = 90,
+	/* a streak ends when good answers exceed errors by this number */
+	ERROR_STREAK_RECOVERY = 10,
+	ERROR_STREAK_CALM_S = 300, /* after this time without an error, a surplus of one ends it */
+	/* after this time without an error, it ends without any good answer */
+	ERROR_STREAK_IDLE_S = 3600,
 };
 
 /* The answers of one period. */
@@ -25,7 +28,8 @@ struct error_count {
 
 /* Zeroed at first. */
 struct error_streak {
-	struct error_count count; /* read; no errors: there is no streak. last_ns: its last error */
+	/* read-only; no errors means no streak, and last_ns is the last error's time */
+	struct error_count count;
 	int64_t surplus; /* private: recent good answers, less the errors among them */
 };
 

@@ -4,7 +4,7 @@
 
 enum { LINE_BYTES_MAX = 160 }; /* two lines leave room in a struct errmsg */
 
-/* The frames of a trace are indented. */
+/* Ignores indented lines, because those are the frames of a stack trace. */
 bool failure_line_is_error(const char *line)
 {
 	static const char *const words[] = {
@@ -18,7 +18,8 @@ bool failure_line_is_error(const char *line)
 	return false;
 }
 
-/* A line may have only a brace, or a mark below the line before. */
+/* Returns false for a line with only punctuation, such as a brace, or a caret below the previous
+ * line. */
 static bool has_words(const char *line)
 {
 	return line[strspn(line, " \t\r^~-=*{}[]();,.")] != '\0';

@@ -5,7 +5,7 @@
 
 /* Returns true if the line seems to name an error. */
 bool failure_line_is_error(const char *line);
-/* Returns one short text, in a: the last line that names an error, and the last line with words.
- * The guess of the error may be wrong, so it never replaces that line. */
+/* Returns a short text, in a, made of the last line that looks like an error and the last line with
+ * words. Both are included, because the guess of the error may be wrong. */
 const char *failure_line_summarize(struct arena *a, const struct strings *lines);
 #endif

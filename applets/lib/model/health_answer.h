@@ -15,20 +15,21 @@ struct problem_answer {
 	int severity; /* enum severity */
 	const char *rule;
 	const char *object; /* an id, or "" */
-	const char *subject; /* of what a node has reported; NULL for the other problems */
+	const char *subject; /* the subject of a problem that a node has reported; else NULL */
 	const char *text;
-	struct strings *services; /* the names of those that it affects; NULL from a worker */
+	struct strings *services; /* names of the affected services; NULL in a worker's answer */
 	struct strings volumes; /* the stored names of the affected volumes */
 	/* Only in the entry of a project whose host is lost or drained: its name, and the problems
 	 * of its services and volumes that the entry replaces (struct problem_answer). */
 	const char *project;
 	struct list details;
-	const struct json *json; /* after decoding: all of it, which a web hook gets unchanged */
+	/* after decoding: the whole problem, which a web hook gets unchanged */
+	const struct json *json;
 };
 
 struct certificate_answer {
 	const char *secret;
-	int64_t expires_ms; /* Unix time; 0: the secret has no certificate */
+	int64_t expires_ms; /* Unix time, or 0 if the secret has no certificate */
 };
 
 /* One host of a route that the managers serve. */
@@ -43,7 +44,7 @@ struct health_summary {
 	struct slice status_text;
 	int status; /* enum severity */
 	const char *text; /* "3 nodes, 12 services" */
-	const char *leader; /* its node's id; "": no leader; NULL from a worker */
+	const char *leader; /* the leader's node id; "" if there is none; NULL from a worker */
 };
 
 /* Zeroed, it has no problems and no routes. */

@@ -382,7 +382,7 @@ const struct health_rule_row health_rules[HEALTH_RULES] = {
 
 const char *health_rules_name(enum health_rule rule, [[maybe_unused]] enum severity severity)
 {
-	/* In a release, a gap in the manual must not stop a manager. */
+	/* Only test builds assert: a gap in the manual must not stop a manager. */
 #ifdef SB_CHECK_TYPES
 	assert(health_rules[rule].severities & (1U << severity));
 #endif

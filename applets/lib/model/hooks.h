@@ -12,14 +12,15 @@
 
 enum hook_stage {
 	HOOK_PRE_START, /* in a container of its own: see pre_start.h */
-	HOOK_POST_START, /* in the task's container, like the next */
+	HOOK_POST_START, /* in the task's container, as is HOOK_PRE_STOP */
 	HOOK_PRE_STOP,
 	HOOK_STAGES,
 };
 
 enum hook_pull { HOOK_PULL_MISSING, HOOK_PULL_ALWAYS, HOOK_PULL_NEVER };
 
-/* A label with this member needs that level: an older node would ignore what the step restricts. */
+/* A label with this member needs HOOK_OVERRIDES_LEVEL, because an older node would ignore the
+ * step's restrictions. */
 #define HOOK_OVERRIDES "Overrides"
 enum { HOOK_OVERRIDES_LEVEL = 8 };
 
@@ -28,12 +29,14 @@ struct hook {
 	const char *user, *working_dir;
 	int privileged;
 	/* Only for HOOK_PRE_START: */
-	const char *image; /* NULL: the task's */
-	int per_replica; /* 0: only for slot 1, or for each task of a global service */
+	const char *image; /* the step's image, or NULL for the task's */
+	/* if 0, the step runs only for slot 1, or for each task of a global service */
+	int per_replica;
 	/* A patch (merge_patch.h) for all other settings of a TaskSpec. It is at least "{}" if the
 	 * step has mounts, secrets or configs, or one of the following members. */
 	struct slice overrides;
-	const char *network; /* one of the engine's own; NULL: the task's, with its addresses */
+	/* a network of the engine, or NULL for the task's network and addresses */
+	const char *network;
 	int pull; /* enum hook_pull, for `image` */
 };
 

@@ -1,13 +1,13 @@
 /* in_place.h - tasks whose node stops and starts the same container. Pure.
  *
- * The problem: under Compose, a container keeps its files when it restarts, and a user may stop
- * and start it. In Docker's swarm, a task ends with its container, and its states never go back.
+ * Under Compose, a container keeps its files when it restarts, and a user may stop and start it. In
+ * Docker's swarm, a task ends with its container, and its states never go back.
  *
- * So such a task keeps Docker's desired state RUNNING, and its observed state only moves forward:
- * to READY when the container is created, to STARTING at its first start, and to RUNNING when it is
- * first healthy. A second pair describes the container: struct task_run is what it does now, and
- * struct desired_container (task.wish) is what a user has last asked of it. Below, "desired
- * state" means the container's.
+ * So a task that restarts in place keeps Docker's desired state RUNNING, and its observed state
+ * only moves forward: to READY when the container is created, to STARTING at its first start, and
+ * to RUNNING when it is first healthy. Two further structs describe the container: struct task_run
+ * is what it does now, and struct desired_container (task.wish) is what a user has last asked of
+ * it. Below, "desired state" means the container's.
  *
  * docs/reference/services.md has the rules that users see.
  */
@@ -15,7 +15,7 @@
 #define SB_MODEL_IN_PLACE_H
 #include "applets/lib/model/table.h"
 
-enum { ADDED_STOPPED_LEVEL = 8 }; /* from which an update can add replicas that begin stopped */
+enum { ADDED_STOPPED_LEVEL = 8 }; /* the first level at which an update can add stopped replicas */
 
 enum desired_action {
 	DESIRED_START, /* starts a container that is stopped or has ended; leaves any other alone */
@@ -23,9 +23,9 @@ enum desired_action {
 	DESIRED_RESTART,
 };
 
-/* A node carries out each desired state once. A new task inherits the last desired state of its
- * slot. A stop becomes a start of the same serial when the container returns: by `docker start`, or
- * with its engine. */
+/* What a user has last asked of a container. A node carries out each desired state once. A new task
+ * inherits the last desired state of its slot. If a stopped container starts again, by `docker
+ * start` or with its engine, the stop becomes a start with the same serial. */
 struct desired_container {
 	uint64_t serial; /* the swarm's time in ms; a later desired state has a higher one */
 	int kind; /* enum desired_action */
@@ -33,15 +33,16 @@ struct desired_container {
 	 * NULL: the spec's grace period */
 	int64_t *timeout;
 	int is_ordered; /* a start that waits for the service's dependencies, also stopped ones */
-	int is_temporary; /* a stop that ends with its engine, whatever the restart policy says */
+	/* a stop that lasts only until the engine restarts, regardless of the restart policy */
+	int is_temporary;
 };
 
 enum activity {
 	ACTIVITY_UP,
 	ACTIVITY_RESTARTING, /* it waits for its next start */
-	ACTIVITY_HELD, /* likewise, until the managers clear task.is_held */
-	ACTIVITY_ENDED, /* by itself, and its restart policy does not start it again */
-	ACTIVITY_STOPPED, /* by a desired state, or by `docker stop` or `docker kill` */
+	ACTIVITY_HELD, /* it waits for its next start until the managers clear task.is_held */
+	ACTIVITY_ENDED, /* it has ended by itself, and its restart policy does not start it again */
+	ACTIVITY_STOPPED, /* it was stopped by a desired state, `docker stop` or `docker kill` */
 	ACTIVITY_PAUSED,
 };
 
@@ -56,13 +57,16 @@ enum health_status {
 struct task_run {
 	int activity; /* enum activity */
 	int health; /* enum health_status */
-	const char *health_output; /* of the last check, while the container is unhealthy */
-	uint64_t restarts; /* counts each own end that a start will follow, from a user's start */
-	int64_t exit_code; /* of its last end */
+	/* the last health check's output, while the container is unhealthy */
+	const char *health_output;
+	/* exits that are followed by an automatic restart, since a user last started it */
+	uint64_t restarts;
+	int64_t exit_code; /* the status of its last exit */
 	int64_t started_at, ended_at; /* Unix ns of its last start and end; 0: never */
 	int stays_stopped; /* it was stopped by hand, and does not return with its engine */
 	int is_in_hook; /* its post_start has not ended */
-	const char *hook_error; /* of a hook at its last start or stop (hooks.h), or NULL */
+	/* the error of a hook at its last start or stop (hooks.h), or NULL */
+	const char *hook_error;
 	uint64_t fulfilled; /* serial of the last desired state that the node has carried out */
 };
 
@@ -78,7 +82,8 @@ int in_place_is_set(const struct task_spec *spec);
 /* Returns 1 if only a user may repeat the program of this spec (RESTART_NEVER_LABEL), whatever has
  * ended it. The spec need not restart in place. */
 int in_place_never_repeats(const struct task_spec *spec);
-/* Returns 1 if the managers have given up a task of such a spec before its program's own end. */
+/* Returns 1 if the managers have shut down a task with RESTART_NEVER_LABEL before its program ended
+ * by itself. */
 int in_place_is_cut_short(const struct task *t);
 /* Returns b if it is newer, else a. Either may be NULL. */
 const struct desired_container *in_place_newer_state(const struct desired_container *a,
@@ -88,14 +93,15 @@ int in_place_is_pending(const struct task *t);
 /* Returns true if its node has yet to carry out a stop or a restart. */
 bool in_place_must_halt(const struct task *t);
 /* Returns true if the container is down only until its node carries out a user's start or restart.
- * That is no crash, although it has the same activity. */
+ * That is not a crash, although the activity is the same as after one. */
 bool in_place_awaits_start(const struct task *t);
 /* Returns 1 if the task's last desired state is to stop. */
 int in_place_is_stopped(const struct task *t);
 /* Returns 1 if the task's container has ended for good, and no desired state starts it again. */
 int in_place_has_ended(const struct task *t);
-/* Returns 1 if only a user starts the task again, or gives it a replacement. */
+/* Returns 1 if the task stays down until a user starts or replaces it. */
 int in_place_is_at_rest(const struct task *t);
-/* Returns 1 if the container of any task runs now, and is healthy or has no check. */
+/* Returns 1 if the task's container runs now, and is healthy or has no check. The task need not
+ * restart in place. */
 int in_place_is_well(const struct task *t);
 #endif

@@ -1,4 +1,5 @@
-/* Implements interface.h. Control loops ask for each service, and most have no options. */
+/* Implements interface.h. The control loops call these functions for each service, so the usual
+ * case without options must be fast. */
 #include "applets/lib/model/interface.h"
 #include <string.h>
 #include "base/err.h"
@@ -67,7 +68,8 @@ const char *interface_option(struct arena *a, const char *field)
 	return s ? s->name : NULL;
 }
 
-/* Six pairs of hex digits. The lowest bit of the first marks a group of interfaces. */
+/* Returns 1 for six pairs of hex digits that form a unicast address. The lowest bit of the first
+ * byte marks multicast. */
 static int is_unicast_mac(const char *text)
 {
 	enum { MAC_TEXT_LEN = 17 };
@@ -81,7 +83,8 @@ static int is_unicast_mac(const char *text)
 	return 1;
 }
 
-/* The engine gets these texts as they are, and takes no brackets. */
+/* Parses an address without brackets. The engine gets the text unchanged, and does not accept
+ * them. */
 static int parse_plain(struct slice text, struct ip *out)
 {
 	return text.len > 0 && text.data[0] == '[' ? ERR_INVALID : ip_parse(text, out);
@@ -100,7 +103,7 @@ static int are_link_local(struct slice list)
 	return 1;
 }
 
-/* Returns what the value should be, or NULL if it is. */
+/* Returns a description of the expected value, or NULL if the value is valid. */
 static const char *expected_of_option(const char *key, const char *value)
 {
 	const struct slice text = slice_of(value);

@@ -20,9 +20,10 @@
 #include "base/slice.h"
 
 enum {
-	LEVEL_FIRST = 1, /* of the versions that report no level */
-	LEVEL_OLDEST = 7, /* of the release before this one: the lowest that runs beside it */
-	LEVEL_OWN = 8, /* of this binary */
+	LEVEL_FIRST = 1, /* the level of versions that report none */
+	/* the previous release's level: the lowest that can run beside this one */
+	LEVEL_OLDEST = 7,
+	LEVEL_OWN = 8, /* this binary's level */
 	LEVEL_MAX = 255, /* a byte holds it */
 };
 
@@ -34,13 +35,15 @@ struct table;
 
 struct level_need {
 	uint32_t level;
-	const char *what; /* the field, value or label that needs it; NULL for LEVEL_OLDEST */
+	/* the field, value or label that needs this level; NULL for LEVEL_OLDEST */
+	const char *what;
 };
 
 /* Returns the level that a stored or reported number stands for: LEVEL_FIRST for 0, which is what
  * an absent field gives, and at most LEVEL_MAX. */
 uint32_t level_of_number(uint64_t number);
-/* Returns the level that a field needs, and one of an enum's values: at least LEVEL_OLDEST. */
+/* These return the level that a field, or one value of an enum field, needs: at least
+ * LEVEL_OLDEST. */
 uint32_t level_of_field(const struct field *f);
 uint32_t level_of_value(const struct field *f, int value);
 /* Returns the level that a route's setting with this key needs: at least LEVEL_OLDEST. */

@@ -15,17 +15,18 @@ struct need_answer {
 /* POST /swarm/projects/NAME/move, and POST /swarm/volumes/NAME/move. A volume that moves by itself
  * has only `node_id`, `host`, `from` and `is_unchanged`. */
 struct move_answer {
-	struct strings projects; /* that share data, and so move together */
+	struct strings projects; /* the projects that share data, and so move together */
 	const char *node_id, *host; /* the target */
-	const char *from; /* the host of the data until now; "" without data, or if it moves */
+	const char *from; /* the data's previous host; "" if there is no data, or if it moves */
 	struct list needs; /* struct need_answer */
 	struct strings services, volumes; /* names of what moves */
 	int is_deployed; /* the project has services; else the request chooses its first host */
 	int is_unchanged; /* nothing moves */
-	/* The target has old data that may have newer writes, and keeps it. Also for a volume. */
+	/* The target has old data that may have newer writes, and keeps it. Also set when a single
+	 * volume moves. */
 	int keeps_old_data;
 };
-/* The project's table reads both answers. */
+/* move_answer_project_table can decode both answers. */
 extern const struct table move_answer_project_table, move_answer_volume_table;
 
 /* GET /swarm/projects/NAME/move */
@@ -37,12 +38,12 @@ struct move_progress {
 };
 extern const struct table move_answer_progress_table;
 
-/* An open enum, in the order in which a drain tells of its outcomes. */
+/* An open enum, in the order in which a drain reports its outcomes. */
 enum outlook_kind {
 	OUTLOOK_OTHER,
 	OUTLOOK_STOPS,
 	OUTLOOK_BLOCKED, /* only in a drain: the service should move, cannot, and runs on */
-	OUTLOOK_MOVES, /* with its data; in an outage, to its copy */
+	OUTLOOK_MOVES, /* it moves with its data; in an outage, to the host of its copy */
 	OUTLOOK_ELSEWHERE, /* another node gets a new task */
 	OUTLOOK_KINDS,
 };
@@ -53,7 +54,8 @@ struct outlook {
 	int kind; /* enum outlook_kind */
 	const char *host; /* for OUTLOOK_MOVES */
 	const char *reason;
-	int is_held; /* by data or a need that an operator's move would take along */
+	/* data or a host-dependent setting keeps it there, until an operator moves it */
+	int is_held;
 };
 
 /* An element of GET /nodes/NODE/forecast. */
@@ -72,10 +74,10 @@ enum planned_kind { PLANNED_OTHER, PLANNED_PROJECT, PLANNED_VOLUME };
 struct planned_move {
 	struct slice kind_text;
 	int kind; /* enum planned_kind */
-	const char *name; /* of the project, or of one volume of a set */
+	const char *name; /* the name of the project, or of one of the volumes that move together */
 	int is_in_use;
 	const char *node_id, *host; /* the target; absent if no node can take it */
-	const char *obstacle; /* why none can */
+	const char *obstacle; /* why no node can take it */
 };
 extern const struct table move_answer_planned_table;
 
@@ -92,11 +94,11 @@ extern const struct table move_answer_rebalance_table;
 struct copied_part {
 	const char *name;
 	int is_in_use;
-	int is_whole; /* its peer has had a whole copy */
+	int is_whole; /* a complete copy has been made */
 	uint64_t *bytes; /* NULL: not measured */
 	const char *peer; /* the host of its copy; absent until one is chosen */
 	uint64_t *peer_free_bytes; /* NULL: not known */
-	const char *err; /* of its last copy */
+	const char *err; /* the error of the last attempt to copy */
 };
 
 /* Something that keeps the project, or one of its services, from failing over. */

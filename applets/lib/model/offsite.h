@@ -1,7 +1,8 @@
-/* offsite.h - what the managers know of the backups off site. Pure.
+/* offsite.h - what the managers store about the off-site backups. Pure.
  *
- * There is one object for each of restic's repositories. A snapshot counts only if that object
- * lists it. The state's repository also has the plan, which is for all of them.
+ * There is one object for each of restic's repositories. The swarm uses only the snapshots that
+ * this object lists. The object of the state's repository also holds the plan, which applies to all
+ * repositories.
  */
 #ifndef SB_MODEL_OFFSITE_H
 #define SB_MODEL_OFFSITE_H
@@ -9,17 +10,17 @@
 #include "applets/lib/model/service.h"
 
 #define OFFSITE_STATE	 "state" /* a repository; the others are stack-NAME and service-NAME */
-#define OFFSITE_SWARM	 "swarm" /* its only part */
+#define OFFSITE_SWARM	 "swarm" /* the only part in OFFSITE_STATE */
 #define OFFSITE_SECRET	 "offsite-credentials"
 #define OFFSITE_SCHEDULE "0 3 * * *"
 #define OFFSITE_KEEP	 "within=48h,last=3,daily=7,weekly=4,monthly=6"
 
-/* The service of a restore test, which `verify` starts. The names of its volumes begin with that
- * and a dot. */
+/* The service of a restore test, which `verify` starts. The names of its volumes begin with this
+ * name and a dot. */
 #define RESTORE_TEST_SERVICE	"swarmbox-trial"
-#define RESTORE_TEST_REPOSITORY "service-" RESTORE_TEST_SERVICE /* has its requests */
+#define RESTORE_TEST_REPOSITORY "service-" RESTORE_TEST_SERVICE /* holds its requests */
 #define OFFSITE_UNVERIFIED	"the backup is not verified, as no service has started on its data"
-/* With a volume's title. */
+/* The format takes a volume's title. */
 #define OFFSITE_EMPTIED "%s had files, and was now saved without any"
 /* `offsite get --stack` writes this file beside a project's compose files. Its lines are the
  * files that the release had in folders; `compose up` reads it. */
@@ -30,12 +31,12 @@
 
 enum { OFFSITE_DEADLINE_S = 12 * 3600 };
 
-/* What a database with a dump returns from. */
+/* The source from which a database with a dump is restored. */
 enum offsite_from {
 	OFFSITE_FROM_BEST, /* its volumes; its dump if the backup lacks them */
 	OFFSITE_FROM_VOLUMES,
 	OFFSITE_FROM_DUMP,
-	OFFSITE_FROM_EITHER, /* also its dump if it does not start on its volumes */
+	OFFSITE_FROM_EITHER, /* its volumes; its dump if it does not start on them */
 };
 
 struct offsite_settings {
@@ -44,13 +45,14 @@ struct offsite_settings {
 	const char *credentials; /* base64, until they are stored as OFFSITE_SECRET */
 	const char *schedule, *zone; /* base/cron.h */
 	const char *keep; /* like OFFSITE_KEEP */
-	int64_t deadline_ns; /* of each job */
+	int64_t deadline_ns; /* the time limit of each job */
 	int *is_append_only; /* the swarm deletes nothing there */
 	int takes_over; /* only in pending settings: the swarm accepts all backups that it finds */
-	int wants_new_key; /* likewise: the destination gets a key of its own, */
-	const char *new_key; /* which is this one */
-	uint64_t *upload_rate; /* of each job, in bytes a second; NULL or 0: unlimited */
-	const char *read_share; /* of the data that a run reads, as "5%"; NULL: all in 30 days */
+	int wants_new_key; /* only in pending settings: the destination gets a new key */
+	const char *new_key; /* the key that wants_new_key asks for */
+	uint64_t *upload_rate; /* each job's limit in bytes a second; unlimited if NULL or 0 */
+	/* the share of the data that a run checks, as "5%"; if NULL, all data in 30 days */
+	const char *read_share;
 	const char *verify_schedule; /* like `schedule`; NULL: only on request */
 };
 
@@ -61,12 +63,12 @@ struct offsite_host {
 	const char *heir; /* id of the node that takes its place */
 };
 
-/* The swarm is returning on blank hosts. */
+/* The progress of a swarm that is being recovered on blank hosts. */
 struct offsite_recovery {
 	struct list hosts; /* struct offsite_host */
-	uint64_t nodes; /* the data waits for so many, */
-	int64_t until; /* or until then */
-	int is_placed; /* the heirs have taken over, so the data may come */
+	uint64_t nodes; /* the restore waits until this many nodes have joined */
+	int64_t until; /* or at most until this time */
+	int is_placed; /* the replacement nodes have taken over, so the data can be restored */
 };
 
 enum offsite_outcome { OFFSITE_UNTRIED, OFFSITE_PASSED, OFFSITE_FAILED };
@@ -82,10 +84,10 @@ struct offsite_service_result {
 /* How `verify` has last gone for one repository. */
 struct offsite_test_result {
 	const char *repository;
-	int64_t ended_at, run_at; /* the second: of the backup that it has tried */
+	int64_t ended_at, run_at; /* run_at identifies the backup that was tested */
 	const char *err; /* the first failure, or NULL */
 	struct strings untried; /* sentences: what it could not try, and why */
-	int64_t succeeded_at; /* the last time; 0: never */
+	int64_t succeeded_at; /* the time of the last success, or 0 if there was none */
 	struct list results; /* struct offsite_service_result */
 	struct labels passed; /* a service -> the digest of its settings when it last passed */
 	struct strings empty; /* titles of the volumes whose backup has no files */
@@ -101,30 +103,32 @@ enum verify_step {
 /* Within VERIFY_SERVICE. */
 enum restore_test_stage {
 	RESTORE_TEST_RUNS,
-	RESTORE_TEST_COPIES, /* before that: its node copies what the service binds */
-	RESTORE_TEST_READS_OUTPUT, /* after that: its node reads its last lines */
+	RESTORE_TEST_COPIES, /* before RESTORE_TEST_RUNS: the node copies what the service binds */
+	/* after RESTORE_TEST_RUNS: the node reads the service's last lines */
+	RESTORE_TEST_READS_OUTPUT,
 };
 
-/* What a test gets in the place of a bind. */
+/* The copy that a restore test mounts in place of a bind. */
 struct offsite_copy {
-	const char *source; /* of the bind */
-	const char *path; /* on the test's host; NULL: there is no copy */
+	const char *source; /* the bind's source */
+	const char *path; /* the copy's path on the test's host, or NULL if there is no copy */
 	const char *flaw; /* why it is missing or empty, or NULL */
 	int is_from_backup;
 };
 
-/* `verify` tries one service at a time. */
+/* The progress of `verify`, which tests one service at a time. */
 struct offsite_verification {
-	struct strings repositories, services; /* names; the first of each is the present one */
+	/* names of those left to test; the first of each list is in progress */
+	struct strings repositories, services;
 	int step; /* enum verify_step */
 	int64_t step_at;
-	const char *service_id; /* of RESTORE_TEST_SERVICE, or NULL */
-	struct offsite_test_result test_result; /* of the present repository, so far */
-	/* Of the present service: */
+	const char *service_id; /* the id of RESTORE_TEST_SERVICE, or NULL */
+	struct offsite_test_result test_result; /* the current repository's result so far */
+	/* About the service that is being tested: */
 	int stage; /* enum restore_test_stage */
-	const char *node_id; /* that has the copies, or NULL */
+	const char *node_id; /* the node that has the copies, or NULL */
 	struct list copies; /* struct offsite_copy */
-	const char *digest; /* of the settings with which its test has begun */
+	const char *digest; /* the digest of the settings with which its test began */
 	int is_second; /* it was tried on its volumes, and now gets its dump */
 	int is_dry_run; /* VERIFY_PARTS begins with a dry run of the restore */
 };
@@ -133,32 +137,37 @@ struct offsite_verification {
 struct offsite_plan {
 	int is_on;
 	struct offsite_settings settings;
-	struct offsite_settings *pending; /* the next settings, if their destination works */
+	/* new settings, which take effect if their destination works */
+	struct offsite_settings *pending;
 	const char *pending_err; /* why the last pending settings were refused, or NULL */
 	const char *key; /* the recovery key, SWMKEY-1-... */
 	uint64_t era; /* see struct node; the jobs and requests of another era are void */
 	int64_t since; /* older snapshots may have gone to another destination */
-	int64_t run_at, ended_at; /* of the last run; ended_at 0: it goes on */
-	uint64_t serial; /* of that run, from 1; 0: none has had a number yet */
-	int is_retry; /* that run follows a failure, so no further one does */
-	int is_probed; /* after a failure, that run has asked whether the destination works */
-	const char *outage; /* why it does not; the run then tries no other part */
+	int64_t run_at, ended_at; /* times of the last run; ended_at is 0 while it is running */
+	uint64_t serial; /* the last run's number, from 1; 0 if no run has had a number yet */
+	int is_retry; /* the last run is a retry after a failure, so it is not retried again */
+	int is_probed; /* after a failure, the last run has checked whether the destination works */
+	/* why the destination does not work; the run then tries no other part */
+	const char *outage;
 	int is_wanted, wants_all_read, reads_all; /* a user asks for a run, or to read all data */
 	struct offsite_recovery *recovery;
 	int is_recovered; /* the swarm has come from a backup, and has had no run since */
 	const char
 		*writer; /* the swarm's name at the destination (model/backup_origin.h), or NULL */
 	struct labels accepted; /* as in struct restic_origin */
-	const char *foreign_writer; /* of a backup there that is not accepted, or NULL */
-	struct offsite_verification *verification; /* NULL: none goes on */
-	int64_t verify_from; /* when the last one began; the next scheduled one follows that */
-	int is_verify_cancelled; /* the last one */
+	/* the writer of a backup at the destination that is not accepted, or NULL */
+	const char *foreign_writer;
+	struct offsite_verification *verification; /* the running verification, or NULL */
+	/* when the last verification began; the schedule continues from this time */
+	int64_t verify_from;
+	int is_verify_cancelled; /* the last verification was cancelled */
 	struct list test_results; /* struct offsite_test_result */
 	int64_t sweep_asked_at; /* the next run deletes all expired snapshots */
 	/* A user may ask for a run that saves only one stack, and then the state. Such a run checks
 	 * and prunes nothing, and the schedule and retries follow the last whole run. */
 	struct strings wanted_only; /* the repositories whose runs have yet to begin */
-	const char *only; /* the repository of the last run; NULL: it is of the whole swarm */
+	/* the only repository of the last run, or NULL if it saved the whole swarm */
+	const char *only;
 	int64_t swarm_run_at, swarm_ended_at; /* with `only`: see offsite_last_swarm_run */
 };
 
@@ -174,13 +183,16 @@ struct offsite_part {
 	const char *err;
 	int is_needless; /* a registry has the image, or the volume has had no task yet */
 	struct strings asked; /* ids of the nodes that lack the image, in this run */
-	const char *captured_on; /* id of the node that has it for this run's upload, or NULL */
+	/* id of the node that holds its snapshot for this run's upload, or NULL */
+	const char *captured_on;
 	const char *doubt; /* why no restore could replace the folder, or NULL */
-	struct strings replaces; /* of a dump: the volumes whose newest data only it has */
-	int64_t captured_at; /* with captured_on */
-	const char *excused; /* in the place of `err`: the run has a dump of this volume's data */
+	/* for a dump: the volumes whose newest data is only in this dump */
+	struct strings replaces;
+	int64_t captured_at; /* when the snapshot on captured_on was taken */
+	/* an error that is not a failure, because the run has a dump of this volume's data */
+	const char *excused;
 	int is_empty; /* the volume had no files */
-	int had_files; /* with is_empty: its backup before had some */
+	int had_files; /* with is_empty: the previous backup had files */
 };
 
 struct offsite_snapshot {
@@ -188,12 +200,12 @@ struct offsite_snapshot {
 	int kind; /* enum restic_kind */
 	struct strings names;
 	int64_t run_at;
-	const char *node_id; /* that has made it */
+	const char *node_id; /* the node that made the snapshot */
 	uint64_t bytes, added_bytes;
-	int is_partial; /* of the state: some part of its run has failed */
-	uint64_t serial; /* of its run; 0: 0.4 has made it */
-	int64_t captured_at; /* it has no later data; 0: not known */
-	const char *only; /* of the state: as in struct offsite_plan */
+	int is_partial; /* for a snapshot of the state: some part of its run has failed */
+	uint64_t serial; /* its run's number, or 0 if 0.4 made it */
+	int64_t captured_at; /* the snapshot has no data from after this time; 0 if unknown */
+	const char *only; /* for a snapshot of the state: `only` of struct offsite_plan */
 };
 
 struct offsite_run_part {
@@ -201,31 +213,33 @@ struct offsite_run_part {
 	const char *name;
 	const char *key; /* as in struct volume */
 	/* Of a volume: */
-	const char *dump; /* the service for whose dump it would begin empty, or NULL */
+	/* the service whose dump would be loaded into this emptied volume, or NULL */
+	const char *dump;
 	int is_empty; /* it had no files */
-	struct labels options; /* of its local driver, if it binds a folder of its host */
+	/* the options of its local driver, if it binds a folder of its host */
+	struct labels options;
 	/* Of a dump: */
 	int has_volumes; /* the run also has all of its database's volumes */
-	const char *pgdata; /* that variable of its service, or NULL */
+	const char *pgdata; /* the service's variable PGDATA, or NULL */
 };
 
-/* What belongs to one run in one repository. The run is whole if each part has a snapshot with its
- * time. The run's snapshot of the state brings this record to the destination. */
+/* The record of one run in one repository. The run is complete if each part has a snapshot with the
+ * run's time. The record is saved at the destination in the run's snapshot of the state. */
 struct offsite_run {
 	uint64_t serial;
 	int64_t run_at;
 	struct list parts; /* struct offsite_run_part */
-	int has_services; /* 0: they were removed, and have left volumes */
+	int has_services; /* 0 if the services were removed, and only their volumes remain */
 	struct labels mounts; /* "SERVICE:TARGET" -> the volume that was written there */
 	struct labels secrets; /* the name of each secret of its services -> a digest */
-	/* As in struct data_origin. Empty: they are those of the run before. */
+	/* As in struct data_origin. Empty if they equal those of the previous run. */
 	struct labels variables;
 };
 
 struct offsite_job {
 	const char *id, *node_id;
 	int64_t began_at;
-	struct restic_order order; /* without what the plan says */
+	struct restic_order order; /* the order, without the settings that come from the plan */
 };
 
 enum offsite_stage {
@@ -237,39 +251,45 @@ enum offsite_stage {
 	OFFSITE_REVERTED,
 };
 
-/* A part that must come back. A volume's part has a target. */
+/* A request to restore one part. The part of a volume has a target. */
 struct restore_request {
 	struct restic_part part;
 	const char *snapshot;
 	int stage; /* enum offsite_stage */
 	const char *node_id; /* where the data was; once it is staged, where it is */
 	const char *folder; /* in that node's DATA/copies */
-	uint64_t generation; /* the volume's before the import */
-	int is_emptied; /* the volume begins empty, for the dump in that folder */
-	int had_data; /* on that node, before the import; or a dump goes into the present data */
+	uint64_t generation; /* the volume's generation before the import */
+	/* the volume begins empty, because the dump in `folder` is loaded into it */
+	int is_emptied;
+	/* that node had data before the import, or a dump is loaded into existing data */
+	int had_data;
 	const char *lost_home; /* id of the node that had the data instead, or NULL */
-	const char *err; /* of an image, which holds up no data */
+	const char *err; /* the error of an image, which does not block the data's restore */
 	int is_spare; /* a dump that is loaded only if its database does not start on its volumes */
-	int is_fallback; /* that has happened: the dump, and each restored volume that it empties */
-	uint64_t first_generation; /* of such a volume, before its first import */
+	/* the database did not start on its volumes; set on the dump, and on each restored volume
+	 * that it empties */
+	int is_fallback;
+	/* with is_fallback: the volume's generation before its first import */
+	uint64_t first_generation;
 };
 
 enum restore_phase {
 	RESTORE_FETCHING, /* nothing has changed yet */
 	RESTORE_SWITCHING, /* services are held, volumes replaced, and dumps loaded */
-	RESTORE_REVERTING, /* that has failed, and the former content returns */
-	RESTORE_STUCK, /* there was none, so the services stay held */
+	RESTORE_REVERTING, /* the switch has failed, and the previous content is put back */
+	RESTORE_STUCK, /* there was no previous content, so the services stay held */
 };
 
-/* What a repository's requests share. */
+/* The state that all restore requests of a repository share. */
 struct offsite_restore {
 	int phase; /* enum restore_phase */
 	const char *source; /* the repository that has the snapshots; NULL: this one */
-	int is_requested; /* by a user or a verification, and so no part of a recovery */
+	/* a user or a verification has asked for it, so it is not part of a recovery */
+	int is_requested;
 	int is_blank; /* the services have no data yet, so they are held from the start */
 	int64_t awaits_services; /* run_at of the backup whose services the client creates; or 0 */
-	uint64_t failures; /* in a recovery, which tries again */
-	int is_staged; /* a client has staged all parts, so they come from no backup */
+	uint64_t failures; /* failed attempts in a recovery, which tries again */
+	int is_staged; /* a client has staged all parts, so they do not come from a backup */
 	uint64_t era; /* with is_staged: as in struct offsite_plan, which the swarm may lack */
 };
 
@@ -279,20 +299,21 @@ struct repository {
 	struct offsite_plan *plan;
 	struct list parts; /* struct offsite_part */
 	struct list snapshots; /* struct offsite_snapshot, the oldest first */
-	struct list runs; /* struct offsite_run, likewise */
-	struct list elsewhere; /* snapshots of an earlier destination, which may count again */
+	struct list runs; /* struct offsite_run, the oldest first */
+	struct list elsewhere; /* snapshots at an earlier destination, which may be used again */
 	struct strings expired; /* ids of snapshots that are yet to be deleted */
 	struct offsite_job *job;
-	/* run_at of the last attempts. The state's checked_at counts only a check that has found
-	 * no foreign writer: the backups up to then are the swarm's own, or were taken over. */
+	/* run_at of the last attempts to check and to prune. In the state's repository, checked_at
+	 * is set only by a check that has found no foreign writer: the backups up to then are the
+	 * swarm's own, or were taken over. */
 	int64_t checked_at, pruned_at;
-	uint64_t checks; /* that have succeeded */
-	int reads_all; /* until a check succeeds */
-	const char *err; /* of that check or pruning */
+	uint64_t checks; /* the number of successful checks */
+	int reads_all; /* checks read all data, until one succeeds */
+	const char *err; /* the error of the last check or pruning */
 	struct list requests; /* struct restore_request */
 	struct offsite_restore restore;
 	const char *restore_err;
-	int64_t restore_at; /* of the last step of a restore, or of its failure */
+	int64_t restore_at; /* the time of a restore's last step, or of its failure */
 	struct strings restore_warnings; /* of the last restore */
 	int64_t swept_at; /* run_at of the last run that has deleted the expired snapshots */
 	struct labels image_volumes; /* a service -> its VOLUMEs at its last dump, as lines */
@@ -303,12 +324,12 @@ struct repository {
 	struct strings filled, kept;
 };
 
-/* What a saved state has of one stack. */
+/* The objects of one stack in a saved state. */
 struct offsite_stack {
 	struct list services, networks; /* struct service, struct network */
 	struct list secrets, configs; /* struct payload */
 	struct project_record *project; /* may be NULL */
-	int is_rolled_back; /* since the last `up` */
+	int is_rolled_back; /* it was rolled back since the last `up` */
 };
 
 extern const struct table repository_table, offsite_settings_table, offsite_plan_table;
@@ -325,6 +346,7 @@ struct offsite_span offsite_last_swarm_run(const struct offsite_plan *plan);
 const char *offsite_target(const struct restore_request *w);
 /* Returns 1 for the name of RESTORE_TEST_SERVICE, of one of its volumes, or of its repository. */
 int offsite_is_restore_test(const char *name);
-/* Returns a repository's password, in a. The state's is the key; no other reveals the key. */
+/* Returns a repository's password, in a. The state's repository uses the recovery key itself. The
+ * other passwords do not reveal the key. */
 const char *offsite_password(struct arena *a, const char *key, const char *repository);
 #endif

@@ -12,30 +12,35 @@
 enum offsite_gap {
 	GAP_NONE, /* the part is saved, a label has decided, or it has no lasting data */
 	GAP_NAMED, /* the run is not complete */
-	GAP_FAILING, /* likewise, and the user expects the data to be saved: the command fails */
+	/* the run is not complete, and the user expects the data to be saved: the command fails */
+	GAP_FAILING,
 };
 
 /* A volume, folder, dump or image, or the state; also if the backups omit it. */
 struct offsite_part_status {
 	const char *title, *repository;
-	const char *saved_at; /* of its last whole backup, in RFC 3339; "": never */
-	const uint64_t *bytes; /* of that backup; NULL for a volume that the backups do not know */
-	const char *omitted; /* why; "": runs save it */
-	const char *err, *repository_err; /* of its last attempt; of its repository's last check */
+	/* the time of its last complete backup, in RFC 3339; "" if there is none */
+	const char *saved_at;
+	/* the size of that backup; NULL for a volume that the backups do not know */
+	const uint64_t *bytes;
+	const char *omitted; /* why the backups omit it, or "" if they save it */
+	/* errors of its last attempt, and of its repository's last check */
+	const char *err, *repository_err;
 	int gap; /* enum offsite_gap */
 	const char *outside; /* the path of a folder outside its project */
-	int is_loose; /* a folder that is no volume */
+	int is_loose; /* a folder that is not a volume */
 	int is_dumped; /* a dump has the volume's newest data */
 	const char *excused; /* why only that dump was saved */
 	int is_empty, had_files; /* as in struct offsite_part */
-	const char *obstacle; /* to a restore in place */
+	const char *obstacle; /* what prevents a restore in place */
 };
 
 struct offsite_repository_status {
 	const char *name;
-	const char *activity, *progress; /* of its job, or what its restore waits for */
+	const char *activity, *progress; /* the state of its job, or what its restore waits for */
 	uint64_t restoring; /* the number of parts being restored; 0: no restore runs */
-	const char *restore_err, *err; /* the second: of its last check or pruning */
+	/* errors of its last restore, and of its last check or pruning */
+	const char *restore_err, *err;
 	int is_reverting; /* a failed restore brings the former data back */
 	struct strings warnings; /* of its last restore */
 };
@@ -44,7 +49,7 @@ struct offsite_repository_status {
 struct offsite_status {
 	struct offsite_plan plan;
 	const char *next_run; /* in RFC 3339; "" while backups are off */
-	const char *drill; /* what a drill says of itself */
+	const char *drill; /* a drill's description of itself */
 	int is_sealed; /* as in struct cluster */
 	struct list parts; /* struct offsite_part_status */
 	struct list repositories; /* struct offsite_repository_status */
@@ -52,10 +57,10 @@ struct offsite_status {
 
 /* POST /swarm/offsite/restore, and its preview by GET. */
 struct offsite_restore_answer {
-	const char *repository; /* whose services get the data */
+	const char *repository; /* the repository whose services get the data */
 	const char *state; /* id of the snapshot from which the client must create the services */
 	struct strings notes;
-	int is_shortened; /* only the preview has all notes */
+	int is_shortened; /* some notes are omitted; the preview has all of them */
 	/* These are NULL except in a preview: */
 	const struct strings *shared, *risks; /* the notes for which the POST needs ?yes=1 */
 	const struct strings *services; /* names of the services that must run afterwards */

@@ -19,7 +19,7 @@ static struct slice without_end_slashes(const char *path)
 	return s;
 }
 
-/* One folder must have one name. */
+/* Returns 1 if the path is in its canonical form, so that a folder has only one name. */
 static int is_canonical_path(struct slice path)
 {
 	if (path.len > VOLUME_NAME_MAX || !slice_has_prefix(path, "/") || strstr(path.data, "{{"))
@@ -166,7 +166,8 @@ int persistent_creates_source(struct arena *a, const struct labels *labels, cons
 	struct mount only = *m;
 	const struct container_spec c = { .labels = *labels, .mounts = { &only, 1 } };
 
-	/* An empty folder must not pass for a release's files, as after a restore. */
+	/* An empty folder must not be mistaken for a release's files, for example after a
+	 * restore. */
 	if (projects_version_of(m->source).len)
 		return 0;
 	if (!is_path_bind(m) || strchr(m->source, ':') || !m->target || strchr(m->target, ':') ||
@@ -207,7 +208,7 @@ int persistent_is_anonymous(const struct mount *m)
 
 	if (!is_volume_type(m) || !m->source)
 		return 0;
-	/* An external volume has options without a member. */
+	/* An external volume has options, but with no member set. */
 	return strstr(m->source, OTHER_SLOTS) ||
 	       ((volume_name_is_anonymous(m->source) || strstr(m->source, ANONYMOUS_PART)) &&
 		(!o || o->no_copy || persistent_is_of_image(m)));
@@ -483,7 +484,7 @@ void persistent_complete(struct arena *a, const struct service_spec *stored,
 	if (stored)
 		persistent_inherit(a, stored, spec);
 	if (stored && labels_get(&stored->labels, PERSISTENT_COMPOSE_LABEL) && may_inherit(spec) &&
-	    persistent_find_constraint(stored, spec)) /* that has kept the folders so far */
+	    persistent_find_constraint(stored, spec)) /* which has protected the folders so far */
 		c->labels = labels_with(a, &c->labels, KEEP_LABEL, "true");
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		struct mount *m = LIST_AT(&c->mounts, struct mount, i);

@@ -155,7 +155,8 @@ static struct task_spec apply_overrides(struct arena *a, const struct task_spec 
 	return err < 0 || !spec.container_spec ? (struct task_spec){} : copy_inherited(a, &spec);
 }
 
-/* Returns the labels with the service's shares, because only those have an owner on the node. */
+/* Returns the labels with the service's share labels (share.h) in place of the step's, because the
+ * node finds a main container only for the service's. */
 static struct labels keep_shares(struct arena *a, const struct labels *labels,
 				 const struct labels *of_service)
 {
@@ -218,7 +219,8 @@ void pre_start_store(struct arena *a, const struct task_spec *service,
 	struct json_writer w;
 	struct buf patch;
 
-	/* A patch would repeat all of the service's variables for one of the step's. */
+	/* Store the step's variables separately: a patch would have to repeat all of the service's
+	 * variables to change one. */
 	for (uint32_t i = 0; i < c->env.count; i++) {
 		if (!strings_have(&from.container_spec->env, c->env.items[i]))
 			step->env = merge_variables(a, &step->env,

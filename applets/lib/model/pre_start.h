@@ -1,11 +1,11 @@
 /* pre_start.h - the container of a pre_start step (model/hooks.h). Pure.
  *
- * A step has its service's settings, and stores only what differs from them. So it follows each
- * update of the service, and gets each setting that a task's spec has.
+ * A step inherits its service's settings, and stores only what differs from them. So it follows
+ * each update of the service, and supports every setting of a task's spec.
  *
- * A step's own mounts, secrets and configs stand in the service's lists, with targets below
- * pre_start_folder. So whatever places, sends, saves or checks the data of a service also covers
- * that of its steps. The node gives each container only its own.
+ * A step's own mounts, secrets and configs are stored in the service's lists, with targets below
+ * pre_start_folder. So all code that places, sends, saves or checks a service's data also covers
+ * the data of its steps. The node gives each container only its own entries.
  */
 #ifndef SB_MODEL_PRE_START_H
 #define SB_MODEL_PRE_START_H
@@ -16,7 +16,8 @@ const char *pre_start_folder(struct arena *a, uint32_t index);
 /* Returns the path at which a container sees a target of the service's lists, borrowed; NULL if the
  * target belongs to another container. folder: the step's, or NULL for the service's container. */
 const char *pre_start_path_in(const char *folder, const char *target);
-/* Returns the struct mount of that container, with their paths in it; in a. */
+/* Returns the mounts (struct mount) of one container, with the paths that it sees; in a. folder: as
+ * for pre_start_path_in. */
 struct list pre_start_mounts_in(struct arena *a, const char *folder, const struct list *mounts);
 
 /* Returns the spec of a step's container, in a. It borrows from both arguments, and has no mounts,

@@ -8,7 +8,7 @@
 enum { KIND_MAX = 32 };
 
 struct stored_problem {
-	struct problem problem; /* points to the following */
+	struct problem problem; /* points into the arrays below */
 	char kind[KIND_MAX + 1], subject[PROBLEM_SUBJECT_MAX + 1], detail[PROBLEM_DETAIL_MAX + 1];
 };
 

@@ -1,18 +1,18 @@
-/* problem.h - the present faults of a node, each with its cause and remedy. Pure.
+/* problem.h - the current problems of a node, each with its cause and remedy. Pure.
  *
- * A part of a node sets a problem when it finds a fault, and clears it when the cause has ended:
+ * A part of a node sets a problem when it finds one, and clears it when the cause has ended:
  *
  *	the worker		problems_set(&w->problems, ...), reported after the step
  *	the daemon		problems_set(&d->problems, ...), reported within SESSION_LOAD_MS
- *	lb, acme, dns, tunnel	helper_problem_set(...) of io/helper_problems.h, likewise
+ *	lb, acme, dns, tunnel	helper_problem_set(...) of io/helper_problems.h, as the daemon's
  *
  * The worker sends the whole list to the leader, which keeps it in memory. `health`, alerts, the
  * page, the metrics and both doctors read it there. Setting the same problem again costs a lookup.
  *
- * A problem is a kind, a subject and a detail. Kind and subject identify it. The subject says which
- * port, host name, setting or object has the fault; readers show the id of a node, service or
+ * A problem has a kind, a subject and a detail. Kind and subject identify it. The subject says
+ * which port, host name, setting or object is affected; readers show the id of a node, service or
  * network as its name. The detail is the reason as the kernel or a server gave it. Both may be "".
- * The words of each kind are a row in lib/model/problem_kinds.c. health_rules.h has the problems
+ * The texts of each kind are a row in lib/model/problem_kinds.c. health_rules.h has the problems
  * that `health` finds by itself.
  */
 #ifndef SB_MODEL_PROBLEM_H
@@ -135,32 +135,33 @@ enum problem_kind {
  * the names are sent, so for a reader this is an open enum (answer.h). */
 enum severity {
 	SEVERITY_OTHER, /* only after decoding: a name that this version does not know */
-	SEVERITY_OK, /* only of a whole answer: it has nothing worse than notices */
+	SEVERITY_OK, /* only for a whole answer: it has nothing worse than notices */
 	SEVERITY_NOTICE, /* may still end by itself, or harms no service yet: no alert */
 	SEVERITY_WARNING, /* some requests or tasks fail, or will soon */
 	SEVERITY_CRITICAL, /* a service is lost to its users */
 	SEVERITIES,
 };
 
-/* The services that suffer from a problem. */
+/* Which services a problem affects. */
 enum problem_hits {
 	HITS_NOTHING, /* only the host's operator needs to know */
 
-	/* Those with these tasks on the node; "both": also on a node that is the subject. */
-	HITS_TASKS, /* all */
-	HITS_TRAFFIC, /* in any network; and all services with a port or a route */
-	HITS_NETWORKS, /* in any network, on both */
-	HITS_ENCRYPTED, /* in an encrypted network, on both */
-	HITS_PEER_NETWORK, /* in the detail's network, on both */
-	HITS_PEER, /* in any network, but only on the subject */
-	HITS_NETWORK, /* in the subject */
-	HITS_MEMORY_LIMITS, /* with such a limit */
-	HITS_CONTAINER, /* the subject */
-	HITS_PROJECT, /* of the detail's project */
-	HITS_IMAGE_TASKS, /* with the subject as their image */
-	HITS_IMAGE_WAITERS, /* likewise, if they have never run */
+	/* The services that have the following tasks on the node. "On both" means: also on the node
+	 * that is the problem's subject. */
+	HITS_TASKS, /* any task */
+	HITS_TRAFFIC, /* tasks in any network; also all services with a port or a route */
+	HITS_NETWORKS, /* tasks in any network, on both */
+	HITS_ENCRYPTED, /* tasks in an encrypted network, on both */
+	HITS_PEER_NETWORK, /* tasks in the network that the detail names, on both */
+	HITS_PEER, /* tasks in any network, but only on the subject node */
+	HITS_NETWORK, /* tasks in the network that is the subject */
+	HITS_MEMORY_LIMITS, /* tasks with a memory limit */
+	HITS_CONTAINER, /* the task whose container is the subject */
+	HITS_PROJECT, /* tasks of the project that the detail names */
+	HITS_IMAGE_TASKS, /* tasks whose image is the subject */
+	HITS_IMAGE_WAITERS, /* tasks whose image is the subject, and that have never run */
 
-	/* Those that are or use the subject. */
+	/* The services that are the subject, or use it. */
 	HITS_SERVICE,
 	HITS_IMAGE,
 	HITS_FOLDER,
@@ -170,8 +171,8 @@ enum problem_hits {
 	HITS_CERTIFICATE,
 	HITS_HOST,
 
-	HITS_LACKING_HOST, /* those with a route for the detail */
-	HITS_PORT, /* those that publish problem_port, or have a route there */
+	HITS_LACKING_HOST, /* services with a route for the host name in the detail */
+	HITS_PORT, /* services that publish problem_port, or have a route at that port */
 };
 
 /* In both texts, $1 stands for the subject and $2 for the detail. */
@@ -194,13 +195,13 @@ enum {
 	PROBLEMS_OF_NODE_MAX = 200, /* further problems wait until one of these is cleared */
 	PROBLEM_SUBJECT_MAX = 260, /* bytes, of which a host name has up to 253; the rest is cut */
 	PROBLEM_DETAIL_MAX = 300,
-	PROBLEMS_TEXT_MAX = 128 << 10, /* of problems_write */
+	PROBLEMS_TEXT_MAX = 128 << 10, /* the longest output of problems_write */
 };
 
 /* Zeroed at first. */
 struct problems {
-	struct map items; /* read: its values are struct problem, ordered by kind and subject */
-	uint64_t changes; /* read: counts them */
+	struct map items; /* read-only: struct problem values, ordered by kind and subject */
+	uint64_t changes; /* read-only: the number of changes so far */
 };
 
 void problems_done(struct problems *p);
@@ -208,7 +209,7 @@ void problems_done(struct problems *p);
  * characters become blanks. */
 void problems_set(struct problems *p, enum problem_kind kind, const char *subject,
 		  const char *detail);
-/* The same for a problem of any version. */
+/* Like problems_set, but takes the kind by name, which may be unknown to this version. */
 void problems_add(struct problems *p, const struct problem *problem);
 /* Removes the problem, if the list has it. subject NULL: all of that kind. */
 void problems_clear(struct problems *p, enum problem_kind kind, const char *subject);
@@ -219,7 +220,8 @@ const struct problem *problems_find(const struct problems *p, enum problem_kind 
 /* Appends a line for each problem: the kind, a blank, the subject, and if there is a detail, a tab
  * and the detail. */
 void problems_write(const struct problems *p, struct buf *out);
-/* Makes the list what such lines say. p->changes stays if that is what the list had. */
+/* Replaces the list by the problems in lines from problems_write. p->changes stays the same if the
+ * list does. */
 void problems_read(struct problems *p, struct slice lines);
 
 /* Returns the words of a kind; for an unknown kind, words that show subject and detail. */

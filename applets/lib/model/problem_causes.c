@@ -4,7 +4,7 @@
 
 enum cause_place {
 	CAUSE_AT_EITHER,
-	CAUSE_AT_SUBJECT, /* and about the same port */
+	CAUSE_AT_SUBJECT, /* on the subject node, and about the same port */
 	CAUSE_ABOUT_SUBJECT, /* in the same list, with the same subject */
 };
 
@@ -47,7 +47,8 @@ static const struct problem_cause {
 	{ PROBLEM_DIVERTED, PROBLEM_SUBNET, CAUSE_AT_EITHER },
 };
 
-/* Another port's fault must not hide the symptom: it may affect only other services. */
+/* Returns true if the list has the cause at this port. A problem at another port must not hide the
+ * symptom, because it may affect only other services. */
 static bool has_cause_at_port(const struct problems *list, enum problem_kind kind,
 			      struct problem_port port)
 {

@@ -1,4 +1,4 @@
-/* The words of each kind of problem, see model/problem.h.
+/* The texts of each kind of problem, see model/problem.h.
  *
  * A row ends with its sentence for docs/reference/health.md, which only tools/docs reads, or with
  * ONLY_IN_DOCTOR if `health` never shows that kind.

@@ -1,11 +1,11 @@
-/* project.h - what the swarm records of a Compose project. Pure.
+/* project.h - what the swarm records about a Compose project. Pure.
  *
- * A checkout is only where a release comes from. So the swarm must remember what no checkout can
- * tell: which folder has the data, and which files the last `up` has brought. The record outlives
- * the project's services. `compose up` reads and writes it (stack/compose/data/release_plan.h).
+ * A checkout is only the source of a release. So the swarm must store what no checkout shows: which
+ * folder has the data, and which files the last `up` has deployed. The record outlives the
+ * project's services. `compose up` reads and writes it (stack/compose/data/release_plan.h).
  *
- * A project may have a folder that the swarm owns, PROJECTS_FOLDER/NAME. Its data behaves like
- * named volumes (projects_owns_data).
+ * A project may have a folder that the swarm owns, PROJECTS_FOLDER/NAME, called its own folder. Its
+ * data behaves like named volumes (projects_owns_data).
  *
  *	project/PATH		a folder to which tasks write: a volume of its own (persistent.h)
  *	releases/VERSION/NAME	a read-only folder, or a single file. New content gets a new
@@ -20,30 +20,32 @@
 #define PROJECTS_WRITTEN  "project"
 #define PROJECTS_RELEASES "releases"
 
-/* "./conf=VERSION,..." for the binds with a release's files that have no version's path: on a
- * container for writable folders in the own folder, on a service for binds in a checkout. */
+/* Lists "./conf=VERSION,..." for the binds with release files whose path does not contain a
+ * version. It is a container label for writable folders in the project's own folder, and a service
+ * label for binds in a checkout. */
 #define PROJECTS_FILES_LABEL "com.docker.compose.files"
-/* On a service, until the next `up`: that label of the release to which it has rolled back, if its
- * checkout has other files. */
+/* Set on a service after a rollback, if its checkout has other files than that release. The value
+ * is the release's PROJECTS_FILES_LABEL. The next `up` removes it. */
 #define PROJECTS_WANTED_LABEL "com.docker.compose.files.wanted"
 
 enum { PROJECTS_VERSION_LEN = 16, PROJECTS_SOURCES_MAX = 512 << 10 };
 
-/* Has added `identities` and `edits_kept` to the record, and `left_at` to a volume's holder. */
+/* The level that added `identities` and `edits_kept` to the record, and `left_at` to a volume's
+ * holder. */
 enum { PROJECTS_FOLDER_FACTS_LEVEL = 8 };
 
 enum project_move_state { PROJECT_MOVING, PROJECT_MOVED, PROJECT_NOT_MOVED };
 
 /* An operator's last choice of the project's host (applets/manager/volumes/project_moves.h). */
 struct project_move {
-	const char *to; /* id of a node */
+	const char *to; /* the target node's id */
 	int64_t at; /* Unix ns of the choice */
 	int state; /* enum project_move_state */
 	const char *err; /* why it has not moved; else NULL */
 };
 
 enum {
-	PROJECTS_CHECKOUTS_LEVEL = 8, /* from which a record lists its checkouts */
+	PROJECTS_CHECKOUTS_LEVEL = 8, /* the first level at which a record lists its checkouts */
 	PROJECTS_CHECKOUTS_MAX = 64, /* a team's computers, with room for the folders of CI jobs */
 };
 
@@ -55,13 +57,15 @@ struct project_checkout {
 	const char *subfolder; /* the folder's path in that repository: "/" or "/deploy" */
 };
 
-/* The host of the project's single services (applets/manager/project_placement/project_home.h). */
+/* The project's home: the host of its services with one replica
+ * (applets/manager/project_placement/project_home.h). */
 struct stored_home {
 	const char *node_id;
 	const char *reason; /* why the managers have chosen it, as a clause for users */
 	int64_t at; /* Unix ns of the choice */
-	uint64_t awaited_tasks; /* that the first `up` will start there; 0 once it has */
-	int follows; /* it was chosen to be beside another project, and leaves with that project */
+	uint64_t awaited_tasks; /* tasks that the first `up` will start there; 0 once it has */
+	/* it was chosen to share another project's host, and moves with that project */
+	int follows;
 };
 
 /* POST /swarm/projects/NAME/home: what `up` knows before it has deployed anything. */
@@ -70,16 +74,16 @@ struct home_request {
 	struct strings data_nodes; /* ids of the nodes that have data of the project */
 };
 
-enum { PROJECTS_ORIGINS_LEVEL = 8 }; /* of struct project_image and struct project_variables */
+enum { PROJECTS_ORIGINS_LEVEL = 8 }; /* the level that added project_image and project_variables */
 
 /* An image that was given to a project under a name, in one manager's engine
  * (applets/manager/api/volumes/project_images.h). */
 struct project_image {
 	const char *name; /* in its familiar form, with a tag */
 	const char *node_id, *id;
-	int is_built; /* for this project; otherwise it was pulled, or found in the engine */
+	int is_built; /* built for this project; otherwise it was pulled, or found in the engine */
 	int holds_name; /* this project's build or pull was the last one to move the name */
-	int is_newest; /* of the project's images of that name, on all managers */
+	int is_newest; /* the newest of the project's images with this name, on all managers */
 };
 
 /* The variables that a service used at an `up`. No value is stored. A service has one entry for
@@ -87,7 +91,8 @@ struct project_image {
 struct project_variables {
 	const char *service; /* its key in the file */
 	struct strings set, unset; /* sorted names; an empty variable counts as unset */
-	struct strings hashes; /* how the configuration hashes of these releases begin */
+	/* prefixes of the configuration hashes of the releases that used them */
+	struct strings hashes;
 };
 
 struct project_record {
@@ -99,23 +104,24 @@ struct project_record {
 	struct strings images; /* only clients of 0.8 write and read it */
 	/* struct project_checkout, oldest first. A request without any leaves them as they are. */
 	struct list checkouts;
-	int has_own_folder; /* new paths go to the swarm's folder */
+	int has_own_folder; /* new paths are placed in the project's own folder */
 	/* Key (persistent.h) -> the name of the folder or tie, or the path of its present
 	 * version. */
 	struct labels folders;
 	struct strings listed; /* the paths whose files are in `files` */
-	/* Those of them in a checkout where the digests may be of tasks' writes, or of files that
-	 * have never come there. */
+	/* The listed paths in a checkout whose digests are unreliable: they may describe what tasks
+	 * have written, or files that never arrived there. */
 	struct strings unsure;
 	struct labels files; /* "./path" -> its digest (release.h) */
-	/* For backups, the compose and env files of the last `up`: base64 of a JSON object with
-	 * each path and its content in base64. Like a secret's data, no answer has it. */
+	/* The compose and env files of the last `up`, for backups: base64 of a JSON object that
+	 * maps each path to its content in base64. Like a secret's data, it is never included in an
+	 * answer. */
 	const char *sources;
-	const char *sources_digest; /* a request with the same one need not repeat them */
+	const char *sources_digest; /* a request with the same digest may omit `sources` */
 	/* Key -> `replaced` of its folder (volume.h) at the last file sync, in decimal. */
 	struct labels replaced;
-	/* "DIGEST ./path" of the files that earlier releases have brought to writable folders,
-	 * newest first. Replaced data may have them again. */
+	/* "DIGEST ./path" of the files that earlier releases have put into writable folders, newest
+	 * first. They may reappear when the data is replaced. */
 	struct strings earlier;
 	/* Key -> what identifies its folder in a checkout (stack/compose/data/moved_checkout.h). */
 	struct labels identities;
@@ -123,9 +129,11 @@ struct project_record {
 	 * folder on a former host (stack/compose/data/left_edits.h). */
 	struct labels edits_kept;
 	struct project_move *move; /* only the managers write it; NULL: no host was chosen */
-	struct stored_home *home; /* likewise; NULL: none yet. Ask project_home_id for the home */
+	/* only the managers write it; may be NULL. Use project_home_id to get the home */
+	struct stored_home *home;
 	struct list variables; /* struct project_variables, of the services that use any */
-	/* struct project_image, newest first. No answer has them, and a request only adds some. */
+	/* struct project_image, newest first. Answers omit this list, and a request can only add to
+	 * it. */
 	struct list given_images;
 	int64_t stored_at; /* for projects_last_up; only the managers write it */
 };
@@ -133,10 +141,10 @@ struct project_record {
 extern const struct table project_image_table;
 extern const struct table project_record_table, project_move_table, home_request_table;
 
-/* Returns true if the record has nothing but its home and given images. Clients do not see such a
- * record: they would take it for that of an earlier `up`. */
+/* Returns true if the record has nothing but its home and given images. Such a record is hidden
+ * from clients, which would mistake it for the record of an earlier `up`. */
 bool projects_has_only_home(const struct project_record *r);
-/* Returns 1 for a name that can be a folder's. */
+/* Returns 1 if the project name is usable as a folder name. */
 int projects_name_is_valid(const char *name);
 /* Returns the path of the project's own folder, followed by `below`; in a. */
 const char *projects_folder(struct arena *a, const char *name, const char *below);

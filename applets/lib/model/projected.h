@@ -1,23 +1,25 @@
 /* projected.h - read-only binds whose files were sent with their service. Pure.
  *
  * Each file is a secret with the name PROJECTED_PREFIX + "0/certs/key.pem": the bind's number, and
- * the path in the container. A node builds one tree of them for each task, and the container mounts
- * a link for each bind. That link leads into the tree, or to the source on the host that has it.
+ * the path in the container. A node builds one tree of these files for each task, and the container
+ * mounts a symbolic link for each bind. The link points into the tree, or to the original source on
+ * the host that has it.
  *
- * The container's FILES_LABEL has a line "0/certs" for each bind, and a line with a tab and
- * "UID GID MODE", in decimal, for each folder. The service's SOURCES_LABEL has a node's id, and
- * then a line "TARGET\tSOURCE" for each bind. So a source can move without new tasks.
+ * The container's FILES_LABEL has a line "0/certs" for each bind, and a line with a tab and "UID
+ * GID MODE", in decimal, for each folder. The service's SOURCES_LABEL has a node's id, and then a
+ * line "TARGET\tSOURCE" for each bind. Because that is a service label, a source can move without
+ * new tasks.
  */
 #ifndef SB_APPLETS_LIB_MODEL_PROJECTED_H
 #define SB_APPLETS_LIB_MODEL_PROJECTED_H
 #include "applets/lib/model/service.h"
 
 #define PROJECTED_PREFIX "/.swarmbox/"
-/* On the secret of such a file, if a container mounts it by itself. */
+/* The label on the secret of such a file, if a container mounts the file individually. */
 #define PROJECTED_LABEL "com.docker.compose.file"
-/* In a task's folder: */
+/* Names in a task's folder: */
 #define PROJECTED_TREE "tree"
-#define PROJECTED_LINK "bind." /* and the entry's number */
+#define PROJECTED_LINK "bind." /* followed by the entry's number */
 
 enum {
 	PROJECTED_ENTRIES_MAX = 4096, /* of a task; a project sends at most 256 files */
@@ -25,15 +27,16 @@ enum {
 
 struct projected_entry {
 	enum projected_kind { PROJECTED_BIND, PROJECTED_FOLDER, PROJECTED_FILE } kind;
-	const char *path; /* in the tree; it has a slash, and never leads out */
-	uint32_t number; /* of a bind; of a file, the index among the secrets */
-	uint32_t uid, gid, mode; /* of a folder */
+	const char *path; /* the path in the tree; it contains a slash, and never leaves the tree */
+	uint32_t number; /* a bind's number, or a file's index among the secrets */
+	uint32_t uid, gid, mode; /* only for a folder */
 };
 
 /* Returns struct projected_entry, in a: the label's lines, then the files. Skips what is
  * invalid. */
 struct list projected_list(struct arena *a, const struct container_spec *c);
-/* Returns the secret's path in the tree, borrowed; NULL: the container mounts it by itself. */
+/* Returns the secret's path in the tree, borrowed; or NULL if the container mounts the secret
+ * individually. */
 const char *projected_path_of(const struct container_spec *c,
 			      const struct payload_reference *secret);
 /* Returns the entry's path in the container, borrowed. */

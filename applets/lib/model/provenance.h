@@ -8,11 +8,12 @@
 
 enum {
 	PROVENANCE_COMMIT_MAX = 64, /* hexadecimal digits of git's SHA-256 */
-	PROVENANCE_NOTE_MAX = 500, /* bytes: a commit's subject and a link; it travels in a query */
+	/* bytes: enough for a commit's subject and a link; sent in a query */
+	PROVENANCE_NOTE_MAX = 500,
 };
 
 struct provenance {
-	const char *commit; /* or NULL */
+	const char *commit; /* the commit's id, or NULL */
 	int is_modified; /* the checkout differed from the commit */
 	const char *note; /* the user's --message; or NULL */
 };

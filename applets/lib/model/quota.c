@@ -1,7 +1,8 @@
 /* Implements quota.h. */
 #include "applets/lib/model/quota.h"
 
-enum { PROCESS_PER_FREE = 3, GROUP_PER_FREE = 7 }; /* places held for each that stays free */
+/* places that a client may hold for each free one */
+enum { PROCESS_PER_FREE = 3, GROUP_PER_FREE = 7 };
 
 void quota_count(struct quota *s, struct asker holder)
 {

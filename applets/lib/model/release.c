@@ -74,15 +74,15 @@ static enum release_step decide_in_place(const struct release_entry *e, const ch
 {
 	if (!present && !e->next)
 		return RELEASE_LEAVE;
-	/* To delete a release's file is an edit, too. */
+	/* Deleting a release's file on the host also counts as an edit. */
 	if (!present)
 		return e->was_there ? RELEASE_CONFLICT : RELEASE_WRITE;
-	/* The host has edited it. Under a name that no release uses now, it is data. */
+	/* The file was edited on the host. If no release uses its name now, it is data. */
 	if (!is_from_release(e, present))
 		return e->last || e->next ? RELEASE_CONFLICT : RELEASE_LEAVE;
 	if (!e->next)
 		return RELEASE_REMOVE;
-	/* A folder may have data, and no rename exchanges it with a file. */
+	/* A folder may contain data, and a rename cannot exchange it with a file. */
 	if ((*present == RELEASE_FOLDER) != (*e->next == RELEASE_FOLDER))
 		return RELEASE_CONFLICT;
 	return strcmp(present, e->next) == 0 ? RELEASE_LEAVE : RELEASE_WRITE;
@@ -108,7 +108,8 @@ static enum release_step decide_unedited_move(const struct release_entry *e, con
 	return RELEASE_OBSTACLE;
 }
 
-/* The file that tasks use decides. An earlier release may have left another one at the path. */
+/* Decides for a file that gets a new path, based on the file that tasks use. An earlier release may
+ * have left another file at the new path. */
 static enum release_step decide_move(const struct release_entry *e, const char *at_path,
 				     const char *at_from, int keeps)
 {
@@ -116,7 +117,7 @@ static enum release_step decide_move(const struct release_entry *e, const char *
 		return decide_unedited_move(e, at_path, at_from);
 	if (!keeps)
 		return RELEASE_CONFLICT;
-	/* The host's edit goes along to the new path, unless that has a third content. */
+	/* The host's edit moves to the new path, unless that path has yet another content. */
 	if (release_is_same(at_path, at_from))
 		return RELEASE_LEAVE;
 	return !at_path || release_is_same(at_path, e->next) ? RELEASE_CARRY : RELEASE_OBSTACLE;
@@ -137,7 +138,7 @@ static int is_untouched(const struct release_entry *e, const char *at_from)
 			 release_version(&a, e->name, &(struct labels){ &only, 1 }));
 
 	arena_done(&a);
-	return fits_version || (is_empty && !e->last); /* a file of data begins empty */
+	return fits_version || (is_empty && !e->last); /* a data file begins empty */
 }
 
 enum release_step release_decide(const struct release_entry *e, const char *at_path,
@@ -170,7 +171,7 @@ enum release_step release_overrule(const struct release_entry *e, const char *at
 	return e->next ? RELEASE_WRITE : RELEASE_LEAVE;
 }
 
-/* docs/spec.md of git-lfs. The other address is that of its first versions. */
+/* The format is in docs/spec.md of git-lfs. The second URL is that of its first versions. */
 int release_is_pointer(struct slice content)
 {
 	const struct slice first = slice_trim(slice_cut(&content, '\n'));

@@ -1,16 +1,15 @@
-/* release.h - the files of a release on their way to a project's own folder (project.h). Pure.
+/* release.h - how a release's files are written to a project's own folder (project.h). Pure.
  *
- * The problem. The host may have changed a file since the last `up`, and that edit must not be
- * lost.
+ * A file may have been edited on the host since the last `up`, and that edit must not be lost.
  *
- * The design. Three digests decide, as for dpkg's configuration files: what the last `up` has
- * brought, what this one brings, and what is there (release_decide). Only a file that both the host
+ * As for dpkg's configuration files, three digests decide: that of the last release's file, of the
+ * new release's file, and of the file on the host (release_decide). Only a file that both the host
  * and the release have changed is a conflict.
  *
  * The input of TRANSFER_RELEASE is a line of JSON with struct release_head, a line for each struct
  * release_entry, and then the bytes of each entry with `has_bytes`. A job that only checks prints
- * the index of each entry whose bytes it would need, as a line. A line may begin with a
- * letter of enum release_news.
+ * the index of each entry whose bytes it would need, as a line. A line may begin with a letter of
+ * enum release_news.
  */
 #ifndef SB_MODEL_RELEASE_H
 #define SB_MODEL_RELEASE_H
@@ -18,15 +17,16 @@
 #include "applets/lib/model/table.h"
 
 enum {
-	RELEASE_FILES_MAX = 10000, /* of a project, with its folders */
+	RELEASE_FILES_MAX = 10000, /* files and folders of one project */
 	RELEASE_NAMES_MAX = 1 << 20, /* bytes of their paths, together */
 	RELEASE_BYTES_MAX = 1 << 30,
-	RELEASE_ENTRIES_MAX = 3 * RELEASE_FILES_MAX, /* also what goes, and the binds themselves */
+	/* also covers removed files, and the binds themselves */
+	RELEASE_ENTRIES_MAX = 3 * RELEASE_FILES_MAX,
 	RELEASE_BLOCK = 64 << 10,
 };
 
-/* Follows the name of a writable folder, before the head's `stamp`. The host's files that a release
- * has replaced lie there. */
+/* The host's files that a release has replaced are kept in a folder whose name is the writable
+ * folder's, this suffix, and the head's `stamp`. */
 #define RELEASE_ASIDE ".edited-"
 
 enum release_news {
@@ -34,7 +34,7 @@ enum release_news {
 	RELEASE_HAS_REPLACED = 'r', /* the host's content is set aside, or stays at `from` */
 };
 
-/* The first letter of a digest. A hash follows for the first three. */
+/* The first letter of a digest. Except for a folder, a hash follows. */
 enum release_kind {
 	RELEASE_FILE = 'f',
 	RELEASE_PROGRAM = 'x', /* a file that its owner may execute */
@@ -46,27 +46,30 @@ enum release_kind {
 #define RELEASE_OF_OTHER  "?" /* on the host: a special file, or a path through a link or a file */
 
 struct release_head {
-	uint64_t count; /* of the entries */
+	uint64_t count; /* the number of entries */
 	int writes; /* 0: the job only checks */
 	int keeps; /* in a conflict, the host's file stays */
 	uint64_t stamp; /* Unix ms, see RELEASE_ASIDE */
 	struct list folders; /* with `writes`: struct tracked_folder (tracked.h) */
-	int takes_back; /* the job only gives the folders the files of their services */
+	int takes_back; /* the job only restores the files that the folders' services expect */
 };
 
 struct release_entry {
 	const char *name; /* for messages: "./Caddyfile" */
 	const char *path; /* below the project's own folder */
 	const char *root; /* for a check: `path` lies below this one of the job's sources instead */
-	/* Where tasks have it so far, if not at `path`: likewise, or one of the job's sources. */
+	/* Where tasks have had the file so far, if not at `path`: a path below the project's own
+	 * folder, or one of the job's sources. */
 	const char *from;
-	const char *last, *next; /* digests; NULL: that release lacks it */
-	const char *target; /* of a link */
+	/* digests in the last and the new release; NULL if it lacks the file */
+	const char *last, *next;
+	const char *target; /* a symbolic link's target */
 	uint64_t size;
-	uint64_t uid, gid, mode; /* unless it takes the place of a file */
+	uint64_t uid, gid, mode; /* used unless the entry replaces an existing file */
 	int has_bytes;
-	int was_there; /* at `path`; if it is missing now, the host has deleted it */
-	const char *earlier; /* digests, with blanks, that count like `last`; or NULL */
+	/* the file was at `path`; if it is missing now, it was deleted on the host */
+	int was_there;
+	const char *earlier; /* digests that count like `last`, separated by blanks; or NULL */
 	const char *top; /* the path of the whole bind, if the release wins a conflict; or NULL */
 };
 
@@ -75,24 +78,25 @@ extern const struct table release_head_table, release_entry_table;
 enum release_step {
 	RELEASE_LEAVE,
 	RELEASE_WRITE,
-	RELEASE_CARRY, /* the file at `from` gets the new path, too */
+	RELEASE_CARRY, /* the file at `from` is also placed at the new path */
 	RELEASE_REMOVE,
 	RELEASE_CONFLICT,
 	RELEASE_OBSTACLE, /* an earlier copy with other content is at `path` */
 };
 
-/* at_path, at_from: the digests of what the host has; NULL: nothing. */
+/* Decides what to do with one entry. at_path, at_from: the digests of what the host has there, or
+ * NULL for nothing. keeps: as in struct release_head. */
 enum release_step release_decide(const struct release_entry *e, const char *at_path,
 				 const char *at_from, int keeps);
 /* Returns the step by which the release wins a RELEASE_CONFLICT, once the host's content is set
  * aside. */
 enum release_step release_overrule(const struct release_entry *e, const char *at_path,
 				   const char *at_from);
-/* Returns 1 if this is the whole content of a file that stands for a file in Git LFS. */
+/* Returns 1 if the content is a complete Git LFS pointer file. */
 int release_is_pointer(struct slice content);
 /* Returns 1 for the digest of a file or a program. digest may be NULL. */
 int release_is_file(const char *digest);
-/* Returns 1 if both exist and are equal, apart from the right to execute. */
+/* Returns 1 if both digests are set and equal, ignoring the execute permission. */
 int release_is_same(const char *a, const char *b);
 /* Returns 1 if no path of the entry leaves the folder, and its other members fit together. */
 int release_entry_is_valid(const struct release_entry *e);
@@ -106,7 +110,7 @@ struct release_hash {
 void release_hash_add(struct release_hash *h, struct slice bytes);
 /* Returns the digest in a, and begins again. */
 const char *release_hash_finish(struct release_hash *h, struct arena *a, enum release_kind kind);
-/* The same for a whole text. */
+/* Returns the digest of a whole text, in a. */
 const char *release_digest(struct arena *a, enum release_kind kind, struct slice text);
 /* Returns PROJECTS_VERSION_LEN digits for a bind's path and its files (path -> digest); in a. */
 const char *release_version(struct arena *a, const char *path, const struct labels *files);

@@ -116,7 +116,7 @@ static struct slice bare_restic_value(const char *text)
 		       value;
 }
 
-/* Takes NAME=VALUE, also as a shell or an env file has it. Returns 0 for another line. */
+/* Parses NAME=VALUE, also in the forms of a shell or an env file. Returns 0 for any other line. */
 static int read_restic_variable(struct arena *a, const char *line, struct labels *variables)
 {
 	if (slice_has_prefix(slice_of(line), "export"))
@@ -203,8 +203,8 @@ static const char *refuse_destination(const char *destination, const struct rest
 		       "must be s3:HOST/BUCKET, sftp:USER@HOST:FOLDER, rest:URL or /FOLDER";
 }
 
-/* Takes the words also as restic's manual has them, each after "-o". swarmbox's arguments for ssh
- * check the server's key, so they stay. */
+/* Parses the options, each of which may follow a "-o" as in restic's manual. Refuses options that
+ * would replace swarmbox's arguments for ssh, because those check the server's key. */
 static int read_restic_options(struct arena *a, struct restic_credentials *c, struct errmsg *msg)
 {
 	struct slice rest = slice_of(labels_get(&c->variables, RESTIC_OPTIONS_LINE));

@@ -12,36 +12,38 @@
 #define SB_MODEL_RESTIC_H
 #include "applets/lib/model/table.h"
 
-#define RESTIC_NO_SHARE "none" /* a check reads no data */
+#define RESTIC_NO_SHARE "none" /* the share for a check that reads no data */
 #define RESTIC_IMAGE	"docker.io/restic/restic:0.19.1"
-/* The line of the credentials that has words such as s3.bucket-lookup=dns. */
+/* The line of the credentials that has restic's options, such as s3.bucket-lookup=dns. */
 #define RESTIC_OPTIONS_LINE "RESTIC_EXTENDED_OPTIONS"
 
 enum { RESTIC_CREDENTIALS_MAX = 16 << 10 }; /* bytes: a key, and some certificates */
 enum { RESTIC_VACANT_LEVEL = 8 };
 enum { RESTIC_ID_LEN = 64 }; /* hexadecimal digits of a snapshot's id */
-enum { RESTIC_LINES_MAX = 12, RESTIC_LINE_MAX = 400 }; /* of RESTIC_TAIL; the managers store them */
+/* limits of RESTIC_TAIL's lines, which the managers store */
+enum { RESTIC_LINES_MAX = 12, RESTIC_LINE_MAX = 400 };
 
 enum restic_verb {
 	RESTIC_INIT, /* opens the repository, or creates it */
 	RESTIC_SAVE, /* makes one snapshot of all parts; creates a repository, except the state's */
-	RESTIC_LIST, /* the snapshots, the oldest first; with err, if it omits unreadable ones */
+	RESTIC_LIST, /* lists the snapshots, oldest first; sets err if it omits unreadable ones */
 	RESTIC_FETCH, /* brings parts of a snapshot back: see enum restic_kind */
 	RESTIC_PRUNE, /* forgets snapshots, and frees their room */
 	RESTIC_CHECK, /* checks the structure, and reads a share of the data */
-	RESTIC_CAPTURE, /* keeps the parts as they are now, for a RESTIC_SAVE with is_captured */
+	RESTIC_CAPTURE, /* snapshots the parts now, for a later RESTIC_SAVE with is_captured */
 	RESTIC_LOAD, /* gives the dump in the job's slot to the command, at most once */
 	RESTIC_PROBE, /* only opens the repository, to tell whether the destination works */
 	/* For a restore test: */
-	/* Leaves a file or folder in the job's slot, where a container can bind it. With a
-	 * snapshot, that is `inside` of the part. Else it is the host's path in the part's name; a
-	 * folder then has its content only with is_live. */
+	/* Puts a file or folder into the job's slot, where a container can bind it. With a
+	 * snapshot, it is the path `inside` within the part. Without one, it is the host path that
+	 * the part names; a folder's content is then copied only with is_live. */
 	RESTIC_COPY,
 	RESTIC_TAIL, /* reads the last output of the part's task */
 };
 
 enum restic_kind {
-	RESTIC_VOLUME, /* or a folder. A fetch stages it in the job's slot, like an archive */
+	/* a volume or folder. A fetch stages it in the job's slot, like an archive */
+	RESTIC_VOLUME,
 	RESTIC_DUMP, /* a fetch stages it in the job's slot, as an archive without files */
 	RESTIC_OWN_IMAGE, /* a fetch loads it, with its tags */
 	RESTIC_STATE,
@@ -49,34 +51,39 @@ enum restic_kind {
 
 struct restic_part {
 	int kind; /* enum restic_kind */
-	const char *name; /* of the volume (persistent.h) or service; the image's key; "swarm" */
-	/* NULL, or for a volume the name that a fetch gives it; for a dump the service that gets
-	 * it; for an image its name in the spec, unless it is pushed; for the state the file that a
-	 * fetch writes. */
+	/* the name of the volume (persistent.h) or service, the image's key, or "swarm" */
+	const char *name;
+	/* May be NULL. For a volume, the name that a fetch gives it. For a dump, the service that
+	 * gets it. For an image, its name in the spec, unless it is pushed. For the state, the file
+	 * that a fetch writes. */
 	const char *target;
 	int is_live; /* restic reads the volume itself, while its tasks write */
-	const char *task_id, *command; /* of a dump: `sh -c` runs it in the task's container */
+	/* for a dump: `sh -c` runs the command in the task's container */
+	const char *task_id, *command;
 	/* RESTIC_LOAD: the dump's own command, whose success shows that the server has started. */
 	const char *probe;
-	const char *alias; /* of an image: a fetch gives it this name, unless another has that */
+	/* for an image: a fetch gives it this name, unless another image has the name */
+	const char *alias;
 	int is_only_checked; /* a fetch makes sure that the part is whole, and discards it */
-	int may_be_live; /* may be huge: read live if need be, and fetched to its own disk */
+	/* may be huge: it is read live if necessary, and fetched to its own disk */
+	int may_be_live;
 	int is_dry_run; /* with is_only_checked: a fetch only checks that the target can take it */
-	struct labels options; /* of a fetched volume that binds a folder: for its local driver */
-	/* A fetch brings the part only if these volumes and folders are missing or empty. Else its
-	 * slot lets each volume keep its content. Never stored, and only for nodes of level 8. */
+	/* the local driver's options for a fetched volume that binds a folder */
+	struct labels options;
+	/* A fetch restores the part only if these volumes and folders are missing or empty.
+	 * Otherwise each volume keeps its content. Never stored, and only for nodes of level 8. */
 	struct strings vacant;
-	/* Of a dump: the volumes in which its database starts only without any entry, so that they
-	 * cannot keep their old data inside. Never stored either. */
+	/* For a dump: the volumes that must be completely empty for its database to start, so their
+	 * old data cannot be kept inside them. Never stored. */
 	struct strings bare;
 };
 
 /* Which swarm has made a snapshot of the state: see model/backup_origin.h. */
 struct restic_origin {
-	const char *writer; /* NULL: it had no name */
+	const char *writer; /* the writer's name, or NULL if it had none */
 	int64_t run_at;
 	struct labels accepted; /* a writer -> run_at of its last accepted backup, in RFC 3339 */
-	int64_t saved_at; /* only for RESTIC_LIST: its run has captured all data by then */
+	int64_t saved_at; /* only for RESTIC_LIST: the time by which its run had read all data */
 };
 
 struct restic_order {
@@ -88,14 +95,16 @@ struct restic_order {
 	const char *credentials; /* see restic_read_credentials; may be NULL */
 	uint64_t deadline_ms; /* how long the job may take; 0: a day */
 	struct list parts; /* struct restic_part */
-	/* Ids: one to fetch from, those to forget if they exist, or those that a check seeks. */
+	/* Snapshot ids: the one to fetch from, those to forget if they exist, or those that a check
+	 * looks for. */
 	struct strings snapshots;
 	const char *share; /* RESTIC_CHECK: "3/30" or RESTIC_NO_SHARE; NULL: all data */
 	int64_t run_at; /* RESTIC_SAVE: when its run began; the snapshot gets that as a tag */
-	struct strings tags; /* RESTIC_SAVE: further ones */
+	struct strings tags; /* RESTIC_SAVE: additional tags */
 	int is_captured; /* RESTIC_SAVE: a RESTIC_CAPTURE of the same run has read the parts */
 	uint64_t upload_rate; /* bytes a second; 0: unlimited */
-	const char *inside; /* a copy, or a client's fetch: the path in its part, "" or "/a/b" */
+	/* for a copy or a client's fetch: the path within the part, "" or "/a/b" */
+	const char *inside;
 };
 
 /* A node repeats a job's last report in each session, until the leader withdraws the assignment. */
@@ -107,19 +116,20 @@ struct restic_report {
 	 * RESTIC_COPY, without err: the snapshot lacks the path, or the folder was left empty. */
 	int is_absent;
 	const char *progress;
-	/* Ids. RESTIC_SAVE: the new one, or none if a registry has the image. RESTIC_LIST: all.
-	 * RESTIC_CHECK: those of the order that exist; all, if the order has none. */
+	/* Snapshot ids. RESTIC_SAVE: the new one, or none if a registry has the image. RESTIC_LIST:
+	 * all. RESTIC_CHECK: those of the order that exist; all, if the order has none. */
 	struct strings snapshots;
-	/* struct restic_origin. RESTIC_LIST: of each snapshot. RESTIC_INIT and RESTIC_CHECK of the
-	 * state: of each writer's last ones. */
+	/* struct restic_origin. RESTIC_LIST: one for each snapshot. RESTIC_INIT and RESTIC_CHECK of
+	 * the state: one for each writer's recent snapshots. */
 	struct list origins;
-	uint64_t bytes, added_bytes; /* of the saved files; that the repository has grown by */
+	uint64_t bytes, added_bytes; /* the size of the saved files, and the repository's growth */
 	/* RESTIC_SAVE: a folder -> why no restore could replace it, or why it is in `unmounted`. */
 	struct labels doubts;
-	const char *path; /* RESTIC_COPY: of the copy, on the host; NULL: there is none */
-	struct strings lines; /* RESTIC_TAIL */
+	/* RESTIC_COPY: the copy's path on the host, or NULL if there is no copy */
+	const char *path;
+	struct strings lines; /* RESTIC_TAIL: the task's last output */
 	struct strings empty; /* RESTIC_SAVE: the volumes without files */
-	uint64_t upload_ms; /* RESTIC_SAVE: how long before its end it has last read live data */
+	uint64_t upload_ms; /* RESTIC_SAVE: the time from its last read of live data to its end */
 	struct strings
 		image_volumes; /* RESTIC_CAPTURE of a dump: the VOLUMEs of its task's image */
 	struct strings unmounted; /* RESTIC_SAVE: the folders whose files lie on an absent disk */
@@ -138,11 +148,13 @@ struct restic_credentials {
 	struct labels options; /* for restic's -o; only from restic_read_credentials */
 };
 
-/* Reads such a text for another program. 0, or ERR_INVALID with msg, which quotes no secret. */
+/* Parses a text in the format of the credentials, for a program other than restic. Returns 0, or
+ * ERR_INVALID with msg, which quotes no secret. */
 [[nodiscard]] int restic_read_lines(struct arena *a, struct slice rest,
 				    struct restic_credentials *c, struct errmsg *msg);
-/* Checks a destination, and reads its secret, which has these four in any order. base64
- * may be NULL. 0, or ERR_INVALID with msg, which quotes no secret. */
+/* Checks a destination, and parses its secret, which may have variables, an SSH key, known hosts
+ * and certificates in any order. base64 may be NULL. Returns 0, or ERR_INVALID with msg, which
+ * quotes no secret. */
 [[nodiscard]] int restic_read_credentials(struct arena *a, const char *destination,
 					  const char *base64, struct restic_credentials *out,
 					  struct errmsg *msg);

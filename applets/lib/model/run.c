@@ -1,5 +1,5 @@
-/* Implements run.h. The checks refuse what no engine would take, so that the mistake shows at the
- * command and not in each task. What depends on the node is left to its engine. */
+/* Implements run.h. The checks refuse what no engine would accept, so that the command fails
+ * instead of each task. Whatever depends on the node is left to its engine. */
 #include "applets/lib/model/run.h"
 #include <string.h>
 #include "base/timefmt.h"
@@ -242,7 +242,7 @@ struct slice run_detail(enum run_id id, const char *value)
 	return slice_of(*end ? end + 1 : end);
 }
 
-/* Returns what the value should be, or NULL if it is that. */
+/* Returns a description of the expected value, or NULL if the value is valid. */
 static const char *find_wanted_form(struct arena *a, enum run_id id, const char *value)
 {
 	const struct run_option *o = &run_options[id];

@@ -1,10 +1,10 @@
 /* run.h - the options of `docker run` for which Docker's service API has no field. Pure.
  *
- * They travel as labels of a service's container, which every client keeps in an update:
+ * They are stored as labels of a service's container, which every client keeps in an update:
  * "swarmbox.run.shm-size=1g". A label has the name and the value of the option. Several values of
  * an option are a JSON list of texts.
  *
- * RUN_OPTIONS is the one table. It gives the API's checks, the engine's request
+ * RUN_OPTIONS is the only table of these options. It drives the API's checks, the engine's request
  * (engine/container_run.h) and the flags of `service create` and `service update`.
  */
 #ifndef SB_MODEL_RUN_H
@@ -113,7 +113,8 @@ struct labels run_set(struct arena *a, const struct labels *labels, enum run_id 
 		      const struct strings *values);
 /* Returns 1 if some label begins with RUN_PREFIX. */
 int run_is_used(const struct labels *labels);
-/* Returns the part of a value that names it among the option's values, such as a tmpfs' path. */
+/* Returns the part of a value that identifies it among the option's values, such as a tmpfs'
+ * path. */
 struct slice run_key(enum run_id id, const char *value);
 
 /* Checks one value. 0, or ERR_INVALID with the msg "\"VALUE\" is not ...". */
@@ -136,7 +137,7 @@ struct run_device {
 
 struct run_gpus {
 	const char *driver;
-	int64_t count; /* -1: all; 0: the ids */
+	int64_t count; /* -1 for all GPUs; 0 for those in `ids` */
 	struct strings ids, capabilities;
 	struct labels options;
 };

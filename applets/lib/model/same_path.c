@@ -9,7 +9,7 @@
 /* Where a path leads in one view. */
 struct path_end {
 	const char *found; /* the part that exists, without links; "" for the root */
-	struct same_path_file file; /* of that part */
+	struct same_path_file file; /* the file at `found` */
 	const char *missing; /* the names after it; "" if the whole path exists */
 };
 

@@ -1,8 +1,9 @@
 /* same_path.h - decides if a path means the same file in a node's container and on its host. Pure.
  *
- * The engine reads each path as the host's. So swarmbox may use a path that tasks mount only if its
- * container has the host's file there. Both views follow their own symbolic links. A missing file
- * is the same in both if creating it in one view would create it in the other.
+ * The engine interprets each path on the host. So swarmbox may use a path that tasks mount only if
+ * its container has the host's file at that path. The container and the host each follow their own
+ * symbolic links. A missing file is the same in both views if creating it in one would create it in
+ * the other.
  */
 #ifndef SB_MODEL_SAME_PATH_H
 #define SB_MODEL_SAME_PATH_H
@@ -29,9 +30,10 @@ struct same_path_views {
 	bool has_host; /* SAME_PATH_HOST is mounted */
 };
 
-/* Compares the two meanings of an absolute path. Returns 0 if they are the same. Otherwise *option,
- * in the arena, is what `docker run` lacks, and the result is ERR_UNSUPPORTED if they differ, or
- * ERR_AMBIGUOUS if the container has a file or a mount there, but lacks the host's root. */
+/* Compares what an absolute path means in the container and on the host. Returns 0 if it is the
+ * same file. Returns ERR_UNSUPPORTED if it differs, or ERR_AMBIGUOUS if the container has a file or
+ * a mount there, but lacks the host's root. After an error, *option is the missing option of
+ * `docker run`, in the arena. */
 [[nodiscard]] int same_path_compare(const struct same_path_views *v, const char *path,
 				    const char **option);
 /* Puts the refusal for an error of same_path_compare into msg, which may be NULL. Returns err. */

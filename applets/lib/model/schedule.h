@@ -1,14 +1,14 @@
 /* schedule.h - a job's schedules, as its labels give them. Pure.
  *
- * SCHEDULE_LABEL has one or more cron expressions, with semicolons between them. The labels for the
- * zone, for missed runs and for overlaps have one value for all of them, or likewise one for each.
- * An empty value in such a list is the default.
+ * SCHEDULE_LABEL has one or more cron expressions, separated by semicolons. The labels for the
+ * zone, for missed runs and for overlaps have either one value for all schedules, or one for each,
+ * also separated by semicolons. An empty value in such a list means the default.
  */
 #ifndef SB_MODEL_SCHEDULE_H
 #define SB_MODEL_SCHEDULE_H
 #include "base/cron.h"
 
-enum { SCHEDULES_MAX = 16 }; /* of one job: the managers search each one's next time in a step */
+enum { SCHEDULES_MAX = 16 }; /* per job; the managers compute the next time of each in one step */
 
 enum schedule_missed { MISSED_RUN, MISSED_SKIP };
 enum schedule_overlap { OVERLAP_SKIP, OVERLAP_REPLACE, OVERLAP_QUEUE };
@@ -43,6 +43,6 @@ bool schedule_is_readable(const struct schedule *all);
 /* For the API: also refuses lists of different lengths, and a day that never comes. Returns 0, or
  * ERR_INVALID with msg. */
 [[nodiscard]] int schedule_check(const struct schedule *all, struct errmsg *msg);
-/* Returns the first time after this one (Unix ns) that any of the schedules names, or 0. */
+/* Returns the first time after after_ns (Unix ns) at which any of the schedules is due, or 0. */
 int64_t schedule_next(const struct schedule *all, int64_t after_ns);
 #endif

@@ -7,7 +7,8 @@
 #define SB_MODEL_SEQUENCE_ANSWER_H
 #include "applets/lib/model/table.h"
 
-enum { SEQUENCE_LEVEL = 8 }; /* of the request, and of a backup's record of the variables */
+/* the level that added the request, and a backup's record of the variables */
+enum { SEQUENCE_LEVEL = 8 };
 
 /* The settings with which some data was written, as digests. A weak password can be guessed from
  * its digest, so this is as sensitive as the data. */
@@ -24,28 +25,29 @@ struct sequence_part {
 	const char *volume; /* the name of the volume or folder that gets the data */
 	const char *node_id; /* in a request, also a host's name; absent: the volume's home */
 	const char *staged; /* the id of its archive on that node; absent before the fetch */
-	/* For a volume without a home: the node to take if it fits, and its service's rules. */
+	/* For a volume without a home: the preferred node, and its service's constraints. */
 	const char *preferred;
 	struct strings constraints;
 	/* The part is a dump for the service with this name, and the managers choose `volume`. */
 	const char *database;
 	/* In a plan: */
-	int is_unused; /* a dump takes the volume's place, or the volumes that of the dump */
+	/* the part is skipped: a dump replaces this volume, or volumes replace this dump */
+	int is_unused;
 	const char *other_user; /* as in "project wiki", if another project uses the volume */
 };
 
 /* The body of POST /swarm/projects/NAME/data. */
 struct sequence_request {
 	struct list parts; /* struct sequence_part */
-	struct data_origin *origin; /* NULL: not known, so nothing is compared */
+	struct data_origin *origin; /* the data's settings; if NULL, nothing is compared */
 };
 
 /* The answer of that request with ?try=1. */
 struct sequence_plan {
 	struct list parts; /* struct sequence_part, each with its node's id */
 	struct strings notes; /* for the user: the secrets and variables that differ */
-	/* Sentences to which the user must agree: who else may use a part, and which databases
-	 * would get another project's passwords. */
+	/* Sentences that the user must confirm: who else may use a part, and which databases would
+	 * get another project's passwords. */
 	struct strings shared, risks;
 	struct strings services; /* names of the services that must run afterwards */
 };
@@ -65,7 +67,7 @@ struct project_export {
 /* The answer of POST /swarm/projects/NAME/secrets. */
 struct project_secrets {
 	struct labels files, values; /* a secret's id -> its data in base64 */
-	struct strings templates; /* ids of those whose data is a template */
+	struct strings templates; /* ids of the secrets whose data is a template */
 };
 
 extern const struct table project_export_table, project_secrets_table;

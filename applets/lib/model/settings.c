@@ -15,7 +15,7 @@
 #define OWN_PREFIX "swarmbox."
 
 enum {
-	PERCENT_MAX = 1000, /* of a limit: without one, a task can use ten CPUs */
+	PERCENT_MAX = 1000, /* ten CPUs, for a task without a limit */
 	TYPED_MAX = 64, /* bytes of a wrong name or value in a message */
 };
 
@@ -288,7 +288,8 @@ const struct label_setting *settings_find(const char *key, unsigned places)
 	if (!is_own_label(key))
 		return NULL;
 	for (const struct label_setting *s = settings_table; s->name; s++) {
-		/* No name ends with the prefix, so two letters exist if the first is equal. */
+		/* Every name continues after the prefix, so if the first letter matches, a second
+		 * byte exists. */
 		if ((s->places & places) && s->name[first] == key[first] &&
 		    s->name[first + 1] == key[first + 1] &&
 		    (s->type >= SETTING_ROUTES ? strncmp(key, s->name, strlen(s->name)) :
@@ -489,7 +490,8 @@ void settings_parse_swarm(struct arena *a, struct cluster_spec *spec)
 	spec->parsed = parse_settings(a, &spec->labels, SETTING_OF_SWARM);
 }
 
-/* A shallow copy of a spec may have got other labels. parsed may be NULL. */
+/* Returns true if the cache was parsed from these labels; a shallow copy of a spec may have other
+ * ones. parsed may be NULL. */
 static bool is_parsed_from(const struct parsed_settings *parsed, const struct labels *labels)
 {
 	return parsed && parsed->labels.items == labels->items &&
@@ -619,7 +621,7 @@ static int refuse_setting_name(const char *key, enum setting_place place, struct
 				   strchr(s->name, '.'), s->type >= SETTING_ROUTES ? "*" : "");
 	}
 	hint_at_setting(key, place, &hint);
-	if (*hint.text) /* one line has no room for both */
+	if (*hint.text) /* a line has no room for both the hint and the list of labels */
 		return errmsg_set(msg, ERR_INVALID, "unknown label %.*s%s", TYPED_MAX, key,
 				  hint.text);
 	return errmsg_set(msg, ERR_INVALID, "unknown label %.*s: %s may have swarmbox%s", TYPED_MAX,
@@ -676,7 +678,8 @@ int settings_check(const struct labels *labels, enum setting_place place,
 	return 0;
 }
 
-/* Two typos would include the labels of other programs. */
+/* Returns 1 if the key's prefix is "swarmbox" with at most one typo. Two typos would match the
+ * labels of other programs. */
 static int resembles_own_label(const char *key)
 {
 	struct slice rest = slice_of(key);

@@ -1,10 +1,11 @@
 /* settings.h - the labels "swarmbox.*" that users write: one table, and their values. Pure.
  *
- * Docker's clients know no fields for what swarmbox adds, so these settings travel as labels. Code
- * reads them from a `struct settings`, never by name. The names are for those who write or show
- * a label. The settings of lb's routes have their own table (lib/routes/route.h).
+ * Docker's clients have no fields for what swarmbox adds, so these settings are stored as labels.
+ * Code reads them from a `struct settings`, never by name. The name macros are for code that writes
+ * or shows a label. The settings of lb's routes have their own table (lib/routes/route.h).
  *
- * Reading never fails: a release may have stored any text, and the object must keep working.
+ * Reading never fails: an earlier release may have stored any text, and the object must keep
+ * working.
  */
 #ifndef SB_MODEL_SETTINGS_H
 #define SB_MODEL_SETTINGS_H
@@ -95,16 +96,17 @@
 #define LOCAL_OPTION	   "swarmbox.local"
 #define MAC_OPTION	   "swarmbox.mac-address"
 
-/* The usual time that a lost node has to return before it is given up: enough for a reboot. */
+/* How long the swarm waits for a lost node by default: long enough for a reboot. */
 #define HOME_WAIT_NS (120 * SECOND_NS)
 
 enum metric { METRIC_CPU, METRIC_MEMORY, METRIC_REQUESTS, METRICS };
-enum { SCALE_TARGET_MAX = 1000000 }; /* requests a second for each task; no sum overflows */
+/* requests a second per task; small enough that no sum overflows */
+enum { SCALE_TARGET_MAX = 1000000 };
 
 /* "2-10:cpu=60,memory=80" */
 struct scale_range {
-	uint64_t min, max; /* replicas; 0: the service does not scale by itself */
-	/* percent of the task's limit, or requests a second for each task; 0: does not matter */
+	uint64_t min, max; /* replicas; 0 if the service does not autoscale */
+	/* Per metric: percent of the task's limit, or requests a second per task; 0 if unused. */
 	uint64_t target[METRICS];
 };
 
@@ -133,11 +135,11 @@ struct settings {
 	/* of a service */
 	int64_t alert_after_ns;
 	struct scale_range autoscale;
-	int64_t catalog_port; /* -1: not set */
+	int64_t catalog_port; /* -1 if not set */
 	int64_t copy_every_ns, copy_age_max_ns, copy_wait_ns;
 	int is_fenced;
 	const char *copy_exclude;
-	int64_t deadline_ns; /* 0: none */
+	int64_t deadline_ns; /* 0 if there is no deadline */
 	int is_unprobed;
 	int64_t moves_per_minute;
 	struct schedule schedule;
@@ -155,7 +157,7 @@ struct settings {
 	const char *sharing_stacks;
 	/* of a service's container */
 	const char *sent_files; /* see projected.h */
-	int keeps_data; /* see persistent.h, as for the next */
+	int keeps_data; /* see persistent.h, as for folders_text */
 	const char *folders_text;
 	int is_one_off;
 	const char *pushed_image;
@@ -170,7 +172,7 @@ struct settings {
 	/* of a node */
 	const char *address;
 	int has_tls_keys;
-	int64_t heartbeat_ns; /* 0: the swarm's */
+	int64_t heartbeat_ns; /* 0 to use the swarm's period */
 	const char *zone;
 	/* of a node, or of the swarm */
 	int is_autonomous; /* see node_is_autonomous */
@@ -197,11 +199,11 @@ struct settings {
 
 /* A spec's settings, kept beside its labels: see settings_parse_service. */
 struct parsed_settings {
-	struct labels labels; /* private, as is the next: the labels that it was parsed from */
+	struct labels labels; /* private, as is `values`: the labels that were parsed */
 	struct settings values;
 };
 
-/* Whose labels. Among the swarm's, an empty one counts as absent. */
+/* The kind of object that has a label. An empty label of the swarm counts as absent. */
 enum setting_place {
 	SETTING_OF_SERVICE = 1,
 	SETTING_OF_CONTAINER = 2,
@@ -210,7 +212,7 @@ enum setting_place {
 	SETTING_OF_INTERFACE = 16, /* the DriverOpts of a service's attachment */
 };
 
-/* Each with the type of its member in struct settings. */
+/* The types of settings. Each comment begins with the type of the member in struct settings. */
 enum setting_type {
 	SETTING_BOOL, /* int: "true" or "false" */
 	SETTING_CHOICE, /* int: an index into `choices` */
@@ -225,26 +227,27 @@ enum setting_type {
 	SETTING_LISTEN, /* "IP:PORT" */
 	SETTING_URL, /* of HTTP or HTTPS */
 	SETTING_ROUTES, /* no member: the name is the prefix of the labels of lb's routes */
-	SETTING_RUN, /* likewise, of the options of model/run.h */
+	SETTING_RUN, /* no member: the name is the prefix of the labels of model/run.h */
 };
 
 struct label_setting {
 	const char *name;
 	uint8_t places; /* enum setting_place, as bits */
-	uint8_t level; /* that has added the setting; 0: LEVEL_OLDEST has it */
-	uint16_t offset; /* in struct settings */
+	uint8_t level; /* the level that added the setting, or 0 if LEVEL_OLDEST has it */
+	uint16_t offset; /* the member's offset in struct settings */
 	enum setting_type type;
 	int64_t usual; /* the default of a number */
 	const char *usual_text; /* the default of a text; may be NULL */
 	const char *initial; /* the value that `init` stores (initial_labels.h), or NULL */
 	const char *caution; /* what that value may open or break in a running swarm, or NULL */
-	int64_t min, max; /* of a number; max 0: no limit */
+	int64_t min, max; /* a number's range; a max of 0 means no limit */
 	const char *const *choices; /* the first is the default; ends with NULL */
-	const uint8_t *choice_levels; /* that have added the choices; NULL or 0: as the setting */
+	/* the level that added each choice; NULL or 0 for the setting's level */
+	const uint8_t *choice_levels;
 	const char *new_marks; /* a value with one of these characters needs level 8; or NULL */
 	const char *needs; /* the label without which this one has no effect, or NULL */
-	/* The API's answer to a wrong value, for which "$" stands. NULL: a release accepted any
-	 * value, so only settings_find_ignored names a wrong one. */
+	/* The API's error for a wrong value, in which "$" stands for the value. NULL if an earlier
+	 * release accepted any value; then only settings_find_ignored reports a wrong one. */
 	const char *refusal;
 	const char *help;
 };
@@ -259,16 +262,17 @@ struct cluster_spec;
 struct cluster;
 struct node;
 
-/* These return an object's settings. A label that is absent or cannot be read has its default. A
- * text, or a number below its minimum, counts although the API would refuse it. */
+/* These return an object's settings. A label that is absent or cannot be parsed has its default. An
+ * invalid text, or a number below its minimum, is still used, although the API would refuse it. */
 struct settings settings_of_service(const struct service_spec *spec);
 struct settings settings_of_container(const struct container_spec *spec);
 struct settings settings_of_interface(const struct labels *options);
 struct settings settings_of_node(const struct node_spec *spec);
 struct settings settings_of_swarm(const struct cluster_spec *spec);
-/* These parse a spec's settings into a, which must live as long as its labels. settings_of_service
- * and settings_of_container then only copy them, also for a shallow copy that keeps those labels.
- * The first includes the service's container. Only the managers' state calls them. */
+/* These cache a spec's parsed settings in a, which must live as long as the labels.
+ * settings_of_service and settings_of_container then only copy the cache, also for a shallow copy
+ * of the spec with the same labels. settings_parse_service includes the service's container. Only
+ * the managers' state calls these functions. */
 void settings_parse_service(struct arena *a, struct service_spec *spec);
 void settings_parse_container(struct arena *a, struct container_spec *spec); /* may be NULL */
 void settings_parse_swarm(struct arena *a, struct cluster_spec *spec); /* for settings_of_swarm */
@@ -283,8 +287,9 @@ uint8_t settings_level(const struct label_setting *s, const char *value);
 /* Returns 1 if the text is that word, in any case and with at most two wrong letters. */
 int settings_resembles(struct slice typed, const char *word);
 
-/* For the API: returns 0, or ERR_INVALID with msg for a wrong value, and for an unknown label of a
- * service. stored: the labels that these replace, or NULL; what they contain is not refused. */
+/* Checks labels for the API. Returns 0, or ERR_INVALID with msg for a wrong value, and for an
+ * unknown label of a service. stored: the labels that are being replaced, or NULL; a label that is
+ * already stored is not refused. */
 [[nodiscard]] int settings_check(const struct labels *labels, enum setting_place place,
 				 const struct labels *stored, struct errmsg *msg);
 /* Returns 1, with msg, if a label "swarmbox.*" is unknown at this place or has a wrong value. */

@@ -1,17 +1,18 @@
 /* share.h - what a service's containers share with those of other services. Pure.
  *
- * The container labels swarmbox.share.* name the other service, the owner. The service with such a
- * label is its guest: each of its tasks runs beside one task of the owner, and ends with it.
+ * A service with a container label swarmbox.share.* is a sidecar. The label names the main service,
+ * called the owner. Each task of the sidecar runs beside one task of the owner, and ends with
+ * it.
  */
 #ifndef SB_MODEL_SHARE_H
 #define SB_MODEL_SHARE_H
 #include "applets/lib/model/service.h"
 
 enum {
-	SHARE_GROUP_MAX = 64, /* services that run together: each is checked when one changes */
+	SHARE_GROUP_MAX = 64, /* services in a sidecar group; all are checked when one changes */
 };
 
-/* All but the last are namespaces, which end with the owner's container. */
+/* All but SHARE_VOLUMES are namespaces, which end with the owner's container. */
 enum share_kind { SHARE_NETWORK, SHARE_PID, SHARE_IPC, SHARE_VOLUMES, SHARE_KINDS };
 
 extern const char *const share_labels[SHARE_KINDS];
@@ -19,16 +20,17 @@ extern const char *const share_labels[SHARE_KINDS];
 struct share {
 	enum share_kind kind;
 	const char *owner; /* a service's name; in task.shares, a container's id */
-	int is_read_only; /* of volumes */
+	int is_read_only; /* only for SHARE_VOLUMES */
 };
 
-/* Returns 1 if the spec has such a label. c may be NULL, as in the next two. */
+/* Returns 1 if the spec has a swarmbox.share.* label. c may be NULL, as in the next two
+ * functions. */
 int share_has_any(const struct container_spec *c);
 /* Returns the name of the service whose network the containers share, or NULL. */
 const char *share_network_owner(const struct container_spec *c);
 /* Returns the spec's struct share in the order of their kinds, at most SHARE_GROUP_MAX; in a. */
 struct list share_list(struct arena *a, const struct container_spec *c);
-/* Returns 1 if the share's owner has this name. Names of services are the same in any case. */
+/* Returns 1 if the share's owner has this name. Service names are compared ignoring case. */
 int share_is_of(const struct share *share, const char *service);
 /* Returns 1 if one of the shares is a namespace of this service. */
 int share_needs_running(const struct list *shares, const char *service);

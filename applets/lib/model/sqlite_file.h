@@ -12,12 +12,12 @@
 
 enum { SQLITE_FILE_HEAD_BYTES = 20 };
 
-/* Follows the file's path, or "it". */
+/* The end of a message that begins with the file's path, or with "it". */
 #define SQLITE_FILE_HAS_WAL \
 	"is an SQLite database whose WAL lies outside the bind, so it cannot be saved " \
 	"consistently: bind the database's folder instead"
 
-/* head: the beginning of the file, of any length. */
+/* Returns true for a database in WAL mode. head: the beginning of the file, of any length. */
 static inline bool sqlite_file_has_wal(struct slice head)
 {
 	static const char magic[] = "SQLite format 3";

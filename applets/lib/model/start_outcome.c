@@ -1,5 +1,5 @@
-/* Implements start_outcome.h. A container that has never run ends its task if it cannot start. Any
- * other is kept, and its task has CAUSE_START_REFUSED. */
+/* Implements start_outcome.h. If a container that has never run cannot start, its task ends. A
+ * container that has run before is kept, and its task gets CAUSE_START_REFUSED. */
 #include "applets/lib/model/start_outcome.h"
 #include "base/timefmt.h"
 

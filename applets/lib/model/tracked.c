@@ -1,5 +1,5 @@
-/* Implements tracked.h. Lists are sorted by path. In a list of changes, a path without a digest
- * goes. */
+/* Implements tracked.h. Lists are sorted by path. In a list of changes, a path without a digest is
+ * removed. */
 #include "applets/lib/model/tracked.h"
 #include <assert.h>
 #include <stdlib.h>
@@ -80,7 +80,8 @@ static struct labels apply_changes(struct arena *a, struct labels files, struct 
 	return result;
 }
 
-/* Returns the changes within the bind. Removals come first, and a folder's after its files'. */
+/* Returns the changes within the bind. Removals come first, and a folder is removed after its
+ * files. */
 static struct labels list_changes(struct arena *a, struct labels from, struct labels to,
 				  const char *bind)
 {
@@ -170,7 +171,7 @@ static void write_object(const struct tracked *t, const char *name, const struct
 	buf_done(&text);
 }
 
-/* Returns its name. */
+/* Stores a list in the object store, and returns its name. */
 static const char *write_list(const struct tracked *t, struct labels files)
 {
 	const char *name = release_version(t->arena, "list", &files);
@@ -204,7 +205,8 @@ static void put_list_first(struct tracked *t, const char *name)
 	t->state.lists = all;
 }
 
-/* pending: as in the state. The binds of earlier releases stay, because a rollback may ask. */
+/* Writes the index. pending: as in struct tracked_state. The binds of earlier releases are kept,
+ * because a rollback may need them. */
 static void save_state(struct tracked *t, const char *pending)
 {
 	const struct strings known[] = { t->folder->versions, t->state.versions };
@@ -245,7 +247,7 @@ void tracked_doubt(struct tracked *t)
 		write_object(t, TRACKED_INDEX, &index_table, &t->state);
 }
 
-/* Corrects the present list wherever the folder agrees with that one instead. */
+/* Updates the present list for each path at which the folder already matches `files`. */
 static void recognise_files(struct tracked *t, struct labels files)
 {
 	const struct labels changes = list_changes(t->arena, t->present, files, ".");
@@ -278,7 +280,7 @@ static int read_present(struct tracked *t)
 	return 1;
 }
 
-/* Takes out those versions that the list has. Returns 0 if it has none. */
+/* Removes from *versions those that the list `files` provides. Returns 0 if it provides none. */
 static int take_versions(struct arena *a, struct labels files, struct strings *versions)
 {
 	const struct strings all = *versions;
@@ -315,7 +317,7 @@ static int is_bound_folder(const struct tracked *t, const char *path)
 	return 0;
 }
 
-/* A folder goes with its last file, as in a checkout. */
+/* Removes the folders above a removed file that are now empty, as git does in a checkout. */
 static void remove_empty_folders(const struct tracked *t, const char *file, struct labels wanted)
 {
 	char *path = arena_str(t->arena, slice_of(file));
@@ -352,13 +354,14 @@ static void name_left_file(struct tracked *t, const char *path)
 
 /* What becomes of a path at which the wanted list differs from the present one. */
 enum file_step {
-	FILE_FITS, /* the folder has what is wanted already */
+	FILE_FITS, /* the folder already has the wanted content */
 	FILE_IS_DATA, /* it has left the release, but no rollback may remove it */
 	FILE_IS_EDITED, /* a task or an operator has changed it, so it stays */
 	FILE_CHANGES,
 };
 
-/* wanted: without a digest, the path is to go. on_disk: the digest of what is there, or NULL. */
+/* Decides what to do with one path. wanted: without a digest, the path should be removed. on_disk:
+ * the digest of what is there, or NULL. */
 static enum file_step choose_file_step(const struct tracked *t, struct label wanted,
 				       const char *on_disk)
 {
@@ -448,7 +451,8 @@ static int find_wanted(const struct tracked *t, struct labels *wanted)
 	return is_whole;
 }
 
-/* What leaves the release becomes data, unless an entry of a file sync removes it. */
+/* Records the files that are no longer in the release as data, unless an entry of a file sync
+ * removes them. */
 static void note_data(struct tracked *t, struct labels last, struct labels next)
 {
 	for (uint32_t i = 0; i < last.count; i++) {
@@ -457,7 +461,8 @@ static void note_data(struct tracked *t, struct labels last, struct labels next)
 	}
 }
 
-/* An import's files stay until the next `up` or rollback. They may be older than all lists. */
+/* Records the imported files that differ from the present list. They stay until the next `up` or
+ * rollback, and may be older than all lists. */
 static void name_imported_files(struct tracked *t)
 {
 	struct labels files;
@@ -489,7 +494,7 @@ static bool has_wanted_versions(const struct tracked *t)
 enum chooser {
 	CHOOSER_KNOWN, /* a rollback, or an `up` that has told this node its files */
 	CHOOSER_OLDER_UP, /* an `up` that does not tell the node that a file has become data */
-	CHOOSER_OLDER_UP_UNKNOWN, /* the same, and the object store lacks one of its versions */
+	CHOOSER_OLDER_UP_UNKNOWN, /* such an `up`, and the object store lacks one of its versions */
 };
 
 /* is_whole: the object store has all wanted versions. synced: gets the last `up`'s list. */
@@ -512,7 +517,7 @@ void tracked_fit(struct tracked *t)
 		name_imported_files(t);
 		return;
 	}
-	/* Without a present list, no file can be told from data. */
+	/* Without a present list, release files cannot be distinguished from data. */
 	if (!read_present(t))
 		return;
 	const bool is_whole = find_wanted(t, &wanted);

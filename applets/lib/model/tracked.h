@@ -1,55 +1,59 @@
 /* tracked.h - keeps the tracked files of a writable folder at the wanted release. Pure.
  *
- * The problem. A writable folder has a release's files, and tasks write their data beside these. A
- * rollback must bring the old files back and touch no data. It has no client to send those files.
+ * A writable folder contains a release's files, and tasks write their data beside them. A rollback
+ * must bring the old files back without touching the data, and no client is there to send those
+ * files.
  *
- * The design. As git does, the folder's node keeps an object store outside the folder: a copy of
- * each file, a list for each release, and an index that names the present list. The managers only
- * name the versions that the last `up` or rollback has chosen. The node goes from the present list
- * to the wanted one, and touches a path only if it still has what the present list says
+ * So, as git does, the folder's node keeps an object store outside the folder: a copy of each file,
+ * a list for each release, and an index that names the present list. The managers only name the
+ * versions that the last `up` or rollback has chosen. The node changes the folder from the present
+ * list to the wanted one. It touches a path only if its content still matches the present list
  * (choose_file_step).
  *
- * A job may end at any step. It first stores the list that it aims at, so the next job can tell
- * its half-done work from a task's.
+ * A job may be interrupted at any step. It first stores its target list, so that the next job can
+ * distinguish its half-done work from a task's writes.
  *
- * A copy or a move carries the object store. A backup or an export does not, and an import leaves
- * it. docs/reference/mounts.md has the rules that users can observe.
+ * A copy or a move includes the object store. A backup or an export does not, and an import leaves
+ * it in place. docs/reference/mounts.md has the rules that users can observe.
  */
 #ifndef SB_MODEL_TRACKED_H
 #define SB_MODEL_TRACKED_H
 #include "base/map.h"
 #include "applets/lib/model/release.h"
 
-enum { TRACKED_LEFT_MAX = 20 /* further files stay without being named */ };
+enum { TRACKED_LEFT_MAX = 20 /* further left files are not reported */ };
 
 /* The object store's name at the top of its folder, within a copy. */
 #define TRACKED_IN_COPY ".swarmbox-tracked"
-/* The file with its index. A folder without it is no object store. */
+/* The object store's index file. A folder without it is not an object store. */
 #define TRACKED_INDEX "swarmbox-index"
 
 /* What a job is told about a folder. A version is written "./BIND=VERSION". */
 struct tracked_folder {
 	const char *volume;
-	/* From the managers: sorted. An inner bind wins, and then the last synced version.
-	 * From `up`: of the new release. */
+	/* The wanted versions. From the managers they are sorted; an inner bind takes precedence,
+	 * and then the last synced version. From `up` they are those of the new release. */
 	struct strings versions;
-	/* The log's index when an older `up` has chosen them; else 0. Such a client does not tell
-	 * the node that a file has become data. */
+	/* The log index at which an `up` of an older client chose the versions; else 0. Such a
+	 * client does not tell the node that a file has become data. */
 	uint64_t unsure_at;
-	struct labels last, next; /* from `up`: "./path" -> digest, of its record and its release */
+	/* from `up`: "./path" -> digest, for the last and the new release */
+	struct labels last, next;
 };
 
 /* The object store's index. A list is a file that is named after its content. */
 struct tracked_state {
-	struct strings lists; /* the last synced one first */
+	struct strings lists; /* names of the lists, the last synced one first */
 	const char *synced, *present; /* the lists of the last `up`, and of the folder */
-	const char *pending; /* that of an unfinished job, or NULL */
-	int is_replaced; /* since `present`, by an import: it may have the files of any list */
+	const char *pending; /* the target list of an unfinished job, or NULL */
+	/* an import has replaced the folder since `present`, so it may match any list */
+	int is_replaced;
 	int is_compared; /* with is_replaced: `left` has the import's differences */
-	uint64_t unsure_at; /* the folder's, at the last file sync */
-	struct labels data; /* its keys: paths that have been data, which only `up` may remove */
-	struct strings versions; /* of `present` */
-	struct strings left; /* paths that the last change or import has left with other content */
+	uint64_t unsure_at; /* tracked_folder.unsure_at at the last file sync */
+	struct labels data; /* the keys are paths that have been data, which only `up` may remove */
+	struct strings versions; /* the versions of the list `present` */
+	/* paths that still differ from the list after the last change or import */
+	struct strings left;
 };
 
 extern const struct table tracked_folder_table;
@@ -59,17 +63,17 @@ struct tracked;
 struct tracked_disk {
 	/* Returns a file of the object store; empty if it is missing. */
 	struct slice (*read)(const struct tracked *t, const char *name);
-	/* Replaces such a file in one step, after all earlier changes are durable. */
+	/* Replaces a file of the object store atomically, after all earlier changes are durable. */
 	void (*write)(const struct tracked *t, const char *name, struct slice text);
-	/* Removes the object store's files whose names are no keys of the map. */
+	/* Removes the object store's files whose names are not keys of the map. */
 	void (*sweep)(const struct tracked *t, const struct map *needed);
 	/* Returns the digest of what is at the path, or NULL. */
 	const char *(*look)(const struct tracked *t, const char *path);
 	/* Copies the file or link (path -> digest) to the object store, if it has that digest. */
 	void (*keep)(const struct tracked *t, struct label file);
-	/* Brings it back in place of `present`, or makes a folder. Without a digest, removes a file
-	 * or an empty folder. Returns 0 if the object store lacks it, or the path has just
-	 * changed. */
+	/* Restores a file from the object store in place of `present`, or creates a folder. Without
+	 * a digest, removes a file or an empty folder. Returns 0 if the object store lacks the
+	 * file, or if the path has just changed. */
 	int (*put)(const struct tracked *t, struct label file, const char *present);
 };
 
@@ -79,14 +83,17 @@ struct tracked {
 	void *context;
 	struct arena *arena;
 	const struct tracked_folder *folder;
-	struct tracked_state state; /* read */
-	struct labels present, changes, data; /* private; the last two are a file sync's */
+	struct tracked_state state; /* read-only */
+	/* private; `changes` and `data` belong to a file sync */
+	struct labels present, changes, data;
 	int is_listed; /* private: `folder` is from `up` */
 };
 
-/* Returns the path of the volume's object store, or NULL unless it is a writable own folder. */
+/* Returns the path of the volume's object store, or NULL unless the volume is a writable folder in
+ * a project's own folder. */
 const char *tracked_object_store(struct arena *a, const char *volume);
-/* Returns the project's path for a path within such a folder, or NULL. source may be NULL. */
+/* Returns the project's "./path" for a host path within a writable folder of a project's own
+ * folder; else NULL. source may be NULL. */
 const char *tracked_path(struct arena *a, const char *source);
 /* Returns the name of a file's copy in the object store. */
 const char *tracked_name(struct arena *a, struct label file);
@@ -104,15 +111,18 @@ void tracked_fit(struct tracked *t);
 
 /* ---- the steps of a file sync, for each folder ---- */
 
-/* Returns struct tracked_folder: those of the head, and then the others of the order. */
+/* Returns the folders to process, as struct tracked_folder: those in the head, and then the
+ * remaining ones in `ordered`. */
 struct list tracked_list(struct arena *a, const struct release_head *head,
 			 const struct list *ordered);
-/* is_listed: the folder is one of the head's. */
+/* Begins a file sync of the folder. is_listed: the folder is in the release's head. */
 void tracked_open(struct tracked *t, int is_listed);
-/* Notes an entry, before release_decide. What a rollback has put at its path is no conflict. */
+/* Records an entry; call it before release_decide. It adjusts the entry so that a file which a
+ * rollback has put at its path is not a conflict. */
 void tracked_note(struct tracked *t, struct release_entry *e, const char *at_path);
-/* Call these before the first change, and after the last. The second also brings the files that a
- * rollback has taken back, and forgets all versions but those in `kept`. */
+/* Call tracked_begin before the first change, and tracked_finish after the last. tracked_finish
+ * also restores the files that a rollback has reverted, and forgets all versions except those in
+ * `kept`. */
 void tracked_begin(struct tracked *t, const struct release_head *head);
 void tracked_finish(struct tracked *t, const struct strings *kept);
 #endif

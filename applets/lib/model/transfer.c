@@ -318,8 +318,8 @@ bool transfer_equal(const struct transfer *a, const struct transfer *b)
 
 /* ---- as it is sent and stored ---- */
 
-/* The one list of which member of a transfer is which of its message. CARRY moves a value between
- * the two, so that both directions must agree. */
+/* The only mapping between the members of a transfer and those of its message. CARRY copies a value
+ * in either direction, so that both directions always agree. */
 #define CARRY(of_transfer, of_message) \
 	do { \
 		if (way == TO_MESSAGE) \

@@ -3,9 +3,9 @@
  * The leader gives each node a list of transfers, a client's command sends a single one, and the
  * worker hands each to a job (daemon/transfer/job_run.h).
  *
- * All actions travel as the same JSON object, struct transfer_message, in which one member means
+ * All actions are sent as the same JSON object, struct transfer_message, in which one member means
  * different things to different actions. So only the code that sends, stores or receives a transfer
- * sees the message. All other code has struct transfer: what the actions share, and a struct for
+ * sees the message. All other code uses struct transfer: what the actions share, and a struct for
  * the one action. Read that struct only through transfer_as_*, which assert the action.
  */
 #ifndef SB_MODEL_TRANSFER_H
@@ -17,11 +17,11 @@ struct restic_order;
 /* The folder of an archive's job in DATA/copies; the id of its struct session_exec follows. */
 #define ARCHIVE_FOLDER "archive."
 #define ARCHIVE_OWNER  "owner" /* the file in such a folder with transfer_stage.owner */
-/* Followed by a generation. This name is no folder: its import brings back what the
+/* A pseudo folder; a generation follows this prefix. Importing it restores the content that the
  * first import after that generation has displaced, and deletes the present content. */
 #define ARCHIVE_FORMER	   ARCHIVE_FOLDER "before-"
 #define BACKUP_STAGED_DUMP "dump" /* the file in such a folder that has a database's dump */
-#define MOVE_FOLDER "move." /* before a slot, in DATA/copies: a move to this node has begun */
+#define MOVE_FOLDER "move." /* in DATA/copies, followed by a slot: a move to this node has begun */
 
 /* A node refuses each action on data whose mark or copy is newer than the transfer's generation. */
 enum transfer_action {
@@ -34,11 +34,11 @@ enum transfer_action {
 	 * holdings, or an error in struct session_copied. */
 	TRANSFER_RESTORE,
 	TRANSFER_CLEAR, /* like TRANSFER_RESTORE, with the same struct, but empties the volume */
-	/* Before a task with awaits_check starts: marks its volumes. The task waits while one of
-	 * them does not descend from its known mark. */
+	/* Raises the marks of a task's volumes before a task with awaits_check starts. The task
+	 * waits while one of the volumes does not descend from its known mark. */
 	TRANSFER_CHECK,
 	TRANSFER_REMOVE, /* deletes the volume; reported like TRANSFER_RESTORE */
-	TRANSFER_KEEP, /* no job: services need `volumes` or images, so a prune spares them */
+	TRANSFER_KEEP, /* runs no job: services need `volumes` or images, so a prune spares them */
 	TRANSFER_LIST, /* never sent: the node's own job that lists its holdings */
 	/* These two come in struct session_exec, with one volume; from level 8 on, an export may
 	 * have several. */
@@ -59,21 +59,21 @@ enum transfer_action {
 enum { TRANSFER_ACTIONS = TRANSFER_COMPARE + 1 };
 enum { COMPARE_SAME = '=', COMPARE_OTHER = '!' };
 
-/* A whole copy that may still be current. */
+/* A complete copy that may still be up to date. */
 struct idle_copy {
-	const char *id; /* of its set's first volume */
+	const char *id; /* the id of the first of its volumes */
 	uint64_t generation, step;
-	uint64_t digest; /* of its manifest */
-	/* Only with ROUND_REMINDER: the swarm's time at which it was last current, and the time
-	 * that has passed on the peer since then. */
+	uint64_t digest; /* the digest of its manifest */
+	/* Only with ROUND_REMINDER: the swarm's time at which the copy was last up to date, and the
+	 * time that has passed on the copy's node since then. */
 	int64_t confirmed_at;
 	uint64_t age_ms;
 	/* Only for a job: */
 	const char *slot;
 	struct strings volumes, filled; /* as in the copy's transfer */
-	uint64_t fingerprint; /* of the files in the peer's folder, after the last fetch */
-	int has_obstacle; /* that fetch has reported one */
-	int needs_inspection; /* the peer also reads some blocks, and looks for obstacles */
+	uint64_t fingerprint; /* the fingerprint of the copy's files after the last fetch */
+	int has_obstacle; /* the last fetch has reported an obstacle */
+	int needs_inspection; /* the copy's node also reads some blocks, and looks for obstacles */
 };
 
 extern const struct table idle_copy_table;
@@ -84,27 +84,29 @@ void transfer_add_idle(struct arena *a, struct list *all, struct idle_copy copy)
 /* A volume that arrives together with others. */
 struct transfer_member {
 	const char *name;
-	struct labels labels; /* to create it with */
+	struct labels labels; /* the labels to create the volume with */
 };
 
 struct transfer_image {
 	const char *name;
 	const char *id; /* see task_image_id; may be NULL */
-	/* The digest of the image's configuration, or NULL. With `id`: a worker must send that
-	 * image, if it differs from the id. Without: the receiver already has that image. */
+	/* The digest of the image's configuration, or NULL. If `id` is set and differs from this
+	 * digest, a worker must send the image with this digest. If `id` is NULL, the receiver
+	 * already has that image. */
 	const char *config;
 	const char *lent_key; /* the only tag that the receiver gives the image, or NULL */
 	bool is_trusted; /* the sender is a manager */
-	bool is_second_copy; /* of a pushed image, for no task; task_id is the image's key */
+	/* a spare copy of a pushed image, for no task; task_id is the image's key */
+	bool is_second_copy;
 };
 
-/* The copy of a set of volumes, from their home to the folder `slot` of another node. */
+/* A copy of volumes that move together, from their home to the folder `slot` of another node. */
 struct transfer_copy {
 	uint64_t every_ms;
 	bool is_copied; /* the receiver has a whole copy */
 	bool is_final; /* the tasks have ended, and the next task has no node */
-	/* The receiver is to become the home. Unless is_final, it gets only a draft, which it
-	 * unpacks beside the volumes (transfer_to_precopy). */
+	/* The receiver will become the home. Unless is_final, it gets only a preliminary copy,
+	 * which it unpacks beside the volumes (transfer_to_precopy). */
 	bool is_move;
 	bool may_reverse; /* the receiver may listen, and the sender dial */
 	struct list members; /* struct transfer_member: the volumes that a move's target creates */
@@ -112,39 +114,43 @@ struct transfer_copy {
 	/* From level 8 on: the tasks' images that have only a tag. Both nodes look them up in their
 	 * engines, and answer with struct session_image. */
 	struct strings images;
-	uint64_t receiver_step; /* of the receiver's copy; the sending node sets it */
-	uint64_t restores; /* as for a restore that is put off; only tells two transfers apart */
+	uint64_t receiver_step; /* the step of the receiver's copy; the sending node sets it */
+	uint64_t restores; /* as for a postponed restore; only distinguishes two transfers */
 };
 
 struct transfer_restore {
-	uint64_t copy_generation, copy_step; /* the oldest copy that will do */
+	uint64_t copy_generation, copy_step; /* the mark of the oldest acceptable copy */
 	struct labels labels; /* for a volume that the node must create */
 	/* struct transfer_member. For a folder or tie: the set's other folders that come from the
 	 * same copy. With is_precopy: the volumes to create. */
 	struct list members;
 	struct strings filled; /* see transfer_filled */
-	bool is_precopy; /* unpacks a move's draft beside the volumes, and replaces nothing */
+	/* unpacks a move's preliminary copy beside the volumes, and replaces nothing */
+	bool is_precopy;
 };
 
 struct transfer_check {
-	uint64_t fence_ms; /* the task may run so long without a session; 0: forever */
-	uint64_t added_steps; /* what the marks gain; the node sets it */
+	uint64_t fence_ms; /* how long the task may run without a session; 0 for no limit */
+	uint64_t added_steps; /* the steps to add to the marks; the node sets it */
 	struct strings filled; /* see transfer_filled */
-	/* struct tracked_folder (tracked.h). They get their files, also without `volumes`. */
+	/* struct tracked_folder (tracked.h): the folders whose release files the job updates, even
+	 * if `volumes` is empty. */
 	struct list tracked;
 };
 
 struct transfer_remove {
 	struct strings kept_slots; /* the copies that other transfers need; the node sets them */
-	int deletes_files; /* of a folder that the swarm owns; any other is only forgotten */
+	/* deletes the files of a folder that the swarm owns; any other is only forgotten */
+	int deletes_files;
 };
 
 struct transfer_keep {
 	struct strings images; /* keys of engine/own_tags.h */
-	/* From level 8 on, the images of destroyed projects. A key's image need not wait for its
-	 * removal. "NAME@ID" is a name to remove, which the node then reports as absent. */
+	/* From level 8 on, the images of destroyed projects. An image given by its key may be
+	 * removed without the usual delay. "NAME@ID" is a name to remove, which the node then
+	 * reports as absent. */
 	struct strings doomed_images;
-	struct strings awaited_ties; /* whose paths must have files, and have none yet */
+	struct strings awaited_ties; /* ties whose paths must have files, and have none yet */
 };
 
 struct transfer_list {
@@ -152,13 +158,13 @@ struct transfer_list {
 };
 
 struct transfer_stage {
-	uint64_t strip; /* so many parts are removed from each path */
-	struct strings sources; /* a folder on the node that takes the input's place, or none */
-	bool is_dump; /* the input is no archive, but a dump for RESTIC_LOAD */
+	uint64_t strip; /* the number of leading components to remove from each path */
+	struct strings sources; /* a folder on the node to read instead of the input, or empty */
+	bool is_dump; /* the input is not an archive, but a dump for RESTIC_LOAD */
 	/* "PROJECT" or "PROJECT.NUMBER", by which the part can be dropped; or NULL. */
 	const char *owner;
-	/* Nothing is staged. Instead, the parts go that wait for their import, and have this id,
-	 * owner or project. NULL for an ordinary job. */
+	/* If set, the job stages nothing. Instead it deletes the parts that wait for their import
+	 * and have this id, owner or project. NULL for an ordinary job. */
 	const char *dropped;
 };
 
@@ -169,8 +175,8 @@ struct transfer_release {
 };
 
 struct transfer_discard {
-	/* None: all. Else it takes only these, and only if all are CONTENT_UNCHANGED. The volume's
-	 * name stands for its own content. */
+	/* The paths to delete, or empty for all. Listed paths are deleted only if all are
+	 * CONTENT_UNCHANGED. The volume's name stands for its own content. */
 	struct strings paths;
 };
 
@@ -193,14 +199,14 @@ union transfer_details {
 	struct transfer_compare compare;
 };
 
-/* It borrows all that it points to. */
+/* One transfer. It borrows all that it points to. */
 struct transfer {
 	enum transfer_action action;
 	const char *task_id; /* names the transfer; it is a task's id only if a task takes part */
-	bool is_image; /* with the first three actions: `as` has an image, and no copy */
-	/* That the swarm and all nodes of the job have; by it, a node notices a swarm that is too
-	 * old. TRANSFER_REMOVE has it only for a node with nothing but a copy, which must then
-	 * report the removal. */
+	bool is_image; /* with TRANSFER_NONE, _SEND or _FETCH: `as` holds an image, not a copy */
+	/* The level that the swarm and all nodes of the job have. It lets a node notice a swarm
+	 * that is too old. TRANSFER_REMOVE has it only for a node with nothing but a copy, which
+	 * must then report the removal. */
 	uint64_t level;
 	const char *peer; /* id of the node at the other end, or NULL */
 	const char *address; /* "ADDRESS:PORT" of that node, for an end that may dial; else NULL */
@@ -237,7 +243,7 @@ const struct transfer_compare *transfer_as_compare(const struct transfer *x);
 bool transfer_is_copy(const struct transfer *x);
 /* Returns true for a copy with is_final. */
 bool transfer_is_final(const struct transfer *x);
-/* Returns true for a copy with is_move, and for the restore that unpacks its draft. */
+/* Returns true for a copy with is_move, and for the restore that unpacks its preliminary copy. */
 bool transfer_is_move(const struct transfer *x);
 /* Returns true for an image with is_second_copy. */
 bool transfer_is_second_copy(const struct transfer *x);
@@ -252,7 +258,7 @@ struct strings transfer_filled(const struct transfer *x);
 /* Returns the folders whose release files the job writes, as struct tracked_folder. */
 struct list transfer_tracked(const struct transfer *x);
 
-/* Returns the restore that unpacks the draft which this move's fetch has stored. */
+/* Returns the restore that unpacks the preliminary copy which this move's fetch has stored. */
 struct transfer transfer_to_precopy(const struct transfer *fetch);
 /* Returns a deep copy in a. */
 struct transfer *transfer_clone(struct arena *a, const struct transfer *x);
@@ -260,7 +266,8 @@ bool transfer_equal(const struct transfer *a, const struct transfer *b);
 
 /* ---- as it is sent and stored ---- */
 
-/* The members of all actions. The two functions below say which is which. */
+/* The members of all actions. transfer_from_message and transfer_to_message map them to those of
+ * struct transfer. */
 struct transfer_message {
 	int action; /* enum transfer_action */
 	const char *task_id, *peer, *address, *slot;

@@ -1,4 +1,4 @@
-/* The tables of volume.h, and its questions. */
+/* The tables of volume.h, and its query functions. */
 #include "applets/lib/model/volume.h"
 #include <string.h>
 #include "base/bytes.h"
@@ -309,7 +309,7 @@ int volume_unpacks_import(const struct volume *v)
 	return v->import && v->arrival && slice_is(slice_of(v->arrival->folder), v->import);
 }
 
-/* Returns the holder which tells that the volume is a single file, or NULL. */
+/* Returns the holder whose report shows that the volume is a single file, or NULL. */
 static const struct volume_holder *find_file_holder(const struct volume *v)
 {
 	const struct volume_holder *h = volume_source(v), *all = v ? v->holders.items : NULL;
@@ -353,7 +353,7 @@ const char *volume_argument(struct arena *a, const char *name)
 	return word;
 }
 
-/* A fixed member keeps the others in place until it has left their set. */
+/* A member that cannot move keeps the others in place until it has left their set. */
 const char *volume_advise_move(struct arena *a, struct volume *const *members, uint32_t count,
 			       const struct volume *v, const char *to)
 {

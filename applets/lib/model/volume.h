@@ -1,13 +1,12 @@
-/* volume.h - a named volume as the swarm knows it: which hosts have data of that name, and whose
- * data counts. Pure.
+/* volume.h - a named volume: which hosts have data of that name, and whose data is valid. Pure.
  *
  * A volume outlives tasks, services and stacks. Nodes report what their engines hold, and one
  * function of the leader decides (applets/manager/volumes/set/volume_set.h). This is the record
- * that is stored for each volume. It repeats what the volume shares with its set: `set`, `folder`,
- * `copy` and `move`.
+ * that is stored for each volume. Volumes that are copied and moved together form a set, and each
+ * of their records repeats the shared members: `set`, `folder`, `copy` and `move`.
  *
  * A generation orders the data of one name on different hosts. It is the swarm's time in ms, so it
- * also grows when the managers have returned to a backup. A node keeps it in a file beside the
+ * also grows after the managers were restored from a backup. A node keeps it in a file beside the
  * volume's folder, the mark (lineage.h). Volumes that tasks use together have one home and one
  * generation.
  */
@@ -18,33 +17,35 @@
 #include "applets/lib/model/task.h"
 
 enum {
-	VOLUME_NAME_MAX = 255, /* a file's name */
-	VOLUMES_OF_NODE_MAX = 10000, /* that a node reports */
+	VOLUME_NAME_MAX = 255, /* the limit of a file name */
+	VOLUMES_OF_NODE_MAX = 10000, /* volumes that one node reports */
 	VOLUME_HOLDERS_MAX = 2000,
-	VOLUME_DISPLACED_MAX = 20, /* folders that a node names for one volume */
-	VOLUME_EDITED_MAX = 200, /* likewise, versions with a changed file */
-	VOLUME_STACKS_MAX = 100, /* that a volume remembers; each preview may add one */
+	VOLUME_DISPLACED_MAX = 20, /* displaced folders that a node reports for one volume */
+	/* versions with a changed file that a node reports for one volume */
+	VOLUME_EDITED_MAX = 200,
+	VOLUME_STACKS_MAX = 100, /* stacks that a volume remembers; each preview may add one */
 };
 
 #define VOLUME_STACK_LABEL "com.docker.stack.namespace"
 
-/* The `err` of a holder whose folder has left a disk that is still there. Clients read them. */
+/* The `err` of a holder whose folder has vanished from a disk that is still there. Clients compare
+ * these texts. */
 #define VANISHED_GONE "no longer has the data at that path"
 #define VANISHED_BARE "has another folder in its place, without files"
 
-/* After a move back to a host that was lost; with its name. */
+/* The message after a move back to a host that was lost. The format takes the host's name. */
 #define VOLUME_KEPT_DATA \
 	"The data that %s had before may have newer writes. It is kept there as old data: " \
 	"'swarmbox volume prune --dry-run' lists it, and no prune deletes it."
 
-/* A volume's loss is named for so long, unless the data that was left is removed before. */
+/* How long a volume's loss is reported, unless the data left behind is removed earlier. */
 #define VOLUME_LOSS_NS (86400 * INT64_C(1000000000))
 
 /* What a host's data means for the swarm. */
 enum holder_standing {
 	HOLDER_UNSORTED, /* found there; it may be older or newer than the others */
-	HOLDER_HOME, /* the data that counts; at most one holder */
-	HOLDER_OWN, /* of the tasks that have a volume on each node */
+	HOLDER_HOME, /* the valid data; at most one holder has it */
+	HOLDER_OWN, /* the data of tasks that have a separate volume on each node */
 	HOLDER_LEFT, /* older than the home's, or given up by the operator */
 	HOLDER_DOOMED, /* the node must delete it */
 };
@@ -52,64 +53,69 @@ enum holder_standing {
 /* What a node finds at the path of a tie (persistent.h). The swarm's own folders there do not
  * count. */
 enum tie_files {
-	TIE_UNKNOWN, /* it is no tie, a boot empties it, or the node cannot tell */
+	TIE_UNKNOWN, /* it is not a tie, a boot empties it, or the node cannot tell */
 	TIE_FILLED,
 	TIE_BARE, /* it has no file, or is missing */
-	TIE_UNMOUNTED, /* likewise, and it leads to another disk than when it had files */
+	TIE_UNMOUNTED, /* like TIE_BARE, and the path is on another disk than when it had files */
 };
 
 struct volume_holder {
 	const char *node_id; /* the node may have been removed */
 	const char *host; /* its hostname */
 	int standing; /* enum holder_standing */
-	/* Its mark. While the swarm counts on this data, the newest that is known. */
+	/* The data's mark (lineage.h). While the swarm relies on this data, it is the newest known
+	 * mark. */
 	uint64_t generation, step, identity, lineage;
-	int is_seen; /* the node has reported the volume; 0: a task will create it */
+	int is_seen; /* the node has reported the volume; if 0, a task will create it */
 	int is_empty;
 	int is_shared; /* its engine keeps the data elsewhere: another driver, NFS, CIFS */
 	uint64_t options; /* volume_digest of its driver and options; 0: not known */
-	/* Of data that counts: why the node lacks it now. Else why it could not be deleted. */
+	/* For valid data, why the node lacks it now. For other data, why it could not be
+	 * deleted. */
 	const char *err;
 	struct strings displaced; /* folders on that host with content that was replaced */
-	uint64_t store; /* of the last list that had the volume: see struct session_holdings */
-	/* Of a project's `releases` (project.h): the versions whose file a task has changed.
-	 * Of its writable folders: `left` of struct tracked_state (tracked.h). */
+	uint64_t store; /* `store` of the last struct session_holdings that listed the volume */
+	/* For a project's `releases` (project.h): the versions whose file a task has changed. For
+	 * its writable folders: `left` of struct tracked_state (tracked.h). */
 	struct strings edited;
 	int files; /* enum tie_files */
-	struct strings tracked; /* `versions` of that struct */
+	struct strings tracked; /* `versions` of struct tracked_state */
 	const char *device; /* the host's folder that the volume binds, or NULL */
 	int is_special; /* its path is a socket, a pipe or a device */
-	/* Of a single file whose content the swarm has had elsewhere: its mtime then, in Unix ns.
-	 * 0 once a task has started on it. */
+	/* For a single file whose content the swarm has had on another host: its mtime at that
+	 * time, in Unix ns. 0 once a task has started on it. */
 	int64_t replaceable_at;
-	/* Of a folder that was left behind: the Unix ns since when no task can write to it; 0: one
-	 * still may. */
+	/* For a folder that was left behind: the Unix ns since when no task can write to it, or 0
+	 * if a task still may. */
 	int64_t left_at;
-	/* With HOLDER_DOOMED, of a folder: the node deletes its files, and not only its mark. */
+	/* For a folder with HOLDER_DOOMED: the node deletes its files, and not only its mark. */
 	int deletes_files;
 };
 
-/* The home must get its content before a task starts. */
+/* Content that the volume's home must unpack before a task starts. */
 struct volume_arrival {
 	const char *folder; /* in the node's DATA/copies; NULL: the volume begins empty */
-	uint64_t generation, step; /* the least that the copy in that folder may have */
+	uint64_t generation, step; /* the lowest acceptable mark of the copy in that folder */
 	const char *from; /* id of the node that is the home again if this fails; may be NULL */
-	struct volume_loss *loss; /* the volume's before the home changed; it then counts again */
+	/* the volume's loss before the home changed; restored if this fails */
+	struct volume_loss *loss;
 };
 
 struct volume_move {
-	const char *to; /* id of a node: all that a user's command sets */
-	int is_automatic; /* for a drain or a constraint: it ends with its reason */
-	int64_t failed_at; /* Unix ns since when its copies fail; 0: they do not */
-	/* At the target. The tasks run until it has a whole copy, and stop for the final one. */
+	const char *to; /* the target node's id; the only field that a user's command sets */
+	/* caused by a drain or a constraint, and cancelled when that cause ends */
+	int is_automatic;
+	int64_t failed_at; /* Unix ns since when its copies have been failing, or 0 */
+	/* The copy at the target. The tasks run until it is complete, and then stop for the final
+	 * copy. */
 	struct volume_copy copy;
 };
 
-/* A whole copy that gets no more changes, because its set has another peer or other members. It
- * stays usable until a whole copy replaces it. */
+/* A complete copy that is no longer updated, because the set now has other members or is copied to
+ * another node. It stays usable until a new complete copy replaces it. */
 struct volume_former {
-	const char *folder; /* in its peer's DATA/copies */
-	struct strings volumes; /* all that it has */
+	const char *folder; /* its folder in DATA/copies of the node that holds it */
+	struct strings volumes; /* all volumes in this copy */
 	struct volume_copy copy;
 };
 
@@ -120,65 +126,73 @@ struct volume_find {
 	struct strings volumes; /* all that the copy has */
 	uint64_t generation, step;
 	int64_t copied_at, found_at; /* Unix ns */
-	int is_own; /* the node has made it: it has one of these volumes, with such a mark */
+	/* the node made the copy itself: it has one of these volumes, with such a mark */
+	int is_own;
 };
 
 enum volume_loss_cause {
 	LOSS_FAILOVER, /* the home was lost, and tasks continue from the copy */
 	LOSS_WAITED, /* a label or the swarm's setting let a task start without the data */
 	LOSS_FORGOTTEN, /* the operator gave the home up */
-	LOSS_VANISHED, /* likewise a failover, from a home that runs but lacks the data */
+	LOSS_VANISHED, /* a failover from a home that runs but lacks the data */
 };
 
-/* Tasks continue without the newest data. */
+/* Records that tasks have continued without the newest data. */
 struct volume_loss {
 	int cause; /* enum volume_loss_cause */
 	int64_t at; /* Unix ns */
-	const char *host; /* that had the newest data */
-	int64_t copied_at; /* of the copy from which tasks continue; 0: they start empty */
+	const char *host; /* the host that had the newest data */
+	/* the time of the copy from which tasks continue, or 0 if they start empty */
+	int64_t copied_at;
 };
 
 struct volume {
 	struct meta meta; /* the id is volume_id(name) */
 	const char *name;
 	const char *key; /* what a project has last used it as (persistent.h); may be NULL */
-	struct labels labels; /* of the last mount, like `options`; for creating it on a new home */
-	struct labels options; /* of the local driver */
+	struct labels labels; /* the last mount's labels, to create the volume on a new home */
+	struct labels options; /* the last mount's options for the local driver */
 	struct list holders; /* struct volume_holder, in no order */
-	uint64_t generation; /* 0: it has never had a home */
-	uint64_t since; /* this state has given all generations from here on; older ones may fork */
+	uint64_t generation; /* 0 if it has never had a home */
+	/* this state has issued all generations from this one on; older ones may have forked */
+	uint64_t since;
 	/* The generation with which its content began; earlier copies are of other data. */
 	uint64_t lineage;
-	uint64_t era; /* see struct node; of the last generation */
+	uint64_t era; /* the era (see struct node) of the last generation */
 	uint64_t turn; /* log index at which a task was last assigned to it */
-	struct strings set; /* names of the volumes that move with it, sorted, with its own */
+	struct strings set; /* sorted names of the volumes that move together, including this one */
 	int is_released; /* no service has used it since its last task */
-	const char *folder; /* of its set's copies, in each node's DATA/copies */
+	const char *folder; /* the folder of its set's copies, in each node's DATA/copies */
 	struct volume_copy *copy; /* NULL: it is not copied. `restores` is not used */
 	struct volume_former *former; /* may be NULL */
-	struct list finds; /* struct volume_find, one for each node, until they are judged */
-	struct volume_move *move; /* NULL: it stays */
+	/* struct volume_find, one for each node, until the leader has evaluated them */
+	struct list finds;
+	struct volume_move *move; /* the move in progress, or NULL */
 	const char
 		*import; /* a user's request: the home's folder in DATA/copies with new content */
 	const char *import_node; /* id of the node with that folder, if it replaces a lost home */
 	/* A copy that is newer than the data with which the operator continues. Its node unpacks
 	 * it, as data that was left behind. */
 	struct volume_find *displaced;
-	struct volume_arrival *arrival; /* NULL: the home has the data */
+	struct volume_arrival *arrival; /* content that the home must still unpack, or NULL */
 	struct volume_loss *loss;
 	const char *err; /* why the last move, import or failover has failed; NULL: it has not */
 	int64_t failed_at; /* Unix ns */
 	/* The generation with which an import, a failover or an operator's choice has last replaced
 	 * its content; 0: never. */
 	uint64_t replaced;
-	int64_t copy_wanted_at; /* Unix ns: its set is copied at once until a copy is that new */
-	int needs_files; /* of a tie: its tasks have had files there, and start only with some */
-	/* The project that has last written to it, and each service that has written to it ->
-	 * what that asks of the backups (applets/manager/mounts/data_writers.h). */
+	/* Unix ns: the set is copied without delay until a copy is at least this new */
+	int64_t copy_wanted_at;
+	/* for a tie: its tasks have had files there, and start only if it has some */
+	int needs_files;
+	/* The project that has last written to the volume. `writers` maps each service that has
+	 * written to it to that service's backup settings
+	 * (applets/manager/mounts/data_writers.h). */
 	const char *project;
 	struct labels writers;
-	/* The stacks and projects whose tasks have mounted it, the latest last. Only these may take
-	 * or delete it unasked on another host (stack/compose/data/volume_owner.h). */
+	/* The stacks and projects whose tasks have mounted the volume, the latest last. Only these
+	 * may use or delete it on another host without confirmation
+	 * (stack/compose/data/volume_owner.h). */
 	struct strings stacks;
 	/* "STACK/SERVICE" -> the path at which that service has last mounted it. */
 	struct labels mounts;
@@ -205,8 +219,9 @@ const char *volume_bind_device(const struct labels *options);
 /* Returns a number other than 0 for a driver with its options, which may contain a password. It is
  * the same for a mount, and for what any engine says of the volume that this mount has created. */
 uint64_t volume_digest(const struct driver_config *driver);
-/* Returns 1 if a compose file has this volume as its own, and as `external`. The API has no member
- * for that: our client and Docker's give only the former the stack's label. */
+/* These return 1 if a compose file declares the volume as its own, and as `external`, respectively.
+ * The API has no member for that, but our client and Docker's give the stack's label only to a
+ * file's own volumes. */
 int volume_is_declared(const struct mount *m);
 int volume_is_external(const struct container_spec *c, const struct mount *m);
 /* Return the holder with HOLDER_HOME, and that of a node; or NULL. v may be NULL. */
@@ -221,15 +236,15 @@ int volume_shares_copy(const struct volume *a, const struct volume *b);
 int volume_find_is_newer(const struct volume_find *a, const struct volume_find *b);
 /* Returns 1 if v's arrival unpacks its import. */
 int volume_unpacks_import(const struct volume *v);
-/* Returns 1 if the volume is a path at which its host has a single file, also a special one. Until
- * a new home has reported, the other hosts tell. */
+/* Returns 1 if the volume is a path at which its host has a single file, even a special one. Until
+ * a new home has reported, the other hosts' reports decide. */
 int volume_is_file(const struct volume *v);
 /* Returns why neither a move nor an import can replace the volume, as in "is a socket"; or NULL. */
 const char *volume_fixed_kind(const struct volume *v);
 /* Returns the name as a word for a shell, in a command that a message names; in a. */
 const char *volume_argument(struct arena *a, const char *name);
-/* Returns how an operator brings v and the other members of its set to another node, as in "run
- * 'swarmbox volume move data NODE'"; in a. to: the host's name, or "NODE". */
+/* Returns advice on moving v and the other members of its set to another node, as in "run 'swarmbox
+ * volume move data NODE'"; in a. to: the host's name, or "NODE". */
 const char *volume_advise_move(struct arena *a, struct volume *const *members, uint32_t count,
 			       const struct volume *v, const char *to);
 /* Returns the holder's mark. */
@@ -237,7 +252,7 @@ struct volume_mark volume_mark(const struct volume *v, const struct volume_holde
 struct session_holding;
 /* Returns the mark in a node's report; zeros for NULL. */
 struct volume_mark volume_mark_of_holding(const struct session_holding *in);
-/* Returns 1 if the holder's node lacks the data that the swarm counts on. h may be NULL. */
+/* Returns 1 if the holder's node lacks the data that the swarm relies on. h may be NULL. */
 int volume_is_missing(const struct volume_holder *h);
 /* Returns 1 for a tie whose home has no files, although its tasks need some. v may be NULL. */
 int volume_lacks_files(const struct volume *v);

@@ -9,10 +9,10 @@
 #include "applets/lib/model/offsite_answers.h"
 #include "applets/lib/model/volume.h"
 
-/* An open enum. Of several states, a volume has the first. */
+/* An open enum. If several states apply, the first one is reported. */
 enum volume_state {
 	VOLUME_STATE_OTHER,
-	VOLUME_STATE_UNDECIDED, /* the operator must say whose data counts */
+	VOLUME_STATE_UNDECIDED, /* the operator must choose which host's data is valid */
 	VOLUME_STATE_MOVING,
 	VOLUME_STATE_RESTORING, /* its home unpacks an import or a copy */
 	VOLUME_STATE_REMOVING, /* all holders must delete it */
@@ -36,12 +36,12 @@ enum holder_node {
 /* A service that mounts the volume, or would after scaling up. */
 struct user_answer {
 	const char *service_id, *name;
-	uint64_t slot; /* 0: all slots have this volume */
+	uint64_t slot; /* the slot that mounts it, or 0 if all slots do */
 	int is_pinned; /* its tasks run where the data is */
 	int is_scaled_down; /* the service does not have that slot now, or has no replicas */
 };
 
-/* A struct volume_holder, which explains the members without a comment. */
+/* A host with data of the volume. For members without a comment, see struct volume_holder. */
 struct holder_answer {
 	const char *node_id;
 	const char *host; /* the node's present hostname */
@@ -56,13 +56,13 @@ struct holder_answer {
 	struct strings tracked;
 	int *has_changed_files; /* only with `tracked` */
 	struct strings displaced;
-	uint64_t *former_bytes; /* of `displaced`; NULL: none were measured */
+	uint64_t *former_bytes; /* the size of `displaced`, or NULL if none was measured */
 };
 
 /* Data that no task will use again (applets/manager/api/volumes/old_data.h). */
 struct old_data_answer {
 	const char *node_id, *host;
-	const char *path; /* of a displaced folder; absent for the holder's own content */
+	const char *path; /* a displaced folder's path; absent for the holder's own content */
 	uint64_t *bytes; /* NULL: not measured */
 	const char *spared; /* why a prune does not delete it; absent if a prune does */
 	const char *advice; /* how the operator deletes it all the same */
@@ -72,25 +72,26 @@ struct volume_answer {
 	struct volume stored; /* without its holders */
 	struct slice state_text;
 	int state; /* enum volume_state */
-	const char *node_id, *host; /* of its home; absent without one */
+	const char *node_id, *host; /* the volume's home; absent if it has none */
 	struct list users; /* struct user_answer, sorted by name */
-	/* Ids of the tasks that wait and move with the volume, although only their group or a
-	 * neighbour mounts it. */
+	/* Ids of the tasks that wait for the volume and move with it, although they do not mount it
+	 * themselves: another service that must run on their host does. */
 	struct strings group_tasks;
 	struct list holders; /* struct holder_answer, sorted by host */
 	int is_measuring; /* a node has yet to answer ?measure */
-	uint64_t *extra_bytes; /* of its copies and displaced folders on all hosts; NULL: none */
+	/* the size of its copies and displaced folders on all hosts, or NULL */
+	uint64_t *extra_bytes;
 	struct list old_data; /* struct old_data_answer */
 	const struct offsite_part_status *backup; /* NULL while backups are off */
 	const char *copy_host, *move_host; /* the hostnames for stored.copy and stored.move */
 	const char *question; /* what the operator must decide, as a sentence */
-	const char *reason; /* why tasks wait for it, or would, with the ways out */
+	const char *reason; /* why tasks wait for it, or would, with the remedies */
 	const char *move_by_hand; /* what the operator does if its set cannot move */
 	const char *moves_with; /* the project that it moves with, as a whole */
 	int is_file; /* it is a bind of a single file */
 	const char *former_copy_host; /* the hostname for stored.former */
-	/* Of stored.copy; until that is whole, of stored.former. NULL without a whole copy, and
-	 * from a manager of 0.8. */
+	/* The age of stored.copy, or of stored.former until the new copy is complete. NULL without
+	 * a complete copy, and from a manager of 0.8. */
 	uint64_t *copy_age_ns;
 	/* If its home were lost now: the host to which it would fail over, or why it would not.
 	 * Both are absent unless it is copied, and both are set if a service would stay. */

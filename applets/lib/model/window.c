@@ -3,14 +3,16 @@
 #include <string.h>
 
 enum {
-	QUEUE_MS = 40, /* and a quarter of the round trip: far below an election's timeout */
+	/* allowed queueing, plus a quarter of the round trip: far below an election timeout */
+	QUEUE_MS = 40,
 	PIECE_HEAD_BYTES = 512, /* the members before the data */
 };
 
 void window_adapt(struct window *w, uint32_t pieces, uint64_t took_ms)
 {
 	took_ms += !took_ms;
-	/* The smallest window causes no queue, so the path itself may have become longer. */
+	/* The smallest window causes no queue, so a longer time then means that the path itself has
+	 * become slower. */
 	if (!w->shortest_ms || took_ms < w->shortest_ms || w->size == WINDOW_MIN)
 		w->shortest_ms = took_ms;
 	if (!pieces)

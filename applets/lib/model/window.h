@@ -1,8 +1,8 @@
-/* window.h - how many pieces of a command's input or output may be under way. Pure.
+/* window.h - how many pieces of a command's input or output may be in flight. Pure.
  *
  * The pieces share their connections with heartbeats. So the window holds what the path delivers in
- * its shortest round trip and a little more: that fills the link, and keeps the queue before it
- * short, whatever its speed (compare RFC 6817).
+ * its shortest round trip, and a little more. That fills the link and keeps its queue short,
+ * whatever its speed (compare RFC 6817).
  */
 #ifndef SB_MODEL_WINDOW_H
 #define SB_MODEL_WINDOW_H
@@ -15,7 +15,7 @@ enum {
 	WINDOW_PIECE_FULL = 8 << 10, /* a smaller piece says nothing about the link's speed */
 	WINDOW_MIN = 2,
 	WINDOW_FIRST = 4,
-	WINDOW_MAX = 96, /* 6 MB: they wait in a manager or a node if their reader stalls */
+	WINDOW_MAX = 96, /* 6 MB, which a manager or node must buffer if the reader stalls */
 	WINDOW_INPUTS_MAX = 2 * (WINDOW_MAX + 1), /* input is confirmed one window late */
 };
 
@@ -24,7 +24,7 @@ struct window {
 	uint64_t shortest_ms; /* private; begins as 0 */
 };
 
-/* Takes note that so many full pieces have needed that long. */
+/* Adapts the window, given that this many full pieces took took_ms. */
 void window_adapt(struct window *w, uint32_t pieces, uint64_t took_ms);
 /* Returns 1 for a session's message that is little more than the data of one piece. */
 int window_is_piece(struct slice message);

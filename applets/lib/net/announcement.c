@@ -17,7 +17,8 @@ enum {
 
 enum { ICMPV6 = 58, ADVERT_BYTES = ANNOUNCEMENT_FRAME_MAX - ADVERT };
 
-/* RFC 8200, 8.1. In the frame, the addresses of the pseudo header lie right before the message. */
+/* Writes the ICMPv6 checksum (RFC 8200, 8.1). In the frame, the addresses of the pseudo header
+ * directly precede the message. */
 static void seal_advertisement(uint8_t *frame)
 {
 	uint32_t sum = ICMPV6 + ADVERT_BYTES;

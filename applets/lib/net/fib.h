@@ -1,4 +1,4 @@
-/* fib.h - the host's IPv4 routes, and the addresses that give them: rtnetlink(7). Pure.
+/* fib.h - netlink messages for the host's IPv4 routes and addresses: rtnetlink(7). Pure.
  *
  * Appends messages as net/link.h does. Addresses are in host byte order.
  */
@@ -7,12 +7,12 @@
 #include "base/ip.h"
 #include "applets/lib/net/netlink.h"
 
-/* Without padding, so that it can be a map's key. */
+/* A route. It has no padding, so that it can be a map's key. */
 struct fib_route {
 	uint32_t subnet; /* its first address */
 	uint32_t bits;
 	uint32_t table;
-	int index; /* of its interface; 0: it has several */
+	int index; /* its interface's index, or 0 if it has several */
 };
 
 /* Requests the routes of all tables. */

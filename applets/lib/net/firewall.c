@@ -58,7 +58,7 @@ static int names_interface(struct slice pattern, struct slice interface)
 
 /* ---- ufw ---- */
 
-/* clients: their interface. */
+/* Returns 1 if the rule opens the port. clients: the interface on which clients arrive. */
 static int ufw_rule_opens(struct slice rule, const struct firewall_port *port, struct slice clients)
 {
 	struct slice interface = find_value_after(rule, " -i ", ' ');
@@ -128,7 +128,8 @@ static struct slice list_in_zone(struct slice zone, const char *key)
 	return slice_trim(find_value_after(zone, key, '\n'));
 }
 
-/* Returns the name of the zone that judges packets for the port, unless their source has a zone. */
+/* Returns the name of the zone that handles packets for the port, unless their source has a
+ * zone. */
 static struct slice zone_for_port(const struct firewalld_view *view,
 				  const struct firewall_port *port)
 {
@@ -175,7 +176,8 @@ static int firewalld_service_opens(const struct firewalld_view *view, struct sli
 	return 0;
 }
 
-/* The word counts only outside quotes: a log's prefix may have it, too. */
+/* Returns 1 if the rule has "accept" outside quotes; a quoted log prefix may contain that word
+ * too. */
 static int rich_rule_accepts(struct slice rule)
 {
 	while (rule.len) {

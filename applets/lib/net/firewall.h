@@ -10,7 +10,8 @@
  *			--list-all-zones`; for each service "service: NAME" and its XML
  *	FIREWALL_VRRP_USER	a program of this host speaks VRRP
  *
- * A rule that is not understood counts as opening: a port is only named if it is surely closed.
+ * A rule that is not understood is assumed to open the port, so a port is reported only if it is
+ * certainly closed.
  */
 #ifndef SB_NET_FIREWALL_H
 #define SB_NET_FIREWALL_H
@@ -22,7 +23,8 @@
 /* Docker's table with --firewall-backend=nftables, and its chains for packets into our bridges. */
 #define FIREWALL_DOCKER_TABLE "docker-bridges"
 #define FIREWALL_DOCKER_CHAIN "filter-forward-in__sb-"
-/* In the table inet netavark. From Podman 6 on, it drops what passes between two bridges. */
+/* Podman's chain in the table inet netavark. From Podman 6 on, it drops packets between two
+ * bridges. */
 #define FIREWALL_PODMAN_CHAIN "NETAVARK-ISOLATION-1"
 
 enum firewall_kind { FIREWALL_NONE, FIREWALL_UFW, FIREWALL_FIREWALLD };
@@ -30,7 +32,8 @@ enum firewall_kind { FIREWALL_NONE, FIREWALL_UFW, FIREWALL_FIREWALLD };
 struct firewall_port {
 	const char *protocol; /* "tcp", "udp" or "vrrp" */
 	uint16_t number; /* 0 for VRRP */
-	int is_for_nodes; /* a rule or zone that trusts some hosts opens it, too */
+	/* only nodes use it, so a rule or zone that trusts some hosts also opens it */
+	int is_for_nodes;
 	enum ip_family family;
 };
 
@@ -40,8 +43,8 @@ enum firewall_kind firewall_closes(struct slice rules, const struct firewall_por
 struct slice firewall_other_zone(struct slice rules, const struct firewall_port *port);
 int firewall_has_vrrp_user(struct slice rules);
 
-/* Docker's chains drop the connections that we translate, and a drop in any table is final. Appends
- * a transaction that accepts them first in each such chain, or nothing if all have that rule.
- * listed: the answers to nft_list_rules for FIREWALL_DOCKER_TABLE. */
+/* Appends a transaction that makes each of Docker's chains first accept the connections that we
+ * translate; appends nothing if all have that rule. Those chains would drop them, and a drop in any
+ * table is final. listed: the answers to nft_list_rules for FIREWALL_DOCKER_TABLE. */
 void firewall_open_docker(enum ip_family family, struct slice listed, struct buf *out);
 #endif

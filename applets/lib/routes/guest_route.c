@@ -75,7 +75,8 @@ int guest_route_takes_host(const struct lb_route *route, const char *host)
 	return takes;
 }
 
-/* Returns the route's lines with one of the keys, or else all others. keys: or a whole line. */
+/* Returns the route's lines that have one of the keys if are_wanted, or else all other lines. keys:
+ * a list of keys, or one whole line. */
 static const char *select_route_lines(struct arena *a, const struct lb_route *route,
 				      const char *keys, int are_wanted)
 {
@@ -103,7 +104,7 @@ const char *guest_route_without_host(struct arena *a, const struct lb_route *rou
 	return slice_has_prefix(slice_of(text), "host=") || strstr(text, "\nhost=") ? text : NULL;
 }
 
-/* Returns the name of the settings that go together with this one. */
+/* Returns the name of the setting's family: the group of settings that belong together. */
 static struct slice family_of_key(struct slice key)
 {
 	const struct restriction *r = restrictions_find(key);
@@ -141,7 +142,7 @@ static struct labels list_route_lines(struct arena *a, const struct lb_route *ro
 	return lines;
 }
 
-/* text: a whole line, or the name of its family. */
+/* Returns 1 if the lines include `text`, which is a whole line or the name of a family. */
 static int has_route_line(const struct labels *lines, const char *text)
 {
 	for (uint32_t i = 0; i < lines->count; i++)
@@ -155,7 +156,7 @@ int guest_route_lacks_guards(struct arena *a, const struct lb_route *guest,
 			     const struct lb_route *owner)
 {
 	struct labels own = list_route_lines(a, guest), owners = list_route_lines(a, owner);
-	/* Outside routers, the same address may mean another server. */
+	/* Except in Traefik's routers, the same address may mean another server. */
 	int lacks = owner->set.forward_auth && !(owner->is_router && guest->is_router);
 
 	if (slice_has_prefix(slice_of(guest->set.redirect_scheme), "https") &&
@@ -174,14 +175,15 @@ const char *guest_route_adapt_orders(struct arena *a, const struct lb_route *gue
 	const char *keys = owner->set.acme_dns ? AUTHORITY ",acme-dns" : AUTHORITY;
 	const char *owners = select_route_lines(a, owner, keys, 1);
 
-	/* The route with a DNS provider orders. */
+	/* If only the owner has a DNS provider, the owner orders the certificate. */
 	if ((owner->set.acme_dns && !guest->set.acme_dns) ||
 	    strcmp(owners, select_route_lines(a, guest, keys, 1)) == 0)
 		return NULL;
 	return arena_printf(a, "%s%s", select_route_lines(a, guest, keys, 0), owners);
 }
 
-/* Clients must not send the guest what the owner sets or removes. lb sees to X-Forwarded-*. */
+/* Makes the guest remove the request headers that the owner sets or removes, so that clients cannot
+ * supply them. lb handles X-Forwarded-* itself. */
 static void remove_owners_headers(const struct strings *lines, struct buf *out)
 {
 	for (uint32_t i = 0; i < lines->count; i++) {
@@ -193,7 +195,8 @@ static void remove_owners_headers(const struct strings *lines, struct buf *out)
 	}
 }
 
-/* A port shows the best of its certificates for a name, also to the owner's clients. */
+/* Returns 1 if the guest must use the owner's certificate. A port serves the best of its
+ * certificates for a name, also to the owner's clients. */
 static int needs_owners_certificate(const struct lb_settings *guest,
 				    const struct lb_settings *owner)
 {
@@ -217,7 +220,7 @@ static int is_owners_setting(const char *family, const struct labels *owners, in
 	       has_route_line(owners, family);
 }
 
-/* A guest while it is fitted to its owner. */
+/* The state while a guest is adapted to its owner. */
 struct adaptation {
 	const struct lb_route *guest, *owner;
 	struct labels own, owners; /* their lines */
@@ -237,14 +240,14 @@ static bool is_imposed(const struct adaptation *d, const char *family)
 enum guest_line {
 	GUEST_LINE_APPLIES,
 	GUEST_LINE_IS_IDLE, /* it stays in the text, but the pool has the owner's settings */
-	GUEST_LINE_YIELDS, /* to the owner's lines */
+	GUEST_LINE_YIELDS, /* the owner's lines replace it */
 };
 
 static enum guest_line classify_guest_line(const struct adaptation *d, const struct label *l)
 {
 	if (is_imposed(d, l->key))
 		return GUEST_LINE_YIELDS;
-	/* Such lines add up, so one of both routes must not count twice. */
+	/* Such lines add up, so a line that both routes have must not count twice. */
 	if (is_family_of(l->key, RESTRICTION_ADDS_UP) && has_route_line(&d->owners, l->value))
 		return GUEST_LINE_YIELDS;
 	if (d->is_pooled && !http_list_has(SLICE(OWN_IN_POOL), l->key))
@@ -324,14 +327,14 @@ const char *guest_route_adapt(struct arena *a, const struct lb_route *guest,
 
 /* ---- heirs ---- */
 
-/* One owner's settings on their way to an heir. */
+/* The state while an heir inherits one owner's settings. */
 struct inheritance {
 	struct arena *arena;
 	struct inheriting_route *heir;
 	const struct lb_route *owner;
 	struct labels own, has, owners; /* the lines of heir->own, heir->route and owner */
 	int with_tls;
-	struct buf before, after; /* around the heir's text, as a later line overrides */
+	struct buf before, after; /* lines to put around the heir's text; a later line overrides */
 };
 
 static bool is_wanted_family(const struct inheritance *b, const char *family)
@@ -356,7 +359,8 @@ static int is_inherited_family(const struct inheritance *b, const char *family)
 {
 	if (!is_wanted_family(b, family))
 		return 0;
-	/* Such a route can apply none of them, but only the lack of protection ends it. */
+	/* A passthrough route can apply no restriction. Only protection is inherited, because only
+	 * its lack must stop the route. */
 	if (b->heir->own->set.passthrough > 0)
 		return is_family_of(family, RESTRICTION_PROTECTS);
 	if (strcmp(family, "response-header") == 0)
@@ -384,7 +388,8 @@ static void note_inherited_family(const struct inheritance *b, const char *famil
 		b->heir->inherited = strings_with(b->arena, &b->heir->inherited, family);
 }
 
-/* Returns 0 if another owner has lent other protection of that family. */
+/* Adds one of the owner's lines to the heir. Returns 0 if the heir has inherited different
+ * protection of that family from another owner. */
 static int inherit_line(struct inheritance *b, const struct label *l)
 {
 	const int has_family = has_route_line(&b->has, l->key);

@@ -1,15 +1,15 @@
-/* guest_route.h - a route at a host that another route had first. Pure.
+/* guest_route.h - rewrites a route whose host another route had first. Pure.
  *
  * Two stacks may name one host, and a longer path wins. So a second stack could take requests from
  * the first, without the first one's password. The route that had the host first is its *owner*,
  * and each later one a *guest* (applets/manager/state/claims.h decides). This file rewrites a
- * guest's text, so that it opens nothing that the owner protects.
+ * guest's text, so that it exposes nothing that the owner protects.
  *
- * With the conditions of the owner's route, a guest only adds backends to that route's pool, and
- * keeps its own request headers. With other conditions, it gets the owner's guards, TLS and rules
- * for browsers.
+ * If a guest has the same conditions as the owner, it only adds backends to the owner's pool, and
+ * keeps its own request headers. With other conditions, it gets the owner's access rules (guards),
+ * TLS and rules for browsers.
  *
- * Beyond that, any route *inherits* from the route whose requests it takes (inheritance.h decides),
+ * In addition, any route *inherits* from the route whose requests it takes (inheritance.h decides),
  * and is called its heir. An heir keeps its own settings.
  *
  * docs/reference/load-balancer.md has the rules that users see.
@@ -19,24 +19,28 @@
 #include "applets/lib/routes/route.h"
 
 struct inheriting_route {
-	const struct lb_route *own; /* as its labels make it */
-	const struct lb_route *route; /* with what other owners have lent it */
-	const char *dropped; /* names of restrictions (restrictions.h), with commas; or NULL */
-	unsigned only; /* 0, or it takes only the restrictions with one of these traits */
-	struct strings inherited; /* guest_route_inherit adds the names of settings */
+	const struct lb_route *own; /* the route as its labels define it */
+	const struct lb_route *route; /* the route with what it has inherited from other owners */
+	/* names of the restrictions (restrictions.h) that it drops, with commas; or NULL */
+	const char *dropped;
+	unsigned only; /* if not 0, it inherits only the restrictions with one of these traits */
+	/* output: guest_route_inherit adds the names of the inherited settings */
+	struct strings inherited;
 };
 
-/* Returns 1 if `outer` takes one of the paths that `inner` names. */
+/* Returns 1 if `outer` matches one of the paths of `inner`. */
 int guest_route_has_path_within(const struct lb_settings *inner, const struct lb_settings *outer);
 /* Returns 1 if the routes have a port in common. */
 int guest_route_shares_port(const struct lb_route *a, const struct lb_route *b);
-/* Returns 1 if the routes have a port and a path in common. Further conditions do not count. */
+/* Returns 1 if the routes have a port and a path in common. Other conditions are ignored. */
 int guest_route_overlaps(const struct lb_route *a, const struct lb_route *b);
 /* Returns 1 if the guest may win requests of a route that it overlaps at one host. */
 int guest_route_may_win(const struct lb_route *guest, const struct lb_route *owner);
-/* Returns 1 if the route takes a host that it does not name, as by a wildcard or a pattern. */
+/* Returns 1 if the route matches a host that it does not list, for example by a wildcard or a
+ * pattern. */
 int guest_route_takes_host(const struct lb_route *route, const char *host);
-/* Returns 1 if the guest would serve the owner's requests without one of the owner's guards. */
+/* Returns 1 if the guest would serve the owner's requests without one of the owner's access
+ * rules. */
 int guest_route_lacks_guards(struct arena *a, const struct lb_route *guest,
 			     const struct lb_route *owner);
 /* For two routes that order the same certificate: returns the guest's text with the owner's
@@ -46,14 +50,16 @@ const char *guest_route_adapt_orders(struct arena *a, const struct lb_route *gue
 /* Returns the route's text without that host, in a; NULL if it has no other host. */
 const char *guest_route_without_host(struct arena *a, const struct lb_route *route,
 				     const char *host);
-/* Returns the guest's text beside the owner, in a, and adds the names of its settings that have no
- * effect to *lost. NULL: one of the two would lose its protection. */
+/* Returns the guest's text adapted to the owner, in a, and adds the names of its settings that have
+ * no effect to *lost. Returns NULL if one of the two routes would lose its protection. */
 const char *guest_route_adapt(struct arena *a, const struct lb_route *guest,
 			      const struct lb_route *owner, struct strings *lost);
-/* Returns the text of heir->route with the owner's settings, in a; route_parse may refuse it. NULL:
- * another owner has lent it different protection of the same kind. */
+/* Returns the text of heir->route with the owner's settings, in a; route_parse may refuse it.
+ * Returns NULL if the heir has already inherited different protection of the same kind from another
+ * owner. */
 const char *guest_route_inherit(struct arena *a, struct inheriting_route *heir,
 				const struct lb_route *owner);
-/* Returns the text of a route that answers all these requests with 403, in a. */
+/* Returns the text of a route that matches the same requests, and answers them all with 403; in
+ * a. */
 const char *guest_route_close(struct arena *a, const struct lb_route *route);
 #endif

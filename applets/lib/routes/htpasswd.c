@@ -6,7 +6,7 @@
 
 enum {
 	COST_MIN = 4,
-	COST_MAX = 17, /* of bcrypt, as in htpasswd: some 10 s */
+	COST_MAX = 17, /* bcrypt's cost, as in htpasswd: about 10 s */
 	ROUNDS_MAX = 9999999, /* of SHA crypt, as in musl */
 	USER_MAX = 255, /* as in htpasswd */
 };

@@ -6,7 +6,7 @@
 #define SB_APPLETS_ROUTES_HTPASSWD_H
 #include "base/slice.h"
 
-/* What htpasswd_parse wants, for messages, which must not show the line. */
+/* Describes a valid line, for messages, which must not show the line itself. */
 #define HTPASSWD_WANTED "USER:HASH as 'htpasswd -nB USER' prints it"
 
 /* Both are borrowed from the line. */

@@ -15,15 +15,15 @@ struct kin_list {
 	uint32_t count;
 };
 
-/* A route while the scope is settled. */
+/* A route's working state while one scope is processed. */
 struct kin {
 	struct inheritance_route *of;
 	const struct lb_route *own; /* without what it inherits in this scope */
-	const struct lb_route *route; /* with that; NULL: it is closed */
-	const char *dropped; /* also by its mates */
+	const struct lb_route *route; /* with what it inherits; NULL if it is closed */
+	const char *dropped; /* the restrictions that it or its mates drop */
 	struct kin_list owners, mates;
 	uint32_t lineage; /* the number of its owners, of theirs, and so on */
-	uint32_t visit; /* the last search that has met it */
+	uint32_t visit; /* the number of the last search that visited it */
 	bool is_settled;
 };
 
@@ -85,7 +85,7 @@ static bool takes_requests_of(const struct kin *k, const struct kin *other)
 	return precedence_takes_requests(k->of->present, other->of->present);
 }
 
-/* Notes what a route of another service is to k. */
+/* Records whether a route of another service is an owner or a mate of k. */
 static void relate_to_other(struct kinship *x, struct kin *k, struct kin *other)
 {
 	const bool is_in_stack = x->scope == INHERITANCE_IN_STACK;
@@ -102,7 +102,8 @@ static void relate_to_other(struct kinship *x, struct kin *k, struct kin *other)
 			add_kin(x->arena, &k->mates, other);
 		return;
 	}
-	/* A host belongs to the stack that names it. A route for all hosts only gets the rest. */
+	/* A host belongs to the stack that names it. A route for all hosts gets only the remaining
+	 * hosts. */
 	if (!is_in_stack && route->set.host.count && precedence_is_for_all_hosts(others))
 		return;
 	if (takes_requests_of(k, other))
@@ -162,7 +163,8 @@ static void relate_services(struct kinship *x)
 	map_done(&x->hosts);
 }
 
-/* Starts a service's routes from their labels again: another service may stand between two. */
+/* Resets a service's routes to what their labels define, because another service's route may be
+ * nested between two of them. */
 static void open_service(struct kinship *x, struct kin *begin, const struct kin *end)
 {
 	for (struct kin *k = begin; k < end; k++) {
@@ -239,8 +241,9 @@ static bool gains_protection(const struct kin *k, const struct lb_route *lender)
 	return false;
 }
 
-/* Returns inheriting_route.only. A site's TLS and headers stay within its stack and its host,
- * unless they accompany protection: a password needs the TLS, and `allow` the trusted proxies. */
+/* Returns the value for inheriting_route.only. A site's TLS and headers are inherited only within
+ * its stack and its host, unless protection needs them: a password needs the TLS, and `allow` the
+ * trusted proxies. */
 static unsigned choose_inherited_traits(const struct kin *k, const struct kin *owner,
 					const struct lb_route *lender)
 {
@@ -259,7 +262,7 @@ static const struct lb_route *borrow_settings(struct kinship *x, struct inheriti
 
 	if (text && !heir->inherited.count)
 		return heir->route;
-	/* The server's name must mean what it means to the service that has written it. */
+	/* The server's name must be resolved as for the service that has configured it. */
 	if (text && asker && strings_have(&heir->inherited, "forward-auth"))
 		text = arena_printf(x->arena, "%s" ROUTE_ASKER "=%s\n", text, asker);
 	return parse_kin_text(x, text);
@@ -291,7 +294,7 @@ static const char *join_dropped_names(struct arena *a, const char *first, const 
 
 static void inherit_from_owner(struct kinship *x, struct kin *k, const struct kin *owner)
 {
-	/* The heir must not open the requests of a closed route. */
+	/* The heir must not expose the requests of a closed route. */
 	const struct lb_route *lender = owner->route ? owner->route : owner->own;
 	const char *name = k->own->set.name, *asker = find_asker(k, owner, lender);
 	struct inheriting_route heir = { .own = k->own,
@@ -325,8 +328,9 @@ static void inherit_from_owner(struct kinship *x, struct kin *k, const struct ki
 				     lender->set.name));
 }
 
-/* lb gives a pool the protection of any of its routes, but refuses two that differ. So a route
- * needs its mates' protection only before it inherits some. */
+/* Gives a route the restrictions of its mates. lb gives a pool the protection of any of its routes,
+ * but refuses two that differ. So a route needs its mates' protection only if it will inherit
+ * some. */
 static void adopt_from_mates(struct kinship *x, struct kin *k)
 {
 	for (uint32_t i = 0; i < k->mates.count; i++) {
@@ -350,7 +354,7 @@ static void settle_kin(struct kinship *x, struct kin *k)
 	k->is_settled = true;
 }
 
-/* Owners come first, as their lineages are shorter. */
+/* Lets all heirs inherit, owners first. An owner has a smaller `lineage` than its heirs. */
 static void settle_heirs(struct kinship *x, const struct kin_list *heirs)
 {
 	struct kin **queue = (struct kin **)arena_array(x->arena, x->count, sizeof(void *));
@@ -418,8 +422,9 @@ static void name_lacking_guards(const struct kinship *x, const struct kin *k)
 	}
 }
 
-/* A closed route keeps its requests, which a wider route would serve without its guards. Returns
- * NULL for a route that passes TLS through, and so has no requests. */
+/* Returns the route's final text. A closed route still matches its requests, because a wider route
+ * would serve them without its access rules. Returns NULL for a closed route that passes TLS
+ * through, and so sees no requests. */
 static const char *write_final_text(struct arena *a, const struct kin *k)
 {
 	if (k->route)

@@ -1,12 +1,12 @@
 /* inheritance.h - gives each route the restrictions of the route whose requests it takes. Pure.
  *
  * That route is its *owner*, and the route is the owner's *heir* (guest_route.h writes its text).
- * Where owners are nested, the nearest one counts, as it has inherited or dropped the restrictions
- * of the others. Traefik's routers can be owners, but inherit nothing.
+ * If owners are nested, only the nearest one is used, because it has already inherited or dropped
+ * the restrictions of the others. Traefik's routers can be owners, but inherit nothing.
  *
  * The same rule runs in three scopes, one after the other. A service's own routes come first, so
  * that their result can be cached. A stack's services follow. Routes of other stacks come last, so
- * that no "off" reaches what they lend.
+ * that a label "off" cannot drop what is inherited from them.
  *
  * Routes of one stack with the same conditions share a pool in lb. They are *mates*: each gets the
  * others' restrictions as its own, because lb applies the settings of only one.
@@ -24,19 +24,21 @@ enum inheritance_scope {
 };
 
 struct inheritance_route {
-	const char *service; /* its id */
+	const char *service; /* the service's id */
 	const char *stack; /* "" outside stacks */
-	const struct lb_route *present; /* as the scopes before have left it */
-	const char *written; /* in a stack: its text before the first scope; NULL: the same */
-	const char *dropped; /* names of restrictions, with commas; or NULL */
-	bool is_first; /* of its service: it has no name of its own */
-	bool may_inherit; /* else it stays as it is, and `lacking` says what it would get */
+	const struct lb_route *present; /* the route after the previous scopes */
+	/* for a stack's scope: its text before the first scope; NULL if unchanged */
+	const char *written;
+	const char *dropped; /* names of the restrictions that it drops, with commas; or NULL */
+	bool is_first; /* it is its service's first route, which has no name of its own */
+	/* if false, it stays unchanged, and `lacking` lists what it would inherit */
+	bool may_inherit;
 
 	/* The results, zeroed at first. The lists have sentences for the user. */
 	bool is_rewritten;
-	const char *text; /* if is_rewritten; NULL: the route must not be served */
+	const char *text; /* set if is_rewritten; NULL if the route must not be served */
 	const char *closed; /* why it answers 403 or is not served; or NULL */
-	struct strings inherited; /* from the routes that this scope adds */
+	struct strings inherited; /* what it inherits from the routes that this scope adds */
 	struct strings lacking;
 };
 

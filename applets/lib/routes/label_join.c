@@ -1,5 +1,5 @@
-/* Implements label_join.h. A label never replaces or extends a guard that a route has already: more
- * users or networks would weaken it. */
+/* Implements label_join.h. A label never replaces or extends an access rule that a route already
+ * has: more users or networks would weaken it. */
 #include "applets/lib/routes/label_join.h"
 #include <strings.h>
 #include "applets/lib/routes/restrictions.h"
@@ -86,7 +86,8 @@ static struct slice find_text_setting(const char *text, const char *setting)
 	return (struct slice){ 0 };
 }
 
-/* A router also turns requests away by a redirect, and by a condition on more than their place. */
+/* Returns 1 if the setting turns requests away. In a router, that includes a redirect, and a
+ * condition on anything but host and path. */
 static int is_router_guard(struct slice key, struct slice value)
 {
 	if (slice_is(key, "when"))
@@ -138,7 +139,8 @@ static const char *keep_text_hosts(struct arena *a, const char *text, const char
 	return find_text_setting(kept, "host").data ? kept : NULL;
 }
 
-/* A route with its own port and no host is like a published port. */
+/* Returns 1 if the route may compete with routers for requests. A route with its own port and no
+ * host does not: it is like a published port. */
 static int may_meet_routers(const struct lb_route *route)
 {
 	int may = route->set.host.count > 0;
@@ -166,7 +168,7 @@ static void name_unapplied_label(const struct label_join *j, const struct label 
 		add_joined_note(j, text);
 }
 
-/* Gives a route the group's guards, or else its other settings. */
+/* Adds the group's access rules to a route if of_guards, or else its other settings. */
 static void lend_group(const struct label_join *j, const char *prefix, int of_guards,
 		       const char **text)
 {
@@ -197,7 +199,7 @@ static void lend_group(const struct label_join *j, const char *prefix, int of_gu
 								  failure));
 		} else if (strcmp(key, "certificate") != 0) { /* traefik/router.c decides on TLS */
 			(void)route_add(&lent, slice_of(key), slice_of(l->value),
-					&why); /* sets it */
+					&why); /* an error is in `why` */
 			last = l;
 		}
 	}
@@ -209,8 +211,8 @@ static void lend_group(const struct label_join *j, const char *prefix, int of_gu
 	buf_done(&lent);
 }
 
-/* Guards a router at the group's hosts. If it has others, too, it becomes two routes. Returns 1 if
- * it has one of these hosts. */
+/* Applies the group's access rules to a router at the group's hosts. A router that also has other
+ * hosts becomes two routes. Returns 1 if the router has one of the group's hosts. */
 static int lend_at_hosts(const struct label_join *j, const char *prefix, uint32_t router)
 {
 	const char *hosts = labels_get(&j->all, arena_printf(j->arena, "%shost", prefix));
@@ -236,8 +238,8 @@ static int lend_at_hosts(const struct label_join *j, const char *prefix, uint32_
 	return 1;
 }
 
-/* A group that chooses only hosts guards the routers for these hosts, too. Returns 1 if a router
- * has taken the group. */
+/* Applies the group to the routers that it is meant for. A group that selects only hosts also
+ * protects the routers for these hosts. Returns 1 if the group applies to any router. */
 static int lend_to_routers(const struct label_join *j, const char *prefix)
 {
 	const char *start =
@@ -265,8 +267,8 @@ static int lend_to_routers(const struct label_join *j, const char *prefix)
 	return is_taken;
 }
 
-/* lb does not know the guards of routers that it refuses. Returns 1 if the route may have one of
- * their hosts. */
+/* Returns 1 if the route may match a host of a router that lb refuses. lb does not know the access
+ * rules of such a router. */
 static int may_replace_closed_router(const struct label_join *j, const char *text)
 {
 	struct lb_route *route = NULL;
@@ -288,8 +290,8 @@ static int may_replace_closed_router(const struct label_join *j, const char *tex
 	return may;
 }
 
-/* Returns 1 if the group's own route is served. Beside guarded routers, a route for every host and
- * path would be a way around them. */
+/* Returns 1 if the group's own route is served. Beside protected routers, a route for every host
+ * and path would bypass them. */
 static int judge_own_route(const struct label_join *j, const char *prefix, const char *text,
 			   int has_guarded_router)
 {
@@ -321,7 +323,7 @@ static int judge_own_route(const struct label_join *j, const char *prefix, const
 	return 0;
 }
 
-/* Returns 1 if a router leads to that port of the tasks, without any guard. */
+/* Returns 1 if a router leads to that port of the tasks, without any access rule. */
 static int has_open_router_to(const struct label_join *j, const char *port)
 {
 	for (uint32_t i = 0; i < j->out->texts.count; i++) {
@@ -342,7 +344,7 @@ enum group_use {
 	GROUP_IS_MISNAMED, /* it has a route for all hosts, but seems meant for another route */
 };
 
-/* is_lent: a router has taken the group. */
+/* Returns how the group is used. is_lent: it applies to a router. */
 static enum group_use classify_group(const struct label_join *j, const char *prefix, int has_route,
 				     int is_lent)
 {
@@ -350,7 +352,7 @@ static enum group_use classify_group(const struct label_join *j, const char *pre
 
 	if (!has_route)
 		return is_lent ? GROUP_IS_LENT : GROUP_IS_UNUSED;
-	/* It guards a router, too, or there is no other route to mean. */
+	/* It also protects a router, or there is no other route that it could be meant for. */
 	if (is_lent || j->out->texts.count <= 1)
 		return GROUP_HAS_ROUTE;
 	/* It says which requests it wants. */
@@ -369,7 +371,7 @@ static bool differs_in_container(const struct label_join *j, const char *key)
 	return outer && inner && strcmp(outer, inner) != 0;
 }
 
-/* Returns why a label has no effect, or another than its writer expects; NULL if it applies. */
+/* Returns why a label has no effect, or not the expected one; NULL if it applies. */
 static const char *explain_idle_label(const struct label_join *j, const struct label *l,
 				      enum group_use use)
 {
@@ -380,10 +382,10 @@ static const char *explain_idle_label(const struct label_join *j, const struct l
 	if (use == GROUP_IS_MISNAMED && is_guard_label(l))
 		return "applies to no route but a new one for all hosts: "
 		       "give it the name of a route or router";
-	/* Guards apply at once, and the other labels after a deploy. */
+	/* Access rules apply at once, and the other labels after a deploy. */
 	if (is_guard_label(l) || j->is_joined)
 		return NULL;
-	/* Until then, those apply that have made the group's own route. */
+	/* Before that deploy, only the labels from which the group's own route was built apply. */
 	if (use != GROUP_IS_LENT && labels_get(&j->read, l->key))
 		return NULL;
 	return "has no effect: deploy again";
@@ -478,7 +480,7 @@ static enum overlap find_route_overlap(const char *own_text, const char *router_
 	return overlap;
 }
 
-/* Adds a router's guards to a route. Returns 0 if they do not go together. */
+/* Adds a router's access rules to a route. Returns 0 if they conflict with the route's. */
 static int borrow_router_guards(struct arena *a, const char **text, const char *router)
 {
 	struct lb_route *route = NULL;
@@ -515,8 +517,9 @@ static int is_passthrough_for_host(const char *text)
 	return is_so;
 }
 
-/* A route within a router gets its guards. Where it lacks them, lb gives it no request. Returns 0
- * if lb could not see to that, as the route passes TLS through. */
+/* Gives a route the access rules of the routers that contain it. Where the route lacks them, lb
+ * gives it no request. Returns 0 if lb cannot enforce that, because the route passes TLS
+ * through. */
 static int guard_own_route(const struct label_join *j, const char **text)
 {
 	for (uint32_t i = 0; i < j->out->texts.count; i++) {

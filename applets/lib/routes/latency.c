@@ -49,6 +49,6 @@ struct latency latency_parse(struct slice text)
 
 	(void)slice_to_u64(slice_word(&text), UINT64_MAX, &h.sum_ms); /* else 0 */
 	for (int i = 0; i < LATENCY_BUCKETS; i++)
-		(void)slice_to_u64(slice_word(&text), UINT64_MAX, &h.counts[i]); /* likewise */
+		(void)slice_to_u64(slice_word(&text), UINT64_MAX, &h.counts[i]); /* else 0 */
 	return h;
 }

@@ -32,10 +32,11 @@ static inline void latency_observe(struct latency *h, uint64_t ms)
 uint64_t latency_count(const struct latency *h);
 /* Adds `more` to the histogram, and subtracts `less`, which may be NULL. */
 void latency_add(struct latency *h, const struct latency *more, const struct latency *less);
-/* Returns the lowest bound that so many percent of the responses have met; 0 if no bound has. */
+/* Returns the lowest bucket bound within which this percentage of the responses falls, or 0 if
+ * there is none. */
 uint32_t latency_percentile_ms(const struct latency *h, unsigned percent);
 /* Appends the sum and the counts, separated by blanks. */
 void latency_build(const struct latency *h, struct buf *out);
-/* Parses that text. A number that is missing or invalid counts as 0. */
+/* Parses the text of latency_build. A number that is missing or invalid counts as 0. */
 struct latency latency_parse(struct slice text);
 #endif

@@ -7,7 +7,7 @@
 #define SB_APPLETS_LIB_ROUTES_LEGACY_H
 #include "base/arena.h"
 
-/* Returns a route's text in that form: in a, or the text itself if it has no newer setting. text
- * may be NULL. */
+/* Returns a route's text with its newer settings in ROUTE_LEVEL lines, in a; or the text itself if
+ * it has none. text may be NULL. */
 const char *legacy_route_text(struct arena *a, const char *text);
 #endif

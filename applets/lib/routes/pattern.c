@@ -17,12 +17,12 @@ enum {
 };
 
 enum opcode {
-	OP_BYTE, /* x or y */
-	OP_SET, /* sets[x] */
-	OP_BRANCH, /* first to x, then to y */
-	OP_JUMP, /* to x; 0 until its group is closed */
-	OP_SAVE, /* the place, into marks[x] */
-	OP_PLACE, /* x is the letter of \A, \z, \b or \B */
+	OP_BYTE, /* matches the byte x or y */
+	OP_SET, /* matches a byte in sets[x] */
+	OP_BRANCH, /* tries the code at x, and then that at y */
+	OP_JUMP, /* jumps to x, which is 0 until its group is closed */
+	OP_SAVE, /* saves the position in marks[x] */
+	OP_PLACE, /* an anchor: x is the letter of \A, \z, \b or \B */
 	OP_MATCH,
 };
 
@@ -53,7 +53,7 @@ struct compilation {
 	const char *fault;
 	unsigned flags;
 	int count, depth;
-	int atom; /* where the code begins that a repeat would apply to; -1: nowhere */
+	int atom; /* the start of the code that a repeat would apply to, or -1 */
 	struct open_group groups[PATTERN_GROUPS_MAX];
 	struct instruction code[PATTERN_CODE_MAX], copy[PATTERN_CODE_MAX];
 };
@@ -430,7 +430,8 @@ const char *pattern_compile(struct arena *a, struct slice expression, unsigned f
 
 /* ---- searching ---- */
 
-/* What to do after a failure: go on at `at` with instruction pc, or, if pc < 0, restore a mark. */
+/* A backtracking step: after a failure, continue at `at` with instruction pc; or, if pc < 0,
+ * restore a mark. */
 struct way_back {
 	int32_t pc, at;
 };
@@ -483,7 +484,8 @@ static int is_at_place(struct slice text, size_t at, int place)
 	return (before != after) == (place == 'b');
 }
 
-/* Follows the first choices. Returns 1 at a match, and 0 at a failure or without steps. */
+/* Runs the code, taking the first choice of each branch. Returns 1 at a match, and 0 at a failure
+ * or when the steps are used up. */
 static int follow_way(struct pattern_search *s, int32_t pc, int32_t at)
 {
 	for (int goes_on = 1; goes_on && s->steps_left > 0; s->steps_left--) {
@@ -525,8 +527,9 @@ static int follow_way(struct pattern_search *s, int32_t pc, int32_t at)
 	return 0;
 }
 
-/* Finds the first match from that place on, and leaves it in s->marks. Returns 1, 0 or
- * ERR_LIMIT. What an earlier search has tried beyond its match's end has failed, and stays so. */
+/* Finds the first match at or after `from`, and leaves it in s->marks. Returns 1, 0 or ERR_LIMIT.
+ * Branches that an earlier search has tried beyond its match's end have failed, so they stay marked
+ * as tried. */
 static int find_next_match(struct pattern_search *s, size_t from)
 {
 	if (s->steps_left <= 0)

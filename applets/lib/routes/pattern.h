@@ -11,7 +11,7 @@
 
 enum {
 	PATTERN_CODE_MAX = 4000, /* instructions: about one for each character, repeats included */
-	PATTERN_GROUPS_MAX = 64, /* that capture, with the whole match; also their depth */
+	PATTERN_GROUPS_MAX = 64, /* capturing groups, including the whole match; also their depth */
 	PATTERN_STEPS_MAX = 300000, /* for one text: "(.*)" takes two for each byte */
 };
 
@@ -22,7 +22,7 @@ struct pattern;
 /* Compiles an expression into a. Returns NULL, or what is wrong with it, as a static text. */
 [[nodiscard]] const char *pattern_compile(struct arena *a, struct slice expression, unsigned flags,
 					  const struct pattern **pattern);
-/* Returns 1 if the text has a match, or 0. ERR_LIMIT: that takes too many steps. */
+/* Returns 1 if the text has a match, 0 if not, or ERR_LIMIT if the search takes too many steps. */
 int pattern_matches(const struct pattern *p, struct slice text);
 /* Appends the text with all matches replaced. In the replacement, $1, ${1}, $name and ${name} are
  * groups, empty if they do not exist, and $$ is $. Returns as pattern_matches; ERR_LIMIT also if

@@ -2,14 +2,14 @@
 #include "applets/lib/routes/precedence.h"
 #include "applets/lib/routes/guest_route.h"
 
-#define ANY_HOST "any.invalid" /* a pattern that takes it is meant for all hosts */
+#define ANY_HOST "any.invalid" /* a pattern that matches this is meant for all hosts */
 
 enum { HTTP_PORT = 80, HTTPS_PORT = 443 };
 
 /* How a route's host or path relates to those of another route. */
 enum fit { FIT_APART, FIT_WIDER, FIT_EQUAL, FIT_NARROWER };
 
-/* Of a route's list of hosts or paths. */
+/* The best and the worst fit in a route's list of hosts or paths. */
 struct fits {
 	enum fit best, worst;
 };
@@ -141,7 +141,7 @@ static bool do_priorities_decide(const struct lb_settings *a, const struct lb_se
 	return a->priority.given && b->priority.given && a->priority.value != b->priority.value;
 }
 
-/* Returns true if the wider route's conditions leave it one of the narrower route's hosts. */
+/* Returns true if the wider route matches one of the narrower route's hosts. */
 static bool takes_any_host_of(const struct lb_route *wider, const struct lb_route *narrower)
 {
 	const struct strings *hosts = &narrower->set.host;
@@ -218,7 +218,7 @@ bool precedence_covers(const struct lb_route *outer, const struct lb_route *inne
 
 	if (count_conditions(outer) || outer->set.passthrough > 0)
 		return false;
-	/* "/a*" has the rank of "/a", but takes more. */
+	/* "/a*" has the rank of "/a", but matches more. */
 	for (uint32_t i = 0; i < inner->set.path.count; i++)
 		if (strchr(inner->set.path.items[i], '*'))
 			least = FIT_NARROWER;

@@ -5,7 +5,8 @@
 
 #define HIDDEN "(hidden)"
 
-/* key: words that end the key; with a dot after them, more may follow. value: a part of it. */
+/* key: the words that end a label's key; if a dot follows them, more words may follow. value: a
+ * text that the label's value must contain. */
 static const struct {
 	const char *key, *value;
 } hidden_rows[] = {
@@ -102,7 +103,8 @@ int redact_is_due(struct slice key, struct slice value)
 }
 
 /* A Traefik may read the result in the catalog. It drops a router that it cannot parse, and gives
- * the requests to the next one. So users stay valid, without a password, and rules go together. */
+ * the requests to the next one. So hidden users keep a valid form, without a usable password, and
+ * if one rule is hidden, all are. */
 struct labels redact_labels(struct arena *a, const struct labels *labels)
 {
 	struct label *items = arena_array(a, labels->count, sizeof(*items));

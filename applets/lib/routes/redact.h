@@ -1,5 +1,7 @@
-/* redact.h - keeps the password hashes and header values of routes, and the commands of dumps, from
- * those who only watch: local users, tokens and the web page. Pure. */
+/* redact.h - hides the credentials in labels from read-only clients. Pure.
+ *
+ * It hides the password hashes and header values of routes, and the commands of dumps, from local
+ * users, tokens and the web page. */
 #ifndef SB_APPLETS_ROUTES_REDACT_H
 #define SB_APPLETS_ROUTES_REDACT_H
 #include "base/buf.h"

@@ -20,7 +20,8 @@
 #define REQUEST_LOG_SPOOL ".requests"
 
 enum {
-	REQUEST_LOG_LEVEL = 8, /* of the nodes that keep requests, and report routes' figures */
+	/* the first level whose nodes keep requests, and report routes' figures */
+	REQUEST_LOG_LEVEL = 8,
 	REQUEST_LOG_SPOOL_MAX = 4 << 20, /* bytes: it is in memory, and fills without a daemon */
 	REQUEST_LOG_ENTRY_MAX = 4096, /* bytes: lb shortens a request's texts to half of that */
 };
@@ -31,8 +32,8 @@ struct spooled_request {
 	int64_t time_ns;
 };
 
-/* Returns true with its time if the line, without its line break, has the form of an entry. It
- * does not parse the JSON, so any thread may call it. */
+/* Returns true, and the entry's time, if the line has the form of an entry. The line has no line
+ * break. The JSON is not parsed, so any thread may call this function. */
 [[nodiscard]] bool request_log_parse_entry(struct slice line, int64_t *time_ns);
 /* Parses a line of the spool; *out borrows from it. Returns false for an invalid line. */
 [[nodiscard]] bool request_log_parse_spooled(struct slice line, struct spooled_request *out);
@@ -40,7 +41,8 @@ struct spooled_request {
 void request_log_begin_spooled(const char *service_id, enum request_series series, struct buf *out);
 /* Appends the start of an entry, up to the end of its time. */
 void request_log_begin_entry(int64_t wall_ns, struct buf *out);
-/* Appends an entry for requests that were not kept. route: needs no escapes; "": not known. */
+/* Appends an entry for requests that were not kept. route: a name that needs no escapes, or "" if
+ * unknown. */
 void request_log_add_dropped(int64_t wall_ns, const char *route, uint64_t count, struct buf *out);
 /* Appends an entry as a frame of a log with timestamps (docker/logmux.h). */
 void request_log_add_frame(int64_t time_ns, struct slice entry, struct buf *out);

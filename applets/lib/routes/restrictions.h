@@ -30,7 +30,8 @@ enum { RESTRICTION_SETTINGS_MAX = 2 }; /* basic-auth and cors have two */
 struct restriction {
 	const char *name;
 	unsigned traits;
-	const char *example; /* a value of its first setting; NULL: it cannot be dropped */
+	/* an example value of its first setting; NULL if it cannot be dropped */
+	const char *example;
 	/* The settings that turn it on, each with its name, kind and offset. */
 	struct option settings[RESTRICTION_SETTINGS_MAX];
 };
@@ -48,11 +49,12 @@ bool restrictions_has_trait(struct slice key, unsigned traits);
 bool restrictions_is_set(const struct restriction *r, const struct lb_settings *s);
 /* Returns true if the settings turn on any restriction with one of the traits. */
 bool restrictions_has_any(const struct lb_settings *s, unsigned traits);
-/* Returns true if the key is a route's limit with one number, and `own` has the lower number. */
+/* Returns true if the key is a limit with a single number, and `own` has a lower number than
+ * `other`. */
 bool restrictions_is_lower(struct slice key, const struct lb_settings *own,
 			   const struct lb_settings *other);
-/* Returns true if `own` refuses all that `wanted` refuses by its restrictions with one of the
- * traits. Those of the whole port do not count. */
+/* Returns true if `own` refuses every request that `wanted` refuses by its restrictions with one of
+ * the traits. Restrictions of the whole port are ignored. */
 bool restrictions_are_kept(const struct lb_settings *own, const struct lb_settings *wanted,
 			   unsigned traits);
 #endif

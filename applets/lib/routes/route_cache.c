@@ -9,7 +9,7 @@
 struct cached_routes {
 	const struct service *service;
 	bool reads_shared;
-	struct labelled labelled; /* in arena, as is the next list */
+	struct labelled labelled; /* allocated in `arena`, as is `parsed` */
 	struct lb_route **parsed; /* for each of its texts; NULL: the text is invalid */
 	struct arena arena;
 };
@@ -79,7 +79,8 @@ static struct labels keep_labels(struct arena *a, const struct labels *labels)
 	return kept;
 }
 
-/* Leaves the conversion's scratch memory behind, and whatever points into the service. */
+/* Copies a result into a, without the conversion's scratch memory and without pointers into the
+ * service. */
 static struct labelled keep_labelled(struct arena *a, const struct labelled *from)
 {
 	return (struct labelled){

@@ -19,13 +19,13 @@ struct route_cache {
 /* ---- for its owner ---- */
 
 void route_cache_done(struct route_cache *cache);
-/* Sets what the routes take from the swarm, and forgets those that have read the former value. The
- * cache borrows it. */
+/* Sets the swarm's definitions that routes use, and forgets the routes that have used the previous
+ * value. The cache borrows `shared`. */
 void route_cache_share(struct route_cache *cache, const struct traefik_shared *shared);
 /* Stores the service's routes, and borrows the service until route_cache_replace. Returns false if
  * it has them already. */
 bool route_cache_add(struct route_cache *cache, const struct service *s);
-/* Follows a change of a stored service. now: NULL if it is removed. */
+/* Updates the cache after a stored service has changed. now: NULL if it was removed. */
 void route_cache_replace(struct route_cache *cache, const struct service *old,
 			 const struct service *now);
 /* Returns true if labelled_served gives two versions of a service the same routes. */
@@ -33,8 +33,8 @@ bool route_cache_is_same_version(const struct service *a, const struct service *
 
 /* ---- for readers: the results are valid until the owner's next call ---- */
 
-/* Returns what labelled_served does. Traefik's routers and forward-auth are found only if `shared`
- * is the very pointer of route_cache_share. */
+/* Returns the same as labelled_served. Routes with Traefik's routers or forward-auth come from the
+ * cache only if `shared` is the same pointer that route_cache_share got. */
 struct labelled route_cache_served(const struct route_cache *cache, struct arena *a,
 				   const struct service *s, const struct traefik_shared *shared);
 /* As route_parse, for a text that is probably one of that service's. The route's arena is the

@@ -10,7 +10,7 @@
 #include "applets/lib/model/table.h"
 
 enum {
-	RULES_RATE_MAX = 1000000000, /* requests in a period, and in a burst */
+	RULES_RATE_MAX = 1000000000, /* the most requests in a period, and in a burst */
 	RULES_PERIOD_MAX_H = 24 * 31,
 };
 
@@ -51,17 +51,18 @@ struct lb_condition {
 /* Zeroed without middlewares. The texts last as long as the route. */
 struct lb_rules {
 	int is_used; /* the route has a setting of ROUTE_MIDDLEWARES */
-	int has_path_rules; /* more than a prefix of the path matters to it */
-	const char *protection; /* equal for routes that admit the same clients; NULL: all */
+	int has_path_rules; /* it depends on more than a prefix of the path */
+	/* equal for routes that admit the same clients; NULL if it admits all */
+	const char *protection;
 	struct strings header_secrets; /* the file of each line of request-header-secret */
-	uint32_t router_hash; /* equal for the routes of one router; 0: it is no router */
+	uint32_t router_hash; /* equal for the routes of one router; 0 if it is not a router */
 	struct lb_limit *limits;
 	struct lb_condition *conditions;
 	uint32_t limit_count, condition_count;
 	struct lb_patterns redirects, paths, origins, answer_names;
 	struct {
 		int is_secure, is_permanent;
-		uint16_t port; /* 0: the scheme's own */
+		uint16_t port; /* 0 for the scheme's default port */
 	} scheme;
 	struct {
 		const char *host, *target; /* host: in lower case, without the port */
@@ -73,8 +74,8 @@ struct lb_rules {
 
 struct lb_route;
 
-/* Checks and takes one value of the setting at that offset in struct lb_settings. Returns NULL, or
- * what the value should be. */
+/* Checks and stores one value of the setting at that offset in struct lb_settings. Returns NULL, or
+ * a description of the expected value. */
 const char *route_rules_take(struct lb_route *r, size_t offset, struct slice text);
 /* Checks how these settings go together, and completes r->rules. ERR_INVALID with msg. */
 [[nodiscard]] int route_rules_complete(struct lb_route *r, struct errmsg *msg);

@@ -9,7 +9,7 @@
 #define SB_APPLETS_ROUTES_SUBJECTS_H
 #include "applets/lib/routes/route.h"
 
-/* For acme-dns, unless its secret has the variable LEGO_IMAGE. */
+/* The image for acme-dns, unless its secret has the variable LEGO_IMAGE. */
 #define LEGO_IMAGE "docker.io/goacme/lego:v5.10.3"
 
 /* For route.c: sets r->subjects. ERR_INVALID: msg begins with the wrong setting's name. */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* For the whole process, because signal handlers fail, too. */
+/* Global, because signal handlers also call job_fail. */
 static void (*end_job)(void *context, int err, const char *text);
 static void *end_context;
 

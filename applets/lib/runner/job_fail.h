@@ -11,8 +11,9 @@
 _Noreturn void job_fail(int err, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Returns the result of a system call on that file; fails if the result is negative. */
 int job_check(long result, const char *name);
-/* Makes job_fail call `end` instead of printing. That cleans up, and calls job_fail_print. */
+/* Makes job_fail call `end` instead of printing. `end` must clean up, and call job_fail_print. */
 void job_fail_through(void (*end)(void *context, int err, const char *text), void *context);
-/* Writes to the standard output. address: of the node that the job has dialled, or NULL. */
+/* Writes the error to the standard output. address: the node that the job has connected to, or
+ * NULL. */
 void job_fail_print(const char *text, const char *address);
 #endif

@@ -1,7 +1,8 @@
 /* runner.h - blocking requests to the engine. I/O; an error ends the job (job_fail.h).
  *
- * restic and lego run for minutes, for which no event loop can wait. So each runs in a container
- * (tool.h), which a job follows: a process that may block. This part calls only core and cli.
+ * restic and lego run for minutes, which is too long for an event loop to wait. So each runs in a
+ * container (tool.h), supervised by a job: a process that may block. This part calls only core and
+ * cli.
  */
 #ifndef SB_APPLETS_RUNNER_RUNNER_H
 #define SB_APPLETS_RUNNER_RUNNER_H
@@ -10,9 +11,10 @@
 
 struct runner {
 	struct arena *arena; /* for all results */
-	const char *engine_path; /* of its socket */
+	const char *engine_path; /* the path of the engine's socket */
 	int is_prompt; /* others wait for the job, so the engine gets little time to answer */
-	/* Writes to a file that the caller has named, or ends the job. NULL if it names none. */
+	/* Writes to a file that the caller has passed to runner_ask, or ends the job. NULL if the
+	 * caller passes none. */
 	void (*write)(void *context, int fd, struct slice bytes);
 	void *context;
 };

@@ -20,8 +20,8 @@
 
 #define STATUS_LINE  "swarmbox: status "
 #define TRAFFIC_LINE "swarmbox: traffic "
-/* The counters rchar and wchar of proc(5). On the standard output, this line could land within a
- * long one of the program. */
+/* Prints the counters rchar and wchar of proc(5). It uses stderr, because on stdout its line could
+ * land within a long line of the program. */
 #define TRAFFIC_SCRIPT \
 	"while sleep 10 && { read -r _ in; read -r _ out; } 2>/dev/null </proc/$program/io; do\n" \
 	"echo \"" TRAFFIC_LINE "$in $out\" >&2; done &\n"
@@ -53,7 +53,7 @@ static void end_late_job(int signal)
 	_exit(-ERR_TIMEOUT);
 }
 
-/* The freezer uses alarm(). */
+/* Uses a timer with its own signal, because the freezer uses alarm(). */
 void tool_deadline(uint64_t ms)
 {
 	struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGVTALRM };
@@ -129,7 +129,8 @@ static const char *pull_outside_image(const struct runner *runner, const char *i
 	return error;
 }
 
-/* A registry refuses an expired login also for a public image. */
+/* Pulls the image if it is missing. Tries again without the login, because a registry refuses an
+ * expired login even for a public image. */
 static void provide_outside_image(const struct runner *runner, const char *image)
 {
 	struct errmsg unusable = { "" };
@@ -280,7 +281,8 @@ static const char *write_outside_script(struct arena *a, const struct tool_progr
 			    script, p->traffic ? TRAFFIC_SCRIPT : "");
 }
 
-/* The authorities make the script large, and a job may run many programs. */
+/* Sends the script and starts the container. It uses a temporary arena, because the authorities
+ * make the script large, and a job may run many programs. */
 static void start_outside_program(struct attached *s)
 {
 	struct tool_program p = *s->program;
@@ -291,7 +293,7 @@ static void start_outside_program(struct attached *s)
 	const char *script = write_outside_script(&a, &p);
 
 	runner_tell(s->runner, "POST", arena_printf(&a, "/containers/%s/start", s->id), SLICE(""));
-	(void)api_client_send(&s->engine, slice_of(script)); /* then no status comes */
+	(void)api_client_send(&s->engine, slice_of(script)); /* else no status comes */
 	arena_done(&a);
 }
 
@@ -351,8 +353,9 @@ int tool_run(const struct runner *runner, const struct tool_program *p)
 	"(set -o pipefail) 2>/dev/null && set -o pipefail ||\n" \
 	"! command -v bash >/dev/null || exec bash -eo pipefail -c \"$1\"\n" \
 	"eval \"$1\""
-/* Engines cannot end a command, but they close its input when the job ends. Children go first:
- * PostgreSQL as process 1 takes a killed orphan for a crash of its own. */
+/* Engines cannot stop an exec command, but they close its input when the job ends, which this
+ * script detects. It kills children first, because PostgreSQL as process 1 treats a killed orphan
+ * as a crash of its own. */
 #define GUARD_SCRIPT \
 	"end() { for f in /proc/[0-9]*/stat; do read -r line <$f || continue\n" \
 	"set -- $1 ${line%% *} ${line##*) }; [ $4 = $1 ] && end $2; done\n" \
@@ -361,7 +364,8 @@ int tool_run(const struct runner *runner, const struct tool_program *p)
 	"(read -r _ <&3; end $command) >/dev/null 2>&1 & guard=$!\n" \
 	"wait $command; status=$?; { kill $guard; wait $guard; } 2>/dev/null; exit $status"
 
-/* A second process sends, because the command may write before it has read everything. */
+/* Sends the command's input from a second process, because the command may write before it has read
+ * everything. */
 static void feed_task_command(struct attached *s)
 {
 	struct buf *piece = &s->texts[LOGMUX_STDOUT];

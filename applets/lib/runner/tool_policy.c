@@ -64,7 +64,8 @@ static void add_host_authorities(struct arena *a, struct tool_program *p)
 	buf_add_slice(&pem, slice_of(p->authorities));
 	web_trust_init(&trust, a);
 	trust.copy = &pem;
-	(void)trust_store_load(&trust, NULL); /* the program names a certificate that it refuses */
+	/* on failure, the program reports the certificate that it refuses */
+	(void)trust_store_load(&trust, NULL);
 	if (pem.len && !labels_get(&p->variables, "SSL_CERT_FILE")) {
 		p->files = labels_with(a, &p->files, "authorities", arena_str(a, buf_slice(&pem)));
 		p->variables = labels_with(a, &p->variables, "SSL_CERT_FILE", "/tmp/authorities");
@@ -82,7 +83,8 @@ void tool_policy_apply(struct arena *a, struct tool_program *p)
 
 /* ---- the login: registry_auth.h needs three functions of a command ---- */
 
-/* A service lacks the variables of root's folders, and sudo may keep another user's. */
+/* Returns a variable for the search of root's login. A system service lacks the variables for
+ * root's folders, and sudo may keep another user's. */
 static const char *get_login_variable(struct cli *cli, const char *name)
 {
 	if (strcmp(name, "HOME") == 0)
@@ -97,7 +99,7 @@ static const char *get_login_variable(struct cli *cli, const char *name)
 static int read_login_file(struct cli *cli, const char *path, size_t max, struct buf *out,
 			   struct errmsg *msg)
 {
-	/* No variable names this folder of Podman, which is the host's, too. */
+	/* This folder of Podman is also on the host, but no variable points to it. */
 	if (slice_has_prefix(slice_of(path), "/run/containers/"))
 		path = arena_printf(cli->arena, "%s%s", host_root_path(), path);
 	return file_read(path, max, out, msg);

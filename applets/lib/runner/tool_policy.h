@@ -1,11 +1,10 @@
 /* tool_policy.h - what restic and lego get from their host. I/O.
  *
- * Both reach the world as the daemon does: through its proxy, and with its trusted authorities.
- * Their images are pulled with the login of the host's root, if there is one.
+ * Both reach the network as the daemon does: through its proxy, and with its trusted authorities.
  *
- * A node pulls the image when it first needs it; other nodes do not lend it. It uses the login that
- * root's `docker login` or `podman login` has stored on that host (registry_auth.h), and asks no
- * credential helper. If that pull fails, it tries once without the login.
+ * A node pulls their image when it first needs it, and never fetches it from other nodes. It uses
+ * the login that root's `docker login` or `podman login` has stored on that host (registry_auth.h),
+ * and asks no credential helper. If that pull fails, it tries once without the login.
  */
 #ifndef SB_APPLETS_LIB_RUNNER_TOOL_POLICY_H
 #define SB_APPLETS_LIB_RUNNER_TOOL_POLICY_H

@@ -14,23 +14,25 @@ struct event_network_done { /* the answer to EFFECT_NETWORK */
 };
 
 struct event_firewall { /* the answer to EFFECT_FIREWALL */
-	struct slice why; /* it failed; empty: it is as wanted */
+	struct slice why; /* why it failed; empty on success */
 	struct slice rules; /* what the host's firewalls allow: see net/firewall.h */
-	int has_changed; /* 1: no answer, but news: the firewall should be opened again */
-	int is_about_engine; /* 1: no answer, but the next fields */
-	unsigned spared; /* 1 << family, if the operator keeps the engine out of its rules */
+	/* 1 if this is not an answer, but news that the firewall must be opened again */
+	int has_changed;
+	int is_about_engine; /* 1 if this is not an answer, and only the following fields are set */
+	/* 1 << family, if the operator has told the engine not to change that family's rules */
+	unsigned spared;
 	bool forwards_ipv6; /* the engine translates IPv6 clients itself, before the chain INPUT */
 };
 
 /* What the kernel's table knows of the TCP connections to a server. */
 enum connection_use {
 	CONNECTION_NONE,
-	CONNECTION_CLOSED, /* within about two minutes, or not yet established */
+	CONNECTION_CLOSED, /* closed within about the last two minutes, or not yet established */
 	CONNECTION_OPEN,
 };
 
 struct event_connected { /* an answer to CONNECTIONS_REPORT and CONNECTIONS_REPORT_NODES */
-	uint32_t address; /* one event for each; those with the highest use come first */
+	uint32_t address; /* one event per address; those with the highest `use` come first */
 	enum connection_use use;
 };
 
@@ -47,7 +49,7 @@ struct event_silent { /* which peers of the last EFFECT_PROBE do not answer */
 struct effect_network { /* for the kernel */
 	int family; /* enum netlink_family in net/netlink.h */
 	struct slice messages;
-	int is_guard; /* they are those of net/tunnel_rules.h */
+	int is_guard; /* the messages come from net/tunnel_rules.h */
 };
 
 /* Search the kernel's table for connections to these addresses. */
@@ -55,12 +57,13 @@ struct effect_connections {
 	const uint32_t *addresses; /* in host byte order */
 	uint32_t count;
 	enum connections_action {
-		/* The client's next packet then reaches another task. Also removes the flows from
-		 * these addresses, except TCP's. */
+		/* Removes the connections, so that the client's next packet reaches another task.
+		 * Also removes the flows from these addresses, except TCP's. */
 		CONNECTIONS_REMOVE = 1,
 		CONNECTIONS_REMOVE_UNANSWERED = 2,
-		CONNECTIONS_REPORT = 4, /* with EVENT_CONNECTED */
-		CONNECTIONS_REPORT_NODES = 8, /* likewise, but only for clients at a gateway */
+		CONNECTIONS_REPORT = 4, /* reports them with EVENT_CONNECTED */
+		/* like CONNECTIONS_REPORT, but only for clients at a gateway */
+		CONNECTIONS_REPORT_NODES = 8,
 	} action;
 	const uint32_t *gateways; /* the nodes' own addresses in the networks */
 	uint32_t gateway_count;
@@ -80,11 +83,11 @@ struct effect_announce {
 struct probe_peer {
 	uint8_t name[6]; /* stands for the node and the path: plain VXLAN, or the tunnel */
 	int link; /* index of the interface to the network */
-	uint32_t address; /* of the node's gateway there, in host byte order */
-	uint8_t mac[6], own_mac[6]; /* of that gateway, and of this node's */
+	uint32_t address; /* the address of the node's gateway there, in host byte order */
+	uint8_t mac[6], own_mac[6]; /* MAC addresses of that gateway, and of this node's */
 	struct ip path; /* where the network's VXLAN packets for that node go */
-	uint32_t rest_ms; /* between two questions, while no packets go there */
-	uint32_t phase_ms; /* the questions' place in that time */
+	uint32_t rest_ms; /* the time between two probes, while no packets go there */
+	uint32_t phase_ms; /* the probes' offset within that time */
 };
 
 /* Report from now on which of these nodes do not answer (EVENT_SILENT). Replaces the last list. */
@@ -93,8 +96,8 @@ struct effect_probe {
 	uint32_t count;
 };
 
-/* The host's firewall lets the packets of our networks pass. Answered by EVENT_FIREWALL, before
- * which no other one is given. */
+/* Open the host's firewall for the packets of our networks. Answered by EVENT_FIREWALL; no further
+ * such effect is issued before the answer. */
 struct effect_firewall {
 	int families; /* 1: for IPv4; 2: for IPv6, too; 0: restore the former rules */
 };

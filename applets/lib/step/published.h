@@ -44,11 +44,11 @@ struct event_ports_status {
 };
 
 struct event_published { /* the answer to EFFECT_PUBLISH */
-	struct slice why; /* why it failed; empty: the file is written */
+	struct slice why; /* why it failed; empty if the file was written */
 };
 
 struct effect_publish { /* answered by EVENT_PUBLISHED */
-	struct slice name; /* of a file in the daemon's runtime folder */
+	struct slice name; /* the name of a file in the daemon's runtime folder */
 	struct slice body; /* its new content, whole lines */
 	int append; /* keep the present content, and add this */
 };

@@ -1,9 +1,10 @@
-/* transfers.h - events and effects of images and volumes that travel between nodes. Pure. */
+/* transfers.h - events and effects for images and volumes that are sent between nodes. Pure. */
 #ifndef SB_STEP_TRANSFERS_H
 #define SB_STEP_TRANSFERS_H
 #include "base/slice.h"
 
-/* Another node wants data. Unless this step gives an EFFECT_TRANSFER that sends, it is refused. */
+/* Another node asks for data. The request is refused unless this step issues an EFFECT_TRANSFER
+ * that sends. */
 struct event_transfer_asked {
 	struct slice node_id; /* from its certificate */
 	struct slice request;
@@ -15,7 +16,7 @@ struct event_transfer_done { /* the answer to EFFECT_TRANSFER */
 				 * ERR_NO_COPY, ERR_NO_VOLUME: this node lacks that data.
 				 * ERR_STALE: it has newer data */
 	struct slice why;
-	/* Of TRANSFER_LIST: the JSON of session_holdings_table. Of a fetched copy: see
+	/* For TRANSFER_LIST, the JSON of session_holdings_table. For a fetched copy, see
 	 * TRANSFER_RESULT_FULL. */
 	struct slice result;
 };
@@ -28,7 +29,8 @@ struct volume_writer { /* a running container */
 struct effect_transfer { /* start a job, which EVENT_TRANSFER_DONE ends */
 	uint64_t id;
 	const struct transfer *what; /* model/transfer.h; NULL: cancel the job */
-	const char *request; /* for the sender; of TRANSFER_LIST, the engine's root folder */
+	/* the request to the sender; for TRANSFER_LIST, the engine's root folder */
+	const char *request;
 	const struct volume_writer *writers; /* freeze them while the volumes are read */
 	uint32_t writer_count;
 	int measures; /* TRANSFER_LIST adds the volumes' sizes */
@@ -41,8 +43,8 @@ struct effect_transfer { /* start a job, which EVENT_TRANSFER_DONE ends */
 #define TRANSFER_RESULT_SAME "same" /* the copy has not changed */
 
 struct effect_transfers {
-	int sends; /* other nodes will ask: a worker, too, needs its cluster port */
+	int sends; /* other nodes will ask for data, so even a worker needs its cluster port */
 	struct slice fences; /* keep this text for the next worker's config, until the host boots */
-	struct slice confirmations; /* likewise */
+	struct slice confirmations; /* kept in the same way as `fences` */
 };
 #endif

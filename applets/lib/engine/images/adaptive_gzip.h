@@ -1,10 +1,9 @@
-/* adaptive_gzip.h - compresses pieces of layers between two nodes, while their link is the limit.
- * Pure.
+/* adaptive_gzip.h - compresses layers between two nodes while their link is the bottleneck. Pure.
  *
- * The compressed pieces form one gzip stream without an end; the others pass it by. A connection
- * begins with compression, so that the layers of a usual release shrink on any link. After a few
- * MB, it compresses only for as long as it has waited for the link, so a slow processor loses
- * little.
+ * The compressed pieces form one endless gzip stream; uncompressed pieces are not part of it. A
+ * connection begins with compression, so that the layers of a usual release shrink on any link.
+ * After a few MB, it spends only as much time on compression as it has waited for the link, so a
+ * slow processor loses little.
  */
 #ifndef SB_APPLETS_LIB_ENGINE_IMAGES_ADAPTIVE_GZIP_H
 #define SB_APPLETS_LIB_ENGINE_IMAGES_ADAPTIVE_GZIP_H
@@ -21,7 +20,7 @@ struct adaptive_gzip {
 	struct gzip *gzip;
 	struct gzip_reader *reader;
 	struct buf piece;
-	int64_t credit_us; /* the time left for compression, or the debt */
+	int64_t credit_us; /* the time left for compression; negative if overspent */
 };
 
 void adaptive_gzip_init(struct adaptive_gzip *q);
@@ -29,11 +28,13 @@ void adaptive_gzip_done(struct adaptive_gzip *q);
 /* Returns true if it has replaced *piece by its compressed form, which must then be sent, and is
  * valid until the next call. */
 bool adaptive_gzip_piece(struct adaptive_gzip *q, struct slice *piece);
-/* Notes any piece's size on the link, the CPU time of adaptive_gzip_piece, and the send's time. */
+/* Records a sent piece, compressed or not: its size on the link, the CPU time of
+ * adaptive_gzip_piece, and the time that sending took. */
 void adaptive_gzip_note_sent(struct adaptive_gzip *q, size_t size_bytes, uint64_t used_us,
 			     uint64_t took_us);
-/* Replaces a compressed piece by its content, valid as above. 0, or ERR_CORRUPT: it is damaged, or
- * has more than ADAPTIVE_GZIP_PIECE_MAX or max_bytes. */
+/* Replaces a compressed piece by its content, which is valid until the next call. Returns 0, or
+ * ERR_CORRUPT if the piece is damaged or unpacks to more than ADAPTIVE_GZIP_PIECE_MAX or
+ * max_bytes. */
 [[nodiscard]] int adaptive_gzip_undo(struct adaptive_gzip *q, size_t max_bytes,
 				     struct slice *piece);
 #endif

@@ -28,7 +28,8 @@ void image_export_done(struct image_export *x)
 	tar_read_done(&x->tar);
 }
 
-/* If the memory is full, the largest file gives way: that makes room for any smaller one. */
+/* Keeps the file in memory if possible. If the memory is full, drops the largest kept file, which
+ * makes room for any smaller one. */
 static void keep_if_small(struct image_export *x, struct exported_file *file)
 {
 	struct exported_file *largest = file;
@@ -190,7 +191,8 @@ void image_export_add_manifests(const struct image_export *x, struct image_offer
 
 /* ---- the layers that travel ---- */
 
-/* Returns such a layer that has not begun, a kept one first; or NULL. file: NULL for any. */
+/* Returns a layer that must be sent and has not begun, or NULL. Prefers a layer that is kept in
+ * memory. file: the layer's file, or NULL for any. */
 static const struct image_layer *find_due_layer(const struct image_picker *p,
 						const struct slice *file)
 {

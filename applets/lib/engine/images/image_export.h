@@ -1,8 +1,8 @@
 /* image_export.h - reads an engine's export of one image as a stream. Pure.
  *
- * An export has all layers in any order, and says only at its end which file is which layer. So a
- * first reading describes the image, and keeps the smallest files in memory. Only if a larger layer
- * must travel does a second export follow.
+ * An export contains all layers in any order, and says only at its end which file is which layer.
+ * So a first pass describes the image, and keeps the smallest files in memory. A second export is
+ * needed only if a larger layer must be sent.
  *
  * Read each export to its end: after an interrupted one, Docker 26 with containerd's store never
  * frees the image's blobs.
@@ -12,8 +12,8 @@
 #include "codec/tar.h"
 #include "applets/lib/engine/images/image_offer.h"
 
-/* For a file's name. containerd's store omits a layer that it has only in another compression, and
- * reports no error (moby/moby#53615). */
+/* The error for a file that is missing from an export. containerd's store omits a layer that it has
+ * only in another compression, and reports no error (moby/moby#53615). */
 #define IMAGE_EXPORT_LACKS \
 	"the image's archive lacks %.80s: build it with buildx, or remove all images of its " \
 	"base from that engine, also those from other nodes, and pull it again"
@@ -21,7 +21,7 @@
 enum {
 	IMAGE_EXPORT_KEPT_MAX = 16 << 20, /* bytes in memory: the code of most applications */
 	IMAGE_EXPORT_FILES_MAX = 4096, /* up to four for each layer, or several platforms */
-	IMAGE_EXPORT_PIECE_MAX = 64 << 10, /* of a kept layer */
+	IMAGE_EXPORT_PIECE_MAX = 64 << 10, /* the largest piece of a layer that is kept in memory */
 };
 
 /* All fields are private. */
@@ -33,7 +33,7 @@ struct image_export {
 	uint64_t kept_bytes;
 };
 
-/* a: for the offer, too. */
+/* Begins to read an export. The resulting offer is also allocated in a. */
 void image_export_init(struct image_export *x, struct arena *a);
 /* Frees the layers' `kept`. */
 void image_export_done(struct image_export *x);
@@ -42,16 +42,17 @@ void image_export_done(struct image_export *x);
 /* Describes the image at the export's end. 0, or ERR_CORRUPT with msg: it is not whole. */
 [[nodiscard]] int image_export_end(struct image_export *x, struct image_offer *out,
 				   struct errmsg *msg);
-/* Then gives the offer its manifests (manifest_chain.h), if a layer has zstd. */
+/* Adds the manifests (manifest_chain.h) to the offer if a layer uses zstd. Call it after
+ * image_export_end. */
 void image_export_add_manifests(const struct image_export *x, struct image_offer *o);
 
-/* Gives the layers of such an offer that travel, each once. Initialize it with `offer` and
+/* Yields each layer of an offer that must be sent, once. Initialize it with `offer` and
  * tar_read_init, and end it with tar_read_done. */
 struct image_picker {
 	const struct image_offer *offer;
 	struct tar_reader tar;
 	/* private: */
-	const struct image_layer *layer; /* that has begun, or NULL */
+	const struct image_layer *layer; /* the layer in progress, or NULL */
 	uint64_t at;
 	uint8_t is_given[IMAGE_LAYERS_MAX];
 };

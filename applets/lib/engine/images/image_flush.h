@@ -13,9 +13,10 @@
 #define IMAGE_FLUSH_PATH "/swarm/images/flush"
 
 enum image_flush_step {
-	IMAGE_FLUSH_LOOK, /* only answers */
-	IMAGE_FLUSH_PULLING, /* notes the image, unless the answer names one */
+	IMAGE_FLUSH_LOOK, /* only returns the answer */
+	IMAGE_FLUSH_PULLING, /* notes the image's pull, unless the answer names a torn image */
 	IMAGE_FLUSH_PULLED, /* syncs the node's disks, and removes the repository's note */
-	IMAGE_FLUSH_RELEASE, /* syncs them, and that of "Name": a checkout on this host, or "" */
+	/* syncs the node's disks, and the disk of "Name", which is a checkout on this host or "" */
+	IMAGE_FLUSH_RELEASE,
 };
 #endif

@@ -1,5 +1,5 @@
-/* Implements image_offer.h. The other end may be a worker, so none of its texts becomes a name in
- * the archive. */
+/* Implements image_offer.h. The other end may be an untrusted worker, so none of its texts becomes
+ * a name in the archive. */
 #include "applets/lib/engine/images/image_offer.h"
 #include "base/bytes.h"
 #include "codec/tar.h"
@@ -290,7 +290,7 @@ static int is_layer_packed(const struct image_offer *o, const struct image_layer
 	return 0;
 }
 
-/* Podman wants a file for each layer, so a layer that stays gets an empty one. */
+/* Podman requires a file for each layer, so a layer that is not sent gets an empty one. */
 static void pack_docker_manifest(struct arena *a, const struct image_offer *o, const char *tag,
 				 struct buf *out)
 {

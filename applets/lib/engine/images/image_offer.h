@@ -1,11 +1,11 @@
-/* image_offer.h - an image on its way to another engine, from a client or from a node. Pure.
+/* image_offer.h - describes an image that a client or node sends to another engine. Pure.
  *
- * The sender describes the layers (image_export.h), and the receiver marks those that must travel.
- * They reach its engine in an archive that has the image under OWN_TAG_LOADING.
+ * The sender describes the layers (image_export.h), and the receiver marks those that must be sent.
+ * They reach the receiver's engine in an archive that has the image under OWN_TAG_LOADING.
  *
- * Docker's classic store and Podman know a layer by its diff id, and never read the file of a layer
- * that they have (Docker Image Specification 1.2). containerd's store knows it by the digest of its
- * blob, which only an OCI image layout can name without the blob itself.
+ * Docker's classic store and Podman identify a layer by its diff id, and never read the file of a
+ * layer that they have (Docker Image Specification 1.2). containerd's store identifies it by the
+ * digest of its blob, which only an OCI image layout can refer to without including the blob.
  */
 #ifndef SB_DOCKER_IMAGE_OFFER_H
 #define SB_DOCKER_IMAGE_OFFER_H
@@ -15,7 +15,8 @@
 /* A client posts {"Step", "Name", "Offer"} there. If the answer has an "Offer", the client loads
  * that and reports the result; otherwise the engine has the image under that name. */
 #define IMAGE_OFFER_PATH "/swarm/images/offer"
-/* With a number from 0 on: the annotations in which a receiver's manifest keeps `manifests`. */
+/* The prefix of the annotations in which a receiver's manifest keeps `manifests`. A number from 0
+ * on follows. */
 #define IMAGE_KEPT_MANIFEST "swarmbox.manifest."
 
 enum image_offer_step {
@@ -27,7 +28,8 @@ enum image_offer_step {
 enum {
 	IMAGE_LAYERS_MAX = 256, /* the engines allow about 128 */
 	IMAGE_CONFIG_MAX = 1 << 20, /* also for an offer's text */
-	IMAGE_MANIFESTS_MAX = 4, /* an index and a manifest: the sender's own, and the kept ones */
+	/* an index and a manifest of the sender, and the two that it has kept */
+	IMAGE_MANIFESTS_MAX = 4,
 };
 #define IMAGE_LAYER_MAX (UINT64_C(1) << 40) /* so that no sum overflows */
 
@@ -39,31 +41,34 @@ struct image_blob {
 	enum image_packing packing;
 	uint64_t size;
 	uint64_t unpacked; /* an estimate, unless the blob is plain */
-	char head[4]; /* private: its first four bytes, */
-	uint32_t tail; /* and its last */
+	char head[4]; /* private: the blob's first four bytes */
+	uint32_t tail; /* private: the blob's last four bytes */
 };
 
 struct image_layer {
 	const char *diff_id;
 	struct image_blob blob;
 	int travels;
-	const char *file; /* only for the sender: its name in the engine's export, */
-	struct slice kept; /* and its bytes; data NULL: only another export gives them */
+	const char *file; /* only for the sender: the layer's name in the engine's export */
+	/* only for the sender: the layer's bytes; data is NULL if they need another export */
+	struct slice kept;
 	const char *trusted_digest; /* only for the receiver: see manifest_chain.h; or NULL */
-	/* Only for the receiver, and equal in all layers: changes their names in the archive.
-	 * containerd continues an interrupted file of the same name, which may have been junk. */
+	/* Only for the receiver: a value that changes the layers' names in the archive, equal in
+	 * all layers. containerd resumes an interrupted file of the same name, which may have been
+	 * corrupt. */
 	uint64_t salt;
 };
 
 struct image_offer {
 	struct slice config; /* not a part of the offer's text */
-	const char *digest; /* of the configuration: the same in all stores */
+	const char *digest; /* the configuration's digest, which is the same in all stores */
 	const char *architecture, *created;
 	struct image_layer *layers;
 	uint32_t count;
 	struct strings manifests; /* see manifest_chain.h */
 	int needs_layout; /* the receiver has containerd's store */
-	uint32_t common; /* only for the receiver: one of its images begins with so many of these */
+	/* only for the receiver: how many of the first layers one of its images shares */
+	uint32_t common;
 };
 
 /* Bytes of a layer. Its pieces follow each other, and only an empty layer has an empty one. */
@@ -79,14 +84,14 @@ const char *image_offer_digest(struct arena *a, struct slice bytes);
 [[nodiscard]] int image_offer_init(struct arena *a, struct slice config, struct image_offer *out,
 				   struct errmsg *msg);
 void image_offer_write(struct json_writer *w, const struct image_offer *o);
-/* Reads what that has written; `from` may be NULL. 0, or ERR_CORRUPT with msg. */
+/* Reads the output of image_offer_write; `from` may be NULL. Returns 0, or ERR_CORRUPT with msg. */
 [[nodiscard]] int image_offer_read(struct arena *a, const struct json *from,
 				   struct image_offer *out, struct errmsg *msg);
-/* Takes the blobs, manifests and choices from the other end's offer, which must be of the same
- * image. Errors as above. */
+/* Copies the blobs, manifests and choices from the other end's offer, which must describe the same
+ * image. Returns 0, or ERR_CORRUPT with msg. */
 [[nodiscard]] int image_offer_adopt(struct arena *a, const struct json *from, struct image_offer *o,
 				    struct errmsg *msg);
-/* Returns the packing of a blob that begins so. */
+/* Returns the compression of a blob, given its first bytes. */
 enum image_packing image_offer_packing(struct slice start);
 /* Learns a blob's packing and unpacked size from its next bytes. Its size must be set. */
 void image_offer_measure(struct image_blob *blob, uint64_t at, struct slice data);
@@ -96,11 +101,12 @@ struct image_totals {
 	uint64_t size, unpacked;
 };
 
-/* Returns the sums of the layers that travel. `unpacked` also has the others above the common
- * ones: an engine unpacks a layer again on another base. */
+/* Returns the totals of the layers that must be sent. `unpacked` also includes the other layers
+ * above the common ones, because an engine unpacks a layer again on another base. */
 struct image_totals image_offer_totals(const struct image_offer *o);
 
-/* These append the receiver's archive: all pieces of the layers that travel, and then its end. */
+/* These functions append to the receiver's archive: first each piece of the layers that are sent,
+ * then the archive's end. */
 void image_offer_pack(const struct image_piece *piece, struct buf *out);
 void image_offer_pack_end(struct arena *a, const struct image_offer *o, struct buf *out);
 #endif

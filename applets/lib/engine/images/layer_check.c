@@ -1,5 +1,5 @@
-/* Implements layer_check.h. The diff ids of a lent image are the worker's, too. So a right diff id
- * does not show that a layer is small: only its archive's headers do. */
+/* Implements layer_check.h. When a worker sends an image, it also supplies the diff ids. So a
+ * matching diff id does not show that a layer is small: only its archive's headers do. */
 #include "applets/lib/engine/images/layer_check.h"
 #include "base/mem.h"
 #include "codec/gzip.h"
@@ -9,21 +9,22 @@
 enum {
 	UNPACKED_STEP = 64 << 10,
 	DISK_BLOCK = 4096,
-	/* Between two files, and after the last: more than any archive's headers and padding. */
+	/* The largest gap between two files or after the last one. It exceeds any real archive's
+	 * headers and padding. */
 	GAP_MAX = 64 << 20,
 };
 
 struct layer_check {
 	const struct image_layer *layer;
 	enum image_packing packing;
-	uint64_t taken; /* of the blob */
+	uint64_t taken; /* bytes of the blob read so far */
 	struct sha256_stream *blob_hash, *tar_hash;
 	struct gzip_reader *gzip;
 	struct tar_reader tar;
 	uint32_t tar_head; /* the archive's first four bytes */
 	uint64_t gap_at; /* in the archive: the end of the last header or data */
-	uint64_t files; /* their bytes on a disk */
-	struct buf last_path; /* of the entry before; a folder's ends with a slash */
+	uint64_t files; /* the bytes that the files need on a disk */
+	struct buf last_path; /* the previous entry's path; a folder's ends with a slash */
 	char step[UNPACKED_STEP];
 };
 
@@ -58,7 +59,8 @@ uint64_t layer_check_unpacked(const struct layer_check *c)
 	return c->files > c->tar.offset ? c->files : c->tar.offset;
 }
 
-/* An engine decompresses whatever begins so, even if it is a valid archive as well. */
+/* Returns 1 if the bytes begin like a compressed stream. An engine would decompress such data, even
+ * if it is a valid archive as well. */
 static int looks_compressed(uint32_t head)
 {
 	static const struct {
@@ -78,8 +80,8 @@ static int looks_compressed(uint32_t head)
 	return 0;
 }
 
-/* An engine also creates the folders that only a path names. Each one counts, unless the entry
- * before lies in it, too. */
+/* Adds the entry's size on disk. An engine also creates the parent folders in a path, so each is
+ * counted, unless the previous entry was in that folder too. */
 static void count_disk_bytes(struct layer_check *c, const struct tar_entry *e)
 {
 	const struct slice last = buf_slice(&c->last_path);
@@ -131,7 +133,8 @@ static int has_digest(const struct sha256_stream *s, const char *digest)
 	       slice_is(slice_after(slice_of(digest), "sha256:"), hex);
 }
 
-/* The image's manifest will name the offered digest, and the engine may have another such blob. */
+/* Checks the complete layer. The offered digest must match too: the image's manifest will refer to
+ * it, and the engine may have a different blob with that digest. */
 static int check_whole_layer(const struct layer_check *c, struct errmsg *msg)
 {
 	const struct image_layer *l = c->layer;

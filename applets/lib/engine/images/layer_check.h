@@ -1,10 +1,10 @@
 /* layer_check.h - checks a layer from a worker while it arrives. Pure.
  *
- * An engine is no such check. It unpacks a layer before it compares the diff id, and containerd's
- * store compares nothing if it has unpacked that diff id already.
+ * The engine's own check is not enough. It unpacks a layer before it compares the diff id, and
+ * containerd's store compares nothing if it has unpacked that diff id already.
  *
- * A plain or gzip layer must be a tar archive with its diff id. There is no decoder for zstd, so
- * such a layer must have the digest that a trusted manifest gives it (manifest_chain.h).
+ * A plain or gzip layer must be a tar archive that matches its diff id. There is no decoder for
+ * zstd, so a zstd layer must match the digest in a trusted manifest (manifest_chain.h).
  *
  * A layer is also refused if its files exceed the free space, or if it unpacks to more than 4 GB
  * plus 100 times its own size.
@@ -22,7 +22,7 @@ struct layer_check;
 
 /* Returns a check for layer_check_free. It borrows the layer, whose blob's size must be set. */
 struct layer_check *layer_check_new(const struct image_layer *l);
-/* Also takes NULL. */
+/* Frees the check. c may be NULL. */
 void layer_check_free(struct layer_check *c);
 /*
  * Takes the blob's next bytes from *in, and unpacks at most 64 KB. The first slice must have four

@@ -4,7 +4,7 @@
 #include <strings.h>
 #include "applets/lib/routes/route.h"
 
-enum { LIST_MAX = 2048 }; /* leaves a router most of its text */
+enum { LIST_MAX = 2048 }; /* leaves most of a route's text for the router */
 
 static int is_acme_key(struct slice key)
 {

@@ -1,4 +1,4 @@
-/* acme.h - the swarm's authority for the automatic certificates of Traefik's routers. Pure.
+/* acme.h - the swarm's ACME settings for the certificates of Traefik's routers. Pure.
  *
  * Traefik has its resolvers in its static configuration, which lb cannot see. The swarm's setting
  * is a list such as "url=https://ca/directory,email=a@example.org". Each KEY is the setting
@@ -10,7 +10,8 @@
 #include "base/err.h"
 #include "applets/lib/model/table.h"
 
-enum { TRAEFIK_DOMAINS_MAX = 256 }; /* in a swarm; other routers do not share further ones */
+/* per swarm; further domains are not shared with other routers */
+enum { TRAEFIK_DOMAINS_MAX = 256 };
 
 /* Appends the list to a route's text. list: may be NULL. ERR_INVALID with msg: an unknown key, or
  * a control character. with_domains: 0 leaves out domain=. */

@@ -56,23 +56,23 @@ static int write_acme_settings(const struct traefik_certificate *c, const struct
 	return err;
 }
 
-/* What the labels and the swarm's settings offer a router. */
+/* The certificate sources that the labels and the swarm's settings offer a router. */
 struct certificate_sources {
-	const char *secret; /* with a certificate, or NULL */
+	const char *secret; /* a secret with a certificate, or NULL */
 	bool asks_for_acme; /* by a resolver, or by the default certificate */
 	bool has_dns; /* a DNS provider, which can prove wildcards */
-	struct strings domains; /* of tls.domains */
+	struct strings domains; /* the names in tls.domains */
 };
 
 /* Returns true if lb orders a certificate by ACME. */
 static bool must_order(const struct traefik_certificate *c, const struct certificate_sources *s)
 {
-	/* swarmbox's own labels for the router decide. */
+	/* swarmbox's own labels for the router take precedence. */
 	if (c->own)
 		return !s->secret;
 	if (c->own_dns || c->own_domain)
 		return true;
-	/* With a DNS provider, tls.domains is an order even without a resolver. */
+	/* With a DNS provider, tls.domains orders a certificate even without a resolver. */
 	if (s->has_dns && s->domains.count)
 		return true;
 	if (!s->asks_for_acme)
@@ -103,7 +103,7 @@ int traefik_certificate_write(struct arena *a, struct traefik_certificate *c, st
 		borrow_shared_domains(a, c, &s.domains);
 	const bool orders = must_order(c, &s);
 
-	/* Then the domains only serve for a warning. */
+	/* Without a DNS provider, the domains are used only for a warning. */
 	if (orders && !s.has_dns) {
 		borrow_shared_domains(a, c, &s.domains);
 		c->note = name_unordered_domain(a, &s.domains, c->hosts);

@@ -23,23 +23,23 @@ struct chain_writer {
 	struct labels options; /* its options, without the type */
 	int is_response; /* the second pass */
 	enum path_stage path_stage;
-	struct labels owners; /* what lb has only once -> the middleware that has taken it */
+	struct labels owners; /* each part that lb has only once -> the middleware that uses it */
 	struct strings request_headers; /* names that earlier middlewares set or remove */
-	const char *login_headers; /* likewise by authentication, with commas; "*": any name */
+	const char *login_headers; /* headers that authentication sets, with commas; "*" for any */
 };
 
 enum option_use {
 	USE_VALUE, /* becomes the setting's value */
-	USE_AMOUNT, /* the same, but 0 means "no limit" */
+	USE_AMOUNT, /* like USE_VALUE, but 0 means "no limit" */
 	USE_FLAG, /* if true, the setting gets `text` */
 	USE_FIELD, /* the value of the response's header `text` */
-	USE_FIELDS, /* the key goes on with a header's name */
+	USE_FIELDS, /* the key continues with a header's name */
 	USE_OFF, /* accepted if it is false or 0 */
-	USE_NOTED, /* has no effect, and that protects no less */
+	USE_NOTED, /* ignored with a note, because that weakens no protection */
 	USE_OTHER, /* the type's function reads it, or lb always behaves so */
 };
 
-/* keys: a list. Where two rows set one header, the later row wins. */
+/* `keys` is a comma-separated list. If two rows set one header, the later row wins. */
 static const struct option_row {
 	const char *type, *keys;
 	enum option_use use;
@@ -118,7 +118,7 @@ static const struct option_row {
 
 enum { OPTION_ROWS = sizeof(option_rows) / sizeof(*option_rows) };
 
-/* what: an option, or NULL for the whole middleware. */
+/* Records the first error. what: an option, or NULL for the whole middleware. */
 static void refuse_middleware(struct chain_writer *w, const char *what, const char *why)
 {
 	if (!w->why.text[0])
@@ -287,8 +287,9 @@ static void add_secret_option(struct chain_writer *w, const char *key, const cha
 				  "and write /run/secrets/NAME");
 }
 
-/* lb authenticates before it changes a request. read: further headers that matter to that; with
- * "*", all but those about the scheme. */
+/* Refuses authentication after a middleware that changes a header which it reads, because lb
+ * authenticates first. read: the headers that it reads besides Authorization and Cookie; "*" means
+ * all but SCHEME_HEADERS. */
 static void check_authentication_order(struct chain_writer *w, const char *read)
 {
 	for (uint32_t i = 0; i < w->request_headers.count; i++) {
@@ -384,7 +385,8 @@ static void write_header_options(struct chain_writer *w)
 	buf_done(&allowed);
 }
 
-/* lb counts before it authenticates or changes a request, so a client could choose the value. */
+/* Refuses a rate limit by a header that an earlier middleware sets. lb counts before it
+ * authenticates or changes a request, so a client could choose the value. */
 static void check_counted_header(struct chain_writer *w, const char *header)
 {
 	int is_changed = http_list_has(slice_of(w->login_headers), header) ||
@@ -508,7 +510,7 @@ static void write_regex_prefixes(struct chain_writer *w)
 
 static const struct middleware_type {
 	const char *name;
-	const char *needs; /* an option, or NULL */
+	const char *needs; /* a required option, or NULL */
 	void (*write)(struct chain_writer *w); /* may be NULL */
 	enum path_stage path_stage;
 	uint8_t is_single, protects;

@@ -11,14 +11,15 @@
 #include "applets/lib/routes/traefik/labels.h"
 
 enum {
-	TRAEFIK_CHAIN_MAX = 64, /* middlewares of a router, with the chains among them */
+	TRAEFIK_CHAIN_MAX = 64, /* middlewares of one router, counting chains too */
 	TRAEFIK_NOTES_MAX = 32, /* more than the API's answer can show; further ones are dropped */
 };
 
 struct traefik_chain {
 	const char *text; /* lines of a route's text */
 	struct strings notes; /* where lb differs, without a loss of protection */
-	struct strings hosts; /* expressions; Traefik refuses a host that fails one of them */
+	/* regular expressions; Traefik refuses a host that fails one of them */
+	struct strings hosts;
 	int is_protected; /* by a password, another service or the client's address */
 	int redirects_to_https;
 };

@@ -1,11 +1,11 @@
-/* Implements file.h. Traefik runs each file as a Go template, with its own environment. A
- * value that lb cannot read as Traefik would spoils only its definition, as a file often has
- * middlewares that no router uses. */
+/* Implements file.h. Traefik runs each file as a Go template, with its own environment. If lb
+ * cannot read a value as Traefik would, only that definition becomes invalid, because a file often
+ * has middlewares that no router uses. */
 #include "applets/lib/routes/traefik/file.h"
 #include "codec/yaml.h"
 #include "http/parse.h"
 
-enum { TYPE_DEPTH = 3 }; /* of "compress" in http.middlewares.NAME.compress, from 0 */
+enum { TYPE_DEPTH = 3 }; /* the depth of "compress" in http.middlewares.NAME.compress, from 0 */
 
 struct file_reader {
 	struct arena *arena, *scratch;
@@ -27,7 +27,8 @@ static void add_file_label(struct file_reader *r, const char *key, const char *v
 	struct labels *l = &r->labels;
 
 	r->bytes += strlen(value);
-	/* No reader knows such a key. In a list of middlewares, none knows such a name. */
+	/* Rename the key of a template, so that it is refused as unknown. In a list of middlewares,
+	 * the template is an unknown name anyway. */
 	if ((strstr(value, "{{") || strstr(key, "{{")) && !has_key_suffix(key, ".middlewares"))
 		key = arena_printf(r->scratch, "%s (a template)", key);
 	l->items = arena_grow(r->scratch, l->items, l->count, sizeof(*l->items));
@@ -42,8 +43,8 @@ static int is_list_of_scalars(const struct yaml *node)
 	return node->type == YAML_LIST;
 }
 
-/* Joins a list with commas, as a label has it. In a regular expression or a path, a comma of the
- * item itself would then divide the item. */
+/* Joins a list with commas, as in a label. A comma within a regular expression or a path would then
+ * split the item, so such a list gets an unknown key. */
 static void add_file_list(struct file_reader *r, const char *key, const struct yaml *list)
 {
 	int has_comma = 0;

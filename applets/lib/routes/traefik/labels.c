@@ -191,7 +191,8 @@ static struct labels take_named_labels(struct labels *rest, struct slice *name)
 	return taken;
 }
 
-/* Returns 1 if a router forwards to a service of labels, but not of `all`. */
+/* Returns 1 if a router forwards to a service that is defined by labels, but not by those in
+ * `all`. */
 static int is_foreign_router(struct arena *a, const struct labels *all,
 			     const struct labels *options, int is_file)
 {

@@ -39,7 +39,7 @@ int traefik_labels_has(const struct service_spec *spec, const char *prefix);
 
 #define TRAEFIK_MIDDLEWARES "traefik.http.middlewares."
 
-enum { TRAEFIK_OPTIONS_MAX = 256 }; /* of a definition: a label for each header */
+enum { TRAEFIK_OPTIONS_MAX = 256 }; /* per definition, which needs a label for each header */
 
 enum traefik_kind {
 	TRAEFIK_MIDDLEWARE,
@@ -51,7 +51,7 @@ enum traefik_kind {
 
 /* A service that defines or uses a name. */
 struct traefik_party {
-	const char *stack; /* NULL: none */
+	const char *stack; /* its stack, or NULL */
 	int is_new; /* it has a claim_turn or has_new_nodes, so its stack's names come first */
 };
 
@@ -71,10 +71,11 @@ struct traefik_shared {
 	const char *certificate; /* the default; NULL or "": not set */
 	const char *acme; /* for traefik_acme_add */
 	struct errmsg
-		fault; /* why a file is unread; it may protect any router, so none is served */
+		/* why a file could not be read; it may protect any router, so none is served */
+		fault;
 	struct traefik_definition *definitions;
 	uint32_t count;
-	struct traefik_party user; /* set for one service */
+	struct traefik_party user; /* the service whose routers are being converted */
 	struct strings domains; /* the tls.domains of all routers */
 	struct strings used; /* the middlewares that routers name */
 	struct labels servers; /* "SERVICE ADDRESS" of forward-auth -> the address that lb needs */
@@ -83,7 +84,8 @@ struct traefik_shared {
 /* Adds the service's definitions, unless its labels disable Traefik. Copies the texts into a. */
 void traefik_labels_share(struct arena *a, const struct service_spec *spec,
 			  struct traefik_shared *shared);
-/* Adds the definitions in sorted labels without "traefik.", likewise. origin: is borrowed. */
+/* Adds the definitions in sorted labels that lack the prefix "traefik.". Copies the texts into a,
+ * but borrows `origin`. */
 void traefik_labels_define(struct arena *a, const struct labels *all, const char *origin,
 			   int is_file, struct traefik_shared *shared);
 /* Adds the members of used chains to shared->used, once all definitions are there. */
@@ -91,9 +93,9 @@ void traefik_labels_follow_chains(struct arena *a, struct traefik_shared *shared
 /* Returns a middleware of the service that turns requests away and is not used, in a; or NULL. */
 const char *traefik_labels_find_unused(struct arena *a, const struct service_spec *spec,
 				       const struct traefik_shared *shared);
-/* Finds the one definition of a name. One in the user's stack hides the others, unless only an
- * upgrade has brought that rule. Returns 0; else ERR_NOT_FOUND, ERR_AMBIGUOUS or ERR_LIMIT, with
- * msg. */
+/* Finds the only definition of a name. A definition in the stack of shared->user hides the others,
+ * unless the service has not been deployed since an upgrade brought that rule. Returns 0; else
+ * ERR_NOT_FOUND, ERR_AMBIGUOUS or ERR_LIMIT, with msg. */
 [[nodiscard]] int traefik_labels_find(const struct traefik_shared *shared, enum traefik_kind kind,
 				      const char *name, const struct traefik_definition **found,
 				      struct errmsg *msg);

@@ -12,7 +12,7 @@
 #define SECURE_POINTS "websecure,https,web-secure,web_secure,web-secured,websecured"
 #define SET_DEFAULT   "'swarmbox swarm update --traefik-cert "
 #define NO_BACKEND    "port=1\nweight=0\n" /* no task gets a request */
-#define PRIORITY_MAX  (INT64_C(1) << 60) /* times RANKS, it fits the setting */
+#define PRIORITY_MAX  (INT64_C(1) << 60) /* still fits the setting when multiplied by RANKS */
 #define PRIORITY_MIN  INT64_C(-1000000)
 
 /* Decides between routers of one priority. Every route with a certificate also has port 80, for
@@ -28,7 +28,7 @@ struct router {
 	enum router_rank rank;
 	int needs_tls, has_resolver;
 	bool needs_tls13;
-	int needs_redirect; /* to a protected router for the same host */
+	int needs_redirect; /* it must redirect to a protected router for the same host */
 	const char *backend; /* lines of the route's text */
 };
 
@@ -80,8 +80,8 @@ static void widen_port_span(uint64_t first, uint64_t last, unsigned *lowest, uns
 		*highest = (unsigned)last;
 }
 
-/* Traefik takes the container's lowest port. Managers know those in "ports" and "expose", and not
- * the image's. */
+/* Returns the tasks' lowest port, which Traefik would use. Managers know only the ports in "ports"
+ * and "expose", and not the image's. */
 static unsigned guess_task_port(struct router_reader *r, const struct router *router)
 {
 	const struct endpoint_spec *e = r->spec->endpoint_spec;
@@ -130,7 +130,8 @@ static int write_backend_scheme(struct router_reader *r, const struct router *ro
 	return 0;
 }
 
-/* Without its other options, a check could fail for healthy tasks. */
+/* Returns 1 if the check has only options that lb supports. If lb ignored the others, the check
+ * could fail for healthy tasks. */
 static int is_plain_health_check(struct arena *a, const struct labels *balancer)
 {
 	struct labels check = traefik_labels_under(a, balancer, "healthcheck");
@@ -405,7 +406,7 @@ static int read_router(struct router_reader *r, struct router *router)
 }
 
 /* Returns 1 if Traefik knows one of this service's backends by the name. Without labels for them,
- * it takes the service's name, with a hyphen for each other sign. */
+ * Traefik uses the service's name, with hyphens in place of other punctuation. */
 static int is_own_backend(const struct router_reader *r, const char *name)
 {
 	char *usual = arena_str(r->arena, slice_of(r->spec->name));
@@ -416,8 +417,8 @@ static int is_own_backend(const struct router_reader *r, const char *name)
 				   slice_is_nocase(slice_of(name), usual);
 }
 
-/* lb does not serve a router in a file or in another service that forwards to this service. If that
- * router protects a part of a host, this router would get its requests. */
+/* Refuses a router that would get the requests of a protected foreign router. That is a router in a
+ * file or in another service which forwards to this service; lb does not serve it. */
 static int check_foreign_router(struct router_reader *r, const struct router *router,
 				const struct traefik_definition *d)
 {
@@ -513,8 +514,9 @@ static int write_route_conditions(struct router_reader *r, const struct traefik_
 	return err;
 }
 
-/* refused: 0, or from 1 the entry of chain.hosts whose other hosts this route turns away. Without
- * such a route, their requests would go to the next router, which may lack the protection. */
+/* Adds one route of a router. refused: 0 for the normal route; else the number, from 1, of the
+ * entry in chain.hosts whose non-matching hosts this route refuses. Without such a route, their
+ * requests would go to the next router, which may lack the protection. */
 static int add_router_route(struct router_reader *r, const struct router *router, uint32_t index,
 			    uint32_t refused)
 {

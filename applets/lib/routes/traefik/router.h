@@ -1,9 +1,11 @@
 /* router.h - the routers in a service's labels, as routes of lb. Pure.
  *
- * A service gets all its HTTP routers or none: else an open router could take the requests of a
- * protected one. docs/reference/traefik.md has the rules for entry points, TLS and ports.
+ * A service gets all its HTTP routers or none, because otherwise an open router could take the
+ * requests of a protected one. docs/reference/traefik.md has the rules for entry points, TLS and
+ * ports.
  *
- * This folder converts Traefik's settings for labelled.h. It may call route.h and all below that.
+ * This folder converts Traefik's settings for labelled.h. It may call route.h and all that route.h
+ * uses.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H
 #define SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H

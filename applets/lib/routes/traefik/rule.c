@@ -1,5 +1,6 @@
-/* Implements rule.h. The parser multiplies the rule out while it reads. A negation moves
- * down to the matchers (De Morgan), so inside it && and || exchange their meanings. */
+/* Implements rule.h. The parser expands the rule into alternatives of conjunctions while it reads.
+ * A negation moves down to the matchers (De Morgan), so inside it && and || exchange their
+ * meanings. */
 #include "applets/lib/routes/traefik/rule.h"
 #include <stdio.h>
 #include "applets/lib/routes/redact.h"
@@ -142,7 +143,7 @@ static const char *convert_rule_value(const struct rule_reader *r, const struct 
 			    traefik_rule_quote(a, text));
 }
 
-/* Returns what matches one of the values. */
+/* Returns an expression that matches any of the values. */
 static const char *convert_rule_values(const struct rule_reader *r, const struct matcher *m,
 				       const struct strings *values)
 {
@@ -317,7 +318,8 @@ static struct strings join_rule_lists(struct arena *a, const struct strings *fir
 	return all;
 }
 
-/* Adds a way to match. It joins a way that differs only in its hosts, or only in its path. */
+/* Adds an alternative to the rule. Merges it with an alternative that differs only in its hosts,
+ * or only in its path. */
 static int add_rule_match(struct rule_reader *r, struct traefik_rule *rule,
 			  const struct traefik_match *new)
 {

@@ -10,8 +10,8 @@
 
 enum {
 	TRAEFIK_RULE_ROUTES_MAX = 16, /* hosts, or paths, that || joins count as one */
-	TRAEFIK_RULE_CONDITIONS_MAX = 64, /* of one route, besides its hosts and its path */
-	TRAEFIK_RULE_DEPTH_MAX = 16, /* of parentheses */
+	TRAEFIK_RULE_CONDITIONS_MAX = 64, /* per route, besides its hosts and its path */
+	TRAEFIK_RULE_DEPTH_MAX = 16, /* nested parentheses */
 	TRAEFIK_RULE_BYTES_MAX = 8192, /* some hundred hosts */
 };
 
@@ -19,7 +19,8 @@ enum {
 struct traefik_match {
 	struct strings hosts; /* values of the setting "host"; empty: any host */
 	const char *path; /* a regular expression; "": any path */
-	struct strings paths; /* the same as lines "path=" and "exact-path=", if these can say it */
+	/* `path` as lines "path=" and "exact-path=", if these can express it */
+	struct strings paths;
 	struct strings others; /* values of the setting "when" */
 };
 
