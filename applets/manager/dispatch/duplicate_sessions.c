@@ -55,7 +55,7 @@ static void hear_duplicate(struct duplicate_session *duplicate, const struct ses
 	char address[IP_TEXT_MAX];
 
 	name = slice_cut(&name, '\n');
-	if (name.len) /* it may be cut */
+	if (name.len) /* the name may be truncated */
 		(void)snprintf(duplicate->hostname, sizeof(duplicate->hostname), "%.*s",
 			       SLICE_ARGS(name));
 	if (duplicate->stage == DUPLICATE_CLONE ||

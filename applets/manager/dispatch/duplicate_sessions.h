@@ -1,9 +1,10 @@
 /* duplicate_sessions.h - decides between two sessions of one node. Pure.
  *
- * A second session comes from a host that has rebooted or changed its address, or from a clone.
- * Hardware, names and addresses cannot tell these apart. But an agent has one session at a time: if
- * the first session answers a probe that was sent after the second began, there are two agents.
- * Until then the second waits, and gets nothing. A session with WAITING_ADDRESS never wins.
+ * A second session comes from a host that has rebooted or changed its address, or from a cloned
+ * host (one with a copy of the node's disk). Hardware, names and addresses cannot tell these apart.
+ * But an agent has one session at a time: if the first session answers a probe that was sent after
+ * the second began, there are two agents. Until that is decided, the second session waits and
+ * receives nothing. A session with WAITING_ADDRESS never replaces the first.
  *
  * docs/reference/nodes.md has the rules that users see.
  */
@@ -18,13 +19,15 @@ enum {
 	/* Longer than an agent's pause between two attempts, and shorter than NODE_GRACE_MS. */
 	DUPLICATE_WAIT_MS = 10000,
 	DUPLICATES_MAX = 1000, /* each step looks at all; further agents must connect again */
-	DUPLICATE_NAME_MAX = 64, /* of a Linux host */
+	DUPLICATE_NAME_MAX = 64, /* the longest hostname on Linux */
 };
 
 enum duplicate_stage {
 	DUPLICATE_WAITING,
-	DUPLICATE_REFUSED, /* the node has answered; but this session may have ended long ago */
-	DUPLICATE_CLONE, /* both have answered, or its agent knows that it is a clone */
+	/* the first session has answered the probe; the duplicate may have ended long ago */
+	DUPLICATE_REFUSED,
+	/* both sessions have answered, or the duplicate's agent has reported that it is a clone */
+	DUPLICATE_CLONE,
 };
 
 /* A session that the leader does not serve. */
@@ -32,9 +35,10 @@ struct duplicate_session {
 	struct address at;
 	char node_id[ID_LEN + 1];
 	struct ip address;
-	char hostname[DUPLICATE_NAME_MAX + 1]; /* "": not reported yet */
+	char hostname[DUPLICATE_NAME_MAX + 1]; /* "" until the agent has reported it */
 	enum duplicate_stage stage;
-	struct address probed; /* the node's session; id 0: it had none */
+	/* the node's first session; its id is 0 if the node had no session */
+	struct address probed;
 	uint64_t probe, until_ms;
 };
 
@@ -44,7 +48,8 @@ struct duplicate_sessions {
 	uint64_t probes;
 };
 
-/* Adds a copy of the duplicate, and sends the probe. ERR_LIMIT: DUPLICATES_MAX. */
+/* Adds a copy of the duplicate, and probes the node's first session. Returns ERR_LIMIT if there are
+ * DUPLICATES_MAX already. */
 [[nodiscard]] int duplicate_sessions_add(struct duplicate_sessions *r,
 					 const struct duplicate_session *duplicate,
 					 struct effects *fx);
@@ -53,9 +58,10 @@ struct duplicate_session *duplicate_sessions_find(const struct duplicate_session
 						  struct address at);
 /* To be called when a session, duplicate or not, ends or is no longer served. */
 void duplicate_sessions_forget(struct duplicate_sessions *r, struct address at);
-/* Takes the report of any session. */
+/* Processes a report from any session, which may be the answer to a probe. */
 void duplicate_sessions_report(struct duplicate_sessions *r, struct address from,
 			       const struct session_report *report, struct effects *fx);
-/* Returns the waiting duplicate with the earliest until_ms, at which it wins; or NULL. */
+/* Returns the waiting duplicate with the earliest until_ms, or NULL. At that time, it replaces the
+ * node's first session. */
 const struct duplicate_session *duplicate_sessions_next(const struct duplicate_sessions *r);
 #endif

@@ -9,7 +9,7 @@ static const char *network_owner_name(const struct service *s)
 	return s ? share_network_owner(s->spec.task_template.container_spec) : NULL;
 }
 
-/* Returns the service that has the addresses of this one; NULL if that does not exist. */
+/* Returns the service whose network addresses `service` uses, or NULL if it does not exist. */
 static const struct service *find_addressee(const struct state *s, const struct service *service)
 {
 	for (int depth = 0; depth < SHARE_GROUP_MAX && network_owner_name(service); depth++)
@@ -30,7 +30,7 @@ static void count_running_guests(struct guest_names *g, const struct state *s,
 		if (!in_place_is_well(t) || !task_is_active(t) ||
 		    (t->status.causes & CAUSE_STOPPING))
 			continue;
-		/* The owner of the network is the first. */
+		/* The task whose network is shared comes first in `owners`. */
 		for (int depth = 0; depth < SHARE_GROUP_MAX && at && at->owners.count &&
 				    share_network_owner(at->spec.container_spec);
 		     depth++)

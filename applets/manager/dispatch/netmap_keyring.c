@@ -1,4 +1,4 @@
-/* The secrets of the routes that a node may have. Implements netmap_keyring of netmap.h. */
+/* Selects the routes' secrets that a node may receive. Implements netmap_keyring of netmap.h. */
 #include <string.h>
 #include "applets/manager/dispatch/netmap.h"
 #include "applets/manager/state/error_pages.h"
@@ -15,7 +15,7 @@ bool netmap_has_pages(const struct netmap_feed *f)
 	return f->routes.defaults && strstr(f->routes.defaults, "error-page=");
 }
 
-/* Pages come last, and only while they fit: they must not displace a certificate. */
+/* Adds the error pages last, and only while they fit, so that they never displace a certificate. */
 static void add_error_pages(const struct state *s, const struct map *names, struct buf *text)
 {
 	for (struct map_entry *e = map_from(names, SLICE(KEYRING_PAGE));

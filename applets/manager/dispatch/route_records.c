@@ -1,5 +1,6 @@
 /* Implements route_records.h. Routes depend on other services, and on the swarm's settings and
- * configs. Settling them compares the names of all routes, so scaling and roll-outs avoid it. */
+ * configs. Resolving their conflicts compares the names of all routes, so it is skipped for scaling
+ * and rollouts. */
 #include "applets/manager/dispatch/route_records.h"
 #include "applets/manager/dispatch/stopped_service.h"
 #include "applets/manager/state/claims.h"
@@ -46,7 +47,8 @@ static int may_change_claims(const struct service *old, const struct service *ne
 
 void route_records_note(struct route_records *r, const struct change *change)
 {
-	/* The cache points to the stored service, so no entry may outlast any change of its id. */
+	/* The cache points into the stored service, so every change of a service must replace its
+	 * entry. */
 	if (change->kind == OBJECT_SERVICE && change->old)
 		route_cache_replace(&r->cache, change->old, change->object);
 	else if (change->kind == OBJECT_SERVICE)
@@ -89,7 +91,7 @@ static void renew_all_claims(struct route_records *r, const struct state *s, str
 	arena_done(&old.claims_arena);
 }
 
-/* Returns r's own pointer if nothing has changed, because the cache knows it by that. */
+/* Returns r's own pointer if nothing has changed, because the cache compares that pointer. */
 const struct traefik_shared *route_records_shared(const struct route_records *r, struct arena *a,
 						  const struct state *s)
 {
@@ -128,7 +130,8 @@ static void renew_shared(struct route_records *r, const struct state *s)
 	route_cache_share(&r->cache, shared);
 }
 
-/* Returns the number of services that the cache has lacked, up to PARSED_PER_STEP. */
+/* Parses the routes of up to PARSED_PER_STEP services that are not cached yet. Returns the number
+ * of these services. */
 static uint32_t parse_some_routes(struct route_records *r, const struct state *s)
 {
 	uint32_t count = 0;
@@ -161,7 +164,8 @@ static int is_awaited_route(const struct lb_route *route)
 	return !route_port(route, LB_UDP) && route->set.weight.value;
 }
 
-/* Another runtime, such as gVisor, may keep its sockets from the host's kernel. */
+/* Lists the ports at which a new task must listen. Skips services with another runtime, such as
+ * gVisor, whose sockets the host's kernel may not see. */
 static void fill_awaited_ports(const struct route_records *r, const struct service *s,
 			       struct arena *a, struct netmap *map)
 {
@@ -228,7 +232,8 @@ static struct strings list_former_ports(const struct route_records *r, struct ar
 	return changed;
 }
 
-/* Until an update has replaced them, the tasks of the last good version keep its ports. */
+/* Lets the tasks of the last working version keep that version's ports until the update has
+ * replaced them. */
 static void fill_former_ports(const struct route_records *r, const struct state *state,
 			      struct arena *a, struct netmap *map)
 {
@@ -279,7 +284,8 @@ void route_records_fill(const struct route_records *r, const struct state *s, st
 
 			if (!claims_has_port(&r->claims->ports, p))
 				continue;
-			(void)ip_parse(slice_of(p->host_ip), &address); /* or all addresses */
+			/* by default, all addresses */
+			(void)ip_parse(slice_of(p->host_ip), &address);
 			held = strings_with(
 				a, &held,
 				arena_printf(a, "%s %s %s", t->node_id,

@@ -10,10 +10,11 @@ struct netmap;
 
 /* All members but the first two are private. */
 struct route_records {
-	int is_due; /* route_records_renew has work */
+	int is_due; /* read: route_records_renew has work to do */
 	struct route_cache cache; /* read */
 	int is_shared_due, are_claims_due;
-	const struct state *state; /* that it follows; NULL at first, as are the next three */
+	/* the state being tracked; NULL at first, like the next three members */
+	const struct state *state;
 	const struct traefik_shared *shared;
 	const struct claims *claims;
 	const char *defaults;
@@ -23,11 +24,11 @@ struct route_records {
 void route_records_init(struct route_records *r);
 void route_records_done(struct route_records *r);
 void route_records_note(struct route_records *r, const struct change *change);
-/* Follows the state, and adds to `due` the ids of the services whose records may change.
- * Parses only some routes at a time, so is_due may stay set. */
+/* Catches up with the state, and adds to `due` the ids of the services whose netmap records may
+ * change. Each call parses only some routes, so is_due may stay set. */
 void route_records_renew(struct route_records *r, const struct state *s, struct map *due);
-/* These return what routing_shared and claims_settle would: borrowed, or in a while r is behind the
- * state, or s is a draft. r may be NULL. */
+/* These two functions return the same as routing_shared and claims_settle. The result is borrowed
+ * from r's cache. It is computed in `a` instead if r is NULL or outdated, or if s is a draft. */
 const struct traefik_shared *route_records_shared(const struct route_records *r, struct arena *a,
 						  const struct state *s);
 const struct claims *route_records_claims(const struct route_records *r, struct arena *a,

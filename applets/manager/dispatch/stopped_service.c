@@ -1,5 +1,5 @@
-/* Implements stopped_service.h. A service's desired state reaches its tasks in a later pass, so the
- * newer of the two counts. */
+/* Implements stopped_service.h. A service's desired state is copied to its tasks in a later pass,
+ * so the newer of the service's and the task's desired states applies. */
 #include "applets/manager/dispatch/stopped_service.h"
 
 static bool is_lasting_stop(const struct desired_container *desired)

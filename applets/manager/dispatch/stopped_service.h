@@ -1,8 +1,9 @@
-/* stopped_service.h - whether an operator has stopped a service. Pure.
+/* stopped_service.h - decides whether an operator has stopped a service. Pure.
  *
- * lb holds the requests for a service that has no task, unless the service will not return by
- * itself. Only stored orders decide that: the number of replicas, and the containers' desired
- * states (model/in_place.h). A service that has crashed or waits for something is not stopped.
+ * The load balancer (lb) queues the requests for a service that has no task, unless the service
+ * will not return by itself. Only stored settings decide that: the number of replicas, and the
+ * containers' desired states (model/in_place.h). A service that has crashed or waits for something
+ * does not count as stopped.
  */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_STOPPED_SERVICE_H
 #define SB_APPLETS_MANAGER_DISPATCH_STOPPED_SERVICE_H

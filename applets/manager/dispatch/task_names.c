@@ -10,7 +10,7 @@
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/task.h"
 
-enum { NAMES_OF_TASK = 3 }; /* the task's, the host name, and Compose's */
+enum { NAMES_OF_TASK = 3 }; /* the task's name, its host name, and Compose's container name */
 
 /* Returns the hostname of the task's container, or NULL. The engines' default is the beginning of
  * the container's id, which the task's node reports. */
@@ -27,7 +27,7 @@ static const char *task_hostname(struct arena *a, const struct task *t, const st
 	const char *id = seen && seen->container_id ? seen->container_id : "";
 	struct errmsg ignored = { "" };
 
-	/* The container of `compose run` must not get its service's clients. */
+	/* Clients of the service must not resolve its hostname to a container of `compose run`. */
 	if (chosen && settings_of_container(t->spec.container_spec).is_one_off)
 		return NULL;
 	if (chosen)
@@ -37,7 +37,8 @@ static const char *task_hostname(struct arena *a, const struct task *t, const st
 		       NULL;
 }
 
-/* Adds what the node has seen of a user's container. It must not claim another's MAC address. */
+/* Adds what the node has reported about a user's own container that is attached to the network.
+ * Ignores a MAC address that may belong to another container. */
 static void add_attached_facts(const struct task *t, struct netmap_task *to)
 {
 	const struct container_status *seen = t->status.container_status;
@@ -130,7 +131,8 @@ void task_names_fill(struct arena *a, const struct task *t, const struct node *h
 	to->names[to->name_count++] = task_name(a, t);
 	if (hostname && *hostname && strlen(hostname) <= TASK_NAMES_HOST_MAX)
 		to->names[to->name_count++] = hostname;
-	/* Its node is about to drain and stop it. An absent node would not. */
+	/* The task's node is about to drain its connections and stop it. A node that is not ready
+	 * would not do so. */
 	if (in_place_must_halt(t) && home->status.state == NODE_READY)
 		to->closed = 1;
 	if (awaits_own_health(t) && task_is_active(t) && home->status.state != NODE_DOWN)

@@ -1,4 +1,4 @@
-/* task_names.h - what the netmap tells dns about a task. Pure. */
+/* task_names.h - fills in a task's DNS names and flags in the netmap. Pure. */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_TASK_NAMES_H
 #define SB_APPLETS_MANAGER_DISPATCH_TASK_NAMES_H
 #include "applets/lib/net/netmap.h"
@@ -11,22 +11,22 @@ struct task;
 /* Bytes of a host name: the engine's default, and the kernel's limit. */
 enum { TASK_NAMES_SHORT_ID = 12, TASK_NAMES_HOST_MAX = 64 };
 
-/* Sets the names, in the arena, the flags and the MAC address of a task that has been assigned to
- * `home`. to->address must be set. A user's stop or restart closes the task, and so takes even a
- * service's last task out of its names and routes. */
+/* Sets the names (allocated in `a`), the flags and the MAC address of a task that has been assigned
+ * to the node `home`. to->address must be set. A user's stop or restart marks the task as closed,
+ * which removes it from DNS and routes even if it is the service's last task. */
 void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
 		     struct netmap_task *to);
-/* Returns 1 for a project's service or job with one replica, from its first deploy under
- * NETMAP_SINGLE's rules on. */
+/* Returns 1 for a project's service or job with one replica, once it has been deployed under the
+ * rules of NETMAP_SINGLE. */
 int task_names_is_single(const struct service *s);
 /* Returns the alias that only the first of several replicas has, such as "shop-web-1"; NULL if all
  * aliases lead to the service. */
 const char *task_names_of_first(struct arena *a, const struct service *s);
-/* Gives a filled task of a project Compose's name for its container, such as "shop-web-2". That of
- * a single replica is among the service's aliases. */
+/* After task_names_fill, adds the name that Compose would give the container, such as "shop-web-2".
+ * For a service with one replica, that name is already among the service's aliases. */
 void task_names_add_replica(struct arena *a, const struct service *s, const struct task *t,
 			    const struct strings *aliases, struct netmap_task *to);
-/* Marks a filled task as its service's only replica. A host name that is also an alias then gives
- * only the virtual IP, which outlives the task. */
+/* After task_names_fill, marks the task as its service's only replica. A host name that is also an
+ * alias then resolves only to the virtual IP, which outlives the task. */
 void task_names_make_sole(const struct strings *aliases, struct netmap_task *to);
 #endif

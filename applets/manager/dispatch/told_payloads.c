@@ -10,8 +10,8 @@ static uint32_t count_references(const struct task *t)
 	return c && !task_is_dead(t) ? c->secrets.count + c->configs.count : 0;
 }
 
-/* Returns the object of a reference, secrets first. NULL: it is gone, so the task fails on its
- * node. */
+/* Returns the secret or config with that index, counting secrets first. Returns NULL if it was
+ * removed; the task then fails on its node. */
 static const struct payload *find_referenced(const struct state *state, const struct task *t,
 					     uint32_t index)
 {

@@ -1,7 +1,7 @@
-/* told_payloads.h - the secrets and configs that a session has got for one task. Pure.
+/* told_payloads.h - tracks the secrets and configs that were sent to a node for one task. Pure.
  *
- * A session gets each one's data once, while any of its living tasks uses it. The agent counts in
- * the same way, and deletes data that none of its living tasks uses.
+ * The leader sends the data of each secret or config once per session, and counts the live tasks
+ * that use it. The agent keeps the same count, and deletes data that no live task uses.
  */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_TOLD_PAYLOADS_H
 #define SB_APPLETS_MANAGER_DISPATCH_TOLD_PAYLOADS_H
@@ -11,13 +11,15 @@ struct told_payloads {
 	struct strings ids; /* in the order of the task's spec */
 };
 
-/* Lets the task use the versions of its spec, in place of any earlier ones, and sends the data that
- * the session lacks. Returns its bytes. a: gets the ids. */
+/* Records that the task uses the secrets and configs in its spec, instead of any earlier versions,
+ * and sends the data that the session lacks. Returns the number of bytes sent. The ids are
+ * allocated in `a`. */
 size_t told_payloads_send(struct told_payloads *told, struct arena *a, struct recipient *session,
 			  const struct state *state, const struct task *t, struct effects *fx);
-/* Returns 1 if a living task has got other versions since (services/payload_renewal.h). */
+/* Returns 1 if a live task now refers to versions other than those sent
+ * (services/payload_renewal.h). */
 int told_payloads_are_outdated(const struct told_payloads *told, const struct state *state,
 			       const struct task *t);
-/* Ends the task's uses. */
+/* Releases the task's references to its secrets and configs. */
 void told_payloads_drop(struct told_payloads *told, struct recipient *session);
 #endif

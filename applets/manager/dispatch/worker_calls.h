@@ -11,12 +11,12 @@
 
 /* Zeroed at the start of a leadership. */
 struct worker_calls {
-	uint64_t due_ms; /* read: of the next calls; 0: each node has a session */
-	uint64_t rounds; /* over all nodes */
+	uint64_t due_ms; /* read: the time of the next calls, or 0 if every node has a session */
+	uint64_t rounds; /* the number of completed rounds over all nodes */
 	char next[ID_LEN + 1]; /* the round continues with this node */
 };
 
-/* Gives the EFFECT_CALL_WORKER that are due. */
+/* Adds an EFFECT_CALL_WORKER for each call that is due. */
 void worker_calls_run(struct worker_calls *c, const struct assignments *d, const struct state *s,
 		      uint64_t now_ms, struct effects *fx);
 #endif

@@ -1,5 +1,5 @@
-/* Implements affected.h. A fault of a host hits tasks on that host; a fault of a port or of lb hits
- * a service wherever its tasks run, because clients may arrive at every node. */
+/* Implements affected.h. A problem of a host affects the tasks on that host. A problem of a port or
+ * of lb affects a service wherever its tasks run, because clients may arrive at every node. */
 #include "applets/manager/health/affected.h"
 #include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/scope.h"
@@ -10,7 +10,7 @@
 #include "applets/lib/model/encryption.h"
 #include "applets/lib/model/offsite.h"
 
-/* Which of a node's tasks a fault hits. The last five compare with a name. */
+/* Selects the tasks of a node that a problem affects. The last four values also need a name to match. */
 enum task_choice {
 	TASKS_ALL,
 	TASKS_WITH_NETWORK,
@@ -237,7 +237,7 @@ static void note_all_uses(struct affected *x, const struct service *s)
 						   p->protocol == PROTOCOL_UDP };
 		struct ip address = IP_ANY_V4;
 
-		(void)ip_parse(slice_of(p->host_ip), &address); /* most ports have none */
+		(void)ip_parse(slice_of(p->host_ip), &address); /* most ports have no host IP */
 		if (p->publish_mode == PUBLISH_INGRESS)
 			note_port_use(x, s, address, port);
 	}
@@ -282,7 +282,7 @@ static void add_process_users(struct affected *x, const struct strings *nodes, c
 		add_users_of(x, USE_PROCESS, process);
 }
 
-/* A fault between two nodes has the peer as its subject, and hits the tasks at both ends. */
+/* Adds the tasks on both nodes of a failing connection. The problem's subject is the other node. */
 static void add_tasks_at_ends(struct affected *x, const struct problem *p,
 			      const struct strings *nodes, enum task_choice choice)
 {

@@ -1,17 +1,18 @@
-/* affected.h - the services that a problem of `health` affects. Pure.
+/* affected.h - finds the services that a problem of `health` affects. Pure.
  *
- * The leader derives them from the state, so nodes of every version need to report nothing more.
- * A login for some stacks and a service's page both choose their problems by this list.
+ * The leader derives the services from the state, so this works with nodes of every version. The
+ * list selects the problems that are shown on a service's page, and to a login that is limited to
+ * some stacks.
  */
 #ifndef SB_APPLETS_MANAGER_HEALTH_AFFECTED_H
 #define SB_APPLETS_MANAGER_HEALTH_AFFECTED_H
 #include "applets/manager/health/private.h"
 
-/* Zeroed at first, except for `call`. Lasts at most for the call's turn. */
+/* Zero it at first, except for `call`. It is valid only during the call's turn. */
 struct affected {
 	struct call *call;
-	struct map names; /* read: its keys are the services found that the call's author may see */
-	struct map users; /* private: a port, host or certificate -> the services that have it */
+	struct map names; /* read: the keys name the affected services that the caller may see */
+	struct map users; /* private: a port, host or certificate -> the services that use it */
 	bool has_users; /* private */
 };
 
@@ -23,6 +24,7 @@ void affected_reset(struct affected *x);
 void affected_add_object(struct affected *x, const char *id);
 /* Adds the services that have a task on the node. */
 void affected_add_node(struct affected *x, const char *node_id);
-/* Adds the services that suffer from what the nodes with these ids have reported. */
+/* Adds the services that are affected by problem p, which the nodes with these ids have
+ * reported. */
 void affected_add_problem(struct affected *x, const struct problem *p, const struct strings *nodes);
 #endif

@@ -6,10 +6,10 @@
 #include "codec/metrics.h"
 #include "applets/manager/state/sealed.h"
 
-#define HOUR_NS	  (3600 * SECOND_NS) /* a backup may be so late */
+#define HOUR_NS	  (3600 * SECOND_NS) /* the delay that is tolerated for a backup */
 #define RUN_AGAIN ". 'swarmbox offsite run' tries again"
 
-/* Returns 1 if two times of the schedule have passed since the part's last backup. */
+/* Returns 1 if two scheduled runs have passed since the part's last backup. */
 static int is_backup_old(const struct offsite_plan *plan, const struct backup_standing *is,
 			 int64_t now)
 {
@@ -22,10 +22,10 @@ static int is_backup_old(const struct offsite_plan *plan, const struct backup_st
 
 /* The parts or repositories that have failed for one reason. */
 struct shared_cause {
-	const char *object, *title; /* of the first */
-	int64_t saved_at; /* the oldest */
+	const char *object, *title; /* those of the first part or repository */
+	int64_t saved_at; /* the time of the oldest last backup */
 	uint32_t others;
-	struct strings ids; /* of all repositories, or of the services of all parts */
+	struct strings ids; /* the ids of the repositories, or of the parts' services */
 };
 
 static void add_cause(struct arena *a, struct map *causes, const char *reason,
@@ -45,7 +45,7 @@ static void add_cause(struct arena *a, struct map *causes, const char *reason,
 	map_set(causes, slice_of(reason), known);
 }
 
-/* For an omission that no user has asked for. */
+/* Reports data that the backups omit although no user has excluded it. */
 static void judge_omitted_part(const struct volume_rules *rules, const struct covered *c,
 			       const char *title)
 {
@@ -66,7 +66,8 @@ static void judge_omitted_part(const struct volume_rules *rules, const struct co
 					  volume_argument(a, c->part.name)));
 }
 
-/* unsaved: the new parts by their titles, since several stacks may have one image. */
+/* Reports the problems of one part of the backups. Parts that have no backup yet are collected in
+ * `unsaved` by title, since several stacks may use the same image. */
 static void judge_backup_part(const struct volume_rules *rules, const struct offsite_plan *plan,
 			      const struct covered *c, struct map *causes, struct map *unsaved)
 {
@@ -128,7 +129,8 @@ static void judge_backup_parts(const struct volume_rules *rules, const struct of
 		if (!backup_status_is_readable(&rules->stacks, c->repository))
 			continue;
 		*object = c->part.name;
-		if (!r || !r->requests.count || !r->restore_err) /* else the restore is the cause */
+		/* skip the part if a failed restore explains its state */
+		if (!r || !r->requests.count || !r->restore_err)
 			judge_backup_part(rules, plan, c, &causes, &unsaved);
 		rules->also->count = 0;
 	}

@@ -1,4 +1,4 @@
-/* backup_rules.h - what `health` and the metrics say of the backups off site. Pure. */
+/* backup_rules.h - the rules of `health` and the metrics for off-site backups. Pure. */
 #ifndef SB_APPLETS_MANAGER_HEALTH_BACKUP_RULES_H
 #define SB_APPLETS_MANAGER_HEALTH_BACKUP_RULES_H
 #include "applets/manager/health/volume_rules.h"

@@ -27,7 +27,8 @@ static const struct network *find_plain_network(const struct state *s, const str
 	return encryption_covers(state_cluster(s), n) ? nullptr : n;
 }
 
-/* nodes: a network's id -> the id of its only node so far, or several_nodes. */
+/* Records the task's node for each of its unencrypted networks. `nodes` maps a network's id to the
+ * id of its only node so far, or to several_nodes. */
 static void note_task_node(struct arena *a, const struct state *s, const struct task *t,
 			   struct map *nodes)
 {

@@ -12,10 +12,11 @@
 	"--encryption', or '--encryption=false' if you trust that network"
 
 struct clear_text {
-	bool is_sent; /* also if only containers outside services send it */
+	bool is_sent; /* true even if only containers outside services send such traffic */
 	struct strings service_ids; /* of the services that are exposed, each once */
 };
 
-/* Returns nothing if the operator has chosen. The result is in `a`, or borrowed from the state. */
+/* Finds the unencrypted traffic. The result is empty if the operator has turned encryption on or
+ * off explicitly. It is allocated in `a`, or borrowed from the state. */
 struct clear_text clear_text_find(struct arena *a, const struct state *s);
 #endif

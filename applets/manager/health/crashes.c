@@ -1,5 +1,5 @@
-/* Implements crashes.h. A node's clock may differ from the swarm's, so only differences between its
- * times count. One report may stand for several restarts. */
+/* Implements crashes.h. A node's clock may differ from the swarm's, so only differences between the
+ * node's own timestamps are used. One report may cover several restarts. */
 #include "applets/manager/health/crashes.h"
 #include <assert.h>
 #include <stdio.h>
@@ -9,19 +9,23 @@
 #include "applets/lib/model/container_state.h"
 
 enum {
-	FAILURES_APART_S = 3600, /* at most, in a loop */
-	EXITS_APART_S = 300, /* with status 0: many programs renew themselves that way */
-	RECOVERED_S = 10, /* a program has recovered after twice its last life, and this time */
+	FAILURES_APART_S = 3600, /* the longest interval between two failures of a loop */
+	/* the longest interval between exits with status 0, by which many programs restart on
+	 * purpose */
+	EXITS_APART_S = 300,
+	/* a program has recovered once it has run twice as long as its last run, plus this time */
+	RECOVERED_S = 10,
 	SLOT_KEY_MAX = 2 * ID_LEN + 24,
 };
 
 struct crash_series {
-	char task_id[ID_LEN + 1]; /* the slot's newest */
+	char task_id[ID_LEN + 1]; /* the slot's newest task */
 	uint64_t spec_version;
 	uint64_t count;
-	int64_t until_ns; /* the swarm's time when the series is over without a further end */
-	int64_t started_ns; /* of the last start */
-	int64_t life_s; /* of the last run that has ended */
+	/* the swarm's time at which the series expires, unless the program exits again */
+	int64_t until_ns;
+	int64_t started_ns; /* the time of the last start */
+	int64_t life_s; /* the duration of the last run that has ended */
 };
 
 static struct slice write_slot_key(const struct task *t, char key[SLOT_KEY_MAX])
@@ -41,7 +45,7 @@ static uint64_t count_new_ends(const struct task *old, const struct task *t)
 	const struct task_run was = run_or_none(old), run = run_or_none(t);
 	const uint64_t restarts = run.restarts > was.restarts ? run.restarts - was.restarts : 0;
 
-	/* The end of a container that waits for its restart has been counted. */
+	/* If the container was waiting for its restart, its exit has been counted already. */
 	return restarts + (!task_is_dead(old) && task_is_active(old) && task_ended_badly(t) &&
 			   was.activity != ACTIVITY_RESTARTING && !in_place_has_ended(old));
 }
@@ -88,7 +92,7 @@ static struct crash_series *find_series(struct map *all, struct slice key,
 
 	if (!s && !ends)
 		return nullptr;
-	/* It begins with a slot's first end. */
+	/* A series begins with the slot's first exit. */
 	if (!s) {
 		s = mem_new(sizeof(*s));
 		s->spec_version = t->spec_version;
@@ -145,16 +149,16 @@ enum crash_loop crashes_find_loop(const struct map *all, const struct task *t, i
 
 	if (!s || s->count < CONDITION_FAILURES)
 		return LOOP_NONE;
-	/* The last end is too long ago. */
+	/* The last exit was too long ago. */
 	if (now_ns > s->until_ns)
 		return LOOP_NONE;
 	/* Only the slot's newest task stands for the series. */
 	if (strcmp(s->task_id, t->meta.id) != 0)
 		return LOOP_NONE;
-	/* Such a program is meant to end. */
+	/* A job or a task that has succeeded is meant to exit. */
 	if (t->job_iteration || task_has_succeeded(t))
 		return LOOP_NONE;
-	/* It has recovered: it runs much longer than it did before. */
+	/* The program has recovered: it has run much longer than before. */
 	if (is_up && has_outlived_ends(s, (now_ns - s->started_ns) / SECOND_NS))
 		return LOOP_NONE;
 	return s->life_s > EXITS_APART_S ? LOOP_SLOW : LOOP_QUICK;

@@ -1,7 +1,8 @@
-/* crashes.h - tells a slot's crash loop from the rare ends of its program. Pure.
+/* crashes.h - distinguishes a crash loop in a slot from occasional exits of its program. Pure.
  *
- * The state has only a short history, and the number of a task's restarts in place. Each manager
- * notes when the ends came, whether a new task or the same container followed them.
+ * The state stores only a short task history, and how often each container was restarted. So each
+ * manager records the times of the exits, whether a new task or a restart of the same container
+ * followed.
  */
 #ifndef SB_APPLETS_MANAGER_HEALTH_CRASHES_H
 #define SB_APPLETS_MANAGER_HEALTH_CRASHES_H
@@ -9,8 +10,8 @@
 
 enum crash_loop { LOOP_NONE, LOOP_QUICK, LOOP_SLOW /* the program runs for over five minutes */ };
 
-/* Observes a change of a task, and returns the number of its new ends without an order. all: by
- * slots; free it with its values. */
+/* Records a change of a task, and returns the number of new exits that nothing had requested. `all`
+ * has an entry for each slot; free it with its values. */
 uint64_t crashes_note(struct map *all, const struct change *change);
 /* Returns LOOP_NONE, unless t is the newest task of a slot that keeps failing. now_ns: the swarm's
  * time. */

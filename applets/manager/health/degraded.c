@@ -1,11 +1,12 @@
-/* Implements degraded.h. A log entry may change hundreds of tasks, and counts them only once. */
+/* Implements degraded.h. One log entry may change hundreds of tasks, so each service's replicas are
+ * counted only once per entry. */
 #include "applets/manager/health/degraded.h"
 #include "applets/manager/api/private.h"
 #include "base/mem.h"
 
 struct degraded {
-	int64_t since_ns; /* 0: the service has its replicas */
-	uint64_t counted_index; /* of the log */
+	int64_t since_ns; /* since when replicas are missing, or 0 if all of them work */
+	uint64_t counted_index; /* the log index at which the replicas were last counted */
 };
 
 static void check_service(struct map *all, const struct state *state, const struct service *s,
@@ -28,7 +29,8 @@ static void check_service(struct map *all, const struct state *state, const stru
 		known->since_ns = now_ns;
 }
 
-/* A global service is due on the nodes that take tasks, also where none of its tasks changes. */
+/* Recounts the global services after a node has changed: their number of replicas depends on the
+ * available nodes, even if no task changes. */
 static void check_global_services(struct map *all, const struct state *state,
 				  const struct change *change)
 {
@@ -58,7 +60,8 @@ void degraded_note(struct map *all, const struct state *state, const struct chan
 	else if (id)
 		mem_free(map_remove(all, slice_of(id)));
 
-	/* A task that is given up with its node has been missing since that node fell silent. */
+	/* A task that is given up because its node is lost has been missing since the node fell
+	 * silent. */
 	struct degraded *known = absent_ns && change->old ? map_get(all, slice_of(id)) : NULL;
 
 	if (known && *absent_ns < known->since_ns && task_is_active(change->old) &&

@@ -1,5 +1,5 @@
-/* Implements error_rule.h. Only errors are evidence: a streak does not grow late while the route
- * gets no requests. */
+/* Implements error_rule.h. A streak's duration is measured from its first to its last error, so it
+ * does not grow while the route receives no requests. */
 #include "applets/manager/health/error_rule.h"
 #include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/scope.h"
@@ -10,20 +10,20 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/settings.h"
 
-/* A node dates its answers only this exactly. */
+/* The precision of the times in a node's reports. */
 static constexpr int64_t PERIOD_NS = SESSION_LOAD_MS * MS_NS;
 /* A shorter streak may be a single burst, or lack the good answers of other nodes. */
 static constexpr int64_t SHORTEST_NS = 2 * PERIOD_NS;
-/* The other nodes answer the order to watch within this time. */
+/* After the leader asks them to watch a route, the other nodes report within this time. */
 static constexpr int64_t GATHER_NS = SECOND_NS;
-/* A notice ends so long after the last error. */
+/* A notice ends this long after the last error. */
 static constexpr int64_t NOTICE_NS = 30 * SECOND_NS;
-/* A release is not blamed if the route has still worked so long after its roll-out, */
+/* A release is not blamed if the route still worked this long after its rollout. */
 static constexpr int64_t PROVEN_NS = 30 * SECOND_NS;
-/* nor if the first error comes so long after the release. */
+/* A release is not blamed if the first error comes more than this long after it. */
 static constexpr int64_t BLAMED_NS = SECOND_NS * 24 * 3600;
 
-enum { FINDINGS_MAX = 100 }; /* of each severity: `health` lists no more */
+enum { FINDINGS_MAX = 100 }; /* for each severity, which is as many as `health` lists */
 
 enum route_health { ROUTE_WORKS, ROUTE_FAILS, ROUTE_FAILS_LONG, ROUTE_HEALTHS };
 
@@ -42,7 +42,8 @@ static bool has_task_of_errors(const struct state *state, const struct failing_r
 	return false;
 }
 
-/* While new tasks have yet to show whether they fail, too, the notice keeps the alert open. */
+/* Classifies a route by its error streak. While new tasks have not yet shown whether they also
+ * fail, the result is ROUTE_FAILS, whose notice keeps the alert open. */
 static enum route_health judge_failing_route(const struct api_context *turn,
 					     const struct service *s, const struct failing_route *r)
 {
@@ -114,7 +115,8 @@ static const char *word_stack_command(struct arena *a, const struct service *s, 
 	return arena_printf(a, "swarmbox stack %s %s", verb, revisions_stack_of(s));
 }
 
-/* Returns sentences that each begin with a full stop, or "". */
+/* Returns the sentences that blame a revision for the errors, or "". The text begins with a full
+ * stop, to be appended to another sentence. */
 static const char *blame_stack_revision(struct call *c, const struct service *s,
 					const struct failing_route *r)
 {
@@ -142,7 +144,8 @@ static const char *blame_stack_revision(struct call *c, const struct service *s,
 	return arena_printf(a, "%s. To undo it: %s", blame, word_stack_command(a, s, "rollback"));
 }
 
-/* Likewise. */
+/* Returns the sentences that blame the service's last update for the errors, or "". The text begins
+ * with a full stop. */
 static const char *blame_service_update(struct arena *a, const struct service *s,
 					const struct failing_route *r)
 {
@@ -159,7 +162,8 @@ static const char *blame_service_update(struct arena *a, const struct service *s
 
 /* ---- the words ---- */
 
-/* Returns the route's first host and path, or else its name; NULL if the service has lost it. */
+/* Returns the route's first host and path, or else its name. Returns NULL if the service no longer
+ * has the route. */
 static const char *name_failing_route(struct call *c, const struct failing_route *r)
 {
 	const struct strings *served = &claims_find(deploy_routes_claims(c), r->service_id)->served;

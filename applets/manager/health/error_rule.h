@@ -17,7 +17,7 @@ struct call;
 
 struct error_finding {
 	const char *service_id;
-	bool is_late; /* it has lasted for the service's alert-after */
+	bool is_late; /* the errors have lasted for the service's alert-after */
 	const char *text;
 };
 

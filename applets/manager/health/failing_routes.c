@@ -11,7 +11,9 @@
 
 enum {
 	REVIEW_MS = 2 * SESSION_LOAD_MS, /* each node with traffic reports in that time */
-	WATCH_S = 60, /* after a streak, so that the order does not change with each error */
+	/* how long a route is still watched after a streak, so that the watch list does not change
+	 * with each error */
+	WATCH_S = 60,
 	FAILING_ROUTES_MAX = 5000, /* further routes wait until one of these has recovered */
 };
 
@@ -20,7 +22,7 @@ static constexpr uint64_t REPORTED_ANSWERS_MAX = UINT64_C(1) << 40;
 static constexpr uint64_t REPORTED_AGE_MAX_MS = UINT64_C(1) << 40;
 
 struct stored_route {
-	struct failing_route route; /* points to the following */
+	struct failing_route route; /* its strings point to the arrays below */
 	char service_id[ID_LEN + 1], name[ROUTE_NAME_MAX + 1];
 };
 
@@ -67,7 +69,7 @@ static struct failing_route *new_failing_route(const struct session_answers *a, 
 	struct stored_route *s = mem_new(sizeof(*s));
 
 	(void)snprintf(s->service_id, sizeof(s->service_id), "%s", a->service_id); /* it fits */
-	(void)snprintf(s->name, sizeof(s->name), "%s", a->route); /* likewise */
+	(void)snprintf(s->name, sizeof(s->name), "%s", a->route); /* it fits */
 	s->route = (struct failing_route){ .service_id = s->service_id,
 					   .name = s->name,
 					   .reported_ns = now_ns,
@@ -109,7 +111,8 @@ static void add_reported_answers(struct failing_route *r, const struct session_a
 		r->good_ns = count.first_ns;
 }
 
-/* The everyday errors of a watched service's other routes must not keep it watched. */
+/* Returns true if these answers alone would start a streak. Occasional errors of a watched
+ * service's other routes must not keep the service watched. */
 static bool begins_streak(const struct session_answers *a)
 {
 	struct error_streak streak = {};
@@ -133,7 +136,7 @@ static void take_route_answers(struct failing_routes *all, const struct pass *tu
 	}
 	if (!r)
 		return;
-	/* After a broken connection, the node repeats what the sum has already. */
+	/* After a broken connection, the node repeats answers that are already in the sum. */
 	if (a->is_past && map_find(&r->nodes, slice_of(node_id)))
 		return;
 	map_set(&r->nodes, slice_of(node_id), nullptr);

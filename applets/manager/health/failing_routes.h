@@ -16,27 +16,32 @@ struct pass;
 /* Times are the swarm's. */
 struct failing_route {
 	const char *service_id, *name;
-	struct error_streak streak; /* of all nodes; it may have ended */
-	int64_t good_ns; /* when the route last worked; 0: not known */
-	int64_t reported_ns; /* the first report */
-	int64_t failing_ns; /* private, as is the next: the last report that left a streak */
-	struct map nodes; /* ids of the nodes that have reported */
+	struct error_streak streak; /* summed over all nodes; it may have ended */
+	int64_t good_ns; /* when the route last worked, or 0 if unknown */
+	int64_t reported_ns; /* the time of the first report */
+	/* private: the time of the last report after which a streak was still open */
+	int64_t failing_ns;
+	struct map nodes; /* private: the ids of the nodes that have reported */
 };
 
 /* Zeroed at first. */
 struct failing_routes {
 	struct map routes; /* read: "SERVICE-ID ROUTE" -> struct failing_route */
-	struct map watchers; /* private, as all below: ids of the nodes with the present order */
+	/* private, like all below: the nodes that have received the current list of services to
+	 * watch */
+	struct map watchers;
 	int64_t reviewed_ns;
-	bool has_changed; /* routes has other keys than at the last order */
+	bool has_changed; /* the keys of `routes` have changed since that list was sent */
 };
 
 /* Forgets everything. */
 void failing_routes_done(struct failing_routes *all);
-/* Notes that a node's new session has no order yet, or that the node is gone. */
+/* Notes that the node must be sent the services to watch again, because its session is new or it is
+ * gone. */
 void failing_routes_forget_node(struct failing_routes *all, const char *node_id);
-/* Adds a node's struct session_answers, and sends the orders that are due. Call it with each load,
- * too: a streak also ends with time. Uses the turn's state, sessions, arena, effects and time. */
+/* Adds a node's list of struct session_answers, and sends the services to watch to the nodes that
+ * need them. Call it for each load report, too, because a streak also ends with time. Uses the
+ * turn's state, sessions, arena, effects and time. */
 void failing_routes_take(struct failing_routes *all, const struct pass *turn, const char *node_id,
 			 const struct list *answers);
 #endif

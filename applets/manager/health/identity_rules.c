@@ -7,11 +7,12 @@ static int family_of_manager(const char *text)
 {
 	struct ip address = IP_ANY_V4;
 
-	(void)ip_parse_port(slice_of(text), &address, &(uint16_t){ 0 }); /* else IPv4 */
+	(void)ip_parse_port(slice_of(text), &address, &(uint16_t){ 0 }); /* by default, IPv4 */
 	return (int)ip_family(address);
 }
 
-/* An address of another family may be a manager's second one. */
+/* Returns true if the node's contacts may include a current manager. An address of the other IP
+ * family may be a manager's second address. */
 static bool may_know_a_manager(const struct api_context *turn, const struct strings *contacts)
 {
 	for (uint32_t i = 0; i < turn->manager_count && contacts->count; i++) {
@@ -91,7 +92,8 @@ static struct slice folded_node_name(struct arena *a, const struct node *n)
 	return slice_of(name);
 }
 
-/* A search by name reads all nodes, so only the names of those that are down are searched for. */
+/* Finds the nodes that are down while a ready node has the same name. A search by name reads all
+ * nodes, so it is done only for these names. */
 static void judge_namesakes(const struct api_context *turn,
 			    void (*found)(void *context, const struct node_finding *f),
 			    void *context)

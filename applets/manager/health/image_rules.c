@@ -5,10 +5,10 @@
 #include "applets/manager/transfers/pushed.h"
 #include "applets/lib/engine/images/image_version.h"
 
-enum { REPORTED_S = 10 }; /* by then a node has reported a new image */
+enum { REPORTED_S = 10 }; /* a node reports a new image within this time */
 
-/* Returns the words for the spec's image if that is lost and not named yet; else NULL. spec may be
- * NULL. */
+/* Returns a description of the spec's image if it is lost and not yet reported, or else NULL. spec
+ * may be NULL. */
 static const char *find_lost_image(struct image_search *x, const struct service *s,
 				   const struct service_spec *spec)
 {
@@ -59,7 +59,8 @@ void image_rules_judge_present(struct image_search *x, const struct service *s)
 					   s->spec.name, lost));
 }
 
-/* r: NULL for a spec that the service itself keeps. */
+/* Reports the lost image of an earlier spec. r is its revision, or NULL if the service itself
+ * stores the spec. */
 static void judge_former_image(struct image_search *x, const struct service *s,
 			       const struct service_spec *spec, const struct revision *r)
 {

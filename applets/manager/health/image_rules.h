@@ -13,14 +13,16 @@ struct revision;
 
 struct image_search {
 	const struct volume_rules *out;
-	const char **object; /* gets the service's id before each finding */
+	const char **object; /* is set to the service's id before each finding */
 	struct arena *arena; /* owns `named` */
-	struct strings *named; /* the lost images so far; it outlasts a piece of an evaluation */
+	/* the lost images reported so far, kept over all steps of an evaluation */
+	struct strings *named;
 	struct map seen; /* private; zeroed at first: an image's id with a service's name */
 };
 
-/* These name each such image once, so call them in this order. The first warns if a service cannot
- * start without it. The others give a notice if only a rollback needs it. Only the leader knows. */
+/* These functions report each lost image only once, so call them in this order. The first warns if
+ * a service cannot start without the image. The other two give a notice if only a rollback needs
+ * it. They find nothing except on the leader. */
 void image_rules_judge_present(struct image_search *x, const struct service *s);
 void image_rules_judge_revision(struct image_search *x, const struct revision *r);
 void image_rules_judge_former(struct image_search *x, const struct service *s);

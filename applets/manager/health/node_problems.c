@@ -12,7 +12,8 @@
 
 enum {
 	NAMED_NODES_MAX = 3, /* in a finding; the others are counted */
-	REFUSED_BEFORE_S = 60, /* so long a node tries, before it reports `not_listening` */
+	/* how long a node tries to connect before it reports `not_listening` */
+	REFUSED_BEFORE_S = 60,
 	RETURN_SETTLES_S = 30, /* the tunnel needs up to three reviews to clear a silent peer */
 	FINDINGS_MAX = 1000, /* `health` lists fewer, and a step must stay short */
 	SHARED_KEY_MAX = sizeof(struct errmsg) + PROBLEM_SUBJECT_MAX + PROBLEM_DETAIL_MAX,
@@ -22,7 +23,7 @@ enum {
 struct shared_problem {
 	const struct problem *problem;
 	const struct node *nodes[NAMED_NODES_MAX];
-	const char **ids; /* of all */
+	const char **ids; /* the ids of all these nodes */
 	uint32_t count;
 };
 
@@ -137,7 +138,7 @@ static enum severity severity_of_problem(const struct node_problems *p,
 	return problem_words(problem->kind)->severity;
 }
 
-/* Returns the first problem of a list that counts, or NULL. */
+/* Returns the first problem in a node's list, or NULL if that node is down or removed. */
 static struct map_entry *first_counted_problem(const struct state *state, struct map_entry *list)
 {
 	const struct node *n = state_node(state, list->key.data);
@@ -172,7 +173,8 @@ static bool is_peers_silence(const struct problem *problem)
 	return false;
 }
 
-/* A node may still try another that has been removed. */
+/* Returns true if the problem concerns a node that is not ready or was removed. Other nodes may
+ * still try to reach a removed node. */
 static bool is_about_absent_node(const struct state *state, const struct problem *problem)
 {
 	const struct node *other = state_node(state, problem->subject);
@@ -334,8 +336,9 @@ static void gather_shown_problems(const struct node_problems *p, const struct st
 	}
 }
 
-/* A task's own report names the replica, so service_rules.c tells it. Probes add what no task
- * reports: published ports and other runtimes. */
+/* Returns true if a task itself reports the refused port. service_rules.c then shows the problem,
+ * with the replica's name. The nodes' probes add what no task reports: published ports and other
+ * runtimes. */
 static bool is_reported_by_task(const struct state *state, const struct problem *problem)
 {
 	struct state_tasks it;

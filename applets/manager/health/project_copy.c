@@ -9,7 +9,8 @@
 #include "applets/manager/mounts/pinned.h"
 #include "applets/lib/model/settings.h"
 
-/* A volume becomes a part only with its first task, so the services' mounts count. */
+/* Returns 1 if the project has data that should be copied. Reads the services' mounts, because a
+ * volume joins the project's data only with its first task. */
 static int has_data_to_copy(struct pass *view, const struct project_data *data)
 {
 	for (uint32_t i = 0; i < data->service_count; i++) {

@@ -1,5 +1,6 @@
-/* project_copy.h - GET /swarm/projects/NAME/copy: what a project's copy has and lacks, and the room
- * on its peer. Pure. Only for the API. docs/reference/api.md has the members. */
+/* project_copy.h - answers GET /swarm/projects/NAME/copy: what a project's copy includes and lacks,
+ * and the free space on the copy's node. Pure. Only for the API. docs/reference/api.md lists the
+ * members. */
 #ifndef SB_APPLETS_MANAGER_HEALTH_PROJECT_COPY_H
 #define SB_APPLETS_MANAGER_HEALTH_PROJECT_COPY_H
 #include "applets/manager/api/private.h"

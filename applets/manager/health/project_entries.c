@@ -12,15 +12,16 @@
 
 constexpr uint32_t DETAILS_MAX = 1000; /* in all entries of one answer */
 
-/* When a project's trouble explains a problem of a rule. */
+/* The condition under which a project's trouble explains a problem that a rule has found. */
 enum link {
-	LINK_DATA, /* a task of the service waits for a volume on that host */
-	LINK_HOME, /* that host is the project's home */
-	LINK_WAITING, /* a task of the service has yet to start, as after a dependency */
+	LINK_DATA, /* a task of the service waits for a volume on the lost or drained host */
+	LINK_HOME, /* the lost or drained host is the project's home */
+	/* a task of the service has not started, for example because of a dependency */
+	LINK_WAITING,
 	LINK_STAYING, /* the project cannot leave the drained host */
 	LINK_ALWAYS,
-	LINK_VOLUME, /* the volume is on that host */
-	LINK_LOSS, /* the volume was set back */
+	LINK_VOLUME, /* the volume is on the lost or drained host */
+	LINK_LOSS, /* the volume has lost its newest data */
 };
 
 static const struct linked_rule {
@@ -39,7 +40,7 @@ static const struct linked_rule {
 struct group {
 	bool is_loss;
 	struct project_trouble trouble;
-	int severity; /* the worst enum severity; 0: it has no problems */
+	int severity; /* the worst enum severity, or 0 if the group has no problems */
 	struct strings services, down;
 	struct list details;
 };
@@ -63,7 +64,7 @@ static struct project_trouble find_trouble(struct call *c, const char *project, 
 			 project_trouble_find_outage(c, project);
 }
 
-/* Studies each project only once. */
+/* Returns the project's group, and creates it on first use, so each project is analysed once. */
 static struct group *find_group(struct project_entries *x, struct call *c, const char *project,
 				bool is_loss)
 {
@@ -96,7 +97,8 @@ static bool has_volume_of_trouble(struct call *c, const struct project_trouble *
 	return false;
 }
 
-/* needs_data: the task must also wait for one of the trouble's volumes. */
+/* Returns true if a task of the service waits for a node. With needs_data, the task must also wait
+ * for one of the trouble's volumes. */
 static bool has_waiting_task(struct call *c, const struct project_trouble *trouble,
 			     const struct service *s, bool needs_data)
 {

@@ -1,12 +1,12 @@
-/* project_entries.h - one entry of `health` for each project that a lost host has hit. Pure.
+/* project_entries.h - one entry of `health` for each project that a lost host affects. Pure.
  *
- * The problem. One lost host gives a problem for each of a project's tasks, services, routes and
- * volumes, and none of them says what to do about the project.
+ * One lost host causes a problem for each of a project's tasks, services, routes and volumes, and
+ * none of them says what to do about the project.
  *
- * The design. The rules stay as they are. Before `health` writes a problem, it offers it here. A
- * problem that the project's trouble (project_trouble.h) explains becomes a detail of the project's
- * entry, which is written after all rules. So an entry exists only if a rule has found something,
- * and has the worst severity of its details.
+ * So `health` passes each problem to this module before it writes it. A problem that is explained
+ * by the project's outage or data loss (project_trouble.h) becomes a detail of the project's entry,
+ * which is written after all rules. An entry therefore exists only if a rule has found something,
+ * and it has the worst severity of its details.
  */
 #ifndef SB_APPLETS_MANAGER_HEALTH_PROJECT_ENTRIES_H
 #define SB_APPLETS_MANAGER_HEALTH_PROJECT_ENTRIES_H
@@ -25,8 +25,9 @@ struct project_entries {
 /* Returns true if the problem has become a part of its project's entry. */
 bool project_entries_absorb(struct project_entries *x, struct call *c,
 			    const struct problem_answer *problem);
-/* After all rules: returns the next problems, as struct problem_answer in the call's arena; none at
- * the end. That is one entry, or its details if the trouble has ended since an earlier step. */
+/* Call this after all rules. Returns the next problems, as struct problem_answer in the call's
+ * arena, or an empty list at the end. The list holds one project's entry, or only its details if
+ * the trouble has ended since an earlier step. */
 struct list project_entries_next(struct project_entries *x, struct call *c);
 /* Returns an entry for each project with data on that node, which may have been removed, whether or
  * not a task waits yet: struct problem_answer, in the call's arena. */

@@ -1,5 +1,5 @@
-/* Implements project_trouble.h. Whether a move or a restore would be accepted is asked of the
- * functions that decide on those requests. */
+/* Implements project_trouble.h. To learn whether a move or a restore would be accepted, it calls
+ * the same functions that decide on those requests. */
 #include "applets/manager/health/project_trouble.h"
 #include <assert.h>
 #include <string.h>
@@ -68,7 +68,8 @@ static struct list list_volumes(struct call *c, const char *project)
 	return (struct list){ (void *)all, count };
 }
 
-/* node_id nullptr: the first host that is lost or drained. */
+/* Finds the project's volumes on the given lost or drained node. If node_id is nullptr, uses the
+ * first such node. */
 static struct project_trouble find_data_outage(struct call *c, const char *project,
 					       const char *node_id)
 {
@@ -127,7 +128,8 @@ struct project_trouble project_trouble_find_loss(struct call *c, const char *pro
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v = *LIST_AT(&all, const struct volume *, i);
 
-		/* A volume that has vanished from a running host is no matter of a lost host. */
+		/* A volume that has vanished from a running host was not lost through a host's
+		 * failure. */
 		if (!v->loss || !v->loss->host || v->loss->cause == LOSS_VANISHED)
 			continue;
 		if (host && strcmp(host, v->loss->host) != 0)
@@ -166,8 +168,8 @@ struct wording {
 	struct arena *arena;
 	const struct state *state;
 	const struct project_trouble *trouble;
-	const struct volume *first; /* of the trouble's volumes, or nullptr */
-	const char *host; /* that is lost or drained */
+	const struct volume *first; /* the first of the trouble's volumes, or nullptr */
+	const char *host; /* the name of the lost or drained host */
 };
 
 static const struct volume *volume_at(const struct wording *w, uint32_t i)
@@ -186,7 +188,7 @@ static const char *join_names(struct arena *a, const struct strings *names)
 	return text;
 }
 
-/* Adds the volume's alias, unless it has no data of the user's. */
+/* Adds the volume's display name to `titles`, unless the volume holds no user data. */
 static void add_title(const struct wording *w, struct strings *titles, const struct volume *v)
 {
 	if (!persistent_is_tie(v->name) && !projects_is_releases(v->name))
@@ -239,7 +241,8 @@ static const char *word_node_state(const struct wording *w)
 	return node_query_is_up(w->state, w->trouble->node_id) ? "is drained" : "is down";
 }
 
-/* remedy: what brings a lost host back, as in "start it". */
+/* Returns the sentence on how to continue on the same host. `remedy` says what brings a lost host
+ * back, such as "start it". */
 static const char *offer_return(const struct wording *w, const char *remedy)
 {
 	const char *id = w->trouble->node_id;
@@ -269,7 +272,8 @@ static const char *offer_move(const struct wording *w)
 			    w->trouble->project, monitor_node_name(to));
 }
 
-/* Offers the failover to a copy; without one, the start without the data. */
+/* Returns the sentence that offers a failover to the copy, or, without a copy, a start without the
+ * data. */
 static const char *offer_forget(const struct wording *w, const struct volume_copy *copy)
 {
 	const char *command = word_forget(w, arena_printf(w->arena, "--node %s", w->host));
@@ -369,14 +373,14 @@ static const char *describe_lost_data(const struct wording *w, const char *headl
 				    node_query_name(w->state, copy->peer));
 	const char *forget = offer_forget(w, copy), *restore = offer_restore(w, saved.run_at);
 
-	/* The ways out that lose the least come first. */
+	/* The options that lose the least data come first. */
 	return arena_printf(w->arena, "%s%s%s%s%s", cause,
 			    offer_return(w, wait_reason_advise_return(w->state, w->trouble->node_id,
 								      w->call->turn->clock_ns)),
 			    copy ? forget : offer_old_data(w, saved), restore, copy ? "" : forget);
 }
 
-/* Returns what keeps a project without data on its home. */
+/* Returns the reason why a project that has no data must stay on its home node. */
 static const char *word_need(const struct wording *w)
 {
 	struct stacks_cursor it;
@@ -438,7 +442,8 @@ static const char *word_new_data(const struct wording *w)
 			    source ? ", and " : "", join_names(w->arena, &empty));
 }
 
-/* Returns what the operator can do with the lost host's data, or "" while that is out of reach. */
+/* Returns what the operator can do with the lost host's data, or "" while that data is
+ * unreachable. */
 static const char *offer_way_back(const struct wording *w)
 {
 	const struct volume_holder *old = nullptr;

@@ -15,7 +15,7 @@ enum trouble_kind {
 	TROUBLE_NONE,
 	TROUBLE_DATA_LOST, /* the host with its data is down or removed */
 	TROUBLE_DATA_DRAINED, /* that host is drained */
-	TROUBLE_HOME_CLOSED, /* its home is one of these, and has none of its data */
+	TROUBLE_HOME_CLOSED, /* its home is down, removed or drained, and holds none of its data */
 	TROUBLE_SET_BACK, /* it continues without the newest data of a lost host */
 	TROUBLE_DATA_IDLE, /* the host has only data that none of its services uses */
 };
@@ -23,7 +23,7 @@ enum trouble_kind {
 struct project_trouble {
 	enum trouble_kind kind;
 	const char *project;
-	const char *node_id; /* of that host; nullptr for TROUBLE_SET_BACK */
+	const char *node_id; /* the affected host, or nullptr for TROUBLE_SET_BACK */
 	struct strings volumes; /* the stored names of the volumes that it is about */
 };
 

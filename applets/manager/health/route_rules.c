@@ -12,7 +12,8 @@
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/version.h"
 
-/* lb creates the secret of an automatic certificate itself. */
+/* Returns the next step for a missing or bad secret. lb creates the secrets of automatic
+ * certificates itself. */
 static const char *advise_on_secret(const struct state *state, struct lb_route *route,
 				    const char *name)
 {
@@ -47,7 +48,7 @@ static const char *find_page_fault(const struct volume_rules *r, const struct lb
 	return error_pages_find_fault(r->turn->arena, state, name);
 }
 
-/* Names the nodes on which the service's tasks take a port from routes. */
+/* Reports the nodes on which the service's tasks occupy a port that routes need. */
 static void judge_held_port(const struct volume_rules *r, const struct service *s,
 			    const struct port_config *p, const struct claims *all)
 {
@@ -77,7 +78,7 @@ static void judge_held_port(const struct volume_rules *r, const struct service *
 				 nodes.count > 1 ? " and further nodes" : ""));
 }
 
-/* Names the restrictions that a service of 0.8 lacks until its next deploy. */
+/* Reports the access restrictions that a service deployed by 0.8 lacks until its next deploy. */
 static void judge_inheritance(const struct volume_rules *r, const struct service *s,
 			      const struct claimant *by)
 {
@@ -97,7 +98,8 @@ static void judge_inheritance(const struct volume_rules *r, const struct service
 			 arena_printf(a, "service %s: %s", s->spec.name, empty));
 }
 
-/* shared: NULL while lb leaves Traefik's labels to Traefik. */
+/* Reports the problems of the service's routes. shared is NULL while lb ignores Traefik's
+ * labels. */
 static void judge_routes(const struct volume_rules *r, const struct service *s,
 			 const struct claimant *by, const struct traefik_shared *shared)
 {
@@ -144,7 +146,8 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 
 /* ---- Traefik's provider `docker`, which sees only the containers of its own host ---- */
 
-/* Returns 1 if an option or a variable of the service begins like this, in any case. */
+/* Returns 1 if an argument of the service begins with `option`, or an environment variable with
+ * `variable`. Ignores case. */
 static int has_traefik_setting(const struct service *s, const char *option, const char *variable)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
@@ -161,14 +164,16 @@ static int has_traefik_setting(const struct service *s, const char *option, cons
 	return 0;
 }
 
-/* Without any provider in its settings, Traefik has them in a file. */
+/* Returns 1 if Traefik may use its provider `docker`. If its arguments and variables name no
+ * provider, they must be in a file that we cannot see. */
 static int may_read_containers(const struct service *traefik)
 {
 	return has_traefik_setting(traefik, "--providers.docker", "TRAEFIK_PROVIDERS_DOCKER") ||
 	       !has_traefik_setting(traefik, "--providers.", "TRAEFIK_PROVIDERS_");
 }
 
-/* The provider `swarm` reads the service's labels instead. */
+/* Returns 1 if only the service's containers have Traefik labels. Traefik's provider `swarm` would
+ * read the service's own labels instead. */
 static int has_container_routers(const struct service *s)
 {
 	const struct service_spec inner = { .task_template = s->spec.task_template };
@@ -180,7 +185,7 @@ static int has_container_routers(const struct service *s)
 	       (!enabled || traefik_labels_bool(enabled) == 1);
 }
 
-/* Returns a node with a task of s, and with none of `without`, which may be NULL; or NULL. */
+/* Returns a node that runs a task of s but no task of `without`, or NULL. `without` may be NULL. */
 static const struct node *find_node_of(const struct state *state, const struct service *s,
 				       const struct service *without)
 {
@@ -201,7 +206,8 @@ static const struct node *find_node_of(const struct state *state, const struct s
 	return NULL;
 }
 
-/* traefiks: their ids. A Traefik that sees the service from all its hosts is enough. */
+/* Warns if Traefik cannot see the service's containers. `traefiks` holds the ids of the Traefik
+ * services. It is enough that one of them runs only on hosts that also run the service. */
 static void judge_unseen_service(const struct volume_rules *r, const struct service *s,
 				 const struct strings *traefiks)
 {

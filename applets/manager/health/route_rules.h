@@ -5,7 +5,7 @@
 
 /* Returns the ids of the services that run Traefik, in a. */
 struct strings route_rules_list_traefiks(struct arena *a, const struct state *state);
-/* Finds the service's routes that lack a host, a port, a secret or a guard. */
+/* Finds the service's routes that lack a host, a port, a secret or an access rule. */
 void route_rules_judge_service(struct call *c, const struct volume_rules *r,
 			       const struct service *s, const struct strings *traefiks);
 /* Finds the routes that answer with errors, and traffic that crosses the hosts in clear text.

@@ -24,7 +24,9 @@
 #include "applets/manager/state/sealed.h"
 
 enum { ROLLBACK_S = 3600 }; /* how long a failed update remains a problem */
-enum { TWIN_S = 24 * 3600 }; /* likewise, an updater's attempt: most of them run each night */
+/* how long a container that an updater has recreated remains a problem; most updaters run each
+ * night */
+enum { TWIN_S = 24 * 3600 };
 
 enum ailment {
 	AIL_LOOP,
@@ -36,30 +38,32 @@ enum ailment {
 	AIL_NONE,
 };
 
-/* A service, and what its tasks tell. Times are the swarm's; 0: there is no such task. */
+/* A service, and the facts gathered from its tasks. Times are the swarm's, and 0 if no task
+ * applies. */
 struct evidence {
 	const struct volume_rules *out;
 	struct api *api;
 	const struct service *service;
 	const char *name;
-	struct pass look; /* changes nothing */
+	struct pass look; /* a read-only view of the state */
 	struct settings settings;
 	struct service_counts n;
 	const struct task *first[AIL_NONE];
 	uint64_t ailing[AIL_NONE];
 	uint64_t explained; /* missing replicas that an ailment or a volume accounts for */
-	const struct task *preparing; /* any in that state, or NULL */
-	const char *awaited; /* what such a task waits for, if its node has told that; or NULL */
+	const struct task *preparing; /* any task in TASK_PREPARING, or NULL */
+	const char *awaited; /* what a preparing task waits for according to its node, or NULL */
 	const struct node *absent; /* an autonomous node that a task waits for, or NULL */
 	int is_serving; /* a task works, and is in no quick crash loop */
-	int is_long_unheard; /* of a task, for alert-after */
-	int is_long_refusing; /* likewise */
-	int has_failed_container; /* of the current spec */
-	int may_listen; /* a task is not known to refuse a route */
-	int64_t waiting_ns; /* since when a task lacks a node; in a job, its start */
+	int is_long_unheard; /* a task has been unreported for longer than alert-after */
+	int is_long_refusing; /* a task has refused connections for longer than alert-after */
+	int has_failed_container; /* a container of the current spec has failed */
+	int may_listen; /* some task is not known to refuse connections */
+	/* since when a task has waited for a node, or a job's task for its start */
+	int64_t waiting_ns;
 	int64_t advanced_ns; /* the last start of a task of the current spec */
 	int64_t changed_ns; /* the last change of a task */
-	const char *error; /* the newest one, or NULL */
+	const char *error; /* the newest error of a task, or NULL */
 	int64_t error_ns;
 };
 
@@ -107,7 +111,7 @@ static const char *advise_unpause(const struct evidence *e, const struct task *t
 			    c && c->container_id ? c->container_id : "CONTAINER");
 }
 
-/* reason may be NULL. step: what the user can do next. */
+/* Reports a problem as "text: reason. step". reason may be NULL; step says what the user can do. */
 static void tell_with_step(const struct evidence *e, enum severity severity, enum health_rule rule,
 			   const char *text, const char *reason, const char *step)
 {
@@ -117,7 +121,8 @@ static void tell_with_step(const struct evidence *e, enum severity severity, enu
 		      arena_printf(e->look.arena, "%s. %s", text, step));
 }
 
-/* Chooses the next step by how far the tasks have come: only a container has a log. */
+/* Reports a problem, with a next step that depends on how far the tasks have come: there are logs
+ * only once a container exists. */
 static void tell_finding(const struct evidence *e, enum severity severity, enum health_rule rule,
 			 const char *text, const char *reason)
 {
@@ -168,15 +173,16 @@ static enum ailment ailment_of(const struct evidence *e, const struct task *t)
 	return is == SLOT_PAUSED ? AIL_PAUSED : is == SLOT_UNHEALTHY ? AIL_UNHEALTHY : AIL_STARTING;
 }
 
-/* The state has only the time of the last report. The report of an overdue port must not turn a
- * warning into a notice again. */
+/* Returns 1 if the task has refused connections for too long. The state stores only the time of the
+ * last report, so an overdue port counts from the task's start. Otherwise its report would turn a
+ * warning back into a notice. */
 static int is_refusal_late(const struct evidence *e, const struct task *t)
 {
 	return is_overdue_since(e, condition_of_port(t) == REFUSAL_OVERDUE ? t->running_at :
 									     t->meta.updated_at);
 }
 
-/* t: a task of the slot c. */
+/* Records what is wrong with t, which is a task of the slot c. */
 static void note_ailment(struct evidence *e, const struct condition *c, const struct task *t)
 {
 	const enum crash_loop loop =
@@ -191,7 +197,7 @@ static void note_ailment(struct evidence *e, const struct condition *c, const st
 	const int64_t *absent_ns = map_get(&e->api->monitor->absences, slice_of(t->node_id));
 	const struct node *n = state_node(e->look.state, t->node_id);
 
-	/* A node that is not ready may keep its session, and still tell nothing. */
+	/* A node that is not ready may keep its session, and still report nothing. */
 	if (n && n->status.state != NODE_READY && (!absent_ns || n->meta.updated_at < *absent_ns))
 		absent_ns = &n->meta.updated_at;
 	e->is_long_unheard |=
@@ -201,7 +207,8 @@ static void note_ailment(struct evidence *e, const struct condition *c, const st
 	e->explained += t == c->task && c->is != SLOT_READY;
 }
 
-/* What keeps a task from starting now outweighs the ends of others. */
+/* Chooses the error to show. What keeps a task from starting now takes precedence over earlier
+ * failures. */
 static void note_reason(struct evidence *e, const struct condition *c, const struct task *t)
 {
 	const char *own = t->status.err ? t->status.err : predecessors_explain(&e->look, t);
@@ -232,7 +239,8 @@ static int is_needless_replacement(const struct condition *c, const struct task 
 	       condition_of_task(c->task) == SLOT_READY;
 }
 
-/* After a failed pre_start, the container exists but has never run. */
+/* Returns true if the task's container has run. After a failed pre_start, the container exists but
+ * has never run. */
 static bool has_log(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
@@ -266,13 +274,14 @@ static void note_waiting(struct evidence *e, const struct task *t)
 		e->waiting_ns = due_ns;
 }
 
-/* t: the task that speaks for the slot, or its replacement. */
+/* Gathers the evidence of t, which is the slot's current task or its replacement. */
 static void weigh_task(struct evidence *e, const struct condition *c, const struct task *t)
 {
 	const struct node *absent = autonomous_unreached(e->out->turn, t);
 
 	note_progress(e, c, t);
-	/* An autonomous node may be away, so a task that waits for it is no fault. */
+	/* An autonomous node is allowed to be offline, so a task that waits for it has not
+	 * failed. */
 	if (absent && !in_place_is_at_rest(t)) {
 		e->absent = absent;
 		e->explained += t->slot && t == c->task;
@@ -283,7 +292,7 @@ static void weigh_task(struct evidence *e, const struct condition *c, const stru
 	/* The volumes' rules report a task that waits for its data. */
 	if (volume_use_is_awaited(t))
 		return;
-	/* Its node has only just joined. */
+	/* The task's node has only just joined. */
 	if (service_task_is_early(e->look.state, t))
 		return;
 	if (t->status.state == TASK_PREPARING && t->desired_state <= TASK_RUNNING)
@@ -299,7 +308,7 @@ static void weigh_task(struct evidence *e, const struct condition *c, const stru
 
 /* ---- the roll-out ---- */
 
-/* Returns the rules of a roll-out that is under way, or NULL. */
+/* Returns the update or rollback settings of a rollout that is under way, or NULL. */
 static const struct update_config *find_rollout(const struct service *s)
 {
 	static const struct update_config usual = { .parallelism = 1 };
@@ -312,7 +321,8 @@ static const struct update_config *find_rollout(const struct service *s)
 	return given ? given : &usual;
 }
 
-/* The updater waits for its delay after each task, and watches the last task once more. */
+/* Returns 1 if the rollout has made no progress for too long. Allows for the delay after each task,
+ * and for the monitoring period of the last task. */
 static int has_rollout_stalled(const struct evidence *e, const struct update_config *c)
 {
 	const int64_t started_ns = e->service->update_status->started_at;
@@ -380,7 +390,8 @@ static const char *find_update_wait(struct evidence *e, const struct update_stat
 	return NULL;
 }
 
-/* Only the managers' own rollback leaves no previous spec. */
+/* Reports an update that is paused, stalled or rolled back. An automatic rollback is recognised by
+ * the missing previous spec. */
 static void judge_update(struct evidence *e, const struct update_status *u)
 {
 	const struct service *s = e->service;
@@ -408,7 +419,8 @@ static void judge_update(struct evidence *e, const struct update_status *u)
 
 /* ---- the replicas ---- */
 
-/* Returns how bad the missing replicas are. A roll-out that advances may always lack some. */
+/* Returns the severity of the missing replicas. An advancing rollout may lack as many as its
+ * parallelism. */
 static enum severity rate_missing_replicas(const struct evidence *e)
 {
 	const struct update_config *rollout = find_rollout(e->service);
@@ -429,7 +441,8 @@ static int has_restarted_in_place(const struct task *t)
 	return t->status.run && t->status.run->restarts && in_place_is_set(&t->spec);
 }
 
-/* If all tasks refuse, the words are those of the nodes' probes, which scripts may match. */
+/* Reports a port that refuses connections. If all tasks refuse, it uses the same text as the nodes'
+ * probes, which scripts may match. */
 static void tell_refusal(const struct evidence *e, const struct task_refusal *r, const char *who)
 {
 	const struct problem_words *words = &problem_kinds[PROBLEM_NOT_LISTENING];
@@ -447,7 +460,7 @@ static void tell_refusal(const struct evidence *e, const struct task_refusal *r,
 		       RULE_NOT_LISTENING, text, reason, step);
 }
 
-/* Names a task, which stands for `count` of them. */
+/* Returns the task's name and node, with "(and N more)" if `count` is above 1. */
 static const char *name_tasks(const struct evidence *e, const struct task *t, uint64_t count)
 {
 	const struct node *node = t->node_id ? state_node(e->look.state, t->node_id) : NULL;
@@ -539,7 +552,8 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 	return 1;
 }
 
-/* The managers cannot tell a lost link, which such a node is made for, from a dead host. */
+/* Reports a service on an unreachable autonomous node. The managers cannot tell a lost link, which
+ * is normal for such a node, from a dead host. */
 static void tell_absence(const struct evidence *e)
 {
 	const int is_late = rate_missing_replicas(e) != SEVERITY_NOTICE ||
@@ -553,7 +567,8 @@ static void tell_absence(const struct evidence *e)
 		       HEALTH_CHECK_HOST);
 }
 
-/* Returns 1 if the node has stopped a twin of t, and no user has dealt with the service since. */
+/* Returns 1 if another program has recently recreated t's container, the node has stopped that
+ * container, and no user has changed the service since. */
 static int had_twin_lately(const struct evidence *e, const struct task *t)
 {
 	const struct desired_container *desired = e->service->wish;
@@ -586,8 +601,8 @@ static void judge_twins(const struct evidence *e)
 				    command));
 }
 
-/* Returns the name of a secret that has newer content than the service has, or NULL. A file of a
- * bind belongs to its release instead. */
+/* Returns the name of a secret whose content is newer than what the service uses, or NULL. Skips
+ * secrets that hold the file of a bind, because those belong to a release. */
 static const char *find_replaced_secret(const struct state *state, const struct container_spec *c)
 {
 	for (uint32_t i = 0; c && i < c->secrets.count; i++) {
@@ -619,7 +634,7 @@ static void judge_secrets(const struct evidence *e)
 		       NULL, "Deploy the service again, or rotate to content that it accepts");
 }
 
-/* Names the containers that only a user starts again, although nothing has asked them to end. */
+/* Reports containers that have exited without a request, and that only a user can start again. */
 static void judge_finished(struct evidence *e, const struct conditions *all)
 {
 	const struct finished_replicas found = finished_replicas_find(&e->look, e->service, all);
@@ -648,13 +663,14 @@ static void judge_finished(struct evidence *e, const struct conditions *all)
 			       "it has a port or a route, but does not restart", step);
 }
 
-/* Returns 1 if it has named missing replicas. */
+/* Returns 1 if missing replicas have been reported. */
 static int judge_replicas(const struct evidence *e)
 {
 	const struct service_counts *n = &e->n;
 	struct arena *a = e->look.arena;
 
-	/* Alerts know one problem for each rule, and it must not change with each restart. */
+	/* An alert tracks one problem per rule, and that problem must not change with each
+	 * restart. */
 	if (e->first[AIL_LOOP] && !has_restarted_in_place(e->first[AIL_LOOP]))
 		return 1;
 	if (e->service->spec.mode.global && !n->due && !n->succeeded && !n->stopped && !e->absent)
@@ -672,7 +688,8 @@ static int judge_replicas(const struct evidence *e)
 
 /* ---- jobs ---- */
 
-/* Returns 1 if the last run has failed. So has a run that the schedule had to replace. */
+/* Reports the job and returns 1 if its last run has failed. A run that the schedule had to replace
+ * counts as failed. */
 static int judge_job(const struct evidence *e)
 {
 	const struct job_outcome r = job_outcome_of(e->out->turn, e->service);
@@ -686,7 +703,7 @@ static int judge_job(const struct evidence *e)
 	return 1;
 }
 
-/* An operator who lets the swarm skip missed runs gets no alert for them. */
+/* Reports a missed run. It is only a notice if the operator lets the swarm skip missed runs. */
 static void judge_schedule(const struct evidence *e)
 {
 	const struct service *s = e->service;
@@ -732,7 +749,8 @@ static void judge_settled(const struct evidence *e)
 		     t->status.err ? t->status.err : e->error);
 }
 
-/* For tasks that no missing replica stands for, such as those of a job, or replacements. */
+/* Reports waiting tasks that do not show up as missing replicas, such as a job's tasks or
+ * replacements. */
 static void judge_waits(const struct evidence *e)
 {
 	const struct update_config *rollout = find_rollout(e->service);
@@ -750,7 +768,7 @@ static void judge_waits(const struct evidence *e)
 			     e->awaited);
 }
 
-/* Returns true after it has told why a sealed drill does not start the service. */
+/* Returns true if the service is not started because this is a sealed drill, and reports that. */
 static bool tell_seal(const struct evidence *e, const struct conditions *all)
 {
 	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
@@ -795,7 +813,7 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 					    !s->job_status &&
 						    rate_missing_replicas(&e) != SEVERITY_NOTICE);
 	if (container && settings_of_container(container).is_one_off)
-		return; /* `compose run` tells its user */
+		return; /* `compose run` reports to its user directly */
 	if (s->update_status)
 		judge_update(&e, s->update_status);
 	for (enum ailment i = 0; i < AIL_NONE; i++) {
@@ -804,7 +822,7 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 	}
 	for (uint32_t i = 0; i < all.count; i++) {
 		if (judge_leaver(&e, &all.slots[i]))
-			break; /* alerts know one problem for each rule */
+			break; /* an alert tracks one problem per rule */
 	}
 	if (e.absent)
 		tell_absence(&e);

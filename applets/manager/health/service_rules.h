@@ -1,8 +1,9 @@
 /* service_rules.h - the rules of `health` about a service. Pure.
  *
- * They ask for evidence of what should be true: each replica works and stays up, and its node says
- * so; the roll-out advances; the job has run when it was due, and has completed. Whatever lacks
- * that evidence is named. A known cause only improves the words, or brings the alert sooner.
+ * The rules look for evidence that all is well: each replica works and stays up, and its node says
+ * so; the rollout advances; a job has run when it was due, and has completed. Wherever that
+ * evidence is missing, they report a problem. A known cause only improves the text, or raises the
+ * alert sooner.
  *
  * docs/reference/health.md has the rules that users see.
  */

@@ -4,7 +4,7 @@
 
 #define DAY_NS (86400 * SECOND_NS)
 
-enum { NOTICE_DAYS = 14 }; /* before a token expires */
+enum { NOTICE_DAYS = 14 }; /* how long before a token expires the notice begins */
 
 void logins_judge(const struct volume_rules *rules, const char **object)
 {

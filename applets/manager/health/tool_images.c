@@ -1,4 +1,5 @@
-/* Implements tool_images.h. No container holds these images between two runs. */
+/* Implements tool_images.h. No container uses these images between two runs, so a prune would
+ * remove them. */
 #include "applets/manager/health/tool_images.h"
 #include "applets/manager/backups/repository.h"
 #include "applets/lib/routes/labelled.h"
@@ -16,7 +17,7 @@ static void add_tool_image(struct arena *a, const char *chosen, const char *usua
 		*keys = strings_with(a, keys, key);
 }
 
-/* secret: of acme-dns, which may name another image; or NULL. */
+/* Adds lego's image. `secret` is the secret of acme-dns, which may name another image, or NULL. */
 static void add_lego_image(struct arena *a, const struct payload *secret, struct strings *keys)
 {
 	struct restic_credentials lines = { 0 };
@@ -28,7 +29,7 @@ static void add_lego_image(struct arena *a, const struct payload *secret, struct
 	buf_init(&text, JSON_TEXT_MAX);
 	if (secret && base64_decode(slice_of(secret->spec.data), &text) == 0)
 		(void)restic_read_lines(&scratch, buf_slice(&text), &lines,
-					&ignored); /* lb warns */
+					&ignored); /* lb warns of errors */
 	add_tool_image(a, labels_get(&lines.variables, "LEGO_IMAGE"), LEGO_IMAGE, keys);
 	buf_wipe(&text);
 	arena_done(&scratch);

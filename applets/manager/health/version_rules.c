@@ -1,4 +1,4 @@
-/* Implements version_rules.h. Nodes choose their own texts, so each text has a limit here. */
+/* Implements version_rules.h. These texts come from the nodes, so their length is limited here. */
 #include "applets/manager/health/version_rules.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/health/private.h"
@@ -7,7 +7,7 @@
 enum { NAMES_MAX = 3, VERSIONS_MAX = 4, LACKS_MAX = 12 };
 
 struct version_users {
-	const char *names; /* of the first NAMES_MAX nodes */
+	const char *names; /* the names of the first NAMES_MAX nodes */
 	uint32_t count;
 };
 

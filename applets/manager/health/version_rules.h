@@ -8,12 +8,12 @@
 struct api_context;
 struct node;
 
-/* The nodes run different versions. */
+/* Reports that the nodes run different versions. */
 const char *version_rules_mixed(const struct api_context *turn);
-/* Some node has a higher level than the swarm. */
+/* Reports why the swarm's level stays below that of some node. */
 const char *version_rules_waiting(const struct api_context *turn);
-/* The node is older (model/older.h). */
+/* Reports that the node's version is too old (model/older.h). */
 const char *version_rules_older(const struct api_context *turn, const struct node *n);
-/* The service's unit on this node is older than its binary. */
+/* Reports that the node's systemd unit is too old for its binary. */
 const char *version_rules_unit_lacks(const struct api_context *turn, const struct node *n);
 #endif

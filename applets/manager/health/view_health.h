@@ -1,4 +1,4 @@
-/* view_health.h - the health that views show, which several of them may share. Pure. */
+/* view_health.h - an evaluation of `health` that several views of the web page can share. Pure. */
 #ifndef SB_APPLETS_MANAGER_HEALTH_VIEW_HEALTH_H
 #define SB_APPLETS_MANAGER_HEALTH_VIEW_HEALTH_H
 #include "applets/manager/health/health_run.h"
@@ -6,9 +6,10 @@
 
 /* Must not move after view_health_init. */
 struct view_health {
-	struct buf text; /* read, unless it is running: as of GET /swarm/health */
-	bool is_running; /* read; clear it to give the evaluation up */
-	uint64_t began_ms; /* read: of the last evaluation */
+	/* read, unless is_running: the result, in the format of GET /swarm/health */
+	struct buf text;
+	bool is_running; /* read; clear it to abandon the evaluation */
+	uint64_t began_ms; /* read: when the last evaluation began */
 	struct json_writer w; /* private, as the rest */
 	struct arena arena;
 	struct health_run run;

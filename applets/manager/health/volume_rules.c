@@ -1,5 +1,5 @@
-/* Implements volume_rules.h. A task that waits for its data may wait forever, so it counts at
- * once, unless the data is on its way. Data that a move has left behind is no problem. */
+/* Implements volume_rules.h. A task that waits for its data may wait forever, so it is reported at
+ * once, unless the data is being transferred. Data that a move has left behind is not a problem. */
 #include "applets/manager/health/volume_rules.h"
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/volumes/loose_replicas.h"
@@ -20,7 +20,8 @@
 #include "base/ascii.h"
 #include "applets/lib/model/affinity_label.h"
 
-#define FAILURE_SHOWN_NS (3600 * SECOND_NS) /* of a move, as of an update */
+/* how long a failed move is shown, like a failed update */
+#define FAILURE_SHOWN_NS (3600 * SECOND_NS)
 
 static const char *give_reason(const struct volume_rules *r, const char *text)
 {
@@ -34,7 +35,8 @@ static const char *give_peer_reason(const struct volume_rules *r, const char *te
 			    give_reason(r, text));
 }
 
-/* A node's error names no host. word: "to" or "on". */
+/* Returns the copy's error and the next step. Adds the host, which a node's error does not name,
+ * after `word` ("to" or "on"). */
 static const char *give_copy_error(const struct volume_rules *r, const char *word,
 				   const struct volume_copy *c)
 {
@@ -68,8 +70,8 @@ static int is_data_coming(const struct volume_rules *r, const struct task *t)
 	return 0;
 }
 
-/* Returns 1 if some of the tasks that share t's volumes mount a tie, and others do not. The others
- * fail over whatever the peer has at that path. */
+/* Returns 1 if only some of the tasks that share t's volumes mount a tie (a host path without
+ * data). The other tasks fail over whatever the copy's node has at that path. */
 static int may_fail_over_in_part(const struct volume_rules *r, const struct task *t)
 {
 	const struct state *s = r->turn->state;
@@ -103,8 +105,9 @@ static const struct volume *find_copied_volume(const struct volume_rules *r, con
 	return NULL;
 }
 
-/* project: its name, if the task's data is copied with it; else NULL. A swarm with too few managers
- * may have its copies only for drains, and the rule `quorum` warns of a manager that is missing. */
+/* Reports what would prevent the task's failover. `project` names its project if the data is copied
+ * with the project, and is NULL otherwise. Too few managers are only a notice: the copies may be
+ * meant only for drains, and the rule `quorum` warns of a missing manager. */
 static void judge_failover(const struct volume_rules *r, const char *project, const struct task *t)
 {
 	const struct failover_site site = placement_site(r->turn, r->view);
@@ -130,7 +133,8 @@ static void judge_failover(const struct volume_rules *r, const char *project, co
 		 arena_printf(a, "%s %s", who, failover_forecast_explain(&site, &f)));
 }
 
-/* project: as above. */
+/* Reports an overdue or failed copy. `project` names the task's project if the data is copied with
+ * the project, and is NULL otherwise. */
 static void judge_copy(const struct volume_rules *r, const char *project, const struct task *t,
 		       int64_t every_ns)
 {
@@ -157,7 +161,8 @@ static void judge_copy(const struct volume_rules *r, const char *project, const 
 		judge_failover(r, project, t);
 }
 
-/* Returns 1 if volume_rules_project judges the service's copy, once for all. */
+/* Returns 1 if the service's data is copied with its project, which volume_rules_project checks
+ * once. */
 static int is_copied_with_project(const struct volume_rules *r, const struct service *s)
 {
 	const struct project_data *data = project_data_of_service(r->view, s);
@@ -179,7 +184,7 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 		judge_copy(r, NULL, t, every_ns);
 }
 
-/* Returns a running task that writes to the part, or NULL. */
+/* Returns a running task that uses the volume, or NULL. */
 static const struct task *find_running_writer(const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;
@@ -190,7 +195,7 @@ static const struct task *find_running_writer(const struct state *s, const struc
 	return t;
 }
 
-/* Each host with a part has a copy of its own. */
+/* Checks one copy for each host that holds some of the project's data. */
 static void judge_project_copies(const struct volume_rules *r, const struct project_data *data)
 {
 	struct arena *a = r->turn->arena;
@@ -237,7 +242,8 @@ void volume_rules_project(const struct volume_rules *r, const struct service *s)
 	}
 }
 
-/* A stopped service's copies go on while a service without the label uses its volumes. */
+/* Checks the copies of a stopped service. They continue while a service without the copy label uses
+ * its volumes. */
 static void judge_stopped_copy(const struct volume_rules *r, const struct service *s,
 			       int64_t every_ns)
 {
@@ -258,7 +264,7 @@ static void judge_stopped_copy(const struct volume_rules *r, const struct servic
 	}
 }
 
-/* at_ns 0: the volume has no such thing. */
+/* Returns a sentence with the age of `what`, or "" if at_ns is 0. */
 static const char *describe_age(const struct volume_rules *r, const char *what, int64_t at_ns)
 {
 	char age[TIME_TEXT_MAX];
@@ -270,7 +276,8 @@ static const char *describe_age(const struct volume_rules *r, const char *what, 
 	return arena_printf(r->turn->arena, ". Its %s is %s old", what, age);
 }
 
-/* A task's reason is stored, so it cannot say how old the copy and the backup are. */
+/* Returns the ages of the copy and the backup of a lost volume. The task's stored reason cannot
+ * include them, because they keep changing. */
 static const char *describe_ages(const struct volume_rules *r, const struct task *t)
 {
 	const struct state *s = r->turn->state;
@@ -328,7 +335,8 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 	return waiting;
 }
 
-/* Returns when the volume's last task has ended, as far as the state tells; 0: one should run. */
+/* Returns when the volume's last task ended, as far as the state shows, or 0 if a task should be
+ * running. */
 static int64_t find_stop_time(const struct state *s, const struct volume *v)
 {
 	int64_t stopped_ns = 0;
@@ -359,7 +367,7 @@ static void judge_last_copy(const struct volume_rules *r, const struct volume *v
 
 	if (!stopped_ns || (!v->copy->err && r->turn->wall_ns - stopped_ns < COPY_GRACE_NS))
 		return;
-	/* Without a service, the volume gets no other peer. */
+	/* A volume that no service uses is not assigned another node for its copy. */
 	if (v->is_released && v->copy->peer && !node_query_is_up(r->turn->state, v->copy->peer))
 		return;
 	if (v->is_released && is_set_incomplete(r->turn->state, v))
@@ -381,7 +389,7 @@ static void judge_replicas(const struct volume_rules *r, const struct volume *v)
 		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_LEFT, left);
 }
 
-/* Returns 1 if the home is lost, while a task waits for something else first. */
+/* Returns 1 if the volume's home is lost, but a task reports that it waits for something else. */
 static int is_loss_hidden(const struct volume_rules *r, const struct volume *v)
 {
 	const struct state *s = r->turn->state;
@@ -408,8 +416,8 @@ static int is_stack_deployed(struct arena *a, const struct state *s, const char 
 	return 0;
 }
 
-/* Returns 1 if the service has another anonymous volume in v's place, as after `up -V`. Only the
- * first replica's volume has a key, which tells that place. */
+/* Returns 1 if the service now has another anonymous volume at v's mount point, as after `up -V`.
+ * Only the first replica's volume has the key that identifies the mount point. */
 static int is_renewed(struct arena *a, const struct state *state, const struct service *s,
 		      const struct volume *v)
 {
@@ -431,8 +439,9 @@ static int is_renewed(struct arena *a, const struct state *state, const struct s
 	return 0;
 }
 
-/* No file names an anonymous volume, so a user may never look for it. After `down`, its replica
- * finds it again. */
+/* Reports an anonymous volume that its service has left behind. No Compose file names it, so a user
+ * might never look for it. After `down` there is no report, because the replica will use it
+ * again. */
 static void judge_released(const struct volume_rules *r, const struct volume *v)
 {
 	const struct state *s = r->turn->state;
@@ -452,12 +461,12 @@ static void judge_released(const struct volume_rules *r, const struct volume *v)
 
 /* What keeps tasks from the volume's data. */
 enum data_trouble {
-	DATA_FINE, /* or a waiting task has the reason as its error */
+	DATA_FINE, /* also if a waiting task already reports the reason */
 	DATA_UNDECIDED,
 	DATA_VANISHED_UNDER_TASK, /* a task still runs on a folder that is gone */
 	DATA_ONLY_IN_COPY, /* the folder is gone, and its project uses another */
 	DATA_MISSING,
-	DATA_LACKS_FILES, /* of a tie */
+	DATA_LACKS_FILES, /* a host path that tasks need (a tie) lacks its files */
 };
 
 static bool is_only_in_copy(const struct state *s, const struct volume *v)
@@ -555,7 +564,7 @@ static bool may_lack_last_copy(const struct volume *v)
 
 	if (!v->copy || v->copy->is_final)
 		return false;
-	/* The set gets its next copy afterwards. */
+	/* The volume is copied again after the move or the import. */
 	if (v->move || v->arrival)
 		return false;
 	/* A home that has never had the volume has nothing to copy. */

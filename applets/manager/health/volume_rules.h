@@ -8,25 +8,28 @@
 
 struct volume_rules {
 	const struct api_context *turn;
-	/* Gets each problem; the text is in the turn's arena. */
+	/* Is called for each problem; the text is in the turn's arena. */
 	void (*found)(void *context, enum severity severity, enum health_rule rule,
 		      const char *text);
 	void *context;
-	struct strings stacks; /* of the reader, see api/scope.h */
+	struct strings stacks; /* the stacks that the caller may see (api/scope.h) */
 	/* Set by a rule: ids of further objects, whose services its next problem affects. */
 	struct strings *also;
 	struct pass *view; /* see placement_view */
 };
 
-/* Finds the service's tasks that wait for their data, and their late copies. Returns how many such
- * tasks wait: no other rule needs to name them. running: its tasks that run. is_overdue: it has
- * lacked replicas for too long, whatever the age of the tasks that wait now. */
+/* Reports the service's tasks that wait for their data, and their overdue copies. Returns the
+ * number of waiting tasks, which no other rule needs to report. `running` is the number of running
+ * tasks. is_overdue says that the service has lacked replicas for too long, however new the waiting
+ * tasks are. */
 uint64_t volume_rules_service(const struct volume_rules *r, const struct service *s,
 			      uint64_t running, int is_overdue);
-/* Finds a service that runs apart from its project. For the project's first service, also finds a
- * late copy, what would prevent a failover, and what that would leave behind. */
+/* Reports a service that runs on another host than its project. For the project's first service,
+ * also reports an overdue copy, what would prevent a failover, and what a failover would leave
+ * behind. */
 void volume_rules_project(const struct volume_rules *r, const struct service *s);
-/* Finds open questions, losses, failed moves, and missing last copies. */
+/* Reports conflicts that the user must resolve, lost data, failed moves, and missing final
+ * copies. */
 void volume_rules_volume(const struct volume_rules *r, const struct volume *v);
 /* Finds the sets that have failed a check. Sets *object to each volume's id, which the state may
  * lack. */

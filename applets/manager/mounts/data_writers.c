@@ -1,5 +1,5 @@
-/* Implements data_writers.h. A writer has its name in the compose file, so that each `compose run`
- * replaces the claim of the run before. */
+/* Implements data_writers.h. A writer is stored under its name in the Compose file, so that each
+ * `compose run` replaces the claim of the previous run. */
 #include "applets/manager/mounts/data_writers.h"
 #include <string.h>
 #include "applets/manager/state/mounted.h"
@@ -62,7 +62,8 @@ int data_writers_lies_outside(struct arena *a, const struct state *state, const 
 
 	if (!record || !labels_get(&record->folders, arena_printf(a, "%s:%s", project, name)))
 		return 0;
-	/* The record keeps a key after the compose file has moved up. */
+	/* The project's record keeps a folder's key even after the Compose file has moved to a
+	 * parent folder. */
 	return !record->checkout || !record->checkout[0] || !record->checkout[1] ||
 	       !host_path_is_within(name, record->checkout);
 }
@@ -85,8 +86,8 @@ int data_writers_is_hosts_path(const char *path)
 	return host_path_is_of_system(path) || host_path_is_socket(path);
 }
 
-/* Returns the volume or folder with a writable mount's data, or NULL. persistent: struct
- * mounted. */
+/* Returns the volume or folder that a writable mount writes to, or NULL. `persistent` is a list of
+ * struct mounted. */
 static const char *name_written_data(struct arena *a, const struct list *persistent,
 				     const struct mount *m)
 {
@@ -162,7 +163,8 @@ int data_writers_has_other(struct arena *a, const struct state *state, const str
 
 /* ---- what a volume remembers ---- */
 
-/* source: as the service's mount has it. */
+/* Returns how the service's labels want this data backed up. `source` is the source as written in
+ * the mount. */
 static enum writer_claim read_claim(struct arena *a, const struct service *s, const char *name,
 				    const char *source)
 {
@@ -235,11 +237,13 @@ void data_writers_note(struct arena *a, const struct state *state, const struct 
 			claim == CLAIM_EXCLUDED &&
 			!slice_is(slice_of(labels_get(&v->writers, writer)), claim_names[claim]);
 
-		/* A tool does not speak for the writers of a volume that has none on record. */
+		/* A one-off container cannot exclude a volume from the backups if it is already
+		 * saved and has no recorded writers. */
 		if (is_new_exclusion && is_one_off && !v->writers.count && is_in_backups(state, v))
 			return;
 		v->project = project;
-		/* A deployed service overrules the absent ones, such as its own former name. */
+		/* A deployed service overrules writers that no longer exist, such as itself under a
+		 * former name. */
 		if (is_new_exclusion && !is_one_off)
 			drop_absent_writers(a, state, v);
 		v->writers = labels_with(a, &v->writers, writer, claim_names[claim]);

@@ -1,7 +1,8 @@
-/* data_writers.h - a volume's writers, and what their labels ask of the backups. Pure.
+/* data_writers.h - the services that write to a volume, and their labels for backups. Pure.
  *
  * The service of a `compose run`, or of a profile, may be gone long before the next backup. So a
- * volume remembers its project's writers. Results are in `a`, or borrowed from the arguments.
+ * volume remembers which services of its project write to it. Results are allocated in `a`, or
+ * borrowed from the arguments.
  */
 #ifndef SB_APPLETS_MANAGER_MOUNTS_DATA_WRITERS_H
 #define SB_APPLETS_MANAGER_MOUNTS_DATA_WRITERS_H
@@ -9,9 +10,10 @@
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/volume.h"
 
-enum { WRITERS_MAX = 50 }; /* that a volume remembers; each renamed service adds one */
+/* the most writers that a volume remembers; each renamed service adds one */
+enum { WRITERS_MAX = 50 };
 
-/* What a writer asks for. If writers differ, the first of these counts. */
+/* How a writer wants the volume backed up. If writers differ, the value listed first applies. */
 enum writer_claim {
 	CLAIM_LIVE,
 	CLAIM_SAVED, /* also with `dump-only`: without its service, there is no dump */
@@ -20,10 +22,10 @@ enum writer_claim {
 	CLAIM_NONE,
 };
 
-/* Returns the service's labels about backups; those of its container count, too. */
+/* Returns the service's backup settings, from its own labels or else from its container's. */
 struct settings data_writers_settings(const struct service *s);
-/* Returns 1 if a label's list, which may be NULL, has the data's name, or a path at which the
- * service mounts it. source: as its mount has it. */
+/* Returns 1 if `list`, a label's value or NULL, contains the volume's name or a path at which the
+ * service mounts it. `source` is the source as written in the mount. */
 int data_writers_is_listed(struct arena *a, const struct service *s, const char *list,
 			   const char *name, const char *source);
 /* Returns 1 if the service's labels let restic read that data while it changes. */
@@ -38,7 +40,7 @@ int data_writers_lies_outside(struct arena *a, const struct state *state, const 
 /* Returns 1 for a path that belongs to its host, although a service can write to it: a socket, a
  * part of the operating system, or a folder around such a part. */
 int data_writers_is_hosts_path(const char *path);
-/* Returns the writable mounts of the service's slot: "SERVICE:TARGET" -> the volume or folder. */
+/* Returns the writable mounts of the service's slot, as "SERVICE:TARGET" -> volume or folder. */
 struct labels data_writers_mounts(struct arena *a, const struct service *s, uint64_t slot);
 /* Returns 1 if the service has a writable bind at or below the folder. */
 int data_writers_can_write(struct arena *a, const struct service *s, const char *folder);
@@ -51,12 +53,13 @@ void data_writers_note(struct arena *a, const struct state *state, const struct 
 		       struct volume *v);
 /* Returns 1 if the service is among v->writers. */
 int data_writers_include(const struct volume *v, const struct service *s);
-/* Returns the claim that counts. */
+/* Returns the claim that applies among those of the volume's writers. */
 enum writer_claim data_writers_claim(const struct volume *v);
-/* Returns the volume's project, or NULL. Without writers, its labels or its key may tell. */
+/* Returns the volume's project, or NULL. If it has no writers, its labels or its key are used. */
 const char *data_writers_project(struct arena *a, const struct volume *v);
 /* Returns 1 if any volume has writers of that project. */
 int data_writers_has_project(const struct state *state, const char *project);
-/* Returns 1 if an unused anonymous volume or folder has another in its place, as after `up -V`. */
+/* Returns 1 if an unused anonymous volume or folder has been replaced by another, as after `up
+ * -V`. */
 int data_writers_have_replaced(struct arena *a, const struct state *state, const struct volume *v);
 #endif

@@ -12,7 +12,7 @@
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 
-/* Returns the service's newest task that has told its volumes, or has run without any; or
+/* Returns the service's newest task that has reported its volumes, or has run without any; or
  * nullptr. */
 static const struct task *find_telling_task(const struct state *state, const struct service *s)
 {
@@ -67,7 +67,7 @@ static struct strings list_image_volumes(struct arena *a, const struct task *t, 
 	return all;
 }
 
-/* Returns the absolute paths in the variables whose "NAME=" begins like that. */
+/* Returns the absolute paths in the environment variables whose "NAME=" begins with the prefix. */
 static struct strings list_variable_paths(struct arena *a, const struct container_spec *c,
 					  const char *prefix)
 {
@@ -109,7 +109,9 @@ static int overlaps_any_path(const char *target, const struct strings *paths)
 struct written_mount {
 	const struct mount *mount;
 	const char *target;
-	const char *name; /* of its volume, or of the persistent folder around it; or nullptr */
+	/* the name of the mount's volume, or of the persistent folder that contains it; or
+	 * nullptr */
+	const char *name;
 };
 
 static const char *name_written_mount(struct arena *a, const struct task *t, const struct mount *m)
@@ -159,15 +161,18 @@ static int is_path_in_mount(const char *path, const char *target, const struct s
 	return host_path_is_within(path, target);
 }
 
-/* What tells where a service's database lies. All paths are in its container. */
+/* The paths that show where a service's database is stored. All are paths in its container. */
 struct data_paths {
 	struct strings of_image; /* the image's VOLUMEs */
-	struct strings undeclared; /* those of them whose content ends with the task */
-	struct strings pgdata; /* that variable */
-	/* PostgreSQL does not set itself up beside an old WAL, wherever that lies. */
+	/* the image's VOLUMEs whose content is lost when the task ends */
+	struct strings undeclared;
+	struct strings pgdata; /* the path in PGDATA */
+	/* The WAL's folder. PostgreSQL refuses to initialise while an old WAL exists, wherever it
+	 * is. */
 	struct strings wal;
-	bool has_match; /* a mount of the user's overlaps a VOLUME */
-	bool is_in_mount; /* PGDATA lies in a mount; without it, a mount lies in a VOLUME */
+	bool has_match; /* a mount that the user has declared overlaps a VOLUME */
+	/* PGDATA is inside a mount; or, without PGDATA, a mount is inside a VOLUME */
+	bool is_in_mount;
 };
 
 static bool holds_data_path(const struct data_paths *paths, const struct written_mount *m)
@@ -210,7 +215,7 @@ static enum mount_role classify_mount(struct arena *a, const struct state *state
 	/* The user has mounted the image's own place for the data. */
 	if (paths->has_match)
 		return MOUNT_UNRELATED;
-	/* A tmpfs, for example. */
+	/* The mount has no volume, like a tmpfs. */
 	if (!m->name && !persistent_is_nameless(m->mount))
 		return MOUNT_UNRELATED;
 	/* The folder has the project's code or configuration. */

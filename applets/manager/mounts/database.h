@@ -1,7 +1,8 @@
-/* database.h - which of a service's mounts have the data that its dump stands for. Pure.
+/* database.h - finds the mounts of a service that hold the data which its dump contains. Pure.
  *
- * They are the writable mounts at, above or below a VOLUME of its image. If the user has declared
- * no such mount, the data may be in any writable one. Results are in `a`, or borrowed.
+ * These are the writable mounts at, above or below a VOLUME of the service's image. If the user has
+ * declared no such mount, the data may be in any writable mount. Results are allocated in `a`, or
+ * borrowed.
  */
 #ifndef SB_APPLETS_MANAGER_MOUNTS_DATABASE_H
 #define SB_APPLETS_MANAGER_MOUNTS_DATABASE_H
@@ -9,12 +10,13 @@
 
 struct database {
 	struct strings volumes; /* names of the volumes and folders, saved or not */
-	struct strings needed; /* the same, without those that a mounted PGDATA rules out */
-	const char *unkept; /* a path of the data that ends with the task, or NULL */
-	const char *pgdata; /* that variable, or NULL */
+	struct strings needed; /* `volumes` without those that a mounted PGDATA rules out */
+	const char *unkept; /* a data path whose content is lost when the task ends, or NULL */
+	const char *pgdata; /* the value of PGDATA, or NULL */
 };
 
-/* known: the image's VOLUMEs as lines, in case no task tells them; may be NULL. */
+/* Finds the service's data. `known` lists the image's VOLUMEs, one per line, in case no task
+ * reports them; it may be NULL. */
 struct database database_find(struct arena *a, const struct state *state, const struct service *s,
 			      const char *known);
 /* Returns the paths at which the service's last container has a volume that its settings lack. */

@@ -19,10 +19,10 @@ static bool waits_in_place(const struct task *t)
 /* Returns true if the task stays although its node lacks the data. */
 static bool outlasts_loss(const struct state *s, const struct volume *v, const struct task *t)
 {
-	/* A copy would let its replacement start. */
+	/* With a copy, a replacement task could start. */
 	if (v->copy || v->former)
 		return false;
-	/* So would a label or the swarm's setting. */
+	/* A label or the swarm's setting could also let a replacement start, without the data. */
 	if (pinned_minds_no_data(s, t))
 		return false;
 	return waits_in_place(t) || vanished_is_task(v, t);
@@ -34,25 +34,26 @@ static bool is_start_undecided(const struct state *s, const struct volume *v, co
 	bool is_undecided = false;
 
 	if (t->awaits_check && t->status.state < TASK_STARTING)
-		(void)holder_choose(s, v, t, &is_undecided); /* only the question matters */
+		(void)holder_choose(s, v, t, &is_undecided); /* only is_undecided is needed */
 	return is_undecided;
 }
 
-/* t is on v's home, and v moves. */
+/* Returns true if t, which runs on v's home, must stop now for v's move. */
 static bool must_stop_for_move(const struct volume *v, const struct task *t)
 {
 	/* No task starts during a move. */
 	if (t->status.state != TASK_RUNNING)
 		return true;
-	/* The target has its draft, so it is time for the final copy. A task that is leaving stops
-	 * when its turn comes. */
+	/* The target has a first copy, so the task stops for the final copy. A task that is leaving
+	 * its node stops when its turn comes. */
 	if (v->move->copy.copied_at && !t->leaves_at)
 		return true;
-	/* The move may find nothing to copy. Only without a task can that home be given up. */
+	/* The move may find nothing to copy. Such a home can be given up only once no task runs
+	 * there. */
 	return v->move->copy.err && !volume_home(v)->is_seen;
 }
 
-/* v may be nullptr. */
+/* Returns true if t must stop because of the volume v, which may be nullptr. */
 static bool must_stop_for(const struct state *s, const struct volume *v, const struct task *t)
 {
 	const struct volume_holder *h = volume_holder(v, t->node_id);
@@ -106,7 +107,7 @@ static bool is_target_preparing(const struct state *s, const struct volume *v)
 {
 	if (v->move)
 		return !v->move->copy.copied_at;
-	/* The move to the peer is about to begin. */
+	/* The move to the copy's node is about to begin. */
 	return v->copy && node_query_is_open(state_node(s, v->copy->peer));
 }
 

@@ -1,7 +1,7 @@
-/* folder_origin.h - the first home of folders, ties and the engines' anonymous volumes. Pure.
+/* folder_origin.h - chooses the first home of folders, ties and anonymous volumes. Pure.
  *
- * No node reports these unasked (model/persistent.h), so they begin where their service has come
- * from.
+ * Nodes report these only when asked (model/persistent.h), so their first home is the node on which
+ * their service ran before.
  */
 #ifndef SB_APPLETS_MANAGER_MOUNTS_FOLDER_ORIGIN_H
 #define SB_APPLETS_MANAGER_MOUNTS_FOLDER_ORIGIN_H
@@ -10,10 +10,12 @@
 /* Returns the id of the node that should be the home of a volume of s that has none, or NULL. */
 const char *folder_origin_first_home(struct pass *turn, const struct service *s,
 				     const struct volume *v);
-/* Returns 1 for a tie that may end with its last service, because its project has no folder. */
+/* Returns 1 for a tie (a host path without data) that may be forgotten with its last service,
+ * because its project has no folder. */
 int folder_origin_is_spent(const struct state *s, const struct volume *v);
 /* Returns 1 if v's project uses another folder for the same path now. */
 int folder_origin_is_superseded(const struct state *s, const struct volume *v);
-/* Returns 1 if the scheduler has guessed a folder's home, and a task or a move finds none. */
+/* Returns 1 if the scheduler has guessed a folder's home, and a task or a move does not find the
+ * folder there. */
 int folder_origin_is_mistaken(struct pass *turn, const struct volume *v, int cannot_move);
 #endif

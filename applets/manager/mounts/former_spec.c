@@ -46,7 +46,7 @@ int former_spec_has_same_files(const struct service_spec *now, const struct serv
 	return 1;
 }
 
-/* Returns 1 if one of the volumes in such a label has data or tasks on several nodes. */
+/* Returns 1 if a volume in this comma-separated list has data or tasks on several nodes. */
 static int has_split_volume(struct arena *a, const struct state *s, struct slice names)
 {
 	struct strings nodes = { 0 };
@@ -71,7 +71,7 @@ static int has_split_volume(struct arena *a, const struct state *s, struct slice
 	return nodes.count > 1;
 }
 
-/* value: NULL removes the label. */
+/* Sets the label, or removes it if value is NULL. */
 static void set_service_label(struct arena *a, struct service_spec *spec, const char *key,
 			      const char *value)
 {
@@ -81,7 +81,9 @@ static void set_service_label(struct arena *a, struct service_spec *spec, const 
 		spec->labels = labels_without(a, &spec->labels, key);
 }
 
-/* A checkout keeps its files. A job gets no further label, because each update would run it. */
+/* Records in labels which files the checkout has and which the former spec wants, because a
+ * rollback does not change a checkout's files. A job gets no additional label, because each update
+ * would run it. */
 static void label_checkout(struct arena *a, const struct service_spec *now,
 			   struct service_spec *former)
 {
@@ -113,7 +115,7 @@ struct strings former_spec_adapt(struct arena *a, const struct state *s,
 		set_service_label(a, former, TOGETHER_LABEL, together);
 	else if (has_split_volume(a, s, slice_of(labels_get(&former->labels, TOGETHER_LABEL))))
 		set_service_label(a, former, TOGETHER_LABEL,
-				  ""); /* to gather them would hide data */
+				  ""); /* moving the replicas together would hide data */
 	set_service_label(a, former, SOURCES_LABEL,
 			  former_spec_has_same_files(now, former) ?
 				  labels_get(&now->labels, SOURCES_LABEL) :

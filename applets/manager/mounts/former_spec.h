@@ -1,26 +1,28 @@
-/* former_spec.h - the mounts of a service that returns to a former spec, by any rollback. Pure.
+/* former_spec.h - adapts a service's mounts when any rollback restores a former spec. Pure.
  *
- * What a release has brought returns, and what the service writes stays as it is.
+ * The files that a release has deployed are rolled back. The data that the service writes stays as
+ * it is.
  */
 #ifndef SB_APPLETS_MANAGER_MOUNTS_FORMER_SPEC_H
 #define SB_APPLETS_MANAGER_MOUNTS_FORMER_SPEC_H
 #include "applets/manager/state/state.h"
 
-/* With the service's name and the target. */
+/* A format that takes the service's name and the mount's target. */
 #define FORMER_SPEC_EDITED \
 	"%s keeps the present %s, because a task has changed it: for the former one, run " \
 	"'swarmbox compose up --replace-host-files' with that release's files"
 
 /* Returns 1 if the mounts have two versions of one writable file. former may be NULL. */
 int former_spec_has_other_version(const struct mount *now, const struct mount *former);
-/* Returns the holder of the version that this mount has, or NULL. */
+/* Returns the home of the volume that stores the mount's version of a file, or NULL. */
 const struct volume_holder *former_spec_home(struct arena *a, const struct state *s,
 					     const struct mount *now);
-/* Returns 1 if both have the same small read-only files (model/projected.h). */
+/* Returns 1 if both specs have the same small read-only files (model/projected.h). */
 int former_spec_has_same_files(const struct service_spec *now, const struct service_spec *former);
-/* Makes `former` a deep copy in a, and adapts that. Replicas stay together, a moved checkout
- * keeps its new paths, and tasks read the copies of a checkout's files that have changed since.
- * Returns the targets of the files that stay because a task has changed them. */
+/* Replaces `former` with a deep copy in `a`, and adapts the copy: replicas stay together, a moved
+ * checkout keeps its new paths, and tasks read the stored copies of checkout files that have
+ * changed since. Returns the targets of the files that are not rolled back because a task has
+ * changed them. */
 struct strings former_spec_adapt(struct arena *a, const struct state *s,
 				 const struct service_spec *now, struct service_spec *former);
 #endif

@@ -25,7 +25,8 @@ bool holder_has_lost_writes(const struct state *s, const struct volume *v,
 {
 	if (!v->loss || h->standing != HOLDER_LEFT)
 		return false;
-	/* A host from which the data has vanished has those writes only once it is back there. */
+	/* A host from which the data has vanished has the lost writes only once the data is back
+	 * there. */
 	if (v->loss->cause == LOSS_VANISHED && (!h->generation || h->err))
 		return false;
 	return slice_is(slice_of(v->loss->host), holder_hostname(s, h));
@@ -45,7 +46,7 @@ bool holder_is_back_on_lost_host(const struct state *s, const struct volume *v)
 
 	if (!v->loss || !home || v->arrival || v->loss->cause == LOSS_VANISHED)
 		return false;
-	/* The loss itself has begun a generation, and each move since then another. */
+	/* The loss itself started a new generation, and each later move started another. */
 	if (!v->replaced || v->generation <= v->replaced)
 		return false;
 	return slice_is(slice_of(v->loss->host), holder_hostname(s, home));
@@ -74,7 +75,8 @@ static bool is_home_empty(const struct state *s, const struct volume *v)
 		return false;
 	if (home->is_seen)
 		return home->is_empty;
-	/* The node has not listed the volume, which tells nothing before its first list. */
+	/* The node has not listed the volume. That proves nothing until the node has sent its first
+	 * list. */
 	return v->is_released || (n && n->counted_era != ERA_UNLISTED);
 }
 
@@ -111,14 +113,14 @@ static bool is_contender(const struct state *s, const struct volume *v,
 {
 	if (h->standing == HOLDER_HOME)
 		return true;
-	/* Data of unknown order. */
+	/* Data that cannot be ordered against the home's may be newer. */
 	if (volume_may_be_newer(h))
 		return true;
 	if (h->standing != HOLDER_OWN)
 		return false;
 	if (h->is_empty || h->is_shared)
 		return false;
-	/* What replicas have written counts until a home has data of its own. */
+	/* Data that replicas have written may be the newest until a home has data of its own. */
 	return is_unwritten(s, v);
 }
 
@@ -144,7 +146,8 @@ bool holder_is_under_task(struct arena *a, const struct state *s, const struct t
 
 /* ---- the choice ---- */
 
-/* A node that was removed may return with any labels. */
+/* Returns true if the task's constraints allow the holder's node. A removed node is always allowed,
+ * because it may return with any labels. */
 static bool may_run_at(const struct state *s, const struct task *t, const struct volume_holder *h)
 {
 	const struct node *n = state_node(s, h->node_id);
@@ -152,7 +155,8 @@ static bool may_run_at(const struct state *s, const struct task *t, const struct
 	return !t || !n || node_query_fits(s, &t->spec, n);
 }
 
-/* Replicas claim a home's data as soon as it is left. The task must not wait for it again. */
+/* Returns true if the task has already waited its full time for this holder. Replicas claim a
+ * home's data as soon as it is given up, and the task must not wait for that data again. */
 static bool is_waited_out(const struct state *s, const struct volume *v, const struct task *t,
 			  const struct volume_holder *h)
 {
@@ -168,10 +172,11 @@ static bool is_waited_out(const struct state *s, const struct volume *v, const s
 
 struct contenders {
 	uint32_t count;
-	const struct volume_holder *newest; /* by its mark */
-	bool has_unsorted; /* one of them has data of unknown order */
-	uint32_t fitting_count; /* so many meet the task's constraints */
-	const struct volume_holder *fitting; /* one of those, if possible on an open node */
+	const struct volume_holder *newest; /* the contender with the highest generation */
+	bool has_unsorted; /* a contender has data whose age relative to the others is unknown */
+	uint32_t fitting_count; /* the number of contenders that meet the task's constraints */
+	/* a contender that meets them, if possible on a node that accepts tasks */
+	const struct volume_holder *fitting;
 };
 
 static struct contenders find_contenders(const struct state *s, const struct volume *v,
@@ -198,8 +203,8 @@ static struct contenders find_contenders(const struct state *s, const struct vol
 	return found;
 }
 
-/* Returns true if the marks show that a task has run on other data since it last ran on the
- * fitting data. A constraint then does not make that data count. */
+/* Returns true if the generations show that a task has run on other data since it last ran on the
+ * data that fits its constraints. The constraints then do not justify using that data. */
 static bool is_fitting_outdated(const struct volume *v, const struct contenders *c)
 {
 	if (volume_home(v) || !c->fitting)
@@ -234,10 +239,11 @@ static enum choice_kind classify_choice(const struct state *s, const struct volu
 		return CHOICE_UNDECIDED;
 	if (!home)
 		return CHOICE_BY_CONSTRAINTS;
-	/* They are no reason to start beside the home: no mark guards that data. */
+	/* Constraints do not justify a start away from the home: no generation protects that
+	 * data. */
 	if (c->fitting != home)
 		return CHOICE_UNDECIDED;
-	/* Nor to start empty while another host has data. */
+	/* Constraints do not justify a start with an empty volume while another host has data. */
 	if (is_home_empty(s, v))
 		return CHOICE_UNDECIDED;
 	return CHOICE_BY_CONSTRAINTS;
@@ -269,7 +275,8 @@ const struct volume_holder *holder_choose(const struct state *s, const struct vo
 
 /* ---- the question ---- */
 
-/* Returns the way out if t's service and another seem to mean two volumes by one name; else "". */
+/* Returns advice if t's service and another service seem to use one name for two different volumes,
+ * or else "". */
 static const char *advise_parting(struct arena *a, const struct state *s, const struct volume *v,
 				  const struct task *t)
 {
@@ -320,7 +327,7 @@ const char *holder_question(struct arena *a, const struct state *s, const struct
 	bool is_undecided = false;
 
 	while (!is_undecided && (t = pinned_next(a, s, v->meta.id, &it)))
-		(void)holder_choose(s, v, t, &is_undecided); /* only the question matters */
+		(void)holder_choose(s, v, t, &is_undecided); /* only is_undecided is needed */
 	if (!is_undecided)
 		return nullptr;
 	return arena_printf(a,

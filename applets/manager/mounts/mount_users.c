@@ -10,17 +10,18 @@ struct use {
 	const struct mounted *volume;
 	const struct service *service;
 	uint64_t slot;
-	struct task *task; /* that the slot would get; all its uses share it. Zero until needed */
+	/* the task that the slot would get, shared by all its uses; zeroed until needed */
+	struct task *task;
 };
 
 struct volume_users {
-	struct use *uses; /* of the first slots, sorted by the volume's name */
+	struct use *uses; /* the mounts of each service's first slot, sorted by the volume's name */
 	uint32_t count;
 	struct list slotted; /* const struct service *, with volumes for each slot */
 	struct remote_volume_users remote;
 };
 
-/* A remote volume may have stranded data. */
+/* A remote volume counts, too, because a node may still have local data under its name. */
 int mount_users_have_data(const struct service *s)
 {
 	return s && (mounted_data(&s->spec.task_template) != DATA_NONE ||
@@ -64,7 +65,7 @@ static struct volume_users *index_users(struct pass *turn)
 	return u;
 }
 
-/* Returns the uses of that name by later slots. */
+/* Returns the uses of the volume with that name by slots other than the first. */
 static struct list find_later_uses(struct pass *turn, const struct list *slotted, const char *name)
 {
 	struct list found = { 0 };

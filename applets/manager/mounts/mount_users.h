@@ -1,6 +1,7 @@
-/* mount_users.h - which services mount a volume. Pure.
+/* mount_users.h - finds the services that mount a volume. Pure.
  *
- * The state knows only a volume's tasks. So the first question of a pass indexes all services.
+ * The state indexes only a volume's tasks. So the first call in a pass builds an index of all
+ * services.
  */
 #ifndef SB_APPLETS_MANAGER_MOUNTS_MOUNT_USERS_H
 #define SB_APPLETS_MANAGER_MOUNTS_MOUNT_USERS_H
@@ -10,10 +11,11 @@
 int mount_users_have_data(const struct service *s);
 /* Returns one of the services that mount the volume in any slot, or NULL. */
 const struct service *mount_users_find(struct pass *turn, const char *name);
-/* Returns the task that each such service would get, if that is pinned to the volume:
- * const struct task *, in the turn's arena. */
+/* For each service that mounts the volume, returns the task that it would create, if that task
+ * would be pinned to the volume. The list holds const struct task *, in the turn's arena. */
 struct list mount_users_tasks(struct pass *turn, const char *name);
-/* Returns 1 if the volume has data that a service's mount of NFS or another driver would strand. */
+/* Returns 1 if the volume has local data that would be left unused because a service mounts it with
+ * NFS or another driver. */
 int mount_users_strand(struct pass *turn, const struct volume *v);
 /* Returns 1 if a task that is pinned to one of these volumes does not mount the tie. */
 int mount_users_do_without(struct arena *a, const struct state *s, const struct strings *set,

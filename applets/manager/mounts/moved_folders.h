@@ -6,9 +6,9 @@
 #define SB_APPLETS_MANAGER_MOUNTS_MOVED_FOLDERS_H
 #include "applets/manager/state/state.h"
 
-/* If one of the spec's folders is gone, and its project has another path for it now, gives the spec
- * that path. Its ties (model/persistent.h) then follow, too. Changes the mounts in place, so
- * `former` must be a deep copy. now: the service's present spec, or NULL. */
+/* If one of the spec's folders is gone, and its project now has another path for it, changes the
+ * spec to that path. The spec's ties (model/persistent.h) are then changed, too. Edits the mounts
+ * in place, so `former` must be a deep copy. `now` is the service's current spec, or NULL. */
 void moved_folders_follow(struct arena *a, const struct state *s, const struct service_spec *now,
 			  struct service_spec *former);
 #endif

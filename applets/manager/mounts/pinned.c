@@ -5,7 +5,8 @@
 #include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/settings.h"
 
-/* The replicas of a new spec are no reason to leave a home that only the old spec mounts. */
+/* Returns true if only the old spec mounts this volume, and it has a home. A task of the old spec
+ * stays pinned there, even if the new spec has several replicas. */
 static bool is_dropped_mount(struct arena *a, const struct state *s, const struct service *service,
 			     const struct mounted *m)
 {

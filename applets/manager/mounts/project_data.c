@@ -1,7 +1,8 @@
 /* Implements project_data.h.
  *
- * Easy to get wrong: each part must lead to the same whole, or the checks of two volumes would
- * undo each other's sets forever. So a volume is a part only if it knows its project, too. */
+ * Easy to get wrong: a lookup from any part must give the same project_data, or the checks of two
+ * volumes would undo each other's sets forever. So a volume is a part only if the project can also
+ * be found from the volume. */
 #include "applets/manager/mounts/project_data.h"
 #include <stdlib.h>
 #include <string.h>
@@ -46,8 +47,8 @@ static const char *make_name_prefix(struct arena *a, const char *project)
 	return prefix;
 }
 
-/* Under `--volumes leave` no project is a whole: a service would not follow its volume to the
- * project's next host. */
+/* Under `--volumes leave`, no project is treated as a unit: a service would not follow its volume
+ * to the project's next host. */
 bool project_data_exists(struct pass *turn, const char *project)
 {
 	const char *prefix = make_name_prefix(turn->arena, project);
@@ -62,7 +63,8 @@ bool project_data_exists(struct pass *turn, const char *project)
 	return false;
 }
 
-/* Returns const struct service *; none if the project is no whole yet. */
+/* Returns the project's services as const struct service *, or an empty list if the project is not
+ * treated as a unit yet. */
 static struct list list_services(struct pass *turn, const char *project)
 {
 	const char *prefix = make_name_prefix(turn->arena, project);
@@ -82,7 +84,7 @@ static struct list list_services(struct pass *turn, const char *project)
 	return all;
 }
 
-/* Returns the names of the projects that may have v. */
+/* Returns the names of the projects that may use v. */
 static struct strings list_projects(struct pass *turn, const struct volume *v)
 {
 	struct strings all = v->stacks;
@@ -159,7 +161,8 @@ static int has_use_of(const struct list *uses, const struct volume *v)
 	return 0;
 }
 
-/* shared: the volume that the project must use to be added; NULL for the first project. */
+/* Adds a project and its mounts. If `shared` is not NULL, the project is added only if it uses that
+ * volume. */
 static void add_project(struct pass *turn, struct project_data *data, const char *name,
 			const struct volume *shared, struct list *uses)
 {
@@ -188,7 +191,8 @@ static void add_project(struct pass *turn, struct project_data *data, const char
 		data->move = record->move;
 }
 
-/* Returns struct use, of that project and of those that share data with it. */
+/* Returns a struct use for each mount of that project and of the projects that share data with
+ * it. */
 static struct list gather_projects(struct pass *turn, struct project_data *data, const char *name)
 {
 	struct list uses = { 0 };
@@ -219,20 +223,22 @@ static bool is_idle(struct pass *turn, const struct project_data *data, const st
 	return !mount_users_find(turn, v->name) && !pinned_has_task(turn->arena, turn->state, v);
 }
 
-/* Returns true if a folder's files are also those of a mounted folder, which must lead. */
+/* Returns true if the folder v overlaps a mounted folder, which takes precedence. */
 static bool overlaps_part(const struct project_data *data, const struct volume *v)
 {
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		if (nested_is_within(v, data->parts[i].volume))
 			return true;
-		/* Around a mounted folder, a checkout has files that the target may have, too. */
+		/* If v contains a mounted folder, it may be a checkout with files that the target
+		 * has, too. */
 		if (nested_is_within(data->parts[i].volume, v) && !projects_owns_data(v->name))
 			return true;
 	}
 	return false;
 }
 
-/* What no move can take must not keep the project on its host. */
+/* Returns true if a move can take the idle volume along. Data that cannot move must not keep the
+ * project on its host. */
 static bool can_go_along(struct pass *turn, const struct project_data *data, const struct volume *v)
 {
 	if (volume_is_shared(v) || volume_fixed_kind(v) ||
@@ -295,7 +301,7 @@ static void add_idle_uses(struct pass *turn, const struct project_data *data, st
 
 /* ---- the parts ---- */
 
-/* Of one volume's uses, those without a constraint come first. */
+/* Sorts by volume. Among one volume's uses, those without a constraint come first. */
 static int compare_uses(const void *left, const void *right)
 {
 	const struct use *a = left, *b = right;
@@ -318,7 +324,7 @@ static int is_outside_folder(struct arena *a, const struct use *use)
 	return data_writers_is_outside(labels_get(&folders, name));
 }
 
-/* first to end: all uses of one volume. */
+/* Classifies a volume by all its uses, which range from `first` to `end`. */
 static enum part_kind classify_part(struct arena *a, const struct use *first, const struct use *end)
 {
 	int is_asked_for = 0, is_outside = 1;
@@ -343,7 +349,7 @@ static enum part_kind classify_part(struct arena *a, const struct use *first, co
 	return is_outside ? PART_OUTSIDE : PART_COPIED;
 }
 
-/* A copy of a folder has all that lies within it. */
+/* Marks the folders inside a copied folder as copied, because the copy includes them. */
 static void include_inner_folders(struct project_data *data)
 {
 	const struct project_part *end = data->parts + data->part_count;
@@ -437,7 +443,8 @@ int project_data_is_spared(const struct project_data *data, const struct project
 	return part->kind == PART_EXCLUDED || (data->is_copied && !data->is_too_large);
 }
 
-/* Data that is new during a move goes along with the rest of its host's. */
+/* Returns 1 if the part is moving. Data that is created during a move goes along with the other
+ * data on its host. */
 static int is_part_moving(const struct project_data *data, const struct project_part *part)
 {
 	const struct volume *v = part->volume;
@@ -459,7 +466,8 @@ static int is_plain_part(const struct project_part *part)
 	return part->kind == PART_COPIED || part->kind == PART_OUTSIDE;
 }
 
-/* A neighbour's move takes the volume of one service along. The rest must not stay behind. */
+/* Returns 1 if the part must join a move of another part. A service that must run beside another
+ * takes its volume along, and the rest of the project's data must not stay behind. */
 static int is_part_drawn_along(const struct project_data *data, const struct project_part *part)
 {
 	const struct volume *v = part->volume;

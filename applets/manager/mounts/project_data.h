@@ -1,10 +1,10 @@
-/* project_data.h - a project's data as one whole. Pure.
+/* project_data.h - treats all of a project's data as one unit. Pure.
  *
- * The problem. A database and its uploads are of use only together, although no container mounts
- * both. A copy or a move of one of them alone would split the project.
+ * The problem. A database and its uploads are useful only together, although no container mounts
+ * both. Copying or moving only one of them would split the project.
  *
- * The design. While a project is copied or moves, all of its data on one host is one set
- * (volumes/set/volume_set.h). No task is pinned to more than it mounts, so an import or a restore
+ * The design. While a project is copied or moved, all of its data on one host is one set
+ * (volumes/set/volume_set.h). A task is pinned only to what it mounts, so an import or a restore
  * stops only that volume's users. Projects that mount the same volume count as one. Two kinds of
  * data stay out of the project's copy:
  *
@@ -12,11 +12,12 @@
  *		own services asks for copies. It is a set of its own, except during a move
  *	placed	only services with a constraint mount it. Their own labels decide
  *
- * Data that no service mounts at present is *idle*. It is a part only while an operator's move
- * takes it along, so it has no copy and no say in the project's place.
+ * Data that no service currently mounts is *idle*. It is included only while an operator's move
+ * takes it along, so it has no copy and does not influence where the project runs.
  *
- * An upgrade alone must move and copy nothing. So a project is a whole only once a deploy has set
- * is_confined; until then, each function here gives NULL or 0. Results are in the turn's arena.
+ * An upgrade alone must not move or copy anything. So a project is treated as a unit only once a
+ * deploy has set is_confined; until then, each function here returns NULL or 0. Results are in the
+ * turn's arena.
  *
  * docs/reference/placement.md has the rules that users see.
  */
@@ -25,55 +26,59 @@
 #include "applets/manager/pass/pass.h"
 #include "applets/lib/model/project.h"
 
-/* Why the project's copy has a part, or lacks it. */
+/* Whether the project's copy includes a part, and if not, why. */
 enum part_kind { PART_COPIED, PART_EXCLUDED, PART_OUTSIDE, PART_FIXED, PART_PLACED, PART_IDLE };
 
 /* A volume, folder or tie that has a home. */
 struct project_part {
 	const struct volume *volume;
-	const struct service *user; /* mounts it; if possible, without a constraint */
+	const struct service *user; /* a service that mounts it, preferably without a constraint */
 	enum part_kind kind;
 };
 
 struct project_data {
-	struct strings names; /* of the projects */
-	const struct service **services; /* all of theirs, except those of `compose run` */
+	struct strings names; /* the names of the projects */
+	/* all services of these projects, except those of `compose run` */
+	const struct service **services;
 	uint32_t service_count;
 	struct project_part *parts; /* sorted by name */
 	uint32_t part_count;
 	int is_copied; /* a service asks for copies */
-	int is_too_large; /* it has more parts than a set can have, so they stay single */
+	/* there are more parts than fit into a set, so each is handled separately */
+	int is_too_large;
 	const struct project_move *move; /* the move under way, or NULL */
 	struct live_migration *live_migration; /* private to project_placement/live_migration.c */
 	struct project_data *next; /* private */
 };
 
 struct project_data *project_data_find(struct pass *turn, const char *name);
-/* Returns true if project_data_find has a result. It studies no service. */
+/* Returns true if project_data_find would return a result. It does not analyse the services. */
 bool project_data_exists(struct pass *turn, const char *project);
-/* s may be NULL. */
+/* Returns the data of the service's project, or NULL. s may be NULL. */
 struct project_data *project_data_of_service(struct pass *turn, const struct service *s);
 /* Returns the data of which v is a part. v may be NULL. */
 struct project_data *project_data_of_volume(struct pass *turn, const struct volume *v);
 /* Returns the part with this name, or NULL. data may be NULL. */
 const struct project_part *project_data_part(const struct project_data *data, const char *name);
 
-/* Returns 1 if the service, or another member of its group, has a constraint. */
+/* Returns 1 if the service, or another member of its sidecar group, has a constraint. */
 int project_data_is_placed(struct pass *turn, const struct service *s);
-/* Returns 1 if no copy may have the part, which may be NULL. */
+/* Returns 1 if the part must not be in any copy. part may be NULL. */
 int project_data_is_spared(const struct project_data *data, const struct project_part *part);
-/* Returns 1 if the part, which may be NULL, is in the one set of its host now. */
+/* Returns 1 if the part is now in the set that holds all the project's data on its host. part may
+ * be NULL. */
 int project_data_is_in_set(const struct project_data *data, const struct project_part *part);
-/* Returns the time that a lost home gets before a failover; 0 without a copy. data may be NULL. */
+/* Returns how long to wait for a lost home before a failover, or 0 without a copy. data may be
+ * NULL. */
 int64_t project_data_wait_ns(const struct project_data *data);
 
-/* Returns the idle data that a move takes from that node: const struct volume *. node_id may be
- * NULL. */
+/* Returns the unmounted data that a move takes along from that node, as a list of const struct
+ * volume *. node_id may be NULL. */
 struct list project_data_list_idle(struct pass *turn, const struct project_data *data,
 				   const char *node_id);
 /* Returns the project that an operator's move of v takes along, or NULL. */
 const struct project_data *project_data_moving_with(struct pass *turn, const struct volume *v);
-/* Like volume_advise_move, but names the project's command if there is such a project. */
+/* Works like volume_advise_move, but advises `compose move` if the volume moves with a project. */
 const char *project_data_advise_move(struct pass *turn, struct volume *const *members,
 				     uint32_t count, const struct volume *v, const char *to);
 #endif

@@ -11,10 +11,11 @@
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/state/revisions.h"
 
-enum { MOUNTS_LEVEL = 8 }; /* from which a volume stores its mounts */
-enum { MOUNTS_MAX = 50 }; /* that a volume remembers; each renamed service adds one */
+enum { MOUNTS_LEVEL = 8 }; /* the first level at which a volume stores its mounts */
+/* the most mounts that a volume remembers; each renamed service adds one */
+enum { MOUNTS_MAX = 50 };
 
-/* Returns the service's name in its file. */
+/* Returns the service's name in its Compose file, without the stack's prefix. */
 static const char *name_in_stack(struct arena *a, const struct service *s, const char *stack)
 {
 	const char *prefix = arena_printf(a, "%s_", stack);
@@ -192,7 +193,8 @@ static enum declared_as find_declaration(const struct list *all, const char *nam
 	return DECLARED_NOWHERE;
 }
 
-/* The managers do not follow who mounts a volume on other storage. */
+/* Returns true if the project may have mounted v. The managers do not track who mounts a volume on
+ * shared storage. */
 static bool may_have_mounted(const struct volume *v, const char *project)
 {
 	for (uint32_t i = 0; i < v->holders.count; i++) {
@@ -202,7 +204,8 @@ static bool may_have_mounted(const struct volume *v, const char *project)
 	return strings_have(&v->stacks, project);
 }
 
-/* A volume without a home, such as that of a global service, has no labels. */
+/* Returns true if the project owns v. A volume without a home, such as that of a global service,
+ * has no labels, so the project's declarations decide. */
 static bool is_owned_by(struct arena *a, const struct volume *v, const char *project,
 			enum declared_as declared)
 {

@@ -1,10 +1,10 @@
 /* project_inventory.h - all volumes and folders of a project or stack, mounted or not. Pure.
  *
- * Data outlives the services that have mounted it. So a volume's record tells which project has
- * made it, which stacks have mounted it, and where. project_data.h has only the mounted data, which
- * decides where a project runs.
+ * Data outlives the services that have mounted it. So a volume's record stores which project has
+ * created it, which stacks have mounted it, and where. project_data.h covers only the mounted data,
+ * which decides where a project runs.
  *
- * Results are in `a`, or borrowed from the state.
+ * Results are allocated in `a`, or borrowed from the state.
  */
 #ifndef SB_APPLETS_MANAGER_MOUNTS_PROJECT_INVENTORY_H
 #define SB_APPLETS_MANAGER_MOUNTS_PROJECT_INVENTORY_H
@@ -16,14 +16,14 @@ struct inventory_item {
 	const struct volume *volume;
 	enum data_kind kind;
 	struct strings mounts; /* "SERVICE:/path": the present ones, or else the last known */
-	bool is_mounted; /* by a service of the project */
+	bool is_mounted; /* a service of the project mounts it now */
 };
 
 /* Returns all that the project has made or mounted, also after `down`: struct inventory_item,
  * sorted by name. Ties (model/persistent.h) have no data, and are omitted. */
 struct list project_inventory_list(struct arena *a, const struct state *s, const char *project);
-/* Returns the project that has made the volume or folder; NULL for a path of the host, and for a
- * volume that its users call external. */
+/* Returns the project that has created the volume or folder. Returns NULL for a path of the host,
+ * and for a volume that its users declare as external. */
 const char *project_inventory_owner(struct arena *a, const struct volume *v);
 /* Notes in v->mounts where the task's service mounts v. */
 void project_inventory_note_mount(struct arena *a, const struct state *s, const struct task *t,

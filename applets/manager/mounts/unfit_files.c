@@ -11,8 +11,8 @@
 	"%s has files of another release in %s: run 'swarmbox " \
 	"compose up' with the files that you want"
 
-/* Returns a bind whose present version is not wanted, or NULL. One with another release in a part
- * of it has no version to compare. */
+/* Returns a bind whose current version is not the wanted one, or NULL. Skips a bind that contains a
+ * bind of another release, because it has no single version to compare. */
 static const char *find_unfit_bind(struct arena *a, struct strings wanted, struct strings present)
 {
 	for (uint32_t i = 0; i < present.count; i++) {
@@ -48,7 +48,8 @@ static struct strings list_recorded(struct arena *a, const struct state *s, cons
 	return all;
 }
 
-/* Without such a task, the node waits for the next start. */
+/* Returns 1 if a task on that node uses v and is not stopped. Without one, the node updates the
+ * files only at the next start. */
 static int has_unstopped_task(const struct state *s, const struct volume *v, const char *node_id)
 {
 	struct state_tasks it;

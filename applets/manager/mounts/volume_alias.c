@@ -10,7 +10,7 @@
 /* A name without the ".2" of a replica. */
 struct replica_name {
 	const char *base;
-	uint64_t slot; /* 0: the name has no such ending */
+	uint64_t slot; /* 0 if the name has no such suffix */
 };
 
 static struct replica_name split_slot(struct arena *a, const char *name)
@@ -60,8 +60,9 @@ static const struct volume *find_by_key(const struct state *s, const char *key)
 	return best;
 }
 
-/* Returns the present volume of a service's replica at the target, or nullptr. Without the service,
- * only the first replica's volume has a key, and the others have its name with their slot. */
+/* Returns the volume that a service's replica mounts at the target, or nullptr. If the service is
+ * gone, the volume is found by the key of the first replica's volume; the other replicas' volumes
+ * have the same name plus their slot. */
 static const char *find_at_place(struct arena *a, const struct state *s, struct replica_name owner,
 				 const char *target)
 {

@@ -19,15 +19,17 @@
 /* Returns the alias of the volume with this stored name, or the name itself if it has no alias.
  * volume_alias_resolve turns the result back into the name. */
 const char *volume_alias_show(struct arena *a, const struct state *s, const char *name);
-/* Returns the stored name for an alias, or `typed` itself if it is a stored name or means nothing.
- * SERVICE:/path also finds a named volume or a folder that the service mounts there, and a volume
- * that no task has created yet. The stack's name may be omitted if that leaves no doubt. */
+/* Returns the stored name for an alias, or `typed` itself if it is a stored name or matches
+ * nothing. SERVICE:/path also finds a named volume or a folder that the service mounts there, and a
+ * volume that no task has created yet. The stack's name may be omitted if the result is
+ * unambiguous. */
 const char *volume_alias_resolve(struct arena *a, const struct state *s, const char *typed);
-/* Returns a message in which each anonymous volume has its alias, quoted for a shell. The API calls
- * this where a message leaves it, so that stored reasons and nodes' errors are covered too. Folders
- * keep their paths, because messages ask operators to look there. s and text may be NULL. */
+/* Returns the message with each anonymous volume's name replaced by its alias, quoted for a shell.
+ * The API calls this on outgoing messages, so stored reasons and nodes' errors are covered too.
+ * Folders keep their paths, because messages ask operators to look there. s and text may be
+ * NULL. */
 const char *volume_alias_rewrite(struct arena *a, const struct state *s, const char *text);
-/* The same for each of several messages. */
+/* Applies volume_alias_rewrite to each of several messages. */
 struct strings volume_alias_rewrite_all(struct arena *a, const struct state *s,
 					const struct strings *texts);
 #endif

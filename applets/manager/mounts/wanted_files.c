@@ -60,7 +60,8 @@ static int is_version_within(struct arena *a, const char *inner, const char *out
 	return host_path_is_within(tracked_bind(a, inner), tracked_bind(a, outer));
 }
 
-/* Puts the versions in the place of all within their binds. unsure_at: as in a revision's files. */
+/* Adds the versions to `files`, replacing all entries within their binds. unsure_at is the value to
+ * store, as in a revision's `files`. */
 static void overlay_versions(struct arena *a, struct labels *files, struct strings versions,
 			     const char *unsure_at)
 {
@@ -76,7 +77,8 @@ static void overlay_versions(struct arena *a, struct labels *files, struct strin
 		*files = labels_with(a, files, versions.items[k], unsure_at);
 }
 
-/* Within one release, a bind's version covers the binds inside it. */
+/* Returns the versions of the outermost binds. Within one release, a bind's version covers the
+ * binds inside it. */
 static struct strings list_outermost(struct arena *a, struct strings versions)
 {
 	struct strings outermost = { 0 };
@@ -102,7 +104,8 @@ static struct strings list_versions(struct arena *a, struct labels files)
 	return all;
 }
 
-/* Returns the project's present `files`. folders: gets the volumes of its services' binds. */
+/* Returns the project's current `files`, and adds the volumes of its services' binds to
+ * `folders`. */
 static struct labels find_files(struct arena *a, const struct state *s, const char *project,
 				struct strings *folders)
 {

@@ -10,7 +10,8 @@ void whole_copy_confirm(struct state *s, const struct volume *first, struct conf
 
 	if (!known) {
 		known = mem_new(sizeof(*known));
-		(void)map_set(&s->confirmed_copies, slice_of(first->name), known); /* it had none */
+		/* there was no old value */
+		(void)map_set(&s->confirmed_copies, slice_of(first->name), known);
 	}
 	if (known->generation != c.generation || known->step != c.step || known->at_ns < c.at_ns)
 		*known = c;
@@ -21,7 +22,7 @@ void whole_copy_forget(struct state *s, const struct volume *v)
 	mem_free(map_remove(&s->confirmed_copies, slice_of(v->name)));
 }
 
-/* The confirmation also counts if it is the earlier time: after a gap in the swarm's time, a stored
+/* The confirmation is used even if its time is earlier: after a gap in the swarm's time, the stored
  * time seems too recent. */
 struct volume_copy *whole_copy_confirmed(struct arena *a, const struct state *s,
 					 const struct volume *v)
@@ -39,7 +40,7 @@ struct volume_copy *whole_copy_confirmed(struct arena *a, const struct state *s,
 	return dated;
 }
 
-/* copy may be nullptr. */
+/* Returns true if the copy is complete and its node is in the swarm. copy may be nullptr. */
 static bool is_whole(const struct state *s, const struct volume_copy *copy)
 {
 	return copy && copy->copied_at && state_node(s, copy->peer);

@@ -1,10 +1,10 @@
-/* whole_copy.h - the copy from which a volume could continue, and its age. Pure.
+/* whole_copy.h - finds the complete copy from which a volume could continue, and its age. Pure.
  *
- * A copy is whole once its peer has reported it, and counts while that peer is in the swarm.
- * ../volumes/set/failover.c decides whether tasks may use it.
+ * A copy is complete ("whole") once its node has reported it, and is valid while that node is in
+ * the swarm. ../volumes/set/failover.c decides whether tasks may use it.
  *
- * While the data does not change, the log does not hear that a copy is still current. Each manager
- * keeps these confirmations in its memory (../idle_copies.c), so a stored `copied_at` may be too
+ * While the data does not change, confirmations that a copy is still current are not written to the
+ * log. Each manager keeps them in memory (../idle_copies.c), so a stored `copied_at` may be too
  * early: read it through whole_copy_confirmed. The leader stores the later time with the volume's
  * next change, and as soon as the home is lost.
  */
@@ -13,7 +13,7 @@
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/volume.h"
 
-#define COPY_GRACE_NS (60 * SECOND_NS) /* for a copy that is due */
+#define COPY_GRACE_NS (60 * SECOND_NS) /* the delay that is tolerated for a copy */
 
 /* A value of the state's `confirmed_copies`, whose key is the name of a set's first volume. */
 struct confirmed_copy {
@@ -22,28 +22,28 @@ struct confirmed_copy {
 };
 
 void whole_copy_confirm(struct state *s, const struct volume *first, struct confirmed_copy c);
-/* For a volume that has been removed. */
+/* Drops the confirmation of a volume that has been removed. */
 void whole_copy_forget(struct state *s, const struct volume *v);
 /* Returns the stored volume's copy, which may be nullptr. If the copy has a confirmation, the
  * result is in a, and has that time. */
 struct volume_copy *whole_copy_confirmed(struct arena *a, const struct state *s,
 					 const struct volume *v);
 
-/* Returns the whole copy from which v can continue: its set's `copy`, else its former one; or
- * nullptr. copy may be nullptr. */
+/* Returns the complete copy from which v can continue: its set's `copy`, or else the previous copy,
+ * or else nullptr. copy may be nullptr. */
 const struct volume_copy *whole_copy_find(const struct state *s, const struct volume *v,
 					  const struct volume_copy *copy);
-/* Returns v's former copy for the time after `copy`, which has these volumes in that folder; in
- * a. */
+/* Returns what v should store as its former copy once `copy` is replaced; in `a`. `folder` and
+ * `volumes` say where `copy` is and what it contains. */
 struct volume_former *whole_copy_as_former(struct arena *a, const struct state *s,
 					   const struct volume *v, const char *folder,
 					   struct strings volumes, const struct volume_copy *copy);
-/* Returns true if a whole copy is too late at that time: `health` then warns, and no failover takes
- * it unasked. every_ns: its interval, above 0. */
+/* Returns true if a complete copy is overdue at that time. `health` then warns, and no automatic
+ * failover uses the copy. every_ns is the copy's interval, above 0. */
 bool whole_copy_is_old(const struct volume_copy *copy, int64_t every_ns, int64_t at_ns);
-/* Returns the age of a whole copy. now_ns: the swarm's time, which dates each copy and may be ahead
- * of every clock. So clients get this age, and compute none from `copied_at`. */
+/* Returns the age of a complete copy. now_ns is the swarm's time, which dates each copy and may be
+ * ahead of every clock. So clients receive this age, and must not compute it from `copied_at`. */
 uint64_t whole_copy_age_ns(const struct volume_copy *copy, int64_t now_ns);
-/* Returns how long the service's labels let a lost home take to return; 0: they do not say. */
+/* Returns how long the service's labels say to wait for a lost home, or 0 if they do not say. */
 int64_t whole_copy_wait_ns(const struct service *s);
 #endif

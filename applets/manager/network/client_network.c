@@ -1,5 +1,5 @@
 /* Implements client_network.h. A UDP server answers from the address that has the default route, so
- * the choice must be the engine's. */
+ * this code must choose the same network as the engine. */
 #include "applets/manager/network/client_network.h"
 #include <string.h>
 #include "applets/lib/engine/bridge.h"
@@ -20,7 +20,8 @@ struct route_candidate {
 	int64_t priority;
 };
 
-/* Answers that leave by a local or direct network would not pass the node's rules. */
+/* Returns true if all of the spec's networks are overlays. Answers that leave by a local or direct
+ * network would bypass the node's forwarding rules. */
 static bool has_only_overlays(const struct state *s, const struct task_spec *spec)
 {
 	const struct network_target *targets = spec->networks.items;
@@ -82,8 +83,9 @@ static bool has_udp_port(const struct service *service)
 	return false;
 }
 
-/* Podman gives each network a default route, and any of them may win. Its older versions have no
- * bridge for the ingress network without a container there. */
+/* Returns true if the container needs an interface in the ingress network on this engine. Podman
+ * gives each network a default route, and any of them may win. Its older versions create no bridge
+ * for the ingress network unless a container is in it. */
 static bool does_engine_need_ingress(const struct engine_description *engine,
 				     const struct service *service, uint32_t route_count)
 {
@@ -93,8 +95,8 @@ static bool does_engine_need_ingress(const struct engine_description *engine,
 	       (route_count > 1 && has_udp_port(service));
 }
 
-/* An older node cannot forward clients. It also leads IPv6 clients into the ingress network, if
- * that has IPv6. */
+/* Returns true if an older node rules out forwarding. The task's own node must be able to forward
+ * clients. And if the ingress network has IPv6, any older node sends IPv6 clients into it. */
 static bool is_older_node_involved(const struct state *s, const struct node *node,
 				   const struct network *ingress)
 {
@@ -138,7 +140,8 @@ void client_network_choose(const struct state *s, struct task *t, const struct n
 	if (!ingress || !best.attachment || is_older_node_involved(s, node, ingress) ||
 	    does_engine_need_ingress(engine, service, route_count))
 		return;
-	/* Until its next deploy, a service in internal networks keeps its way out. */
+	/* Until its next deploy, a service with only internal networks keeps its outbound
+	 * access. */
 	if (!route_count && !confinement_is_internal(s, service, &t->spec))
 		return;
 	best.attachment->takes_clients = 1;

@@ -18,6 +18,6 @@ bool client_network_suits(const struct state *s, const struct service_spec *spec
  * container needs the ingress network, or has no clients. Also raises the task's level, so that its
  * node cannot return to a version that forwards no clients. */
 void client_network_choose(const struct state *s, struct task *t, const struct node *node);
-/* Returns true if one of the task's own networks takes its clients. */
+/* Returns true if the task's clients arrive through one of its own networks. */
 bool client_network_is_own(const struct task *t);
 #endif

@@ -1,6 +1,6 @@
-/* See allocate.h. The tasks of a service with a fixed address follow each other
- * strictly: the managers do not know the addresses in local networks, and an engine does not know
- * other nodes. */
+/* Implements a part of allocate.h. A task with a fixed address starts only after all earlier tasks
+ * of its service have ended: the managers do not know the addresses in local networks, and an
+ * engine does not know other nodes. */
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/pass/pass.h"
 #include "applets/lib/model/interface.h"

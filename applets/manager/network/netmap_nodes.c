@@ -4,15 +4,17 @@
 #include "applets/lib/net/netmap.h"
 #include "applets/lib/model/settings.h"
 
-/* A node that has never connected may be the rest of a failed join, and never counts as down. */
+/* Returns 1 for a node that has never connected. It may be left over from a failed join, and never
+ * counts as down. */
 static int is_unmet(const struct node *n)
 {
 	return n->status.state == NODE_UNKNOWN && !n->description.engine.engine_version;
 }
 
-/* Returns 1 if a, not b, keeps the address that both have. A down or unmet node loses it: its host
- * may have been installed again, as another node. Otherwise the manager or the older node has it,
- * since a process on its host may have a copy of another node's identity. */
+/* Returns 1 if a, rather than b, keeps the address that both claim. A node that is down or has
+ * never connected loses it, because its host may have been reinstalled as another node. Otherwise
+ * the manager or the older node keeps it, since a process on its host may have a copy of another
+ * node's identity. */
 static int has_better_claim(const struct node *a, const struct node *b)
 {
 	if ((a->status.state == NODE_DOWN) != (b->status.state == NODE_DOWN))
@@ -33,8 +35,8 @@ static int is_reachable_address(const struct node *node, struct ip address)
 	       (!ip_is_loopback(address) || node->spec.role == ROLE_MANAGER);
 }
 
-/* Returns the address at which other nodes reach the node: its agent connects from there, unless an
- * operator has set another address. Not set: not known yet. */
+/* Returns the address at which other nodes reach the node: the address set by an operator, or
+ * else the one from which its agent connects. The result is unset if neither is known yet. */
 static struct ip address_of_node(const struct node *node, const struct settings *set)
 {
 	struct ip address = IP_ANY_V4;
@@ -53,7 +55,7 @@ void netmap_set_address(struct arena *a, struct node *node, struct slice text)
 		*labels = labels_with(a, labels, ADDRESS_LABEL, arena_str(a, text));
 }
 
-/* Gives the entry its main address, which may be not set. */
+/* Sets the entry's main address. `address` may be unset. */
 static void set_main_address(struct netmap_node *to, struct ip address)
 {
 	const int is_ipv6 = ip_is_set(address) && ip_family(address) == IP_V6;
@@ -125,7 +127,7 @@ static struct netmap_node cluster_entry(const struct node *node)
 	struct netmap_node entry = { .id = node->meta.id };
 	struct ip address = IP_ANY_V4;
 
-	(void)ip_parse(slice_of(node->status.addr), &address); /* else it is not known */
+	(void)ip_parse(slice_of(node->status.addr), &address); /* the address may be unknown */
 	set_main_address(&entry, address);
 	add_second_address(&entry, node);
 	return entry;

@@ -40,7 +40,8 @@ int autonomy_applies(const struct state *s, const struct node *n)
 	return n && state_cluster(s) && node_is_autonomous(n, &state_cluster(s)->spec);
 }
 
-/* t: the task whose volumes count, or NULL. */
+/* Returns 1 if the spec's constraints, or the volumes of t, pin a task to the node. t may be
+ * NULL. */
 static int is_pinned_by_spec(struct pass *turn, const struct service_spec *spec,
 			     const struct node *n, const struct task *t)
 {

@@ -5,7 +5,8 @@
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/project_placement/live_migration.h"
 
-/* A job that has been interrupted is not repeated for a move or an import. */
+/* Returns true if a user's move or import stops the task. False for a job, which is not repeated
+ * after such an interruption. */
 static bool is_moved_by_user(const struct service_pass *sc, const struct task *t)
 {
 	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);

@@ -1,8 +1,8 @@
-/* data_stop.h - whether a task must stop because its data is replaced or moved. Pure.
+/* data_stop.h - decides whether a task must stop because its data is replaced or moved. Pure.
  *
- * This is the step "stop" of the sequence (swarm/volume/sequence.h), for every source of data. A
- * task stops for one of its own volumes (mounts/eviction.h), or for the other parts that get new
- * content together with these (backups/restore_holds.h).
+ * This is the step "stop" of the sequence in swarm/volume/sequence.h, wherever the new data comes
+ * from. A task stops for one of its own volumes (mounts/eviction.h), or for other data that is
+ * restored together with them (backups/restore_holds.h).
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_DATA_STOP_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_DATA_STOP_H

@@ -7,7 +7,8 @@ void group_changes_done(struct group_changes *c)
 	map_done(&c->names);
 }
 
-/* is_left: the service may have lost its last guest, and so belong to no group. */
+/* Notes a service's name. is_left says that it may have lost its last sidecar, and so belong to no
+ * group. */
 static void note_member_name(struct group_changes *c, const char *name, int is_left)
 {
 	if (name && (is_left || !map_find(&c->names, slice_of(name))))

@@ -1,4 +1,4 @@
-/* group_changes.h - when a member of a group changes, has the others checked, too. Pure. */
+/* group_changes.h - queues all members of a sidecar group for a check when one changes. Pure. */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_CHANGES_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_CHANGES_H
 #include "applets/manager/pass/pass.h"
@@ -6,7 +6,7 @@
 
 /* Zeroed at first. */
 struct group_changes {
-	struct map names; /* private: of the services whose groups have changed */
+	struct map names; /* private: the names of the services whose groups have changed */
 	int has_groups; /* read: the state had groups in the last pass */
 };
 

@@ -1,7 +1,8 @@
 /* Implements group_placing.h.
  *
- * Easy to get wrong: a request to move stops tasks that run. So it needs a node to which the roots
- * will really go, and on which the asking task will fit; else the group would move forever. */
+ * Easy to get wrong: a request to move the group stops running tasks. So there must be a node to
+ * which the main containers will really go, and on which the requesting task will fit. Otherwise
+ * the group would move forever. */
 #include "applets/manager/orchestrate/group_placing.h"
 #include <string.h>
 #include "applets/manager/project_placement/affinity.h"
@@ -35,7 +36,8 @@ static void add_generic_need(struct arena *a, struct list *sum, const struct gen
 	*LIST_AT(sum, struct generic_resource, sum->count++) = more;
 }
 
-/* Returns 0 if another member has one of the task's host ports. */
+/* Adds t's reservations and host ports to `whole`. Returns 0 if another member uses one of these
+ * ports. */
 static int add_member_needs(struct arena *a, struct task *whole, const struct task *t)
 {
 	const struct resource_limits *r = task_reservations(t);
@@ -68,7 +70,7 @@ static int add_member_needs(struct arena *a, struct task *whole, const struct ta
 	return fits;
 }
 
-/* A member that needs its host holds the whole group there. */
+/* If a member depends on its host, bars all other nodes for the whole group. */
 static void confine_group(const struct placing *all, const struct group_needs *n)
 {
 	for (uint32_t i = 0; i < n->view->group.count; i++) {
@@ -93,7 +95,7 @@ struct group_needs group_placing_begin(struct placing *all, const struct task *t
 	n.whole.spec.placement = arena_new(a, sizeof(struct placement));
 	n.whole.spec.resources = arena_new(a, sizeof(struct resources));
 	n.whole.spec.resources->reservations = arena_new(a, sizeof(struct resource_limits));
-	(void)add_member_needs(a, &n.whole, t); /* it is the first */
+	(void)add_member_needs(a, &n.whole, t); /* the first member cannot conflict */
 	n.unfit = arena_array(a, all->node_count, sizeof(*n.unfit));
 	for (uint32_t k = 0; k < all->node_count; k++)
 		n.unfit[k].filter = FILTER_NONE;
@@ -141,12 +143,12 @@ struct joining {
 	const struct group_needs *needs;
 	struct task *task;
 	struct group_place at;
-	const struct task *beside; /* the task that it must join, or NULL */
+	const struct task *beside; /* the task beside which this task must run, or NULL */
 	int is_apart; /* its owners are on several nodes */
 	int is_early; /* an owner is about to get its node, so the task needs no status */
 };
 
-/* Returns "vpn.1", or "vpn" for a global service. */
+/* Returns the task's name, such as "vpn.1", or "vpn" for a global service. */
 static const char *name_in_place(struct arena *a, const struct task *t)
 {
 	return t->slot ? arena_printf(a, "%s.%ju", t->service_name, t->slot) : t->service_name;
@@ -170,7 +172,8 @@ static const char *explain_owner(struct arena *a, const struct share *share,
 			    t->status.err ? t->status.err : "");
 }
 
-/* `depends_on` with a health condition counts for each task of an owner, not only for its first. */
+/* Returns 1 if the sidecar waits for its main container's health. Such a `depends_on` applies to
+ * each task of the main service, not only to its first. */
 static int must_be_healthy(const struct service *guest, const char *owner)
 {
 	return strings_have(&guest->start_after, owner) && !strings_have(&guest->start_only, owner);
@@ -218,7 +221,7 @@ static const struct task *find_other_root(const struct joining *j)
 	return NULL;
 }
 
-/* Returns 1 if the pass has changed a task on which the choice depends. */
+/* Returns 1 if this pass has changed a task on which the choice of node depends. */
 static int is_place_changing(const struct joining *j)
 {
 	for (const struct group_task *p = j->at.first; p != j->at.end; p++) {
@@ -230,8 +233,8 @@ static int is_place_changing(const struct joining *j)
 	return 0;
 }
 
-/* Returns 1 if room on the node may soon be free: the place has a task there that ends, that this
- * pass has changed, or that the waiting task follows. */
+/* Returns 1 if room on the node may soon be free, because a task of this slot of the group is
+ * ending there, was changed in this pass, or is replaced by the waiting task. */
 static int is_being_vacated(const struct joining *j, const char *node_id)
 {
 	const struct group_view *v = j->needs->view;
@@ -248,8 +251,8 @@ static int is_being_vacated(const struct joining *j, const char *node_id)
 	return 0;
 }
 
-/* Returns the node of the task's data; NULL: any node. *is_clear: 0 if pinning.c has more to
- * say. */
+/* Returns the node with the task's data, or NULL if any node will do. Sets *is_clear to 0 if the
+ * data is in conflict or moving, which pinning.c handles. */
 static const char *find_data_node(const struct joining *j, int *is_clear)
 {
 	const struct state *s = j->all->turn->state;
@@ -280,7 +283,8 @@ static int has_current_spec(const struct joining *j)
 	return !task_is_dirty(&sc, j->task);
 }
 
-/* A one-off service gets no second task, so its guests could ask for a move forever. */
+/* Returns 1 if a main container is a one-off. It gets no second task, so its sidecars could ask for
+ * a move forever. */
 static int has_one_off_owner(const struct group *group)
 {
 	for (const struct group_member *m = group->members; m < group->members + group->count;
@@ -292,7 +296,8 @@ static int has_one_off_owner(const struct group *group)
 	return 0;
 }
 
-/* Returns 1 if the place should move. Keeps only the nodes where all members fit. */
+/* Returns 1 if these tasks of the group should move to another node. Narrows the candidates to the
+ * nodes where all members fit. */
 static int has_better_node(const struct joining *j, const struct candidate *anchor,
 			   const char *data_node)
 {
@@ -358,8 +363,9 @@ static const char *name_other_members(struct arena *a, const struct group *group
 	return names ? arena_printf(a, "it needs a node together with %.200s", names) : NULL;
 }
 
-/* The last node has the data of replicas with a volume on each node. While the old guests stop
- * there, it only seems too full. */
+/* Narrows the nodes for the first task of a place. Waits while the old sidecars stop on the slot's
+ * last node, which only seems too full: with a volume on each node, that node has the replica's
+ * data. */
 static struct group_choice begin_place(const struct joining *j)
 {
 	struct placing *all = j->all;

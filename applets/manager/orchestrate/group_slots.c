@@ -3,7 +3,8 @@
 #include <string.h>
 #include "applets/manager/orchestrate/group_tasks.h"
 
-/* Returns 1 if the guest's owners have tasks, and t does not know them all. */
+/* Returns 1 if all main services of the sidecar t have usable tasks, and one of these is new to
+ * t. */
 static int has_new_owner(const struct group_view *v, struct group_place at, const struct task *t)
 {
 	const struct group_member *own = v->group.members;
@@ -22,7 +23,7 @@ static int has_new_owner(const struct group_view *v, struct group_place at, cons
 	return is_new;
 }
 
-/* Returns 1 if a guest has found that the container of the ended task was removed. */
+/* Returns 1 if a sidecar has failed because the container of the ended task t was removed. */
 static int is_missed_by_guest(struct group_place at, const struct task *t)
 {
 	for (const struct group_task *p = at.first; p != at.end; p++) {
@@ -34,8 +35,9 @@ static int is_missed_by_guest(struct group_place at, const struct task *t)
 	return 0;
 }
 
-/* The restart policy is about a task's own end. A guest runs again for each new task of its owner,
- * and an owner that only lends its volumes runs again where its guests need them. */
+/* Returns 1 if the group needs a new task in this slot, whatever the restart policy says. A sidecar
+ * runs again for each new task of its main service. A main service that only provides volumes runs
+ * again where its sidecars need them. */
 static int must_run_again(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct group_place at = group_tasks_place(sc->group, slot->number, slot->node_id);
@@ -64,8 +66,8 @@ static int is_home_of(struct service_pass *sc, const struct task *t, const char 
 	return 0;
 }
 
-/* A task that has its node gains only volumes whose home that is: reconcile.c would take the node
- * for the home of any other. */
+/* Updates t's group_volumes. A task that has a node gains only volumes whose home is that node;
+ * otherwise reconcile.c would mistake the node for the volume's home. */
 static void update_group_volumes(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
 	const struct list wanted = group_tasks_volumes(sc->turn, sc->group, t, &t->group_volumes);
@@ -97,7 +99,8 @@ void group_slots_reconcile(struct service_pass *sc, struct slot *slot)
 	if (slot->busy)
 		return;
 	if (sc->group && must_run_again(sc, slot) && service_pass_room(sc, 1)) {
-		slot->move_to = slot->tasks[0]->node_id; /* a move is no attempt to restart */
+		/* a move does not count as a restart attempt */
+		slot->move_to = slot->tasks[0]->node_id;
 		slot_add(sc, slot, TASK_READY, sc->turn->wall_ns);
 		slot->move_to = NULL;
 		slot->busy = 1;

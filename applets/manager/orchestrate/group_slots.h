@@ -1,4 +1,4 @@
-/* group_slots.h - creates and removes the tasks of a group's member (group_tasks.h). Pure.
+/* group_slots.h - creates and removes the tasks of a sidecar group's member (group_tasks.h). Pure.
  *
  * The service pass's `group` may be NULL.
  */
@@ -6,9 +6,10 @@
 #define SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_SLOTS_H
 #include "applets/manager/pass/service_pass.h"
 
-/* Starts a task in a slot that has ended for good, if the group needs that. Else brings the tasks'
- * group_volumes up to date. Call it before restart_slot. */
+/* Starts a task in a slot that would not restart by itself, if the group needs it. Otherwise
+ * updates the tasks' group_volumes. Call it before restart_slot. */
 void group_slots_reconcile(struct service_pass *sc, struct slot *slot);
-/* Gives a replicated service the lead's slots. Returns 0 if it must choose its own. */
+/* Gives a replicated service the same slot numbers as the group's lead service. Returns 0 if the
+ * service must choose its own. */
 int group_slots_follow_lead(struct service_pass *sc);
 #endif

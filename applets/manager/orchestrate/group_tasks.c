@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* An update waits so long for guests that neither run nor fail. */
+/* How long an update waits for sidecars that neither run nor fail. */
 #define GUESTS_WAIT_NS (300 * SECOND_NS)
 
 /* ---- the view ---- */
@@ -33,7 +33,8 @@ static int is_older_service(const struct service *a, const struct service *b)
 	return strcmp(a->meta.id, b->meta.id) < 0;
 }
 
-/* All members must choose the same one, and a new member must not restart the others. */
+/* Chooses the member whose slot numbers the group uses. All members must choose the same one, and a
+ * new member must not restart the others. */
 static void choose_lead(struct group_view *v)
 {
 	int best = 0;
@@ -197,7 +198,7 @@ static int has_lost_owner(struct pass *turn, const struct task *t)
 	for (uint32_t i = 0; i < t->owners.count; i++) {
 		const struct task *o = state_task(turn->state, t->owners.items[i]);
 
-		if (o && o->is_lost) /* it may return with its guest */
+		if (o && o->is_lost) /* the lost task may return together with its sidecar */
 			continue;
 		if (!o || !group_tasks_can_lend(o, share_needs_running(&shares, o->service_name)) ||
 		    (task_is_dead(o) && has_replacement_task(turn->state, o)))
@@ -325,7 +326,8 @@ int group_tasks_fit_owners(const struct service_pass *sc, const struct node *n)
 
 /* ---- updates ---- */
 
-/* Returns 1 if the guest has neither run nor ended by itself since its owner's task was created. */
+/* Returns 1 if the sidecar has neither run nor exited by itself since the main container's task was
+ * created. */
 static int is_guest_starting(struct pass *turn, struct group_place at,
 			     const struct group_member *guest, const struct task *owner)
 {
@@ -360,7 +362,8 @@ int group_tasks_are_starting(struct service_pass *sc, const struct task *t)
 	return 0;
 }
 
-/* A new owner would get clients before it has guests, and two guests would need the same ports. */
+/* A new main container would receive clients before its sidecars run, and two sidecars in one
+ * network would need the same ports. */
 int group_tasks_stop_first(const struct group_member *m)
 {
 	return m->is_owner || share_network_owner(m->service->spec.task_template.container_spec);

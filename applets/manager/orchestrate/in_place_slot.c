@@ -39,8 +39,8 @@ static bool is_desired_state_due(struct service_pass *sc, const struct slot *slo
 		return false;
 	if (desired->kind != DESIRED_START)
 		return true;
-	/* A replacement that ran before the start was asked for has not relieved t, so it does not
-	 * serve, and t is still needed. */
+	/* A replacement that ran before the start was requested has not taken over from t, so it
+	 * does not serve, and t is still needed. */
 	const bool has_replacement =
 		next && next != t && next->running_at && !task_is_dirty(sc, next);
 
@@ -72,14 +72,14 @@ int in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot)
 	/* A global slot can run only on its own node. */
 	if (slot->node_id && node_fitness(sc->turn, slot->node_id) != NODE_FITS)
 		return 0;
-	/* An updater has started a container in the task's place, which counts like `docker
-	 * start`. */
+	/* A program such as Watchtower has started a container in the task's place, which counts
+	 * like `docker start`. */
 	if ((last->status.causes & CAUSE_TWIN) && in_place_is_set(&last->spec) &&
 	    !sc->service->job_status)
 		return 1;
 	if (!desired)
 		return 0;
-	/* A program that must not repeat may have had this start already. */
+	/* A program that must not run twice may already have been started by this request. */
 	if (may_have_carried_out(last, desired))
 		return 0;
 	/* The start is older than the last task, or that task has carried it out. */
@@ -97,7 +97,8 @@ static int has_left_its_stop(const struct task *t)
 	       t->status.run->activity != ACTIVITY_ENDED;
 }
 
-/* The service's other tasks keep their own copies of the desired state. */
+/* Cancels the stop for t and for the service. The service's other tasks keep their own copies of
+ * the desired state. */
 static void lift_stop(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
 	struct service service = *sc->service;
@@ -115,7 +116,7 @@ static void lift_stop(struct service_pass *sc, struct slot *slot, const struct t
 
 /* ---- a restart in turns ---- */
 
-/* Returns true if the task has got this restart, and will serve again without anybody's help. */
+/* Returns true if the task has received this restart, and will serve again without intervention. */
 static bool is_restart_under_way(const struct service_pass *sc, const struct task *t,
 				 const struct desired_container *restart)
 {
@@ -181,8 +182,9 @@ static int must_be_held(struct service_pass *sc, const struct task *t)
 	return in_place_is_set(&t->spec);
 }
 
-/* A migration that is done must leave its room to the services that have waited for it. Its next
- * start then needs the scheduler, and so a new task. */
+/* Returns 1 if a completed task, such as a migration, still holds reservations or ports that the
+ * services waiting for it may need. Once it releases them, its next start needs the scheduler, and
+ * so a new task. */
 static int holds_room_in_vain(const struct service_pass *sc, const struct task *t)
 {
 	const struct resource_limits *r = task_reservations(t);
@@ -191,7 +193,8 @@ static int holds_room_in_vain(const struct service_pass *sc, const struct task *
 	       (r->nano_cpus || r->memory_bytes || r->generic_resources.count || t->ports.count);
 }
 
-/* desired: the newest for the slot, or NULL. */
+/* Returns true if the task should now be given `desired`, which is the slot's newest desired state
+ * or NULL. */
 static bool takes_desired_state(struct service_pass *sc, const struct slot *slot,
 				const struct desired_container *desired, const struct task *t)
 {
@@ -203,7 +206,7 @@ static bool takes_desired_state(struct service_pass *sc, const struct slot *slot
 		return false;
 	if (!is_desired_state_due(sc, slot, desired, t))
 		return false;
-	/* While a restore needs the task at rest, only a stop gets through. */
+	/* While a restore needs the task to stay down, only a stop is passed on. */
 	if (desired->kind != DESIRED_STOP && restore_holds_find(sc->turn, t).must_rest)
 		return false;
 	return desired->kind != DESIRED_RESTART || take_restart_turn(sc, t, desired);

@@ -20,14 +20,15 @@
 #define SB_APPLETS_MANAGER_ORCHESTRATE_IN_PLACE_SLOT_H
 #include "applets/manager/pass/service_pass.h"
 
-/* Returns the newest desired state for the service or the slot, which may have no tasks; or
- * NULL. */
+/* Returns the newest desired state (start, stop or restart) of the service or the slot, or NULL.
+ * The slot may have no tasks. */
 const struct desired_container *in_place_slot_desired_state(const struct service_pass *sc,
 							    const struct slot *slot);
-/* Returns 1 if the slot rests, as far as its newest task knows. */
+/* Returns 1 if a user has stopped the slot or its container has ended for good, according to its
+ * newest task. */
 int in_place_slot_is_at_rest(const struct slot *slot);
-/* Returns 1 if a desired start, or a twin (CAUSE_TWIN), needs a new task, because the slot's last
- * task is gone. */
+/* Returns 1 if the slot's last task is gone and a new one is needed, because a user has asked for a
+ * start or another program has recreated the container (CAUSE_TWIN). */
 int in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot);
 /* Brings the slot's tasks up to date. Call it after all loops that replace tasks. */
 void in_place_slot_reconcile(struct service_pass *sc, struct slot *slot);

@@ -69,7 +69,8 @@ const char *last_good_blame(struct arena *a, const struct condition *c)
 	return why ? why : "a task has ended";
 }
 
-/* Of a container that has restarted in place, the earlier runs are known only by their mean. */
+/* Returns 1 if the task has run for the bake time. For a container that has restarted in place,
+ * only the mean duration of its runs is known. */
 static int has_run_stably(const struct task *t, int64_t now_ns)
 {
 	const struct task_run *run = t->status.run;
@@ -87,7 +88,8 @@ static int has_run_stably(const struct task *t, int64_t now_ns)
 	       (uint64_t)(end_ns - t->running_at) / runs >= BAKE_TIME_NS;
 }
 
-/* An absent node may yet begin the update again, so its end restarts the time. */
+/* Returns 1 if the last update completed at least a bake time ago. An absent node may resume the
+ * update, so the time counts from its end. */
 static int is_rollout_settled(const struct service *s, int64_t now_ns)
 {
 	const struct update_status *update = s->update_status;
@@ -96,7 +98,7 @@ static int is_rollout_settled(const struct service *s, int64_t now_ns)
 	       (update->completed_at && now_ns >= time_after(update->completed_at, BAKE_TIME_NS));
 }
 
-/* Returns why a slot counts against its version; `otherwise` if it does not. */
+/* Returns why the slot shows that its version has failed, or `otherwise` if it does not. */
 static const char *find_slot_failure(const struct pass *turn, const struct condition *c,
 				     const char *otherwise)
 {
@@ -145,7 +147,7 @@ struct bake_status last_good_bake_status(struct pass *turn, const struct service
 	return bake;
 }
 
-/* The service's last good version is known to be good, so it needs no older one behind it. */
+/* Marks the service's last working version as stable, and drops the older fallback version. */
 static void note_passed_bake_time(struct service *s)
 {
 	s->reserve_spec = nullptr;
@@ -159,7 +161,7 @@ void last_good_review(struct service_pass *sc)
 	struct service changed = *sc->service;
 	struct state_tasks it;
 
-	/* Only a good spec that is still baking has an older version behind it. */
+	/* Only a working spec that is still in its bake time has an older fallback version. */
 	if (!changed.is_good || !changed.reserve_spec)
 		return;
 	if (!is_rollout_settled(&changed, turn->wall_ns))
@@ -188,14 +190,15 @@ static int makes_same_tasks(const struct service_spec *a, const struct service_s
 			   b->endpoint_spec ? b->endpoint_spec : &none);
 }
 
-/* The spec of s is good now, but still baking. So `to` remembers the good version before it. */
+/* Stores the previous working version in `to` as the fallback, because the spec of s works but is
+ * still in its bake time. */
 static void keep_last_known_good(const struct service *s, struct service *to)
 {
 	struct service_spec *earlier = s->good_spec ? s->good_spec : s->previous_spec;
 
 	if (!s->good_version || !earlier)
 		return;
-	/* A version that has passed its bake time does not yield to a version that has not. */
+	/* A version that has passed its bake time is not replaced by a version that has not. */
 	if (to->reserve_spec && to->is_reserve_stable)
 		return;
 	/* A version with the same tasks would fail in the same way. */
@@ -243,8 +246,8 @@ static uint64_t find_version_that_ran(const struct pass *turn, const struct serv
 	return 0;
 }
 
-/* Returns 1 if the current spec has shown that it runs, and no task of another spec is left. An
- * unfinished update must have shown it with each task. */
+/* Returns 1 if the current spec has served for its monitor period, and no task of another spec is
+ * left. In an unfinished update, every task must have served that long. */
 static int has_taken_over(struct pass *turn, const struct service *s)
 {
 	struct service_pass sc = { .turn = turn, .service = s };
@@ -271,7 +274,8 @@ enum replaced_spec_record {
 	SPEC_IRREPLACEABLE, /* it ran and has failed, but nothing is gained by dropping it */
 };
 
-/* earlier_version: that of an earlier spec that has run, or 0. */
+/* Returns true if the current spec counts as having run. earlier_version is the version of an
+ * earlier spec that has run, or 0. */
 static bool has_ever_run(struct pass *turn, const struct service *s, uint64_t earlier_version)
 {
 	if (s->is_good || has_taken_over(turn, s))
@@ -302,7 +306,7 @@ static enum replaced_spec_record judge_replaced_spec(struct pass *turn,
 		return before->good_version ? SPEC_FAILED_EARLY : SPEC_IRREPLACEABLE;
 	if (!before->reserve_spec)
 		return SPEC_IRREPLACEABLE;
-	/* Mere scaling decides nothing: the same tasks go on baking. */
+	/* Scaling alone decides nothing: the same tasks continue their bake time. */
 	if (makes_same_tasks(&before->spec, &after->spec))
 		return SPEC_IRREPLACEABLE;
 	/* The older version would fail in the same way. */
@@ -311,7 +315,7 @@ static enum replaced_spec_record judge_replaced_spec(struct pass *turn,
 	return SPEC_WITHDRAWN;
 }
 
-/* A spec, and its spec_version; that is 0 if the spec is not known to have run. */
+/* A spec and its spec_version. The version is 0 if the spec is not known to have run. */
 struct good_version {
 	const struct service_spec *spec;
 	uint64_t version;
@@ -329,7 +333,8 @@ static struct good_version find_earlier_good(const struct pass *turn, const stru
 	return good;
 }
 
-/* Stores no spec twice: the good one may be the service's current or previous spec. */
+/* Stores the working version in s, without a copy of its spec if that is the service's current or
+ * previous spec. */
 static void store_good_version(struct arena *a, struct service *s, struct good_version good)
 {
 	s->is_good = good.version && makes_same_tasks(good.spec, &s->spec);

@@ -5,17 +5,17 @@
  *
  * So a service remembers two versions:
  *
- * - The *last good* version is the newest of which a task was ready for the update's monitor
- *   period. It is the current spec (service.is_good), or an earlier one (service.good_version).
- *   A service without such a version takes any of which a task has run.
+ * - The *last good* version is the newest one whose task was ready for the update's monitor period.
+ *   It is the current spec (service.is_good), or an earlier one (service.good_version). A service
+ *   without such a version uses any version whose task has run.
  * - That version *bakes* until a task has run for BAKE_TIME_NS. Meanwhile the service also keeps
  *   the *last known good* version (service.reserve_spec): the newest that has passed its bake time,
- *   or else the good one before. If a version fails while it bakes, that one takes its place at
- *   the next change of the spec.
+ *   or else the previous good version. If a version fails while it bakes, the last known good
+ *   version takes its place at the next change of the spec.
  *
- * Both are stored with the end of an update, or with the next change of the spec
- * (last_good_pass_on): a write of their own makes clients' versions of the service outdated.
- * Only last_good_review makes such a write, to drop the older version after the bake time.
+ * Both are stored at the end of an update, or with the next change of the spec (last_good_pass_on),
+ * because a separate write would make the service's version in clients outdated. Only
+ * last_good_review makes such a write, to drop the older version after the bake time.
  *
  * docs/reference/services.md has the rules that users see.
  */
@@ -26,44 +26,45 @@
 #include "applets/lib/model/condition.h"
 
 #define BAKE_TIME_NS (600 * SECOND_NS)
-#define SHAKY_NS     (60 * SECOND_NS) /* after a failure, it is too early to tell */
+#define SHAKY_NS     (60 * SECOND_NS) /* for this long after a failure, a version is not judged */
 
 /* How a service's current spec has fared in its bake time. */
 struct bake_status {
 	int has_stumbled; /* a task has failed, if only once */
-	const char *failure; /* why it has failed, in the pass's arena; NULL: it has not */
+	const char *failure; /* why the spec has failed, in the pass's arena; or NULL */
 	int is_shaky; /* a slot has just failed, and is down or has failed before */
 	int has_passed; /* a task has run stably, and the roll-out is over */
 	int is_working; /* a slot is ready, or has done its work */
 	int is_idle; /* no slot has to run now */
 };
 
-/* Returns the slots with the tasks of the current spec; in the pass's arena. Failures before
- * since_ns do not count; with 0, those before the last change of the spec. */
+/* Returns the slots with the tasks of the current spec, in the pass's arena. Ignores failures
+ * before since_ns or, if that is 0, before the last change of the spec. */
 struct conditions last_good_slots(struct pass *turn, const struct service *s, int64_t since_ns);
 /* Returns why a slot for which condition_has_failed is true has failed. */
 const char *last_good_blame(struct arena *a, const struct condition *c);
 /* Judges the current spec by its failures since that time. */
 struct bake_status last_good_bake_status(struct pass *turn, const struct service *s,
 					 int64_t since_ns);
-/* Stores that the spec has passed its bake time, once a task that shows this has ended. Else a
- * crash loop after months would look like a bad release. */
+/* Stores that the spec has passed its bake time, once a task that has run long enough has ended.
+ * Otherwise a crash loop after months would look like a bad release. */
 void last_good_review(struct service_pass *sc);
 
-/* Returns when the task will have shown that it runs; INT64_MAX while it is not well. */
+/* Returns when the task will have served for the whole monitor period, or INT64_MAX while it is not
+ * ready. */
 int64_t last_good_task_shown_at(const struct service *s, const struct task *t);
-/* Returns when the first task of the current spec will have shown that, or INT64_MAX. */
+/* Returns the earliest last_good_task_shown_at of the current spec's tasks, or INT64_MAX. */
 int64_t last_good_shown_at(struct service_pass *sc);
 /* Notes that the spec of s is good. */
 void last_good_mark(struct service *s);
-/* Gives `after`, whose spec is unchanged, both remembered versions of `before`. */
+/* Copies both remembered versions from `before` to `after`, whose spec is unchanged. */
 void last_good_keep(const struct service *before, struct service *after);
-/* Gives `after`, which has its new spec and previous spec, the last good version of `before`. Uses
- * the pass's state, arena and time. */
+/* Carries the last working version over from `before` to `after`, whose spec and previous spec are
+ * already set. Uses the pass's state, arena and time. */
 void last_good_pass_on(struct pass *turn, const struct service *before, struct service *after);
 /* Returns retained_specs_fallback, or NULL if a secret, config or network of that spec is gone. */
 const struct service_spec *last_good_usable(const struct state *state, const struct service *s);
-/* Returns the service as it was in its last good version, for making a task; in the pass's arena.
- * NULL: it has no usable one before its current spec. */
+/* Returns the service in its last working version, for creating a task; in the pass's arena.
+ * Returns NULL if no usable version precedes the current spec. */
 const struct service *last_good_service(const struct service_pass *sc);
 #endif

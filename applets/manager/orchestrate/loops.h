@@ -8,19 +8,22 @@
 
 /* Creates a task in this slot, which may have no tasks yet. First call service_pass_room. */
 void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after);
-/* Likewise for a new replica, which may have to wait for a removed task (predecessors.h). */
+/* Works like slot_add for a new replica, which may have to wait for a removed task
+ * (predecessors.h). */
 void slot_add_first(struct service_pass *sc, const struct slot *slot);
 /* Creates the staged replacement of the slot's task `old` (replace.h). */
 void slot_add_staged(struct service_pass *sc, const struct slot *slot, const struct task *old,
 		     int starts_first);
-/* Returns the spec_version that such a task would get now. */
+/* Returns the spec_version that a new task in this slot would get now. */
 uint64_t slot_next_version(struct service_pass *sc, const struct slot *slot);
-/* Creates the first task of a slot, but leaves it to schedule_run, which writes the task once,
- * with its node. At most TXN_CHANGES_MAX in a pass, which then checks no further service. */
+/* Creates the first task of a slot without writing it: schedule_run writes it once, together with
+ * its node. A pass creates at most TXN_CHANGES_MAX such tasks, and then checks no further
+ * service. */
 void slot_add_unwritten(struct service_pass *sc, const struct slot *slot);
 /* Returns 1 if the task differs from the service's current spec. */
 int task_is_dirty(const struct service_pass *sc, const struct task *t);
-/* Returns 1 if the task publishes the ports that the service wants; a part of that comparison. */
+/* Returns 1 if the task publishes the ports that the service wants. This is a part of
+ * task_is_dirty. */
 int task_ports_fit(const struct service_pass *sc, const struct task *t);
 
 /* ---- restart.c ---- */
@@ -42,8 +45,8 @@ int job_schedule(struct service_pass *sc);
 /* Returns the swarm's time of the first run after `since`, or 0. */
 int64_t job_next_run(const struct pass *turn, const struct cron *cron, int64_t since);
 void update_run(struct service_pass *sc);
-/* Returns since when an update watches the task: it runs, and its port is no longer awaited. 0: it
- * has never run. */
+/* Returns when an update began to monitor the task, which is when it ran and its port was no longer
+ * awaited. Returns 0 if it has never run. */
 int64_t update_began_at(const struct task *t);
 void rebalance_run(struct service_pass *sc);
 
@@ -56,25 +59,28 @@ const char *start_order_hooks(struct pass *turn, const struct task *t);
  * sc->awaited. A rollback waits for nothing. */
 const char *start_order_first(struct pass *turn, const struct service *service);
 const char *start_order_update(struct service_pass *sc);
-/* Returns 1 if a dependency whose health s awaits must be running, as under Compose. In a stack,
- * health is the default, so a completion is enough. */
+/* Returns 1 if the dependency `name`, whose health s waits for, must be running, as under Compose.
+ * In a stack, health is the default condition, so a completed dependency is enough. */
 int start_order_needs_server(const struct service *s, const char *name);
-/* Returns 1 if the service's first tasks need wait no longer. Else checks it again in time. */
+/* Returns 1 if the service's first tasks need not wait any longer. Otherwise schedules another
+ * check. */
 int start_order_is_over(struct service_pass *sc);
 /* Returns 1, and sets sc->awaited, if an ordered start must wait for a dependency. */
 int start_order_holds_wish(struct service_pass *sc);
-/* The same for a task that an outage has stopped. It waits only while no task of its service is
- * up, and not for a completion, which lasts. */
+/* Returns what a task that an outage has stopped must wait for, or NULL. It waits only while no
+ * task of its service is up, and never for a dependency's completion, which still holds. */
 const char *start_order_again(struct pass *turn, const struct service *service);
-/* Returns 1 if such a task, which has waited since then, must wait longer: two minutes at most. */
+/* Returns 1 if a task that an outage has stopped, and that has waited since since_ns, must wait
+ * longer. The limit is two minutes. */
 int start_order_holds(struct service_pass *sc, int64_t since_ns);
-/* The same for a task without a node. The minutes follow its project's wait for a failover. */
+/* Works like start_order_holds for a task without a node. The two minutes begin after its project's
+ * wait for a failover. */
 int start_order_holds_successor(struct service_pass *sc, const struct task *t);
 
 /* ---- payloads.c ---- */
 
-/* Removes secrets and configs that have been replaced, as soon as no task uses them, and staged
- * data whose time is over. Returns 1 if the transaction had no room for all. */
+/* Removes replaced secrets and configs as soon as no task uses them, and staged data that has
+ * expired. Returns 1 if the transaction had no room for all. */
 int payloads_run(struct pass *turn);
 
 /* ---- schedule.c ---- */

@@ -1,9 +1,9 @@
-/* lost_tasks.h - what becomes of a task whose node is down. Pure.
+/* lost_tasks.h - handles the tasks of a node that is down. Pure.
  *
- * The node may only be cut off. So its task is marked as lost, and gets no order to stop. It counts
- * for nothing, and its slot gets a replacement at once. If that replacement is assigned to another
- * node, or the task's data is given up, the task must stop. If its node returns before, the task
- * stays, and the replacement is deleted.
+ * The node may only be cut off. So its task is marked as lost, and is not told to stop. It no
+ * longer counts as a replica, and its slot gets a replacement at once. If the replacement is
+ * assigned to another node, or the task's data is given up, the task must stop. If its node returns
+ * before that, the task stays, and the replacement is deleted.
  *
  * docs/reference/nodes.md has the rules that users see.
  */
@@ -14,14 +14,15 @@
 /* Marks t as lost, and returns 1, if it may be running on a node that is down. First call
  * service_pass_room. */
 int lost_tasks_mark(struct service_pass *sc, struct slot *slot, const struct task *t);
-/* Takes a lost task of the slot back, or stops it, as soon as that can be decided. */
+/* Reinstates a lost task of the slot, or stops it, as soon as that can be decided. */
 void lost_tasks_settle(struct service_pass *sc, struct slot *slot);
 /* Returns the slot's newest lost task, or NULL. */
 const struct task *lost_tasks_find(const struct slot *slot);
 /* Returns 1 if lost_tasks_settle must run before the service's waiting tasks get nodes. */
 int lost_tasks_are_back(const struct state *s, const char *service_id);
 
-/* Takes t out of its networks, if its node is down and it is not active. It can no longer stay. */
+/* Removes t from its networks if its node is down and it is not active. After that, t cannot be
+ * reinstated. */
 void lost_tasks_detach(struct pass *turn, const struct task *t);
 /* For a waiting task that lacks an address: detaches its predecessor on that node, and the tasks
  * there that must stop anyway. Leaves room for one change. */

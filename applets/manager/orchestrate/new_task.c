@@ -22,7 +22,8 @@ static int follows_outage(const struct service_pass *sc, const struct slot *slot
 		node_fitness(sc->turn, last->node_id) == NODE_LOST);
 }
 
-/* Returns 1 if the service runs an older version, and its update cannot reach the slot now. */
+/* Returns 1 if the service runs an older version, and its update cannot proceed to this slot
+ * now. */
 static int stays_behind(struct service_pass *sc, const struct slot *slot)
 {
 	const struct update_status *status = sc->service->update_status;
@@ -41,7 +42,7 @@ static int stays_behind(struct service_pass *sc, const struct slot *slot)
 	return is_behind;
 }
 
-/* Returns 1 if the slot must leave its node, and an older version is what it runs there. */
+/* Returns 1 if the slot must leave its node, and runs an older version there. */
 static int leaves_with_older_version(struct service_pass *sc, const struct slot *slot)
 {
 	uint32_t i = 0;
@@ -51,8 +52,8 @@ static int leaves_with_older_version(struct service_pass *sc, const struct slot 
 	return slot_is_leaving(slot) && task_is_dirty(sc, slot->tasks[i < slot->count ? i : 0]);
 }
 
-/* Returns the service as the slot's next task should have it. A task that must leave its node, or
- * that ends while the current spec is only staged, goes on in the version that it had. */
+/* Returns the version of the service for the slot's next task. A task keeps its previous version if
+ * it must leave its node, or if it ends while the current spec is only staged. */
 static const struct service *service_for_slot(struct service_pass *sc, const struct slot *slot,
 					      int is_restart)
 {
@@ -72,7 +73,8 @@ uint64_t slot_next_version(struct service_pass *sc, const struct slot *slot)
 	return service_for_slot(sc, slot, 0)->spec_version;
 }
 
-/* Returns the part of the policy's attempts that a node must not use again for t. */
+/* Returns how many of the restart policy's attempts the slot has used, which the node must not use
+ * again for t. */
 static uint64_t count_used_attempts(const struct slot *slot, const struct task *t)
 {
 	const struct restart_policy *p = t->spec.restart_policy;
@@ -101,8 +103,8 @@ static bool moves_healthy_task(struct service_pass *sc, const struct slot *slot,
 				    slot->tasks[0]);
 }
 
-/* Returns a new task for the slot, in the pass's arena. old: the task that a staged one replaces;
- * else NULL. */
+/* Returns a new task for the slot, in the pass's arena. For a staged task, `old` is the task that
+ * it replaces; otherwise it is NULL. */
 static struct task *make_slot_task(struct service_pass *sc, const struct slot *slot, int desired,
 				   const struct task *old)
 {

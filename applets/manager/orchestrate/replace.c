@@ -1,7 +1,7 @@
 /* Implements replace.h.
  *
- * Easy to get wrong: anything may happen while a replacement prepares. So no pass trusts the reason
- * for which it was staged; find_need derives the reason again from the state. */
+ * Easy to get wrong: anything may happen while a replacement is prepared. So no pass trusts the
+ * reason for which it was staged; find_need derives the reason again from the state. */
 #include "applets/manager/orchestrate/replace.h"
 #include <assert.h>
 #include "applets/manager/orchestrate/group_tasks.h"
@@ -65,7 +65,7 @@ static const struct task *find_task_to_keep(const struct service_pass *sc, const
 		return nullptr;
 	if (in_place_slot_is_at_rest(slot))
 		return nullptr;
-	/* The new spec has failed to prepare once, so this task is the better hope. */
+	/* The new spec has already failed to prepare, so this task is more likely to run. */
 	if (slot->staged && !task_is_dirty(sc, slot->staged))
 		return t;
 	/* An outdated one-off, such as the last release's migration, must not start again. */
@@ -74,10 +74,10 @@ static const struct task *find_task_to_keep(const struct service_pass *sc, const
 	/* A task that has an error, or waits for a lost task, will not run soon. */
 	if (t->status.err || lost_tasks_find(slot))
 		return nullptr;
-	/* A restart counts if it has the last good version. */
+	/* A restarted task is kept if it has the last working version. */
 	if (slot->count > 1)
 		return t->spec_version == sc->service->good_version ? t : nullptr;
-	/* A slot's first task counts if it has a node, and no version has run yet. */
+	/* A slot's first task is kept if it has a node, and no version has run yet. */
 	return !sc->service->good_version && task_occupies_node(t) ? t : nullptr;
 }
 
@@ -146,7 +146,7 @@ static int is_too_early_to_stop(struct pass *turn, const struct task *t)
 	return d->phase == LIVE_MIGRATION_PREPARING;
 }
 
-/* A stop_order_test. Nothing stops a `compose run`. */
+/* A stop_order_test. It is false for a `compose run`, which is never stopped. */
 static int is_about_to_stop(struct pass *turn, const struct task *t)
 {
 	const struct service *s = state_service(turn->state, t->service_id);
@@ -241,7 +241,8 @@ static bool has_stalled(const struct service_pass *sc, const struct slot *slot,
 
 	if (!stall_ns || sc->turn->wall_ns < stall_ns)
 		return false;
-	/* An update has staged a task for this outdated one, and that task stays the update's. */
+	/* If an update has staged a replacement for this outdated task, the update keeps control of
+	 * it. */
 	return !(slot->staged && task_is_dirty(sc, t));
 }
 
@@ -276,7 +277,7 @@ static enum replace_need find_need(const struct service_pass *sc, const struct s
 	const struct task *t = slot_active(slot);
 	const struct task *lost = lost_tasks_find(slot);
 
-	/* A slot without a living task is the business of restart.c. */
+	/* restart.c handles a slot without a live task. */
 	if (!t)
 		return REPLACE_NOTHING;
 	if (task_is_dead(t))
@@ -333,8 +334,8 @@ static bool may_promote(const struct service_pass *sc, const struct slot *slot,
 	return staged->meta.created_at > slot->tasks[0]->meta.created_at;
 }
 
-/* Stops one task, or with NULL all. The replacement starts when they have ended (predecessors.h). A
- * replacement that starts first stops none. */
+/* Stops the task `only`, or all of the slot's tasks if that is NULL. The replacement starts when
+ * they have ended (predecessors.h). With start-first, no task is stopped. */
 static void switch_tasks(struct service_pass *sc, struct slot *slot, const struct task *only)
 {
 	const struct task *staged = replace_find_staged(slot);
@@ -372,8 +373,7 @@ int replace_is_prepared(struct service_pass *sc, const struct slot *slot)
 		return 0;
 	if (!predecessors_may_keep_volume(sc->turn, sc->service))
 		return 1;
-	service_pass_wake(sc,
-			  sc->turn->wall_ns + SECOND_NS); /* another service's task is awaited */
+	service_pass_wake(sc, sc->turn->wall_ns + SECOND_NS); /* polls another service's task */
 	return 0;
 }
 
@@ -407,7 +407,8 @@ int replace_may_start_first(const struct pass *turn, const struct service *s,
 	return !interface_is_fixed(spec) && !(is_grouped && group_tasks_stop_first(group->members));
 }
 
-/* old: the task that must stay until its replacement is prepared, or NULL. */
+/* Returns true if the replacement must be prepared first. `old` is the task that must stay until
+ * then, or NULL. */
 static bool needs_staging(const struct service_pass *sc, const struct slot *slot,
 			  const struct task *old, int order)
 {
@@ -415,8 +416,8 @@ static bool needs_staging(const struct service_pass *sc, const struct slot *slot
 		return false;
 	if (order == ORDER_STOP_FIRST)
 		return true;
-	/* With start-first, the old task runs on anyway. Only a new spec is staged, and not while
-	 * the old task's time on its node runs out. */
+	/* With start-first, the old task keeps running anyway. Only a new spec is staged, and not
+	 * while the old task has a deadline to leave its node. */
 	return task_is_dirty(sc, old) && !slot_is_leaving(slot);
 }
 
@@ -459,7 +460,8 @@ static int leaves_by_starting_first(const struct service_pass *sc, const struct 
 	       !pinned_volumes(sc->turn->arena, sc->turn->state, t).count;
 }
 
-/* A project's live migration first stages all replacements. A slot at rest only waits for that. */
+/* Begins to replace a task that must leave its node. A project's live migration first stages all
+ * replacements; a slot that is not running only waits for the migration. */
 static void begin_leaving(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
 	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);
@@ -481,7 +483,8 @@ static void begin_leaving(struct service_pass *sc, struct slot *slot, const stru
 								ORDER_STOP_FIRST);
 }
 
-/* Only a project without data can serve from both hosts. */
+/* Switches from a leaving task to its replacement. Only a project without data can serve from both
+ * hosts at once. */
 static void switch_leaver(struct service_pass *sc, struct slot *slot, const struct task *old)
 {
 	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);
@@ -514,7 +517,8 @@ static const char *find_other_node(struct service_pass *sc, const struct task *t
 	return best ? best->node->meta.id : NULL;
 }
 
-/* The stalled task goes on, too: its node may only be pulling a large image. */
+/* Stages a second task on another node. The stalled task continues, too: its node may only be
+ * pulling a large image. */
 static void begin_speculative_task(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
 	if (must_pause_attempts(sc, slot, t))
@@ -539,7 +543,9 @@ static int is_in_the_way(const struct task *t, const struct task *replacement)
 		 model_equal_lists(&port_config_table, &t->ports, &replacement->ports)));
 }
 
-/* A node's first obstacle may hide the port. To assume it stops no task yet. */
+/* Returns 1 if t's host ports may be why the staged task finds no node. A node reports only its
+ * first obstacle, which may hide the port. A wrong guess is harmless, because it stops no task
+ * yet. */
 static int may_be_in_the_way(const struct task *t, const struct task *staged)
 {
 	return has_found_no_node(staged) && t->ports.count &&
@@ -606,7 +612,8 @@ static bool is_still_wanted(struct service_pass *sc, const struct slot *slot,
 						      t->spec_version == version;
 }
 
-/* A group leaves together: its guests stop with their owner. */
+/* Returns 1 if the replacements of all other group members are prepared. A group leaves together,
+ * since sidecars stop with their main container. */
 static int is_group_prepared(const struct service_pass *sc, const struct slot *slot)
 {
 	for (uint32_t i = 1; sc->group && i < sc->group->group.count; i++) {
@@ -647,7 +654,7 @@ static enum staged_step choose_staged_step(struct service_pass *sc, const struct
 		return STAGED_HAS_FAILED;
 	if (task_is_dead(t) || !is_still_wanted(sc, slot, need))
 		return STAGED_IS_UNWANTED;
-	assert(old); /* a slot with a need has a task */
+	assert(old); /* a slot that needs a replacement has a task */
 	if (is_switch_due(sc, slot, old, need))
 		return STAGED_TAKES_OVER;
 	if (t->starts_first && (is_in_the_way(old, t) || may_be_in_the_way(old, t)))

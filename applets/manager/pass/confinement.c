@@ -100,8 +100,8 @@ void confinement_mark_ipv6_clients(const struct service *service, struct netmap 
 	if (!service->obeys_ipv6_firewall || !netmap_ipv6_entry(map))
 		return;
 	map->obeys_ipv6_firewall = 1;
-	/* Compose knows no ingress network: without IPv6 in a network of its own, each engine
-	 * relays a project's IPv6 clients. */
+	/* Compose has no ingress network: unless one of a project's own networks has IPv6, the
+	 * engine relays its IPv6 clients. */
 	map->relays_ipv6 = labels_get(&service->spec.labels, PROJECT_NAME_LABEL) != nullptr;
 	for (uint32_t i = 0; i < map->network_count; i++) {
 		const struct netmap_network *n = &map->networks[i];

@@ -7,10 +7,12 @@
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/condition.h"
 
-/* Returns the slot of t, which needs only its service, slot and node. The slot may be empty. */
+/* Returns the condition of t's slot, which may be empty. Only t's service, slot and node must be
+ * set. */
 struct condition current_task_slot(const struct state *state, const struct task *t);
-/* Returns the newest of the service's current tasks that fit, or NULL. A former task stands in for
- * a current task that does not fit, but a replacement never does. fits NULL: all do. */
+/* Returns the newest of the service's current tasks for which `fits` is true, or NULL. If a current
+ * task does not fit, an earlier task may be returned instead, but never a replacement. If fits is
+ * NULL, all tasks fit. */
 const struct task *current_task_newest(const struct state *state, const char *service_id,
 				       int (*fits)(const struct state *, const struct task *));
 #endif

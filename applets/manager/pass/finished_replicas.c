@@ -16,7 +16,8 @@ static int is_slot_interrupted(const struct condition *c)
 	return c->is == SLOT_VACANT && in_place_is_cut_short(c->task);
 }
 
-/* A migration may have got a port or a route from the service whose keys it shares. */
+/* Returns 1 if another service waits for s to complete. Then s is not a server, even if it has
+ * inherited a port or a route from the service whose settings it shares. */
 static int is_completion_awaited(const struct pass *look, const struct service *s)
 {
 	const char *entry = arena_printf(look->arena, "%s:completed", s->spec.name);

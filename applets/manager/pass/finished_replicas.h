@@ -9,13 +9,14 @@
 #include "applets/lib/model/condition.h"
 
 struct finished_replicas {
-	uint64_t count; /* of such replicas; 0: the rest is not set */
+	uint64_t count; /* the number of such replicas; if 0, the other members are not set */
 	uint64_t missing; /* those among them that count as due (service_count) */
 	const struct task *first;
-	int is_interrupted; /* else they have exited */
+	int is_interrupted; /* they were interrupted, rather than having exited */
 };
 
-/* all: the slots of the service's present run. An interruption outweighs an exit. */
+/* Finds such replicas among `all`, the slots of the service's current run. An interruption takes
+ * precedence over an exit. */
 struct finished_replicas finished_replicas_find(const struct pass *look, const struct service *s,
 						const struct conditions *all);
 #endif

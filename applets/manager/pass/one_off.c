@@ -3,7 +3,8 @@
 #include "applets/manager/pass/one_off.h"
 #include "applets/lib/model/payload.h"
 
-/* Takes the names from the service's own secrets or configs, so that they go when it does. */
+/* Marks the service's own secrets or configs as replaced, so that they are removed with the
+ * service. */
 static void unname_own_payloads(struct service_pass *sc, enum object_kind kind,
 				const struct list *all)
 {

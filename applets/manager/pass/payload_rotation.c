@@ -5,7 +5,8 @@
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/settings.h"
 
-/* Compose's labels only describe a deploy, such as its folder and the hash of its settings. */
+/* Returns the labels without Compose's, which only describe a deploy, such as its folder and the
+ * hash of its settings. */
 static struct labels list_setting_labels(struct arena *a, const struct labels *all)
 {
 	struct labels settings = labels_without(a, all, SOURCES_LABEL);
@@ -16,7 +17,7 @@ static struct labels list_setting_labels(struct arena *a, const struct labels *a
 	return settings;
 }
 
-/* Returns what a spec has beside its files, its replicas and the count of forced updates. */
+/* Returns the spec without its files, its replicas and its count of forced updates. */
 static struct service_spec strip_files(struct arena *a, const struct service_spec *spec)
 {
 	struct service_spec rest = *spec;
@@ -60,7 +61,8 @@ static int has_other_writable_files(const struct revision *base, const struct re
 	return 0;
 }
 
-/* A migration is another service than the server that reads its result. */
+/* Returns 1 if any service of the stack has changed more than its files. All services matter: a
+ * migration is not the same service as the server that reads its result. */
 static int has_stack_changed_more(struct arena *a, const struct state *state, const char *stack)
 {
 	const struct revision *newest = revisions_newest(state, stack);
@@ -82,7 +84,8 @@ static int has_stack_changed_more(struct arena *a, const struct state *state, co
 	return has_other_writable_files(base, newest);
 }
 
-/* A rollback keeps the autoscaler's replicas, and returns to the previous spec's otherwise. */
+/* Returns 1 if a rollback would change the number of replicas. It restores the previous spec's
+ * number, unless the service is autoscaled. */
 static int has_been_scaled(const struct service *s)
 {
 	if (settings_of_service(&s->spec).autoscale.max)

@@ -1,8 +1,8 @@
-/* payload_rotation.h - decides whether a failed update may be undone without being asked to. Pure.
+/* payload_rotation.h - decides whether a failed update may be rolled back automatically. Pure.
  *
- * Old files, configs and secrets do no harm when they return. But any other part of a release may
- * have converted the data, or may protect it, and the old version must not run on that. So only a
- * release that has changed nothing else, in any service of its stack, goes back by itself.
+ * Restoring old files, configs and secrets does no harm. But any other part of a release may have
+ * converted the data, or may protect it, and the old version must not run then. So a release is
+ * rolled back automatically only if it has changed nothing else, in any service of its stack.
  *
  * docs/reference/secrets.md has the rules that users see.
  */

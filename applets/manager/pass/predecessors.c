@@ -9,7 +9,7 @@
 #include "applets/lib/engine/writable.h"
 #include "applets/lib/model/stop_time.h"
 
-/* On one node, a late predecessor may still have its replacement's ports and names. */
+/* On the same node, a slow predecessor may still hold its replacement's ports and names. */
 #define SAME_NODE_MIN_NS (60 * SECOND_NS)
 #define USUAL_STOP_NS	 (STOP_GRACE_DEFAULT + STOP_TIME_DRAIN_MS * MS_NS)
 #define REMOVED_POLL_NS	 (200 * MS_NS) /* the end of another service's task starts no pass */
@@ -184,7 +184,7 @@ static int64_t time_for_older_task_ns(const struct service_pass *sc, const struc
 		     (int64_t)stop_time_longer_drain_ms(older) * MS_NS;
 
 	for (uint32_t i = 1; i < group.count; i++) {
-		if (group.members[i].needs & 1) /* its guests stop before it */
+		if (group.members[i].needs & 1) /* the service's sidecars stop before it */
 			ns += time_to_stop_ns(a, &group.members[i].service->spec.task_template);
 	}
 	if (ns < SAME_NODE_MIN_NS && slice_is(slice_of(t->node_id), older->node_id))

@@ -1,14 +1,14 @@
 /* predecessors.h - the ending tasks that a stop-first task waits for, on any node. Pure.
  *
- * These are the older tasks of its slot. A single replica also succeeds the tasks that were scaled
- * away, and removed tasks that write where it does, as after a rename: on NFS, its own node would
- * not see them.
+ * These are the older tasks of its slot. A single replica also waits for tasks that were scaled
+ * away, and for removed tasks that write to the same place, as after a rename: on NFS, its own node
+ * would not see them.
  *
- * This wait ends with the predecessor's time to stop (model/stop_time.h), so that one hanging
- * container does not keep a service down. The wait without a limit is the node's own
+ * This wait ends after the predecessor's time to stop (model/stop_time.h), so that one hanging
+ * container does not keep a service down. Only the node itself waits without a limit
  * (worker/tasks/one_writer.h).
  *
- * The wait also ends when the predecessor's node is down. On the same node, a hanging stop holds
+ * The wait also ends when the predecessor's node is down. On the same node, a hanging stop delays
  * the new task for at least a minute.
  *
  * Neither limit applies to the only writer of a network volume (sole_writer.h).
@@ -25,10 +25,11 @@ const struct task *predecessors_find_removed(const struct pass *turn, const stru
  * folder over to it, and that service's old task runs on until its replacement is prepared. This
  * wait has no limit. s may be NULL. */
 const char *predecessors_explain_handover(const struct pass *turn, const struct service *s);
-/* Returns false if that function gives NULL for each service. It costs as much as one call. */
+/* Returns false if predecessors_explain_handover would return NULL for every service. It costs as
+ * much as one call of that function. */
 bool predecessors_may_hand_over(const struct state *state);
-/* Returns 1 if such a task has no prepared replacement, so that its service may yet fail to hand
- * the volume over. The old tasks of s must then run on, too. */
+/* Returns 1 if a task that must hand a volume over to s has no prepared replacement, so that the
+ * handover may still fail. The old tasks of s must then keep running, too. */
 int predecessors_may_keep_volume(const struct pass *turn, const struct service *s);
 /* Returns until when the slot's task t waits at most, which may be past; 0 if it has no
  * predecessor. Makes the pass check the service again in time. */

@@ -4,7 +4,8 @@
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/model/settings.h"
 
-/* The undone release may have made a server or a scheduled job of it, which must still work. */
+/* The undone release may have turned the service into a server or a scheduled job, which must still
+ * work. */
 bool settled_one_off_applies(const struct state *state, const struct service *s)
 {
 	if (!task_may_succeed(s) || !revisions_spare(state, s))

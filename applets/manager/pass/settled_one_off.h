@@ -1,9 +1,9 @@
-/* settled_one_off.h - the one-off services that a rollback has settled. Pure.
+/* settled_one_off.h - one-off services, such as migrations, that a rollback has skipped. Pure.
  *
  * A rollback cannot undo a migration, so it leaves that service as it is (state/revisions.h). Until
- * a deploy, an update or a start includes it, nothing needs its success: it gets no further
- * attempt, and `health` has only a notice of a failure. Failed or not, it has the settings of the
- * undone release, so commands that deploy no files pass it over.
+ * a deploy, an update or a start includes the service, nothing needs it to succeed: it is not
+ * retried, and `health` shows its failure only as a notice. Failed or not, it has the settings of
+ * the undone release, so commands that deploy no files skip it.
  */
 #ifndef SB_APPLETS_MANAGER_PASS_SETTLED_ONE_OFF_H
 #define SB_APPLETS_MANAGER_PASS_SETTLED_ONE_OFF_H

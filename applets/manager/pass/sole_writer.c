@@ -19,7 +19,8 @@ static bool is_private_file_system(const struct driver_config *driver)
 	return slice_is(type, "tmpfs") || slice_is(type, "ramfs") || slice_is(type, "overlay");
 }
 
-/* name: the mount's source, with its template evaluated. */
+/* Returns true if the mount is a network volume. `name` is the mount's source, with its template
+ * evaluated. */
 static bool is_network_volume(const struct state *s, const struct mount *m, const char *name)
 {
 	const struct driver_config *driver =
@@ -30,7 +31,8 @@ static bool is_network_volume(const struct state *s, const struct mount *m, cons
 	if (driver && !volume_is_local(slice_of(driver->name),
 				       slice_of(labels_get(&driver->options, "device"))))
 		return !is_private_file_system(driver);
-	/* The mount does not tell what a volume is that the user has created. Its nodes do. */
+	/* For a volume that the user has created, the mount does not show its kind, but the nodes
+	 * report it. */
 	return volume_is_shared(state_volume(s, name));
 }
 
@@ -162,7 +164,8 @@ static struct strings list_written_places(struct arena *a, const struct task *t,
 	return writable_of_task(a, &narrowed, &any);
 }
 
-/* guarded: t's places to which the rule applies. */
+/* Returns true if `older` must end before t starts. `guarded` lists the places to which t must be
+ * the only writer. */
 static bool must_end_first(const struct pass *turn, const struct task *t,
 			   const struct strings *guarded, const struct task *older)
 {

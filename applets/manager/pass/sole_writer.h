@@ -27,14 +27,15 @@
  * nullptr. t supplies the values for the name's template. */
 const char *sole_writer_volume(const struct pass *turn, const struct service_spec *spec,
 			       const struct task *t);
-/* The same for the service's first slot. */
+/* Returns sole_writer_volume for the service's first slot. */
 const char *sole_writer_volume_of_service(const struct pass *turn, const struct service *s);
-/* Returns true if t may still write to such a volume, so that it must stay in the state. */
+/* Returns true if t may still write to a network volume that allows only one writer, so that t must
+ * stay in the state. */
 bool sole_writer_may_be_running(const struct pass *turn, const struct task *t);
-/* Returns an earlier task whose end t must wait for, or nullptr. Its node exists. A task on a node
- * that is down comes first. Tasks on t's own node are that node's business. */
+/* Returns an earlier task whose end t must wait for, or nullptr. That task's node exists, and a
+ * task on a node that is down is preferred. Tasks on t's own node are left to that node. */
 const struct task *sole_writer_find_predecessor(const struct pass *turn, const struct task *t);
-/* Returns true if the node of such a predecessor is down. */
+/* Returns true if the node of a task from sole_writer_find_predecessor is down. */
 bool sole_writer_is_out_of_reach(const struct pass *turn, const struct task *predecessor);
 /* Returns why t waits for that predecessor, and what the operator can do. */
 const char *sole_writer_explain(const struct pass *turn, const struct task *t,

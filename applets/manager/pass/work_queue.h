@@ -10,7 +10,8 @@
 
 struct work_queue {
 	struct map services; /* ids of services to check -> int64_t: when, wall ns; 0 = at once */
-	struct map waiting; /* "SERVICE TASK", ids: the task may need an address or a node */
+	/* keys "SERVICE-ID TASK-ID" of tasks that may need an address or a node */
+	struct map waiting;
 	int placeable; /* something changed that may allow placing a waiting task */
 	char next_waiting[ID_LEN + 1]; /* the service at which the scheduler has paused, or "" */
 };
@@ -19,8 +20,9 @@ void work_queue_init(struct work_queue *q);
 void work_queue_done(struct work_queue *q);
 /* Checks the service in the next pass. Ignores NULL. */
 void work_queue_add(struct work_queue *q, const char *service_id);
-/* Returns 1 if the service has changed, and has yet to get its tasks for that. */
+/* Returns 1 if the service has changed, and its tasks have not been updated yet. */
 int work_queue_is_due(const struct work_queue *q, const char *service_id);
-/* Hands a task to the scheduler. id "": only the service's virtual IPs. service_id may be NULL. */
+/* Hands a task to the scheduler. If id is "", only the service's virtual IPs are allocated.
+ * service_id may be NULL. */
 void work_queue_add_task(struct work_queue *q, const char *service_id, const char *id);
 #endif

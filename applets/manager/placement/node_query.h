@@ -1,4 +1,4 @@
-/* node_query.h - small questions about a node, for all who place tasks or data. Pure. */
+/* node_query.h - simple questions about a node, for code that places tasks or data. Pure. */
 #ifndef SB_APPLETS_MANAGER_PLACEMENT_NODE_QUERY_H
 #define SB_APPLETS_MANAGER_PLACEMENT_NODE_QUERY_H
 #include "applets/manager/state/state.h"
@@ -13,7 +13,8 @@ bool node_query_fits(const struct state *s, const struct task_spec *spec, const 
 bool node_query_has_rejoined(const struct node *was, const struct node *is);
 /* Returns the node's hostname; without one, node_id. */
 const char *node_query_name(const struct state *s, const char *node_id);
-/* Returns the level for an order: that which both the swarm and the node have. For a node that
- * can get no order, because it was removed or is too old, LEVEL_OLDEST. */
+/* Returns the level to use in an order to the node: the highest that both the swarm and the node
+ * support. Returns LEVEL_OLDEST for a node that can receive no order, because it was removed or is
+ * too old. */
 uint32_t node_query_level(const struct state *s, const char *node_id);
 #endif

@@ -40,7 +40,8 @@ struct task_spec required_volumes_as_local(struct arena *a, const struct task_sp
 	return local;
 }
 
-/* An empty one counts: a task may have written to it since the node's report. */
+/* Returns 1 if the holder has the volume on its local disk. An empty volume counts, because a task
+ * may have written to it since the node's report. */
 static int is_on_disk(const struct volume_holder *h)
 {
 	return h->is_seen && !h->is_shared && h->standing < HOLDER_LEFT;
@@ -131,8 +132,9 @@ static const char *find_volume_nodes(const struct placing *p, const struct volum
 	return exists ? has_volume : NULL;
 }
 
-/* The same for stranded data. NULL also if a node has the volume that the mount asks for: tasks
- * may have written newer data to that. */
+/* Returns a flag for each node with local data that a remote mount would leave unused, or NULL if
+ * there is no such data. Also returns NULL if a node has the remote volume, because tasks may have
+ * written newer data to it. */
 static const char *find_stranded(const struct placing *p, const struct volume *v)
 {
 	char *has_data = arena_new(p->turn->arena, p->node_count + 1);
@@ -153,7 +155,8 @@ static const char *find_stranded(const struct placing *p, const struct volume *v
 	return exists ? has_data : NULL;
 }
 
-/* Bars the nodes without a flag. all, has_volume and the result may be NULL: none is barred. */
+/* Bars the nodes whose flag in has_volume is 0. For `all`, has_volume and the result, NULL means
+ * that no node is barred. */
 static struct unfitness *bar_others(const struct placing *p, struct unfitness *all,
 				    const struct volume *v, const char *has_volume)
 {

@@ -13,26 +13,29 @@
 #define SB_APPLETS_MANAGER_PLACEMENT_REQUIRED_VOLUMES_H
 #include "applets/manager/placement/placing.h"
 
-/* The services with such mounts, found once in a pass. Begins zeroed. */
+/* The services that mount a remote volume, found once per pass. Zero it first. */
 struct remote_volume_users {
-	struct service *items; /* after required_volumes_as_local */
+	struct service *items; /* their specs are converted by required_volumes_as_local */
 	uint32_t count;
 	int is_known;
 };
 
 /* Returns 1 if a mount of the spec asks for a volume whose data is not on its node. */
 int required_volumes_has_remote(const struct task_spec *spec);
-/* Returns the spec with only those mounts, as plain volumes, for the questions of mounted.h. */
+/* Returns the spec with only its remote mounts, turned into plain volumes, for use with
+ * mounted.h. */
 struct task_spec required_volumes_as_local(struct arena *a, const struct task_spec *spec);
-/* Returns a holder whose data such a mount would strand, or NULL. v may be NULL. */
+/* Returns a holder whose local data a remote mount of v would leave unused, or NULL. v may be
+ * NULL. */
 const struct volume_holder *required_volumes_stranded(const struct volume *v);
-/* Returns 1 if the volume has stranded data of any service. */
+/* Returns 1 if the volume has local data that some service's remote mount leaves unused. */
 int required_volumes_strands(struct pass *turn, struct remote_volume_users *users,
 			     const struct volume *v);
 /* Returns 1 if a task may run only where this volume exists. a: scratch memory. */
 int required_volumes_is_needed(struct arena *a, const struct state *s, const struct volume *v);
-/* Returns why each node of p cannot take the task, for placing_narrow; in the pass's arena. NULL:
- * any node can. of_slot: 1 judges by the volumes of the task's slot, 0 by its other volumes. */
+/* Returns why each node of p cannot take the task, for placing_narrow, in the pass's arena. Returns
+ * NULL if any node can. If of_slot is 1, checks the volumes of the task's slot; otherwise its other
+ * volumes. */
 const struct unfitness *required_volumes_rate(const struct placing *p, const struct task *t,
 					      int of_slot);
 #endif

@@ -6,7 +6,7 @@
 #include "applets/lib/flags/engine_limits.h"
 #include "applets/lib/model/settings.h"
 
-struct need { /* of one of the first four members */
+struct need { /* only one of the first four members is set */
 	struct slice device;
 	struct run_gpus *gpus;
 	const char *runtime;
@@ -34,10 +34,10 @@ static struct need need_of_value(struct arena *a, enum run_id id, const char *va
 	return n;
 }
 
-/* Returns the struct platform that the text means. */
+/* Returns the list of struct platform that match the text. */
 static struct list expand_platform(struct arena *a, struct slice text)
 {
-	/* Nodes with ARM's 32 bits report their variant, and run the earlier ones, too. */
+	/* 32-bit ARM nodes report their variant, and can run earlier variants, too. */
 	static const char *const arms[] = { "armv8l", "armv7l", "armv6l", "armv5tel" };
 	enum { ARMS = sizeof(arms) / sizeof(*arms) };
 	struct platform *all = arena_array(a, ARMS + 1, sizeof(*all));

@@ -12,9 +12,11 @@ struct requirements {
 	struct placement platform; /* for platforms_match */
 };
 
-/* Reads the needs of a task and of its pre_start steps into a. They borrow from the spec. */
+/* Reads the requirements of a task and of its pre_start steps into `a`. They borrow from the
+ * spec. */
 struct requirements requirements_read(struct arena *a, const struct task_spec *spec);
-/* Returns the first need that the node lacks, as in "device /dev/ttyUSB0"; NULL: it has all. */
+/* Returns the first requirement that the node does not meet, such as "device /dev/ttyUSB0", or NULL
+ * if it meets all. */
 const char *requirements_missing(const struct requirements *needs, const struct node *node);
 /* Returns what the node lacks for the spec's networks, as in "interface eth1" or "network lan", in
  * a; or NULL. */

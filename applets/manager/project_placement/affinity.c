@@ -1,4 +1,4 @@
-/* Chooses the node for a new task of a project, and says what holds a service there. Implements a
+/* Chooses the node for a new task of a project, and finds what pins a service to it. Implements a
  * part of affinity.h. */
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/project_placement/private.h"
@@ -17,7 +17,8 @@ static const char *describe_closed(const struct node *n)
 	return n->status.state == NODE_DOWN ? "that node is down" : "that node is not ready";
 }
 
-/* other: the neighbour that is there; nullptr: the task needs the host itself. */
+/* Requires node_id for the task, or explains why it waits. `other` is the service there beside
+ * which it must run, or nullptr if the task itself depends on the host. */
 static struct affinity_choice require_node(const struct placing *all,
 					   const struct project_service *r, const char *node_id,
 					   const struct project_service *other)
@@ -76,7 +77,8 @@ static const struct candidate *choose_best(const struct placing *all, struct pro
 	return best;
 }
 
-/* Returns until when the single services wait for a home that is down; 0: they do not. */
+/* Returns until when a one-replica service waits for its project's home, which is down; or 0 if it
+ * does not wait. */
 static int64_t find_end_of_wait(struct pass *turn, const struct project_service *r)
 {
 	const struct project_home *home = project_home_find(turn, r);
@@ -119,7 +121,7 @@ static struct affinity_choice await_home(struct pass *turn, const struct project
 	};
 }
 
-/* For a task that nothing holds so far. */
+/* Chooses the node for a task that is not pinned to any node yet. */
 static struct affinity_choice choose_freely(const struct placing *all, struct project_service *r,
 					    const struct task *t, const struct candidate *usual)
 {
@@ -130,13 +132,14 @@ static struct affinity_choice choose_freely(const struct placing *all, struct pr
 	const bool returns_home = home->gathers && r->is_single &&
 				  placing_is_usable(placing_find(all, home->node_id));
 
-	/* It stays on its last node. */
+	/* The task stays on its last node. */
 	if (usual && !returns_home)
 		return (struct affinity_choice){ .node = nullptr };
 	/* The home with the project's data may only be rebooting. */
 	if (turn->wall_ns < find_end_of_wait(turn, r))
 		return await_home(turn, r);
-	/* It prefers the host that it was deployed to. A constraint only narrows its nodes. */
+	/* A service that depends on its host prefers the one to which it was deployed. A constraint
+	 * only narrows the choice. */
 	if (has_new_need && !home->refuge_id)
 		return (struct affinity_choice){
 			.node = choose_best(all, r, settings_of_service(&r->service->spec).origin)
@@ -158,7 +161,8 @@ static int is_rebalanced_away(struct pass *turn, const struct project_service *r
 	return is_same_node(t->move_to, home_id) && !project_service_is_fixed(turn->state, r);
 }
 
-/* The project's replacements are all tried on one node. */
+/* Requires the target of a live migration: all of the project's replacements are tried on that
+ * node. */
 static struct affinity_choice require_target(const struct placing *all,
 					     const struct live_migration *d)
 {
@@ -170,7 +174,7 @@ static struct affinity_choice require_target(const struct placing *all,
 					 .causes = placing_causes(c, c ? 1 : 0) };
 }
 
-/* What decides a new task's node. The first that applies counts. */
+/* What decides a new task's node. The first rule that applies wins. */
 enum deciding_rule {
 	BY_LIVE_MIGRATION, /* it is staged for its project's next host */
 	BY_VOLUMES, /* ../volumes/pinning.c decides */
@@ -183,21 +187,22 @@ enum deciding_rule {
 	BY_PREFERENCE, /* see choose_freely */
 };
 
-/* pin: the host that the service needs, or nullptr. followed: the node of the data that it
- * follows. */
+/* Returns true if the service cannot follow the data, because it depends on another host. `pin` is
+ * that host, or nullptr; `followed` is the node with the data. */
 static bool is_left_behind(const struct state *s, const struct project_service *r, const char *pin,
 			   const char *followed)
 {
 	if (!pin || is_same_node(pin, followed))
 		return false;
-	/* The operator has asked it to follow. */
+	/* The operator has asked the service to follow the data. */
 	if (r->service->rebalancing_since)
 		return false;
 	/* `--move-volumes` moves the data first, and drains the node afterwards. */
 	return !state_node(s, pin)->lifts_needs;
 }
 
-/* beside: a neighbour that has a place already, or nullptr. */
+/* Returns true if the task may go where rebalancing has sent it. `beside` is a service that must
+ * run with it and already has a node, or nullptr. */
 static bool may_follow_rebalancing(const struct placing *all, const struct project_service *r,
 				   const struct task *t, const struct project_service *beside)
 {
@@ -207,7 +212,7 @@ static bool may_follow_rebalancing(const struct placing *all, const struct proje
 		return false;
 	if (!placing_is_usable(placing_find(all, t->move_to)))
 		return false;
-	/* Only a need of its own counts for more than a neighbour that cannot come along. */
+	/* Only the service's own need for a host outweighs a neighbour that cannot come along. */
 	return project_service_pin(s, r) || !beside || !project_service_is_fixed(s, beside);
 }
 
@@ -233,12 +238,13 @@ static bool must_join(const struct state *s, const struct task *t,
 {
 	if (node_query_is_open(state_node(s, project_service_place(s, beside))))
 		return true;
-	/* A task waits for a neighbour's closed node, unless an operator has given its service's
-	 * data up so that it runs again. */
+	/* A task waits for a neighbour's unavailable node, unless an operator has given up the
+	 * task's data so that it can run again. */
 	return !t->home;
 }
 
-/* volumes: those to which the task is pinned. */
+/* Returns the rule that decides the task's node. `volumes` are those to which the task is
+ * pinned. */
 static enum deciding_rule classify_task(const struct placing *all, struct project_service *r,
 					const struct task *t, const struct list *volumes)
 {
@@ -248,7 +254,7 @@ static enum deciding_rule classify_task(const struct placing *all, struct projec
 
 	if (t->replaces && live_migration_takes(d, state_task(s, t->replaces)))
 		return BY_LIVE_MIGRATION;
-	/* Its own data counts for more than any need. */
+	/* The task's own data outweighs any other dependence on a host. */
 	if (project_service_locate(s, volumes, 0))
 		return BY_VOLUMES;
 	const char *pin = project_service_pin(s, r);
@@ -258,8 +264,9 @@ static enum deciding_rule classify_task(const struct placing *all, struct projec
 	if (followed) {
 		if (is_left_behind(s, r, pin, followed))
 			return BY_NOTHING_POSSIBLE;
-		/* It follows the data, unless it needs the closed host that has it. In a drain, the
-		 * volumes' rules would prepare it where the data is about to go. */
+		/* The task follows the data, unless it depends on the unavailable host that has the
+		 * data. In a drain, the volumes' rules would prepare the task where the data is
+		 * about to go. */
 		if (!is_same_node(pin, followed) || node_query_is_open(state_node(s, pin)))
 			return BY_VOLUMES;
 	}
@@ -319,8 +326,9 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 
 /* ---- the task's marks ---- */
 
-/* Replicas spread, but remember the host that their service has needed as a single. The last one
- * keeps those marks until it has returned there. */
+/* Returns 1 if the task should remember the host on which its service depended while it had one
+ * replica. Several replicas spread out, and the last one keeps these fields until it has returned
+ * there. */
 static int remembers_host(struct pass *turn, struct project_service *r, const struct task *t)
 {
 	if (r->host_need && (!t->follows_home || is_same_node(t->node_id, r->needed_id)))
@@ -379,8 +387,8 @@ static int is_neighbour_rebalanced(struct pass *turn, struct project_service *r)
 	return p->count > 1 && i < p->count;
 }
 
-/* A task that began before its service had needs follows its home only once it has been there, or
- * once an operator rebalances a neighbour. */
+/* A task that began before its service had host-dependent settings follows its project's home only
+ * once it has run there, or once an operator rebalances a neighbour. */
 void affinity_mark(struct pass *turn, struct task *t)
 {
 	struct project_service *r = project_service_of_task(turn, t);

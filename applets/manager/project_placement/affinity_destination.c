@@ -25,7 +25,8 @@ static const char *find_destination(struct pass *turn, struct project_service *r
 		       nullptr;
 }
 
-/* The neighbour's place is its target by now, although it may serve here for long. */
+/* Returns 1 if a neighbour is preparing a live migration. Its place is then already the target,
+ * although it may keep serving here for a long time. */
 static int is_neighbour_preparing(struct pass *turn, struct project_service *r)
 {
 	const struct neighbours *p = neighbours_find(turn, r);

@@ -1,6 +1,6 @@
-/* Says what decides a service's node. Implements the reports of affinity.h, and the affinity_report
- * part of private.h. A waiting task, a drain, `health`, `inspect` and the page all get these
- * words. */
+/* Explains what decides a service's node. Implements the reports of affinity.h, and the
+ * affinity_report part of private.h. Waiting tasks, drains, `health`, `inspect` and the page all
+ * use these texts. */
 #include "applets/manager/project_placement/private.h"
 #include "applets/manager/mounts/holder.h"
 
@@ -11,7 +11,8 @@ static const char *hold_of_host(struct pass *turn, const struct project_service 
 			    node_query_name(turn->state, node_id), r->host_need->text);
 }
 
-/* No data can move away from a node that is down. */
+/* Returns the command that lets services leave the node. A node that is down must be removed,
+ * because no data can move away from it. */
 static const char *advise_lifting(struct pass *turn, const char *node_id)
 {
 	const struct node *n = state_node(turn->state, node_id);
@@ -169,7 +170,7 @@ static const char *describe_free(struct pass *turn, const struct project_service
 	return "it needs nothing of its host, so it goes on elsewhere in a drain or an outage";
 }
 
-/* The order is that of affinity.h. */
+/* Fills in what decides the service's node, in the order of the rules in affinity.h. */
 static void report_hold(struct pass *turn, struct project_service *r, struct affinity_report *out)
 {
 	const struct project_service *other = neighbours_beside(turn, r);
@@ -306,7 +307,7 @@ const char *affinity_report_split(struct pass *turn, const struct service *s, in
 	if (!t || s->job_status || !home->gathers || is_same_node(t->node_id, home->node_id))
 		return NULL;
 	const struct node *n = state_node(turn->state, home->node_id);
-	/* Data that has begun elsewhere during a pause will not return by itself. */
+	/* Data that was created elsewhere while the home was paused will not return by itself. */
 	const bool is_parted = n && n->spec.availability == AVAILABILITY_PAUSE && r->data_id;
 
 	if (!(node_query_is_open(n) || is_parted) || !project_service_fits(turn, r, home->node_id))
@@ -342,7 +343,7 @@ const char *affinity_report_split(struct pass *turn, const struct service *s, in
 		s->spec.name, node_query_name(turn->state, t->node_id), host, r->project, host);
 }
 
-/* Replicas may be apart from each other, too, so each task counts. */
+/* Checks each task, because replicas may be apart from each other, too. */
 const char *affinity_report_apart(struct pass *turn, const struct service *s)
 {
 	struct project_service *r = project_service_find(turn, s);

@@ -32,7 +32,7 @@ static bool has_side_data(struct pass *turn, const struct project_service *r)
 	return data && project_data_is_spared(data, project_data_part(data, v->name));
 }
 
-/* Returns the node to which r has that tie, or nullptr. */
+/* Returns the node on which r is kept for the reason `tie`, or nullptr. */
 static const char *find_tie(struct pass *turn, const struct project_service *r, enum tie tie)
 {
 	if (r->is_one_off)
@@ -73,7 +73,7 @@ const char *home_rules_find_host(struct pass *turn, struct project_service *firs
 
 		if (!node_id || is_same_node(node_id, best))
 			continue;
-		/* Of equal nodes, the one with more of the project's tasks wins. */
+		/* Among equal nodes, the one with more of the project's tasks wins. */
 		for (const struct project_service *o = first; o < first->end; o++)
 			rating += ((uint64_t)is_same_node(find_tie(turn, o, tie), node_id) << 32) +
 				  is_same_node(o->site_id, node_id);
@@ -114,8 +114,9 @@ static bool has_fixed_address(const struct project_service *r)
 	return r->is_single && interface_is_fixed(&r->service->spec.task_template);
 }
 
-/* Programs of the origin may use a fixed address, and reach it only there. Only on the host of the
- * originals do tasks see the changes of a read-only bind (model/projected.h). */
+/* Programs on the host of the first deploy may use a fixed address, and can reach it only there.
+ * Tasks see changes to a read-only bind only on the host with the original files
+ * (model/projected.h). */
 const char *home_rules_find_preferred(struct pass *turn, const struct project_service *r)
 {
 	struct slice lines = slice_of(settings_of_service(&r->service->spec).sources_text);
@@ -158,7 +159,8 @@ static struct stored_home choose_by_origin(struct pass *turn, const struct proje
 
 /* ---- rule 3: beside another project ---- */
 
-/* Only an older watcher than the project's own counts, so no two projects follow each other. */
+/* Only a service with the engine's socket that is older than any such service of r's own project
+ * counts, so that no two projects follow each other. */
 const struct project_service *home_rules_find_watcher(struct pass *turn,
 						      const struct project_service *r)
 {
@@ -280,7 +282,8 @@ static void add_awaited(struct placing *all, const char *project, const struct s
 					  (uint32_t)home->awaited_tasks;
 }
 
-/* Projects that are deployed at the same time must not all find the same node empty. */
+/* Adds the expected tasks of other new projects, so that projects deployed at the same time do not
+ * all find the same node empty. */
 static void add_other_projects(struct placing *all, const char *own)
 {
 	const struct project_services *x = project_service_of_pass(all->turn);
@@ -300,8 +303,8 @@ static void add_other_projects(struct placing *all, const char *own)
 	}
 }
 
-/* Returns for each node how much of the project it can take. Data counts for most, because a
- * service with data cannot return from another host by itself. */
+/* Returns for each node how much of the project it can take. Services with data weigh most, because
+ * they cannot return from another host by themselves. */
 static uint64_t *rate_fitness(struct placing *all, const struct project_service *first)
 {
 	struct pass *turn = all->turn;

@@ -2,7 +2,7 @@
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/project_placement/private.h"
 
-/* The scheduler may need some passes for a staged task, as for a group's guest. */
+/* The scheduler may need several passes to place a staged task, such as a sidecar. */
 #define PLACING_PATIENCE_NS (2 * SECOND_NS)
 
 /* ---- who goes along ---- */
@@ -24,7 +24,7 @@ static int is_free_group(struct pass *turn, const struct project_service *r, con
 {
 	if (!project_service_is_with_home(turn, r) || !r->group.count || r->volumes.count)
 		return 0;
-	/* A guest stays with its owner, whose own project decides the host. */
+	/* A sidecar stays with its main container, whose own project decides the host. */
 	if (home_rules_find_owner(turn, r))
 		return 0;
 	for (uint32_t i = 0; i < r->group.count; i++) {
@@ -49,7 +49,7 @@ static int goes_along(struct pass *turn, const struct live_migration *d,
 		return r && !r->is_one_off && !d->from && has_moving_data(turn, r, d->to);
 	if (!d->from && neighbours_is_held_by_other_project(turn, r, d->to))
 		return 0;
-	/* It stays where it can run, unless it blocks the whole project. */
+	/* A service that cannot run on the target stays, unless it blocks the whole project. */
 	return d->phase == LIVE_MIGRATION_BLOCKED || project_service_fits(turn, r, d->to);
 }
 
@@ -91,7 +91,7 @@ static int is_drained(const struct node *n)
 	return n && n->spec.availability == AVAILABILITY_DRAIN && n->status.state == NODE_READY;
 }
 
-/* Returns 1, and fills in the nodes, if a drain of its home would send this part to its peer. */
+/* Returns 1, and fills in the nodes, if a drain of v's home would move v to its copy's node. */
 static int find_peer(const struct state *s, const struct volume *v, struct live_migration *d)
 {
 	if (!v->copy || (v->move && !v->move->is_automatic))
@@ -100,7 +100,7 @@ static int find_peer(const struct state *s, const struct volume *v, struct live_
 	return node_query_is_open(state_node(s, d->to));
 }
 
-/* The same if a drain does so. */
+/* Returns 1, and fills in the nodes, if a drain is moving v to its copy's node. */
 static int find_drain(const struct state *s, const struct volume *v, struct live_migration *d)
 {
 	if (v->arrival)
@@ -109,7 +109,8 @@ static int find_drain(const struct state *s, const struct volume *v, struct live
 	return (v->arrival || find_peer(s, v, d)) && is_drained(state_node(s, d->from));
 }
 
-/* Returns 1, and fills in the nodes, if the service's group runs away from the home. */
+/* Returns 1, and fills in the nodes, if the service's sidecar group runs on another node than the
+ * home. */
 static int find_return(struct pass *turn, const struct service *s, struct live_migration *d)
 {
 	const struct project_service *r = project_service_find(turn, s);
@@ -209,7 +210,7 @@ static void judge_tasks(struct pass *turn, struct live_migration *d, const struc
 	     t = state_tasks_next(&it)) {
 		if (!live_migration_takes(d, t) || task_has_ended(turn, t))
 			continue;
-		/* The node's own rule guards the data against a container that hangs. */
+		/* The node itself protects the data against a container that hangs. */
 		p->has_old_task |= !(t->status.causes & CAUSE_STOP_HANGS);
 		if (s->job_status || in_place_never_repeats(&t->spec) || !task_is_working(t))
 			continue;
@@ -239,7 +240,7 @@ static void judge_part(struct pass *turn, struct live_migration *d, const struct
 		return;
 	const char *why = v->err ? v->err : "its move was cancelled";
 
-	/* A new part gets the move of its set with its next check. */
+	/* A new part joins the move of its set at its next check. */
 	note_failure(d, arena_printf(turn->arena, "volume %s: %s", v->name, why),
 		     v->err ? 0 : time_after(v->meta.updated_at, PLACING_PATIENCE_NS));
 }
@@ -284,7 +285,8 @@ const struct live_migration *live_migration_of_project(struct pass *turn, struct
 	return data->live_migration->to ? data->live_migration : NULL;
 }
 
-/* Each way of find_target needs one of these, and mostly the swarm has none. */
+/* Returns false if no project can be migrating. Each case of find_target needs a move, a drained
+ * node or a sidecar, and most swarms have none. */
 static bool may_any_depart(const struct state *s)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_PROJECT); e; e = map_next(e)) {

@@ -53,8 +53,8 @@ static const char *explain_unfit(struct pass *turn, const struct project_service
 			    node_query_name(turn->state, to), why);
 }
 
-/* Returns the neighbour in another project whose place r must have, or NULL. If both or neither
- * have a copy, their data is one set, and goes along. */
+/* Returns the service of another project beside which r must run, or NULL. If both or neither have
+ * a copy, their data is one set and moves together, so the result is NULL. */
 static const struct project_service *find_foreign_lead(struct pass *turn,
 						       const struct project_data *data,
 						       struct project_service *r)
@@ -70,7 +70,7 @@ static const struct project_service *find_foreign_lead(struct pass *turn,
 	return lead;
 }
 
-/* lead may be NULL. */
+/* Returns why r cannot move without `lead`, or NULL. lead may be NULL. */
 static const char *explain_lead(struct pass *turn, const struct project_service *r,
 				const struct project_service *lead, const char *to,
 				const char *emptied)
@@ -85,7 +85,8 @@ static const char *explain_lead(struct pass *turn, const struct project_service 
 		node_query_name(turn->state, place), lead->project);
 }
 
-/* On a node that is emptied, the neighbours cannot stay either. */
+/* Returns why r's neighbours prevent its move, or NULL. On a node that is being emptied, the
+ * neighbours cannot stay either. */
 static const char *explain_neighbours(struct pass *turn, const struct project_data *data,
 				      struct project_service *r, const char *to,
 				      const char *emptied)
@@ -122,7 +123,7 @@ const char *move_check_find_obstacle(struct pass *turn, const struct project_dat
 		if (!must_leave_with_project(turn, r, find_home_id(turn, data->services[i])))
 			continue;
 		if (is_same_node(project_service_place(turn->state, r),
-				 to)) /* the others join it */
+				 to)) /* the other services join it */
 			continue;
 		if (project_service_fits(turn, r, to))
 			why = explain_neighbours(turn, data, r, to, emptied);
@@ -244,7 +245,7 @@ enum move_role move_check_find_role(struct pass *turn, const struct project_data
 		return MOVE_NOT_NEEDED;
 	if (!follows)
 		return MOVE_LEADS;
-	/* Without data or needs, it follows by itself. */
+	/* A project without data or host-dependent settings follows by itself. */
 	for (uint32_t i = 0; i < data->service_count; i++) {
 		if (project_service_is_fixed(turn->state,
 					     project_service_find(turn, data->services[i])))
@@ -278,8 +279,8 @@ const char *move_check_find_only_target(struct pass *turn, const struct project_
 /* ---- a failover or a drain, which only a copy follows ---- */
 
 struct gap {
-	const char *text; /* NULL: there is none */
-	const char *way_out; /* NULL: the user has asked for it */
+	const char *text; /* NULL if nothing is left behind */
+	const char *way_out; /* what to do about it; NULL if the user has asked for the gap */
 	int is_data;
 };
 
@@ -324,7 +325,7 @@ static struct gap describe_part(struct arena *a, const struct project_part *part
 	return (struct gap){ .text = NULL };
 }
 
-/* node_id: the project's home. */
+/* Describes the setting that pins r to the project's home, node_id, if there is one. */
 static struct gap describe_need(struct pass *turn, const struct project_service *r,
 				const char *node_id)
 {
@@ -387,7 +388,8 @@ const char *move_check_explain_other_data(struct pass *turn, const struct volume
 			    node_query_name(turn->state, node_id), v->name);
 }
 
-/* A service with a constraint drains by its own rules. */
+/* Returns why some data cannot leave the drained node, or NULL. Skips the data of services with a
+ * constraint, which drain by their own rules. */
 static const char *find_staying_part(struct pass *turn, const struct project_data *data,
 				     const struct live_migration *d)
 {

@@ -1,15 +1,15 @@
 /* move_check.h - what a project's move would take along, and what prevents it. Pure.
  *
- * A project leaves its host whole, or not at all (live_migration.h). So a move, a drain and
- * `health` ask here first. Results are in the turn's arena.
+ * A project leaves its host completely, or not at all (live_migration.h). So a move, a drain and
+ * `health` call these functions first. Results are in the turn's arena.
  */
 #ifndef SB_APPLETS_MANAGER_PROJECT_PLACEMENT_MOVE_CHECK_H
 #define SB_APPLETS_MANAGER_PROJECT_PLACEMENT_MOVE_CHECK_H
 #include "applets/manager/mounts/project_data.h"
 
-/* For a project that does not move yet: */
-/* Returns why it cannot go to that node, with the way out; or NULL. emptied: a node that the other
- * projects are leaving, too; or NULL. */
+/* The following functions are for a project that is not moving yet. */
+/* Returns why the project cannot move to that node and what to do about it, or NULL. `emptied` is a
+ * node that the other projects are leaving, too, or NULL. */
 [[nodiscard]] const char *move_check_find_obstacle(struct pass *turn,
 						   const struct project_data *data, const char *to,
 						   const char *emptied);
@@ -17,11 +17,12 @@
 int move_check_takes_service(struct pass *turn, const struct service *s, const char *to);
 /* Returns 1 if a move to that node takes the part along. */
 int move_check_takes_part(struct pass *turn, const struct project_part *part, const char *to);
-/* Returns all that the move takes, with the idle data on the home: const struct volume *. */
+/* Returns all volumes that the move takes, including unmounted data on the home, as const struct
+ * volume *. */
 struct list move_check_list_volumes(struct pass *turn, const struct project_data *data,
 				    const char *to);
 
-/* For a node that is about to be drained: */
+/* A project's role when its node is about to be drained. */
 enum move_role {
 	MOVE_NOT_NEEDED, /* the project needs no move to leave the node */
 	MOVE_LEADS,
@@ -30,25 +31,25 @@ enum move_role {
 
 enum move_role move_check_find_role(struct pass *turn, const struct project_data *data,
 				    const char *node_id);
-/* Returns the id of another node that takes tasks, and has the home or some data of the project
- * already; or NULL. The rest belongs there. */
+/* Returns the id of another node that accepts tasks, and already is the project's home or has some
+ * of its data; or NULL. The rest of the project belongs there. */
 const char *move_check_find_only_target(struct pass *turn, const struct project_data *data,
 					const char *from);
 /* Returns the id of the node where another project's service with the engine's socket expects the
- * project, or where some services of a project without data have gone on; or NULL. */
+ * project, or to which some services of a project without data have already moved; or NULL. */
 const char *move_check_find_preferred(struct pass *turn, const struct project_data *data,
 				      const char *from);
 
-/* Returns NULL unless that node has other data under the volume's name. */
+/* Returns a message if that node has other data under the volume's name, or else NULL. */
 const char *move_check_explain_other_data(struct pass *turn, const struct volume *v,
 					  const char *node_id);
 
 /* What a failover of a copied project would leave on its home. */
 struct failover_gap {
-	const char *text; /* a sentence with the part, and the way out */
-	int is_unintended; /* it is data, and no label has accepted that */
+	const char *text; /* a sentence that names the part, and what to do about it */
+	int is_unintended; /* data is left behind, and no label has accepted that */
 };
 
-/* Returns struct failover_gap. data may be NULL. */
+/* Returns a list of struct failover_gap. data may be NULL. */
 struct list move_check_list_gaps(struct pass *turn, const struct project_data *data);
 #endif

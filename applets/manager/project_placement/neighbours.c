@@ -1,8 +1,8 @@
-/* Who runs together, and the volumes that this adds to a task. Implements the neighbours part of
- * private.h.
+/* Finds the services that must run on one host ("neighbours"), and the volumes that this adds to a
+ * task. Implements the neighbours part of private.h.
  *
- * Easy to get wrong: neighbours may be apart already, each with its data. To bind a task to both
- * would stop it for good. So a task gains only the volumes on its own node, and keeps what it
+ * Easy to get wrong: neighbours may be apart already, each with its data. Pinning a task to both
+ * would stop it for good. So a task gains only the volumes on its own node, and keeps those that it
  * has. */
 #include <stdlib.h>
 #include "applets/manager/mounts/mount_users.h"
@@ -10,7 +10,8 @@
 
 /* ---- who runs together ---- */
 
-/* To gather replicas that have a volume on each node would hide data. */
+/* Returns 1 if the service may be moved to its neighbours. Gathering replicas that have a volume on
+ * each node would hide data. */
 static int may_join(struct pass *turn, struct project_service *r)
 {
 	const struct service_spec *spec = &project_service_study(turn, r)->service->spec;
@@ -29,7 +30,8 @@ static void add_neighbour(struct pass *turn, struct neighbours *p, struct projec
 	p->members[p->count++] = r;
 }
 
-/* Adds the neighbours of r among those whose shared name is `name`; with is_prefix, begins so. */
+/* Adds the neighbours of r among the services that share `name`, or with is_prefix a name that
+ * begins with it. */
 static void add_sharers(struct pass *turn, struct neighbours *p, const struct project_service *r,
 			struct slice name, int is_prefix)
 {
@@ -57,7 +59,7 @@ static void add_sharers(struct pass *turn, struct neighbours *p, const struct pr
 	}
 }
 
-/* Looks up the names within each of r's, and those around it. */
+/* Adds the services that share a path within or around each of the paths that r shares. */
 static void add_neighbours_of(struct pass *turn, struct neighbours *p,
 			      const struct project_service *r)
 {
@@ -82,7 +84,7 @@ static int compare_members(const void *left, const void *right)
 	return strcmp((*a)->service->spec.name, (*b)->service->spec.name);
 }
 
-/* The service of a `compose run` has neighbours, but they do not count it. */
+/* The service of a `compose run` has neighbours, but is not counted as their neighbour. */
 const struct neighbours *neighbours_find(struct pass *turn, struct project_service *r)
 {
 	if (r->neighbours)
@@ -126,8 +128,9 @@ const struct affinity_need *neighbours_reason(const struct project_service *r,
 
 /* ---- whose home counts ---- */
 
-/* Other projects follow a watcher, so the oldest watcher must follow none of them. chosen: a
- * service whose project's home counts as firm, or NULL. */
+/* Rates how strongly r's project claims to set the neighbours' home. Other projects follow a
+ * service with the engine's socket, so the oldest such service must follow none of them. `chosen`
+ * is a service whose project's home counts as firm, or NULL. */
 static int64_t rate_claim(struct pass *turn, const struct project_service *r,
 			  const struct project_service *chosen)
 {
@@ -213,7 +216,8 @@ static int may_fail_over(const struct state *s, const struct project_service *r)
 	return !p || !p->constraints.count;
 }
 
-/* A copy takes all that lies in its folders along, so the inner folders must go with their set. */
+/* A copy includes everything inside its folders, so the inner folders must move with the same
+ * set. */
 bool neighbours_is_copied(struct pass *turn, struct project_service *r)
 {
 	if (r->knows_copy)
@@ -230,7 +234,8 @@ bool neighbours_is_copied(struct pass *turn, struct project_service *r)
 
 /* ---- who leads ---- */
 
-/* Each member must arrive at the same order, or two of them would swap their nodes without end. */
+/* Rates r as the member that the others follow. Each member must compute the same order, or two of
+ * them would swap their nodes endlessly. */
 static uint64_t rate_lead(struct pass *turn, const struct neighbours *p, struct project_service *r)
 {
 	const char *place = project_service_place(turn->state, r);
@@ -374,13 +379,13 @@ struct lending {
 	struct pass *turn;
 	const struct project_service *borrower;
 	const struct list *before;
-	const char *node_id; /* from which the task may gain volumes, or NULL */
+	const char *node_id; /* the node from which the task may gain volumes, or NULL */
 	struct list *volumes;
 	int has_node; /* the task is assigned */
 };
 
-/* The data of a removed node may yet arrive elsewhere, and a service that is fixed, or will be once
- * it runs, could not gain it there. */
+/* Returns 1 if the task may gain a volume on that node. The data of a removed node may still arrive
+ * elsewhere, where a service that is pinned, or will be once it runs, could not gain it. */
 static int may_borrow_at(const struct lending *x, const char *node_id)
 {
 	if (!state_node(x->turn->state, node_id))
@@ -394,7 +399,8 @@ static int may_gain_volume(const struct lending *x, const struct volume *v)
 	return is_same_node(volume_home(v)->node_id, x->node_id) && !(x->has_node && v->arrival);
 }
 
-/* A task that is pinned to data without a copy could not fail over with the rest. */
+/* Returns 1 if v is left out of its project's copy. A task that is pinned to such data could not
+ * fail over with the rest. */
 static int is_spared(struct pass *turn, const struct volume *v)
 {
 	const struct project_data *data = project_data_of_volume(turn, v);
@@ -443,7 +449,8 @@ static const char *find_lending_node(struct pass *turn, struct project_service *
 	return lead ? lead->data_id : NULL;
 }
 
-/* One set needs a peer that fits both, and a constraint may leave none. */
+/* Returns 1 if the two services should keep separate copies. A single set needs a copy's node that
+ * fits both, and a constraint may leave none. */
 static int keep_own_copies(struct pass *turn, struct project_service *a, struct project_service *b)
 {
 	if (!neighbours_is_copied(turn, a) || !neighbours_is_copied(turn, b))
@@ -453,7 +460,8 @@ static int keep_own_copies(struct pass *turn, struct project_service *a, struct 
 	       !has_folder_within(a, b) && !has_folder_within(b, a);
 }
 
-/* Takes the volumes of the neighbours with a copy, or of those without one. */
+/* Adds the volumes of the neighbours that have a copy or, if is_copied is false, of those without
+ * one. */
 static void borrow_volumes(const struct lending *x, struct project_service *r, bool is_copied)
 {
 	const bool may_stay = project_service_needs_host(r) && !r->volumes.count;
@@ -468,7 +476,7 @@ static void borrow_volumes(const struct lending *x, struct project_service *r, b
 	}
 }
 
-/* Needs no study of the project. s may be NULL. */
+/* A quick check that does not analyse the project. s may be NULL. */
 static bool may_have_neighbours(struct pass *turn, const struct service *s)
 {
 	const struct list needs = s ? affinity_label_read(turn->arena, &s->spec) : (struct list){};
@@ -490,7 +498,8 @@ void neighbours_add_volumes(struct pass *turn, const struct task *t, const struc
 				   volumes, t->status.state >= TASK_ASSIGNED };
 	const uint32_t count = volumes->count;
 
-	/* Copied data lends first: a task must not wait for a neighbour that cannot follow. */
+	/* Copied volumes are added first: a task must not wait for a neighbour that cannot
+	 * follow. */
 	borrow_volumes(&x, r, true);
 	if (volumes->count == count && !neighbours_is_copied(turn, r))
 		borrow_volumes(&x, r, false);

@@ -15,26 +15,30 @@
 
 /* A project's home, in one pass. */
 struct project_home {
-	/* As in the record, or as this pass stores it. node_id NULL: the project needs no home. */
+	/* The home in the project's record, or the new home of this pass. Its node_id is NULL
+	 * if the project needs no home. */
 	struct stored_home stored;
-	bool is_new; /* the record does not have that yet */
-	const char *node_id; /* the same node, or the target of a move. It may be closed */
+	bool is_new; /* the record does not have `stored` yet */
+	const char *node_id; /* the stored home, or the target of a move; it may be unavailable */
 	const char *
-		refuge_id; /* that node if it is open; else an open one for the services, or NULL */
-	bool is_firm; /* data, a need, a command or another project keeps the project there */
-	bool has_data; /* it is the host of the project's data */
-	bool gathers; /* the single services go there by themselves, whenever it can take them */
+		/* node_id if it accepts tasks; or else another node for the services, or NULL */
+		refuge_id;
+	/* data, a host-dependent setting, a command or another project keeps the project there */
+	bool is_firm;
+	bool has_data; /* the home has the project's data */
+	/* one-replica services return there by themselves whenever it can take them */
+	bool gathers;
 };
 
-/* A service with needs, in one pass. */
+/* A service with an affinity label (affinity.h), as analysed in one pass. */
 struct project_service {
 	const struct service *service;
 	const char *project;
 	const struct project_move *move; /* the operator's last choice of its host, or NULL */
 	struct list needs; /* struct affinity_need */
-	/* Its project's services, which lie side by side, sorted by name. */
+	/* The services of its project, as an array sorted by name. */
 	struct project_service *first, *end;
-	struct project_home *home; /* of `first`; NULL until project_home_find */
+	struct project_home *home; /* set only in `first`; NULL until project_home_find */
 	struct neighbours *neighbours; /* NULL until neighbours_find */
 	const struct neighbours *found_for; /* private to neighbours.c */
 	uint64_t lead_rating; /* private to neighbours.c; 0: not known */
@@ -45,21 +49,24 @@ struct project_service {
 	int is_one_off;
 	int has_replicas; /* several, or an autoscaled number */
 	int is_single; /* one replica or a job, and the file does not place it */
-	struct list volumes; /* struct mounted: its group's, with which all its replicas stay */
+	/* struct mounted: the volumes of its group, to which all its replicas are pinned */
+	struct list volumes;
 	int has_loose_data; /* it has a volume on each node */
 	const char *data_id; /* the node of these volumes, or NULL */
-	const struct affinity_need *host_need; /* that all its replicas have; or NULL */
+	/* the host-dependent setting that all its replicas have, or NULL */
+	const struct affinity_need *host_need;
 	/* The node that has met this need so far, also before the service got replicas; or NULL. */
 	const char *needed_id;
-	const char *site_id; /* of its newest task, unless that must leave; or NULL */
+	const char *site_id; /* the node of its newest task, unless that task must leave; or NULL */
 	bool was_placed; /* one of its tasks has got a node */
-	bool has_new_data; /* only of project_service_sketch: it will have volumes */
-	int has_group_volumes; /* one of its tasks has */
+	bool has_new_data; /* set only by project_service_sketch: the service will have volumes */
+	int has_group_volumes; /* one of its tasks has group_volumes */
 };
 
 /* What a pass has found out so far. */
 struct project_services {
-	struct project_service **projects; /* the first of each that is listed; sorted */
+	/* the first service of each project listed so far; sorted */
+	struct project_service **projects;
 	uint32_t count;
 	struct list *sharers, *watchers; /* NULL: not listed yet */
 	enum {
@@ -69,13 +76,13 @@ struct project_services {
 	} live_migrations;
 };
 
-/* A need of the kind AFFINITY_NEIGHBOURS. */
+/* A service, and something that it shares with others (AFFINITY_NEIGHBOURS). */
 struct sharer {
 	struct slice shared;
 	const struct service *service;
 };
 
-/* Neighbours, theirs, and so on. */
+/* Services that must run on the same host, directly or through each other. */
 struct neighbours {
 	struct project_service **members;
 	uint32_t count;
@@ -91,49 +98,54 @@ static inline bool is_same_node(const char *a, const char *b)
 struct project_services *project_service_of_pass(struct pass *turn);
 /* Returns the first service of that project, or NULL. */
 struct project_service *project_service_first(struct pass *turn, const char *project);
-/* Returns the first service of the project after r's, or NULL. r NULL: of the first project. */
+/* Returns the first service of the project after r's, or NULL. If r is NULL, starts with the first
+ * project. */
 struct project_service *project_service_next_project(struct pass *turn,
 						     const struct project_service *r);
 /* Returns the swarm's struct sharer, sorted by what they share. */
 const struct list *project_service_sharers(struct pass *turn);
-/* Returns the swarm's watchers: struct project_service *, sorted. */
+/* Returns the swarm's services for which project_service_is_watcher holds, as sorted struct
+ * project_service *. */
 const struct list *project_service_watchers(struct pass *turn);
 /* Returns 1 if a comes first, by project and name. */
 bool project_service_precedes(const struct project_service *a, const struct project_service *b);
-/* Returns the studied service, or NULL. s may be NULL. */
+/* Returns the service's entry, after project_service_study; or NULL. s may be NULL. */
 struct project_service *project_service_find(struct pass *turn, const struct service *s);
-/* Returns 1 for a single container that sees the containers of its host. */
+/* Returns 1 for a one-replica service that sees its host's containers through the engine's
+ * socket. */
 int project_service_is_watcher(const struct project_service *r);
 /* Returns the first service of a project that is not deployed yet, from what its specs (struct
  * service_spec, at least one) say about placement. They need not be valid. */
 struct project_service *project_service_sketch(struct pass *turn, const char *project,
 					       const struct list *specs);
-/* Returns r. */
+/* Analyses the service, which fills in the rest of r. Returns r. */
 struct project_service *project_service_study(struct pass *turn, struct project_service *r);
-/* Returns its first volume as in a compose file, with the key. r has a volume. */
+/* Returns r's first volume as written in a Compose file, with its key. r must have a volume. */
 const char *project_service_quote_volume(struct arena *a, const struct project_service *r);
-/* Returns the first of its volumes, or NULL. */
+/* Returns the first of r's volumes, or NULL. */
 const struct volume *project_service_first_volume(const struct state *s,
 						  const struct project_service *r);
 /* Returns 1 if a task of the service should run on that node. */
 int project_service_has_task_on(const struct state *s, const struct project_service *r,
 				const char *node_id);
-/* Returns 1 if the service has a need of its host that no constraint has lifted. */
+/* Returns 1 if the service has a setting that depends on its host, and no constraint overrides
+ * it. */
 int project_service_needs_host(const struct project_service *r);
-/* Returns the node on which that need holds a service without data, or NULL. */
+/* Returns the node to which a host-dependent setting pins a service without data, or NULL. */
 const char *project_service_pin(const struct state *s, const struct project_service *r);
-/* Returns 1 if needed_id would be that node for a single replica. */
+/* Returns 1 if the service would be pinned to needed_id if it had one replica. */
 int project_service_may_be_pinned(const struct state *s, const struct project_service *r);
 /* Returns 1 if an operator lets services leave that node although they need it. */
 int project_service_is_lifted(const struct state *s, const char *node_id);
 /* Returns 1 if the node has the labels, platform and devices for the service and its group. */
 int project_service_fits(struct pass *turn, const struct project_service *r, const char *node_id);
-/* Returns the node of the first of these volumes (struct mounted) that has data, or NULL.
- * followed: 1 judges by the volumes that the task only follows, 0 by the others. */
+/* Returns the node of the first of these volumes (struct mounted) that has data, or NULL. If
+ * followed is 1, checks the volumes that the task only follows; otherwise the others. */
 const char *project_service_locate(const struct state *s, const struct list *volumes, int followed);
-/* Returns the node of r's data, else of its pin, else its site; or NULL. */
+/* Returns the node with r's data, or else the node to which it is pinned, or else the node of its
+ * newest task, or NULL. */
 const char *project_service_place(const struct state *s, const struct project_service *r);
-/* Returns 1 if that place is more than a site. */
+/* Returns 1 if data or a host-dependent setting ties r to its node. */
 int project_service_is_fixed(const struct state *s, const struct project_service *r);
 /* Returns 1 if the service belongs on its project's home. r may be NULL. */
 int project_service_is_with_home(struct pass *turn, const struct project_service *r);
@@ -151,20 +163,23 @@ void project_home_note_assigned(struct project_service *r);
 /* What keeps a service on a host. */
 enum tie {
 	TIE_DATA,
-	TIE_SIDE_DATA, /* of a service with a constraint, or omitted from the project's copy */
+	/* data of a service with a constraint, or data that the project's copy omits */
+	TIE_SIDE_DATA,
 	TIE_NEED,
-	TIE_TASK, /* a single service runs there */
+	TIE_TASK, /* a one-replica service runs there */
 };
 
-/* In the next five, `first` is the first service of a studied project. */
+/* In the next functions, `first` is the first service of a project that has been analysed. */
 /* Returns the service with that tie to the node, or NULL. */
 const struct project_service *home_rules_find_tied(struct pass *turn, struct project_service *first,
 						   enum tie tie, const char *node_id);
-/* Returns the node to which most services have that tie, an open one if possible; or NULL. */
+/* Returns the node to which most services have that tie, preferably an available node; or
+ * NULL. */
 const char *home_rules_find_host(struct pass *turn, struct project_service *first, enum tie tie);
 /* Returns the node of the other project's service that the project must run beside, or NULL. */
 const char *home_rules_find_leader(struct pass *turn, struct project_service *first);
-/* Returns a clause that says why r's data or need makes its host the home. r has either. */
+/* Returns a clause that says why r's data or host-dependent setting makes its host the home. r must
+ * have one of the two. */
 const char *home_rules_explain_tie(struct pass *turn, const struct project_service *r);
 /* Chooses a home. Its node_id is NULL if no node or no service qualifies. */
 struct stored_home home_rules_choose(struct pass *turn, struct project_service *first);
@@ -172,7 +187,8 @@ struct stored_home home_rules_choose(struct pass *turn, struct project_service *
 uint32_t home_rules_count_awaited(struct pass *turn, struct project_service *first);
 /* Returns true if the first `up` may still bring tasks to that home, which may be NULL. */
 bool home_rules_is_awaiting(const struct pass *turn, const struct stored_home *home);
-/* Returns the open node that has r's fixed address or the originals of its files, or NULL. */
+/* Returns the node that has r's fixed address or the originals of its files, if it accepts tasks;
+ * or NULL. */
 const char *home_rules_find_preferred(struct pass *turn, const struct project_service *r);
 /* Returns another project's service whose namespaces or volumes r's group shares, or NULL. */
 const struct project_service *home_rules_find_owner(struct pass *turn,
@@ -191,33 +207,35 @@ const char *move_check_find_drain_obstacle(struct pass *turn, const struct proje
 
 /* ---- neighbours.c ---- */
 
-/* Returns r with its neighbours, theirs, and so on. */
+/* Returns r and all services that must run on its host, directly or through each other. */
 const struct neighbours *neighbours_find(struct pass *turn, struct project_service *r);
-/* Returns true if a copy has the data of r, which has its `neighbours`. Data without a copy only
- * follows such data, so it never hinders a failover. */
+/* Returns true if r's data is copied. r->neighbours must be set. Data without a copy only follows
+ * copied data, so it never hinders a failover. */
 bool neighbours_is_copied(struct pass *turn, struct project_service *r);
-/* Returns how many of its members the node fits. */
+/* Returns how many members of p fit the node. */
 uint32_t neighbours_count_fitting(struct pass *turn, const struct neighbours *p,
 				  const char *node_id);
-/* Returns the member, perhaps r itself, whose place r should have. NULL: r has no neighbours, or
- * no member has a place that fits r. */
+/* Returns the member whose node r should use, which may be r itself. Returns NULL if r has no
+ * neighbours, or if no member has a node that fits r. */
 const struct project_service *neighbours_lead(struct pass *turn, struct project_service *r);
-/* Returns another member at the lead's place, or NULL. */
+/* Returns a member other than r on the node of neighbours_lead, or NULL. */
 const struct project_service *neighbours_beside(struct pass *turn, struct project_service *r);
 /* Returns a neighbour at another place than node_id, to which r could come; or NULL. */
 const struct project_service *neighbours_apart(struct pass *turn, struct project_service *r,
 					       const char *node_id);
-/* Returns the need for which r runs with the other member. */
+/* Returns the setting because of which r must run with the other member. */
 const struct affinity_need *neighbours_reason(const struct project_service *r,
 					      const struct project_service *other);
 /* Returns the one home that counts for neighbours of several projects. */
 const struct project_home *neighbours_home(struct pass *turn, const struct neighbours *p);
-/* Returns the neighbour for whose sake r would leave that node again, although neither has data or
- * a need of its host: it cannot run there, or its project's home counts. Else NULL. */
+/* Returns the neighbour because of which r would leave the node `to` again, although neither has
+ * data or depends on its host: the neighbour cannot run there, or its project's home takes
+ * precedence. Otherwise returns NULL. */
 const struct project_service *neighbours_find_objector(struct pass *turn, struct project_service *r,
 						       const char *to);
-/* Returns 1 if another project's data or need keeps a service without data away from that node. On
- * the home, that forbids a move; elsewhere the service stays behind. */
+/* Returns 1 if another project's data or host-dependent setting keeps a service without data away
+ * from that node. If the service is on the home, this forbids a move; elsewhere the service stays
+ * behind. */
 int neighbours_is_held_by_other_project(struct pass *turn, const struct project_service *r,
 					const char *to);
 /* Returns 1 if the node fits r and all its neighbours. */
@@ -227,20 +245,22 @@ int neighbours_would_follow(struct pass *turn, struct project_service *r, const 
 
 /* ---- affinity_report.c ---- */
 
-/* How a service that does not really need its host gets free of it. */
+/* Advice on how to unpin a service that does not really need its host. */
 #define EXPLAIN_CONSTRAINT \
 	"give it a constraint that all nodes meet, such as node.platform.os==linux"
 #define EXPLAIN_ANY_HOST "if it can run elsewhere, " EXPLAIN_CONSTRAINT
 
-/* Returns a clause with the service's name, and its data or else its need. r has either. */
+/* Returns a clause with the service's name, and its data or else its host-dependent setting. r must
+ * have one of the two. */
 const char *affinity_report_hold(struct pass *turn, const struct project_service *r);
-/* Return why a task waits for that host, or for that neighbour's. what: the obstacle there. */
+/* These two return why a task waits for its own host, or for a neighbour's host. `what` is the
+ * obstacle there. */
 const char *affinity_report_host(struct pass *turn, const struct project_service *r,
 				 const char *node_id, const char *what);
 const char *affinity_report_neighbour(struct pass *turn, const struct project_service *r,
 				      const struct project_service *other, const char *what);
-/* Returns why a task waits for the host that it needs, which the volumes that it follows have left.
- * volumes: those to which it is pinned. */
+/* Returns why a task waits when it depends on a host that the volumes it follows have left.
+ * `volumes` are those to which it is pinned. */
 const char *affinity_report_left_behind(struct pass *turn, struct project_service *r,
 					const struct list *volumes);
 #endif

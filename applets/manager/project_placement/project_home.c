@@ -52,7 +52,8 @@ static bool has_begun(const struct project_service *first)
 	return false;
 }
 
-/* A program with `restart: "no"` is not started again elsewhere, so it waits for its host. */
+/* Returns true if a task waits for that node. A program with `restart: "no"` is not started again
+ * elsewhere, so it waits for its host. */
 static bool has_waiting_task(const struct state *s, const struct project_service *first,
 			     const char *node_id)
 {
@@ -71,7 +72,8 @@ static bool has_waiting_task(const struct state *s, const struct project_service
 	return false;
 }
 
-/* Such a project has no home until its data gets another host, or is given up. */
+/* Returns true if the project's only data is on a removed node. It then has no home until the data
+ * gets another host, or is given up. */
 static bool has_data_only_on_removed_node(struct pass *turn, struct project_service *first)
 {
 	for (const struct project_service *r = first; r < first->end; r++) {
@@ -150,7 +152,8 @@ static const struct volume *find_volume(struct pass *turn, struct project_servic
 	return r ? project_service_first_volume(turn->state, r) : nullptr;
 }
 
-/* v: of the data on the closed home, or nullptr. */
+/* Returns a node for the services while their home is unavailable. v is a volume on that home, or
+ * nullptr. */
 static const char *find_refuge(struct pass *turn, struct project_service *first,
 			       const struct volume *v)
 {
@@ -228,14 +231,16 @@ bool project_home_store(struct pass *turn, const char *project)
 
 	if (!project_home_can_be_stored(turn->state))
 		return true;
-	/* A move has written the record, and so makes the project due again. */
+	/* A move has written the record in this pass, which makes the project due for another
+	 * check. */
 	if (r && txn_touches(turn->txn, OBJECT_PROJECT, r->meta.id))
 		return true;
 	if (!txn_has_room(turn->txn, 1))
 		return false;
 	if (first && !is_moving(first) && project_home_find(turn, first)->is_new)
 		write_home(turn, project, first->home->stored);
-	/* No command removes a record that clients do not see. */
+	/* Drop an unused home here, because clients do not see such a record, so no command would
+	 * remove it. */
 	if (first || !r || !r->home || !projects_has_only_home(r) ||
 	    home_rules_is_awaiting(turn, r->home))
 		return true;
@@ -266,7 +271,9 @@ static const char *find_data_host(const struct state *s, const struct stored_hom
 	return nullptr;
 }
 
-/* A release never moves a project. If it already runs apart from a watcher, it stays as it is. */
+/* Returns a refusal if the new release would have to run beside a service with the engine's socket
+ * on another host, because a release never moves a project. A project that already runs apart from
+ * that service is accepted. */
 static const char *explain_new_watcher(struct pass *turn, struct project_service *first,
 				       const struct project_service *r)
 {

@@ -1,4 +1,4 @@
-/* project_home.h - a project's home: the host of its single services. Pure.
+/* project_home.h - a project's home: the host of its one-replica services. Pure.
  *
  * The home is a field of the project's record (model/project.h), and only the managers write it.
  * They choose it once, by the rules in home_rules.c. After that, only these events change it:
@@ -8,8 +8,9 @@
  *	a project without data has left it	in a drain or an outage, or because it is removed
  *	such a project follows another one	if it was placed beside that project
  *
- * A swarm at level 7 cannot store the field. There, and for the projects that it already has when
- * its level rises, the rules find the host of the data, or else of most single services.
+ * A swarm at level 7 cannot store the field. In such a swarm, and for the projects that exist when
+ * its level rises, the rules choose the host of the data, or else that of most one-replica
+ * services.
  *
  * docs/reference/placement.md has the rules that users see.
  */
@@ -22,10 +23,10 @@ struct home_request;
 /* The reason of a home that `--home` or a move has chosen. */
 #define PROJECT_HOME_CHOSEN "--home or a move has chosen it"
 
-/* Returns the id of the project's home, also after `down`; during a move, of the target. NULL: it
- * has none. The node may be down or drained. */
+/* Returns the id of the project's home, also after `down`, or NULL if it has none. During a move,
+ * returns the target. The node may be down or drained. */
 const char *project_home_id(struct pass *turn, const char *project);
-/* Returns true if the swarm's level has the field. */
+/* Returns true if the swarm's level can store a project's home. */
 bool project_home_can_be_stored(const struct state *s);
 /* Writes the project's first home to turn->txn, or a new one after an event. Returns false if the
  * transaction has no room. */
@@ -33,7 +34,8 @@ bool project_home_can_be_stored(const struct state *s);
 
 /* What `up` is told before it deploys. */
 struct home_answer {
-	const char *node_id; /* on which new folders begin; NULL if no node takes tasks */
+	/* the node on which new folders are created, or NULL if no node accepts tasks */
+	const char *node_id;
 	bool is_settled; /* the project's services already run there */
 	struct strings unfit; /* the names of the services that cannot run there */
 	const char *refusal; /* why the release must wait for a move; or NULL */

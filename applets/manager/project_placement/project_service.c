@@ -1,6 +1,7 @@
-/* The services with needs, and where each one is. Implements the project_service part of private.h.
+/* Lists the services with an affinity label, and finds where each one is. Implements the
+ * project_service part of private.h.
  *
- * A pass lists a project at the first question about it. */
+ * A pass lists a project when it is first asked about it. */
 #include <stdlib.h>
 #include "applets/manager/placement/requirements.h"
 #include "applets/manager/project_placement/private.h"
@@ -233,7 +234,7 @@ static void study_spec(struct project_service *r)
 		r->host_need = affinity_label_find(&r->needs, AFFINITY_HOST);
 }
 
-/* s: the service itself, or another member of its group. */
+/* Adds the volumes of s, which is r's own service or another member of its group. */
 static void study_volumes(struct pass *turn, struct project_service *r, const struct service *s)
 {
 	const struct list all = mounted_by_slot(turn->arena, s, 1);
@@ -254,14 +255,14 @@ static void study_volumes(struct pass *turn, struct project_service *r, const st
 			arena_grow(turn->arena, r->volumes.items, r->volumes.count, sizeof(*m));
 		*LIST_AT(&r->volumes, struct mounted, r->volumes.count++) = *m;
 		if (!r->data_id &&
-		    persistent_path(m->name)) /* a new folder has its place already */
+		    persistent_path(m->name)) /* a new folder's node is already decided */
 			r->data_id = folder_origin_first_home(
 				turn, s, v ? v : &(struct volume){ .name = m->name });
 	}
 }
 
-/* A task that began before its service had needs has neither mark: its node has met all its
- * needs. */
+/* Returns 1 if the task shows which host its service needs. A task that began before its service
+ * had such settings has neither field set; then its own node has met all its needs. */
 static int tells_of_host(const struct task *t)
 {
 	if (t->replaces && (task_is_dead(t) || t->desired_state != TASK_READY))
@@ -275,7 +276,8 @@ static int is_wanted_task(const struct task *t)
 	return task_is_active(t) || (t->replaces && t->desired_state == TASK_READY);
 }
 
-/* The newest task knows the host. But a replacement that has failed leaves the old task running. */
+/* Returns 1 if t shows the needed host better than `other`. Usually the newest task does, but a
+ * failed replacement leaves the old task running. */
 static int knows_host_better(const struct task *t, const struct task *other)
 {
 	if (other && is_wanted_task(t) != is_wanted_task(other))
@@ -283,8 +285,8 @@ static int knows_host_better(const struct task *t, const struct task *other)
 	return condition_is_newer(t, other);
 }
 
-/* Returns 1 if the task's container stays as it gains a need of all replicas. New replicas may be
- * placed before it has its mark. */
+/* Returns 1 if the task keeps its container while its service gains a host-dependent setting for
+ * all replicas. New replicas may be placed before the task has its needed_host. */
 static int draws_replicas(const struct project_service *r, const struct task *t)
 {
 	struct task_spec wanted = r->service->spec.task_template;
@@ -304,7 +306,8 @@ static int is_of_failed_move(const struct project_move *move, const struct task 
 	return is_same_node(t->node_id, move->to) || is_same_node(t->needed_host, move->to);
 }
 
-/* An operator's move takes the need along, also that of a stopped service. told may be NULL. */
+/* After an operator's move, makes the target the needed host, even for a stopped service. `told` is
+ * the task that showed the needed host, or NULL. */
 static void follow_move(struct pass *turn, struct project_service *r, const struct task *told)
 {
 	const struct project_move *move = r->move;

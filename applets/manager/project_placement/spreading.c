@@ -2,10 +2,10 @@
 #include "applets/manager/project_placement/spreading.h"
 #include "applets/manager/project_placement/private.h"
 
-/* In the order in which projects move. */
+/* How easily a project can move. Projects are moved in this order. */
 enum mobility {
 	MOBILITY_FREE,
-	MOBILITY_PREFERS_HOME, /* as for the originals of its files */
+	MOBILITY_PREFERS_HOME, /* for example, because the originals of its files are there */
 	MOBILITY_HELD,
 	MOBILITY_NONE,
 };
@@ -17,7 +17,7 @@ struct spread_node {
 
 struct spread_project {
 	const char *name, *hold;
-	const struct project_data *data; /* NULL: it is no whole yet */
+	const struct project_data *data; /* NULL if the project is not treated as a unit yet */
 	struct spread_node *home;
 	enum mobility mobility;
 	uint32_t tasks;
@@ -25,7 +25,7 @@ struct spread_project {
 
 struct spreading {
 	struct pass *turn;
-	struct spread_node *nodes; /* those that take tasks */
+	struct spread_node *nodes; /* the nodes that accept tasks */
 	struct spread_project *projects;
 	uint32_t node_count, project_count;
 };
@@ -138,7 +138,7 @@ static struct spread_node *choose_node(const struct spreading *x, const struct s
 	return best;
 }
 
-/* Takes a project from the fullest node. Returns 0 if none can go. */
+/* Plans the move of a project from the fullest node. Returns 0 if no project can move. */
 static int plan_move(struct spreading *x, enum mobility limit, struct spreading_move *out)
 {
 	struct spread_project *best = NULL;

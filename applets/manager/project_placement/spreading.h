@@ -13,7 +13,8 @@
 struct spreading_move {
 	const char *project;
 	const char *from, *to; /* ids of nodes */
-	const char *hold; /* its data or need, for which only an operator may move it; or NULL */
+	/* the data or setting because of which only an operator may move it, or NULL */
+	const char *hold;
 };
 
 /* Returns struct spreading_move, in the turn's arena. Changes nothing. */

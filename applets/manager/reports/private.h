@@ -3,7 +3,8 @@
 #define SB_APPLETS_MANAGER_REPORTS_PRIVATE_H
 #include "applets/manager/reports/reports.h"
 
-/* A change that does not fit into any transaction would block all others. */
+/* Returns 1 if the encoded report exceeds `max` bytes. A change that fits into no transaction would
+ * block all others. */
 static inline int is_too_long(const struct table *table, const void *news, size_t max)
 {
 	struct json_writer w;
@@ -19,7 +20,7 @@ static inline int is_too_long(const struct table *table, const void *news, size_
 }
 
 /* Each part notes what agents report, writes it into the pass's transaction, and forgets it once
- * the state has it. The functions named _note return as reports_report. */
+ * the state has it. The functions that end in _note return the same codes as reports_report. */
 
 [[nodiscard]] int task_statuses_note(struct reports *t, const struct state *s, const char *node_id,
 				     const struct list *statuses);

@@ -1,8 +1,8 @@
-/* audit_log.h - who has done what: the last entries, as a part of the replicated state. Pure.
+/* audit_log.h - who has done what: the latest entries, as a part of the replicated state. Pure.
  *
- * An entry is a part of the transaction that makes its change, so the swarm has both or neither.
- * Entries are no objects: they never change, and an object would need five times the memory.
- * ../api/audit.h makes and lists them.
+ * An entry is a part of the transaction that makes its change, so the swarm stores both or neither.
+ * Entries are not objects: they never change, and an object would need five times the memory.
+ * ../api/audit.h creates and lists them.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_AUDIT_LOG_H
 #define SB_APPLETS_MANAGER_STATE_AUDIT_LOG_H
@@ -14,12 +14,12 @@ enum {
 };
 
 enum audit_text {
-	AUDIT_VIA, /* these three are of struct author (lib/cli/author.h) */
+	AUDIT_VIA, /* this and the next two come from struct author (lib/cli/author.h) */
 	AUDIT_AUTHOR,
 	AUDIT_CLAIMED,
-	AUDIT_ACTION, /* as the command is called: "service update" */
+	AUDIT_ACTION, /* the command's name, such as "service update" */
 	AUDIT_OBJECT,
-	AUDIT_STACK, /* to which the object belongs */
+	AUDIT_STACK, /* the stack to which the object belongs */
 	AUDIT_RESULT,
 	AUDIT_TEXTS,
 };
@@ -42,8 +42,8 @@ void audit_log_add(struct audit_log *log, const struct audit_entry *entry);
 uint64_t audit_log_first(const struct audit_log *log);
 /* Returns an entry that the log has. Its texts are borrowed until the next audit_log_add. */
 struct audit_entry audit_log_at(const struct audit_log *log, uint64_t number);
-/* Write and read an entry as [TIME, TEXT...], for transactions and snapshots. The texts that are
- * read are in a. 0, or ERR_INVALID. */
+/* These two write and read an entry as [TIME, TEXT...], for transactions and snapshots. The parser
+ * allocates the texts in `a`, and returns 0 or ERR_INVALID. */
 void audit_log_build(struct json_writer *w, const struct audit_entry *entry);
 [[nodiscard]] int audit_log_parse(struct arena *a, const struct json *array,
 				  struct audit_entry *entry);

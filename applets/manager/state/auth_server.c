@@ -5,16 +5,16 @@
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/routes/route.h"
 
-/* Why a name leads to a service; the last one wins. */
+/* Why a name resolves to a service. Later values take precedence. */
 enum nearness { NOT_NAMED, FAR_ALIAS, FAR_NAME, FAR_IN_STACK, NEAR, NEAR_IN_STACK };
 
 struct named_services {
 	const struct service_spec *best;
 	enum nearness nearness;
 	int is_tied; /* another service is as near */
-	int has_far_alias; /* of a service that lb can reach */
-	uint32_t count; /* of the services that lb could take for the name */
-	const struct service_spec *for_lb; /* the only one of these, or NULL */
+	int has_far_alias; /* the name is an alias of a service that lb can reach */
+	uint32_t count; /* the number of services to which lb could resolve the name */
+	const struct service_spec *for_lb; /* that service if there is only one, or NULL */
 };
 
 static const char *stack_of_spec(const struct service_spec *spec)
@@ -40,7 +40,8 @@ static int is_joined_name(const char *host, const char *first, char separator, c
 	       strcasecmp(host + n + 1, second) == 0;
 }
 
-enum { BY_NAME = 1, WITH_NETWORK = 2 }; /* the forms NAME and NAME.NETWORK; lb knows the first */
+/* the forms NAME and NAME.NETWORK; lb resolves only the first */
+enum { BY_NAME = 1, WITH_NETWORK = 2 };
 
 /* Returns the forms in which the host names the service in this network. */
 static unsigned match_network_names(const struct state *s, const struct service_spec *spec,
@@ -112,7 +113,7 @@ static struct named_services find_named_services(struct arena *a, const struct s
 		arena_str(a, slice_has_prefix(host, "tasks.") ? slice_after(host, "tasks.") : host);
 	struct named_services found = { 0 };
 
-	if (asker && *name) /* the state may lack it, or have its former spec */
+	if (asker && *name) /* the state may lack the asker, or have its former spec */
 		weigh_named_service(s, asker, asker, name, &found);
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e && *name; e = map_next(e)) {
 		const struct service *other = state_entry(e);
@@ -123,7 +124,8 @@ static struct named_services find_named_services(struct arena *a, const struct s
 	return found;
 }
 
-/* The full name of a stack's service is no other service's short name. */
+/* Returns 1 if the name resolves to an unrelated service outside the asker's networks. The full
+ * name of a stack's service is safe, because it is no other service's short name. */
 static int is_stranger(const struct named_services *found)
 {
 	return found->nearness == FAR_ALIAS ||

@@ -1,8 +1,8 @@
-/* auth_server.h - which service an address of forward authentication means. Pure.
+/* auth_server.h - resolves the address of a forward authentication server to a service. Pure.
  *
- * A name means what it does for the tasks (applets/dns/names.h): a service in a common network, and
- * first one of the same stack. A service elsewhere counts only if there is no such service, and if
- * the last deploy has relied on that: else any new service could replace a removed server.
+ * A name resolves as it does for the tasks (applets/dns/names.h): to a service in a common network,
+ * preferably one of the same stack. A service elsewhere is used only if there is no such service,
+ * and if the last deploy relied on that. Otherwise any new service could replace a removed server.
  *
  * If the host is that of another route, lb asks that route's backends directly.
  *
@@ -12,12 +12,13 @@
 #define SB_APPLETS_MANAGER_STATE_AUTH_SERVER_H
 #include "applets/manager/state/state.h"
 
-/* Returns the addresses in the spec's labels, of both kinds and both places, in a. */
+/* Returns the authentication servers' addresses in swarmbox's and Traefik's labels, on the service
+ * and on its container; in `a`. */
 struct strings auth_server_addresses(struct arena *a, const struct service_spec *spec);
-/* Returns the address as lb needs it (applets/lb/routing/auth_servers.h), borrowed or in a: with
- * the service's full name, or with ".invalid" after a name that must lead nowhere. asker: has the
- * address in its labels; NULL for a file. is_shared: other services' routes may use it, as a
- * middleware. */
+/* Returns the address as lb needs it (applets/lb/routing/auth_servers.h), borrowed or in `a`: with
+ * the service's full name, or with ".invalid" after a name that must not resolve. `asker` is the
+ * service with the address in its labels, or NULL for a file. is_shared says that other services'
+ * routes may use the address, through a middleware. */
 const char *auth_server_complete(struct arena *a, const struct state *s,
 				 const struct service *asker, const char *address, int is_shared);
 /* Returns the name of a service outside the spec's networks that a short name in its addresses

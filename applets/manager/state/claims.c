@@ -11,19 +11,19 @@
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/volume.h"
 
-#define WAITING UINT64_MAX /* as a turn */
+#define WAITING UINT64_MAX /* the turn of a name that waits for a deploy */
 #define NO_HOST "port " /* begins the names of a route without a host */
 #define PATTERN "host " /* begins a condition on the host, which is a name, too */
 
-/* One route at one name. */
+/* One route's claim to one name. */
 struct claim {
 	const char *name;
 	uint64_t turn;
 	struct claimant *by;
 	struct lb_route **route; /* *route is NULL once the route is withdrawn */
-	const struct claim *first; /* of this name */
-	int is_lost, is_left; /* is_left: to Traefik */
-	int is_reserved; /* it has no route, for a mistake in the labels */
+	const struct claim *first; /* the first claim to this name */
+	int is_lost, is_left; /* is_left: lb leaves the route to Traefik */
+	int is_reserved; /* the claim has no route, because of a mistake in the labels */
 };
 
 struct settling {
@@ -32,7 +32,7 @@ struct settling {
 	const struct route_cache *cache;
 	const struct claims_deploy *deploy;
 	uint64_t turn; /* of the deploy */
-	const char *stack; /* whose names `had` has; NULL at first */
+	const char *stack; /* the stack whose names are in `had`; NULL at first */
 	struct map had; /* name -> its turn before the deploy */
 	struct map ordering; /* subject of a certificate -> its earliest claim */
 	int is_exclusive, is_left;
@@ -61,7 +61,8 @@ static const char *stack_or_else(const struct service *s, const char *otherwise)
 	return stack ? stack : otherwise;
 }
 
-/* A name may come without a deploy, with a rollback or a middleware: the last deploy counts. */
+/* Returns the turn in which the service got the name. A name that came without a deploy, through a
+ * rollback or a middleware, has the turn of the last deploy. */
 static uint64_t find_stored_turn(const struct service *s, const char *name)
 {
 	uint64_t turn;
@@ -133,7 +134,8 @@ static void note_former_names(struct settling *x, const struct service *s)
 	}
 }
 
-/* stack "": the services outside stacks, which the index lists one by one. */
+/* Notes the names that the stack had before the deploy. The stack "" means the services outside
+ * stacks, which the index lists one by one. */
 static void note_stack_names(struct settling *x, const char *stack)
 {
 	const struct state *before = x->deploy->before;
@@ -148,7 +150,8 @@ static void note_stack_names(struct settling *x, const char *stack)
 			note_former_names(x, state_entry(e));
 }
 
-/* A deployed service gets the turns of its whole stack, in which a host may move. */
+/* Returns a deployed service's turn for the name. It inherits the turns of its whole stack, because
+ * a host may move between the stack's services. */
 static uint64_t find_deployed_turn(struct settling *x, const struct service *s, const char *name)
 {
 	const char *stack = stack_or_else(s, "");
@@ -269,7 +272,8 @@ static int are_competing(const struct claim *a, const struct claim *b)
 	       !are_of_one_stack(a, b) && guest_route_overlaps(*a->route, *b->route);
 }
 
-/* The paths of a missing route are unknown, so it bars only those who ask for the name now. */
+/* Returns 1 if the owner's reserved name blocks c. The paths of a missing route are unknown, so the
+ * reservation blocks only claims that ask for the name now. */
 static int is_reserved_against(const struct settling *x, const struct claim *c,
 			       const struct claim *owner)
 {
@@ -301,7 +305,8 @@ static const char *describe_owner(struct settling *x, const struct claim *owner)
 			    stack_or_else(s, s->spec.name));
 }
 
-/* Names a claim that shares nothing with its owner. Returns 1 if it gets no requests. */
+/* Adds a finding for a claim to a name that its owner does not share. Returns 1 if the claim gets
+ * no requests. */
 static int judge_intruder(struct settling *x, const struct claim *c, const struct claim *owner)
 {
 	const struct service *s = owner->by->service;
@@ -318,7 +323,7 @@ static int judge_intruder(struct settling *x, const struct claim *c, const struc
 	return is_refused;
 }
 
-/* text: NULL withdraws the route, as does an invalid one. */
+/* Replaces the route by parsing `text`. A NULL or invalid text withdraws the route. */
 static void replace_route(struct lb_route **route, const char *text)
 {
 	route_free(*route);
@@ -334,7 +339,7 @@ enum claims_outcome {
 	NAME_LOST_UNTIL_DEPLOY, /* the owner has left it, but may come back */
 };
 
-/* No earlier claim competes with c. */
+/* Classifies a claim with which no earlier claim competes. */
 static enum claims_outcome classify_free_name(const struct settling *x, const struct claim *c)
 {
 	/* Only exclusive hosts make a route wait. */
@@ -451,8 +456,8 @@ static const char *describe_taken_hosts(struct arena *a, const struct claim *c, 
 			    traefik_rule_quote(a, slice_of(name + is_wildcard)));
 }
 
-/* A route for many hosts leaves out those that it would take from earlier stacks by its priority.
- * Unlike a guest, it cannot get one host's guards. */
+/* Excludes from a route for many hosts those hosts that it would take from earlier stacks by its
+ * priority. Unlike a guest route, it cannot inherit one host's access rules. */
 static void spare_named_hosts(struct settling *x, const struct claim *c)
 {
 	for (const struct claim *owner = x->claims; owner < x->claims + x->count; owner++) {
@@ -477,7 +482,7 @@ static void spare_named_hosts(struct settling *x, const struct claim *c)
 	}
 }
 
-/* The deploy that closes a guest's route says so. */
+/* Notes that a guest route inherits the owner's access rules, so that the deploy can report it. */
 static void note_lent_guards(struct settling *x, const struct claim *c, const struct claim *owner)
 {
 	const char *text = arena_printf(
@@ -535,7 +540,8 @@ static void adapt_guest_claim(struct settling *x, const struct claim *c)
 			adapt_to_owner(x, c, owner);
 }
 
-/* Routes with different hosts may share a certificate, such as a wildcard. */
+/* Makes a later stack's route use the earlier claim's settings for ordering a certificate. Routes
+ * with different hosts may share a certificate, such as a wildcard. */
 static void adapt_claims_orders(struct settling *x, struct claim *c)
 {
 	for (uint32_t i = 0; !c->is_left && *c->route && i < (*c->route)->subjects.count; i++) {

@@ -1,13 +1,14 @@
-/* claims.h - the routes of all services, as far as their stacks may have their hosts. Pure.
+/* claims.h - decides which stack may use each host of the routes of all services. Pure.
  *
- * A route claims its hosts or their pattern; else its ports and paths. Deploys are numbered in
- * turns, and a service stores the turn in which its stack got each name. Services outside stacks
- * count as one stack. Where routes of two stacks overlap at a name, the later one
+ * A route claims its hosts or their pattern; without a host, its ports and paths. Deploys are
+ * numbered in "turns", and a service stores the turn in which its stack got each name. Services
+ * outside stacks count as one stack. Where routes of two stacks overlap at a name, the later route
  *
  *   - stays as it is, if neither has had a turn yet (turn 0) and no label lets them share;
- *   - else is a guest (lib/routes/guest_route.h), if they share or hosts are not exclusive;
- *   - else loses the name. If that happens at its deploy, it waits for another deploy: while the
- *     owner is taken down and up again, no other stack must get its requests.
+ *   - otherwise becomes a guest (lib/routes/guest_route.h), if they share or hosts are not
+ *     exclusive;
+ *   - otherwise loses the name. If that happens at its deploy, it waits for another deploy: while
+ *     the owner is taken down and up again, no other stack must receive its requests.
  *
  * A route also inherits from the other routes whose requests it takes (claims_inheritance.h).
  *
@@ -36,14 +37,17 @@ struct claims_ports {
 
 struct claimant {
 	const char *id;
-	struct labelled routes; /* also those that lb leaves to Traefik */
-	struct strings asked; /* the texts of its labels, before other stacks' claims change them */
-	struct strings served; /* the texts without those, for the nodes */
-	struct claims_ports ports; /* of `served` */
-	struct labels claims; /* for the service to store */
+	struct labelled routes; /* all its routes, including those that lb leaves to Traefik */
+	/* the routes that its labels ask for, before other stacks' claims change them */
+	struct strings asked;
+	/* the routes for the nodes, without those that are left to Traefik */
+	struct strings served;
+	struct claims_ports ports; /* the ports of `served` */
+	struct labels claims; /* each name with its turn, for the service to store */
 	struct claims_finding *findings;
-	struct strings inherited; /* sentences about what other services' routes do to its own */
-	struct strings lacking; /* sentences about what they would inherit after a deploy */
+	/* sentences about what its routes inherit from other services' routes */
+	struct strings inherited;
+	struct strings lacking; /* sentences about what its routes would inherit after a deploy */
 	int is_deployed;
 	const struct service *service; /* private, as are the next two */
 	const struct route_cache *cache;
@@ -53,30 +57,32 @@ struct claimant {
 struct claims {
 	struct claimant *items; /* by id */
 	uint32_t count;
-	struct claims_ports ports, deployed_ports; /* of all served routes, and of the deployed */
+	/* the ports of all served routes, and of the deployed services' routes */
+	struct claims_ports ports, deployed_ports;
 };
 
 /* A request that deploys the services whose claim_turn is claims_next_turn(before). */
 struct claims_deploy {
 	const struct state *before;
-	const struct traefik_shared *shared; /* of `before` */
+	const struct traefik_shared *shared; /* the shared definitions in `before` */
 	const struct service *changed; /* replaces or adds the service with its id; may be NULL */
 };
 
 uint64_t claims_next_turn(const struct state *s);
-/* Returns the routes, in a; they outlive the state, but borrow from the cache. cache and deploy may
- * be NULL. */
+/* Resolves the claims of all services, and returns their routes in `a`. The result outlives the
+ * state, but borrows from the cache. cache and deploy may be NULL. */
 const struct claims *claims_settle(struct arena *a, const struct state *s,
 				   const struct traefik_shared *shared,
 				   const struct route_cache *cache,
 				   const struct claims_deploy *deploy);
-/* As route_cache_parse, for one of the service's texts. */
+/* Works like route_cache_parse, for one of the service's route texts. */
 [[nodiscard]] int claims_parse_route(const struct claimant *by, const char *text,
 				     struct lb_route **route);
 /* Returns a service's entry; an empty one if it has no labels for routes. */
 const struct claimant *claims_find(const struct claims *all, const char *id);
-/* Returns 1 if a program that publishes the port takes one of these. */
+/* Returns 1 if the published port conflicts with one of `ports`. */
 int claims_has_port(const struct claims_ports *ports, const struct port_config *published);
-/* Returns 1 if lb leaves the task its ports in host mode: also between two of its starts. */
+/* Returns 1 if lb leaves the task's host-mode ports to it, which it also does between two starts of
+ * the task. */
 int claims_is_holding(const struct task *t);
 #endif

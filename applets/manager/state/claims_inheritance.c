@@ -41,7 +41,7 @@ static void add_inheritance_finding(struct arena *a, struct claimant *by, enum c
 	by->findings = f;
 }
 
-/* Names the restrictions of other stacks that a route tries to drop. */
+/* Adds a finding for each restriction of another stack that the route tries to drop. */
 static void name_undroppable(struct arena *a, struct claimant *by, const struct lb_route *route,
 			     const char *dropped)
 {

@@ -9,7 +9,7 @@
 #include "applets/manager/state/claims.h"
 
 /* Rewrites the claimants' parsed routes, and adds to their lists `inherited`, `lacking` and
- * `findings`, in a. are_routers_left: lb leaves Traefik's routers to Traefik. */
+ * `findings`, in `a`. are_routers_left says that lb leaves Traefik's routers to Traefik. */
 void claims_inheritance_apply(struct arena *a, struct claims *all, enum inheritance_scope scope,
 			      bool are_routers_left);
 #endif

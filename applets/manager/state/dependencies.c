@@ -1,7 +1,7 @@
 /* Implements dependencies.h. */
 #include "applets/manager/state/dependencies.h"
 
-enum { DEPENDENCIES_MAX = 64 }; /* beyond that, the nearest count */
+enum { DEPENDENCIES_MAX = 64 }; /* beyond this number, only the nearest dependencies are kept */
 
 static void add_dependencies(const struct service *service, struct arena *a, struct strings *all)
 {

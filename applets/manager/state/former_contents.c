@@ -94,7 +94,7 @@ struct strings former_contents_list(struct arena *a, const struct state *s, enum
 
 	if (state_level(s) < PAYLOAD_FORMER_LEVEL)
 		return all;
-	/* After `down`, no object has the name: then the newest one had it. */
+	/* After `down`, no object holds the name, so use the newest object that had it. */
 	for (struct map_entry *e = last ? nullptr : state_first(s, kind); e; e = map_next(e)) {
 		const struct payload *p = state_entry(e);
 

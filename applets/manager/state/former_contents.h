@@ -1,8 +1,8 @@
 /* former_contents.h - remembers the contents that a stack's secret or config has had. Pure.
  *
- * The managers delete replaced content, so the object that has the name inherits a hash of it.
- * `compose restart` thus recognises the file of an outdated clone. `down` deletes the secrets, so
- * the project's newest revision keeps their hashes until the next `up`.
+ * The managers delete replaced content, so the object that now has the name inherits a hash of the
+ * old content. That lets `compose restart` recognise the file of an outdated checkout. `down`
+ * deletes the secrets, so the project's newest revision keeps their hashes until the next `up`.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_FORMER_CONTENTS_H
 #define SB_APPLETS_MANAGER_STATE_FORMER_CONTENTS_H
@@ -17,6 +17,7 @@ struct strings former_contents_list(struct arena *a, const struct state *s, enum
 /* Returns `secret_contents` for the newest revision of a project that goes down; in a. */
 struct labels former_contents_of_revision(struct arena *a, const struct state *s,
 					  const struct revision *r);
-/* Returns true if p's name had this content before p's. digest: SHA-256 of the base64, in hex. */
+/* Returns true if an earlier object with p's name had this content. `digest` is the SHA-256 of the
+ * base64 text, in hex. */
 bool former_contents_has(struct arena *a, const struct payload *p, struct slice digest);
 #endif

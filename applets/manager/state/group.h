@@ -1,7 +1,9 @@
 /* group.h - the services whose tasks run together, because their containers share something. Pure.
  *
- * A group is a service, its owners and guests (model/share.h), theirs, and so on.
- * The API refuses circles, but a rollback may bring one back: no code relies on that.
+ * A sidecar ("guest") shares namespaces or volumes of a main container ("owner"); see
+ * model/share.h. A group is all services that are connected in this way, directly or indirectly.
+ * The API refuses cycles, but a rollback may bring one back, so no code may assume that there is
+ * none.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_GROUP_H
 #define SB_APPLETS_MANAGER_STATE_GROUP_H
@@ -12,27 +14,28 @@ struct group_member {
 	const struct service *service;
 	struct list shares; /* struct share; a member without any is a root */
 	uint64_t owners; /* a bit for the index of each owner that exists */
-	uint64_t needs; /* the same for their owners, too */
-	int is_owner; /* it has a guest */
-	int must_run; /* a guest shares one of its namespaces */
+	uint64_t needs; /* like `owners`, but including indirect owners */
+	int is_owner; /* the member has a sidecar */
+	int must_run; /* a sidecar shares one of its namespaces */
 };
 
 struct group {
 	struct group_member *members; /* the first is the service that was asked for */
-	uint32_t count; /* 0: that service has no share and no guest */
-	int is_cut; /* it has more than SHARE_GROUP_MAX services */
+	uint32_t count; /* 0 if that service neither is nor has a sidecar */
+	int is_cut; /* the group has more than SHARE_GROUP_MAX services, and was truncated */
 };
 
-/* Returns the service's group, in a. The service stands for the state's version of it, if any. */
+/* Returns the service's group, in `a`. The given service is used instead of its version in the
+ * state, if there is one. */
 struct group group_find(struct arena *a, const struct state *s, const struct service *service);
 /* Returns the member with this name, or NULL. */
 const struct group_member *group_find_member(const struct group *group, const char *name);
 /* Returns the service's number of replicas; 1 in other modes. */
 uint64_t group_replicas(const struct service *s);
 /*
- * Returns a bit for each other member that gets the first member's new number of replicas. With 0,
- * these are its guests. Otherwise they are all that run, and its owners; and if no member runs and
- * wakes_all is set, all. Jobs keep their numbers.
+ * Returns a bit for each other member that must be scaled to the first member's new number of
+ * replicas. For 0 replicas, these are its sidecars. Otherwise they are all running members and its
+ * main services; or all members, if none runs and wakes_all is set. Jobs keep their numbers.
  */
 uint64_t group_followers(const struct group *group, uint64_t replicas, int wakes_all);
 /* Returns a copy of the service with this number of replicas, also in its previous spec: a rollback

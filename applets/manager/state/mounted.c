@@ -32,7 +32,7 @@ enum local_data mounted_data(const struct task_spec *spec)
 	return data;
 }
 
-/* The state indexes each task by this, so the usual template does without the interpreter. */
+/* The state calls this to index each task, so the usual template bypasses the interpreter. */
 const char *mounted_expand(struct arena *a, const struct task *t, const char *source)
 {
 	static const struct template_node any = { "{{.Node.ID}}", "{{.Node.Hostname}}",
@@ -78,7 +78,8 @@ struct list mounted_by_task(struct arena *a, const struct task *t)
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 		const char *name = is_local_volume(m) ? mounted_expand(a, t, m->source) : NULL;
 
-		/* The engine refuses such a volume. With a path, it would pass for a folder. */
+		/* The engine refuses such a volume. A name that is a path would be mistaken for a
+		 * folder. */
 		if (!name || !*name || strlen(name) > VOLUME_NAME_MAX || persistent_path(name))
 			continue;
 		const int is_of_slot = t->slot && strstr(m->source, SLOT_TEMPLATE);

@@ -1,9 +1,9 @@
 /* mounted.h - the volumes that a task leaves on its node's disk. Pure.
  *
- * Binds and anonymous volumes are among them only if the service keeps them (model/persistent.h);
- * other drivers, NFS, CIFS and volumes named after a task's id never are.
- * A name that depends on the node keeps that part of its template: no engine has such a
- * volume, but its home is known like any other.
+ * Binds and anonymous volumes are included only if the service keeps them (model/persistent.h).
+ * Other drivers, NFS, CIFS and volumes named after a task's id are never included. A name that
+ * depends on the node keeps that part of its template: no engine has a volume of that name, but its
+ * home is tracked like any other.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_MOUNTED_H
 #define SB_APPLETS_MANAGER_STATE_MOUNTED_H
@@ -20,8 +20,8 @@ struct mounted {
 	const struct mount *mount; /* borrowed from the task */
 	int is_of_slot; /* each slot has its own */
 	int is_of_group; /* only its group or a neighbour mounts it (task.group_volumes) */
-	/* Such a volume whose set does not know the task: the task stops, waits and starts for the
-	 * volume, but has no say in its copies, moves and failovers. */
+	/* A volume of the group or a neighbour whose set ignores this task. The task stops, waits
+	 * and starts for the volume, but does not influence its copies, moves and failovers. */
 	int is_followed;
 };
 
@@ -33,8 +33,8 @@ enum local_data {
 };
 
 enum local_data mounted_data(const struct task_spec *spec);
-/* Returns a text of the task's mounts with its template evaluated, except for what depends on the
- * node; in a. NULL: the template has an error. */
+/* Evaluates the template in a mount's source, except for the parts that depend on the node. Returns
+ * the text in `a`, or NULL if the template has an error. */
 const char *mounted_expand(struct arena *a, const struct task *t, const char *source);
 /* Returns 1 if mounted_by_task may find a volume. */
 int mounted_has_any(const struct task *t);
@@ -42,11 +42,12 @@ int mounted_has_any(const struct task *t);
 struct list mounted_by_task(struct arena *a, const struct task *t);
 /* Returns 1 if the task only follows the volume with this name. */
 int mounted_is_followed(const struct task *t, const char *name);
-/* Returns the task that this slot of the service would get, as far as templates read it. */
+/* Returns the task that this slot of the service would get, with only the members that templates
+ * read. */
 struct task mounted_slot_task(const struct service *s, uint64_t slot);
-/* Like mounted_by_task, for that task. */
+/* Returns mounted_by_task for the task that this slot of the service would get. */
 struct list mounted_by_slot(struct arena *a, const struct service *s, uint64_t slot);
-/* Returns the volume with this name in such a list, or NULL. */
+/* Returns the volume with this name in a list of struct mounted, or NULL. */
 const struct mounted *mounted_find(const struct list *all, const char *name);
 /* Returns 1 if a slot of the service mounts the volume, or would after scaling up. Sets *slot to
  * that slot; to 0 if all slots do. slot may be NULL. a: scratch memory. */

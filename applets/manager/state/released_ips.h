@@ -1,10 +1,10 @@
 /* released_ips.h - the last virtual IPs of projects' services that were removed. Pure.
  *
  * `compose up` removes a service and creates it again when one of its networks has new settings.
- * Clients in its other networks go on, and may have resolved its name only once. So the service
- * gets its addresses back, and others avoid those while the network has room.
+ * Clients in its other networks keep running, and may have resolved its name only once. So the
+ * service gets its addresses back, and other services avoid them while the network has room.
  *
- * The list follows from the log, and no snapshot has it.
+ * The list is built while applying the log, and is not stored in snapshots.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_RELEASED_IPS_H
 #define SB_APPLETS_MANAGER_STATE_RELEASED_IPS_H
@@ -13,7 +13,7 @@
 
 struct service;
 
-enum { RELEASED_IPS_MAX = 256 }; /* a large project in several networks */
+enum { RELEASED_IPS_MAX = 256 }; /* enough for a large project in several networks */
 
 /* Zeroed at first. All members are private. */
 struct released_ips {
@@ -22,7 +22,7 @@ struct released_ips {
 		uint64_t owner; /* the hash of the service's name */
 		char network_id[ID_LEN + 1];
 	} items[RELEASED_IPS_MAX];
-	uint32_t next; /* the oldest */
+	uint32_t next; /* the index of the oldest item, which is overwritten next */
 };
 
 /* Notes the virtual IPs of a removed service, if it belongs to a project. */

@@ -1,7 +1,7 @@
 /* retained_specs.h - the specs to which services may return. Pure.
  *
- * Beside Docker's previous spec, a service knows its last good one: the newest that has shown that
- * it runs. orchestrate/last_good.h decides that.
+ * Besides Docker's previous spec, a service stores its last working spec: the newest that has been
+ * seen to run. orchestrate/last_good.h decides which that is.
  *
  * All these versions keep their configs, files and images, but `service rollback` warns of a secret
  * whose earlier content is gone. If one tag has several versions, `service ps` adds the column
@@ -22,13 +22,14 @@ const struct service_spec *retained_specs_fallback(const struct service *s);
 /* Appends the service's current, previous, last good and last known good spec: struct
  * retained_spec. */
 void retained_specs_add(struct arena *a, const struct service *s, struct list *all);
-/* Appends those of a service or a revision. object may be NULL, or of any other kind. */
+/* Appends the retained specs of a service or a revision. object may be NULL, or of any other
+ * kind. */
 void retained_specs_add_object(struct arena *a, enum object_kind kind, const void *object,
 			       struct list *all);
 /* Returns all specs whose configs and images must stay: struct retained_spec, in a. */
 struct list retained_specs_all(struct arena *a, const struct state *state);
-/* Returns 1 if one of the container's secrets only carries a file of a read-only bind
- * (model/projected.h). That belongs to its spec, like a config. */
+/* Returns 1 if the secret only carries a file of one of the container's read-only binds
+ * (model/projected.h). Such a secret belongs to its spec, like a config. */
 int retained_specs_is_file(const struct state *state, const struct container_spec *c,
 			   const struct payload_reference *secret);
 /* Adds the ids of all retained specs' configs and files as keys. a: scratch memory. */

@@ -150,7 +150,7 @@ static int compare_to_service(const void *id, const void *service)
 	return strcmp(id, ((const struct service *)service)->meta.id);
 }
 
-/* Nearly always, the id is the same, too. */
+/* Searches by id first, because the id is nearly always the same, too. */
 const struct service *revisions_namesake(const struct revision *r, const struct service *s)
 {
 	if (!r || !r->services.count)
@@ -171,7 +171,7 @@ int revisions_spare(const struct state *s, const struct service *service)
 	return r && strings_have(&r->spared, service->spec.name);
 }
 
-/* Fills the lists with shallow copies. */
+/* Fills the revision's services and networks with shallow copies from the state. */
 static void capture_stack(struct arena *a, const struct state *s, struct revision *r)
 {
 	struct service *services = NULL;

@@ -1,8 +1,8 @@
 /* revisions.h - the history of each stack, as the state stores it. Pure.
  *
  * A revision has the specs of all services of one stack after a deploy. Its log entry omits them:
- * each manager copies them from its state, so a deploy's entry does not double in size.
- * ../history/ decides when a revision is made, judged and removed.
+ * each manager copies them from its state, so a deploy's entry does not double in size. ../history/
+ * decides when a revision is created, what its outcome is, and when it is removed.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_REVISIONS_H
 #define SB_APPLETS_MANAGER_STATE_REVISIONS_H
@@ -10,9 +10,11 @@
 #include "applets/lib/model/provenance.h"
 
 enum {
-	REVISIONS_KEPT = 5, /* of a stack; its last success and its last stable one stay, too */
-	REVISIONS_DOWN_KEPT = 20, /* histories of projects that are down; each holds images */
-	REVISIONS_SCOPE_LEVEL = 8, /* has `base` and `excused` */
+	/* per stack; its last successful and last stable revisions are kept, too */
+	REVISIONS_KEPT = 5,
+	/* the number of histories kept for projects that are down; each retains images */
+	REVISIONS_DOWN_KEPT = 20,
+	REVISIONS_SCOPE_LEVEL = 8, /* the first level that stores `base` and `excused` */
 	REVISION_BYTES_MAX = 3 << 20, /* fits a line of a snapshot */
 };
 
@@ -28,31 +30,38 @@ struct revision {
 	const char *stack;
 	uint64_t number; /* from 1 */
 	const char *by;
-	const char *author; /* if `by` is only a claim: who has made that claim; else NULL */
+	/* if `by` is only claimed, the login that has claimed it; or else NULL */
+	const char *author;
 	struct provenance origin;
 	int outcome; /* enum revision_outcome */
 	const char *message; /* why it has failed, or what casts doubt on its success */
-	uint64_t restores; /* of a rollback: the number of its target; else 0 */
+	uint64_t restores; /* for a rollback, the number of its target revision; or else 0 */
 	int rolls_back; /* the leader undoes it if it fails */
 	struct labels changes; /* service's name -> names of settings, never their values */
-	struct strings warnings; /* of a rollback */
-	/* Internal, as all below: when a single request last added to it; 0 for a batch. */
+	struct strings warnings; /* the warnings of a rollback */
+	/* When a single request last added to the revision; 0 for a batch. This and all members
+	 * below are internal. */
 	int64_t extended_at;
-	int only_images; /* of a deploy token: its automatic rollback has no more rights */
+	/* a deploy token made it, so its automatic rollback may also change only images */
+	int only_images;
 	int has_started; /* it was superseded while its tasks ran, within their monitor period */
-	int is_baking; /* it has succeeded, and that can still be withdrawn, or has been */
+	int is_baking; /* it has succeeded, but the success can still be withdrawn, or has been */
 	struct strings culprits; /* names of the services for which its success is withdrawn */
-	struct strings routes; /* until its success: those that it must not end (route_faults.h) */
-	/* Of writable folders: version -> its unsure_at in decimal, or "" (tracked.h). */
+	/* until it succeeds: the routes that it must not break (route_faults.h) */
+	struct strings routes;
+	/* The versions of the files in writable folders: version -> its unsure_at in decimal, or ""
+	 * (tracked.h). */
 	struct labels files;
 	struct strings one_offs; /* names of its services that run once; set by the next revision */
 	struct strings spared; /* names of one-off services that a rollback has left as they were */
 	uint64_t base; /* with rolls_back: the revision that ran before this release; 0: unknown */
-	/* Names of the services that were not working before it, and that it has not changed. */
+	/* The names of the services that were not working before this revision, and that it has not
+	 * changed. */
 	struct strings excused;
 	/* Set by `down`, which deletes the secrets: name -> hashes (former_contents.h). */
 	struct labels secret_contents;
-	/* struct service, with only spec, start order, login and digests. Empty: too large. */
+	/* struct service, with only spec, start order, login and digests. Empty if the stack was
+	 * too large. */
 	struct list services;
 	struct list networks; /* struct network: those of the services */
 	int captures; /* only in a log entry: both lists are taken from the state */
@@ -60,7 +69,8 @@ struct revision {
 
 extern const struct table revisions_table;
 
-/* Returns the name of the service's stack; NULL without one, for `compose run`, and for NULL. */
+/* Returns the name of the service's stack. Returns NULL if it has none, belongs to `compose run`,
+ * or is NULL. */
 const char *revisions_stack_of(const struct service *service);
 /* Returns a revision's id, in a. Ids sort by stack and number. */
 const char *revisions_id(struct arena *a, const char *stack, uint64_t number);
@@ -79,12 +89,12 @@ const struct revision *revisions_before(const struct state *s, const struct revi
 const struct revision *revisions_stable(const struct state *s, const struct revision *r);
 /* Returns the revision's service with this name, or NULL. r may be NULL. */
 const struct service *revisions_service(const struct revision *r, const char *name);
-/* The same for the name of s, and faster. */
+/* Returns the revision's service with the name of s, or NULL. Faster than revisions_service. */
 const struct service *revisions_namesake(const struct revision *r, const struct service *s);
 /* Returns 1 if a rollback has spared this one-off service: then no service waits for it. */
 int revisions_spare(const struct state *s, const struct service *service);
-/* Fills the two lists that a log entry omits, in a. s: the state after that entry. old: the
- * revision before it, or NULL. */
+/* Fills the two lists that a log entry omits, in `a`. s is the state after that entry, and `old` is
+ * the revision as it was before the entry, or NULL. */
 void revisions_complete(struct arena *a, const struct state *s, const struct revision *old,
 			struct revision *r);
 #endif

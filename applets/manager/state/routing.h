@@ -18,7 +18,7 @@ struct routing_draft {
  * the state. changed: replaces or adds the service with its id; may be NULL. */
 const struct traefik_shared *routing_shared(struct arena *a, const struct state *s,
 					    const struct service *changed);
-/* Returns the same for the state as a request would change it. */
+/* Works like routing_shared, for the state as a request would change it. */
 const struct traefik_shared *routing_drafted(struct arena *a, const struct state *s,
 					     struct routing_draft *draft);
 /* Returns 1 if the swarm's setting names the config as a file of Traefik. */
@@ -26,14 +26,14 @@ int routing_names_config(const struct state *s, const char *name);
 /* Returns 1 if both are equal, and so give every service the same routes. */
 int routing_is_same(const struct traefik_shared *a, const struct traefik_shared *b);
 /* Returns 1 if lb serves Traefik's labels. Only the swarm's setting decides that: a Traefik may add
- * guards that no label shows, so its absence says nothing about what may be public. */
+ * access rules that no label shows, so its absence says nothing about what may be public. */
 int routing_follows_traefik(const struct state *s);
-/* Returns 1 if the swarm has that setting, with either value. */
+/* Returns 1 if the swarm has the setting --traefik-labels, with either value. */
 int routing_has_traefik_choice(const struct cluster_spec *swarm);
 /* Returns 1 if labelled_runs_traefik holds for any service. */
 int routing_runs_traefik(const struct state *s);
-/* Returns a sentence that names the setting, in a, if the spec has routers and the swarm has
- * neither the setting nor a Traefik; else NULL. */
+/* Returns advice to set --traefik-labels, in `a`, if the spec has Traefik routers and the swarm has
+ * neither that setting nor a Traefik. Otherwise returns NULL. */
 const char *routing_advise_following(struct arena *a, const struct state *s,
 				     const struct service_spec *spec);
 #endif

@@ -16,7 +16,8 @@ struct stacks {
 	struct map members; /* private: the stack's name, a NUL, and the service's id */
 	/* read, by id: the services that may draw other projects to their host */
 	struct map
-		sharers; /* with a need of the kind AFFINITY_NEIGHBOURS (model/affinity_label.h) */
+		/* those with a setting of the kind AFFINITY_NEIGHBOURS (model/affinity_label.h) */
+		sharers;
 	struct map watchers; /* with AFFINITY_ENGINE */
 };
 
@@ -29,11 +30,11 @@ void stacks_add(struct stacks *x, const struct service *s);
 void stacks_remove(struct stacks *x, const struct service *s);
 
 const char *stacks_name_of(const struct service *s);
-/* Visit the services of a stack, sorted by id. name may be NULL. */
+/* These two iterate over the services of a stack, sorted by id. name may be NULL. */
 const struct service *stacks_first(const struct stacks *x, const char *name,
 				   struct stacks_cursor *it);
 const struct service *stacks_next(struct stacks_cursor *it);
-/* Returns the name of the stack that follows in the order of strcmp, or NULL. name NULL: the
+/* Returns the name of the next stack in the order of strcmp, or NULL. If name is NULL, returns the
  * first. */
 const char *stacks_after(const struct stacks *x, const char *name);
 #endif

@@ -48,7 +48,7 @@ void doomed_images_plan(struct transfer_plan *p, const struct state *s)
 	}
 }
 
-/* needed: from pushed_needed_keys. */
+/* Returns true if a node still has to delete the image. `needed` comes from pushed_needed_keys. */
 static bool is_pending(const struct pushed *reports, const struct pass *turn,
 		       const struct doomed_image *image, const struct strings *needed)
 {

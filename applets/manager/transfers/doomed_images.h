@@ -1,13 +1,13 @@
-/* doomed_images.h - has the nodes delete the images of destroyed projects. Pure.
+/* doomed_images.h - makes the nodes delete the images of destroyed projects. Pure.
  *
  * The problem. A node removes the swarm's own tags of an image by itself, a minute after the last
- * service has needed it. But the name that a build has given belongs to the manager's engine, and
- * that manager may be down when its project is destroyed.
+ * service has needed it. But the name that a build has given is in the manager's engine, and that
+ * manager may be down when its project is destroyed.
  *
- * The design. The cluster's object lists such images (struct doomed_image). Each node gets its part
- * of the list as an order, and an entry ends when the nodes' reports no longer show the image. A
- * node removes a name only while it means the listed id. If a project is given that very image
- * again, the entry is withdrawn (api/volumes/project_images.h).
+ * The design. The cluster's object lists such images (struct doomed_image). Each node receives its
+ * part of the list as an order, and an entry is removed when the nodes' reports no longer show the
+ * image. A node removes a name only while it refers to the listed id. If a project is given that
+ * same image again, the entry is withdrawn (api/volumes/project_images.h).
  */
 #ifndef SB_APPLETS_MANAGER_TRANSFERS_DOOMED_IMAGES_H
 #define SB_APPLETS_MANAGER_TRANSFERS_DOOMED_IMAGES_H

@@ -12,7 +12,7 @@ void image_needs_done(struct image_needs *x)
 	map_done(&x->others);
 }
 
-/* key may be NULL. step: 1 or -1. */
+/* Adds `step`, which is 1 or -1, to the key's count. key may be NULL. */
 static void count_key(struct map *counts, const char *key, int step)
 {
 	if (!key)
@@ -26,7 +26,7 @@ static void count_key(struct map *counts, const char *key, int step)
 		map_remove(counts, slice_of(key));
 }
 
-/* need may be NULL. */
+/* Adds `step` to the counts of the spec's image keys. need may be NULL. */
 static void count_need(struct image_needs *x, struct arena *a, const struct retained_spec *need,
 		       int step)
 {
@@ -49,7 +49,8 @@ static bool is_same_text(const char *a, const char *b)
 	return a && b ? slice_is(slice_of(a), b) : a == b;
 }
 
-/* Compares all that count_need reads, which is cheaper than its hashes. Both may be NULL. */
+/* Returns true if both specs have the same image keys. Compares what count_need reads, which is
+ * cheaper than hashing. Both may be NULL. */
 static bool has_same_keys(const struct retained_spec *a, const struct retained_spec *b)
 {
 	if (!a || !b)

@@ -11,7 +11,7 @@
 struct image_needs {
 	struct map pushed; /* of the kind OWN_TAG_PUSHED */
 	struct map others;
-	/* private: the objects before this one, by kind and id, are counted */
+	/* private: the position of the count; all objects before this kind and id are counted */
 	enum object_kind kind;
 	char next[ID_LEN + 1];
 };

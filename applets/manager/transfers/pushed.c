@@ -1,5 +1,5 @@
-/* Implements pushed.h. A node loses a job when its transfer leaves the list, so each choice below
- * stays the same while other nodes get the image. */
+/* Implements pushed.h. A node cancels a transfer that leaves its list, so each choice below must
+ * stay the same while other nodes receive the image. */
 #include "applets/manager/transfers/pushed.h"
 #include <string.h>
 #include "applets/manager/pass/service_pass.h"
@@ -12,10 +12,12 @@
 #include "applets/lib/model/session.h"
 
 enum {
-	SOURCE_WORKERS = 2, /* asked for a pushed image before the managers */
+	/* the number of workers that are asked for a pushed image before the managers */
+	SOURCE_WORKERS = 2,
 	SOURCE_LOOKS = 64, /* tasks of the service in which to look for workers without a report */
 	COPY_TARGETS_MAX = 3, /* nodes that try to get the second copy; all but one have failed */
-	KEEP_MAX = 2 * SESSION_IMAGES_MAX, /* keys for one node: they travel in one message */
+	/* the most keys for one node, because they are sent in one message */
+	KEEP_MAX = 2 * SESSION_IMAGES_MAX,
 };
 
 struct holding {
@@ -72,7 +74,7 @@ bool pushed_is_absent(const struct pushed *p, const char *node_id, const char *k
 	return n && map_find(&n->absent, slice_of(key));
 }
 
-/* spec may be NULL. */
+/* Returns the id of the spec's pushed image, or NULL. spec may be NULL. */
 static const char *pushed_id_of(const struct service_spec *spec)
 {
 	return spec ? task_image_id_of(spec->task_template.container_spec) : NULL;
@@ -160,7 +162,7 @@ int pushed_is_lost_with(const struct pushed *p, const struct state *s, const cha
 			      ((const struct node *)state_entry(e))->status.state == NODE_DOWN;
 	}
 	arena_done(&a);
-	/* The engine's prune takes our tag also from an image that is in use. */
+	/* The engine's prune removes our tag even from an image that is in use. */
 	for (const struct task *t = state_service_tasks(s, service_id, &it); t && is_lost;
 	     t = state_tasks_next(&it))
 		is_lost = !(task_is_active(t) && container_state_is_up(t) &&
@@ -278,7 +280,7 @@ static const struct pushed_node *report_of_node(const struct transfer_plan *p, c
 	return p->pushed && id ? map_get(&p->pushed->nodes, slice_of(id)) : NULL;
 }
 
-/* Returns the node that has got the image next after *arrival, and advances that; or NULL. */
+/* Returns the next node that received the image after *arrival, and advances *arrival; or NULL. */
 static const struct node *next_holder(const struct transfer_plan *p, const struct state *s,
 				      const char *key, uint64_t *arrival)
 {
@@ -312,7 +314,8 @@ static struct transfer transfer_of_image(const struct service *service,
 	return (struct transfer){ .is_image = true, .as.image = image };
 }
 
-/* A worker that has yet to report to this leader has the image of each task that it has run. */
+/* Adds workers as sources of a pushed image. A worker that has not yet reported to this leader is
+ * assumed to have the image of each task that it has run. */
 static void add_worker_sources(struct transfer_plan *p, const struct state *s, const struct task *t,
 			       const struct transfer *x, const struct strings *managers)
 {
@@ -380,7 +383,7 @@ void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const str
 	if (copy)
 		image->config = copy->config;
 	image->is_trusted = true;
-	/* A manager that cannot send now is left out; the others are offered all the same. */
+	/* A manager that cannot send now is left out; the others are still offered. */
 	for (uint32_t i = 0; i < managers->count; i++) {
 		if (!copy || !held_image(report_of_node(p, managers->items[i]), name))
 			(void)transfer_plan_add_both(p, x, state_node(s, managers->items[i]),
@@ -408,7 +411,8 @@ static int closeness_to_image(const struct state *s, const struct node *n,
 	return closeness;
 }
 
-/* The node that has begun keeps its turn. Managers are trusted with all images. */
+/* Ranks a node as the target for an image's second copy. A node that has begun the transfer ranks
+ * highest. Managers are trusted with all images. */
 static int rank_copy_target(const struct state *s, const struct node *n, const struct holding *h,
 			    const struct retained_spec *need)
 {
@@ -500,7 +504,8 @@ static void plan_second_copy(struct transfer_plan *p, const struct state *s, con
 		(void)transfer_plan_add_both(p, x, source, best->meta.id);
 }
 
-/* A manager also gets the pushed images that it has not reported: it may know them by their ids. */
+/* Tells the node which images to keep. A manager's list also has the pushed images that it has not
+ * reported, because it may know them by their ids. */
 static void plan_kept_images(struct transfer_plan *p, const struct map_entry *node, int is_manager)
 {
 	const struct pushed_node *n = node->value;
@@ -526,7 +531,8 @@ static int has_named_holding(const struct pushed *p)
 		const struct map_entry *first =
 			map_first(&((const struct pushed_node *)e->value)->holdings);
 
-		if (first && own_tags_kind(first->key) != OWN_TAG_PUSHED) /* those sort last */
+		/* pushed images sort last */
+		if (first && own_tags_kind(first->key) != OWN_TAG_PUSHED)
 			return 1;
 	}
 	return 0;

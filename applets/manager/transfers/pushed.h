@@ -21,12 +21,12 @@ struct work_queue;
 /* Zeroed at first; private. */
 struct pushed {
 	struct map nodes; /* node id -> its last report */
-	uint64_t arrivals; /* counts the images that nodes have got */
+	uint64_t arrivals; /* the number of images that nodes have received so far */
 };
 
 void pushed_done(struct pushed *p);
-/* Notes what a node holds; copies *in. NULL: its session has ended. Returns 1 if the transfers may
- * change. */
+/* Copies the node's report of the images that it holds. `in` is NULL when its session has ended.
+ * Returns 1 if the transfers may change. */
 int pushed_report(struct pushed *p, struct work_queue *queue, const struct state *s,
 		  const char *node_id, const struct session_images *in);
 /* Returns 1 if no node that is up holds the spec's pushed image, or runs it for that service.
@@ -36,13 +36,14 @@ int pushed_is_lost(const struct pushed *p, const struct state *s, const char *se
 /* Like pushed_is_lost, but as if that node were down. */
 int pushed_is_lost_with(const struct pushed *p, const struct state *s, const char *service_id,
 			const struct container_spec *spec, const char *node_id);
-/* Returns true if the two nodes of a copy have reported that the peer could not get the spec's
- * image without the home: it has only a tag, was built or loaded on the home, and is neither on the
- * peer nor known to be on another manager. */
+/* Returns true if the reports of a volume's home and its copy's node show that only the home could
+ * supply the spec's image: the image has only a tag, was built or loaded on the home, and is
+ * neither on the copy's node nor known to be on another manager. */
 bool pushed_is_local_to(const struct pushed *p, const struct state *s,
 			const struct container_spec *spec, const char *home_id,
 			const char *peer_id);
-/* Return true if the node's last report has that key as held, or as absent. p may be NULL. */
+/* These two return true if the node's last report lists that key as held, or as absent. p may be
+ * NULL. */
 bool pushed_is_held(const struct pushed *p, const char *node_id, const char *key);
 bool pushed_is_absent(const struct pushed *p, const char *node_id, const char *key);
 /* Returns the keys of all images that a prune must spare, in a. */

@@ -13,12 +13,12 @@
 struct transfer_plan {
 	struct map nodes; /* read: node id -> struct list of struct transfer_message */
 	int is_due; /* call transfers_run */
-	uint64_t era; /* set: see struct node */
-	const struct pushed *pushed; /* set; NULL: no node holds images */
-	int has_images; /* services may need such images; set when a node reports some */
+	uint64_t era; /* set by the caller: see struct node */
+	const struct pushed *pushed; /* set by the caller; NULL if no node holds images */
+	int has_images; /* services may need images that nodes hold; set when a node reports some */
 	struct map tasks; /* private, as all below: ids of the tasks that need transfers */
 	const struct state *state; /* during transfers_run */
-	int has_volumes; /* the state has some */
+	int has_volumes; /* the state has volumes */
 	struct image_needs needs;
 	int has_read; /* `tasks` and `needs` cover the whole state */
 	struct arena arena;
@@ -29,7 +29,7 @@ void transfer_plan_done(struct transfer_plan *p);
 struct transfer;
 /* Adds a copy of x to the node's list. */
 void transfer_plan_add(struct transfer_plan *p, const char *node_id, const struct transfer *x);
-/* Tells both ends. Returns 0 if `from` cannot send. */
+/* Adds the transfer to the lists of both nodes. Returns 0 if `from` cannot send. */
 [[nodiscard]] int transfer_plan_add_both(struct transfer_plan *p, struct transfer x,
 					 const struct node *from, const char *to);
 #endif

@@ -7,10 +7,11 @@
 static const struct volume_copy *find_usable_copy(const struct state *s, const struct volume *v,
 						  const struct volume_copy *copy)
 {
-	/* An arrival that is no import comes from the copy, which is then given up with it. */
+	/* Content that is arriving, unless it is an import, comes from the copy, so the copy is
+	 * given up with it. */
 	if (v->arrival && !volume_unpacks_import(v))
 		return nullptr;
-	/* Only the operator's word lets tasks go back to a copy of any age. */
+	/* Only the operator's command lets tasks return to a copy of any age. */
 	if (!v->loss || v->loss->cause != LOSS_FORGOTTEN)
 		return nullptr;
 	return whole_copy_find(s, v, copy);

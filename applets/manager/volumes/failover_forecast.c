@@ -96,7 +96,7 @@ static void add_staying(const struct failover_site *site, const struct service *
 		*all = strings_with(site->turn->arena, all, why);
 }
 
-/* set may be nullptr. */
+/* Returns the reasons why services would not follow v. set may be nullptr. */
 static struct strings list_staying(const struct failover_site *site, const struct volume *v,
 				   const struct volume_set *set)
 {
@@ -125,16 +125,17 @@ static const char *explain_all_staying(const struct failover_site *site,
 
 /* ---- the tasks ---- */
 
-/* What the peer would have to start. */
+/* The state of a check whether the copy's node could start all tasks. */
 struct starts {
 	const struct failover_site *site;
 	const struct volume_set *set;
 	const char *from, *to; /* ids of nodes */
-	const char *obstacle; /* the first that lasts, or nullptr */
+	const char *obstacle; /* the first lasting obstacle, or nullptr */
 	const char *delay; /* the first image that may still be on its way, or nullptr */
 };
 
-/* During a move or a drain, the tasks that are prepared on the target hold these resources. */
+/* Returns true during a move or a drain. The tasks that are prepared on the target then already
+ * hold the resources. */
 static bool is_leaving(const struct starts *x)
 {
 	const struct node *home = state_node(x->site->turn->state, x->from);
@@ -155,7 +156,7 @@ static const char *check_resources(const struct starts *x, const struct task *t)
 	placing_group(&all, &next);
 	const struct candidate *c = placing_find(&all, x->to);
 
-	/* The set's own rules judge a closed node. */
+	/* The set's own rules handle a node that accepts no tasks. */
 	if (c && c->filter != FILTER_NONE && c->filter != FILTER_CLOSED)
 		why = arena_printf(turn->arena, "service %s cannot run there: %s", t->service_name,
 				   placing_explain(&all, c, 1));
@@ -195,7 +196,7 @@ static const char *check_local_image(const struct starts *x, const struct task *
 			    spec->image, node_query_name(turn->state, x->from), spec->image);
 }
 
-/* needs_peer: t can start nowhere else. */
+/* Checks whether t could start. needs_peer says that it can start only on the copy's node. */
 static void check_start(struct starts *x, const struct task *t, bool needs_peer)
 {
 	if (!x->obstacle && needs_peer && !is_leaving(x))
@@ -254,7 +255,7 @@ static struct failover_forecast give_verdict(enum failover_verdict verdict, cons
 	return (struct failover_forecast){ .verdict = verdict, .to = to, .why = why };
 }
 
-/* What lasts comes first, so that `up` can tell of it before the first copy is whole. */
+/* Reports lasting obstacles first, so that `up` can show them before the first copy is complete. */
 static struct failover_forecast judge_outlook(const struct failover_site *site,
 					      const struct volume *v, const struct service *service,
 					      const struct set_result *r)

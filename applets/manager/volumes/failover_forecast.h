@@ -1,10 +1,10 @@
 /* failover_forecast.h - would a volume's tasks fail over if its home were lost now? Pure.
  *
- * A whole copy is not enough for that. The other managers must keep their quorum, the peer needs
- * room for the data and for the tasks, and it must be able to get the images. `up`, `health`,
- * `compose ls`, the page and `drain --dry-run` all ask the one function here, so they cannot
- * disagree. It asks the rules that will decide (set/failover.c), and assumes that all other nodes
- * and the registries stay as they are. Results are in the turn's arena.
+ * A complete copy is not enough for that. The other managers must keep their quorum, the copy's
+ * node (the "peer") needs room for the data and for the tasks, and it must be able to get the
+ * images. `up`, `health`, `compose ls`, the page and `drain --dry-run` all call the same function
+ * here, so they cannot disagree. It uses the rules that would decide (set/failover.c), and assumes
+ * that all other nodes and the registries stay as they are. Results are in the turn's arena.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
@@ -19,7 +19,7 @@ struct failover_site {
 	struct pass *turn;
 	const struct pushed *images; /* nullptr, unless this manager leads */
 	uint32_t voter_count; /* managers with a vote */
-	struct strings reachable_voters; /* ids of their nodes */
+	struct strings reachable_voters; /* the node ids of the voters that answer */
 };
 
 enum failover_verdict {
@@ -27,21 +27,22 @@ enum failover_verdict {
 	FORECAST_FAILS_OVER,
 	FORECAST_NOT_YET, /* a copy of the data or of an image has yet to arrive */
 	FORECAST_NO_QUORUM,
-	FORECAST_CANNOT_UNPACK, /* the peer has reported that: it lacks room, or a path is taken */
+	/* the copy's node has reported that it lacks room, or that a path is taken */
+	FORECAST_CANNOT_UNPACK,
 	FORECAST_CANNOT_RUN,
 };
 
 struct failover_forecast {
 	enum failover_verdict verdict;
-	const char *to; /* id of the peer; nullptr: there is none */
+	const char *to; /* the id of the copy's node, or nullptr if there is none */
 	const char *why; /* nullptr for the first two verdicts */
-	/* For each service that would not follow the data: its name, the reason and the way out.
+	/* For each service that would not follow the data: its name, the reason, and what to do.
 	 * Empty if the whole failover is blocked. */
 	struct strings staying;
 };
 
-/* v has a home. service: judges the start of only this service; nullptr: of all that would follow
- * the data. */
+/* Returns the forecast for v, which must have a home. If `service` is given, checks only whether
+ * that service could start; otherwise checks all that would follow the data. */
 [[nodiscard]] struct failover_forecast failover_forecast_find(const struct failover_site *site,
 							      const struct volume *v,
 							      const struct service *service);
@@ -50,8 +51,8 @@ struct failover_forecast {
 /* Returns "cannot fail over to HOST: WHY", for a forecast with a `why`. */
 [[nodiscard]] const char *failover_forecast_explain(const struct failover_site *site,
 						    const struct failover_forecast *f);
-/* Returns why the service would wait for a lost node, whatever happens to its local data; or
- * nullptr. The text follows a subject: "writes to ...". t: the task to judge. */
+/* Returns why the service would wait for a lost node whatever happens to its local data, or
+ * nullptr. The text lacks its subject: "writes to ...". t is the task to check. */
 [[nodiscard]] const char *failover_forecast_check_writer(const struct failover_site *site,
 							 const struct service *service,
 							 const struct task *t);

@@ -13,7 +13,8 @@
 #include "applets/manager/transfers/pushed.h"
 #include "applets/lib/model/settings.h"
 
-/* A drain tries again without end. After so long, a project that still fails counts as staying. */
+/* A drain retries without end. After this time, a project that still fails is reported as
+ * staying. */
 #define FAILING_NS (20 * SECOND_NS)
 
 enum mishap { MISHAP_DRAIN, MISHAP_OUTAGE };
@@ -137,7 +138,7 @@ static struct fate foresee_lost_volume(const struct failover_site *site, const s
 				     failover_forecast_explain(site, &f)));
 }
 
-/* The worst fate among the task's volumes counts. */
+/* Returns the worst fate among the task's volumes. */
 static struct fate foresee_task(const struct failover_site *site, const struct task *t,
 				enum mishap mishap)
 {
@@ -194,11 +195,12 @@ static const char *find_lasting_failure(struct pass *turn, const struct project_
 		     NULL;
 }
 
-/* Before a drain, the peer's last copy shows what the move would meet. Returns that, or NULL. */
+/* Returns the obstacle that the last copy has reported, which a drain's move would also meet; or
+ * NULL. */
 static const char *find_known_obstacle(struct pass *turn, const struct project_data *data,
 				       const struct live_migration *d, const struct node *n)
 {
-	/* Once a drain or a move has begun, its own copies tell. */
+	/* Once a drain or a move has begun, its own copies report any obstacle. */
 	if (n->spec.availability == AVAILABILITY_DRAIN || !d->from)
 		return NULL;
 	for (uint32_t i = 0; i < data->part_count; i++) {

@@ -1,6 +1,6 @@
 /* forecast.h - what a drain or the loss of a node would do to its services. Pure.
  *
- * The answer asks the rules that will decide (project_placement/live_migration.h,
+ * The forecast uses the rules that would decide (project_placement/live_migration.h,
  * failover_forecast.h), and adds none. It assumes that all other nodes stay as they are. Results
  * are in the turn's arena.
  */
@@ -10,7 +10,7 @@
 
 enum fate_kind {
 	FATE_ELSEWHERE, /* another node gets a new task */
-	FATE_MOVES, /* to the peer, with the data; in an outage, with the copy */
+	FATE_MOVES, /* to the copy's node, with the current data; in an outage, with the copy */
 	FATE_RUNS_ON, /* only in a drain: it should move, and cannot */
 	FATE_STOPS,
 };
@@ -19,7 +19,8 @@ struct fate {
 	enum fate_kind kind;
 	const char *to; /* FATE_MOVES: id of the node */
 	const char *why; /* may be NULL, unless the service runs on or stops */
-	int is_held; /* by data or a need that an operator's move would take along */
+	/* data or a host-dependent setting pins it, which an operator's move would take along */
+	int is_held;
 };
 
 struct forecast {

@@ -9,14 +9,17 @@
 #include "applets/lib/model/tracked.h"
 
 enum {
-	LOOKS_PER_PASS = 20000, /* at volumes: some ms */
-	WEIGHT_PER_PASS = 4000, /* holders in the changed volumes, and ten for each volume */
+	LOOKS_PER_PASS = 20000, /* volumes to look at in one pass, which takes some ms */
+	/* the budget for changes in one pass: one for each holder and ten for each volume */
+	WEIGHT_PER_PASS = 4000,
 	VOLUME_WEIGHT = 10,
-	REPEAT_PART = 32, /* a further change of a volume costs this part of its first */
-	DISPLACED_BYTES_MAX = 64 << 10, /* of the paths in one node's list, which are stored */
-	COPY_NAMES_MAX = 2 * VOLUMES_OF_NODE_MAX, /* in one node's copies: a node sends no more */
+	REPEAT_PART = 32, /* a further change of a volume costs its first change divided by this */
+	/* the most bytes of paths in one node's list, because they are stored */
+	DISPLACED_BYTES_MAX = 64 << 10,
+	/* the most volume names in one node's copies; a node sends no more */
+	COPY_NAMES_MAX = 2 * VOLUMES_OF_NODE_MAX,
 };
-/* A node that has never reported delays new volumes only for so long. */
+/* How long a node that has never reported may delay new volumes. */
 #define FIRST_COUNT_NS (30 * SECOND_NS)
 
 struct node_list {
@@ -27,7 +30,7 @@ struct node_list {
 	size_t displaced_bytes;
 	uint64_t store;
 	int is_whole;
-	int is_unread; /* it is whole, and the sets have yet to get all of it */
+	int is_unread; /* the list is complete, but not all of it has been submitted to the sets */
 };
 
 void inventory_forget(struct volume_control *c, const char *node_id)
@@ -43,7 +46,7 @@ void inventory_forget(struct volume_control *c, const char *node_id)
 	mem_free(l);
 }
 
-/* The folder's name will be a part of a path on other nodes. */
+/* Validates a reported copy. The folder's name will be a part of a path on other nodes. */
 static int is_valid_copy(const struct session_stored *in)
 {
 	for (uint32_t i = 0; i < in->volumes.count; i++) {
@@ -150,7 +153,8 @@ static void submit_event(struct inventory *c, const struct volume *stored, struc
 		VOLUME_WEIGHT + (c->store.sets.count > count ? holders : holders / REPEAT_PART);
 }
 
-/* Returns 1 if the state agrees with the node about this volume. stored: NULL if it has none. */
+/* Returns 1 if the state agrees with the node about this volume; otherwise submits the event.
+ * `stored` is NULL if the state lacks the volume. */
 static int sort_holding(struct inventory *c, const struct volume *stored, struct set_event event)
 {
 	const struct volume unknown = { .meta.id = "", .name = event.volume };
@@ -217,7 +221,8 @@ static int sort_copy(struct inventory *c, const char *node_id, const struct node
 	const struct volume_find *in = map_get(&l->copies, slice_of(name)), *known = NULL;
 
 	c->looks++;
-	/* A copy by 0.2 has a log index for its generation, which says nothing beside a mark. */
+	/* A copy by 0.2 has a log index as its generation, which cannot be compared with today's
+	 * generations. */
 	if (in && ((v && v->era == era) ||
 		   in->generation < (uint64_t)(state_cluster(s)->meta.created_at / MS_NS)))
 		in = NULL;
@@ -255,7 +260,8 @@ static int sort_copies(struct inventory *c, const char *node_id, const struct no
 	return agrees;
 }
 
-/* Returns 1 if the state says so already. */
+/* Stores that the node's volumes have been listed in this era. Returns 1 if the state already says
+ * so. */
 static int mark_counted(struct inventory *c, const struct node *stored, uint64_t era)
 {
 	struct txn *txn = c->store.turn->txn;
@@ -270,8 +276,9 @@ static int mark_counted(struct inventory *c, const struct node *stored, uint64_t
 	return 0;
 }
 
-/* A node of the backup may have gained volumes since, also if it had yet to send its first list. So
- * it gets the backup's era, before any node has the present one. Returns 1 when that is stored. */
+/* After a restore of the managers, gives each node without an era the backup's era, before any node
+ * has the current one. Such a node may have gained volumes since the backup, even if it had not
+ * sent its first list. Returns 1 once that is stored. */
 static int note_former_nodes(struct inventory *c, uint64_t era)
 {
 	const struct state *s = c->store.turn->state;
@@ -351,8 +358,8 @@ const struct node *inventory_awaited(struct volume_control *c, struct pass *turn
 		/* A node that is too old for a session lists its volumes after its upgrade. */
 		int may_list = n->description.transfer_port || node_level(n) < LEVEL_OLDEST;
 
-		/* The backup may be from before the node has described itself. A node that has
-		 * never connected may be the rest of a failed join, so the wait for it ends. */
+		/* The backup may be from before the node described itself. A node that has never
+		 * connected may be left over from a failed join, so the wait for it is limited. */
 		int is_undescribed = n->counted_era && !n->description.engine.engine_version;
 		int is_unmet = is_undescribed && n->status.state == NODE_UNKNOWN;
 

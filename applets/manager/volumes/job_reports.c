@@ -6,7 +6,7 @@
 #include "base/timefmt.h"
 #include "applets/lib/model/causes.h"
 
-#define FULL_NS	  (600 * SECOND_NS) /* a full node gets no copy for up to so long */
+#define FULL_NS	  (600 * SECOND_NS) /* the longest time for which a full node gets no copy */
 #define DRAFT_KEY " draft"
 enum { KEY_MAX = 2 * ID_LEN + 1 + sizeof(DRAFT_KEY) };
 
@@ -31,7 +31,7 @@ static void note_room(struct job_reports *all, struct slice key, enum peer_room 
 	enum peer_room *saved = mem_new(sizeof(*saved));
 
 	*saved = room;
-	(void)map_set(&all->full, key, saved); /* it had none */
+	(void)map_set(&all->full, key, saved); /* there was no old value */
 }
 
 /* A full node may try to store a copy again. But it does not count as having enough room: it would
@@ -52,10 +52,12 @@ void job_reports_add(struct job_reports *all, const char *id, const char *node_i
 	struct job_report *last =
 		map_set(&all->last, write_key(key, id, node_id, r->is_draft), saved);
 
-	/* The state may lack the last report yet, whose mark a later failure must not hide. */
+	/* The state may lack the last report yet, so a later failure must not hide that report's
+	 * step. */
 	if (last && r->causes && last->generation == r->generation && last->step > r->step)
 		saved->step = last->step;
-	/* Nor may it hide a whole copy. The next attempt reports the failure again. */
+	/* A failure must not hide the report of a complete copy. The next attempt reports the
+	 * failure again. */
 	if (last && !last->causes && r->causes && !(r->causes & CAUSE_COPY_LOST) &&
 	    last->generation == r->generation && strcmp(last->ticket, id) != 0 &&
 	    strcmp(r->ticket, id) != 0)

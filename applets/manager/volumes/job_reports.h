@@ -9,7 +9,7 @@ struct job_report {
 	uint64_t generation, step;
 	int64_t copied_at;
 	int is_final, is_draft;
-	uint64_t causes; /* of the error; 0: the copy is stored */
+	uint64_t causes; /* the causes of the error, or 0 if the copy is stored */
 	char err[ERRMSG_MAX], obstacle[ERRMSG_MAX];
 };
 
@@ -22,16 +22,16 @@ enum peer_room {
 
 /* Begins zeroed. */
 struct job_reports {
-	/* Private, as all of it: "ID NODE-ID" -> struct job_report. A move's draft has a key of its
-	 * own, because the same node may report a copy at the same time. */
+	/* "ID NODE-ID" -> struct job_report; private, like all members. A move's draft has a key of
+	 * its own, because the same node may report a copy at the same time. */
 	struct map last;
 	struct map full; /* "ID NODE-ID" -> enum peer_room, unless the node had enough */
 	int64_t full_until_ns;
 };
 
 void job_reports_done(struct job_reports *all);
-/* Copies r. id: of a volume or task. is_full: the node had no room for the job; after a
- * success, none for a failover. */
+/* Stores a copy of r. `id` is that of a volume or task. is_full says that the node had no room for
+ * the job or, after a success, no room for a failover. */
 void job_reports_add(struct job_reports *all, const char *id, const char *node_id,
 		     const struct job_report *r, int is_full, int64_t wall_ns);
 /* Deletes all reports about that id. */
@@ -41,15 +41,16 @@ void job_reports_forget_room(struct job_reports *all, const char *id);
 /* Returns the node's report about that id and generation, or NULL. node_id may be NULL. */
 const struct job_report *job_reports_get(const struct job_reports *all, const char *id,
 					 uint64_t generation, const char *node_id);
-/* The same for a volume and its present generation. */
+/* Works like job_reports_get, for a volume and its current generation. */
 const struct job_report *job_reports_find(const struct job_reports *all, const struct volume *v,
 					  const char *node_id);
-/* The same for a move's draft, which the other two never return. */
+/* Works like job_reports_find, for a move's draft (its first copy), which the other two functions
+ * never return. */
 const struct job_report *job_reports_find_draft(const struct job_reports *all,
 						const struct volume *v, const char *node_id);
 enum peer_room job_reports_room(const struct job_reports *all, const struct volume *v,
 				const char *node_id);
-/* Returns the ticket of the volume's final copy; it differs after each task. */
+/* Returns the id of the job that makes the volume's final copy. It changes after each task. */
 const char *job_reports_ticket(struct arena *a, const struct volume *v);
 /* Notes in `copy` what its peer has reported. */
 void job_reports_apply(struct arena *a, const struct job_report *r, int is_final,

@@ -4,7 +4,7 @@
 #include "base/timefmt.h"
 #include "applets/lib/model/offsite.h"
 
-/* Returns the service whose dump has last stood for the volume, or NULL. */
+/* Returns the service whose dump was last saved instead of the volume, or NULL. */
 static const char *find_dump_for(const struct repository *r, const char *volume)
 {
 	for (uint32_t i = 0; i < r->parts.count; i++) {
@@ -36,8 +36,8 @@ struct last_backup last_backup_find(const struct state *s, const struct volume *
 	return best;
 }
 
-/* A generation is the time at which a stay on a home began. So the data is newer if its stay began
- * after the backup, or if the backup was made during that stay. */
+/* A generation is the time at which the volume's stay on a home began. So a holder's data is newer
+ * if its stay began after the backup, or if the backup was made during that stay. */
 const struct volume_holder *last_backup_find_newer(const struct state *s, const struct volume *v,
 						   struct last_backup backup)
 {

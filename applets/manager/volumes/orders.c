@@ -64,7 +64,8 @@ void orders_of_task(struct transfer_plan *p, struct pass *view, const struct tas
 	transfer_plan_add(p, t->node_id, &x);
 }
 
-/* A node gets one TRANSFER_KEEP for all its volumes. kept: node id -> that job. */
+/* Merges the order into the node's single TRANSFER_KEEP job. `kept` maps each node id to that
+ * job. */
 static void merge_keep(struct arena *a, struct map *kept, const struct set_order *o)
 {
 	struct transfer *all = map_get(kept, slice_of(o->node_id));
@@ -108,7 +109,7 @@ void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 	struct arena scratch;
 	struct pass turn = { s, .arena = &scratch };
 	struct map kept = { 0 },
-		   done = { 0 }; /* the second: the other members of sets that are done */
+		   done = { 0 }; /* `done` holds the members of the sets that have been handled */
 
 	arena_init(&scratch);
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
@@ -129,7 +130,8 @@ void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 			else
 				add_job(p, s, o);
 		}
-		/* The next volume may need the same study of its project. */
+		/* Keep the arena while it is small: the next volume may reuse the analysis of its
+		 * project. */
 		if (scratch.used > SCRATCH_KEPT_BYTES) {
 			arena_reset(&scratch);
 			turn = (struct pass){ s, .arena = &scratch };

@@ -25,7 +25,7 @@ struct companions {
 	struct strings anchors; /* ids of the nodes that have such a volume, or will */
 };
 
-/* A task without an id is only planned, and adds nothing to another of its service. */
+/* Adds t, unless it is only planned (it has no id) and another task of its service is listed. */
 static void add_companion(struct arena *a, struct companions *p, const struct task *t)
 {
 	for (uint32_t i = 0; i < p->count; i++) {
@@ -78,8 +78,8 @@ static struct companions find_companions(struct pass *turn, const struct task *t
 	return p;
 }
 
-/* Returns how well a node suits volumes that have no data yet; less than 0: not at all. A volume
- * that was created by hand may have filled since its node's last report. */
+/* Rates how well a node suits volumes that have no data yet; a negative result rules it out. A
+ * volume that was created by hand may have been filled since its node's last report. */
 static int rate_for_volumes(const struct placing *all, const struct list *volumes,
 			    const struct node *n)
 {
@@ -159,7 +159,8 @@ static struct set_result submit_for(struct set_store *r, struct set_event event,
 	return set_store_submit(r, event);
 }
 
-/* Gives no node if a volume must be emptied first, or if a set has failed a check. */
+/* Tells the volumes' sets that the task starts on the node `to`. Returns no node if a volume must
+ * be emptied first, or if a set has failed a check. */
 static struct pinning start_task(struct set_store *r, struct set_event event, struct task *t,
 				 const struct list *volumes, struct candidate *to)
 {
@@ -217,9 +218,9 @@ static struct pinning keep_waiting(struct placing *all, const struct set_result 
 					 (answer->target ? placing_causes(c, c ? 1 : 0) : 0) };
 }
 
-/* A staged task gives its new folders no home, but its real replacement will. So the preflight must
- * meet them where they begin, or the old task would stop in vain. first: for a volume with a
- * home. */
+/* Places a staged task. It gives its new folders no home, but its real replacement will. So the
+ * preflight must run where these folders will be created, or the old task would stop in vain.
+ * `first` is the result for a volume that has a home. */
 static struct pinning place_staged_task(struct placing *all, const struct task *t,
 					const struct list *volumes, const struct set_result *first,
 					struct candidate *to)

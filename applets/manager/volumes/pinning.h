@@ -7,8 +7,8 @@ struct placing;
 struct volume_control;
 
 struct pinning {
-	struct candidate *node; /* NULL: the task waits */
-	const char *why; /* NULL, without a node: ask again in the next pass */
+	struct candidate *node; /* NULL if the task waits */
+	const char *why; /* why it waits; if this and `node` are NULL, ask again in the next pass */
 	uint64_t causes;
 };
 

@@ -6,7 +6,7 @@
 #include "applets/manager/volumes/volume_control.h"
 #include "applets/lib/model/settings.h"
 
-/* Checks all volumes at that time; 0: never. */
+/* Schedules a check of all volumes for that time. Does nothing if at_ns is 0. */
 static inline void volume_control_wake(struct volume_control *c, int64_t at_ns)
 {
 	if (at_ns && (!c->all_due_ns || at_ns < c->all_due_ns))

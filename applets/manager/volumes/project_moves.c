@@ -109,7 +109,8 @@ static void wake_at(struct project_moves *m, int64_t at_ns)
 		m->due_ns = at_ns;
 }
 
-/* Returns why the move cannot go on, or NULL. Data that is being unpacked decides by itself. */
+/* Returns why the move cannot continue, or NULL. Returns NULL while data is being unpacked, because
+ * the result of that decides. */
 static const char *find_failure(struct project_moves *m, struct pass *turn,
 				const struct project_data *data, const struct live_migration *d)
 {
@@ -150,7 +151,8 @@ static void end_move(struct project_moves *m, struct pass *turn, const struct pr
 	}
 }
 
-/* Each step of one task or volume may let any other go on. */
+/* Queues all of the project's services and volumes, because a step of any one may unblock
+ * another. */
 static void wake_project(struct volume_control *c, const struct project_data *data)
 {
 	for (uint32_t i = 0; i < data->service_count; i++)
@@ -160,7 +162,8 @@ static void wake_project(struct volume_control *c, const struct project_data *da
 	c->queue->placeable = 1;
 }
 
-/* seen: the first names of the projects that this pass has tended. */
+/* Advances the project's live migration. `seen` has the first name of each project that this pass
+ * has handled. */
 static void tend_project(struct project_moves *m, struct volume_control *c, struct pass *turn,
 			 struct project_data *data, struct strings *seen)
 {
@@ -191,7 +194,8 @@ static void tend_record(struct project_moves *m, struct volume_control *c, struc
 						  "the project was removed" });
 }
 
-/* Nothing else tells a service without data that its replacement is no longer wanted. */
+/* Queues the projects that have had a move. Nothing else tells a service without data that its
+ * replacement is no longer wanted. */
 static void wake_moved_projects(struct volume_control *c, struct pass *turn)
 {
 	for (struct map_entry *e = state_first(turn->state, OBJECT_PROJECT); e; e = map_next(e)) {

@@ -49,7 +49,7 @@ void reconcile_note(struct volume_control *c, const struct change *change, int h
 		const struct task *old = change->old;
 
 		note_task_volumes(c, change->object ? change->object : old);
-		if (old && old->group_volumes.count) /* it may have lost some */
+		if (old && old->group_volumes.count) /* the task may have lost some of them */
 			note_task_volumes(c, old);
 	} else if (change->kind == OBJECT_VOLUME) {
 		map_set(&c->due, slice_of(change->id), NULL);
@@ -73,7 +73,8 @@ void reconcile_note(struct volume_control *c, const struct change *change, int h
 		job_reports_forget_room(&c->reports, change->id);
 }
 
-/* The scheduler has waited for this check, and restart.c may have to stop a task. */
+/* Ends a volume's check, and wakes the loops that depend on it: the scheduler has waited for the
+ * check, and restart.c may have to stop a task. */
 static void end_check(struct volume_control *c, struct pass *turn, const char *id)
 {
 	struct pinned_tasks it = { .with_followers = 1 };
@@ -113,7 +114,8 @@ static void check_volume(struct volume_control *c, struct pass *turn, const char
 		end_check(c, turn, id);
 		return;
 	}
-	/* The tasks stop at a draft's report, which must not overtake the target's list. */
+	/* The tasks stop when the move's first copy is reported, so the target's list of volumes
+	 * must be processed before that. */
 	if (v && v->move && v->move->copy.peer && !v->move->copy.copied_at &&
 	    inventory_is_unread(c, v->move->copy.peer))
 		return;

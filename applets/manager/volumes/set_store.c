@@ -69,7 +69,8 @@ static void add_project_parts(struct set_store *r, struct volume_set *set, const
 	}
 }
 
-/* Returns 0 if the set has that task; for a task that is only planned, any task of its service. */
+/* Adds t and returns 1, unless the set already has it. A task that is only planned is not added if
+ * the set has any task of its service. */
 static int add_user(struct arena *a, struct volume_set *set, const struct task *t)
 {
 	for (uint32_t i = 0; i < set->user_count; i++) {
@@ -94,7 +95,8 @@ static void join_volumes_of(struct set_store *r, struct volume_set *set, const s
 	}
 }
 
-/* by_tasks: also adds the tasks' other volumes, those of the members' projects, and so on. */
+/* Adds the tasks that are pinned to the members. With by_tasks, also adds the tasks' other volumes,
+ * those of the members' projects, and so on. */
 static void add_tasks(struct set_store *r, struct volume_set *set, int by_tasks)
 {
 	struct arena *a = r->turn->arena;
@@ -141,7 +143,8 @@ static int is_claimed(struct pass *turn, const struct volume *v, const struct vo
 	return pinned_has_task(turn->arena, turn->state, other);
 }
 
-/* Adds the volumes that were last stored together; by_tasks: only those that no task uses. */
+/* Adds the volumes that were last stored in the same set. With by_tasks, adds only those that no
+ * task uses. */
 static void add_companions(struct set_store *r, struct volume_set *set, int by_tasks, uint64_t era)
 {
 	struct map names = {}; /* of the members, each of which may list all others */
@@ -169,8 +172,9 @@ static void add_companions(struct set_store *r, struct volume_set *set, int by_t
 	map_done(&names);
 }
 
-/* Finding them reads all services. So they are added only for a copy that no task wants, and with
- * may_wait for a member that is lost or not in use. */
+/* Adds a planned task for each stopped service that mounts a member. Finding them reads all
+ * services, so this is done only for a copy that no task wants, and with may_wait for a member that
+ * is lost or not in use. */
 static void add_stopped_users(struct pass *turn, struct volume_set *set, int may_wait)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
@@ -297,7 +301,8 @@ static void load_copies(struct pass *turn, struct volume_set *set, int by_tasks)
 	}
 }
 
-/* A volume that has just joined the set lacks the move of the others. */
+/* Derives the set's operation from its members. A volume that has just joined the set lacks the
+ * move of the others. */
 static void load_operation(struct volume_set *set)
 {
 	const struct volume_move *move = nullptr;
@@ -443,15 +448,15 @@ static bool needs_record(struct pass *turn, const struct volume *v)
 {
 	if (v->holders.count || v->finds.count)
 		return true;
-	/* Its warning has yet to end. */
+	/* The warning of its loss has not ended yet. */
 	if (v->loss)
 		return true;
 	/* A task's next generation must exceed the last. */
 	return v->generation && pinned_has_task(turn->arena, turn->state, v);
 }
 
-/* Returns true if the log need not hear of v. A confirmation alone is no reason for an entry,
- * unless a failover may depend on it. */
+/* Returns true if v need not be written to the log. A confirmation of its copy alone is no reason
+ * for an entry, unless a failover may depend on it. */
 static bool is_recorded(struct pass *turn, const struct volume *v, const struct volume *stored)
 {
 	struct volume confirmed = *stored;
@@ -521,7 +526,8 @@ void set_store_done(struct set_store *r)
 	map_done(&r->sets);
 }
 
-/* A list asks the same question about each member, so a view remembers the sets with several. */
+/* A cached set. A listing asks the same question about each member, so a read-only pass remembers
+ * the sets that have several members. */
 struct asked_set {
 	const struct volume_set *set;
 	enum set_event_kind kind;

@@ -1,16 +1,16 @@
 /* set_store.h - translates between the stored volumes and the sets of set/volume_set.h. Pure.
  *
  * The log has one record for each volume, and each record repeats what its set shares. Only this
- * file and the migrations write them: all others submit events.
+ * file and the migrations write these records: all other code submits events.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_SET_STORE_H
 #define SB_APPLETS_MANAGER_VOLUMES_SET_STORE_H
 #include "applets/manager/volumes/set/volume_set.h"
 
-/* A larger set is cut; its parts move singly. */
+/* A larger set is split, and its parts move separately. */
 enum { SET_MEMBERS_MAX = SESSION_STORED_VOLUMES_MAX };
 
-/* The sets of several events, as those have left them. Begins zeroed, but for the turn. */
+/* The sets as several events have changed them. Zero it at first, except for the turn. */
 struct set_store {
 	struct pass *turn;
 	struct map sets; /* a member's name -> its set. Read only the count */
@@ -21,12 +21,13 @@ struct set_store {
 const struct volume_set *set_store_find(struct set_store *r, const struct set_event *event);
 /* Gives the event to its set. The result is all zero if set_store_find finds none. */
 struct set_result set_store_submit(struct set_store *r, struct set_event event);
-/* Writes what has changed, and ends r. Returns the number of changes. The transaction must have
+/* Writes what has changed, and frees r. Returns the number of changes. The transaction must have
  * room for r->sets.count. */
 uint32_t set_store_write(struct set_store *r);
-/* Ends r without writing. */
+/* Frees r without writing. */
 void set_store_done(struct set_store *r);
-/* Return the result of a single event. The first stores nothing, and needs no transaction. */
+/* These two return the result of a single event. The first stores nothing, and needs no
+ * transaction. */
 struct set_result set_store_ask(struct pass *turn, struct set_event event);
 struct set_result set_store_command(struct pass *turn, struct set_event event);
 #endif

@@ -76,7 +76,7 @@ int sizes_ask(struct sizes *s, const char *node_id, uint64_t now_ms)
 		map_init(&n->coming_contents);
 		map_init(&n->logs);
 		map_init(&n->coming_logs);
-		(void)map_set(&s->nodes, slice_of(node_id), n); /* it had none */
+		(void)map_set(&s->nodes, slice_of(node_id), n); /* there was no old value */
 	}
 	if (sizes_is_awaited(s, node_id, now_ms) || now_ms < n->rests_until_ms)
 		return 0;
@@ -99,7 +99,7 @@ static void add_sizes(struct map *sizes, const struct list *items, int are_store
 		if (!size) {
 			size = mem_new(sizeof(*size));
 			size->bytes = -1;
-			(void)map_set(sizes, slice_of(h->name), size); /* it had none */
+			(void)map_set(sizes, slice_of(h->name), size); /* there was no old value */
 		}
 		if (h->former_bytes && h->former_bytes <= *h->bytes)
 			size->former_bytes = h->former_bytes;
@@ -110,7 +110,7 @@ static void add_sizes(struct map *sizes, const struct list *items, int are_store
 	}
 }
 
-/* No name has a line break. */
+/* Joins name and ending with a line break, which no name contains. */
 static struct slice key_of_content(struct arena *a, const char *name, const char *ending)
 {
 	return slice_of(arena_printf(a, "%s\n%.*s", name, ENDING_MAX, ending ? ending : ""));

@@ -9,12 +9,13 @@
 #include "applets/lib/model/session.h"
 
 enum {
-	SIZES_PATIENCE_MS = 60000, /* after so long without an answer, a node may be asked again */
-	/* Measuring reads all of a volume's folders. So a node rests afterwards, for this multiple
+	/* after this time without an answer, a node may be asked again */
+	SIZES_PATIENCE_MS = 60000,
+	/* Measuring reads all of a volume's folders. So a node pauses afterwards, for this multiple
 	 * of the time that it took, however often users ask. */
 	SIZES_REST_FACTOR = 3,
 	SIZES_RECENT_MS = 5000,
-	SIZES_LOGS_LEVEL = 8, /* from which a node measures the logs of stacks */
+	SIZES_LOGS_LEVEL = 8, /* the first level at which a node measures the logs of stacks */
 };
 
 struct sizes {
@@ -38,12 +39,13 @@ int sizes_is_recent(const struct sizes *s, const char *node_id, uint64_t now_ms)
 int64_t sizes_find(const struct sizes *s, const char *node_id, const char *name);
 /* Returns the bytes of the volume's copies on that node, and of content beside the volume. */
 int64_t sizes_find_stored(const struct sizes *s, const char *node_id, const char *name);
-/* Returns the part of those bytes that former contents take. */
+/* Returns the part of sizes_find_stored that former contents take. */
 uint64_t sizes_find_former(const struct sizes *s, const char *node_id, const char *name);
 /* Returns the bytes of the logs of a stack's containers on that node, or -1. */
 int64_t sizes_find_logs(const struct sizes *s, const char *node_id, const char *stack);
-/* Returns what the node has last found out about an old content, without its texts; or NULL. It is
- * valid until the next report. ending: as in that struct. a: scratch memory. */
+/* Returns what the node has last reported about an old content, without its texts; or NULL. The
+ * result is valid until the next report. `ending` is as in struct session_content, and `a` is
+ * scratch memory. */
 const struct session_content *sizes_find_content(struct arena *a, const struct sizes *s,
 						 const char *node_id, const char *name,
 						 const char *ending);

@@ -20,15 +20,17 @@
 #include "applets/manager/volumes/set_faults.h"
 
 struct volume_control {
-	uint64_t era; /* set: see struct node */
-	int64_t gap_ns; /* set: the swarm's time may have stood still at this moment; 0: never */
-	struct job_reports reports; /* forget the reports about a removed task */
+	uint64_t era; /* set by the caller: see struct node */
+	/* set by the caller: a moment at which the swarm's time may have stood still, or 0 */
+	int64_t gap_ns;
+	struct job_reports reports; /* the caller must forget the reports about a removed task */
 	struct set_faults faults; /* read */
-	struct work_queue *queue; /* private, as all below: for the services that must react */
+	/* private, like all below: the queue for the services that must react */
+	struct work_queue *queue;
 	struct map due; /* ids of volumes to check */
-	char next_volume[ID_LEN + 1]; /* the one to start with */
+	char next_volume[ID_LEN + 1]; /* the id of the volume with which the next pass starts */
 	int all_due; /* check every volume */
-	int64_t all_due_ns; /* do that then; 0 = never */
+	int64_t all_due_ns; /* when to check every volume, or 0 for never */
 	int has_checked_all; /* each volume has been checked once */
 	struct map lists; /* node id -> what it holds (inventory.c) */
 };
@@ -41,7 +43,8 @@ void volume_control_all(struct volume_control *c);
 /* Returns when the loop must run again although nothing changes; 0: never. */
 int64_t volume_control_deadline_ns(struct volume_control *c, int64_t wall_ns);
 
-/* Marks the volumes that a change affects. has_groups: some services run together. */
+/* Marks the volumes that a change affects for a check. has_groups says that some services have
+ * sidecars. */
 void reconcile_note(struct volume_control *c, const struct change *change, int has_groups);
 /* Checks the volumes that are due. Returns 1 if no other loop may run yet. */
 int reconcile_run(struct volume_control *c, struct pass *turn);
@@ -50,7 +53,7 @@ struct session_holdings;
 /* Notes what a node holds; copies *in. */
 void inventory_report(struct volume_control *c, const char *node_id,
 		      const struct session_holdings *in, int64_t wall_ns);
-/* Forgets that list, also if it is incomplete: the node's session has ended. */
+/* Forgets the node's list of volumes, even if it is incomplete, because its session has ended. */
 void inventory_forget(struct volume_control *c, const char *node_id);
 struct session_copied;
 /* Notes a node's report of a job with volumes; ignores it unless the node takes part. */
@@ -59,11 +62,12 @@ void copies_report(struct volume_control *c, const struct state *s, const char *
 struct volume;
 /* Notes that the copy of v's set has a new confirmation. Returns true if a pass must follow. */
 bool copies_confirmed(struct volume_control *c, const struct volume *v);
-/* Takes a listed copy for the report of that copy, which may have been lost with a leader.
- * a: scratch memory. */
+/* Treats each copy in a node's list as the report of that copy, which may have been lost with a
+ * leader. `a` is scratch memory. */
 void copies_note_listed(struct volume_control *c, const struct state *s, struct arena *a,
 			const char *node_id, const struct session_holdings *in, int64_t wall_ns);
-/* For the API: returns 0, or ERR_INVALID with msg. a: scratch memory. */
+/* Validates a spec's labels for copies, for the API. Returns 0, or ERR_INVALID with msg. `a` is
+ * scratch memory. */
 [[nodiscard]] int copies_check(struct arena *a, const struct service_spec *spec,
 			       struct errmsg *msg);
 #endif

@@ -1,5 +1,5 @@
-/* The operation UNPACK: the home gets its content before a task starts. Implements the arrivals
- * part of private.h.
+/* The operation UNPACK: the home receives its content (an "arrival") before a task starts.
+ * Implements the arrivals part of private.h.
  *
  * The problem. The new home may fail to unpack, or fail altogether, after the swarm has chosen it.
  *
@@ -62,8 +62,8 @@ static void finish_arrival(struct set_step *x, struct volume *v)
 		replication_begin_lineage(x, v, v->generation);
 	} else if (is_loss_of_arrival(v)) {
 		members_note_replaced(v);
-		/* Earlier copies may have the lost writes, and must not count. But a former copy is
-		 * older than the loss, and still counts. */
+		/* Earlier copies may have the lost writes, and must not be used. But a former copy
+		 * is older than the loss, and stays valid. */
 		if (!v->former)
 			v->lineage = v->generation;
 	}
@@ -76,8 +76,8 @@ void arrivals_end_past(struct set_step *x, struct volume *v)
 		finish_arrival(x, v);
 }
 
-/* Returns the holder with writes that only a lost home has had, unless the operator may have looked
- * at them before the import; or nullptr. */
+/* Returns the holder with writes that exist only on a lost home, or nullptr. Ignores writes that
+ * the operator could have looked at before the import. */
 static const struct volume_holder *find_lost_writes(const struct set_step *x,
 						    const struct volume *v)
 {
@@ -92,7 +92,7 @@ static const struct volume_holder *find_lost_writes(const struct set_step *x,
 		/* This import has replaced that home. */
 		if (slice_is(slice_of(v->arrival->from), h->node_id))
 			return h;
-		/* An earlier loss has replaced it, and it is still away. */
+		/* An earlier loss has replaced this home, and its node is still down. */
 		if (holder_has_lost_writes(x->state, v, h) &&
 		    !node_query_is_up(x->state, h->node_id))
 			return h;
@@ -110,7 +110,7 @@ static void end_import(struct set_step *x, struct volume *v)
 	const struct volume_holder *lost = find_lost_writes(x, v);
 
 	v->loss = nullptr;
-	/* An import is a failover without a copy: see volume_use_loss. */
+	/* Record the import as a failover without a copy: see volume_use_loss. */
 	if (lost)
 		members_note_left_data(x, v, LOSS_FAILOVER, lost);
 }
@@ -131,7 +131,8 @@ static void end_arrival(struct set_step *x, struct volume *v)
 	if (volume_unpacks_import(v))
 		end_import(x, v);
 	else if (set->copy && slice_is(slice_of(set->copy->peer), home))
-		*set->copy = (struct volume_copy){ .peer = v->arrival->from }; /* the two swap */
+		/* The home and the copy's node swap roles. */
+		*set->copy = (struct volume_copy){ .peer = v->arrival->from };
 	/* The former home may have a newer copy in this folder, which no copy must replace. */
 	if (set->copy && !set->copy->copied_at && is_behind_last_move(v))
 		set->folder = nullptr;
@@ -180,10 +181,10 @@ static const char *find_hindrance(const struct set_step *x, const struct volume 
 		return arena_printf(x->arena, "%s, and its task there must end first", user);
 	if (is_down)
 		return nullptr;
-	/* These end with their first failure. */
+	/* An import or a move ends with its first failure. */
 	if (volume_unpacks_import(v) || v->arrival->from)
 		return nullptr;
-	/* Any other is tried again, and its last failure counts until then. */
+	/* Any other arrival is retried, and its last failure is reported until then. */
 	return v->err;
 }
 
@@ -200,10 +201,10 @@ static struct unpack_error find_error(const struct set_step *x, const struct vol
 }
 
 enum failure_kind {
-	FAILURE_OF_IMPORT, /* the content from before the import counts again */
+	FAILURE_OF_IMPORT, /* the content from before the import is valid again */
 	FAILURE_OF_MOVE, /* also of a failover: the set returns to its former home */
-	FAILURE_FOR_GOOD, /* there is no way back, and nothing left to unpack */
-	FAILURE_FIRST, /* there is no way back, so the home will try again */
+	FAILURE_FOR_GOOD, /* there is no former home to return to, and nothing left to unpack */
+	FAILURE_FIRST, /* there is no former home to return to, so the home will try again */
 	FAILURE_REPEATED,
 };
 
@@ -216,7 +217,7 @@ static enum failure_kind classify_failure(const struct set_step *x, const struct
 		return FAILURE_OF_IMPORT;
 	if (from && state_node(x->state, from))
 		return FAILURE_OF_MOVE;
-	/* A removed home is the last hope: its host may join again. */
+	/* A removed former home is the last resort: its host may join again. */
 	if (is_hopeless)
 		return from ? FAILURE_OF_MOVE : FAILURE_FOR_GOOD;
 	return v->err ? FAILURE_REPEATED : FAILURE_FIRST;
@@ -246,12 +247,12 @@ static void undo_arrivals(struct set_step *x, const char *from, const char *why)
 	members_begin_generation(x, nullptr);
 	members_note_failure(x, arena_printf(x->arena, "the move to %s is undone: %s",
 					     node_query_name(x->state, target), why));
-	/* The node's own warning tells of that, and ends when it returns. */
+	/* The node's own warning reports that it is down, and ends when it returns. */
 	if (is_failover && is_target_down)
 		members_note_failure(x, nullptr);
 }
 
-/* The home no longer has the copy in that folder. */
+/* Notes that the home no longer has the copy in that folder. */
 static void forget_home_copy(struct volume_set *set, const char *folder)
 {
 	const char *home = members_home_id(set);
@@ -289,7 +290,7 @@ static void fail_arrival(struct set_step *x, struct volume *v, struct unpack_err
 		SET_ASSERT(x, !v->arrival);
 		break;
 	case FAILURE_FOR_GOOD:
-		/* No data has this mark, so the tasks wait until the operator decides. */
+		/* No data has this generation, so the tasks wait until the operator decides. */
 		members_raise_mark(x, v, v->generation, 0);
 		volume_home(v)->err = MISSING_GONE;
 		v->loss = nullptr;
@@ -298,19 +299,19 @@ static void fail_arrival(struct set_step *x, struct volume *v, struct unpack_err
 		break;
 	case FAILURE_FIRST:
 		members_note_failure(x, error.text);
-		(void)members_must_rest(x); /* only for the next check */
+		(void)members_must_rest(x); /* called only to schedule the next check */
 		break;
 	case FAILURE_REPEATED:
 		if (members_must_rest(x))
 			break;
 		members_note_failure(x, error.text);
-		members_begin_generation(x, nullptr); /* the node takes that for a new job */
+		members_begin_generation(x, nullptr); /* so the node sees a new job */
 		break;
 	}
 }
 
-/* Returns true if v's tasks no longer follow it, and have started before the node has emptied it.
- * To empty it after their end would displace their writes. */
+/* Returns true if v's tasks are no longer pinned to it, and have started before the node has
+ * emptied it. Emptying it after they end would displace their writes. */
 static bool is_emptying_too_late(const struct set_step *x, const struct volume *v)
 {
 	if (!v->arrival || v->arrival->folder)

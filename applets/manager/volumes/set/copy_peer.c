@@ -12,8 +12,9 @@
 struct kin {
 	const struct task **tasks;
 	uint32_t count;
-	struct strings peers; /* ids of their nodes */
-	int has_changed; /* in this pass, so the state may not have a peer that was chosen */
+	struct strings peers; /* the ids of the nodes with their copies */
+	/* one has changed in this pass, so the state may lack its newly chosen node */
+	int has_changed;
 };
 
 /* Returns nullptr for a service that is placed as in Docker. */
@@ -111,7 +112,8 @@ int copy_peer_must_change(const struct pass *turn, const struct task_spec *spec,
 	return turn->wall_ns >= until;
 }
 
-/* A peer reads the data, and may have to run the tasks. */
+/* Returns 1 if the node may keep the copy. It can read the data, and may have to run the tasks, so
+ * it must meet their constraints. */
 static int may_be_peer(const struct placing *all, const struct candidate *c,
 		       const struct task *const *tasks, uint32_t count)
 {
@@ -119,7 +121,8 @@ static int may_be_peer(const struct placing *all, const struct candidate *c,
 	       pinned_all_fit(all->turn->state, tasks, count, c->node);
 }
 
-/* Room for the task counts most; then that the project could fail over whole. */
+/* Rates a node for the copy. Room for the task matters most, and then that the whole project could
+ * fail over there. */
 static int rate_peer(const struct placing *all, const struct candidate *c, const struct kin *k)
 {
 	enum { FITS_KIN = 1, HAS_KIN = 2, PER_FILTER = 4 };

@@ -1,14 +1,14 @@
-/* copy_peer.h - which node should keep a copy. Pure. */
+/* copy_peer.h - chooses the node that keeps a volume's copy (the "peer"). Pure. */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_SET_COPY_PEER_H
 #define SB_APPLETS_MANAGER_VOLUMES_SET_COPY_PEER_H
 #include "applets/manager/placement/placing.h"
 
-/* Returns 1 if the copy needs another peer. A peer that is down has wait_ns to return; until then,
- * *wake_ns gets the end of that time. */
+/* Returns 1 if the copy needs another node. If its node is down, it is given wait_ns to return;
+ * until then, *wake_ns is set to the end of that time. */
 int copy_peer_must_change(const struct pass *turn, const struct task_spec *spec, int64_t wait_ns,
 			  const struct volume_copy *copy, int64_t *wake_ns);
-/* Returns 1 if another set of the tasks' project may have got its peer in this pass. The next pass
- * can then choose the same. */
+/* Returns 1 if another set of the tasks' project may have chosen its copy's node in this pass. The
+ * next pass can then choose the same node. */
 int copy_peer_must_wait(struct pass *turn, const struct node *home, const struct task *const *tasks,
 			uint32_t count);
 /* Chooses a peer among the rated nodes, or says in copy->err why no node fits. The constraints of

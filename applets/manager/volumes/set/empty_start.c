@@ -13,7 +13,7 @@
 
 /* Why the tasks may be waiting. */
 enum home_trouble {
-	HOME_INTACT, /* it has the data, but may be closed or fail a constraint */
+	HOME_INTACT, /* the home has the data, but may accept no tasks or fail a constraint */
 	HOME_AWAY, /* it is down, or was removed */
 	HOME_LACKS_DATA, /* it is up, and lacks a member */
 };
@@ -31,7 +31,7 @@ static const struct node *find_helpful_home(const struct set_step *x, enum home_
 	return trouble == HOME_LACKS_DATA ? nullptr : members_home(x);
 }
 
-/* A copy is better than an empty volume. */
+/* Returns true if the tasks must wait for a copy, which is better than an empty volume. */
 static bool must_await_copy(const struct set_step *x, enum home_trouble trouble)
 {
 	const struct volume_set *set = x->set;
@@ -50,8 +50,8 @@ static bool must_await_copy(const struct set_step *x, enum home_trouble trouble)
 	return false;
 }
 
-/* Returns when the task may start without its data, if the set's policy allows that at all;
- * 0: never. home: of find_helpful_home. */
+/* Returns when the task may start without its data if the set's policy allows that at all, or 0 for
+ * never. `home` is the result of find_helpful_home. */
 static int64_t find_end_of_patience(const struct state *s, const struct task *t,
 				    const struct node *home)
 {
@@ -77,7 +77,7 @@ static int64_t find_end_of_patience(const struct state *s, const struct task *t,
 	/* A task waits without end for a home that is up. */
 	if (home->status.state != NODE_DOWN)
 		return 0;
-	/* Likewise for a home that is down for maintenance. */
+	/* A task also waits without end for a home that is down for maintenance. */
 	if (home->spec.availability == AVAILABILITY_DRAIN)
 		return 0;
 	return time_after(home->meta.updated_at, HOME_WAIT_NS);
@@ -100,7 +100,8 @@ static int64_t find_end_of_all_waits(const struct set_step *x, enum home_trouble
 	return last_ns;
 }
 
-/* The policy has the labels of the stopped services, too, which may need the data for longer. */
+/* Returns true if the set's policy allows an empty start now. The policy includes the labels of
+ * stopped services, which may need the data for longer. */
 static bool is_allowed_by_policy(struct set_step *x)
 {
 	const struct volume_set *set = x->set;
@@ -139,8 +140,8 @@ static bool may_start_empty(struct set_step *x, enum home_trouble trouble)
 	return trouble == HOME_LACKS_DATA || moves_find_node(x);
 }
 
-/* Returns false for the volume of a removed service, which the rest of its group has yet to
- * drop. */
+/* Returns true if a service really mounts v. False for the volume of a removed service that the
+ * rest of its group has yet to drop. */
 static bool is_mounted(const struct set_step *x, const struct volume *v)
 {
 	struct pinned_tasks it = {};

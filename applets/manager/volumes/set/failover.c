@@ -4,13 +4,13 @@
  * The problem. The home is down, was removed, or lacks the newest data. A start on the copy ends
  * the outage, but gives up all writes since that copy, and the home may only be rebooting.
  *
- * The design. classify_failover has the conditions under which the swarm uses a copy unasked;
- * mounts/whole_copy.h says which copy is whole. failover_run then acts if a task needs the data,
+ * The design. classify_failover has the conditions under which the swarm uses a copy automatically;
+ * mounts/whole_copy.h says which copy is complete. failover_run then acts if a task needs the data,
  * and pauses after a failed attempt. Until then, the tasks wait, and the copies stay as they are:
  * they may be all that remains. The operator can always choose the copy, with `volume forget`
  * (../after_forget.h).
  *
- * A forecast (../failover_forecast.h) asks the same rules, as if the home were down. */
+ * A forecast (../failover_forecast.h) applies the same rules, as if the home were down. */
 #include "applets/manager/volumes/set/private.h"
 
 /* ---- the copy ---- */
@@ -43,7 +43,8 @@ static bool is_in_copy(const struct set_step *x, const struct volume *v, const s
 		      replication_folder(x->set, f->covered, f->copy)) == 0;
 }
 
-/* The home's last list may be older than a task's first write, so each task there counts. */
+/* Returns true if v may have data on its home. The home's last list may be older than a task's
+ * first write, so any task there counts as data. */
 static bool may_have_data(const struct set_step *x, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
@@ -65,21 +66,21 @@ static const struct volume *find_lacking(const struct set_step *x, const struct 
 	return nullptr;
 }
 
-/* Returns why a whole copy lacks too many writes to be taken unasked, or nullptr. lost_at: Unix ns
- * when the home was lost. */
+/* Returns why a complete copy is too old for an automatic failover, or nullptr. lost_at is when the
+ * home was lost, in Unix ns. */
 static const char *judge_age_at(const struct set_policy *policy, const struct volume_copy *copy,
 				int64_t lost_at)
 {
 	/* No task has run since a final copy, so it lacks nothing at any age. */
 	if (copy->is_final)
 		return nullptr;
-	/* The user's limit counts alone. */
+	/* If the user has set a limit, only that limit applies. */
 	if (policy->age_max_ns) {
 		if (lost_at - copy->copied_at > policy->age_max_ns)
 			return "the copy is older than " COPY_AGE_LABEL;
 		return nullptr;
 	}
-	/* Without one, the limit is the age at which `health` warns. */
+	/* Without a user's limit, the limit is the age at which `health` warns. */
 	if (policy->every_ns && whole_copy_is_old(copy, policy->every_ns, lost_at))
 		return "the copy was already old by then";
 	return nullptr;
@@ -97,7 +98,8 @@ static int64_t find_lost_at(const struct set_step *x)
 	return home ? home->meta.updated_at : x->wall_ns;
 }
 
-/* For a home that is still up, the answer holds wherever in the interval the loss falls. */
+/* Returns why the copy is too old, or nullptr. A forecast for a home that is still up assumes the
+ * worst moment between two copies. */
 static const char *judge_copy_age(const struct set_step *x, const struct volume_copy *copy)
 {
 	const struct set_policy *policy = &x->set->policy;
@@ -145,16 +147,16 @@ static bool has_writer_on(const struct set_step *x, const struct node *n)
 	return false;
 }
 
-/* Decides whether the copy may be used. f has its `copy` and `lacking`. */
+/* Decides whether the copy may be used. f->copy and f->lacking must be set. */
 static enum failover_state classify_failover(const struct set_step *x, const struct failover *f)
 {
 	/* A whole copy must exist, on a node of the swarm (mounts/whole_copy.h). */
 	if (!f->copy)
 		return FAILOVER_NO_COPY;
-	/* It must have each lost volume that may have data: they are of use only together. */
+	/* The copy must have each lost volume that may have data: they are useful only together. */
 	if (f->lacking)
 		return FAILOVER_COPY_INCOMPLETE;
-	/* It must have been recent when the home was lost. */
+	/* The copy must have been recent when the home was lost. */
 	if (judge_copy_age(x, f->copy))
 		return FAILOVER_COPY_TOO_OLD;
 	/* The home has the time of swarmbox.copy.wait to return with the last writes. */
@@ -167,7 +169,7 @@ static enum failover_state classify_failover(const struct set_step *x, const str
 	/* Any other node must be ready and active. */
 	if (!is_own_copy && !node_query_is_open(peer))
 		return FAILOVER_PEER_CLOSED;
-	/* It must also meet the constraints of all tasks. */
+	/* The node must also meet the constraints of all tasks. */
 	if (!is_own_copy && !members_fit(x, peer))
 		return FAILOVER_PEER_UNFIT;
 	/* The copy replaces the node's volume of that name, so no task may be using that. */
@@ -196,7 +198,7 @@ struct failover failover_plan(const struct set_step *x)
 
 static const char *explain_peer(const struct set_step *x, const struct failover *f, const char *why)
 {
-	if (is_forecast(x)) /* its text names the peer already */
+	if (is_forecast(x)) /* the forecast's text already names the node */
 		return arena_printf(x->arena, "that node %s", why);
 	return arena_printf(x->arena, "%s, which has the copy, %s",
 			    node_query_name(x->state, f->copy->peer), why);
@@ -249,7 +251,8 @@ void failover_foresee(struct set_step *x)
 
 /* ---- the failover ---- */
 
-/* If the home still has some members, the peer unpacks the others, which then move back. */
+/* Fails over to the copy. If the home still has some members, the copy's node unpacks the others,
+ * which then move back. */
 static void fail_over(struct set_step *x, const struct failover *f)
 {
 	struct volume_set *set = x->set;
@@ -299,12 +302,13 @@ static void note_lost_at(struct set_step *x)
 	}
 	if (!set->lost_at)
 		set->lost_at = home->meta.updated_at;
-	/* Now the other members are lost, too, and the home has its whole time to return. */
+	/* Now the other members are lost, too, so the wait for the home starts again. */
 	if (set->lost_at < home->meta.updated_at && was_partly_lost(set))
 		set->lost_at = home->meta.updated_at;
 }
 
-/* A sender keeps what it has sent. So a home that is up can stand in for a peer that is gone. */
+/* Uses the home's own copy if the home is up and the copy's node was removed. A sender keeps what
+ * it has sent. */
 static void fall_back_to_own_copy(struct set_step *x)
 {
 	struct volume_copy *copy = x->set->copy;
@@ -340,6 +344,6 @@ void failover_run(struct set_step *x)
 	case FAILOVER_PEER_CLOSED:
 	case FAILOVER_PEER_UNFIT:
 	case FAILOVER_PEER_BUSY:
-		break; /* only a change of the state ends these */
+		break; /* only a change of the state ends these conditions */
 	}
 }

@@ -1,13 +1,14 @@
-/* Judges the copies that nodes report after the managers were restored. Implements the found_copies
- * part of private.h.
+/* Evaluates the copies that nodes report after the managers were restored. Implements the
+ * found_copies part of private.h.
  *
- * The backup may name the wrong peer, or no copy at all, and the newest data may exist only as a
- * copy. Easy to get wrong: a volume with a mark is newer than each copy of that generation, so
- * nothing is decided before all nodes have reported. A volume that the user has removed leaves its
- * copies for a day, so only a service's need brings it back. */
+ * The managers' backup may name the wrong node for a copy, or no copy at all, and the newest data
+ * may exist only as a copy. Easy to get wrong: a volume that is marked with a generation is newer
+ * than each copy of that generation, so nothing is decided before all nodes have reported. A volume
+ * that the user has removed leaves its copies for a day, so it is brought back only if a service
+ * needs it. */
 #include "applets/manager/volumes/set/private.h"
 
-#define UNNEEDED_NS VOLUME_LOSS_NS /* a copy waits so long for its service to be deployed again */
+#define UNNEEDED_NS VOLUME_LOSS_NS /* how long a copy waits for its service to be deployed again */
 
 void found_copies_note(struct set_step *x, struct volume *v)
 {
@@ -25,8 +26,8 @@ void found_copies_note(struct set_step *x, struct volume *v)
 	v->finds = (struct list){ all, count };
 }
 
-/* Returns the newest copy on a node of the swarm, or nullptr. other_than: a node's id, or
- * nullptr. */
+/* Returns the newest copy on a node of the swarm, or nullptr. Skips the node with the id
+ * other_than, which may be nullptr. */
 static const struct volume_find *find_newest_copy(const struct state *s, const struct volume *v,
 						  const char *other_than)
 {
@@ -53,7 +54,7 @@ static bool is_newest_data(const struct set_step *x, const struct volume *v,
 	/* The home is up, and its list is yet to come. */
 	if (n && n->status.state != NODE_DOWN && n->counted_era != x->event->era)
 		return false;
-	/* Tasks no longer follow one host's data. */
+	/* Tasks are no longer pinned to one host's data. */
 	if (volume_is_shared(v) || pinned_is_used_on_each_node(x->state, v))
 		return false;
 	/* A host has the data from which the copy was made, or later data. */
@@ -67,7 +68,8 @@ static bool is_newest_data(const struct set_step *x, const struct volume *v,
 	return home && find->generation == v->generation;
 }
 
-/* Makes the found copy v's own. A copy that is on the home leaves the last one as the former. */
+/* Makes the found copy v's current copy. If it is on the home, the previous copy is kept as the
+ * former copy. */
 static void take_as_copy(struct set_step *x, struct volume *v, const struct volume_find *find)
 {
 	const bool is_on_home = volume_home(v) == volume_holder(v, find->node_id);
@@ -86,8 +88,8 @@ static void take_as_copy(struct set_step *x, struct volume *v, const struct volu
 		x->set->lost_at = find->copied_at;
 }
 
-/* No host has the data from which the copy was made. So v gets a home that lacks its data, and
- * failover.c decides whether tasks may use the copy. */
+/* Handles a copy whose source data no host has. v gets a home that lacks its data, and failover.c
+ * decides whether tasks may use the copy. */
 static void miss_source_of_copy(struct set_step *x, struct volume *v,
 				const struct volume_find *find)
 {
@@ -95,7 +97,7 @@ static void miss_source_of_copy(struct set_step *x, struct volume *v,
 
 	SET_ASSERT(x, find->generation >= v->generation);
 	operation_abandon(x, v);
-	/* Each mark is older than the copy. */
+	/* All data that has a generation is older than the copy. */
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (all[i].standing == HOLDER_UNSORTED && all[i].generation)
 			all[i].standing = HOLDER_LEFT;
@@ -146,7 +148,8 @@ static bool is_better_copy(const struct set_step *x, const struct volume *v,
 	return find->step > known->step || find->copied_at > known->copied_at;
 }
 
-/* best: the newest found copy, or nullptr. */
+/* Adopts the found copies that are better than v's own. `best` is the newest found copy, or
+ * nullptr. */
 static void take_better_copies(struct set_step *x, struct volume *v, const struct volume_find *best)
 {
 	const struct volume_holder *home = volume_home(v);
@@ -183,7 +186,7 @@ void found_copies_judge(struct set_step *x, struct volume *v)
 	}
 	const struct volume_holder *home = volume_home(v);
 
-	/* The copy shows that the home has had its mark. */
+	/* The copy shows that the home's data had reached this generation and step. */
 	if (home && best && best->generation == home->generation) {
 		members_raise_mark(x, v, best->generation, best->step);
 		arrivals_end_past(x, v);

@@ -1,14 +1,15 @@
-/* Keeps a volume's list of holders: the hosts that have data of its name. Implements the holders
+/* Keeps a volume's list of holders: the hosts that have data under its name. Implements the holders
  * part of private.h.
  *
- * The problem. A node lists what its engine has now. That may be less than the swarm counts on: a
+ * The problem. A node lists what its engine has now. That may be less than the swarm relies on: a
  * prune has deleted the volume, its disk is not mounted, or a snapshot has set it back. Or the user
- * has deleted it on purpose, to start afresh. To take a loss for such a request would start a
+ * has deleted it on purpose, to start afresh. Mistaking a loss for such a request would start a
  * database empty.
  *
- * The design. While tasks may need a holder's data, its mark (model/lineage.h) never goes back. A
- * list with less only sets the holder's `err`, and the tasks wait. classify_listing decides what a
- * list means. classify_home decides when a home is given up without an operator's command. */
+ * The design. While tasks may need a holder's data, its "mark" (the version counter of
+ * model/lineage.h) never decreases. A list with less only sets the holder's `err`, and the tasks
+ * wait. classify_listing decides what a list means. classify_home decides when a home is given up
+ * without an operator's command. */
 #include <assert.h>
 #include "applets/manager/mounts/folder_origin.h"
 #include "applets/manager/mounts/mount_users.h"
@@ -25,19 +26,19 @@ struct listing {
 	struct pass *turn;
 	const struct volume *volume;
 	struct volume_holder known; /* for a new holder, only its node_id is set */
-	const struct session_holding *listed; /* nullptr: the node lacks the volume */
-	struct volume_mark mark; /* of `listed`, else zeros */
-	uint64_t store; /* of the list */
+	const struct session_holding *listed; /* nullptr if the node lacks the volume */
+	struct volume_mark mark; /* the mark of `listed`, or zeros */
+	uint64_t store; /* identifies where the engine keeps the listed volumes */
 	bool is_folder;
 	bool is_off_disk; /* the node looks at another disk than before */
 	bool is_counted_on; /* tasks may yet need the known data */
 };
 
 enum listing_kind {
-	LISTING_PRESENT, /* the node has data, and the holder stands for that from now on */
+	LISTING_PRESENT, /* the node has data, and the holder represents that data from now on */
 	LISTING_NOT_CREATED, /* the node lacks a volume that a task has yet to create */
 	LISTING_ABSENT, /* the node lacks a volume that no task needs */
-	/* Only for data that tasks may need: */
+	/* The following kinds apply only to data that tasks may need. */
 	LISTING_FILE_AWAITED, /* the operator has yet to copy a single file there */
 	LISTING_OTHER_DISK, /* the volume has the known mark, but is empty and on another disk */
 	LISTING_DELETED_BY_USER, /* the next task may start afresh */
@@ -116,7 +117,8 @@ static bool has_expected_mark(const struct listing *l)
 	return persistent_is_tie(v->name);
 }
 
-/* A folder keeps its mark when the user replaces it, so only its identity tells. */
+/* Returns true if the user has replaced the folder. A folder keeps its mark in that case, so only
+ * its identity shows the change. */
 static bool is_replaced_by_user(const struct listing *l)
 {
 	if (!l->is_folder || !l->listed)
@@ -132,8 +134,9 @@ static bool continues_known_data(const struct listing *l)
 	return has_expected_mark(l) || is_replaced_by_user(l);
 }
 
-/* A first start may mark a new volume on one disk, and after a crash on another. The marks are then
- * alike, but the first volume has stayed empty. */
+/* Returns true if the node lists an empty volume with the known mark on another disk. A first start
+ * may mark a new volume on one disk, and after a crash on another. The marks are then equal, but
+ * the first volume has stayed empty. */
 static bool is_empty_on_other_disk(const struct listing *l)
 {
 	if (!l->is_off_disk)
@@ -161,7 +164,7 @@ static bool is_deleted_by_user(const struct listing *l)
 	/* The swarm itself is replacing the content. */
 	if (l->volume->arrival)
 		return false;
-	/* Marked data was set back, and not deleted. */
+	/* Data that still has a mark was set back, and not deleted. */
 	if (l->mark.generation)
 		return false;
 	/* The node has listed the volume before, and no longer does. */
@@ -232,7 +235,8 @@ static bool is_superseded(const struct volume *v, uint64_t generation)
 	/* The operator has chosen other data than this copy. */
 	if (v->displaced && generation == v->displaced->generation)
 		return true;
-	/* Generations from before a restore of the managers may have forked. */
+	/* Generations from before a restore of the managers may have diverged, so they cannot be
+	 * compared. */
 	if (generation < v->since)
 		return false;
 	/* A home that is away keeps its mark, and its host may return as another node. */
@@ -248,10 +252,10 @@ static int sort_listed_data(const struct listing *l)
 
 	if (known->standing == HOLDER_HOME)
 		return HOLDER_HOME;
-	/* Data is sorted when it is first listed, and again only when it has a newer mark. */
+	/* Data is classified when it is first listed, and again only when it has a newer mark. */
 	if (known->host && l->listed->generation <= known->generation)
 		return known->standing;
-	/* Data of unknown order is spared, also if its node was to delete the volume. */
+	/* Data of unknown age is kept, even if its node was told to delete the volume. */
 	if (!is_superseded(l->volume, l->listed->generation))
 		return HOLDER_UNSORTED;
 	return known->standing == HOLDER_DOOMED ? HOLDER_DOOMED : HOLDER_LEFT;
@@ -291,7 +295,8 @@ static void take_listed_data(const struct listing *l, struct volume_holder *h)
 	h->replaceable_at = in->replaceable_at;
 }
 
-/* Gives the node's holder as the event's list leaves it. Returns false if the holder ends. */
+/* Sets *h to the node's holder after the event's list. Returns false if the node is no longer a
+ * holder. */
 static bool apply_listing(const struct volume *v, const struct set_event *e,
 			  struct volume_holder *h)
 {
@@ -346,7 +351,7 @@ static bool has_user(const struct state *s, const struct volume *v)
 	return t != nullptr;
 }
 
-/* old may be nullptr. */
+/* Returns true if the report `next` shows new writes. old may be nullptr. */
 static bool has_new_writes(const struct volume *v, const struct volume_holder *old,
 			   const struct volume_holder *next)
 {
@@ -357,7 +362,7 @@ static bool has_new_writes(const struct volume *v, const struct volume_holder *o
 	return next->step > old->step || next->generation > old->generation;
 }
 
-/* The home has no data that anybody wants, so its copy and its move end with it. */
+/* Drops a home that has no wanted data, together with its copy and its move. */
 static void drop_home(struct set_step *x, struct volume *v)
 {
 	SET_ASSERT(x, volume_home(v));
@@ -366,7 +371,8 @@ static void drop_home(struct set_step *x, struct volume *v)
 	members_drop_holder(x, v, volume_home(v));
 }
 
-/* A disk that was away during a restore of the managers may have content that they never knew. */
+/* Adopts the lineage that the home reports. A disk that was away during a restore of the managers
+ * may have content that they never knew. */
 static void follow_lineage(struct set_step *x, struct volume *v, const struct volume_holder *next)
 {
 	const bool is_unknown =
@@ -387,7 +393,7 @@ static void follow_lineage(struct set_step *x, struct volume *v, const struct vo
 	replication_begin_lineage(x, v, lineage);
 }
 
-/* next: the home as its list leaves it. */
+/* Updates the volume after its home's list. `next` is the home's holder after that list. */
 static void follow_home(struct set_step *x, struct volume *v, const struct volume_holder *next)
 {
 	const struct volume_holder *old = volume_home(v);
@@ -395,10 +401,10 @@ static void follow_home(struct set_step *x, struct volume *v, const struct volum
 	const bool is_emptied = old->files == TIE_FILLED && next->files == TIE_BARE;
 
 	SET_ASSERT(x, next->standing == HOLDER_HOME);
-	/* One more member is lost, and the home has its whole time to bring it back. */
+	/* One more member is lost, so the wait for the home starts again. */
 	if (x->set->lost_at && is_newly_missing)
 		x->set->lost_at = x->wall_ns;
-	/* The user has replaced the folder, and the new folder must repeat no mark. */
+	/* The user has replaced the folder, and the new folder must not reuse an earlier mark. */
 	if (persistent_path(v->name) && next->generation < old->generation)
 		members_begin_generation(x, v);
 	/* The tie's disk is there, so the user has emptied the path. */
@@ -450,7 +456,7 @@ static bool is_heir_of(const struct state *s, const struct volume *v,
 
 	if (old == heir)
 		return false;
-	/* An heir is a node of the swarm, which has listed data that has no standing yet. */
+	/* An heir must be a node of the swarm, and have listed data that is not classified yet. */
 	if (!is || !heir->is_seen || heir->standing != HOLDER_UNSORTED)
 		return false;
 	/* The disk was set back. */
@@ -458,7 +464,8 @@ static bool is_heir_of(const struct state *s, const struct volume *v,
 		return false;
 	const bool has_same_name = slice_is(slice_of(old->host), holder_hostname(s, heir));
 
-	/* A folder's mark lies in the node's data directory, which a new node begins afresh. */
+	/* A folder's mark is stored in the node's data directory, which starts empty on a new
+	 * node. */
 	if (persistent_path(v->name) && !heir->generation)
 		return has_same_name && heir->identity == old->identity &&
 		       !node_query_is_up(s, old->node_id);
@@ -473,7 +480,8 @@ static bool is_heir_of(const struct state *s, const struct volume *v,
 	return !was || node_query_has_rejoined(was, is);
 }
 
-/* Gives the standing of a lost holder to its heir. Returns false if it has none. */
+/* Passes the standing of a lost holder to the node that now has its data. Returns false if there is
+ * no such node. */
 static bool pass_to_heir(struct set_step *x, struct volume *v, const struct volume_holder *old)
 {
 	struct volume_holder *all = v->holders.items;
@@ -515,7 +523,7 @@ static bool is_worth_remembering(const struct set_step *x, const struct volume *
 		return true;
 	if (h->standing == HOLDER_DOOMED)
 		return false;
-	/* Its host may join again, and its old data must then not pass for unknown data. */
+	/* Its host may join again, and its old data must then not be mistaken for unknown data. */
 	if (h->standing == HOLDER_LEFT)
 		return has_present_holder(s, v) || v->loss;
 	if (has_present_holder(s, v))
@@ -524,7 +532,8 @@ static bool is_worth_remembering(const struct set_step *x, const struct volume *
 	return required_volumes_is_needed(x->arena, s, v) || mount_users_strand(x->event->turn, v);
 }
 
-/* Takes a node's report about the order to delete. Returns true if that ends the holder. */
+/* Processes a node's report about the order to delete. Returns true if the node is no longer a
+ * holder. */
 static bool take_removal_report(struct set_step *x, const struct volume *v, struct volume_holder *h)
 {
 	if (h->standing != HOLDER_DOOMED)
@@ -533,13 +542,13 @@ static bool take_removal_report(struct set_step *x, const struct volume *v, stru
 
 	if (!r || strcmp(r->ticket, v->meta.id) != 0)
 		return false;
-	/* The node could not delete the data, which so remains as old data. */
+	/* The node could not delete the data, so it remains as old data. */
 	if (r->causes) {
 		h->standing = HOLDER_LEFT;
 		h->err = arena_str(x->arena, slice_of(r->err));
 		return false;
 	}
-	/* A holder that the node lists ends with the next list. */
+	/* A holder whose volume the node lists is dropped with the next list instead. */
 	return volume_name_is_anonymous(v->name) || !h->is_seen;
 }
 
@@ -561,7 +570,7 @@ static void note_left_time(struct set_step *x, const struct volume *v, struct vo
 
 static void check_holder(struct set_step *x, struct volume *v, struct volume_holder *h)
 {
-	/* Its list came before its node had a name. */
+	/* The node's list arrived before the node had a name. */
 	if (slice_is(slice_of(h->host), h->node_id))
 		h->host = holder_hostname(x->state, h);
 	note_left_time(x, v, h);
@@ -596,14 +605,15 @@ static bool is_displaced_copy_settled(const struct state *s, const struct volume
 enum home_kind {
 	HOME_WANTED, /* it may have data, or it does no harm */
 	HOME_OF_DELETED_CHECKOUT, /* the folder is gone, and its project uses another */
-	/* These have never had the volume: */
+	/* In the following kinds, the home has never had the volume. */
 	HOME_GUESSED_WRONGLY, /* the scheduler has chosen a host that lacks the folder */
 	HOME_BLOCKING_MOVE, /* a move fails, because it finds nothing to copy */
 	HOME_ONLY_PROMISED, /* a group has chosen it for a member that never started */
 	HOME_HIDING_DATA, /* tasks would start empty there, although other hosts have data */
 };
 
-/* Each CI job on a host deletes its checkout, and the next one brings the files again. */
+/* Returns true for a vanished folder that its project has replaced. Each CI job on a host deletes
+ * its checkout, and the next job brings the files again. */
 static bool is_deleted_checkout(const struct set_step *x, const struct volume *v)
 {
 	if (!vanished_is_holder(volume_home(v)))
@@ -629,7 +639,7 @@ static bool is_home_void(const struct set_step *x, const struct volume *v)
 	/* After a restore of the managers, it must have sent its list again. */
 	if (n->counted_era != x->event->era)
 		return false;
-	/* So must all other nodes, and their copies must have been judged. */
+	/* All other nodes must have reported, too, and their copies must have been evaluated. */
 	if (x->event->awaited || v->finds.count)
 		return false;
 	/* The node has listed the volume, has marked it, or has lost it. */
@@ -686,7 +696,7 @@ static bool has_started_on_home(const struct state *s, const struct volume *v)
 	return false;
 }
 
-/* v has a home. */
+/* Decides whether v's home should be given up. v must have a home. */
 static enum home_kind classify_home(const struct set_step *x, const struct volume *v)
 {
 	const struct set_operation *op = &x->set->operation;
@@ -697,7 +707,8 @@ static enum home_kind classify_home(const struct set_step *x, const struct volum
 		return HOME_OF_DELETED_CHECKOUT;
 	if (!is_home_void(x, v))
 		return HOME_WANTED;
-	/* No node lists these unasked, so only a task or a move shows that the guess was wrong. */
+	/* Nodes list folders and anonymous volumes only when asked, so only a task or a move shows
+	 * that the guess was wrong. */
 	if (persistent_path(v->name) || volume_name_is_anonymous(v->name))
 		return folder_origin_is_mistaken(x->event->turn, v, cannot_move) ?
 			       HOME_GUESSED_WRONGLY :

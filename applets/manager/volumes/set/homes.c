@@ -1,12 +1,12 @@
-/* Decides which holder is a volume's home: whose data counts. Implements the homes part of
+/* Decides which holder is a volume's home: whose data is valid. Implements the homes part of
  * private.h.
  *
- * The problem. Several hosts may have data of one name, and the managers may have returned to a
- * backup that names the wrong one. A wrong home hides the newest data behind older data.
+ * The problem. Several hosts may have data under one name, and the managers may have been restored
+ * from a backup that names the wrong host. A wrong home hides the newest data behind older data.
  *
  * The design. A home stays until one of these replaces it: a newer mark after a restore of the
  * managers (follow_marks), the operator (replace_forgotten), or an arrival (arrivals.c). A volume
- * without a home takes the node of a task that runs, or else the only holder that can be meant
+ * without a home takes the node of a running task, or else the only holder that can be meant
  * (mounts/holder.h). If several can, it stays without a home, and the operator is asked. */
 #include "applets/manager/mounts/folder_origin.h"
 #include "applets/manager/mounts/mount_users.h"
@@ -17,8 +17,8 @@
 
 /* Returns the holder whose mark is newer than v's generation and all others; or nullptr.
  *
- * Another node than the home counts only while the state may be behind. A node could otherwise draw
- * tasks away from their data by a false report. */
+ * A node other than the home is considered only while the state may be outdated. A node could
+ * otherwise draw tasks away from their data by a false report. */
 static const struct volume_holder *find_newer_mark(const struct volume *v, bool is_behind)
 {
 	const struct volume_holder *all = v->holders.items, *home = volume_home(v);
@@ -33,7 +33,8 @@ static const struct volume_holder *find_newer_mark(const struct volume *v, bool 
 	return newest;
 }
 
-/* Data without a mark stays unsorted: nothing tells its order. */
+/* Classifies data of an earlier generation as old. Data without a mark stays unsorted, because
+ * nothing shows its age. */
 static void leave_older_marks(struct volume *v, uint64_t generation)
 {
 	struct volume_holder *all = v->holders.items;
@@ -75,7 +76,8 @@ static void follow_marks(struct set_step *x, struct volume *v)
 
 /* ---- tasks that have a volume on each node ---- */
 
-/* Returns true if the task's use makes the holder's data that of its node's replicas. */
+/* Returns true if the task's use turns the holder's data into per-node data of its service's
+ * replicas. */
 static bool claims_as_own(const struct set_step *x, const struct volume *v, const struct task *t,
 			  const struct volume_holder *h)
 {
@@ -132,7 +134,7 @@ static void elect_home(struct set_step *x, struct volume *v, const char *node_id
 /* ---- what a pinned task's node means ---- */
 
 enum task_place {
-	TASK_PLACE_SETTLED, /* the task has no node, or the data there has its standing */
+	TASK_PLACE_SETTLED, /* the task has no node, or the data there is already classified */
 	TASK_PLACE_LAST_NODE, /* it waits for data that its slot has had before the swarm knew v */
 	TASK_PLACE_BESIDE_HOME, /* it is on another node than the home */
 	TASK_PLACE_EMPTIED, /* its node has lost the data before its start, and another has some */
@@ -145,7 +147,7 @@ static bool needs_last_node(const struct state *s, const struct volume *v, const
 	const struct volume_holder *h = volume_holder(v, t->home);
 	const struct node *n = state_node(s, t->home);
 
-	/* The swarm knows better once the volume has had a home. */
+	/* Once the volume has had a home, the stored holders are more reliable. */
 	if (v->generation || volume_home(v))
 		return false;
 	if (t->node_id || !t->home)
@@ -189,7 +191,8 @@ static enum task_place classify_task_place(const struct state *s, const struct v
 		return TASK_PLACE_BESIDE_HOME;
 	if (h)
 		return TASK_PLACE_NEW_HOME;
-	/* The node lists no data. That is too late to matter for a task that may have started. */
+	/* The node lists no data. If the task may have started already, it is too late to act on
+	 * that. */
 	if (!t->awaits_check || t->status.state >= TASK_STARTING)
 		return TASK_PLACE_NEW_HOME;
 	return holder_choose(s, v, t, &is_undecided) ? TASK_PLACE_EMPTIED : TASK_PLACE_NEW_HOME;
@@ -209,7 +212,7 @@ static bool is_chosen_again(const struct state *s, const struct volume *v,
 	return is_forgotten(v) && slice_is(slice_of(v->loss->host), holder_hostname(s, h));
 }
 
-/* A task that runs stays where it is. */
+/* Updates v's holders by where t is. A running task stays where it is. */
 static void follow_task(struct set_step *x, struct volume *v, const struct task *t)
 {
 	switch (classify_task_place(x->state, v, t)) {
@@ -226,7 +229,7 @@ static void follow_task(struct set_step *x, struct volume *v, const struct task 
 		SET_ASSERT(x, volume_home(v));
 		break;
 	case TASK_PLACE_EMPTIED:
-		/* That standing stops the task, and its replacement goes to the data. */
+		/* HOLDER_LEFT stops the task, and its replacement goes to the data. */
 		members_holder(x, v, t->node_id)->standing = HOLDER_LEFT;
 		break;
 	case TASK_PLACE_NEW_HOME:
@@ -238,7 +241,7 @@ static void follow_task(struct set_step *x, struct volume *v, const struct task 
 	}
 }
 
-/* on_nodes: the tasks that occupy a node, or else the others. */
+/* Calls follow_task for the tasks that occupy a node if on_nodes is set, or else for the others. */
 static void follow_tasks(struct set_step *x, struct volume *v, bool on_nodes)
 {
 	struct pinned_tasks it = {};
@@ -257,7 +260,7 @@ static bool has_given_up_home(const struct set_step *x, const struct volume *v)
 {
 	if (volume_home(v))
 		return false;
-	/* These belong to the former home. */
+	/* A copy or an arrival shows that there was a home. */
 	if (x->set->copy || v->former || v->arrival)
 		return true;
 	/* A move that the operator has begun since chooses its own source. */
@@ -276,7 +279,8 @@ static void continue_from_copy(struct set_step *x, struct volume *v, const struc
 			 (struct volume_arrival){ folder, copy->generation, .step = copy->step });
 }
 
-/* The operator has given the home up, and perhaps chosen other data. */
+/* Chooses the data to continue with, after the operator has given the home up and perhaps chosen
+ * other data. */
 static void replace_forgotten(struct set_step *x, struct volume *v)
 {
 	const struct after_forget next = after_forget_find(x->state, v, x->set->copy);
@@ -311,8 +315,8 @@ static void replace_forgotten(struct set_step *x, struct volume *v)
 	}
 }
 
-/* Only a home is lost, moved or given up. So the data that a task will use becomes the home at
- * once, and not only when the task is assigned. */
+/* Makes the data that a waiting task will use the home at once, before the task is assigned,
+ * because only a home can be lost, moved or given up. */
 static void elect_for_waiting_task(struct set_step *x, struct volume *v)
 {
 	struct pinned_tasks it = {};
@@ -334,7 +338,7 @@ static void elect_for_waiting_task(struct set_step *x, struct volume *v)
 	}
 }
 
-/* A move or an import needs a home, also if no task does. */
+/* Chooses a home for a move or an import, which needs one even if no task does. */
 static void elect_for_operation(struct set_step *x, struct volume *v)
 {
 	const struct volume_holder *all = v->holders.items;
@@ -377,8 +381,8 @@ static bool keeps_replicas_together(const struct state *s, const struct volume *
 	       persistent_stays_together(&state_service(s, t->service_id)->spec, v->name);
 }
 
-/* Returns true while a service that was scaled down still has several slots on one volume. Which of
- * them remains decides the home. */
+/* Returns true while a service that was scaled down still has several slots on one volume. The slot
+ * that remains decides the home. */
 static bool is_scaling_down(const struct set_step *x, const struct volume *v)
 {
 	struct pinned_tasks it = {};
@@ -435,7 +439,8 @@ static void follow_origin(struct set_step *x, struct volume *v)
 
 /* ---- one member's check ---- */
 
-/* The lost home's data stays until the archive is unpacked: a failed import returns to it. */
+/* Imports onto another node than the lost home. That home's data is kept until the archive is
+ * unpacked, because a failed import returns to it. */
 static void import_elsewhere(struct set_step *x, struct volume *v)
 {
 	const char *from = volume_home(v)->node_id;
@@ -447,8 +452,8 @@ static void import_elsewhere(struct set_step *x, struct volume *v)
 			 (struct volume_arrival){ v->import, ARCHIVE_GENERATION, .from = from });
 }
 
-/* A home that a task's last node, a found copy or a mark has given may lack a lineage. That begins
- * with the oldest data that counts. */
+/* Sets a missing lineage to the generation of the oldest valid data. A home that came from a task's
+ * last node, a found copy or a mark may lack one. */
 static void assume_lineage(const struct set_step *x, struct volume *v)
 {
 	if (v->lineage || !volume_home(v))
@@ -456,7 +461,7 @@ static void assume_lineage(const struct set_step *x, struct volume *v)
 	/* Restored managers may yet learn the lineage from a mark. */
 	if (v->era != x->event->era)
 		return;
-	/* During an operation, and after one has failed, it is open which data counts. */
+	/* During an operation, and after one has failed, it is undecided which data is valid. */
 	if (x->set->operation.kind != OPERATION_NONE || v->err)
 		return;
 	const struct volume_copy *copy = whole_copy_find(x->state, v, x->set->copy);
@@ -489,7 +494,8 @@ void homes_check(struct set_step *x, struct volume *v)
 
 /* ---- the scheduler's choices ---- */
 
-/* If the node lacks a single file, its engine would create a folder in its place. */
+/* Returns true if v is a single file that the node may lack. Its engine would then create a folder
+ * in its place. */
 static bool may_lack_file(const struct volume *v, const char *node_id)
 {
 	const struct volume_holder *h = volume_holder(v, node_id);
@@ -513,14 +519,15 @@ void homes_choose_first(struct set_step *x, struct volume *v)
 	const char *node_id = state_node(x->state, x->event->node_id)->meta.id;
 
 	SET_ASSERT(x, !volume_home(v));
-	/* An arrival without a folder has the node make an empty volume or file. */
+	/* An arrival without a folder makes the node create an empty volume or file. */
 	if (may_lack_file(v, node_id) || must_set_old_data_aside(x, volume_holder(v, node_id)))
 		operation_unpack(x, v, (struct volume_arrival){ .folder = nullptr });
 	begin_lineage_at(x, v, node_id);
 	v->era = x->event->era;
 }
 
-/* A task whose label spares the question may begin on an empty home beside data that was found. */
+/* Records a loss if the task starts on an empty home although other data was found. A label may
+ * allow that without asking the operator. */
 static void note_ignored_data(struct set_step *x, struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v), *all = v->holders.items;
@@ -544,7 +551,7 @@ void homes_start(struct set_step *x, struct volume *v)
 	SET_ASSERT(x, !volume_is_missing(volume_home(v)) && !v->arrival);
 	for (uint32_t i = 0; i < x->set->count; i++)
 		x->set->members[i]->turn = x->state->applied;
-	/* A final copy has all writes until now, however long the volume has rested. */
+	/* A final copy has all writes until now, however long the volume has been unused. */
 	if (x->set->copy && x->set->copy->is_final)
 		x->set->copy->copied_at = x->wall_ns;
 	replication_outdate(x->set);

@@ -1,14 +1,15 @@
 /* Notes whether and how services use a volume. Implements the in_use part of private.h.
  *
- * Easy to get wrong: `is_released` lets a volume that vanishes pass for the user's request to start
- * afresh (holders.c). So it ends as soon as a task may have written. */
+ * Easy to get wrong: while `is_released` is set, a volume that vanishes counts as the user's
+ * request to start afresh (holders.c). So the flag is cleared as soon as a task may have
+ * written. */
 #include "applets/manager/mounts/data_writers.h"
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/mounts/project_inventory.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/volumes/set/private.h"
 
-/* After a deploy, a node has so long to report that the user had removed the volume. */
+/* After a deploy, a node has this long to report that the user had removed the volume. */
 #define AFRESH_NS (10 * SECOND_NS)
 
 static void take_mount_options(struct set_step *x, struct volume *v, const struct task *t)
@@ -33,7 +34,7 @@ static bool is_claimed_by(struct set_step *x, const struct volume *v, const stru
 	/* A backup of the managers does not tell whether a task has run since. */
 	if (v->era && v->era != x->event->era)
 		return true;
-	/* The task's start will tell. */
+	/* The task has a node, so its start will show whether the volume is used. */
 	if (t->node_id)
 		return false;
 	const struct node *n = state_node(x->state, home->node_id);
@@ -79,7 +80,7 @@ static void note_mounting_stack(struct set_step *x, struct volume *v, const stru
 	}
 }
 
-/* t should run. */
+/* Records the service of t, a task that should run, as a user of v. */
 static void note_active_task(struct set_step *x, struct volume *v, const struct task *t)
 {
 	/* A staged task writes nothing yet. */
@@ -89,7 +90,7 @@ static void note_active_task(struct set_step *x, struct volume *v, const struct 
 	project_inventory_note_mount(x->arena, x->state, t, v);
 }
 
-/* For a volume without a task that should run. */
+/* Updates is_released for a volume without a task that should run. */
 static void follow_services(struct set_step *x, struct volume *v)
 {
 	const struct service *user = mount_users_find(x->event->turn, v->name);
@@ -109,7 +110,8 @@ static void follow_services(struct set_step *x, struct volume *v)
 
 void in_use_check(struct set_step *x, struct volume *v)
 {
-	const struct task *first = nullptr; /* by its service's id, so that each check agrees */
+	/* the task with the lowest service id, so that all checks agree */
+	const struct task *first = nullptr;
 	struct state_tasks it;
 
 	for (const struct task *t = state_volume_tasks(x->state, v->meta.id, &it); t;

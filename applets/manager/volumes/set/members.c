@@ -1,7 +1,8 @@
-/* Small questions and changes that all subjects share. Implements the members part of private.h. */
+/* Small queries and changes that all files of this folder share. Implements the members part of
+ * private.h. */
 #include "applets/manager/volumes/set/private.h"
 
-#define RETRY_NS (10 * SECOND_NS) /* after a failure, until the swarm tries again by itself */
+#define RETRY_NS (10 * SECOND_NS) /* the pause after a failure, before the swarm retries */
 
 const char *members_home_id(const struct volume_set *set)
 {
@@ -61,7 +62,8 @@ const struct task *members_runner(const struct set_step *x)
 		if (runs_on_home(set, set->tasks[i]))
 			return set->tasks[i];
 	}
-	/* A follower prevents a final copy, and a move stops it only after a first copy. */
+	/* A task that only follows a volume prevents a final copy, and a move stops it only after a
+	 * first copy. */
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = set->members[i];
 		struct pinned_tasks it = { .with_followers = true };
@@ -162,7 +164,8 @@ void members_return_home(struct set_step *x, struct volume *v)
 	const bool is_gone = !volume_holder(v, v->arrival->from);
 	struct volume_holder *h = members_holder(x, v, v->arrival->from);
 
-	/* It must still have the data that it had, so members_set_home must not accept a loss. */
+	/* The former home must still have the data that it had, so members_set_home must not accept
+	 * a loss. */
 	h->standing = HOLDER_UNSORTED;
 	if (is_gone) {
 		h->generation = v->arrival->generation;
@@ -257,7 +260,7 @@ bool members_must_rest(struct set_step *x)
 {
 	bool must_rest = false;
 
-	/* Each member's time counts for the next check, so the loop does not end early. */
+	/* Each member's time may schedule the next check, so the loop does not end early. */
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *v = x->set->members[i];
 

@@ -4,13 +4,13 @@
  * The problem. A move should stop the tasks only briefly, must lose no write, and must not replace
  * other data on its target.
  *
- * The design. The target gets a draft while the tasks run. Then they stop (mounts/eviction.h), and
- * only a final copy, made with no task on the home, changes the home. Until then, any obstacle
- * undoes the move, and the tasks start again where they were. */
+ * The design. The target receives a first copy (a "draft") while the tasks run. Then they stop
+ * (mounts/eviction.h), and only a final copy, made with no task on the home, changes the home.
+ * Until then, any obstacle undoes the move, and the tasks start again where they were. */
 #include "applets/manager/mounts/nested.h"
 #include "applets/manager/volumes/set/private.h"
 
-#define MOVE_TRIES_NS (10 * SECOND_NS) /* a move ends when its copies have failed for so long */
+#define MOVE_TRIES_NS (10 * SECOND_NS) /* a move fails when its copies have failed for this long */
 
 /* ---- obstacles ---- */
 
@@ -148,7 +148,7 @@ static enum move_reason classify_reason(const struct set_step *x)
 	/* Without a copy, a drain moves nothing. */
 	if (fits)
 		return MOVE_NO_REASON;
-	/* Nor does a constraint, unless the services disagree about the home. */
+	/* A constraint moves nothing either, unless the services disagree about the home. */
 	if (!fits_any_service(x, home))
 		return MOVE_NO_REASON;
 	/* The driver's options may mean something else on another host. */
@@ -196,8 +196,8 @@ static const char *advance_move(struct set_step *x, struct volume_move *move)
 		members_note_failure(x, nullptr);
 	move->copy.peer = move->to;
 	replication_take_reports(x, &move->copy);
-	/* Each move takes its own final copy: a container outside the swarm may have written since
-	 * the peer's. */
+	/* Each move makes its own final copy: a container outside the swarm may have written since
+	 * the last regular copy. */
 	if (move->copy.is_final && !members_writer(x)) {
 		arrivals_hand_over(x, x->set->folder, move->copy);
 		return nullptr;
@@ -208,7 +208,7 @@ static const char *advance_move(struct set_step *x, struct volume_move *move)
 	}
 	if (!move->failed_at)
 		move->failed_at = x->wall_ns;
-	/* The swarm tries its own move for as long as the reason lasts. */
+	/* An automatic move is retried for as long as its reason lasts. */
 	if (move->is_automatic)
 		return nullptr;
 	if (!set_step_is_due(x, time_after(move->failed_at, MOVE_TRIES_NS)))
@@ -225,12 +225,12 @@ static void undo_move(struct set_step *x, const char *why)
 	operation_end_move(x);
 }
 
-/* wanted: of find_automatic_target. */
+/* Returns true if the move is no longer needed. `wanted` is the result of find_automatic_target. */
 static bool is_move_obsolete(const struct volume_set *set, const struct node *wanted)
 {
 	const struct volume_move *move = &set->operation.move;
 
-	/* The swarm's own move ends with its reason. */
+	/* An automatic move ends when its reason does. */
 	if (move->is_automatic)
 		return !wanted || strcmp(wanted->meta.id, move->to) != 0;
 	/* The operator's move ends when the set is there. */

@@ -1,4 +1,5 @@
-/* The transitions that volume_set.h draws. Implements the operation part of private.h. */
+/* Changes a set's operation, by the transitions that volume_set.h shows. Implements the operation
+ * part of private.h. */
 #include "applets/manager/volumes/set/private.h"
 
 static void enter_operation(struct set_step *x, struct volume_set *set, struct set_operation next)
@@ -38,7 +39,8 @@ static void continue_operation(struct set_step *x, struct volume_set *set)
 			return;
 		break;
 	case OPERATION_UNPACK:
-		/* Another member's import has waited for this one, or else a move has. */
+		/* Continue with another member's import that has waited for this unpacking, or else
+		 * with a waiting move. */
 		if (has_import)
 			next.kind = OPERATION_IMPORT;
 		else if (last.move_to)

@@ -13,7 +13,7 @@
 #include "applets/manager/volumes/set/volume_set.h"
 #include "applets/lib/model/settings.h"
 
-/* Why a holder's data is missing; each follows a host's name. */
+/* Why a holder's data is missing. Each text follows a host's name in a message. */
 #define MISSING_GONE  "no longer has the data"
 #define MISSING_OLDER "has an older state of the data"
 #define MISSING_FILE  "has no file at that path"
@@ -21,7 +21,7 @@
 
 struct set_step {
 	const struct set_event *event;
-	const struct state *state; /* this and the next two: of the event's turn */
+	const struct state *state; /* this and the next two are copied from the event's turn */
 	struct arena *arena;
 	int64_t wall_ns;
 	struct volume_set *set;
@@ -63,27 +63,30 @@ void operation_import(struct set_step *x, struct volume *v, const char *folder);
 void operation_unpack(struct set_step *x, struct volume *v, struct volume_arrival arrival);
 /* Ends v's arrival, with the import that it unpacks; without an arrival, ends v's import. */
 void operation_end(struct set_step *x, struct volume *v);
-/* Makes v a set of its own, and x->set that set. v keeps the copy, its import and its arrival. */
+/* Splits v off into a set of its own, which becomes x->set. v keeps the copy, its import and its
+ * arrival. */
 void operation_detach(struct set_step *x, struct volume *v);
-/* Likewise, but v takes part in no operation afterwards. */
+/* Works like operation_detach, but v takes part in no operation afterwards. */
 void operation_abandon(struct set_step *x, struct volume *v);
 
 /* ---- members.c ---- */
 
-/* Return the id of the set's home, or nullptr; and that node, or nullptr if it was removed. */
+/* The first returns the id of the set's home, or nullptr. The second returns that node, or nullptr
+ * if it was removed. */
 const char *members_home_id(const struct volume_set *set);
 const struct node *members_home(const struct set_step *x);
 /* Returns true if that node is v's home. node_id may be nullptr. */
 bool members_has_home_at(const struct volume *v, const char *node_id);
-/* Return true if the home is down or removed, or lacks the newest data of v; of any member.
- * SET_FORESEE assumes that it is down. */
+/* These return true if the home is down or removed, or lacks the newest data: the first for v, the
+ * second for any member. SET_FORESEE assumes that the home is down. */
 bool members_is_lost(const struct set_step *x, const struct volume *v);
 bool members_are_lost(const struct set_step *x);
 /* Returns true if the node meets the constraints of all tasks. n may be nullptr. */
 bool members_fit(const struct set_step *x, const struct node *n);
 /* Returns a task on the home that may write to a member, or nullptr. */
 const struct task *members_writer(const struct set_step *x);
-/* Returns one of the set's tasks that runs on the home, else such a follower; or nullptr. */
+/* Returns one of the set's tasks that runs on the home, or else a task there that only follows a
+ * member, or nullptr. */
 const struct task *members_runner(const struct set_step *x);
 /* Returns true if the state has a task of v on its home, even an ended task. */
 bool members_had_task(const struct set_step *x, const struct volume *v);
@@ -94,15 +97,16 @@ bool members_had_task(const struct set_step *x, const struct volume *v);
  * become invalid. */
 struct volume_holder *members_holder(struct set_step *x, struct volume *v, const char *node_id);
 void members_drop_holder(struct set_step *x, struct volume *v, struct volume_holder *h);
-/* Lets the holder stand for whatever its node has now, if it stood for missing data. */
+/* If the holder's data was missing, accepts whatever its node has now instead. */
 void members_accept(struct volume_holder *h);
 /* Makes that node the home. An earlier home's data is left behind. */
 void members_set_home(struct set_step *x, struct volume *v, const char *node_id);
-/* Likewise for the home from before v's arrival, which ends. */
+/* Ends v's arrival, and makes the node that was the home before it the home again. */
 void members_return_home(struct set_step *x, struct volume *v);
 /* Notes that the home has had this mark, if it is newer than the known one. */
 void members_raise_mark(struct set_step *x, struct volume *v, uint64_t generation, uint64_t step);
-/* Gives v, or with nullptr all members, a generation above all that the members have had. */
+/* Gives v a generation above all that the members have had. If v is nullptr, does so for all
+ * members. */
 void members_begin_generation(struct set_step *x, struct volume *v);
 /* Notes that v's present generation does not continue the content that tasks have had. */
 void members_note_replaced(struct volume *v);
@@ -111,16 +115,17 @@ void members_note_loss(struct set_step *x, struct volume *v, int cause, int64_t 
 /* Notes that tasks go on without that holder's data, and without a copy. Logs nothing. */
 void members_note_left_data(struct set_step *x, struct volume *v, int cause,
 			    const struct volume_holder *h);
-/* err nullptr: forgets the last failure. */
+/* Stores the error in all members. If err is nullptr, forgets the last failure. */
 void members_note_failure(struct set_step *x, const char *err);
 /* Returns true if the last failure is too recent for another attempt. */
 bool members_must_rest(struct set_step *x);
 
 /* ---- replication.c ---- */
 
-/* Notes what the peer has now. Each check must, whatever else waits: a report is sent once. */
+/* Notes what the copy's node has now. Every check must call this, even while the set waits, because
+ * a report is sent only once. */
 void replication_follow(struct set_step *x);
-/* Follows the policy, and chooses the peer. */
+/* Starts or ends the set's copy as its policy says, and chooses the copy's node. */
 void replication_keep(struct set_step *x);
 /* Applies the reports to the set's copy, or to that of its move. */
 void replication_take_reports(struct set_step *x, struct volume_copy *copy);
@@ -130,14 +135,15 @@ const char *replication_folder(const struct volume_set *set, const struct volume
 			       const struct volume_copy *copy);
 /* Notes that a task may have written since each copy. */
 void replication_outdate(struct volume_set *set);
-/* Makes a whole copy the members' former copy, before the set begins another. */
+/* Keeps the current complete copy as the members' former copy, before the set begins another. */
 void replication_retire(struct set_step *x);
-/* v has had other content since that generation, so only the other members keep older copies. */
+/* Notes that v's content was replaced in the generation `lineage`, so that only the other members
+ * keep older copies. */
 void replication_begin_lineage(struct set_step *x, struct volume *v, uint64_t lineage);
 /* Detaches v, and forgets its copies. */
 void replication_drop(struct set_step *x, struct volume *v);
-/* v continues with other data. Unless a host has all that its copy has, the peer keeps that copy as
- * displaced data. The other members keep it as their former copy. */
+/* Notes that v continues with other data. Unless a host has all that v's copy has, the copy's node
+ * keeps it as old data. The other members keep it as their former copy. */
 void replication_displace(struct set_step *x, struct volume *v);
 
 /* ---- failover.c ---- */
@@ -156,30 +162,32 @@ enum failover_state {
 
 struct failover {
 	enum failover_state state;
-	const struct volume *covered; /* the first lost member with a copy; nullptr: none has one */
-	const struct volume_copy *copy; /* that copy */
+	const struct volume *covered; /* the first lost member with a copy, or nullptr */
+	const struct volume_copy *copy; /* the copy of `covered` */
 	const struct volume *lacking; /* a member with data that this copy lacks, or nullptr */
 };
 
 struct failover failover_plan(const struct set_step *x);
 /* Returns the state in words; nullptr for FAILOVER_READY. */
 const char *failover_explain(const struct set_step *x, const struct failover *f);
-/* For a set whose members are lost. */
+/* Fails over if that is allowed and due. Call it for a set whose members are lost. */
 void failover_run(struct set_step *x);
 void failover_foresee(struct set_step *x);
 
 /* ---- ties.c: v is any member ---- */
 
-/* What a new home must have at a tie's path; else the whole set returns. */
+/* What a new home must have at the path of a tie (a host path without data). If it is missing, the
+ * whole set returns to its former home. */
 enum tie_arrival { TIE_NEEDS_NOTHING, TIE_NEEDS_PATH, TIE_NEEDS_FILES };
 
-/* Notes that v's tasks need files, and ends their wait for these when their labels allow that. */
+/* Notes whether v's tasks need files at its path, and ends their wait for the files when their
+ * labels allow that. */
 void ties_check(struct set_step *x, struct volume *v);
-/* Returns the ties whose files a move's target or a peer must have, too. */
+/* Returns the ties whose files must also exist on a move's target or the copy's node. */
 struct strings ties_list_filled(const struct set_step *x);
 /* Returns TIE_NEEDS_PATH also if v is no tie, or does not arrive. */
 enum tie_arrival ties_plan_arrival(const struct set_step *x, const struct volume *v);
-/* Returns why the event's task waits for v's files, with the ways out; or nullptr. */
+/* Returns why the event's task waits for v's files and what the operator can do, or nullptr. */
 const char *ties_explain(const struct set_step *x, const struct volume *v);
 
 /* ---- the other files, by their names ---- */
@@ -194,7 +202,7 @@ void holders_check(struct set_step *x, struct volume *v);
 void homes_check(struct set_step *x, struct volume *v);
 void homes_choose_first(struct set_step *x, struct volume *v);
 void homes_start(struct set_step *x, struct volume *v);
-/* Keeps v's `is_released`, and what v remembers of its users. */
+/* Updates v's `is_released`, and what v remembers of its users. */
 void in_use_check(struct set_step *x, struct volume *v);
 void expiry_check(struct set_step *x, struct volume *v);
 /* Gives up data for which the tasks have waited as long as their settings demand. */
@@ -219,10 +227,10 @@ bool arrivals_is_unpacked(const struct volume *v);
 /* Ends an arrival that was over before the managers were restored. With a new generation, the home
  * would unpack the copy again, over all that tasks have written since. */
 void arrivals_end_past(struct set_step *x, struct volume *v);
-/* Returns the refusal, or nullptr. */
+/* Carries out the event's command. Returns the refusal, or nullptr. */
 [[nodiscard]] const char *set_commands_run(struct set_step *x, struct volume *v);
 void wait_reason_explain(struct set_step *x, const struct volume *v);
-/* Returns why that holder's data is out of reach, with the ways out. t may be nullptr. */
+/* Returns why that holder's data is unreachable, and what the operator can do. t may be nullptr. */
 const char *wait_reason_explain_lost(const struct set_step *x, const struct volume *v,
 				     const struct volume_holder *h, const struct task *t);
 void set_orders_list(struct set_step *x);

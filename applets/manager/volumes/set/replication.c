@@ -1,10 +1,10 @@
-/* Keeps a set's copy on a peer. Implements the replication part of private.h.
+/* Keeps a set's copy on another node (the "peer"). Implements the replication part of private.h.
  *
  * The problem. A new peer or a new member needs a new copy, which takes time and may fail, and the
  * home may be lost meanwhile. And a report about a copy may arrive long after that copy was made.
  *
- * The design. Until the new copy is whole, each member keeps the last whole copy as its former
- * copy, and a failover uses that. classify_report decides which reports count. */
+ * The design. Until the new copy is complete, each member keeps the last complete copy as its
+ * former copy, and a failover uses that. classify_report decides which reports are valid. */
 #include "applets/manager/volumes/set/copy_peer.h"
 #include "applets/manager/volumes/set/private.h"
 
@@ -16,7 +16,8 @@ const char *replication_folder(const struct volume_set *set, const struct volume
 	return copy == set->copy ? set->folder : v->former->folder;
 }
 
-/* The name differs from all earlier ones: no two folders of a volume begin at one moment. */
+/* The folder's name differs from all earlier ones, because no two folders of a volume are created
+ * at the same moment. */
 void replication_need_folder(struct set_step *x)
 {
 	if (x->set->folder)
@@ -70,7 +71,7 @@ void replication_drop(struct set_step *x, struct volume *v)
 	v->former = nullptr;
 }
 
-/* No new copy may replace the copy in the set's folder. */
+/* Makes the set use a new folder, so that no new copy replaces the copy in the current one. */
 static void leave_folder(struct volume_set *set)
 {
 	if (set->folder)
@@ -129,7 +130,8 @@ static bool is_about_own_volume(const struct job_report *r, const struct volume 
 	return strcmp(r->ticket, first->meta.id) == 0;
 }
 
-/* is_move: the report comes from a move's target, and not from the peer. */
+/* Classifies a report of a copy. is_move says that it comes from a move's target, and not from the
+ * copy's node. */
 static enum report_kind classify_report(const struct set_step *x, const struct job_report *r,
 					bool is_move)
 {
@@ -138,7 +140,7 @@ static enum report_kind classify_report(const struct set_step *x, const struct j
 	const bool is_overtaken =
 		r->is_final && strcmp(r->ticket, job_reports_ticket(x->arena, first)) != 0;
 
-	/* After a plain copy, a move's target is not ready for the tasks' stop. */
+	/* A regular copy does not make a move's target ready, so the tasks must not stop for it. */
 	if (is_move && !r->is_draft && !r->is_final)
 		return REPORT_IRRELEVANT;
 	if (r->causes)
@@ -148,20 +150,21 @@ static enum report_kind classify_report(const struct set_step *x, const struct j
 	/* Such a copy is still good for a failover, but a move needs a new one. */
 	if (is_overtaken)
 		return is_move ? REPORT_IRRELEVANT : REPORT_COPY;
-	/* A task that does not follow the volume may be writing to it. */
+	/* A task that is not pinned to the volume may be writing to it. */
 	if (r->is_final)
 		return members_writer(x) ? REPORT_COPY : REPORT_FINAL_COPY;
 	return REPORT_COPY;
 }
 
-/* A copy's step shows that the home has had that mark. r may be nullptr. */
+/* Raises the home's mark to that of the reported copy, which the home must have had. r may be
+ * nullptr. */
 static void learn_mark(struct set_step *x, const struct job_report *r)
 {
 	for (uint32_t i = 0; r && r->step && i < x->set->count; i++)
 		members_raise_mark(x, x->set->members[i], r->generation, r->step);
 }
 
-/* r may be nullptr. */
+/* Applies the report to `copy`, unless it is irrelevant. r may be nullptr. */
 static void take_report(struct set_step *x, const struct job_report *r, struct volume_copy *copy)
 {
 	if (!r)
@@ -212,7 +215,7 @@ static bool continues_members(const struct volume_set *set, uint64_t generation)
 	return true;
 }
 
-/* Counts a first copy whose report the generation of an import has overtaken. */
+/* Accepts the report of a first copy that arrives after an import has begun a new generation. */
 static void take_late_report(struct set_step *x)
 {
 	const struct volume *first = x->set->members[0];
@@ -249,7 +252,7 @@ void replication_follow(struct set_step *x)
 	take_late_report(x);
 	if (x->set->operation.kind == OPERATION_UNPACK)
 		return;
-	/* Each task on the home counts, also if it does not follow the volume. */
+	/* Any task on the home outdates the copy, even if it is not pinned to the volume. */
 	if (members_writer(x))
 		replication_outdate(x->set);
 	if (x->set->copy)
@@ -267,7 +270,8 @@ static enum peer_room find_room(const struct set_step *x, const char *node_id)
 	return job_reports_room(x->event->reports, x->set->members[0], node_id);
 }
 
-/* next: a task of the set. *wake_ns: as in copy_peer_must_change. */
+/* Returns true if the copy may stay on its node. `next` is a task of the set. *wake_ns is set as by
+ * copy_peer_must_change. */
 static bool may_keep_peer(const struct set_step *x, const struct task *next, int64_t *wake_ns)
 {
 	const struct volume_set *set = x->set;
@@ -391,7 +395,7 @@ static bool are_copies_unwanted(const struct set_step *x)
 	/* A home that does not answer may be about to fail. */
 	if (members_home(x)->status.state != NODE_READY)
 		return false;
-	/* Unused volumes keep their last copy: no service is there to ask for it. */
+	/* Unused volumes keep their last copy, because no service exists that could ask for it. */
 	return is_in_use(x);
 }
 
@@ -401,7 +405,7 @@ static bool is_former_copy_spent(const struct set_step *x, const struct volume_f
 
 	if (!state_node(x->state, former->copy.peer))
 		return true;
-	/* Only a whole copy on another host than the home replaces it. */
+	/* Only a complete copy on another host than the home replaces the former copy. */
 	if (!copy || !copy->copied_at)
 		return false;
 	return !slice_is(slice_of(copy->peer), members_home_id(x->set));

@@ -1,7 +1,7 @@
-/* What operators and backups ask for. Implements the set_commands part of private.h.
+/* Carries out the commands of operators and backups. Implements the set_commands part of private.h.
  *
- * A command only notes a request or a choice; the next check acts on it. Refused here is what
- * would hide data or could not finish. The API adds its own guards, such as --force. */
+ * A command only notes a request or a choice; the next check acts on it. This file refuses what
+ * would hide data or could not finish. The API adds its own checks, such as for --force. */
 #include "applets/manager/mounts/nested.h"
 #include "applets/manager/mounts/vanished.h"
 #include "applets/manager/volumes/set/private.h"
@@ -43,7 +43,8 @@ static const char *refuse_source(const struct set_step *x, const struct volume *
 	return nullptr;
 }
 
-/* The move replaces what the target has under that name. */
+/* Returns why the target cannot take v, or nullptr. The move replaces what the target has under
+ * that name. */
 static const char *refuse_target(const struct set_step *x, const struct volume *v)
 {
 	const char *to = x->event->node_id, *host = node_query_name(x->state, to);
@@ -83,7 +84,7 @@ static const char *refuse_member(const struct set_step *x, const struct volume *
 
 static const char *refuse_move(const struct set_step *x, const struct volume *v)
 {
-	/* The volume that the operator has named speaks first. */
+	/* Check the volume that the operator has named first, so that the error is about it. */
 	const char *why = refuse_member(x, v);
 
 	for (uint32_t i = 0; i < x->set->count && !why; i++)
@@ -168,7 +169,8 @@ static const char *begin_import(struct set_step *x, struct volume *v)
 	return nullptr;
 }
 
-/* The present home and its copies have only what the import has brought. */
+/* Undoes an import by returning to the earlier holder. The current home and its copies have only
+ * what the import has brought. */
 static const char *return_to_holder(struct set_step *x, struct volume *v)
 {
 	SET_ASSERT(x, volume_holder(v, x->event->node_id));
@@ -183,7 +185,7 @@ static const char *return_to_holder(struct set_step *x, struct volume *v)
 	return nullptr;
 }
 
-/* Only the home's name remains, for the restore that follows. */
+/* Forgets all holders and copies. Only the home's name remains, for the restore that follows. */
 static void lose_all_hosts(struct set_step *x, struct volume *v)
 {
 	struct volume_holder *home = volume_home(v);
@@ -208,7 +210,7 @@ static void inherit_volume(struct set_step *x, struct volume *v)
 
 /* ---- giving data up ---- */
 
-/* The node keeps the data, as old data. */
+/* Gives up the holder's data. Its node keeps it as old data. */
 static void give_up_holder(struct set_step *x, struct volume *v, struct volume_holder *h)
 {
 	/* A move that this data has undone may begin again. */
@@ -235,7 +237,8 @@ static bool is_removed_for_good(const struct set_step *x, const struct volume_ho
 	return !is_answer || members_home(x);
 }
 
-/* is_answer: the volume is undecided, and the holder is not old data. */
+/* Returns why the chosen holder cannot be kept, or nullptr. is_answer says that the operator had to
+ * choose among several hosts, and that the holder is not old data. */
 static const char *refuse_keeping(const struct set_step *x, const struct volume *v,
 				  const struct volume_holder *chosen, bool is_answer)
 {
@@ -246,7 +249,8 @@ static const char *refuse_keeping(const struct set_step *x, const struct volume 
 				    host);
 	if (is_removed_for_good(x, chosen, is_answer))
 		return arena_printf(x->arena, "%s was removed: choose another host", host);
-	/* The answer to the question may be data for which the tasks must wait. */
+	/* When the operator must choose, the choice may be data for which the tasks have to
+	 * wait. */
 	if (chosen->err && !chosen->is_seen && !is_answer)
 		return arena_printf(x->arena,
 				    "%s has no volume %s now: mount its disk, or omit --keep", host,
@@ -260,7 +264,7 @@ static const char *refuse_keeping(const struct set_step *x, const struct volume 
 	return nullptr;
 }
 
-/* Leaves the chosen holder as the only data that counts. The next check makes it the home. */
+/* Makes the chosen holder's data the only valid data. The next check makes it the home. */
 static const char *keep_holder(struct set_step *x, struct volume *v, struct volume_holder *chosen)
 {
 	const bool is_answer =
@@ -298,7 +302,7 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 static void add_copy_holder(struct set_step *x, struct volume *v, const char *node_id)
 {
 	if (node_query_is_up(x->state, node_id))
-		(void)members_holder(x, v, node_id); /* doomed with the others */
+		(void)members_holder(x, v, node_id); /* it is marked for deletion later */
 }
 
 static bool are_all_released(const struct volume_set *set)
@@ -313,14 +317,16 @@ static bool are_all_released(const struct volume_set *set)
 static void remove_copies(struct set_step *x, struct volume *v)
 {
 	for (uint32_t i = 0; i < x->event->copy_nodes.count; i++)
-		(void)members_holder(x, v, x->event->copy_nodes.items[i]); /* doomed, too */
+		/* it is marked for deletion later */
+		(void)members_holder(x, v, x->event->copy_nodes.items[i]);
 	if (x->set->copy)
 		add_copy_holder(x, v, x->set->copy->peer);
 	if (v->former)
 		add_copy_holder(x, v, v->former->copy.peer);
 	if (v->displaced)
 		add_copy_holder(x, v, v->displaced->node_id);
-	/* The other members' copy has v's data, too. So it goes, unless one of them may need it. */
+	/* The other members' copy has v's data, too. So it is deleted, unless one of them may need
+	 * it. */
 	if (are_all_released(x->set) && !members_are_lost(x))
 		x->set->copy = nullptr;
 	replication_drop(x, v);
@@ -335,7 +341,7 @@ static bool is_removed_from(const struct set_event *event, const char *node_id)
 				!strings_have(&event->spared, node_id);
 }
 
-/* The data that is spared has never been theirs. */
+/* Forgets v's project and users, because the data that is spared has never been theirs. */
 static void forget_users(struct volume *v)
 {
 	v->project = nullptr;
@@ -375,7 +381,7 @@ static void remove_data(struct set_step *x, struct volume *v)
 	v->holders.count = count;
 }
 
-/* The node's next list names the folder that counts. If there is none, the data is missing. */
+/* Accepts whichever folder the node's next list reports. If there is none, the data is missing. */
 static void expect_other_folder(struct volume_holder *h)
 {
 	if (!h || !h->is_seen)
@@ -401,7 +407,8 @@ static void settle_loss(const struct set_step *x, struct volume *v, const struct
 		v->loss = nullptr;
 }
 
-/* No node lists what the operator has copied by hand, or what has come within another folder. */
+/* Returns true if the node may have data that it does not list: what the operator has copied by
+ * hand, or what has arrived within another folder. */
 static bool may_have_unlisted_data(const struct set_step *x, const struct volume *v)
 {
 	return volume_fixed_kind(v) || nested_carrier(x->state, v, x->event->node_id);

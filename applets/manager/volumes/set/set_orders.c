@@ -1,13 +1,14 @@
 /* Derives from a set what each node must do with it. Implements the set_orders part of private.h.
  *
- * A node deletes a copy that no order names, so each copy that may be needed has one. */
+ * A node deletes a copy that no order names, so each copy that may be needed must have an order. */
 #include <string.h>
 #include "applets/manager/mounts/nested.h"
 #include "applets/manager/volumes/set/private.h"
 
 enum { MOVE_EVERY_MS = 2500 }; /* between two attempts of a move's copy, or of a final copy */
-enum { COPY_BESIDE_DRAFT_LEVEL = 8 }; /* from which a node takes copies while it unpacks a draft */
-enum { IMAGE_LOOKUP_LEVEL = 8 }; /* from which a node answers transfer_copy.images */
+/* the first level at which a node accepts copies while it unpacks a move's draft */
+enum { COPY_BESIDE_DRAFT_LEVEL = 8 };
+enum { IMAGE_LOOKUP_LEVEL = 8 }; /* the first level at which a node answers transfer_copy.images */
 
 static struct transfer *add_order(struct set_step *x, const char *node_id, struct transfer job)
 {
@@ -50,7 +51,8 @@ static bool may_copy(const struct volume_set *set)
 	return true;
 }
 
-/* has_runner: a task runs on the home. how: of the order. */
+/* Returns true if the home must send a copy. has_runner says that a task runs on the home; `how`
+ * holds the order's settings. */
 static bool must_send(const struct set_step *x, const struct volume_copy *copy, bool has_runner,
 		      const struct transfer_copy *how)
 {
@@ -66,7 +68,8 @@ static bool must_send(const struct set_step *x, const struct volume_copy *copy, 
 	/* No service asks for copies. */
 	if (!how->every_ms)
 		return false;
-	/* Restored managers copy under a task only once the set has a generation of their era. */
+	/* After a restore of the managers, a volume in use is copied only once it has a generation
+	 * of the new era. */
 	if (is_restored && !how->is_final)
 		return false;
 	return may_copy(x->set);
@@ -118,7 +121,6 @@ static uint64_t find_interval_ms(const struct set_step *x, const struct task *ru
 	return usual_ms;
 }
 
-/* copy: at the peer, or at a move's target. */
 /* Returns the images of the set's tasks that have neither a registry's digest nor a pushed id. */
 static struct strings list_plain_tags(struct set_step *x)
 {
@@ -136,6 +138,7 @@ static struct strings list_plain_tags(struct set_step *x)
 	return names;
 }
 
+/* Orders the transfer for `copy`, which is the set's regular copy or the copy of a move. */
 static void order_copy(struct set_step *x, const struct volume_copy *copy)
 {
 	const struct volume_set *set = x->set;
@@ -169,7 +172,8 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 	add_order(x, members_home_id(set), job);
 }
 
-/* Returns true if a move to the peer leaves no place for copies, which go to the same folder. */
+/* Returns true if a move to the copy's node suspends the regular copies, which go to the same
+ * folder. */
 static bool replaces_copies(const struct set_step *x, const struct volume_copy *at_target)
 {
 	if (!slice_is(slice_of(x->set->copy->peer), at_target->peer))
@@ -250,7 +254,8 @@ static void order_unpacking(struct set_step *x, const struct volume *v)
 			return;
 	}
 	const enum tie_arrival need = ties_plan_arrival(x, v);
-	/* A tie has no content, so to clear it differs only in that the node checks no path. */
+	/* A tie has no content, so clearing it differs from restoring it only in that the node
+	 * checks no path. */
 	const char *folder = need == TIE_NEEDS_NOTHING ? nullptr : v->arrival->folder;
 	struct transfer job = { .action = folder ? TRANSFER_RESTORE : TRANSFER_CLEAR,
 				.task_id = v->meta.id,
@@ -290,8 +295,8 @@ static bool is_needed(const struct set_step *x, const struct volume *v,
 	return pinned_has_task(x->arena, x->state, v);
 }
 
-/* Old data may be all that remains of some writes. The engine removes replaced contents together
- * with their volume. */
+/* Returns true if the holder has old data, which may be all that remains of some writes. The engine
+ * removes replaced contents together with their volume. */
 static bool has_old_data(const struct volume_holder *h)
 {
 	return h->standing == HOLDER_LEFT || h->displaced.count;
@@ -328,7 +333,7 @@ static void order_removal(struct set_step *x, const struct volume *v, const stru
 	 * than the operator has given up. */
 	if (state_node(x->state, h->node_id)->counted_era != x->event->era)
 		return;
-	/* After a return to an older release, the node would only forget the folder. */
+	/* A node that was downgraded would only forget the folder, without deleting its files. */
 	if (h->deletes_files && node_query_level(x->state, h->node_id) < FOLDER_DELETION_LEVEL)
 		return;
 	job.as.remove.deletes_files = h->deletes_files;
@@ -369,7 +374,8 @@ static void ask_heirs(struct set_step *x, const struct volume *v)
 	}
 }
 
-/* The node keeps the copy, and unpacks it unless it has a use for its volume of that name. */
+/* Orders the node to keep a replaced copy, and to unpack it as old data unless its volume of that
+ * name is in use. */
 static void order_displaced(struct set_step *x, const struct volume *v)
 {
 	const struct volume_find *copy = v->displaced;

@@ -1,7 +1,7 @@
 /* Combines the labels of all services of a set. Implements set_policy_find of volume_set.h. */
 #include "applets/manager/volumes/set/private.h"
 
-/* 0 means no limit. */
+/* Returns the shorter of two limits, where 0 means no limit. */
 static int64_t shorter_limit(int64_t a_ns, int64_t b_ns)
 {
 	return a_ns && (!b_ns || a_ns < b_ns) ? a_ns : b_ns;
@@ -33,7 +33,7 @@ static void add_interval(struct set_policy *p, const struct service *service)
 	p->may_reverse |= service->may_reverse_copies;
 }
 
-/* A wait below 0 has no end. */
+/* Returns the longer of two waits, where a negative wait has no end. */
 static int64_t longer_wait(int64_t a_ns, int64_t b_ns)
 {
 	if (b_ns < 0)
@@ -41,7 +41,8 @@ static int64_t longer_wait(int64_t a_ns, int64_t b_ns)
 	return a_ns >= 0 && b_ns > a_ns ? b_ns : a_ns;
 }
 
-/* Returns true if the intervals of the stopped services count. p has those of all others. */
+/* Returns true if the copy intervals of the stopped services apply. p already has those of all
+ * other services. */
 static bool may_stopped_services_copy(const struct volume_set *set, const struct set_policy *p)
 {
 	if (!set->task_count)
@@ -49,7 +50,8 @@ static bool may_stopped_services_copy(const struct volume_set *set, const struct
 	/* A service that runs has an interval of its own. */
 	if (p->every_ns)
 		return false;
-	/* Beside such a service they only continue a copy: a new copy would bring a failover. */
+	/* Beside a running service without copies, stopped services only continue an existing copy:
+	 * a new copy would enable a failover. */
 	return is_copied(set);
 }
 

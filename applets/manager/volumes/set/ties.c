@@ -1,8 +1,9 @@
 /* Keeps a task from starting on an empty path where it has had files before. Implements the ties
  * part of private.h.
  *
- * A tie has no content, so a home without its files lacks no data: the set is copied, moves and
- * fails over as before, and only the tasks that mount the path wait. */
+ * A tie is a host path that tasks need, but in which they keep no data. So a home without its files
+ * lacks no data: the set is copied, moves and fails over as before, and only the tasks that mount
+ * the path wait. */
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/set/private.h"
 

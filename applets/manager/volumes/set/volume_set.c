@@ -1,5 +1,5 @@
-/* Passes each event to its subject, and asserts what holds after every step. Implements
- * volume_set.h. */
+/* Passes each event to the file that handles it, and asserts what holds after every step.
+ * Implements volume_set.h. */
 #include <assert.h>
 #include "applets/manager/volumes/set/private.h"
 
@@ -43,7 +43,8 @@ static void fence_abandoned_copies(struct set_step *x)
 enum unity {
 	UNITY_WHOLE,
 	UNITY_DIVIDED, /* the members' generations differ, or they have had another folder */
-	UNITY_DIVIDED_IN_NEED, /* likewise, but a copy of a present generation may yet be needed */
+	/* as above, but a copy of a current generation may still be needed */
+	UNITY_DIVIDED_IN_NEED,
 	UNITY_RESTORED, /* a generation is from before a restore of the managers */
 };
 
@@ -65,7 +66,8 @@ static enum unity classify_unity(const struct set_step *x)
 	return depends_on_copy(x) ? UNITY_DIVIDED_IN_NEED : UNITY_DIVIDED;
 }
 
-/* Tasks may have run, and generations may have begun, of which the backup knows nothing. */
+/* Begins a new generation after a restore of the managers. Tasks may have run, and generations may
+ * have begun, of which the backup knows nothing. */
 static void resume_after_restore(struct set_step *x)
 {
 	struct volume_set *set = x->set;
@@ -134,7 +136,7 @@ static bool must_await_node(const struct set_step *x)
 	return own_era || x->event->era > 1;
 }
 
-/* For a set that neither imports nor unpacks. */
+/* Runs failovers, copies, moves and empty starts, for a set that neither imports nor unpacks. */
 static void keep_data_available(struct set_step *x)
 {
 	if (members_are_lost(x)) {
@@ -183,8 +185,8 @@ static void check_set(struct set_step *x)
 
 /* ---- the step ---- */
 
-/* The end of an arrival learns from the loss that it has replaced the content. An operator may end
- * that warning before. */
+/* Runs a command. The end of an arrival reads v->loss to learn that it has replaced the content. A
+ * command may clear that warning earlier, so the replacement is noted here. */
 static void take_command(struct set_step *x, struct volume *v)
 {
 	const bool had_loss = v->loss != nullptr;

@@ -57,17 +57,21 @@
 #include "applets/manager/volumes/job_reports.h"
 #include "applets/lib/model/session.h"
 
-enum { FOLDER_DELETION_LEVEL = 8 }; /* from which a node deletes the files of a folder */
+/* the first level at which a node deletes the files of a folder */
+enum { FOLDER_DELETION_LEVEL = 8 };
 
-/* The labels of all services of a set. Of several limits, the limit that loses least holds. */
+/* The combined labels of all services of a set. Of several limits, the limit that loses the least
+ * data applies. */
 struct set_policy {
-	int64_t every_ns; /* between two copies; 0: no service wants copies */
-	int64_t wait_ns; /* for a lost home, before a failover */
-	int64_t age_max_ns; /* of the copy for a failover; 0: `health` must not call it old */
-	int64_t fence_ns; /* the shortest wait of a fenced service; 0: none is fenced */
-	int64_t patience_ns; /* until tasks may start without their data; -1: never */
-	uint32_t copier_count; /* so many of the set's tasks decide about copies */
-	bool may_reverse; /* the sender of a copy may dial */
+	int64_t every_ns; /* the interval between copies, or 0 if no service wants copies */
+	int64_t wait_ns; /* how long to wait for a lost home before a failover */
+	/* the oldest copy that a failover may use; if 0, any that `health` does not call old */
+	int64_t age_max_ns;
+	int64_t fence_ns; /* the shortest wait of a service with fencing, or 0 if there is none */
+	/* how long tasks wait before they may start without their data; -1 for never */
+	int64_t patience_ns;
+	uint32_t copier_count; /* the number of the set's first tasks that decide about copies */
+	bool may_reverse; /* the sender of a copy may open the connection */
 };
 
 enum operation_kind { OPERATION_NONE, OPERATION_MOVE, OPERATION_IMPORT, OPERATION_UNPACK };
@@ -84,8 +88,8 @@ struct set_operation {
 /* What a project says about the copy of a set (mounts/project_data.h). */
 enum set_copying {
 	COPYING_BY_LABELS,
-	COPYING_NEVER, /* all members are spared */
-	COPYING_LATER, /* some are, and have joined the others for a move */
+	COPYING_NEVER, /* the project's copy omits all members */
+	COPYING_LATER, /* it omits some members, which have joined the others for a move */
 };
 
 struct volume_set {
@@ -93,38 +97,41 @@ struct volume_set {
 	 * its holders and its former copy. Their `set`, `folder`, `copy` and `move` are unused. */
 	struct volume **members;
 	uint32_t count;
-	/* First the task_count tasks that should run and are pinned to a member. Where their
-	 * labels may matter, a task for each of the members' other services follows. */
+	/* The first task_count tasks should run and are pinned to a member. Where their labels may
+	 * matter, a task for each of the members' other services follows. */
 	const struct task **tasks;
 	uint32_t task_count, user_count;
-	struct list labelled; /* const struct service *: a project's, whose labels all count */
+	/* const struct service *: the project's services whose copy labels apply */
+	struct list labelled;
 	enum set_copying copying;
 	bool is_held_back; /* its project is not ready to follow a drain */
 	struct set_policy policy;
-	struct strings names; /* of the volumes that are copied together */
-	const char *folder; /* of the copy, in each node's DATA/copies; nullptr: none has begun */
-	struct volume_copy *copy; /* nullptr: the set is not copied */
-	int64_t lost_at; /* Unix ns since when the home is lost; 0: it is not */
-	bool is_regrouped; /* the members had another folder, whose late reports must not count */
+	struct strings names; /* the names of the volumes that are copied together */
+	/* the copy's folder in each node's DATA/copies, or nullptr before the first copy */
+	const char *folder;
+	struct volume_copy *copy; /* nullptr if the set is not copied */
+	int64_t lost_at; /* since when the home is lost, in Unix ns; or 0 */
+	bool is_regrouped; /* the members had another folder, whose late reports must be ignored */
 	struct set_operation operation;
 	struct volume_set *parted; /* in a result: the next set that has split off */
 };
 
 enum set_event_kind {
 	/* Questions, which change nothing: */
-	SET_ORDERS, /* what must the nodes do? Ask only for a set that the log has */
-	SET_WAIT, /* where can `task` start, or why must it wait? Without a task: what is amiss? */
+	SET_ORDERS, /* what must the nodes do? Ask only for a set that is stored */
+	SET_WAIT, /* where can `task` start, or why must it wait? Without a task: what is wrong? */
 	SET_FORESEE, /* would the tasks continue from a copy if the home were lost now? */
 	/* From the leader's loops: */
 	SET_CHECK, /* the time, the nodes, the tasks or the reports have changed */
-	SET_HOLDING, /* the node lists the volume as `holding`; nullptr: it lacks the volume */
+	/* the node lists the volume as `holding`, which is nullptr if it lacks the volume */
+	SET_HOLDING,
 	SET_FOUND, /* after a restore of the managers, the node has the copy `find`, or none */
 	SET_FIRST_HOME, /* the scheduler has chosen the node for a volume without a home */
 	SET_START, /* the scheduler gives `task` the node, as SET_WAIT has allowed */
 	/* From operators and backups. They may be refused. */
-	SET_MOVE, /* to the node */
+	SET_MOVE, /* moves the set to the node */
 	SET_CANCEL, /* ends a move */
-	SET_COPY, /* the peer should get the present content at once */
+	SET_COPY, /* copies the current content to the copy's node at once */
 	SET_IMPORT, /* the node has new content in `folder` */
 	SET_RETURN, /* undoes an import that has replaced the node as the home */
 	SET_FORGET, /* gives up the node's data */
@@ -132,8 +139,9 @@ enum set_event_kind {
 	SET_END_WARNINGS,
 	SET_REMOVE, /* deletes the node's data; without a node, the volume */
 	SET_RECOVER, /* all hosts are gone; the node's id stands for the former home */
-	SET_INHERIT, /* after that, the node is the home without an import */
-	SET_CARRIED, /* an import has replaced a folder around the node's data, and so the data */
+	SET_INHERIT, /* after SET_RECOVER, makes the node the home without an import */
+	/* an import has replaced a folder that contains the node's data, and so the data, too */
+	SET_CARRIED,
 };
 
 struct set_event {
@@ -145,22 +153,26 @@ struct set_event {
 	const char *folder;
 	const char *restored_from; /* SET_IMPORT: as in struct volume */
 	struct strings spared; /* SET_REMOVE without a node: ids of nodes that keep their data */
-	struct strings copy_nodes; /* likewise: nodes that must delete a copy, even if down */
-	bool deletes_files; /* SET_REMOVE: of a folder that the swarm owns; else it is forgotten */
+	/* SET_REMOVE without a node: nodes that must delete a copy, even if down */
+	struct strings copy_nodes;
+	/* SET_REMOVE: delete the files of a folder that the swarm owns, instead of forgetting it */
+	bool deletes_files;
 	const struct session_holding *holding;
-	uint64_t store; /* of the list with that holding */
+	/* identifies where the engine keeps the volumes of the list with `holding` */
+	uint64_t store;
 	const struct volume_find *find;
-	/* SET_WAIT, both perhaps nullptr: the answer for an earlier volume of the task, and why the
-	 * scheduler cannot use the node of this one. */
+	/* For SET_WAIT: `beside` is the result for an earlier volume of the task, and `unfit` says
+	 * why the scheduler cannot use this volume's node. Both may be nullptr. */
 	const struct set_result *beside;
 	const char *unfit;
 	int64_t notice_ns; /* SET_FORESEE: how long the managers take to find the home down */
 	/* What only the leader knows. Commands need none of it. */
 	uint64_t era; /* see struct node */
-	const struct node *awaited; /* may hold data that the state does not know; or nullptr */
+	const struct node *awaited; /* a node that may hold data unknown to the state, or nullptr */
 	const struct job_reports *reports;
 	const struct work_queue *queue;
-	const char *fault; /* of an earlier step, which this step only repeats; or nullptr */
+	/* the failed check of an earlier step, which this step only repeats; or nullptr */
+	const char *fault;
 };
 
 /* A job for a node. If it names a peer, that node gets the job's other end. */
@@ -171,29 +183,34 @@ struct set_order {
 
 /* The answer to SET_FORESEE. */
 struct set_outlook {
-	const struct volume_copy *copy; /* that a failover would use; nullptr: none is whole */
-	const char *obstacle; /* why the managers would not use it; nullptr: they would */
-	bool awaits_copy; /* that obstacle ends with a copy that has begun */
+	/* the copy that a failover would use, or nullptr if none is complete */
+	const struct volume_copy *copy;
+	/* why the managers would not use the copy, or nullptr if they would */
+	const char *obstacle;
+	bool awaits_copy; /* the obstacle ends once a copy that has begun is complete */
 };
 
-/* All of it is in the turn's arena, or borrowed from the set. */
 /* What becomes of a set whose home is lost. */
 struct lost_home {
 	const char *delay; /* why no failover begins, as in "has 2m to return"; or nullptr */
-	bool fails_over; /* the next check begins it */
+	bool fails_over; /* the next check begins the failover */
 };
 
+/* The result of a step. All of it is in the turn's arena, or borrowed from the set. */
 struct set_result {
 	const struct volume_set *next;
 	const struct volume *member; /* the event's volume, in that set or in a parted one */
-	const char *refusal; /* of a command, with what to do; then nothing has changed */
+	/* why a command is refused, and what to do; nothing has changed then */
+	const char *refusal;
 	struct list orders; /* SET_ORDERS: struct set_order */
-	const char *wait; /* SET_WAIT: the reason and its ways out; nullptr: no task waits */
+	/* SET_WAIT: why the task waits and what to do, or nullptr if no task waits */
+	const char *wait;
 	const struct volume_holder
-		*target; /* SET_WAIT: the task needs this data; nullptr: any node */
+		/* SET_WAIT: the data that the task needs, or nullptr if any node will do */
+		*target;
 	struct set_outlook outlook;
 	struct lost_home lost; /* SET_WAIT */
-	int64_t wake_ns; /* SET_CHECK: check again then; 0: only after a change */
+	int64_t wake_ns; /* SET_CHECK: when to check again, or 0 to wait for a change */
 	const char *fault; /* a check has failed; `refusal` and `wait` have this text, too */
 };
 
@@ -201,7 +218,8 @@ struct set_result volume_set_step(const struct volume_set *set, const struct set
 /* From now on, a failed check gives a result with `fault`, and does not abort this process. */
 void volume_set_discard_failures(void);
 
-/* Returns how a lost node comes back, as in "start it". clock_ns: the manager's own time. */
+/* Returns advice on how to bring a lost node back, such as "start it". clock_ns is the manager's
+ * own time. */
 const char *wait_reason_advise_return(const struct state *s, const char *node_id, int64_t clock_ns);
 /* Returns the policy of the set's tasks, while its members still have their stored `copy`. */
 struct set_policy set_policy_find(const struct state *s, const struct volume_set *set);

@@ -41,8 +41,9 @@ static const char *add_lost_names(const struct set_step *x, const char *names, b
 	return names;
 }
 
-/* Names all lost members with the copy: tasks must not get some from the copy, and the others from
- * a home that returns in between. With --node, a member that has failed over meanwhile stays. */
+/* Returns the `volume forget` command to advise. It names all lost members: tasks must not get some
+ * from the copy, and the others from a home that returns in between. With --node, a member that has
+ * failed over meanwhile is not affected. */
 static const char *advise_forget(const struct set_step *x, const struct volume *v,
 				 const struct failover *f)
 {
@@ -51,7 +52,8 @@ static const char *advise_forget(const struct set_step *x, const struct volume *
 	if (!f->copy || (v->arrival && !volume_unpacks_import(v)))
 		return arena_printf(a, "give up the data with " FORGET,
 				    volume_argument(a, v->name));
-	/* Those without a copy come last: once they are given up, the rest fails over by itself. */
+	/* Members without a copy come last: once they are given up, the rest fails over by
+	 * itself. */
 	const char *names = add_lost_names(x, add_lost_names(x, "", true), false);
 
 	if (count_lost(x) > 1)
@@ -81,8 +83,8 @@ static bool is_backup_useful(const struct volume *v, const struct failover *f, i
 	return f->copy->copied_at < run_at;
 }
 
-/* Returns the ways out so far, followed by the backup if that is newer than the copy, and by old
- * data that is newer than the backup. */
+/* Appends to the options in `ways` the backup if it is newer than the copy, and old data that is
+ * newer than the backup. */
 static const char *add_backup_advice(const struct set_step *x, const struct volume *v,
 				     const struct failover *f, const char *ways)
 {
@@ -162,7 +164,8 @@ const char *wait_reason_explain_lost(const struct set_step *x, const struct volu
 			    delay ? ", and " : "", delay ? delay : "", first, last);
 }
 
-/* The task still has the folder open, so only --force gives it up. */
+/* Explains a folder that has vanished under a running task. The task still has it open, so only
+ * --force gives it up. */
 static const char *explain_vanished(const struct set_step *x, const struct volume *v,
 				    const struct task *survivor)
 {
@@ -175,7 +178,7 @@ static const char *explain_vanished(const struct set_step *x, const struct volum
 			    survivor->service_name, volume_argument(x->arena, v->name));
 }
 
-/* The holder's node is up, but cannot take the task. */
+/* Explains why the holder's node, which is up, cannot take the task. */
 static const char *explain_unfit(const struct set_step *x, const struct volume_set *set,
 				 const struct volume *v, const struct volume_holder *h)
 {
@@ -224,7 +227,7 @@ static const char *explain_move(const struct set_step *x, const struct volume *v
 	return explain_work(x, what, move->copy.err);
 }
 
-/* v has an arrival, and no import. */
+/* Explains what a task waits for while v has an arrival, but no import. */
 static const char *explain_arrival(const struct set_step *x, const struct volume *v)
 {
 	const char *what =
@@ -244,7 +247,7 @@ static const char *explain_operation(const struct set_step *x, const struct volu
 {
 	const struct set_operation *op = &x->set->operation;
 
-	/* The lost home is the better reason. */
+	/* If the home is lost, that is the better reason to report. */
 	if (!node_query_is_up(x->state, members_home_id(x->set)))
 		return nullptr;
 	switch (op->kind) {
@@ -287,9 +290,11 @@ enum { BARRED = 1, CLOSED = 2, FIXED = 4, UNFIT = 8 };
 
 /* What speaks against moving a set to a node. */
 struct hindrance {
-	int weight; /* a sum of the above */
-	const char *first; /* the operator must settle this member's state first; or nullptr */
-	const struct volume *barred; /* the node has other data of this member's name; or nullptr */
+	int weight; /* a sum of BARRED, CLOSED, FIXED and UNFIT */
+	/* a message about a member that the operator must deal with first, or nullptr */
+	const char *first;
+	/* a member under whose name the node has other data, or nullptr */
+	const struct volume *barred;
 };
 
 static struct hindrance find_hindrance(const struct set_step *x, const struct volume_set *set,
@@ -384,7 +389,7 @@ static const struct volume_holder *find_target_of_task(struct set_step *x, const
 	return h;
 }
 
-/* The same without a task, for what is amiss. */
+/* Works like find_target_of_task without a task, to report what is wrong with the volume. */
 static const struct volume_holder *find_target_of_volume(struct set_step *x, const struct volume *v)
 {
 	const struct task *survivor = vanished_find_task(x->state, v);
