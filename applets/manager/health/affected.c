@@ -10,7 +10,7 @@
 #include "applets/lib/model/encryption.h"
 #include "applets/lib/model/offsite.h"
 
-/* Selects the tasks of a node that a problem affects. The last four values also need a name to match. */
+/* Selects the tasks of a node that a problem affects. The last four also compare a name. */
 enum task_choice {
 	TASKS_ALL,
 	TASKS_WITH_NETWORK,
