@@ -360,7 +360,7 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 		return 1;
 	/* So does this, or from where the data is. The drill checks that the forecast is right. */
 	if (problem_has(p, "rule", "failover"))
-		return problem_has(p, "severity", "notice") ||
+		return problem_has(p, "severity", "notice") || count_fit_nodes(state) < 2 ||
 		       strstr(json_text(a, p, "text"), "could be older than " COPY_AGE_LABEL);
 	if (problem_has(p, "rule", "project-split") && problem_has(p, "severity", "notice"))
 		return check_affinity_has_neighbours(sim, json_text(a, p, "object"));

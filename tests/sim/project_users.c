@@ -644,18 +644,22 @@ static unsigned hosts_of_member(const struct sim *sim, int member)
 }
 
 /* The singles that need nothing must run on one host, and with the project's data if that is on
- * one host. */
+ * one host. The data of a service with a constraint does not call the project to its host. */
 static void check_gathered(struct sim *sim, int member)
 {
 	unsigned singles = 0, data = 0;
+	bool has_free_data = false;
 
 	for (int other = 0; other < MEMBERS; other++) {
 		if (!is_same_project(member, other) || !find_member(sim, other))
 			continue;
 		singles |= is_free_single(sim, other) ? hosts_of_member(sim, other) : 0;
-		data |= shapes[other].data ? hosts_of_member(sim, other) : 0;
+		if (!shapes[other].data || !hosts_of_member(sim, other))
+			continue;
+		data |= hosts_of_member(sim, other);
+		has_free_data |= !has_constraint(find_member(sim, other));
 	}
-	if (singles == hosts_of_member(sim, member) && (!data || (data & singles)))
+	if (singles == hosts_of_member(sim, member) && (!has_free_data || (data & singles)))
 		return;
 	check_tasks_trace(sim);
 	sim_fail(sim, "%s runs away from its project, after a rebalance", member_names[member]);

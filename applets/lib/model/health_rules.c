@@ -157,8 +157,8 @@ const struct health_rule_row health_rules[HEALTH_RULES] = {
 		"",
 		""),
 	[RULE_PROJECT_SPLIT] = RULE_ROW("project-split",
-		"A service runs away from its project's home, but will return by itself or must "
-		"stay beside another service.",
+		"A service runs away from its project's home, but will return by itself, must "
+		"stay beside another service, or has no home that takes tasks.",
 		"A service with one replica runs away from [its project's "
 		"home](placement.md#a-projects-home).",
 		""),

@@ -33,7 +33,16 @@ int rebalance_check(const struct service_spec *spec, struct errmsg *msg)
 struct past_moves {
 	int64_t last_ns;	/* when the newest move began */
 	int64_t failed_ns;	/* when the newest move that failed began */
+	const char *failed_to;	/* id of its target, or NULL */
 };
+
+static void note_failed_move(struct past_moves *past, const struct task *t)
+{
+	if (!t->move_to || t->meta.created_at <= past->failed_ns)
+		return;
+	past->failed_ns = t->meta.created_at;
+	past->failed_to = t->move_to;
+}
 
 /* Returns 1 if no task of the service is starting or stopping; then *past is complete. */
 static int is_at_rest(const struct service_pass *sc, struct past_moves *past)
@@ -43,8 +52,8 @@ static int is_at_rest(const struct service_pass *sc, struct past_moves *past)
 
 		if (replace_find_staged(slot))
 			return 0;
-		if (staged && staged->move_to && staged->meta.created_at > past->failed_ns)
-			past->failed_ns = staged->meta.created_at;
+		if (staged)
+			note_failed_move(past, staged);
 		for (uint32_t i = 0; i < slot->count; i++) {
 			const struct task *t = slot->tasks[i];
 			int64_t moved_ns = t->move_to ? t->meta.created_at : 0;
@@ -54,8 +63,8 @@ static int is_at_rest(const struct service_pass *sc, struct past_moves *past)
 				return 0;
 			if (moved_ns > past->last_ns)
 				past->last_ns = moved_ns;
-			if (moved_ns > past->failed_ns && task_ended_badly(t))
-				past->failed_ns = moved_ns;
+			if (task_ended_badly(t))
+				note_failed_move(past, t);
 		}
 	}
 	return sc->slot_count == *sc->service->spec.mode.replicated->replicas;
@@ -192,6 +201,18 @@ static int move_one_task(struct service_pass *sc)
 	return 1;
 }
 
+/* Returns true if a task of the service belongs on that node, and is not there. */
+static bool is_destination(struct service_pass *sc, const char *node_id)
+{
+	for (struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
+		const struct task *t = slot_active(slot);
+
+		if (t && slice_is(slice_of(affinity_destination(sc->turn, t, 0)), node_id))
+			return true;
+	}
+	return false;
+}
+
 void rebalance_run(struct service_pass *sc)
 {
 	struct service s = *sc->service;
@@ -217,6 +238,9 @@ void rebalance_run(struct service_pass *sc)
 		return;
 	}
 	due = time_after(past.failed_ns, MINUTE_NS);
+	/* A move that has failed on one node must not keep a task from its neighbour on another. */
+	if (!rate && past.failed_to && !is_destination(sc, past.failed_to))
+		due = 0;
 	if (rate && past.last_ns > past.failed_ns)
 		due = time_after(past.last_ns, MINUTE_NS / rate);
 	if (sc->turn->wall_ns < due)

@@ -150,13 +150,16 @@ static int is_too_early_to_stop(struct pass *turn, const struct task *t)
 static int is_about_to_stop(struct pass *turn, const struct task *t)
 {
 	const struct service *s = state_service(turn->state, t->service_id);
+	const struct live_migration *d = live_migration_of_service(turn, s);
 
-	if (settings_of_container(t->spec.container_spec).is_one_off ||
-	    is_too_early_to_stop(turn, t))
+	if (settings_of_container(t->spec.container_spec).is_one_off)
 		return 0;
-	return node_fitness(turn, t->node_id) == NODE_DRAINED ||
-	       live_migration_takes(live_migration_of_service(turn, s), t) ||
-	       eviction_is_required(turn->arena, turn->state, t);
+	/* A task that only waits for its target needs its dependencies until then. */
+	if (node_fitness(turn, t->node_id) == NODE_DRAINED)
+		return !(d && d->phase == LIVE_MIGRATION_BLOCKED && is_too_early_to_stop(turn, t));
+	if (is_too_early_to_stop(turn, t))
+		return 0;
+	return live_migration_takes(d, t) || eviction_is_required(turn->arena, turn->state, t);
 }
 
 static int must_run_on(struct service_pass *sc, const struct task *t)

@@ -295,6 +295,26 @@ static const char *advise_gathering(struct pass *turn, const struct project_serv
 }
 
 /* A service that returns by itself, or that cannot run on the home, needs no advice. */
+/* For a task whose project's home takes no tasks. Returns NULL if most of the project is with it. */
+static const char *describe_split_in_exile(struct pass *turn, struct project_service *r,
+					   const struct task *t)
+{
+	const struct state *s = turn->state;
+	const char *rest_id = home_rules_find_host(turn, r->first, TIE_TASK);
+	const struct project_service *other =
+		home_rules_find_tied(turn, r->first, TIE_TASK, rest_id);
+
+	if (!node_query_is_open(state_node(s, rest_id)) || is_same_node(rest_id, t->node_id) ||
+	    !project_service_is_with_home(turn, other))
+		return NULL;
+	return arena_printf(turn->arena,
+			    "%s runs on %s, apart from %s on %s, while their project's home %s "
+			    "takes no tasks. So the project fails with either host",
+			    r->service->spec.name, node_query_name(s, t->node_id),
+			    other->service->spec.name, node_query_name(s, rest_id),
+			    node_query_name(s, project_home_find(turn, r)->node_id));
+}
+
 const char *affinity_report_split(struct pass *turn, const struct service *s, int *is_notice)
 {
 	struct project_service *r = project_service_find(turn, s);
@@ -310,7 +330,11 @@ const char *affinity_report_split(struct pass *turn, const struct service *s, in
 	/* Data that was created elsewhere while the home was paused will not return by itself. */
 	const bool is_parted = n && n->spec.availability == AVAILABILITY_PAUSE && r->data_id;
 
-	if (!(node_query_is_open(n) || is_parted) || !project_service_fits(turn, r, home->node_id))
+	if (!node_query_is_open(n) && !is_parted) {
+		*is_notice = 1;
+		return describe_split_in_exile(turn, r, t);
+	}
+	if (!project_service_fits(turn, r, home->node_id))
 		return NULL;
 	*is_notice = affinity_destination(turn, t, 0) && !in_place_never_repeats(&t->spec);
 	if (*is_notice)
