@@ -12,8 +12,8 @@ enum {
 	 * not answer within ENGINE_HUNG_MS, it counts as silent: a hung engine keeps its
 	 * connections open. */
 	ENGINE_CHECK_MS = 5000,
-	/* Between two descriptions of the engine. No event announces a plug-in that is only a
-	 * socket. */
+	/* The interval for fetching the engine's description. No event announces a plug-in that is
+	 * only a socket. */
 	ENGINE_INFO_MS = 20000,
 	ENGINE_HUNG_MS = 10000,
 	/* A silent engine may only be slow. It keeps working on abandoned requests, so repeating
@@ -30,7 +30,8 @@ enum {
 /* Why the daemon is about to end, if the managers must know. */
 enum exit_reason {
 	EXIT_REASON_NONE,
-	EXIT_REASON_STOPPED, /* the containers and their networks go on: wait for this node */
+	/* the containers and their networks keep running: wait for this node */
+	EXIT_REASON_STOPPED,
 	EXIT_REASON_SHUTDOWN, /* the host shuts down: replace the tasks now */
 };
 
@@ -44,16 +45,17 @@ enum shutdown_stage {
 /* The swarmbox that runs the worker. The driver may change this between two steps. */
 struct worker_program {
 	const char *version;
-	uint32_t level; /* 0: LEVEL_OWN; the simulator also runs older binaries */
-	int is_changing; /* it starts, stops for an upgrade, or makes its trial boot */
+	uint32_t level; /* 0 means LEVEL_OWN; the simulator also runs older binaries */
+	int is_changing; /* the program is starting, stopping for an upgrade, or in its test run */
 	int is_trial_boot, has_openssl;
 	enum exit_reason exit_reason;
-	uint32_t installed_level; /* as in struct node_description, like the next */
+	uint32_t installed_level; /* this and the next field are as in struct node_description */
 	struct strings unit_lacks;
-	struct errmsg failure; /* of the last EFFECT_UPGRADE, or "" */
+	struct errmsg failure; /* why the last EFFECT_UPGRADE failed, or "" */
 };
 
-/* Takes what is wrong with this node. The texts are in the arena, or valid during the call. */
+/* A callback that collects this node's problems. The texts are in the arena, or valid during the
+ * call. */
 struct own_findings {
 	struct arena *arena;
 	void (*add)(void *context, enum severity severity, enum health_rule rule,
@@ -66,32 +68,41 @@ struct worker_config {
 	const char *hostname;
 	/* Folder of the tasks' files, as the engine sees it: FILES_DIR/TASK-ID/NUMBER. */
 	const char *files_dir;
-	const char *api_path; /* replaces /var/run/docker.sock in mounts; NULL: nothing does */
+	/* replaces /var/run/docker.sock in mounts, or NULL to keep that path */
+	const char *api_path;
 	const char *reading_path; /* the read-only socket (flags/api_mounts.h) */
 	int64_t engine_since_ns; /* Unix ns: the engine's socket is no older */
-	int api_is_new; /* that socket is younger than the containers that exist */
+	int api_is_new; /* the socket at api_path is newer than the existing containers */
 	/* Ids of tasks that have files from an earlier process, each ended by a line break; only
 	 * for worker_new. */
 	struct slice left_files;
-	struct slice fences; /* likewise, from that process's last EFFECT_TRANSFERS */
-	struct slice confirmations; /* likewise */
-	struct slice stored, stored_error; /* likewise: the last EFFECT_STORE, or why it is lost */
+	/* from the previous process's last EFFECT_TRANSFERS; only for worker_new */
+	struct slice fences;
+	struct slice confirmations; /* from the same effect as `fences`; only for worker_new */
+	/* the last EFFECT_STORE, or why it is lost; only for worker_new */
+	struct slice stored, stored_error;
 	/* For the node's description. If it changes between two steps, the next step reports it (a
 	 * TIMER event suffices). NULL: not reported. */
 	const struct tls_info *tls;
-	const int64_t *cert_ends_s; /* likewise, as the next */
+	/* this and the next field are reported in the same way as `tls` */
+	const int64_t *cert_ends_s;
 	const struct strings *contacts;
 	int is_clone; /* another host runs this node: stop its containers, and take no tasks */
 	const char *tunnel_key; /* public, in base64; "": none yet */
-	const char *const *encryption_obstacle; /* as in the description; may be NULL */
-	const struct strings *devices; /* likewise (model/devices.h); may be NULL */
-	const int *engine_limits_logs; /* its own settings give logs a size; may be NULL */
-	const char *dns_options; /* the engine's, or else the host's, with blanks; may be NULL */
+	/* reported in the node's description; may be NULL */
+	const char *const *encryption_obstacle;
+	/* for the node's description (model/devices.h); may be NULL */
+	const struct strings *devices;
+	/* the engine's own settings limit the size of logs; may be NULL */
+	const int *engine_limits_logs;
+	/* the engine's or else the host's resolver options, separated by blanks; may be NULL */
+	const char *dns_options;
 	const uint32_t *emulated; /* a set of engine/processor.h; may be NULL */
 	const struct session_load *load; /* reported when its number changes; may be NULL */
 	/* When the kernel's count of kills for memory was last seen to rise, or 0; may be NULL */
 	const uint64_t *oom_kill_ms;
-	const struct problems *problems; /* of the driver, likewise; may be NULL */
+	/* the driver's own problems, reported when they change; may be NULL */
+	const struct problems *problems;
 	const struct worker_program *program; /* NULL: no upgrades */
 	struct ip named_address; /* see `named` in network/data_plane.h; may be not set */
 	uint16_t transfer_port; /* the cluster port; 0: the driver has no transfers */

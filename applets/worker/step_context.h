@@ -12,11 +12,11 @@ struct step_context {
 	struct worker_config config;
 	struct rng rng;
 	struct problems problems; /* found by the worker itself */
-	uint64_t last_id; /* of an engine call or a job */
+	uint64_t last_id; /* the last id given to an engine call or a job */
 	uint64_t retry_ms; /* the earliest retry of a task or network; 0: none */
 	int64_t started_ns; /* Unix ns of the daemon's start */
-	struct effects *fx; /* of the current step, like all below */
-	struct arena *arena; /* that of fx */
+	struct effects *fx; /* this and all following fields belong to the current step */
+	struct arena *arena; /* the arena of fx */
 	uint64_t now_ms;
 	int64_t wall_ns;
 };

@@ -16,7 +16,7 @@ enum { NOTE_BUCKET_BITS = 15, NOTE_MESSAGE_MAX = 256 };
 
 struct array_note {
 	struct array_note *next_in_bucket, *next_in_block;
-	_Atomic uintptr_t items; /* by hide_address; 0: the note is unused */
+	_Atomic uintptr_t items; /* the array's address, by hide_address; 0 if the note is unused */
 	uintptr_t declared_list; /* by hide_address, or 0 */
 	size_t size;
 	const char *type; /* NULL until an access names it */
@@ -24,7 +24,7 @@ struct array_note {
 
 static struct array_note *note_buckets[1 << NOTE_BUCKET_BITS];
 
-/* Inverts an address. The leak sanitizer would not report a block that a note points to. */
+/* Inverts an address, so that a note does not hide a leaked block from the leak sanitizer. */
 static uintptr_t hide_address(const void *address)
 {
 	return ~(uintptr_t)address;

@@ -12,7 +12,7 @@ enum token_kind {
 	TOKEN_COLOUR,
 	TOKEN_SEQUENCE,
 	TOKEN_UNSAFE,
-	TOKEN_UNFINISHED, /* the next bytes decide; without them, the first byte is unsafe */
+	TOKEN_UNFINISHED, /* needs more bytes; if none come, the first byte is unsafe */
 };
 
 struct escape_token {

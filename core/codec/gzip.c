@@ -56,7 +56,7 @@ struct gzip *gzip_new(enum gzip_effort effort)
 void gzip_free(struct gzip *g)
 {
 	if (g)
-		(void)deflateEnd(&g->z); /* it only says whether the stream was complete */
+		(void)deflateEnd(&g->z); /* the result only says whether the stream was complete */
 	mem_free(g);
 }
 
@@ -70,7 +70,8 @@ void gzip_feed(struct gzip *g, struct slice data, int is_last, struct buf *out)
 		g->z.avail_out = STEP_BYTES;
 		if (!g->z.next_out)
 			return;
-		(void)deflate(&g->z, is_last ? Z_FINISH : Z_SYNC_FLUSH); /* avail_out tells all */
+		/* avail_out shows the whole outcome */
+		(void)deflate(&g->z, is_last ? Z_FINISH : Z_SYNC_FLUSH);
 		out->len += STEP_BYTES - g->z.avail_out;
 	}
 }
@@ -81,7 +82,8 @@ void gzip_pause(struct gzip *g, int is_paused, struct buf *out)
 	g->z.avail_out = STEP_BYTES;
 	if (!g->z.next_out)
 		return;
-	(void)deflateParams(&g->z, is_paused ? 0 : g->level, Z_DEFAULT_STRATEGY); /* or it stays */
+	/* on failure, the level stays unchanged */
+	(void)deflateParams(&g->z, is_paused ? 0 : g->level, Z_DEFAULT_STRATEGY);
 	out->len += STEP_BYTES - g->z.avail_out;
 }
 
@@ -115,7 +117,7 @@ int gzip_reader_next(struct gzip_reader *r, struct slice *in, char *out, uint32_
 	if (r->is_whole && !in->len)
 		return 0;
 	if (r->is_whole)
-		(void)inflateReset(&r->z); /* likewise */
+		(void)inflateReset(&r->z); /* it fails only for an invalid z_stream */
 	r->z.next_in = (const Bytef *)in->data;
 	r->z.avail_in = (uInt)in->len;
 	r->z.next_out = (Bytef *)out;

@@ -1,5 +1,5 @@
-/* Implements json_list.h. It links the elements as cJSON's parser does, but for the last one's
- * address, which only cJSON's own changes need. */
+/* Implements json_list.h. Links the elements as cJSON's parser does, but omits the pointer to the
+ * last element, which only cJSON's editing functions need. */
 #include "codec/json_list.h"
 #include <cJSON.h>
 
@@ -11,7 +11,7 @@ static struct slice skip_json_blanks(struct slice text)
 	return text;
 }
 
-/* Takes an element and the blanks after it. */
+/* Parses one element, and removes it and the following blanks from *text. */
 static int take_list_element(struct arena *a, struct slice *text, cJSON **element,
 			     struct errmsg *msg)
 {

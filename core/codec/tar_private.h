@@ -9,7 +9,7 @@ struct tar_header {
 	char type;
 	char link[100], magic[6], version[2], user[32], group[32], major[8], minor[8];
 	union {
-		char prefix[155]; /* of the name, in POSIX's format */
+		char prefix[155]; /* the first part of the name, in POSIX's format */
 		struct {
 			char unused[41], extents[4][24], has_more, size[12];
 		} sparse; /* in GNU's format */
@@ -34,7 +34,8 @@ static inline uint64_t tar_padding_of(uint64_t size)
 
 /* Appends the text (acl(5)) of an attribute's value. Returns 0 if the value is no ACL. */
 [[nodiscard]] int tar_acl_build(struct slice value, struct buf *text);
-/* The other way. ERR_CORRUPT, or ERR_UNSUPPORTED for a name without its number. */
+/* Converts an ACL's text to the attribute's value. Returns ERR_CORRUPT, or ERR_UNSUPPORTED for a
+ * name without its number. */
 [[nodiscard]] int tar_acl_parse(struct arena *a, struct slice text, struct slice *value);
 /* Returns the mode with the ACL's mask as the group's rights, as Linux has it. */
 uint32_t tar_acl_mode(struct slice value, uint32_t mode);
@@ -42,7 +43,7 @@ uint32_t tar_acl_mode(struct slice value, uint32_t mode);
 /* What pax records say beyond the entry. */
 struct tar_pax {
 	uint64_t stored; /* bytes of data in the archive */
-	int is_sparse; /* they begin with a map, and the entry has the file's size */
+	int is_sparse; /* the data begins with a map, and the entry has the file's real size */
 	struct slice sparse_path, acls[TAR_ACLS];
 };
 
@@ -50,7 +51,7 @@ struct tar_pax {
  * tar_read_next; msg does not say where. */
 [[nodiscard]] int tar_pax_apply(struct arena *a, struct slice records, struct tar_entry *e,
 				struct tar_pax *pax, struct errmsg *msg);
-/* To be called after the entry's last records. Errors likewise. */
+/* Call it after the entry's last records. Errors are as for tar_pax_apply. */
 [[nodiscard]] int tar_pax_finish(struct arena *a, struct tar_entry *e, const struct tar_pax *pax,
 				 struct errmsg *msg);
 #endif

@@ -282,7 +282,7 @@ static int find_tar_kind(char type, int is_layer, struct tar_entry *e)
 		return 0;
 	e->kind = kinds[found - types];
 	if (e->kind == TAR_FILE && e->path.len && e->path.data[e->path.len - 1] == '/' &&
-	    !(is_layer && type)) /* as in v7 */
+	    !(is_layer && type)) /* a trailing slash marks a folder, as in v7 tar */
 		e->kind = TAR_FOLDER;
 	return 1;
 }
@@ -361,7 +361,7 @@ static int take_entry_header(struct tar_reader *r, const struct tar_header *h, s
 	r->stored = e->kind == TAR_FILE ? pax.stored : 0;
 	if (e->kind != TAR_FILE) {
 		e->size = 0;
-		/* Such as the listing of GNU's type 'D'. */
+		/* Skip the data of other types, such as the listing of GNU's type 'D'. */
 		if (!r->is_layer && (h->type < '1' || h->type > '6'))
 			r->skipped = pax.stored + tar_padding_of(pax.stored);
 	} else if (h->type == 'S') {
@@ -497,7 +497,8 @@ void tar_read_spoil(const struct tar_reader *r, struct buf *out)
 	static const char text[] = "This archive is incomplete.\n";
 	size_t n = (size_t)tar_padding_of(r->offset) + TAR_BLOCK;
 
-	/* Within a file, the missing data shows. More bytes could complete it with wrong ones. */
+	/* Inside a file's data, readers notice the truncation. Extra bytes could complete the file
+	 * with wrong content. */
 	if (r->state == READS_DATA || r->state == READS_END || !r->offset)
 		return;
 	for (size_t i = 0; i < n; i++)

@@ -90,7 +90,8 @@ static void put_tar_names(struct tar_header *h, const struct tar_entry *e, struc
 	memcpy(h->name, name.data, is_long_name ? sizeof(h->name) : name.len);
 	if (e->link.len)
 		memcpy(h->link, e->link.data, is_long_link ? sizeof(h->link) : e->link.len);
-	/* Else readers convert the names from UTF-8, and fail for other bytes or locales. */
+	/* Without this record, readers convert the names from UTF-8, and fail for other bytes or
+	 * locales. */
 	if ((is_long_name && has_high_byte(name)) || (is_long_link && has_high_byte(e->link)))
 		add_pax_record(records, SLICE("hdrcharset"), SLICE("BINARY"));
 	if (is_long_name)

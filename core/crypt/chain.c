@@ -13,7 +13,7 @@ struct shown {
 };
 
 struct extension {
-	struct slice list; /* data NULL: the certificate lacks it */
+	struct slice list; /* its data is NULL if the certificate lacks the extension */
 	const char *critical; /* the byte that marks it as critical, or NULL */
 };
 
@@ -172,9 +172,9 @@ static void pass_bytes(br_x509_minimal_context *x, const char *from, const char 
 }
 
 /*
- * Passes a certificate to BearSSL, which refuses a critical extension that it does not know. So for
- * those that this file has checked, its parser reads "not critical", and its hash gets the signed
- * byte. checked: two such bytes, or NULL.
+ * Passes a certificate to BearSSL, which refuses a critical extension that it does not know. For
+ * the extensions that this file has checked, BearSSL's parser is given "not critical", while its
+ * hash gets the original byte. `checked` points to two such "critical" bytes; each may be NULL.
  */
 static void pass_certificate(br_x509_minimal_context *x, struct slice der,
 			     const char *const checked[2])
@@ -246,7 +246,7 @@ static unsigned check_listed(br_x509_minimal_context *x, const struct chain_host
 	br_x509_decoder_push(&d, own->der.data, own->der.len);
 	if (!br_x509_decoder_get_pkey(&d) || !own->subject.data)
 		return BR_ERR_X509_UNEXPECTED;
-	/* BearSSL wants the subject with its head. */
+	/* BearSSL wants the subject with its DER tag and length. */
 	for (struct slice field = name; body.len && field.data != own->subject.data;) {
 		name = body;
 		field = next_any(&body, &tag);
@@ -277,7 +277,8 @@ static const struct shown *find_next_link(const struct shown *const *path, size_
 	return end;
 }
 
-/* Searches depth first. A path is checked when it cannot grow: that covers its beginnings, too. */
+/* Searches depth first. A path is checked only when it cannot be extended, because that check also
+ * covers its prefixes. */
 static unsigned check_all_paths(br_x509_minimal_context *x, const struct chain_host *host,
 				const struct shown *all, const struct shown *end)
 {

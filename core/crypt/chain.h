@@ -7,7 +7,8 @@
 
 enum {
 	CHAIN_SENT_MAX = 16, /* certificates that are looked at; public servers send up to 5 */
-	CHAIN_BYTES_MAX = 64 << 10, /* of all of them; one with 1,000 names has 25 KB */
+	/* the size of all certificates; one with 1,000 names has 25 KB */
+	CHAIN_BYTES_MAX = 64 << 10,
 	CHAIN_DEPTH_MAX = 8, /* certificates in one path */
 	CHAIN_TRIES_MAX = 16, /* paths that are checked: each costs its signatures */
 	/* Errors beside BearSSL's, which leaves these numbers free. */
@@ -25,7 +26,7 @@ enum chain_extension {
 
 /* The server for which a certificate must be valid. */
 struct chain_host {
-	const char *name; /* NULL: it is addressed by IP */
+	const char *name; /* the host name, or NULL for a server that is addressed by IP */
 	uint8_t address[16];
 	size_t address_len; /* 4 or 16; 0 with a name */
 };

@@ -32,7 +32,8 @@ struct calling {
 
 struct handshake {
 	struct tls *tls;
-	struct calling *calling; /* NULL: we are the server, with the following */
+	/* the client's engine, or NULL for a server, which uses the fields below */
+	struct calling *calling;
 	struct site_config config;
 	struct site_signature signature;
 	struct buf hello; /* the records that came before our first answer */
@@ -48,10 +49,10 @@ union cipher {
 
 struct bear {
 	struct tls_channel channel;
-	struct handshake *handshake; /* NULL: it has ended */
+	struct handshake *handshake; /* NULL after the handshake */
 	char *part; /* the beginning of a record */
 	size_t part_len;
-	size_t text_max; /* that the peer takes in one record */
+	size_t text_max; /* the most plaintext that the peer accepts in one record */
 	union cipher in, out;
 };
 
@@ -155,7 +156,7 @@ static void take_handshake_record(struct bear *b, struct slice record, struct bu
 		advance_bear_handshake(b, record, out);
 }
 
-/* Takes a whole record. Returns its text, which is inside the record. */
+/* Processes a whole record. Returns its plaintext, which lies inside the record. */
 static struct slice take_bear_record(struct bear *b, char *record, size_t size, struct buf *out)
 {
 	size_t len = size - HEAD;
@@ -306,7 +307,7 @@ static struct bear *new_bear(void)
 	return b;
 }
 
-/* Weak like the next two, so that channel_openssl.c can replace it. */
+/* This and the next two functions are weak symbols, so that channel_openssl.c can replace them. */
 __attribute__((weak)) int channel_has_openssl(void)
 {
 	return 0;

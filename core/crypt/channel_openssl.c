@@ -19,10 +19,10 @@
 #include "tls_private.h"
 
 enum {
-	HANDSHAKE_BYTES = 96 << 10, /* of the heap, roughly, as the next */
+	HANDSHAKE_BYTES = 96 << 10, /* this and OPEN_BYTES estimate a connection's heap use */
 	OPEN_BYTES = 16 << 10,
 	FLIGHT_MAX = 2 * WEB_DER_MAX,
-	SIGNATURE_RSA = 1, /* RFC 5246, 7.4.1.4.1, as the next two */
+	SIGNATURE_RSA = 1, /* this and the next values are from RFC 5246, 7.4.1.4.1 */
 	SIGNATURE_ECDSA = 3,
 	HASH_SHA256 = 4,
 	HASH_SHA512 = 6,
@@ -46,11 +46,12 @@ struct served {
 	struct tls_channel channel;
 	SSL *ssl;
 	struct site_config config;
-	struct called *called; /* NULL: we are the server */
+	struct called *called; /* the client's state, or NULL for a server */
 	struct slice in; /* during a call: the records to read, and where to write */
 	struct buf *out;
 	size_t greeted; /* bytes received during the handshake */
-	struct buf early, flight; /* received, and to send, around channel_sign */
+	/* bytes received, and bytes to send, while channel_sign is pending */
+	struct buf early, flight;
 	int may_sign; /* the certificate is set */
 	int is_signed;
 };
@@ -353,7 +354,8 @@ static bool is_trusted_client(struct served *s, struct slice sent)
 static int check_sent_chain(X509_STORE_CTX *store, void *unused)
 {
 	SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
-	const STACK_OF(X509) *chain = X509_STORE_CTX_get0_untrusted(store); /* its own is first */
+	/* the peer's own certificate is first */
+	const STACK_OF(X509) *chain = X509_STORE_CTX_get0_untrusted(store);
 	struct served *s = BIO_get_data(SSL_get_rbio(ssl));
 	struct buf sent;
 
@@ -449,7 +451,8 @@ static size_t decrypt_with_openssl(struct tls_channel *c, char *records, size_t 
 		buf_add_slice(out, buf_slice(&s->flight));
 		buf_done(&s->flight);
 		c->phase = CHANNEL_HANDSHAKE;
-		/* The client has not seen our answer yet: so these have no text. */
+		/* The client has not seen our answer yet, so the early records contain no
+		 * application data. */
 		(void)read_served_text(s, buf_slice(&s->early), text);
 		buf_consume(&s->early, s->early.len - s->in.len);
 		s->in = (struct slice){ records, n };

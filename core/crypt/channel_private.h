@@ -13,11 +13,12 @@ struct tls_channel {
 	int is_closed; /* our close_notify is written */
 	bool is_tls13;
 	char *client_name; /* on the heap, or NULL */
-	int err; /* of the fault; 0: ERR_CORRUPT */
+	int err; /* the error code of `fault`; 0 means ERR_CORRUPT */
 	struct errmsg *fault; /* on the heap, or NULL */
 };
 
-/* As the functions of channel.h, which check the phase and free the struct. */
+/* A library's implementation of channel.h. The functions of channel.h check the phase and free the
+ * struct. */
 struct channel_kind {
 	size_t (*decrypt)(struct tls_channel *c, char *records, size_t n, char *text,
 			  struct buf *out);

@@ -82,7 +82,7 @@ static void write_crypt(const char *password, const char *hash, struct buf *out)
 	struct crypt_data *data = mem_new(sizeof(*data));
 	const char *result = crypt_r(password, hash, data);
 
-	if (result && *result != '*') /* that is an error */
+	if (result && *result != '*') /* a result that starts with '*' is an error */
 		buf_add_str(out, result);
 	mem_wipe(data, sizeof(*data));
 	mem_free(data);

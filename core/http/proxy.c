@@ -18,7 +18,7 @@ static int is_visible_ascii(struct slice text)
 	return 1;
 }
 
-/* Splits "name", "name:port" or "[IPv6]:port". *port stays without one. */
+/* Splits "name", "name:port" or "[IPv6]:port". *port is unchanged if the text has no port. */
 static int split_name_and_port(struct slice text, struct slice *name, uint16_t *port)
 {
 	if (ip_split(text, name, port) < 0)

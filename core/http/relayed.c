@@ -67,7 +67,7 @@ void relayed_end(struct relayed *r, int status, const char *why)
 	r->has_head = 1;
 }
 
-/* The field comes last, because Podman reads only the first of its name. */
+/* The field is added last, because Podman reads only the first field of a name. */
 void relayed_allow_one_request(struct buf *out)
 {
 	static const char field[] = "\r\nConnection: close";

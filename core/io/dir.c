@@ -17,8 +17,8 @@
 enum {
 	RECORDS_BYTES = 8192,
 	OPEN_TO_LIST = O_RDONLY | O_DIRECTORY | O_CLOEXEC,
-	IS_REMOVAL = 1 << 8, /* beside enum dir_flag */
-	REMOVE_DEPTH_MAX = FILE_PATH_MAX / 2, /* all that a path can name */
+	IS_REMOVAL = 1 << 8, /* an internal flag, in addition to enum dir_flag */
+	REMOVE_DEPTH_MAX = FILE_PATH_MAX / 2, /* the deepest level that a path can name */
 	REMOVE_PASSES = 3, /* network file systems may skip names while others are removed */
 };
 
@@ -110,7 +110,7 @@ struct tree_walk {
 	struct tree_level {
 		struct dir names;
 		size_t path_length;
-	} *levels; /* the first only names the top */
+	} *levels; /* levels[0] holds only the name of the top entry */
 };
 
 /* Returns the entry for the current name of the innermost folder. */
@@ -199,7 +199,8 @@ int dir_walk(const char *path, unsigned flags,
 
 	w.levels = mem_new(sizeof(*w.levels));
 	w.levels[0].names = (struct dir){ .fd = AT_FDCWD, .name = path };
-	buf_init(&w.path, strlen(path) + (size_t)REMOVE_DEPTH_MAX * RECORDS_BYTES); /* all fit */
+	/* large enough for any path */
+	buf_init(&w.path, strlen(path) + (size_t)REMOVE_DEPTH_MAX * RECORDS_BYTES);
 	int result = enter_entry(&w);
 
 	while (w.depth && !result)

@@ -95,7 +95,8 @@ int output_printf(int to, const char *format, ...)
 	va_start(args, format);
 	buf_vprintf(&text, format, args);
 	va_end(args);
-	/* Unbuffered, a reader such as `grep -q` would end `init` by SIGPIPE between two lines. */
+	/* Buffer the output for pipes. Otherwise a reader such as `grep -q` could kill `init` by
+	 * SIGPIPE between two lines. */
 	if (to != OUTPUT_OUT || streams[to].is_terminal || streams[to].is_discarded) {
 		err = output_write(to, buf_slice(&text));
 	} else if (fputs(buf_str(&text), stdout) < 0) {

@@ -102,7 +102,8 @@ enum {
 	MAY_READ = MAY_READ_FILE | 1 << 3, /* also folders */
 	MAY_UNLINK = 1 << 5,
 	MAY_SYMLINK = 1 << 12,
-	/* All of version 2. Version 1 refuses that set, and would allow no link between folders. */
+	/* All rights of Landlock version 2. Version 1 refuses this set, and would allow no link
+	 * between folders. */
 	MAY_ALL = (1 << 14) - 1,
 };
 
@@ -124,9 +125,10 @@ static int allow_folder(int ruleset, const struct sandbox_folder *folder)
 
 	if (rule.fd < 0)
 		return 1;
-	(void)fstat(rule.fd, &st); /* else the path gets no rule */
+	(void)fstat(rule.fd, &st); /* on failure, the path gets no rule */
 	if (S_ISREG(st.st_mode))
-		rule.allowed &= MAY_READ_FILE | MAY_WRITE; /* the kernel refuses the others */
+		/* the kernel refuses other rights for a file */
+		rule.allowed &= MAY_READ_FILE | MAY_WRITE;
 	result = S_ISREG(st.st_mode) || S_ISDIR(st.st_mode) ?
 			 syscall(ADD_RULE, ruleset, RULE_PATH_BENEATH, &rule, 0) :
 			 0;
@@ -173,7 +175,7 @@ enum {
 	RESTORE = SANDBOX_RESTORE,
 	NARROW = SANDBOX_NARROW,
 	FILES = SERVE | STORE,
-	ANY = 0, /* every process */
+	ANY = 0, /* allowed to every process */
 };
 
 #define CALL(name, rights) { SYS_##name, (rights), 0, 0, 0 }

@@ -15,7 +15,8 @@
 
 enum { STREAMS = 3 };
 
-/* one_by_one: what to do before Linux 5.9, where that takes long with a high limit. */
+/* one_by_one: before Linux 5.9, close each descriptor separately, which is slow with a high
+ * limit. */
 static void close_files(unsigned first, unsigned last, bool one_by_one)
 {
 	struct rlimit limit = { 0 };
@@ -91,7 +92,8 @@ static int become_program(const struct spawn_program *p, pid_t parent, int kept,
 	if (p->root && (chroot(p->root) < 0 || chdir("/") < 0))
 		return errno;
 	if (p->closes_others)
-		close_all_but(kept, kept, false); /* the parent waits meanwhile */
+		/* not one by one, because the parent is waiting */
+		close_all_but(kept, kept, false);
 	if (p->ignored_signal)
 		signal(p->ignored_signal, SIG_IGN);
 	if (p->default_signal)
@@ -133,7 +135,8 @@ static _Noreturn void run_spawned_child(const struct spawn_program *p, pid_t par
 	}
 	report = lift_descriptor(report);
 	error = become_program(p, parent, report, mask);
-	(void)!write(report, &error, sizeof(error)); /* else the exit status remains */
+	/* if this fails, the exit status still shows the failure */
+	(void)!write(report, &error, sizeof(error));
 	_exit(SPAWN_FAILED);
 }
 
@@ -156,7 +159,8 @@ pid_t spawn_start(const struct spawn_program *p, struct errmsg *msg)
 	sigset_t all, mask;
 	pid_t pid;
 
-	(void)!pipe2(report, O_CLOEXEC); /* a daemon without descriptors still needs its helpers */
+	/* go on without a pipe: a daemon that is out of descriptors still needs its helpers */
+	(void)!pipe2(report, O_CLOEXEC);
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, &mask);
 	pid = start_spawned_child(p, report[1], &mask);

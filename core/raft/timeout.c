@@ -1,14 +1,15 @@
 /*
- * The election timeout follows the delays that living members show, so that slow hosts keep their
- * leader and fast hosts replace a silent one quickly. Leader and followers hear each other every
- * RAFT_HEARTBEAT_MS. A longer silence counts only if it ends with a message on the same connection:
- * a member that has died, or restarted, teaches nothing. Raft's safety does not depend on timeouts.
+ * The election timeout adapts to the delays of live members, so that slow hosts keep their leader
+ * and fast hosts quickly replace a silent one. Leader and followers exchange messages every
+ * RAFT_HEARTBEAT_MS. A longer silence is used only if it ends with a message on the same
+ * connection, because a member that died or restarted says nothing about delays. Raft's safety does
+ * not depend on timeouts.
  */
 #include "private.h"
 
 enum {
 	USUAL_GAP_MS = 2 * RAFT_HEARTBEAT_MS,
-	MARGIN = 3, /* the next delay may be so many times the longest one */
+	MARGIN = 3, /* the timeout is this multiple of the longest observed delay */
 };
 
 static void learn_from_gap(struct raft *r, uint64_t gap_ms, uint64_t now_ms)

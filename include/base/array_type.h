@@ -24,10 +24,10 @@ struct array_note; /* private */
 struct array_access {
 	const void *items;
 	size_t count;
-	size_t size; /* of one element */
+	size_t size; /* the size of one element */
 	const char *type; /* a static text, or NULL if unknown; "const" and blanks are ignored */
 	const void *list; /* the variable that holds items and count */
-	bool is_declared; /* that variable never holds elements of another type */
+	bool is_declared; /* `list` never holds elements of another type */
 	const char *file;
 	unsigned line;
 };

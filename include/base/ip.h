@@ -89,7 +89,8 @@ bool ip_is_loopback(struct ip a);
 bool ip_is_link_local(struct ip a);
 /* Returns true if a host can have the address: it is set, and no multicast or reserved one. */
 bool ip_is_unicast(struct ip a);
-/* Returns what limits count as one client: an IPv4 address, also from 64:ff9b::/96; else a /64. */
+/* Returns the address that identifies one client for limits: an IPv4 address, also one embedded in
+ * 64:ff9b::/96, or else the IPv6 /64. */
 struct ip ip_client(struct ip a);
 
 /* How far a port at "0.0.0.0" is open in IPv6. */
@@ -102,15 +103,15 @@ bool ip_dual_stack(struct ip a, enum ipv6_reach reach, struct ip *second);
 /* Parses "192.0.2.1", "2001:DB8::1", "[2001:db8::1]" or "::ffff:192.0.2.1", which is IPv4 (RFC
  * 4291, 2.2). 0, or ERR_INVALID: also for a zone, and for IPv4 with a leading zero. */
 [[nodiscard]] int ip_parse(struct slice text, struct ip *out);
-/* Splits "HOST", "HOST:PORT" or "[IPV6]:PORT". A text with several colons and without brackets is
- * all host. *host has no brackets; *port stays without a port. 0, or ERR_INVALID: no host, no
- * address in the brackets, or a port outside 1-65535. */
+/* Splits "HOST", "HOST:PORT" or "[IPV6]:PORT". A text with several colons and no brackets is all
+ * host. *host has no brackets, and *port is unchanged if the text has no port. Returns 0, or
+ * ERR_INVALID for a missing host, brackets without an address, or a port outside 1-65535. */
 [[nodiscard]] int ip_split(struct slice text, struct slice *host, uint16_t *port);
-/* Parses "192.0.2.1:80" or "[2001:db8::1]:80". *port stays if the text has no port, but must not
- * stay 0. 0 or ERR_INVALID. */
+/* Parses "192.0.2.1:80" or "[2001:db8::1]:80". If the text has no port, *port is the default, and
+ * must not be 0. Returns 0 or ERR_INVALID. */
 [[nodiscard]] int ip_parse_port(struct slice text, struct ip *out, uint16_t *port);
-/* Parses "10.0.0.0/8", "fd00::/8", or one address. Clears the bits after the prefix, and then
- * returns 1 if one was set, else 0. ERR_INVALID. */
+/* Parses "10.0.0.0/8", "fd00::/8", or one address, and clears the bits after the prefix. Returns 1
+ * if any of these bits was set, 0 if none was, or ERR_INVALID. */
 [[nodiscard]] int ip_parse_subnet(struct slice text, struct ip_subnet *out);
 
 /* These write the usual form (RFC 5952) into out, and return out. */
@@ -130,8 +131,9 @@ bool ip_overlap(const struct ip_subnet *a, const struct ip_subnet *b);
  * not the first of the subnet. */
 [[nodiscard]] int ipv4_parse_subnet(struct slice text, uint32_t *address, uint8_t *bits);
 void ipv4_format(uint32_t address, char out[IPV4_TEXT_MAX]);
-/* Parses a network's "fd00:1::/64", as strictly; the length must be 1-96. */
+/* Parses a network's subnet, such as "fd00:1::/64", as strictly as ipv4_parse_subnet. The length
+ * must be 1-96. */
 [[nodiscard]] int ipv6_parse_subnet(struct slice text, struct ip_subnet *out);
-/* Returns the address in that subnet that belongs to an IPv4 address: it ends in its 4 bytes. */
+/* Returns the IPv6 address in the subnet whose last 4 bytes are this IPv4 address. */
 struct ip ip_in_network(const struct ip_subnet *subnet, uint32_t ipv4);
 #endif

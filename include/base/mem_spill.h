@@ -3,7 +3,7 @@
 #define SB_BASE_MEM_SPILL_H
 #include <stddef.h>
 
-/* The first three return NULL or 0 to leave the call to the heap. */
+/* The first three callbacks return NULL or 0 to let the normal heap handle the call. */
 struct mem_spill {
 	void *(*create)(size_t n);
 	void *(*resize)(void *p, size_t n);
@@ -11,9 +11,10 @@ struct mem_spill {
 	void (*passed)(size_t n);
 };
 
-enum { MEM_PASS_BYTES = 1 << 20 }; /* a loop over more calls mem_passed in between */
+/* a loop over more bytes than this calls mem_passed as it goes */
+enum { MEM_PASS_BYTES = 1 << 20 };
 
-/* Keeps the pointer. */
+/* Installs the callbacks. Stores the pointer, without copying the struct. */
 void mem_spill_to(const struct mem_spill *spill);
 /* Notes that a loop has gone over n bytes of what may be a large allocation. */
 void mem_passed(size_t n);

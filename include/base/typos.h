@@ -4,7 +4,7 @@
 #include "base/slice.h"
 
 enum {
-	TYPOS_MAX = 2, /* between a wrong name and the name that is suggested for it */
+	TYPOS_MAX = 2, /* the most typos between a wrong name and its suggestion */
 	TYPOS_BYTES_MAX = 64, /* a longer text resembles no name */
 };
 
@@ -12,11 +12,11 @@ enum {
 struct typos {
 	struct slice typed;
 	struct slice nearest; /* one of the offered names; empty if none is near */
-	unsigned cost; /* of that name */
+	unsigned cost; /* the cost of the typos in `nearest` */
 };
 
-/* Returns how many letters must be added, removed or replaced to make the name of the typed text,
- * in any case (Levenshtein); TYPOS_BYTES_MAX for a longer text. */
+/* Returns how many letters must be added, removed or replaced to turn the typed text into the name,
+ * ignoring case (Levenshtein distance). Returns TYPOS_BYTES_MAX for a text longer than that. */
 unsigned typos_count(struct slice typed, struct slice name);
 /* Offers a known name, which must outlive the search. Two swapped letters are the likeliest
  * mistake, and of equally near names the first wins. A short text may have only one typo. */

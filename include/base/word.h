@@ -14,8 +14,9 @@ static inline uint64_t word_repeat(uint8_t byte)
 	return UINT64_C(0x0101010101010101) * byte;
 }
 
-/* Both return 0 if the word (bytes_get_u64) has no such byte, else marks for word_first. Marks may
- * be joined with |. limit: at most 128. */
+/* These two mark the bytes of a word (bytes_get_u64) that are below `limit`, or equal to `byte`.
+ * They return 0 if no byte matches, else marks for word_first, which may be joined with |. `limit`
+ * is at most 128. */
 static inline uint64_t word_mark_below(uint64_t word, uint8_t limit)
 {
 	return (word - word_repeat(limit)) & ~word & word_repeat(0x80);

@@ -15,13 +15,15 @@ struct gzip;
 /* Returns a stream for gzip_free, which also takes NULL. */
 struct gzip *gzip_new(enum gzip_effort effort);
 void gzip_free(struct gzip *g);
-/* Appends all that a reader needs to get the stream up to the end of `data`. Check out->failed. */
+/* Compresses `data` and flushes, so that a reader can decode everything so far. Check
+ * out->failed. */
 void gzip_feed(struct gzip *g, struct slice data, int is_last, struct buf *out);
-/* While paused, the stream takes data as it is: for what is compressed already. */
+/* While paused, the stream stores data without compressing it. Use it for data that is already
+ * compressed. */
 void gzip_pause(struct gzip *g, int is_paused, struct buf *out);
 
-/* Returns the format's CRC-32 of a stream that goes on with these bytes. crc: of all before them;
- * at first 0. */
+/* Returns gzip's CRC-32 after these bytes. `crc` is the CRC of all earlier bytes, or 0 at the
+ * start. */
 uint32_t gzip_crc32(uint32_t crc, struct slice bytes);
 
 /* Reads a stream of one or more members. */

@@ -15,7 +15,7 @@ enum {
 	TAR_BLOCK = 512,
 	TAR_EXTENSION_MAX = 1 << 20, /* bytes of one entry's long names and attributes */
 	TAR_GLOBAL_MAX = 4096, /* bytes of pax records for all entries: each entry applies them */
-	TAR_EXTENTS_MAX = 1 << 20, /* of one sparse file: 16 bytes each */
+	TAR_EXTENTS_MAX = 1 << 20, /* extents of one sparse file, at 16 bytes each */
 };
 
 enum tar_kind { TAR_FILE, TAR_HARD_LINK, TAR_SYMLINK, TAR_DEVICE, TAR_FOLDER, TAR_FIFO };
@@ -50,13 +50,14 @@ enum tar_event {
 };
 
 struct tar_reader {
-	struct tar_entry entry; /* read after TAR_ENTRY; valid until the next entry's first byte */
-	/* Read after TAR_DATA: a part of the input, and its place in the entry's file. Places only
-	 * grow, and stay within the file's size. What they omit is zeros. */
+	/* set by TAR_ENTRY; valid until the next entry's first byte is read */
+	struct tar_entry entry;
+	/* Set by TAR_DATA: a part of the input, and its offset in the entry's file. Offsets only
+	 * grow, and stay within the file's size. The gaps between them are zeros. */
 	struct slice data;
 	uint64_t data_at;
-	uint64_t offset; /* read: bytes taken so far */
-	uint64_t entries; /* read */
+	uint64_t offset; /* read-only: the bytes consumed so far */
+	uint64_t entries; /* read-only: the number of entries so far */
 	/* Set after tar_read_init: the archive is an image's layer, and is read as the engines read
 	 * it, with Go's archive/tar. They ignore ACLs' texts, global pax records, and all that
 	 * follows the end marker. */
@@ -67,12 +68,12 @@ struct tar_reader {
 	struct buf held; /* the block or extension that is being collected */
 	struct buf global, records, long_path, long_link;
 	struct buf extents; /* pairs of uint64_t: a place in the file, and a length */
-	size_t wanted; /* for `held` */
-	size_t extent_at; /* in `extents` */
-	uint64_t stored; /* bytes of the entry or extension that the archive has yet to bring */
+	size_t wanted; /* the number of bytes that `held` must reach */
+	size_t extent_at; /* the current offset in `extents` */
+	uint64_t stored; /* bytes of the entry or extension that are still to be read */
 	uint64_t skipped; /* bytes to pass over before the next header */
-	uint64_t numbers; /* that the map of a sparse file has yet to bring */
-	char extension; /* its type */
+	uint64_t numbers; /* numbers of a sparse file's map that are still to be read */
+	char extension; /* the type of the extension that is being collected */
 	int is_extended; /* an extension waits for its entry */
 };
 
@@ -84,7 +85,7 @@ void tar_read_done(struct tar_reader *r);
 /* At the input's end. Returns 0 if the archive had an entry and its end marker, else ERR_CORRUPT
  * or ERR_UNSUPPORTED with msg. */
 [[nodiscard]] int tar_read_end(struct tar_reader *r, struct errmsg *msg);
-/* For an archive that breaks off here: appends bytes with which other programs notice that. They
- * accept an archive without an end marker, if it ends between two entries. */
+/* For an archive that is cut off here: appends bytes that make other programs report an error. They
+ * would otherwise accept an archive without an end marker, if it ends between two entries. */
 void tar_read_spoil(const struct tar_reader *r, struct buf *out);
 #endif

@@ -11,7 +11,7 @@
 #include "crypt/site.h"
 
 enum {
-	CHANNEL_TEXT_MAX = 16384, /* in one record (RFC 5246, 6.2.1) */
+	CHANNEL_TEXT_MAX = 16384, /* the most plaintext in one record (RFC 5246, 6.2.1) */
 	CHANNEL_RECORD_MAX = 5 + CHANNEL_TEXT_MAX + 256, /* with header and tag (RFC 8446, 5.2) */
 	CHANNEL_HELLO_MAX = 32 << 10, /* a client's first flight; browsers send 2 KB */
 };
@@ -39,7 +39,7 @@ void channel_free(struct tls_channel *c);
 enum channel_phase channel_phase(const struct tls_channel *c);
 /* Returns why the channel has failed, or "". */
 const char *channel_fault(const struct tls_channel *c);
-/* Returns that failure as an error of web_error, or 0. */
+/* Returns the channel's failure as an error code of web_error, or 0. */
 [[nodiscard]] int channel_error(const struct tls_channel *c);
 /* Returns the protocol that both ends agreed on, or 0: none, or the handshake has not ended. */
 enum site_protocol channel_protocol(const struct tls_channel *c);
@@ -52,9 +52,9 @@ const char *channel_client_name(const struct tls_channel *c);
 size_t channel_bytes(const struct tls_channel *c);
 
 /*
- * Takes all n received bytes, and overwrites them. Writes their text to `text` and returns its
- * length, at most n + CHANNEL_RECORD_MAX. `text` may begin so many bytes, or more, before `records`
- * in the same memory. Appends to `out` what the handshake has to send.
+ * Decrypts all n received bytes, and overwrites them. Writes the plaintext to `text` and returns
+ * its length, at most n + CHANNEL_RECORD_MAX. `text` may share a buffer with `records` if it begins
+ * at least CHANNEL_RECORD_MAX bytes earlier. Appends to `out` what the handshake has to send.
  */
 size_t channel_decrypt(struct tls_channel *c, char *records, size_t n, char *text, struct buf *out);
 /* Appends the records for a text. is_last: also a close_notify, after which it appends nothing.

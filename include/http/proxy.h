@@ -12,7 +12,7 @@
 
 struct proxy_url {
 	int is_secure; /* https:// */
-	const char *name; /* or an address; IPv6 without [] */
+	const char *name; /* the host name or address; IPv6 without brackets */
 	uint16_t port;
 	const char *host; /* for the header Host: with the port, unless that is the usual one */
 	const char *host_and_port;
@@ -20,7 +20,7 @@ struct proxy_url {
 };
 
 struct proxy {
-	const char *name; /* NULL: connect directly */
+	const char *name; /* the proxy's host, or NULL to connect directly */
 	uint16_t port;
 	const char *headers; /* "Proxy-Authorization: ...\r\n", or "" */
 	const char

@@ -9,7 +9,7 @@
 
 struct relayed {
 	struct buf out; /* for the client; the caller consumes it */
-	int has_head; /* read: of the final answer */
+	int has_head; /* read-only: the head of the final response has been received */
 	struct buf head; /* private */
 };
 

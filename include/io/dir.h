@@ -15,18 +15,20 @@ struct strings;
 
 /* A listing: for (struct dir d = dir_open(path); dir_next(&d);) ... Zeroed, it has no names. */
 struct dir {
-	int fd; /* read: for openat and its kin; -1 once the folder is closed */
-	int error; /* read: the errno that has ended the listing, or 0 */
-	const char *name; /* read: the current name, valid until the next call */
-	uint64_t inode; /* read: its number */
-	int is_folder; /* read: its type; always 0 on file systems that list no types */
+	int fd; /* read-only: for openat and similar calls; -1 once the folder is closed */
+	int error; /* read-only: the errno that ended the listing, or 0 */
+	const char *name; /* read-only: the current name, valid until the next call */
+	uint64_t inode; /* read-only: the current name's inode number */
+	/* read-only: the name is a folder; always 0 on file systems that list no types */
+	int is_folder;
 	uint32_t at, end; /* private */
 	char *records; /* private */
 };
 
 /* Opens a folder, through links too. After a failure, the listing has an error and no names. */
 struct dir dir_open(const char *path);
-/* The same for a name in the folder `fd`, or "." for that folder itself. Refuses a link. */
+/* Works like dir_open, for a name in the folder `fd`, or "." for that folder itself. Refuses a
+ * link. */
 struct dir dir_open_at(int fd, const char *name);
 /* Returns 1 with the next name. At the end or an error, closes the folder and returns 0. If a
  * missing name could do harm, check `error` or dir_close afterwards. */
@@ -57,7 +59,7 @@ struct dir_entry {
 	const char *path; /* the walk's path, and "/NAME" for each level; may exceed PATH_MAX */
 	const char *name; /* within folder_fd; the top has the walk's path and AT_FDCWD */
 	int folder_fd;
-	int fd; /* with DIR_PINNED and no error: of O_PATH, and the visitor must close it */
+	int fd; /* with DIR_PINNED and no error: an O_PATH descriptor that the visitor must close */
 	uint32_t depth; /* 0 for the top */
 	struct stat st;
 };

@@ -14,8 +14,9 @@
 
 enum { OUTPUT_OUT = 1, OUTPUT_ERR = 2 };
 
-/* Notes which streams are terminals, and which are the reading end of a pipe: that stands in for a
- * missing /dev/null, so its text is discarded. Comes early: a sandbox may forbid asking. */
+/* Records which streams are terminals, and which are the reading end of a pipe. Such a pipe
+ * replaces a missing /dev/null, so its text is discarded. Call it early, because a sandbox may
+ * forbid these queries. */
 void output_init(void);
 /* Writes what is still held, and ends the colours. Returns 0, or the errno by which standard output
  * has lost text at any time. */

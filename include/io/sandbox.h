@@ -1,5 +1,4 @@
-/* sandbox.h - takes from this process what it does not need: its user, files, capabilities and
- * system calls. I/O.
+/* sandbox.h - drops this process's privileges: user, files, capabilities and system calls. I/O.
  *
  * This limits what an attacker gains from a bug in a process that handles data from outside. If a
  * kernel or a container refuses one of the restrictions, the process runs without it.
@@ -40,7 +39,7 @@ enum sandbox_access {
 
 struct sandbox_folder {
 	const char *path;
-	enum sandbox_access access; /* to all that is below it */
+	enum sandbox_access access; /* applies to everything below the path */
 };
 
 /* Makes the working directory the root directory. */
@@ -49,8 +48,8 @@ void sandbox_enter(void);
 void sandbox_become(enum sandbox_user user);
 /* Returns 1 if this process, and so its parent, may send signals to another user's processes. */
 int sandbox_may_signal(void);
-/* Closes all files to this process but those below these folders; skips a missing folder. It is for
- * a process that needs more than one folder, and takes effect with Landlock of Linux 5.19. */
+/* Limits this process to the files below these folders, and skips a folder that is missing. Use it
+ * for a process that needs more than one folder. It takes effect with Landlock of Linux 5.19. */
 void sandbox_limit_files(const struct sandbox_folder *folders, size_t count);
 /* Drops all capabilities and system calls but those of `rights`, a set of enum sandbox_right. Other
  * system calls then fail with EPERM. Call it last. */

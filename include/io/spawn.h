@@ -22,7 +22,7 @@ struct loop;
 
 struct spawn_program {
 	const char *path; /* NULL: search argv[0] in $PATH */
-	const char *root; /* becomes its root folder, in which `path` is; NULL: ours */
+	const char *root; /* a folder to chroot into, which contains `path`; or NULL */
 	const char *const *argv; /* ended by NULL */
 	const char *const *environment; /* ended by NULL; NULL: ours */
 	/* Standard input, output and error: three descriptors, which stay the caller's, or the
@@ -32,8 +32,8 @@ struct spawn_program {
 	bool closes_others;
 	/* Gives the program the signals as they were before this loop's loop_signals; or NULL. */
 	const struct loop *loop;
-	int ignored_signal, default_signal; /* get SIG_IGN and SIG_DFL; 0: none */
-	int death_signal; /* the program gets it when its parent ends; 0: none */
+	int ignored_signal, default_signal; /* signals to set to SIG_IGN and to SIG_DFL, or 0 */
+	int death_signal; /* the signal that the program gets when its parent ends, or 0 */
 };
 
 /*
@@ -53,9 +53,9 @@ struct spawn_copy {
 	/* Closes all descriptors above 2 but those in `kept`, so that other nodes notice at once
 	 * when the parent ends. */
 	bool closes_others;
-	int kept[2]; /* a number below 3 stands for none */
+	int kept[2]; /* descriptors to keep open; a number below 3 means none */
 	bool has_own_session; /* goes to the background: the terminal's signals do not reach it */
-	int death_signal; /* the copy gets it when its parent ends; 0: none */
+	int death_signal; /* the signal that the copy gets when its parent ends, or 0 */
 };
 
 /* Copies this process with its memory, but without other threads. Returns 0 in the copy, and the

@@ -19,7 +19,7 @@ struct temporary {
 /* Until temporary_forget, an ending signal removes t, runs the signal's former handler, and ends
  * the process. */
 void temporary_track(struct temporary *t);
-/* Removes nothing. Ignores a t that is not tracked. */
+/* Stops tracking t, without removing the file. Does nothing if t is not tracked. */
 void temporary_forget(struct temporary *t);
 
 struct temporary_hold {

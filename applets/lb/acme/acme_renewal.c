@@ -8,7 +8,8 @@
 enum {
 	SHORT_LIFE_S = 10 * 86400,
 	HOUR_S = 3600,
-	LATEST_PERCENT = 85, /* whatever the authority says: at 90, lb reports a problem */
+	/* overrides the authority's window: at 90 percent, lb reports a problem */
+	LATEST_PERCENT = 85,
 	ATTEMPTS_MAX = 1000000,
 };
 

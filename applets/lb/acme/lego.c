@@ -10,9 +10,9 @@ enum { PART_MIN = 10 }; /* shorter parts of a value, such as "https://", are com
 
 enum { SLEEP_MAX_S = 60 }; /* without a Retry-After, lego sleeps for 30 s at most */
 
-enum { STATUS_TOO_OLD = 64 }; /* of the script below */
+enum { STATUS_TOO_OLD = 64 }; /* the exit status of the script below for an old lego */
 
-/* The entries of lego's log have no codes, so "msg" tells their kind. */
+/* lego's log entries have no codes, so their "msg" field identifies them. */
 #define LOG_POST_WAITS "Retry."
 #define LOG_GET_WAITS  "retrying request"
 #define LOG_CNAME      "dns01: Found CNAME entry."
@@ -21,7 +21,8 @@ enum { STATUS_TOO_OLD = 64 }; /* of the script below */
 #define ERROR_LIMITED " :: urn:ietf:params:acme:error:rateLimited :: "
 #define ERROR_CAUSES  "one or more domains had a problem: "
 
-/* The maker's image has /lego. Its help tells its age, because a build may lack a version. */
+/* The official image has /lego. The script detects an old lego by its help text, because a build
+ * may lack a version number. */
 static const char lego_script[] =
 	"set -e; PATH=$PATH:/; cd /tmp; help=$(lego --help)\n"
 	"case $help in *--log.format*) ;; *) exit 64 ;; esac\n"
@@ -66,7 +67,7 @@ static struct strings write_lego_command(const struct acme *a, const char *name,
 	return all;
 }
 
-/* Each variable is a file, too: some providers take only a path. */
+/* Each variable is also written to a file, because some providers accept only a path. */
 static struct labels write_lego_files(const struct acme *a, const struct restic_credentials *c)
 {
 	struct labels all = c->variables;
@@ -99,7 +100,7 @@ int lego_prepare(const struct acme *a, const struct lego_order *order, struct le
 	if (lego_secret_read(a->arena, order->dns, order->secret, &secret, msg) < 0)
 		return ERR_INVALID;
 	const struct restic_credentials *c = &secret.lines;
-	/* A path from the user's own computer would displace the host's authorities. */
+	/* A path from the user's own computer would replace the host's CA certificates. */
 	struct labels variables = labels_without(a->arena, &c->variables, "SSL_CERT_FILE");
 
 	/* A signature with lego's default, P-384, takes several times as long. A flag wins. */
@@ -135,8 +136,8 @@ struct lego lego_prepare_check(struct arena *a, const char *image)
 	};
 }
 
-/* Returns how many bytes at the text's start spell the character: plainly, as in a URL, or as in a
- * quoted string. 0: the text has another. */
+/* Returns the number of bytes at the start of the text that spell c: plainly, percent-encoded, or
+ * escaped with a backslash. Returns 0 if the text starts with another character. */
 static size_t match_spelling(struct slice text, char c)
 {
 	char code[sizeof("%ff")];

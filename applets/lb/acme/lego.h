@@ -18,10 +18,10 @@ struct lego {
 	struct strings command;
 	struct labels variables, files;
 	const char *authorities;
-	struct labels hidden; /* the secret's values, by their names */
+	struct labels hidden; /* the secret's values to hide in the log, by name */
 	struct errmsg said; /* the last entry of lego's log */
-	struct errmsg alias; /* the last name to which lego has followed a CNAME, or "" */
-	uint32_t told_s; /* lego has begun to sleep so long, and should be ended; or 0 */
+	struct errmsg alias; /* the last CNAME target that lego followed, or "" */
+	uint32_t told_s; /* seconds that lego has begun to sleep, or 0; if set, stop lego */
 };
 
 struct lego_order {
@@ -30,16 +30,16 @@ struct lego_order {
 	struct slice secret; /* lines NAME=VALUE, a private key, certificates */
 };
 
-/* Describes a run, in a->arena; call acme_register first. ERR_INVALID with msg, which does not
- * quote the secret. */
+/* Prepares a run of lego, allocated in a->arena. Call acme_register first. Returns ERR_INVALID with
+ * msg, which does not quote the secret. */
 [[nodiscard]] int lego_prepare(const struct acme *a, const struct lego_order *order,
 			       struct lego *lego, struct errmsg *msg);
 /* Describes a run that orders nothing, and succeeds if the image has a suitable lego. The result
  * borrows the image. */
 struct lego lego_prepare_check(struct arena *a, const char *image);
-/* Takes a line of lego's log. In lego->said, $NAME replaces each hidden value and each longer part
- * of one, and URLs lose their queries. */
+/* Processes a line of lego's log. In lego->said, each hidden value and each long part of one is
+ * replaced by $NAME, and the queries of URLs are removed. */
 void lego_take_line(struct lego *lego, struct slice line);
-/* Says why lego has ended with that status; or, for the status 0, why it is ended early. */
+/* Explains why lego exited with this status. With status 0, explains why we stop lego early. */
 void lego_explain(const struct lego *lego, int status, struct errmsg *msg);
 #endif

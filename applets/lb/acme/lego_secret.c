@@ -63,7 +63,7 @@ static void spare_lego_resolver(struct arena *a, struct lego_secret *s)
 	s->options = strings_with(a, &s->options, NO_RESOLVER_FLAG);
 }
 
-/* Knows the maker's names, also in a mirror. Of other images, only a run can tell. */
+/* Recognises the official image names, also in a mirror. Other images must be run to find out. */
 static bool is_named_lego_4(const char *image)
 {
 	const char *slash = strrchr(image, '/');

@@ -7,7 +7,7 @@
 #define SB_APPLETS_LB_ACME_LEGO_SECRET_H
 #include "applets/lib/model/restic.h"
 
-/* The step comes first, because `health` cuts a long text. */
+/* The advice comes first, because `health` truncates a long text. */
 #define LEGO_TOO_OLD \
 	"LEGO_IMAGE names lego 4, but swarmbox needs lego 5: remove that line from the secret, " \
 	"or name an image of lego 5, with 'swarmbox secret rotate'"
@@ -19,8 +19,9 @@ struct lego_secret {
 	struct restic_credentials lines;
 };
 
-/* dns: the setting acme-dns. text: lines NAME=VALUE, a private key, certificates. The result is in
- * a. ERR_INVALID with msg, which quotes no value. */
+/* Parses the secret into *out, allocated in a. `dns` is the setting acme-dns; `text` contains lines
+ * NAME=VALUE, a private key and certificates. Returns ERR_INVALID with msg, which quotes no
+ * value. */
 [[nodiscard]] int lego_secret_read(struct arena *a, const char *dns, struct slice text,
 				   struct lego_secret *out, struct errmsg *msg);
 #endif

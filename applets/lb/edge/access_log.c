@@ -12,9 +12,9 @@
 #include "io/clock.h"
 
 enum {
-	SPOOL_PAUSE_MS = 200, /* between two writes, each of which wakes the daemon, */
-	SPOOL_BATCH_BYTES = 64 << 10, /* unless so much waits */
-	LAST_TRIES = 10, /* before the process ends, LAST_PAUSE_MS apart */
+	SPOOL_PAUSE_MS = 200, /* the pause between two writes, each of which wakes the daemon */
+	SPOOL_BATCH_BYTES = 64 << 10, /* this many waiting bytes end the pause early */
+	LAST_TRIES = 10, /* attempts to flush before the process exits, LAST_PAUSE_MS apart */
 	LAST_PAUSE_MS = 5,
 };
 

@@ -13,19 +13,20 @@
 #include "io/log.h"
 #include "io/sock.h"
 
-enum { LOOKUP_EVERY_MS = 5000, LOOKUP_AGAIN_MS = 1000 }; /* again: after a failure */
+enum { LOOKUP_EVERY_MS = 5000, LOOKUP_AGAIN_MS = 1000 }; /* AGAIN applies after a failure */
 
 struct lb_finder {
 	struct background thread;
 	struct loop_timer timer;
 	struct lb_app *app;
 	int must_confine;
-	char name[ROUTE_HOST_MAX + 1]; /* the thread's, as are the next two */
+	char name[ROUTE_HOST_MAX + 1]; /* this and the next two fields belong to the thread */
 	struct ip addresses[ROUTER_ADDRESSES_MAX];
 	uint32_t count;
 };
 
-/* A host with both families is one backend. IPv4 works more often, unless only IPv6 has a route. */
+/* A host with IPv4 and IPv6 addresses is a single backend. Prefers IPv4, which works more often,
+ * unless only IPv6 has a route. */
 static enum ip_family family_of_backend(const struct addrinfo *found)
 {
 	int rank[IP_FAMILIES] = { 0 }; /* 1: it has an address; 2: with a route */

@@ -21,7 +21,7 @@ static const enum problem_kind certificate_problems[] = {
 	[CERTIFICATE_EARLY] = PROBLEM_CERTIFICATE_EARLY,
 };
 
-/* kept: the state whose problem stays. */
+/* Clears the certificate's date problems, except the problem for the state `kept`. */
 static void clear_date_problems(const char *name, enum certificate_state kept)
 {
 	for (int state = CERTIFICATE_ENDING; state <= CERTIFICATE_EARLY; state++)
@@ -148,7 +148,7 @@ static int has_loaded_certificate(const struct lb_app *app, const char *name)
 	return c && c->cert;
 }
 
-/* Until a subject has its certificate, its hosts keep their own, or else the stand-in. */
+/* Until a subject's certificate is issued, its hosts use their own or the stand-in. */
 static int load_route_certificates(struct lb_app *app, struct map *old,
 				   const struct lb_route *route, struct arena *a,
 				   struct errmsg *msg)
@@ -213,7 +213,8 @@ int lb_load_certificates(struct lb_app *app, struct errmsg *msg)
 	app->dates.context = app;
 	judge_certificates(&app->dates);
 	buf_reset(&app->thumbprint);
-	(void)lb_read_secret(app, KEYRING_THUMBPRINT, 1, &app->thumbprint, NULL); /* or none */
+	/* stays empty if there is no thumbprint */
+	(void)lb_read_secret(app, KEYRING_THUMBPRINT, 1, &app->thumbprint, NULL);
 	buf_wipe(&app->keyring);
 	return failed ? ERR_INVALID : 0;
 }
@@ -232,7 +233,8 @@ static struct site_cert *choose_certificate(void *context, const struct site_hel
 					clock_wall_ns() / SECOND_NS);
 }
 
-/* If the name also has a route for TLS 1.2, only the other routes' requests are refused. */
+/* If the name also has a route that allows TLS 1.2, the handshake succeeds, and only requests for
+ * the other routes are refused. */
 static bool needs_tls13(void *context, struct slice name)
 {
 	const struct lb_client *c = context;

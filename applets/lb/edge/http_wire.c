@@ -1,7 +1,7 @@
 /* Implements http_wire.h. */
 #include "applets/lb/edge/http_wire.h"
 
-enum { FRAMES_BYTES = 64 << 10 }; /* of HTTP/2 in one send */
+enum { FRAMES_BYTES = 64 << 10 }; /* the most HTTP/2 bytes in one send */
 
 int http_wire_read_body(struct lb_app *app, struct wire *w, struct http1_reader *reader,
 			struct slice in, struct http_piece *piece)

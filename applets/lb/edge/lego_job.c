@@ -16,11 +16,11 @@
 
 enum {
 	DEADLINE_MINUTES = 90, /* lego waits up to an hour for the slowest providers */
-	CHECK_AGAIN_MS = 60000, /* after a failure: the image may come, or change */
+	CHECK_AGAIN_MS = 60000, /* the pause after a failed check: the image may appear or change */
 	PEM_MAX = 24 << 10, /* in base64, it fits the keyring */
 };
 
-/* The job keeps this up to date, so the parent has it also if it kills the job. */
+/* The job keeps this up to date, so that the parent can read it even after killing the job. */
 struct lego_news {
 	uint32_t told_s;
 	struct errmsg said;
@@ -29,8 +29,8 @@ struct lego_news {
 /* What is known of one image. */
 struct lego_verdict {
 	bool is_good;
-	uint64_t due_ms; /* of the next check */
-	struct errmsg fault; /* of the last one, or "" */
+	uint64_t due_ms; /* the time of the next check */
+	struct errmsg fault; /* why the last check failed, or "" */
 };
 
 static struct buf printed;
@@ -86,7 +86,7 @@ static _Noreturn void run_lego_job(const struct runner *runner, struct lego *leg
 	    !site_cert_covers(cert, slice_of(name)))
 		job_fail(ERR_IO, "lego gives no usable certificate: check LEGO_OPTIONS");
 	if (write(STDOUT_FILENO, printed.data, printed.len) != (ssize_t)printed.len)
-		_exit(SPAWN_FAILED); /* a part of the key must not pass for a message */
+		_exit(SPAWN_FAILED); /* a partial key must not be mistaken for an error message */
 	_exit(0);
 }
 
@@ -133,7 +133,8 @@ int lb_poll_lego(struct lego_job *job, struct buf *pem, struct errmsg *msg)
 
 	if (is_running && clock_now_ms() < job->deadline_ms)
 		return ERR_MORE;
-	(void)!pread(job->result_fd, &news, sizeof(news), 0); /* or lego has said nothing */
+	/* stays zero if lego has logged nothing */
+	(void)!pread(job->result_fd, &news, sizeof(news), 0);
 	job->told_s = news.told_s;
 	if (is_running) {
 		lb_stop_lego(job);

@@ -11,7 +11,8 @@ static int read_error_page(struct lb_app *app, const char *name, struct buf *out
 
 	if (!app->options.netmap)
 		return file_read(name, ROUTE_PAGE_MAX, out, msg);
-	(void)snprintf(key, sizeof(key), KEYRING_PAGE "%s", name); /* no config has a longer name */
+	/* always fits: config names are no longer than this */
+	(void)snprintf(key, sizeof(key), KEYRING_PAGE "%s", name);
 	if (lb_read_secret(app, key, 0, out, nullptr) == 0)
 		return 0;
 	return errmsg_set(msg, ERR_NOT_FOUND, "this node has not received the config %s", name);

@@ -18,7 +18,7 @@ struct lb_checker {
 	struct lb_job job;
 	struct lb_app *app;
 	int has_thread, must_confine;
-	struct lb_login login; /* the thread's, while it is busy */
+	struct lb_login login; /* belongs to the thread while it is busy */
 };
 
 static int run_checker_job(void *context)

@@ -7,8 +7,8 @@
 #define CHALLENGES "/.well-known/acme-challenge/"
 
 enum {
-	SPARES_MAX = 256, /* freed relays kept, */
-	SPARE_BYTES = 4096, /* each with buffers of this size at most */
+	SPARES_MAX = 256, /* freed relays that are kept for reuse */
+	SPARE_BYTES = 4096, /* the largest buffers that a spare relay keeps */
 };
 
 /* ---- relays ---- */
@@ -134,7 +134,8 @@ static void serve_own_port(struct lb_exchange *x, struct slice path)
 	answer_with_text(x, text.len ? 200 : 404, &text);
 }
 
-/* The handshake may have named another host, or a host with a route for TLS 1.2. */
+/* Checked for each request, because the handshake may have named another host, or a host with a
+ * route for TLS 1.2. */
 static bool has_too_old_tls(const struct lb_exchange *x)
 {
 	const struct lb_client *c = ((const struct lb_relay *)x->caller.context)->client;

@@ -9,12 +9,13 @@ struct visitor_stream {
 	struct http1_reader reader;
 	struct visitor *visitor;
 	uint8_t version;
-	uint8_t is_last; /* the client has said that no request follows */
-	uint8_t closes; /* the response says so */
+	uint8_t is_last; /* the client has announced that this is its last request */
+	uint8_t closes; /* the response announces that the connection will close */
 	uint8_t is_chunked, is_tunnel, is_answered;
-	uint8_t has_head; /* the final one is written */
+	uint8_t has_head; /* the final (not 1xx) response head has been written */
 	uint8_t is_probed; /* the client has closed its side, and was sent bytes afterwards */
-	uint8_t sent_ahead; /* bytes of the next head that the probe has sent */
+	/* bytes of the next response head that were already sent to probe the client */
+	uint8_t sent_ahead;
 };
 
 /* An exchange with its job and its timer. It frees itself when the exchange is over. */
@@ -23,7 +24,7 @@ struct lb_relay {
 	struct lb_client *client; /* must call relay_cut before it ends */
 	struct lb_job job;
 	struct loop_timer timer;
-	struct lb_relay *next; /* among the spares */
+	struct lb_relay *next; /* the next relay in the list of spare relays */
 	int fd; /* the client's socket */
 	struct origin *from;
 	struct visitor_stream plain; /* unused with HTTP/2 */
@@ -32,7 +33,7 @@ struct lb_relay {
 void relay_init_host(struct lb_app *app);
 /* Returns a relay for a client's next request; call relay_begin next. Borrows c and from. */
 struct lb_relay *relay_new(struct lb_client *c, struct origin *from, int fd);
-/* As exchange_begin. The relay becomes the stream's owner, and may have ended on return. */
+/* Works like exchange_begin. The relay becomes the stream's owner, and may have ended on return. */
 void relay_begin(struct lb_relay *r, struct http_stream *stream, const struct http_piece *first,
 		 enum lb_reason fault);
 /* Ends the exchange and the relay at once. */

@@ -13,7 +13,7 @@
 struct lb_signing {
 	struct lb_signing *next, *behind; /* behind: the next one from the same address */
 	uint64_t source;
-	struct wire *wire; /* NULL: it was closed */
+	struct wire *wire; /* NULL if the connection was closed */
 	struct tls_channel *channel; /* set, and owned, while the thread has it */
 };
 

@@ -5,7 +5,8 @@
 #include "io/log.h"
 #include "applets/lib/io/trust_store.h"
 
-/* The authorities of one value of backend-ca. A handshake borrows them, so they are counted. */
+/* The CA certificates for one value of backend-ca. Reference-counted, because handshakes borrow
+ * them. */
 struct lb_trust {
 	struct web_trust trust;
 	struct arena arena;

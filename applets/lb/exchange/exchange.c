@@ -10,14 +10,17 @@
 #include "base/mem.h"
 
 enum {
-	STEPS_MAX = 4, /* in one run */
-	SENDS_MAX = 2, /* backends that get one request: it may be what kills them */
-	REFUSALS_MAX = 8, /* tries up to which a refusal by HTTP/2 is not the backend's failure */
-	SHARED_TRIES_MAX = 3, /* on connections that others have opened */
+	STEPS_MAX = 4, /* steps in one call of exchange_run */
+	/* the most backends that receive one request, which may be what crashes them */
+	SENDS_MAX = 2,
+	REFUSALS_MAX = 8, /* an HTTP/2 refusal within this many attempts is not a backend failure */
+	SHARED_TRIES_MAX = 3, /* attempts on connections that other requests opened */
 	FRESH_MS = 1000, /* no server closes a connection so soon after a response */
-	BYTE_MS = 10, /* time that a byte of a request's body earns: 100 bytes a second */
-	UNREAD_BODY_MAX = 64 << 10, /* what a client may send before lb reads: a window of HTTP/2 */
-	ENDLESS_MS = INT32_MAX, /* the kernel's keepalive finds a dead peer */
+	/* extra time for each byte of a request's body: at least 100 bytes a second */
+	BYTE_MS = 10,
+	/* bytes that a client may send before lb reads them: one HTTP/2 window */
+	UNREAD_BODY_MAX = 64 << 10,
+	ENDLESS_MS = INT32_MAX, /* no timeout: TCP keepalive detects a dead peer */
 };
 
 void exchange_host_init(struct exchange_host *h)
@@ -25,7 +28,7 @@ void exchange_host_init(struct exchange_host *h)
 	h->holding =
 		(struct lb_holding){ .count_max = QUEUE_HELD_MAX, .bytes_max = QUEUE_BYTES_MAX };
 	map_init(&h->error_pages);
-	buf_init(&h->error_body, SIZE_MAX / 2); /* some times ROUTE_PAGE_MAX at most */
+	buf_init(&h->error_body, SIZE_MAX / 2); /* needs at most a few times ROUTE_PAGE_MAX */
 	message_init(&h->answer);
 	buf_init(&h->scratch, MESSAGE_BYTES_MAX);
 	buf_init(&h->packed, SIZE_MAX / 2); /* a little more than a piece */
@@ -167,7 +170,8 @@ static void close_exchange(struct lb_exchange *x, enum lb_reason reason, enum st
 										  x->response_ms,
 				    .duration_ms = x->now_ms - x->begin_ms };
 
-	/* Once a backend is chosen, lb gives only the status of a reason. */
+	/* Once a backend is chosen, lb itself sends no status other than that of the failure
+	 * reason. So any other status came from the backend. */
 	access.is_served = x->backend && access.status != report_reasons[reason].status;
 	if (!x->is_inner)
 		x->caller.host->account(x, &access);
@@ -357,11 +361,11 @@ static int choose_backend(struct lb_exchange *x)
 
 /* What a failed try says about its backend. */
 enum failed_try {
-	TRY_WAS_STALE, /* nothing: the server has closed a connection that was used before */
+	TRY_WAS_STALE, /* no failure: the server closed a reused connection */
 	TRY_HANGS, /* the backend answers no request */
 	TRY_WAS_NOT_SENT, /* the backend takes no connection */
-	TRY_HAS_STALLED, /* nothing: a response that has begun may have no news */
-	TRY_HAS_FAILED, /* the backend has taken the request, and has failed at that one */
+	TRY_HAS_STALLED, /* no failure: a response that has begun may have nothing to send */
+	TRY_HAS_FAILED, /* the backend accepted the request, and then failed on it */
 };
 
 static bool is_stale_connection(const struct lb_exchange *x, enum lb_reason reason, unsigned state)
@@ -369,7 +373,7 @@ static bool is_stale_connection(const struct lb_exchange *x, enum lb_reason reas
 	/* A server may close an unused connection at any time (RFC 9112 9.3.1). */
 	if (reason != LB_BACKEND_GONE || !(state & STREAM_REUSED) || x->status)
 		return false;
-	/* With HTTP/2 it says which requests it has not seen (RFC 9113 8.7). */
+	/* An HTTP/2 server reports which requests it has not processed (RFC 9113 8.7). */
 	return x->tries < (state & STREAM_SENT ? SENDS_MAX : REFUSALS_MAX);
 }
 
@@ -384,7 +388,7 @@ static bool is_backend_hanging(const struct lb_exchange *x, enum lb_reason reaso
 	return x->backend->down || x->backend->answered_ms < (x->since_ms + x->now_ms) / 2;
 }
 
-/* state: of the stream to the backend. */
+/* `state` is the state of the stream to the backend. */
 static enum failed_try classify_failed_try(const struct lb_exchange *x, enum lb_reason reason,
 					   unsigned state)
 {
@@ -397,8 +401,8 @@ static enum failed_try classify_failed_try(const struct lb_exchange *x, enum lb_
 	return x->status && reason == LB_SLOW_BACKEND ? TRY_HAS_STALLED : TRY_HAS_FAILED;
 }
 
-/* For a request that a backend has got: returns true if another backend may get it, too. Counts
- * the backends that may have worked on it. */
+/* Returns true if a request that reached one backend may be sent to another. Counts the backends
+ * that may have worked on the request. */
 static bool take_further_send(struct lb_exchange *x, enum lb_reason reason, enum failed_try failure)
 {
 	struct http_stream *client = x->caller.stream;
@@ -412,7 +416,7 @@ static bool take_further_send(struct lb_exchange *x, enum lb_reason reason, enum
 		return false;
 	if (++x->sends >= SENDS_MAX)
 		return false;
-	/* No client waits for the answer. */
+	/* Do not retry if the client has hung up. */
 	return !client->kind->has_hung_up || !client->kind->has_hung_up(client);
 }
 
@@ -422,7 +426,8 @@ static void fail_try(struct lb_exchange *x, enum lb_reason reason)
 	const unsigned state = state_of_stream(x->upstream);
 	const enum failed_try failure = classify_failed_try(x, reason, state);
 	const bool was_sent = (state & STREAM_SENT) != 0;
-	/* Any request that no backend has got may go to the next, if lb still has all of it. */
+	/* A request that no backend has received may go to the next one, if lb still has all of
+	 * it. */
 	const bool may_repeat = was_sent ? take_further_send(x, reason, failure) : x->has_all_sent;
 
 	x->failure = was_sent || reason == LB_BACKEND_TLS ? reason : LB_UNREACHABLE;
@@ -445,8 +450,8 @@ static void fail_try(struct lb_exchange *x, enum lb_reason reason)
 		leave_backend(x, STREAM_ABORT);
 }
 
-/* Some servers add trailers to the head's fields. There they could pass for the user's name, or
- * bring back a field that the route removes. */
+/* Some servers merge trailers into the header fields. A trailer could then forge the user's name,
+ * or restore a field that the route removes. */
 static void clean_request_trailers(const struct lb_exchange *x, struct http_message *trailers)
 {
 	const struct lb_settings *s = &x->pool->route->set;
@@ -471,17 +476,19 @@ static bool may_keep_piece(const struct lb_exchange *x, const struct http_piece 
 	return !piece->trailers && x->body.len + piece->data.len <= EXCHANGE_REPLAY_MAX;
 }
 
-/* Each byte of an upload earns time, so a client cannot keep a request with a byte a minute. */
+/* Each uploaded byte extends the time limit a little, so a client cannot hold a request open with
+ * one byte a minute. */
 static void note_upload_progress(struct lb_exchange *x, size_t bytes)
 {
 	x->written_ms = x->now_ms;
 	x->since_ms += bytes * BYTE_MS;
-	/* No time is saved up. After the body, and in a tunnel, the limit begins again. */
+	/* Unused time does not accumulate. After the body, and in a tunnel, the timeout starts
+	 * again. */
 	if (x->since_ms > x->now_ms || x->is_up_done || x->is_tunnel)
 		x->since_ms = x->now_ms;
 }
 
-/* state: of the upstream. */
+/* `state` is the state of the stream to the backend. */
 static void take_body_piece(struct lb_exchange *x, const struct http_piece *piece, unsigned state)
 {
 	x->body_bytes += piece->data.len;
@@ -639,7 +646,7 @@ static bool may_pass_backend(const struct lb_exchange *x, unsigned state)
 
 	if ((state & STREAM_CONNECTED) || !x->choice.others)
 		return false;
-	/* A route's own limit counts. */
+	/* A connect-timeout that the route sets takes precedence. */
 	return !limit.given && limit.value == route_default.set.connect_timeout.value;
 }
 
@@ -672,7 +679,7 @@ static bool is_grpc_call(const struct lb_exchange *x, unsigned state)
 	return (x->seen & REWRITE_GRPC) && (state & STREAM_SHARED);
 }
 
-/* Calls, tunnels and streams of events have no limit, unless the route gives one. */
+/* gRPC calls, tunnels and event streams have no idle timeout, unless the route sets one. */
 static int64_t limit_of_silence(const struct lb_exchange *x, unsigned state)
 {
 	const struct option_number idle = x->pool->route->set.idle_timeout;
@@ -684,7 +691,7 @@ static int64_t limit_of_silence(const struct lb_exchange *x, unsigned state)
 	return is_grpc_call(x, state) || is_open_tunnel || has_events ? ENDLESS_MS : idle.value;
 }
 
-/* Returns how long the present wait may last, and whose fault it is afterwards. */
+/* Returns how long the current wait may last, and sets *reason to the error for a timeout. */
 static int64_t limit_of_exchange(const struct lb_exchange *x, enum lb_reason *reason)
 {
 	const struct lb_settings *s = &x->pool->route->set;
@@ -715,8 +722,8 @@ static int64_t limit_of_exchange(const struct lb_exchange *x, enum lb_reason *re
 	return s->response_timeout.value;
 }
 
-/* During an upload, only the time that the backend has taken is given back. With HTTP/2 each piece
- * counts as progress, so a byte a minute would keep the request. */
+/* During an upload, the time limit is extended only by the time that the backend took. In HTTP/2
+ * every piece counts as progress, so otherwise one byte a minute would hold the request open. */
 static void note_stream_progress(struct lb_exchange *x, struct http_stream *s)
 {
 	if (!s || !s->has_moved)
@@ -734,7 +741,7 @@ static bool should_leave_backend(const struct lb_exchange *x)
 {
 	if (!x->backend->down || x->was_down)
 		return false;
-	/* It has its response, or is already at its second backend. */
+	/* The request already has a response, or is already at its second backend. */
 	if (x->status || x->sends)
 		return false;
 	return x->choice.others && is_repeatable(x);
@@ -989,7 +996,8 @@ void exchange_ask(struct lb_exchange *x, struct lb_pool *pool, struct http_messa
 	inner->request.has_body = inner->request.has_length = 0;
 	message_set_part(&inner->request, HTTP_UPGRADE, SLICE(""));
 	inner->is_inner = inner->is_up_done = 1;
-	inner->seen = x->seen & REWRITE_LOGIN; /* the question has the client's Authorization */
+	/* the inner request carries the client's Authorization header */
+	inner->seen = x->seen & REWRITE_LOGIN;
 	inner->phase = EXCHANGE_FORWARD;
 	inner->pool = pool;
 	inner->choice.cookie = caller.host->find_login(inner);

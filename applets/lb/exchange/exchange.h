@@ -31,13 +31,15 @@
 #include "applets/lb/http/stream.h"
 
 enum {
-	EXCHANGE_LOOK_MS = 250, /* a waiting request looks this often whether its backend is down */
-	EXCHANGE_REPLAY_MAX = 64 << 10, /* of a body, kept in case HTTP/2 refuses the request */
+	EXCHANGE_LOOK_MS = 250, /* how often a waiting request checks whether its backend is down */
+	/* body bytes kept for a retry, in case HTTP/2 refuses the request */
+	EXCHANGE_REPLAY_MAX = 64 << 10,
 	EXCHANGE_ANSWER_MAX =
-		64 << 10, /* of the body that exchange_ask collects; the rest is cut */
+		64 << 10, /* body bytes that exchange_ask collects; the rest is dropped */
 	LB_UNUSED_MS = 4000, /* Node.js and Apache close an unused connection after 5 s */
-	LB_PASS_MS = 400, /* for connecting while there is an alternative: a dead node is silent,
-			   * and a distant one answers within 300 ms */
+	/* the connect timeout while another backend is available: a dead node never answers, and a
+	 * distant one answers within 300 ms */
+	LB_PASS_MS = 400,
 };
 
 struct lb_exchange;
@@ -66,11 +68,11 @@ struct exchange_host {
 	void (*serve_own)(struct lb_exchange *x);
 	/* Counts and logs a finished exchange. */
 	void (*account)(struct lb_exchange *x, struct lb_access *access);
-	struct lb_holding holding; /* the edge may lower its limits */
+	struct lb_holding holding; /* limits for held requests; the edge may lower them */
 	struct map error_pages; /* value of error-page -> its text; the edge fills it */
 	struct buf error_body; /* private */
 	struct http_message answer; /* private: see exchange_new_answer */
-	struct buf scratch; /* for the use of one hook's call */
+	struct buf scratch; /* temporary space for one call of a hook */
 	struct buf packed; /* the last compressed piece */
 	uint32_t compressions; /* responses that are being compressed */
 };
@@ -78,7 +80,7 @@ struct exchange_host {
 /* Where a request comes from. */
 struct exchange_caller {
 	struct exchange_host *host;
-	void *context; /* the edge's, for its functions above */
+	void *context; /* passed to the edge's callbacks in struct exchange_host */
 	struct http_stream *stream;
 	const struct origin *from;
 	struct lb_listen at;
@@ -88,7 +90,7 @@ struct exchange_caller {
 struct exchange_answer {
 	struct http_message head; /* its status is lb's own, such as 502, if no backend answered */
 	struct buf body;
-	struct http_stream stream; /* private, as is the following */
+	struct http_stream stream; /* this and the next field are private */
 	struct lb_exchange *exchange;
 };
 
@@ -101,44 +103,50 @@ struct lb_exchange {
 	struct buf body; /* private: the body so far, for each try */
 	struct exchange_caller caller;
 	struct lb_pool *pool; /* NULL: no route */
-	struct lb_backend *backend; /* of the present try, or NULL */
-	struct exchange_answer *answer; /* in the hook's call after its exchange_ask; else NULL */
+	struct lb_backend *backend; /* the backend of the current attempt, or NULL */
+	/* the result of exchange_ask, during the hook's next call; otherwise NULL */
+	struct exchange_answer *answer;
 	void *notes; /* for the middlewares; their `end` frees it */
 	uint64_t now_ms;
-	uint64_t body_max; /* bytes of the request's body; 0: any number */
+	uint64_t body_max; /* the size limit of the request's body, or 0 for no limit */
 	uint64_t cookie; /* id of the backend that the client's cookie names, or 0 */
-	uint64_t guest_rank; /* of the route whose headers the request has */
+	uint64_t guest_rank; /* guest_rank of the route whose headers were applied to the request */
 	uint32_t source; /* origin_source of the client */
-	uint32_t prefix_len; /* how much of the path the route names */
-	int status; /* 0: the client has no response's head yet */
+	uint32_t prefix_len; /* the length of the path prefix that the route matched */
+	int status; /* the status sent to the client, or 0 before the response head */
 	uint8_t is_trusted; /* the client is a proxy that the route trusts */
 	uint8_t is_secure; /* the client, or the client of a trusted proxy, uses TLS */
-	uint8_t has_route_headers; /* `request` has those of request-header */
-	uint8_t has_late_headers; /* they depend on the backend, so `attempt` sets them */
+	uint8_t has_route_headers; /* the setting request-header has been applied to `request` */
+	/* the headers depend on the backend, so the `attempt` hook sets them */
+	uint8_t has_late_headers;
 	uint8_t host_len;
-	enum exchange_phase phase; /* private, as are the following but the last two */
+	enum exchange_phase phase; /* private from here on, except the last two fields */
 	const struct lb_middleware *hook;
 	struct http_stream *upstream;
-	struct http_message *trailers; /* of the first piece, or NULL */
+	struct http_message *trailers; /* the trailers of the first piece, or NULL */
 	struct lb_waiter waiter;
 	struct lb_request choice;
 	uint64_t begin_ms, since_ms; /* since_ms: the time limit counts from here */
-	uint64_t written_ms; /* of the last piece for the backend, or of its last progress */
+	/* when a piece was last written to the backend, or last made progress */
+	uint64_t written_ms;
 	/* The visitor has waited since this time: begin_ms, plus the time of its own upload. */
 	uint64_t waiting_ms;
-	uint64_t upload_ms; /* up to when the upload is counted there; 0: it has not begun */
-	uint64_t held_ms, response_ms; /* as in struct lb_access */
-	struct message_place sent_host, sent_target; /* in `request`, before any rewrite */
-	uint64_t bytes, body_bytes; /* to the client, and from it */
+	/* upload time up to here is included in waiting_ms; 0 before the upload */
+	uint64_t upload_ms;
+	uint64_t held_ms, response_ms; /* durations, as in struct lb_access */
+	/* the host and target in `request`, before any rewrite */
+	struct message_place sent_host, sent_target;
+	uint64_t bytes, body_bytes; /* body bytes sent to the client, and received from it */
 	size_t held;
-	enum lb_reason failure; /* of the last try */
+	enum lb_reason failure; /* why the last attempt failed */
 	int tries, sends;
-	unsigned seen; /* of rewrite_fields, in both heads */
-	uint8_t is_inner; /* of exchange_ask */
+	unsigned seen; /* the flags that rewrite_fields returned for both heads */
+	uint8_t is_inner; /* this exchange was started by exchange_ask */
 	uint8_t has_hooks, is_waiting, is_buffering;
 	uint8_t is_up_done, is_down_done, is_tunnel;
-	uint8_t has_all_sent; /* `request` and `body` have all that a backend got */
-	uint8_t was_down; /* the backend, when it was chosen */
+	/* `request` and `body` still hold everything that was sent to a backend */
+	uint8_t has_all_sent;
+	uint8_t was_down; /* the backend was already down when it was chosen */
 	char id[REWRITE_ID_MAX + 1];
 	char host[ROUTE_HOST_MAX]; /* in lower case, without a port */
 };
@@ -147,17 +155,18 @@ struct lb_exchange {
 
 void exchange_host_init(struct exchange_host *h);
 void exchange_host_done(struct exchange_host *h);
-/* An exchange may serve one request after the other between these two. */
+/* Between exchange_init and exchange_done, the struct can be reused for many requests. */
 void exchange_init(struct lb_exchange *x);
 void exchange_done(struct lb_exchange *x);
 /* Takes a request's first piece, and owns the caller's stream until the exchange is over. fault:
  * LB_FINE, or the reason to refuse the request; then first->head may be NULL. */
 void exchange_begin(struct lb_exchange *x, const struct exchange_caller *caller,
 		    const struct http_piece *first, enum lb_reason fault, uint64_t now_ms);
-/* Makes some steps. Returns the time of the next call, which may be now_ms; 0: it is over. */
+/* Advances the exchange by a few steps. Returns the time for the next call, which may be now_ms, or
+ * 0 if the exchange is over. */
 uint64_t exchange_run(struct lb_exchange *x, uint64_t now_ms);
-/* For `connect`: returns 1 if this try must not share an open connection of HTTP/2. A server that
- * takes few streams at once, or few on a connection, still takes the first one of a new one. */
+/* For `connect`: returns 1 if this attempt must not share an open HTTP/2 connection. A server that
+ * limits its streams still accepts the first stream of a new connection. */
 int exchange_needs_new_connection(const struct lb_exchange *x);
 /* Returns about how many heap bytes the exchange and its streams to backends hold. */
 size_t exchange_weigh(const struct lb_exchange *x, size_t (*weigh_upstream)(struct http_stream *s));
@@ -175,7 +184,7 @@ struct http_message *exchange_new_answer(struct lb_exchange *x, int status);
 void exchange_answer(struct lb_exchange *x, struct http_message *head, struct slice body);
 /* Answers with the reason's status and an error page (error_page.h), and counts the reason. */
 void exchange_refuse(struct lb_exchange *x, enum lb_reason reason);
-/* The same with a further field. */
+/* Works like exchange_refuse, and adds one header field. */
 void exchange_refuse_with(struct lb_exchange *x, enum lb_reason reason, const char *name,
 			  struct slice value);
 /* Lets the same hook be called again after each `wake`, until the route's response-timeout. */

@@ -23,8 +23,9 @@ static int is_path_shortened(struct slice path)
 	return 0;
 }
 
-/* Returns 1 if a backend that takes the path literally may serve what the rules have not admitted.
- * lb does not know the rules of forward-auth. prefix: what the route names, in its normal form. */
+/* Returns 1 if a backend that reads the path literally may serve something that the rules did not
+ * admit. lb does not know the rules of forward-auth. `prefix` is the part that the route matched,
+ * in normal form. */
 static int may_pass_literally(const struct lb_pool *p, struct slice sent, struct slice prefix)
 {
 	const struct lb_rules *rules = &p->route->rules;

@@ -27,10 +27,10 @@ struct lb_middleware {
 	void (*end)(struct lb_exchange *x);
 };
 
-/* Returns 0 if no row has work with the pool's requests at such a port. */
+/* Returns 0 if no middleware applies to the pool's requests on this kind of port. */
 int exchange_hooks_may_apply(const struct lb_pool *p, enum lb_kind kind);
-/* Gives a routed request its normal path if the client's spelling could get past a rule at the
- * backend. Returns LB_FINE, or why the request is refused. */
+/* Replaces the path of a routed request by its normal form, if the client's spelling could bypass a
+ * rule at the backend. Returns LB_FINE, or why the request is refused. */
 [[nodiscard]] enum lb_reason exchange_hooks_normalise_path(struct lb_exchange *x);
 /* Calls the hooks `attempt` if they are due, and then points *head to their copy, which lasts until
  * exchange_new_answer. Returns LB_FINE, or why x->backend must not get the request. */

@@ -6,9 +6,11 @@
 #define SB_APPLETS_LB_EXCHANGE_FORWARDED_H
 #include "applets/lb/exchange/exchange.h"
 
-/* Leaves in a routed request only what is true, so that hooks can rely on it. */
+/* Removes untrusted forwarding headers from a routed request, so that hooks can rely on the
+ * rest. */
 void forwarded_clean_request(struct lb_exchange *x);
-/* Returns the peer, or behind trusted proxies the last address in X-Forwarded-For that is not
- * theirs. Its size is 0 if that is not an address. */
+/* Returns the client's address: the peer's, or behind trusted proxies the last address in
+ * X-Forwarded-For that is not a trusted proxy. The result's size is 0 if that entry is not an
+ * address. */
 struct origin forwarded_find_client(const struct lb_exchange *x);
 #endif

@@ -114,7 +114,8 @@ static int repair_response_head(struct slice in, struct buf *copy)
 			line = slice_trim(line);
 			colon = end = 0;
 		} else if (colon == line.len) {
-			/* It may have been meant as the body's length, so no response follows. */
+			/* The malformed line may have been the body's length, so close the
+			 * connection after this response. */
 			ADD(copy, "Connection: close,\r\n");
 			continue;
 		}
@@ -194,7 +195,8 @@ int http1_read_body(struct http1_reader *r, struct slice *in, struct http1_scrat
 /* Appends the fields, each with the CRLF before it. */
 static void write_http1_fields(const struct http_message *m, struct buf *out)
 {
-	char *to = buf_reserve(out, m->bytes.len); /* a record is longer than its line */
+	/* always enough: a field's record is longer than its line */
+	char *to = buf_reserve(out, m->bytes.len);
 
 	for (struct http_field f = { 0 }; to && message_next(m, &f);) {
 		*to++ = '\r';

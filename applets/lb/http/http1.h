@@ -15,7 +15,8 @@
 struct http1_scratch {
 	struct http_message head, trailers;
 	struct buf bytes;
-	struct http_head parsed; /* private, as is the next: on the stack they would be zeroed */
+	/* this and the next field are private; not on the stack, to avoid zeroing them */
+	struct http_head parsed;
 	struct http_header headers[MESSAGE_FIELDS_MAX];
 };
 
@@ -23,8 +24,8 @@ struct http1_scratch {
 struct http1_reader {
 	struct http_body body;
 	struct buf trailers; /* private */
-	uint8_t is_done; /* read: the last piece has been returned */
-	uint8_t keeps_alive; /* read: the sender allows another message on the connection */
+	uint8_t is_done; /* read-only: the last piece has been returned */
+	uint8_t keeps_alive; /* read-only: the sender allows another message on the connection */
 };
 
 void http1_scratch_init(struct http1_scratch *s);
@@ -36,8 +37,9 @@ void http1_done(struct http1_reader *r);
  * HTTP_AUTHORITY is not set. */
 [[nodiscard]] int http1_read_request(struct http1_reader *r, struct slice in, size_t seen,
 				     struct http1_scratch *s);
-/* The same for a response. Repairs lines that end in a bare LF, as with CGI scripts, folded lines,
- * and blanks before a colon (RFC 9112 2.2, 5.1, 5.2). is_head: the request's method was HEAD. */
+/* Works like http1_read_request, for a response. Repairs lines that end in a bare LF, as from CGI
+ * scripts, folded lines, and blanks before a colon (RFC 9112 2.2, 5.1, 5.2). is_head: the request's
+ * method was HEAD. */
 [[nodiscard]] int http1_read_response(struct http1_reader *r, struct slice in, int is_head,
 				      struct http1_scratch *s);
 /* Makes all further bytes a body that ends with the connection. */

@@ -21,13 +21,13 @@
 #define nghttp2_submit_response2		     nghttp2_submit_response
 #endif
 
-/* Of HTTP2_BUDGET. */
+/* Costs and gains, in the units of HTTP2_BUDGET. */
 enum {
 	COST_FRAME = 1,
 	COST_RESET = 10,
 	COST_LARGE_HEAD = 100,
 	GAIN_DATA = 4,
-	GAINFUL_BYTES = 256, /* less data from a client only repays its own frame */
+	GAINFUL_BYTES = 256, /* a smaller DATA frame earns only its own cost */
 	GAIN_RESPONSE = 10,
 	GAIN_EVERY_MS = 2,
 };
@@ -35,23 +35,25 @@ enum {
 struct http2_stream {
 	struct http_stream stream;
 	struct http2_shared *shared;
-	struct http2 *connection; /* NULL: it has ended */
-	struct http2_stream *next, *previous; /* in the connection; next: or among the spares */
+	struct http2 *connection; /* NULL after the connection has ended */
+	/* the connection's list; `next` also links the spare streams */
+	struct http2_stream *next, *previous;
 	size_t in_at, out_at; /* bytes of `in` and `out` that are used up */
 	size_t held;
 	size_t dropped; /* bytes of the request that came after the whole response */
-	uint64_t begin_ms; /* the connection's budget_ms then */
+	uint64_t begin_ms; /* the connection's budget_ms when the stream began */
 	int32_t id;
 	int error; /* for `read`, once is_closed */
 	uint32_t heads_waiting; /* submitted, and not produced yet */
 	uint8_t is_owned, is_closed; /* is_closed: nghttp2 has let go */
 	uint8_t has_interim, has_head, has_trailers; /* received, and not read yet */
-	uint8_t is_in_begun, is_in_done, is_in_read; /* the final head; the end; the end is read */
-	uint8_t is_out_begun, is_out_done; /* the same two, written */
+	/* final head received; end received; end read by the owner */
+	uint8_t is_in_begun, is_in_done, is_in_read;
+	uint8_t is_out_begun, is_out_done; /* final head written; end written */
 	uint8_t is_refusal; /* a response with a status from 300 */
 	uint8_t is_deferred, is_wide, is_too_large;
 	uint8_t is_head_request, is_sent, is_reused;
-	/* A spare keeps these. */
+	/* The buffers below are kept when the stream becomes a spare. */
 	struct http_message interim, head, trailers, out_trailers;
 	struct buf in, out;
 };
@@ -62,7 +64,8 @@ enum { FRAME_HEAD_BYTES = 9, CLIENT_MAGIC_BYTES = 24 };
  * closed stream. This follows the frames' lengths, so that the budget pays for those, too. */
 struct frame_count {
 	uint32_t skipped; /* bytes until the next frame's head */
-	uint32_t head_bytes, length; /* of the head that is arriving */
+	/* bytes received of the current frame header, and its length field */
+	uint32_t head_bytes, length;
 	uint32_t unpaid; /* complete heads that no callback has reported */
 };
 
@@ -70,31 +73,34 @@ struct http2 {
 	struct http2_config config;
 	nghttp2_session *session;
 	struct http2_stream *first, *last;
-	struct http2_stream *first_new; /* a server: it and all after it wait for http2_accept */
+	/* for a server: the first of the streams that wait for http2_accept */
+	struct http2_stream *first_new;
 	uint32_t open, owned, wide; /* numbers of streams */
 	struct http_message reading; /* the block of fields that is arriving */
-	struct buf cookies; /* its crumbs, joined (RFC 9113 8.2.3) */
+	struct buf cookies; /* the Cookie fields of that block, joined (RFC 9113 8.2.3) */
 	size_t reading_bytes;
 	uint32_t reading_fields;
-	struct buf *out; /* during http2_produce */
+	struct buf *out; /* the output buffer, during http2_produce */
 	size_t enough;
 	int64_t budget;
 	uint64_t budget_ms;
 	struct frame_count frames;
-	int error; /* of http2_feed: nghttp2 may only be freed */
+	int error; /* the error of http2_feed; after it, the session may only be freed */
 	uint8_t has_told_error, is_connected, has_heard, is_draining, is_finishing;
-	uint8_t has_moved; /* during http2_produce */
+	uint8_t has_moved; /* body data was produced during this http2_produce */
 };
 
 enum {
-	SESSION_BYTES = 28 << 10, /* of nghttp2, with its frame buffer and both header tables */
+	/* nghttp2's memory, with its frame buffer and both header tables */
+	SESSION_BYTES = 28 << 10,
 	CONNECTION_WINDOW = 1 << 30,
-	BODY_MAX = 4 * HTTP2_WIDE_WINDOW, /* of a buffer; windows and owners stay below it */
-	/* A stream that ends after this time has met its deadline, and is no part of a flood: the
-	 * limit on open streams bounds the rate of such streams. */
+	/* the limit of a body buffer; flow control stays below it */
+	BODY_MAX = 4 * HTTP2_WIDE_WINDOW,
+	/* A stream that is reset after this time has probably reached its deadline, and is not part
+	 * of a flood. The limit on open streams bounds the rate of such resets. */
 	PATIENT_MS = 250,
-	SPARES_MAX = 256, /* freed streams kept, */
-	SPARE_BYTES = 8192, /* each with buffers of this size at most */
+	SPARES_MAX = 256, /* freed streams that are kept for reuse */
+	SPARE_BYTES = 8192, /* the largest buffers that a spare stream keeps */
 };
 
 static const struct http_stream_kind http2_kind;
@@ -209,7 +215,8 @@ static struct http2 *find_h2_connection(const struct http2_stream *s)
 
 static void reset_h2_stream(struct http2 *h, int32_t id, uint32_t code)
 {
-	(void)nghttp2_submit_rst_stream(h->session, NGHTTP2_FLAG_NONE, id, code); /* has memory */
+	/* allocation cannot fail */
+	(void)nghttp2_submit_rst_stream(h->session, NGHTTP2_FLAG_NONE, id, code);
 }
 
 /* Appends to a buffer whose first *at bytes are used up. */
@@ -306,7 +313,8 @@ static void take_h2_field(struct http2 *h, struct slice name, struct slice value
 	} else if (slice_is(name, ":path")) {
 		message_set_part(m, HTTP_TARGET, value);
 	} else if (slice_is(name, ":authority")) {
-		message_add(m, SLICE("host"), value); /* the first one, so it counts */
+		/* added first, so it overrides a Host field */
+		message_add(m, SLICE("host"), value);
 	} else if (slice_is(name, ":status") && slice_to_u64(value, 999, &status) == 0) {
 		m->status = (uint16_t)status;
 	} else if (slice_is(name, "cookie")) {
@@ -337,11 +345,11 @@ static int on_h2_field(nghttp2_session *session, const nghttp2_frame *frame, ngh
 		take_h2_field(h, name, slice_trim(value));
 	if (h->reading_bytes <= (size_t)2 * MESSAGE_HEAD_MAX)
 		return 0;
-	h->budget = -1; /* one byte can name a field of 4 KiB: decode no further */
+	h->budget = -1; /* one compressed byte can expand to a 4 KiB field, so stop decoding */
 	return NGHTTP2_ERR_CALLBACK_FAILURE;
 }
 
-/* nghttp2 takes a status from 000 to 099 for a final one. */
+/* nghttp2 treats a status from 000 to 099 as a final one. */
 static int has_wrong_status(const struct http2 *h, const struct http2_stream *s)
 {
 	return !h->config.is_server && !s->is_in_begun && h->reading.status < 100;
@@ -374,7 +382,7 @@ static void take_h2_fields(struct http2 *h, struct http2_stream *s, int is_end)
 	count_h2_stream(s);
 }
 
-/* A frame earns once, in however many pieces it has arrived. */
+/* Adds to the budget once for each DATA frame, even if the frame arrived in several pieces. */
 static void gain_for_data(struct http2 *h, size_t payload_bytes)
 {
 	if (payload_bytes)
@@ -417,7 +425,8 @@ static int on_h2_frame(nghttp2_session *session, const nghttp2_frame *frame, voi
 	return spend_budget(h, has_fields && is_reading_too_much(h) ? COST_LARGE_HEAD : 0);
 }
 
-/* Lets a client go on with an upload that has its response, until it must have seen that. */
+/* Discards upload data that arrives after the response. Resets the stream once the client has sent
+ * so much that it must have seen the response. */
 static void drop_late_data(struct http2 *h, struct http2_stream *s, size_t n)
 {
 	s->dropped += n;
@@ -425,7 +434,8 @@ static void drop_late_data(struct http2 *h, struct http2_stream *s, size_t n)
 	    nghttp2_session_get_stream_local_close(h->session, s->id) == 1)
 		reset_h2_stream(h, s->id, NGHTTP2_NO_ERROR);
 	else
-		(void)nghttp2_session_consume_stream(h->session, s->id, n); /* has memory */
+		/* allocation cannot fail */
+		(void)nghttp2_session_consume_stream(h->session, s->id, n);
 }
 
 static int on_h2_data(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *data,
@@ -434,7 +444,7 @@ static int on_h2_data(nghttp2_session *session, uint8_t flags, int32_t id, const
 	struct http2_stream *s = nghttp2_session_get_stream_user_data(session, id);
 
 	(void)flags;
-	(void)nghttp2_session_consume_connection(session, len); /* has memory */
+	(void)nghttp2_session_consume_connection(session, len); /* allocation cannot fail */
 	if (!s || !s->is_in_begun)
 		return 0;
 	if (!s->is_owned && s->is_out_done) {
@@ -476,7 +486,7 @@ static void open_h2_window(struct http2_stream *s, size_t n)
 
 	if (!h || s->is_in_done || !n)
 		return;
-	(void)nghttp2_session_consume_stream(h->session, s->id, n); /* has memory */
+	(void)nghttp2_session_consume_stream(h->session, s->id, n); /* allocation cannot fail */
 	if (!s->is_wide && h->wide < HTTP2_WIDE_MAX && n >= HTTP2_WINDOW / 8) {
 		s->is_wide = 1;
 		h->wide++;
@@ -653,14 +663,17 @@ static int on_h2_frame_sent(nghttp2_session *session, const nghttp2_frame *frame
 	struct http2 *h = context;
 	const struct http2_stream *s;
 
-	/* Its answer shows that the client has seen the GOAWAY. nghttp2 sends pings first. */
+	/* The reply to this ping shows that the client has seen the GOAWAY. The ping is submitted
+	 * only now, because nghttp2 would send it first. */
 	if (frame->hd.type == NGHTTP2_GOAWAY && h->is_draining && !h->is_finishing)
-		(void)nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, NULL); /* has memory */
+		/* allocation cannot fail */
+		(void)nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, NULL);
 	if (!h->config.is_server || frame->hd.type > NGHTTP2_HEADERS ||
 	    !(frame->hd.flags & NGHTTP2_FLAG_END_STREAM))
 		return 0;
-	/* After a whole response, the client can stop its upload (RFC 9113 8.1). After a refusal it
-	 * does so by itself, and curl 7.88 loses the response to a reset (drop_late_data). */
+	/* After a complete response, a reset lets the client stop its upload (RFC 9113 8.1). After
+	 * a status of 300 or more, the client stops by itself, and curl 7.88 would lose the
+	 * response to a reset (drop_late_data). */
 	s = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
 	if (s && !s->is_in_done && !s->is_refusal)
 		reset_h2_stream(h, s->id, NGHTTP2_NO_ERROR);
@@ -803,7 +816,7 @@ static const struct http_stream_kind http2_kind = {
 
 /* ---- connections ---- */
 
-/* The results of nghttp2 here can only say that it has no memory, and mem.h always has some. */
+/* The nghttp2 calls here fail only for lack of memory, and allocation through mem.h never fails. */
 static void open_h2_session(struct http2 *h)
 {
 	nghttp2_mem heap = { &h->config.shared->heap, http2_heap_malloc, http2_heap_free,
@@ -827,7 +840,7 @@ static void open_h2_session(struct http2 *h)
 	nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(options, 1);
 	nghttp2_option_set_max_send_header_block_length(options, (size_t)2 * MESSAGE_BYTES_MAX);
 	nghttp2_option_set_peer_max_concurrent_streams(options, 100);
-	/* The budget decides instead: it tells a call that is cancelled from a flood. */
+	/* Our budget replaces this limit, because it distinguishes cancelled calls from a flood. */
 	nghttp2_option_set_stream_reset_rate_limit(options, UINT32_MAX, UINT32_MAX);
 	if (h->config.is_server) {
 		(void)nghttp2_session_server_new3(&h->session, calls, h, options, &heap);
@@ -956,7 +969,7 @@ void http2_drain(struct http2 *h)
 	if (h->error || h->is_draining || h->is_finishing)
 		return;
 	h->is_draining = 1;
-	(void)nghttp2_submit_shutdown_notice(h->session); /* has memory */
+	(void)nghttp2_submit_shutdown_notice(h->session); /* allocation cannot fail */
 	h->config.wake(h->config.context);
 }
 
@@ -965,7 +978,7 @@ void http2_finish(struct http2 *h)
 	if (h->error || h->is_finishing)
 		return;
 	h->is_finishing = 1;
-	(void)nghttp2_submit_goaway(h->session, NGHTTP2_FLAG_NONE, /* has memory */
+	(void)nghttp2_submit_goaway(h->session, NGHTTP2_FLAG_NONE, /* allocation cannot fail */
 				    nghttp2_session_get_last_proc_stream_id(h->session),
 				    NGHTTP2_NO_ERROR, NULL, 0);
 	h->config.wake(h->config.context);

@@ -22,11 +22,12 @@
 
 enum {
 	HTTP2_STREAMS_MAX = 128, /* open at once; RFC 9113 6.5.2 recommends at least 100 */
-	HTTP2_WINDOW = 65535, /* of a stream: the protocol's default */
-	HTTP2_WIDE_WINDOW = 1 << 20, /* of a stream in flow: 20 MB/s with a round trip of 50 ms */
-	HTTP2_WIDE_MAX = 4, /* streams with such a window */
+	HTTP2_WINDOW = 65535, /* a stream's initial window: the protocol's default */
+	/* a busy stream's window: 20 MB/s with a round trip of 50 ms */
+	HTTP2_WIDE_WINDOW = 1 << 20,
+	HTTP2_WIDE_MAX = 4, /* the most streams with a wide window */
 	HTTP2_BUDGET = 5000, /* a ping costs 1, a reset before the response 10 */
-	HTTP2_PIECE_MAX = 64 << 10, /* of data from one read */
+	HTTP2_PIECE_MAX = 64 << 10, /* the most data that one read returns */
 };
 
 struct http2;
@@ -34,7 +35,7 @@ struct http2;
 /* What the connections of a thread share. Zero it, and set `held`. */
 struct http2_shared {
 	size_t *held; /* counts the heap bytes of connections and streams */
-	struct http2_stream *spares; /* private, as are the following */
+	struct http2_stream *spares; /* private from here on */
 	uint32_t spare_count;
 	struct buf fields;
 	struct http2_heap heap;
@@ -45,15 +46,15 @@ struct http2_config {
 	/* Announces frames to produce, or a stream's end. Must not use the connection. */
 	void (*wake)(void *context);
 	void *context;
-	uint32_t streams_max; /* at most HTTP2_STREAMS_MAX */
+	uint32_t streams_max; /* the most open streams; at most HTTP2_STREAMS_MAX */
 	int is_server;
-	int is_secure; /* a client: the scheme of its requests */
+	int is_secure; /* for a client: its requests use the scheme https */
 };
 
 void http2_shared_done(struct http2_shared *shared);
 struct http2 *http2_new(const struct http2_config *config);
-/* Streams with an owner stay until their `end`. They are broken, and after the bytes that they have
- * received, `read` returns this error. */
+/* Frees the connection. A stream that has an owner stays allocated, but broken, until its `end` is
+ * called. Its `read` returns the bytes already received, and then `error`. */
 void http2_free(struct http2 *h, int error);
 
 /* Takes all received bytes. ERR_INVALID: not HTTP/2, or against its rules. ERR_LIMIT: a flood.
@@ -79,8 +80,8 @@ int http2_has_new(const struct http2 *h);
  * has its authority in the field "host". *is_too_large: the head exceeds the limits of message.h,
  * and is incomplete. */
 struct http_stream *http2_accept(struct http2 *h, struct http_piece *first, int *is_too_large);
-/* A server: tells the client to send new requests elsewhere. Serves requests on their way,
- * until the client confirms (RFC 9113 6.8). */
+/* For a server: tells the client to send new requests elsewhere. Requests in flight are still
+ * served until the client confirms (RFC 9113 6.8). */
 void http2_drain(struct http2 *h);
 /* Accepts no further stream. The connection is over when the open ones have ended. */
 void http2_finish(struct http2 *h);

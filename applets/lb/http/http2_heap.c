@@ -12,7 +12,7 @@
 #endif
 
 struct http2_block {
-	struct http2_block *next; /* while it is kept */
+	struct http2_block *next; /* the next kept block of this size */
 	size_t len;
 	max_align_t bytes[];
 };

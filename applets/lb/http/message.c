@@ -113,7 +113,7 @@ struct slice message_find(const struct http_message *m, const char *name)
 void message_add(struct http_message *m, struct slice name, struct slice value)
 {
 	assert(name.len);
-	(void)add_message_record(m, 1, name, value); /* bytes.failed tells */
+	(void)add_message_record(m, 1, name, value); /* on failure, bytes.failed is set */
 }
 
 void message_drop(struct http_message *m, const struct http_field *f)

@@ -25,7 +25,8 @@
 enum {
 	MESSAGE_HEAD_MAX = 64 << 10, /* as received: Kerberos tickets and SSO cookies reach 48 KB */
 	MESSAGE_FIELDS_MAX = 256, /* as received: pages with a Link for each resource have 100 */
-	MESSAGE_BYTES_MAX = 4 * MESSAGE_HEAD_MAX, /* with all changes; then bytes.failed is set */
+	/* the limit including all changes; beyond it, bytes.failed is set */
+	MESSAGE_BYTES_MAX = 4 * MESSAGE_HEAD_MAX,
 };
 
 enum http_part {
@@ -37,16 +38,16 @@ enum http_part {
 	HTTP_PARTS,
 };
 
-/* Where a part's text is. A copy stays valid when the part is set again. */
+/* The position of a part's text. A copy of this struct stays valid when the part is set again. */
 struct message_place {
 	uint32_t at, len;
 };
 
 struct http_message {
 	struct buf bytes;
-	struct message_place parts[HTTP_PARTS]; /* read */
+	struct message_place parts[HTTP_PARTS]; /* read-only for callers */
 	uint64_t length; /* Content-Length, if has_length; after HEAD and in 304 without a body */
-	uint16_t status; /* 0: a request, or trailers */
+	uint16_t status; /* the response's status, or 0 for a request or trailers */
 	uint8_t version; /* as received: 10, 11 or 20 */
 	uint8_t has_body, has_length;
 	uint8_t wants_trailers; /* a request with "TE: trailers" */

@@ -29,13 +29,14 @@ enum {
 	STREAM_CONNECTED = 1 << 2, /* a server has accepted the connection */
 	STREAM_SENT = 1 << 3, /* a server may have acted on the request */
 	STREAM_REUSED = 1 << 4, /* the connection had a request before this one */
-	STREAM_SHARED = 1 << 5, /* HTTP/2: the server may still refuse the request unseen */
+	/* HTTP/2: the server may still refuse the request without processing it */
+	STREAM_SHARED = 1 << 5,
 };
 
 /* How the owner leaves a stream. */
 enum stream_end {
 	STREAM_DONE, /* the response is complete */
-	STREAM_PRIVATE, /* the same, and the connection may now serve only the same client */
+	STREAM_PRIVATE, /* like STREAM_DONE, but only the same client may reuse the connection */
 	STREAM_ABORT, /* the peer must not take half a message for a whole one */
 };
 

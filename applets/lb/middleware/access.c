@@ -136,7 +136,8 @@ static void read_credentials(const struct http_message *request, struct buf *out
 		buf_wipe(out);
 }
 
-/* Gives a new login the result that its exchange has waited for, or lets the exchange wait. */
+/* Copies a finished password check's result to `login`, or makes the exchange wait for the
+ * check. */
 static void follow_login(struct lb_exchange *x, struct lb_login *login)
 {
 	struct lb_notes *n = notes_of(x);
@@ -198,8 +199,9 @@ static int is_listed_field(const struct strings *names, struct slice name)
 	return 0;
 }
 
-/* The server decides by these fields, so they are lb's own even behind a trusted proxy. Authelia
- * and Authentik also read nginx's X-Original-URL. */
+/* Builds the request for the forward-auth server. The server decides by these fields, so lb sets
+ * them itself, even behind a trusted proxy. Authelia and Authentik also read nginx's
+ * X-Original-URL. */
 static void write_question(struct lb_exchange *x, const struct lb_route *route,
 			   struct http_message *question)
 {
@@ -236,7 +238,7 @@ static void write_question(struct lb_exchange *x, const struct lb_route *route,
 	message_set_part(question, HTTP_TARGET, slice_of(route->rules.forward.target));
 }
 
-/* Returns 1 if only the server may set this field; ERR_LIMIT. */
+/* Returns 1 if only the forward-auth server may set this field, else 0 or ERR_LIMIT. */
 static int is_verdict_field(const struct lb_route *route, struct slice name, struct buf *scratch)
 {
 	const struct lb_patterns *names = &route->rules.answer_names;
@@ -277,7 +279,7 @@ static void take_consent(struct lb_exchange *x, const struct lb_route *route)
 			message_drop(&x->request, &f);
 	for (struct http_field f = { 0 }; message_next(answer, &f);)
 		if (is_verdict_field(route, f.name, scratch) > 0)
-			message_remove(&x->request, f.name); /* what lb itself has said */
+			message_remove(&x->request, f.name); /* the value that lb itself had set */
 	for (struct http_field f = { 0 }; message_next(answer, &f);) {
 		if (is_verdict_field(route, f.name, scratch) > 0)
 			message_add(&x->request, f.name, f.value);

@@ -99,7 +99,8 @@ static struct slice allow_origin(const struct lb_route *route, struct slice orig
 	return strings_have(&route->set.cors_origin, "*") ? SLICE("*") : SLICE("");
 }
 
-/* asked: replaces "*", which browsers take as a name if the request has credentials. */
+/* If the list has "*", sends `asked` instead, because browsers treat "*" as a literal name in a
+ * request with credentials. */
 static void set_name_list(struct lb_exchange *x, struct http_message *head, const char *field,
 			  const struct strings *names, struct slice asked)
 {
@@ -238,14 +239,15 @@ static int is_compressible(const struct lb_settings *s, const struct http_messag
 	       !has_list_token(head, "cache-control", "no-transform");
 }
 
-/* Returns 1 if a field describes the bytes as they are. */
+/* Returns 1 if a header field (a range or a digest) refers to the uncompressed bytes. */
 static int has_byte_field(const struct http_message *head)
 {
 	return message_find(head, "content-range").len || message_find(head, "content-md5").len ||
 	       message_find(head, "content-digest").len || message_find(head, "repr-digest").len;
 }
 
-/* A strong tag promises the same bytes, on which a client's later ranges would rely. */
+/* Makes the ETag weak. A strong ETag promises identical bytes, on which later range requests would
+ * rely. */
 static void weaken_tag(struct lb_exchange *x, struct http_message *head)
 {
 	struct slice tag = message_find(head, "etag");

@@ -3,7 +3,8 @@
 #define SB_APPLETS_LB_MIDDLEWARE_HEADERS_H
 #include "applets/lb/exchange/exchange.h"
 
-enum { HEADERS_GZIPS_MAX = 256 }; /* at once, 11 MiB; further responses pass as they are */
+/* concurrent compressions (11 MiB); further responses are not compressed */
+enum { HEADERS_GZIPS_MAX = 256 };
 
 /* Notes what the client accepts, before another hook answers or changes the request. */
 void headers_note_request(struct lb_exchange *x);

@@ -1,5 +1,5 @@
-/* Implements middleware.h. The order matters: what refuses a request comes before what costs, and
- * the path changes last, so that the other hooks see what the client has asked for. */
+/* Implements middleware.h. The order matters: hooks that refuse a request come before expensive
+ * ones, and the path is changed last, so that the other hooks see what the client asked for. */
 #include "applets/lb/middleware/middleware.h"
 #include "applets/lb/middleware/access.h"
 #include "applets/lb/middleware/headers.h"
@@ -25,7 +25,8 @@ static void set_sticky_cookie(struct lb_exchange *x, struct http_message *head)
 	const char *name = x->pool->route->set.sticky;
 	struct buf *value = &x->caller.host->scratch;
 
-	/* lb's own answers have no version: the backend has just failed. */
+	/* lb's own responses have no version. They set no cookie, because the backend has just
+	 * failed. */
 	if (!name || !head->version || !x->backend || x->cookie == x->backend->id)
 		return;
 	buf_reset(value);

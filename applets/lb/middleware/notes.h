@@ -8,7 +8,7 @@ struct lb_notes {
 	struct lb_login *login; /* or NULL */
 	struct http_message fields; /* to add to the response */
 	struct gzip *gzip; /* or NULL */
-	int takes_gzip; /* the client does */
+	int takes_gzip; /* the client accepts gzip */
 	int is_origin_allowed;
 	size_t held; /* private */
 };

@@ -53,7 +53,8 @@ int passwords_add_file(struct lb_passwords *l, const char *name, struct slice te
 		if (found < 0 && err == 0)
 			err = errmsg_set(msg, ERR_INVALID, "%s: line %u is not " HTPASSWD_WANTED,
 					 name, number);
-		if (found > 0 && !map_find(&f->hashes, u.name)) /* Apache takes the first, too */
+		/* the first entry wins, as in Apache */
+		if (found > 0 && !map_find(&f->hashes, u.name))
 			map_set(&f->hashes, u.name, arena_str(&f->arena, u.hash));
 	}
 	if (!f->hashes.count && err == 0)
@@ -73,7 +74,8 @@ const char *passwords_find_missing(const struct lb_passwords *l, const struct lb
 	return NULL;
 }
 
-/* Returns 1 with the user's hash; else 0 with another user's, if the route has any. */
+/* Returns 1 and the user's hash. For an unknown user, returns 0 and another user's hash, if the
+ * route has any. */
 static int find_user_hash(const struct lb_passwords *l, const struct lb_settings *s,
 			  struct slice name, struct slice *hash)
 {
@@ -148,7 +150,8 @@ int passwords_add(struct lb_passwords *l, struct lb_login *login)
 		return ERR_DENIED;
 	if (all == PASSWORDS_WAITING_MAX)
 		return ERR_LIMIT;
-	login->turn += !own; /* or a client that sends one after the other would never yield */
+	/* otherwise a client that sends passwords in sequence would never yield */
+	login->turn += !own;
 	while (*at && (*at)->turn <= login->turn)
 		at = &(*at)->next;
 	login->next = *at;

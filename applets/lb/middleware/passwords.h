@@ -15,20 +15,21 @@
 
 enum {
 	PASSWORDS_WAITING_MAX = 4096,
-	PASSWORDS_OF_CLIENT_MAX = 256, /* that wait: two connections with all their streams */
-	PASSWORDS_OF_CLIENT_FEW =
-		2, /* in a half full queue, so that a few addresses cannot fill it */
+	/* waiting checks of one client: two connections with all their streams */
+	PASSWORDS_OF_CLIENT_MAX = 256,
+	/* the limit when the queue is half full, so that a few addresses cannot fill it */
+	PASSWORDS_OF_CLIENT_FEW = 2,
 	PASSWORDS_KNOWN = 4096, /* right passwords that are remembered: 128 KiB */
 };
 
-/* One password to check. It has the password: wipe it. */
+/* One password to check. It contains the clear password, so wipe it after use. */
 struct lb_login {
 	enum { LOGIN_NEW, LOGIN_WAITS, LOGIN_RIGHT, LOGIN_WRONG } state;
-	uint32_t source; /* of the client */
+	uint32_t source; /* identifies the client */
 	void (*wake)(void *context); /* announces the result */
 	void *context;
 	char password[PASSWORD_MAX + 1], hash[PASSWORD_HASH_MAX + 1];
-	int is_decoy; /* private, as are the following; the user does not exist */
+	int is_decoy; /* the user does not exist; private from here on */
 	uint8_t digest[SHA256_LEN];
 	uint64_t turn;
 	struct lb_login *next;
@@ -39,7 +40,7 @@ struct lb_passwords {
 	uint8_t key[SHA256_LEN]; /* random */
 	void (*wake)(void *context); /* asks for a later call of passwords_next */
 	void *context;
-	struct map files; /* private, as are the following: name -> its users */
+	struct map files; /* file name -> its users; private from here on */
 	struct lb_login *first;
 	uint64_t turn;
 	uint8_t (*known)[SHA256_LEN];
@@ -48,8 +49,8 @@ struct lb_passwords {
 void passwords_done(struct lb_passwords *l);
 /* Forgets all files. */
 void passwords_forget_files(struct lb_passwords *l);
-/* Keeps the users of an htpasswd file or secret. ERR_INVALID with msg: it has no user, or a line is
- * wrong; the other lines count. */
+/* Stores the users of an htpasswd file or secret. Returns ERR_INVALID with msg if the text has no
+ * user or a malformed line; the valid lines are still used. */
 [[nodiscard]] int passwords_add_file(struct lb_passwords *l, const char *name, struct slice text,
 				     struct errmsg *msg);
 /* Returns the first of the route's files that is missing or has no user, or NULL. */

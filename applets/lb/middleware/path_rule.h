@@ -14,11 +14,12 @@ struct path_rule {
 	struct buf *out;
 };
 
-/* Tries the client's spelling, then the normal one. Returns 1 with the new text in rule->out, 0 or
- * ERR_LIMIT. ERR_AMBIGUOUS if encoding hides the path's start from the rule ("/%2Fadmin"), or a
- * folder that it takes as a whole ("/admin%2Fx"). Other encoded characters are data. */
+/* Applies the rule to the path as sent, and then to its normal form. Returns 1 with the new text in
+ * rule->out, 0 without a match, or ERR_LIMIT. Returns ERR_AMBIGUOUS if encoding hides from the rule
+ * the path's start ("/%2Fadmin"), or a folder that the rule matches as a whole ("/admin%2Fx").
+ * Other encoded characters are data. */
 [[nodiscard]] int path_rule_apply(const struct path_rule *rule, struct slice sent);
-/* Refuses the request for such an error. */
+/* Refuses the request because of an error from path_rule_apply. */
 void path_rule_refuse(struct lb_exchange *x, int err);
 /* Applies strip-path, strip-prefix, replace-path and add-prefix, in this order. Refuses the request
  * if that gives the path a segment "..". */

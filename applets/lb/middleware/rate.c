@@ -4,7 +4,7 @@
 
 enum {
 	RATES = 16384, /* clients whose rate is known: 256 KiB */
-	WAYS = 8, /* places for each key */
+	WAYS = 8, /* table slots in which one key may be stored */
 	SECOND_US = 1000000,
 };
 

@@ -11,7 +11,7 @@ static void send_redirect(struct lb_exchange *x, int status, struct slice locati
 	exchange_answer(x, head, SLICE(""));
 }
 
-/* port 0: the scheme's own. */
+/* Port 0 means the scheme's default port. */
 static void redirect_to_scheme(struct lb_exchange *x, int status, int is_secure, uint16_t port)
 {
 	struct slice target = message_part(&x->request, HTTP_TARGET);

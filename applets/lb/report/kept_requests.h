@@ -8,10 +8,11 @@
 #include "applets/lb/report/report.h"
 
 enum {
-	/* Of failed requests, and of slow ones. At this rate, a project's space lasts a day. */
+	/* The limit for failed requests, and for slow ones. At this rate, a project's log space
+	 * lasts a day. */
 	KEPT_NOTABLE_BURST = 500,
 	KEPT_NOTABLE_EVERY_MS = 5000,
-	KEPT_ORDINARY_BURST = 20000, /* with access-log: most of a project's space */
+	KEPT_ORDINARY_BURST = 20000, /* with access-log; this fills most of a project's log space */
 	KEPT_ORDINARY_EVERY_MS = 1,
 	KEPT_TELL_MS = 5000, /* between two entries about a route's dropped requests */
 	KEPT_WAITING_MAX = 1 << 20, /* bytes of lines that wait for the spool */

@@ -7,12 +7,12 @@
 
 /* A service with the ingress network. */
 struct lb_auth_server {
-	struct lb_target *targets; /* its open tasks, without port and weight */
+	struct lb_target *targets; /* the tasks that accept connections, without port and weight */
 	const char **refused_ports; /* of each target, as in struct netmap_task */
-	struct strings *former_ports; /* likewise */
+	struct strings *former_ports; /* for each target, as in struct netmap_task */
 	uint32_t target_count;
 	bool is_stopped; /* as in struct netmap */
-	const char *name; /* private, as are the following */
+	const char *name; /* private from here on */
 	struct strings networks, aliases; /* ids; "ID ALIAS" */
 	struct arena arena;
 };
@@ -26,7 +26,8 @@ void auth_servers_done(struct map *servers);
  * service, the manager has written the full name (applets/manager/state/auth_server.h). */
 const struct lb_auth_server *auth_servers_find(const struct map *servers, const char *asker_id,
 					       struct slice name);
-/* Makes a service's tasks the backends. If all refuse the route's port, all stay: a task may listen
- * before its node says so. peer: NULL for no backends. */
+/* Makes a service's tasks the route's backends. If all tasks refuse the route's port, all are kept,
+ * because a task may listen before its node reports that. With peer NULL, the route has no
+ * backends. */
 void auth_servers_target(struct lb_route *route, const struct lb_auth_server *peer);
 #endif

@@ -6,9 +6,10 @@
 
 enum { DECODINGS_MAX = 4 }; /* each proxy or framework on the way may decode once */
 enum { VALUES_MAX = 16 }; /* of one header or parameter: each may cost PATTERN_STEPS_MAX */
-enum { USUAL, EARLY_PARAMETERS, LATE_PARAMETERS, AS_URL, READINGS }; /* of lb_question.readings */
+/* indexes of lb_question.readings */
+enum { USUAL, EARLY_PARAMETERS, LATE_PARAMETERS, AS_URL, READINGS };
 enum { LITERAL = 1, ANY_CASE = 2, EXACT = 4, ENCODED = 8 }; /* how to compare paths */
-enum { WORDS = 16 }; /* in another case, a raw prefix does not end inside a word */
+enum { WORDS = 16 }; /* when case differs, a raw prefix must not end inside a word */
 
 /* Removes a path's next character. Returns '/' at the end. */
 static int cut_path_char(struct slice *path, unsigned how)
@@ -60,7 +61,7 @@ static int compare_route_path(struct slice own, struct slice path, unsigned how)
 	const bool is_raw = last == '*';
 	const bool ignores_slash = last == '/' && (how & (EXACT | ANY_CASE)) != EXACT;
 	const struct slice prefix = { own.data, own.len - (is_raw || ignores_slash) };
-	/* Then the path's end stands for a slash. */
+	/* If this is true, the end of the path counts as a slash. */
 	const bool may_be_shorter = (how & ANY_CASE) || !(is_raw || (how & EXACT));
 	struct slice rest = path;
 

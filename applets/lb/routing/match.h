@@ -17,9 +17,9 @@
 #include "applets/lb/http/message.h"
 
 enum match_reading {
-	MATCH_SURELY = -1, /* however a server reads the path */
+	MATCH_SURELY = -1, /* the route matches however a server reads the path */
 	MATCH_USUALLY, /* in the form NORMAL_DECODED (normal_path.h) */
-	MATCH_POSSIBLY, /* for some server */
+	MATCH_POSSIBLY, /* the route matches as some server may read the path */
 	MATCH_AS_TRAEFIK, /* Traefik's routers see traefik_path; other routes match usually */
 };
 
@@ -34,14 +34,14 @@ struct lb_question {
 	size_t prefix_len; /* result of router_find: how much of the path the route names */
 	int is_ambiguous; /* result of router_find: the request might be for a protected route */
 	int is_too_costly; /* result: a regular expression has reached its limit */
-	int is_read, has_parent; /* private, as are the following */
+	int is_read, has_parent; /* private from here on */
 	struct slice readings[4];
 	struct arena arena;
 };
 
-/* Returns -1 if the route does not take the request; else a number below 2^40 that is greater for
- * a longer path, then for an exact one, then for more conditions. It is even. The host
- * list is not looked at. *prefix_len: how much of the path the route names. */
+/* Returns -1 if the route does not match the request. Otherwise returns an even rank below 2^40,
+ * which prefers a longer path, then an exact path, then more conditions. Ignores the host list.
+ * Sets *prefix_len to the length of the matched part of the path. */
 int64_t match_route(const struct lb_route *route, struct lb_question *q, enum match_reading reading,
 		    size_t *prefix_len);
 /* Returns 1 if the route has the request's port, host and path, whatever its other conditions and
@@ -50,8 +50,8 @@ int match_place(const struct lb_route *route, struct lb_question *q, enum match_
 /* Returns 1 if a server may take an oddly spelt path for an excluded path. */
 int match_may_exclude(const struct lb_route *route, struct lb_question *q);
 void match_done(struct lb_question *q);
-/* Returns how much of the path the longest prefix covers, usually; or -1. A prefix ends with a
- * segment, unless its last character is '*'. */
+/* Returns the length of the longest prefix that matches the path in its usual reading, or -1. A
+ * prefix matches whole segments, unless its last character is '*'. */
 int match_prefixes(const struct strings *prefixes, struct slice path);
 /* Returns 1 if the route listens there. */
 int match_port(const struct lb_route *route, struct lb_listen at);

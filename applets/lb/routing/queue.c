@@ -32,7 +32,8 @@ void queue_leave(struct lb_pool *p, struct lb_waiter *w)
 		queue_wake(p);
 }
 
-/* A waiter that has tried a backend came before all that are still queued. */
+/* A waiter that has already tried a backend goes to the front, because it arrived before all queued
+ * waiters. */
 static void join_queue(struct lb_queue *q, struct lb_waiter *w)
 {
 	if (w->is_queued)
@@ -138,7 +139,7 @@ static enum queue_outcome hold_waiter(struct lb_pool *p, struct lb_waiter *w, ui
 
 	if (w->counted_bytes)
 		return QUEUE_WAITS;
-	/* A request that returns from a try keeps its place. */
+	/* A request that returns from a failed attempt is held again without a check for room. */
 	if (!w->held_ms) {
 		if (!has_room_to_hold(q, w->holding, bytes))
 			return QUEUE_OVERFLOW;
@@ -168,7 +169,7 @@ enum queue_turn {
 	TURN_HOLD,
 	TURN_WAIT, /* behind others, while the pool is not absent */
 	TURN_GIVE_UP,
-	TURN_FOREIGN, /* the route that has admitted it is gone */
+	TURN_FOREIGN, /* the route that admitted the request is gone */
 };
 
 static enum queue_turn classify_turn(const struct lb_pool *p, const struct lb_waiter *w,
@@ -176,10 +177,10 @@ static enum queue_turn classify_turn(const struct lb_pool *p, const struct lb_wa
 {
 	const struct lb_queue *q = &p->queue;
 
-	/* Its headers and its permission were not meant for the present backends. */
+	/* The request's headers and access checks were not meant for the current backends. */
 	if (w->held_ms && w->admission != p->admission)
 		return TURN_FOREIGN;
-	/* After a failed try, it goes on to the other backends. */
+	/* After a failed attempt, the request goes on to the other backends. */
 	if (w->has_tried && !w->is_queued)
 		return TURN_PICK;
 	const bool is_first = !q->first || q->first == w;

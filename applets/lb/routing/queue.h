@@ -28,11 +28,14 @@ enum {
 	QUEUE_RETRY_MS = 50,
 	QUEUE_FIRST_BATCH = 4, /* Python's servers have a backlog of 5 */
 	QUEUE_DOUBLING_MS = 400,
-	QUEUE_DOUBLINGS = 12, /* then a backend may have all that a pool can hold */
-	QUEUE_SETTLED_MS =
-		10000, /* listed for so long without a try, a backend counts as working */
-	QUEUE_HELD_MAX = 32768, /* in all pools; fewer if lb can have few connections */
-	QUEUE_BYTES_MAX = 128 << 20, /* likewise; less on a host with little memory */
+	/* after this many doublings, a backend may receive all held requests */
+	QUEUE_DOUBLINGS = 12,
+	/* a backend that is listed this long without an attempt is assumed to work */
+	QUEUE_SETTLED_MS = 10000,
+	/* held requests in all pools; fewer if lb's connection limit is low */
+	QUEUE_HELD_MAX = 32768,
+	/* held bytes in all pools; less on a host with little memory */
+	QUEUE_BYTES_MAX = 128 << 20,
 	QUEUE_WAITER_BYTES = 1024, /* what a waiter's connection or stream takes */
 };
 
@@ -58,18 +61,18 @@ struct lb_waiter {
 	struct lb_holding *holding;
 	void (*wake)(void *context); /* asks for a call of queue_pick, later */
 	void *context;
-	uint32_t bytes; /* of memory that it may take while it waits */
-	bool waits_at_limit; /* of backend-limit */
+	uint32_t bytes; /* the memory that the request may use while it waits */
+	bool waits_at_limit; /* wait if the backends have reached backend-limit */
 	bool may_be_held; /* no backend has failed at the request itself */
 
-	bool is_queued; /* read, as are the next three */
+	bool is_queued; /* this and the next three fields are read-only for callers */
 	bool is_probe; /* its backend was chosen while the pool was absent: see queue_note_return */
-	enum queue_outcome outcome; /* of the last queue_pick without a backend */
-	uint64_t held_ms; /* since when it is held; 0: never */
+	enum queue_outcome outcome; /* why the last queue_pick returned no backend */
+	uint64_t held_ms; /* when the request was first held, or 0 */
 
-	struct lb_waiter *next, *previous; /* private, as are the following */
+	struct lb_waiter *next, *previous; /* private from here on */
 	uint32_t counted_bytes; /* its part of holding->bytes */
-	uint32_t admission; /* the pool's, when it was first held */
+	uint32_t admission; /* the pool's `admission` when the request was first held */
 	bool has_tried;
 };
 
@@ -86,6 +89,7 @@ void queue_wake(const struct lb_pool *p);
 /* Notes that b has accepted the connection of a waiter with is_probe. */
 void queue_note_return(struct lb_pool *p, struct lb_waiter *w, struct lb_backend *b,
 		       uint64_t now_ms);
-/* Notes the time of a change of the pool's backends or settings. It may be called without one. */
+/* Records the time if the pool's backends or settings have changed. Safe to call without a
+ * change. */
 void queue_review(struct lb_pool *p, uint64_t now_ms);
 #endif

@@ -17,9 +17,9 @@
  * the setting "certificate", or acme-HOST. */
 struct lb_certificate {
 	struct site_cert *cert; /* NULL: none has been loaded */
-	uint8_t hash[SHA256_LEN]; /* of its texts */
+	uint8_t hash[SHA256_LEN]; /* the hash of the PEM texts */
 	struct errmsg fault; /* why the present texts cannot be loaded, or "" */
-	struct lb_listen *ports; /* of its routes */
+	struct lb_listen *ports; /* the ports of the routes that use the certificate */
 	uint32_t port_count;
 	char missing[ROUTE_HOST_MAX + 1]; /* a host of its routes without a certificate, or "" */
 };
@@ -39,8 +39,9 @@ void site_certificates_done(struct map *all);
  * none. now_s: Unix time, here and below. */
 struct site_cert *site_certificates_choose(const struct map *all, struct lb_listen at,
 					   const struct site_hello *hello, int64_t now_s);
-/* Looks for a name among the route's hosts that no certificate of its port covers, and notes it in
- * the route's first certificate. A route with a certificate that is not loaded has no such name. */
+/* Looks for a host of the route that no certificate of its port covers, and records it in the
+ * route's first certificate. Records nothing while one of the route's certificates is not
+ * loaded. */
 void site_certificates_note_missing(const struct map *all, const struct lb_route *route);
 enum certificate_state site_certificates_judge(const struct site_cert *cert, int64_t now_s);
 /* Returns true if the route takes HTTPS at that port for this server name, at any path. */

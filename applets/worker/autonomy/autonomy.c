@@ -3,8 +3,10 @@
 #include <string.h>
 
 enum {
-	RECALL_MS = 5000, /* for a leader, who knows the order of starts and missed updates */
-	ANSWER_MS = 7000, /* more in a session: the leader may be looking for a clone */
+	/* the wait for a leader, which knows the start order and missed updates */
+	RECALL_MS = 5000,
+	/* the extra wait in a session: the leader may be checking for a cloned host */
+	ANSWER_MS = 7000,
 	SAVE_DELAY_MS = 1000,
 	SAVE_COST_MS = 60000, /* a restless swarm must not wear out the node's flash memory */
 	SAVE_CREDIT_MS = 20 * SAVE_COST_MS,
@@ -88,7 +90,8 @@ static uint64_t hash_task_fact(uint64_t hash, const struct worker_task *t, uint6
 	return (hash ^ fact) * prime;
 }
 
-/* Covers what decides whether a container starts after a boot: restarts only if limited. */
+/* Hashes the facts that decide whether a container starts after a boot. The restart count is
+ * included only if restarts are limited. */
 static uint64_t hash_lasting_tasks(const struct autonomy *a)
 {
 	uint64_t hash = 1;
@@ -162,7 +165,8 @@ static void log_damaged_store(const struct autonomy *a)
 			    p->detail);
 }
 
-/* What this process knows already is newer: a leader's first words, fences, running containers. */
+/* Removes the parts of a stored order for which this process has newer facts: the leader's first
+ * messages, fences, and running containers. */
 static void update_stored_order(struct autonomy *a, struct session_order *order)
 {
 	struct session_assign *m = order->assign;

@@ -1,11 +1,11 @@
-/* autonomy.h - an autonomous node stores its assignments, and follows them after a boot. Pure.
+/* autonomy.h - an autonomous node stores its tasks on disk, and starts them after a boot. Pure.
  *
- * The stored text has one struct session_order in each line, as a leader would send them. It has
- * only the tasks that can run nowhere else, and only their secrets. Its set of tasks is never
- * complete, so the worker removes nothing on its word.
+ * The stored text has one struct session_order on each line, as a leader would send them. It
+ * contains only the tasks that can run nowhere else, and only their secrets. Its list of tasks is
+ * never marked as complete, so the worker removes no task because the text lacks it.
  *
- * A change of these tasks is stored before the engine hears of it: an old release must not return
- * on the data of its replacement. Other changes have a budget of writes.
+ * A change of these tasks is stored before the engine is called: an old release must not start
+ * again on the data of its replacement. Writes for other changes are rate-limited.
  *
  * Calls step_context.h, and reads tasks/, network/, bridges/ and transfers/.
  *
@@ -25,12 +25,14 @@ struct autonomy {
 	const struct task_payloads *payloads;
 	const struct bridges *bridges;
 	struct duties *duties;
-	struct buf unread; /* the last process's text, until it is needed or outdated */
+	/* the text stored by the previous process, until it is needed or outdated */
+	struct buf unread;
 	struct buf keyring;
-	bool has_file; /* the disk may have assignments */
-	uint8_t digest[SHA256_LEN]; /* of their text */
-	uint64_t saved_tasks, open_tasks; /* hashes of what was last stored, and in the netmap */
-	uint64_t recall_ms, save_ms; /* 0: not planned */
+	bool has_file; /* a file with stored tasks may exist */
+	uint8_t digest[SHA256_LEN]; /* the hash of the stored text */
+	/* hashes of the tasks last stored, and last opened in the netmap */
+	uint64_t saved_tasks, open_tasks;
+	uint64_t recall_ms, save_ms; /* when to load and when to save, or 0 if not planned */
 	uint64_t paid_ms; /* writes have used up their budget until then */
 };
 
@@ -39,17 +41,19 @@ struct autonomy {
 /* Takes over the stored text of the worker's configuration. */
 void autonomy_init(struct autonomy *a);
 void autonomy_done(struct autonomy *a);
-/* Notes the setting, the keyring, and that the order may change the stored text. */
+/* Records the order's autonomy setting and keyring, and that the stored text may need an update. */
 void autonomy_note(struct autonomy *a, const struct session_order *order);
 /* Wipes the store. */
 void autonomy_end(struct autonomy *a);
-/* Stores the assignments, if that is due. is_last: the process ends. */
+/* Stores the node's tasks, if a write is due. is_last: the process is about to exit. */
 void autonomy_save(struct autonomy *a, bool is_last);
 /* Handles EVENT_STORED. */
 void autonomy_stored(struct autonomy *a, struct slice why);
-/* Returns the stored orders for this step, once, if the leader's have not come in time. */
+/* Returns the stored orders, once, if the leader's orders have not arrived in time. The list is
+ * valid during this step. */
 struct list autonomy_recall(struct autonomy *a);
-/* Returns the records of the netmap for this step, if own tasks change without a leader. */
+/* Returns new netmap records if the node's own tasks have changed while it has no leader. They are
+ * valid during this step. */
 struct strings autonomy_netmap(struct autonomy *a);
 
 /* ---- stored_orders.c: the text ---- */
@@ -63,9 +67,9 @@ void stored_orders_build(struct autonomy *a, struct buf *out);
 
 /* Returns true if the task should get connections. t: may be NULL. is_last: of its service. */
 bool own_records_is_open(const struct worker_task *t, bool is_last);
-/* Returns a record, for this step, in which the node's tasks are open if they serve now.
- * is_blank: all are closed. */
+/* Returns a copy of the netmap record, valid during this step, in which the node's tasks accept
+ * connections if they serve now. With is_blank, all of them are closed. */
 const char *own_records_amend(struct worker_tasks *tasks, const char *record, bool is_blank);
-/* The same for all records of the netmap. */
+/* Applies own_records_amend to all records of the netmap. */
 struct strings own_records_list(const struct autonomy *a, bool is_blank);
 #endif

@@ -1,7 +1,7 @@
 /* Opens and closes the node's own tasks in the records of its netmap. See autonomy.h.
  *
- * The leader's last word on them is wrong after a boot: a shutdown has closed them all, and after a
- * power cut some stay down. */
+ * After a boot, the leader's last netmap is wrong about these tasks: a shutdown closed them all,
+ * and after a power cut some stay down. */
 #include "applets/worker/autonomy/autonomy.h"
 #include "applets/worker/network/private.h"
 
@@ -53,7 +53,7 @@ static void open_own_tasks(struct worker_tasks *tasks, const struct netmap *map,
 		const struct worker_task *t = is_blank ? NULL : task_get(tasks, slice_of(to->id));
 
 		to->closed = !own_records_is_open(t, s->task_count == 1);
-		to->refused_ports = NULL; /* no manager would take them back */
+		to->refused_ports = NULL; /* no manager is there to remove these entries later */
 		to->flags &= (uint8_t)~NETMAP_STARTING;
 		if (to->closed && t && (t->running || t->spec))
 			to->flags |= NETMAP_STARTING;

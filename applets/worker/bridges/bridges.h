@@ -22,26 +22,28 @@ enum net_call { NET_CREATE, NET_INSPECT, NET_REMOVE };
 struct task_bridge {
 	char id[WORKER_ID_MAX + 1];
 	struct arena arena; /* owns spec and name */
-	const struct network *spec; /* NULL: found in the engine, but not assigned */
-	const char *name; /* in the engine */
+	/* NULL if the network exists in the engine but is not assigned */
+	const struct network *spec;
+	const char *name; /* the network's name in the engine */
 	/* The id in the bridge's label and interface: `id`, unless it reuses a leftover. */
 	char made_for[WORKER_ID_MAX + 1];
 	struct bridge_layout layout;
 	uint64_t generation;
-	enum presence presence; /* in the engine */
+	enum presence presence; /* whether the network exists in the engine */
 	enum net_call asked; /* kind of the call in progress */
 	int wanted; /* a task waits for it */
 	int removed;
 	int is_refused; /* the last attempt to create it has failed */
-	int was_vacant; /* no task had a container there when its removal was asked for */
-	int is_stuck; /* the engine has refused that removal all the same */
+	int was_vacant; /* no task had a container in the network when its removal was requested */
+	int is_stuck; /* the engine refused to remove the network although it was vacant */
 	int is_inherited; /* an earlier node of this host has created it */
 	int has_interface; /* on Podman: its bridge exists */
 	int is_unrestored; /* the engine lists it, but has started without its bridge */
 	int checking; /* a network of that name exists: check whether it is ours */
 	int is_early; /* 0.1 has created it, with an interface that the data plane cannot use */
-	int replaces_early; /* the kernel may not have reported that bridge's removal yet */
-	uint64_t kept_ms; /* a preflight's successor may need it until then */
+	int replaces_early; /* the kernel may not have reported the removal of the 0.1 bridge yet */
+	/* keep the network until then, for the task that follows a preflight task */
+	uint64_t kept_ms;
 	uint64_t retry_ms;
 	unsigned tries;
 };
@@ -65,8 +67,8 @@ struct bridges {
 	unsigned gone_count;
 	struct host_networks host;
 	struct arena held_arena; /* owns held_subnets */
-	struct strings held_subnets; /* of bridges that the node cannot get rid of */
-	uint64_t held_ms; /* when to renew them */
+	struct strings held_subnets; /* subnets of bridges that the node cannot remove */
+	uint64_t held_ms; /* when to recompute held_subnets */
 };
 
 /* ---- bridge_lookup.c ---- */
@@ -103,8 +105,8 @@ void bridge_started(struct bridges *bridges, const struct task *t);
 /* Handles a network's event: if a user has removed the network, perhaps with "docker system prune",
  * it is created again when it is needed. */
 void bridge_event(struct bridges *bridges, const struct docker_event *event);
-/* Every few seconds: lists the networks whose MTU is too large among the node's problems, and
- * renews the unused ones whose MTU is outdated. */
+/* Lists the networks whose MTU is too large among the node's problems, and recreates unused
+ * networks whose MTU is outdated. Call it every few seconds. */
 void bridge_review_mtus(struct bridges *bridges);
 void bridge_pump(struct bridges *bridges);
 void bridge_reply(struct bridges *bridges, struct task_bridge *n,
@@ -115,7 +117,7 @@ struct list bridge_expected(struct bridges *bridges);
 void bridge_arrived(struct bridges *bridges, struct task_bridge *n, const char *err);
 /* Postpones the network's next call, longer each time. */
 void bridge_try_later(struct bridges *bridges, struct task_bridge *n);
-/* After losing the engine, whose calls are cancelled. */
+/* Resets the state after the connection to the engine is lost and its calls are cancelled. */
 void bridge_lost(struct bridges *bridges);
 /* Compares the networks with the engine's list of struct bridge. */
 void bridge_adopt(struct bridges *bridges, const struct list *found);
@@ -144,15 +146,16 @@ void resolver_note_mount(const struct bridges *bridges, struct worker_task *t,
 			 const struct container *c);
 /* Adds the file to the mounts of t, a shallow copy of the task for its create request. */
 void resolver_mount(struct bridges *bridges, struct task *t);
-/* Does that for the owner's pre_start step with this index, if it needs its own file. */
+/* Works like resolver_mount, for the owner's pre_start step with this index, if the step needs its
+ * own file. */
 void resolver_mount_for_step(struct bridges *bridges, struct task *t,
 			     const struct worker_task *owner, uint32_t index);
 /* Returns one network of the task, with the names that the engine must not look up there. */
 struct network_attachment resolver_attachment(struct bridges *bridges, const struct task *t,
 					      uint32_t i);
-/* Does that for all networks of a shallow copy of a task. If the task restarts in place, also keeps
- * its own host name from leading to the ingress network. Removes the resolver options that would
- * keep names from reaching dns. */
+/* Applies resolver_attachment to all networks of a shallow copy of a task. If the task restarts in
+ * place, also keeps its own host name from resolving to the ingress network. Removes the resolver
+ * options that would keep names from reaching dns. */
 void resolver_hide_names(struct bridges *bridges, struct task *t);
 /* As resolver_mount, but with the file of the task whose network t shares, if that has one. Does
  * nothing if owner is t. */

@@ -209,7 +209,7 @@ static void announce_attachment(struct bridges *bridges, const struct network_at
 	struct slice ipv4 = slice_of(n->addresses.items[0]);
 	uint32_t number = 0;
 
-	(void)ipv4_parse(slice_cut(&ipv4, '/'), &number); /* the managers have chosen it */
+	(void)ipv4_parse(slice_cut(&ipv4, '/'), &number); /* valid, because the managers chose it */
 	if (n->shares_mac)
 		memcpy(x.mac, parent->address, sizeof(x.mac));
 	else

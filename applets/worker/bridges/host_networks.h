@@ -18,12 +18,12 @@ enum { HOST_NETWORKS_MAX = 256 }; /* the managers store them with the node */
 
 struct host_networks {
 	struct arena arena; /* owns drivers */
-	struct labels drivers; /* of the local networks, by their names */
+	struct labels drivers; /* the local networks: name -> driver */
 	int is_due; /* the engine's list may have changed */
 	uint64_t call, listed_ms;
 };
 
-/* Keeps the local networks among the engine's: struct bridge. */
+/* Stores the local networks from the engine's list, which is a list of struct bridge. */
 void host_networks_set(struct bridges *bridges, const struct list *found);
 void host_networks_event(struct bridges *bridges, const struct docker_event *event);
 /* Asks for the engine's list, if that is due. */
@@ -37,8 +37,8 @@ void host_networks_describe(const struct bridges *bridges, struct network_attach
 /* Completes the attachments for a request to create the container. That may contain only the first
  * network, so a network without dns gets the gateway of another. */
 void host_networks_complete(const struct bridges *bridges, struct worker_task *t);
-/* Tells the LANs of a container that has just started its addresses in direct networks. Their hosts
- * and switches may still know an address at another node. */
+/* Announces a started container's addresses in the LANs of its direct networks. Hosts and switches
+ * there may still associate an address with another node. */
 void host_networks_announce(struct bridges *bridges, const struct task *t);
 /* Returns 1 if the engine sets only the MAC address in a new container's first network. */
 int host_networks_has_one_mac(const struct bridges *bridges);

@@ -52,7 +52,7 @@ static void hold_subnet(struct bridges *bridges, const char *subnet)
 		*held = strings_with(a, held, arena_str(a, slice_of(subnet)));
 }
 
-/* Docker keeps a bridge that it does not list, if it was killed while it created that. */
+/* If Docker is killed while it creates a bridge, the bridge remains but Docker does not list it. */
 static void hold_unknown_bridges(struct bridges *bridges)
 {
 	struct arena *a = bridges->step->arena;
@@ -172,7 +172,8 @@ static bool may_reuse(const struct bridges *bridges, const struct task_bridge *n
 		return false;
 	if (!has_same_name(bridges->step->arena, n, leftover))
 		return false;
-	/* n has no bridge of its own, so an earlier daemon has put its containers there. */
+	/* n has no bridge of its own, so if it has containers, an earlier daemon put them into the
+	 * leftover. */
 	return leftover->is_stuck || has_containers(bridges, n);
 }
 

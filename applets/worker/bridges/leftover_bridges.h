@@ -18,7 +18,7 @@ struct task_bridge *leftover_bridges_find_overlap(struct bridges *bridges,
 bool leftover_bridges_is_vacant(const struct bridges *bridges, const struct task_bridge *n);
 /* Notes the engine's reason for not removing a vacant bridge. */
 void leftover_bridges_note_stuck(struct bridges *bridges, struct task_bridge *n, const char *why);
-/* Ends that, if n is stuck: it is gone, or in use again. */
+/* Clears n's stuck state, if set, because the bridge is gone or in use again. */
 void leftover_bridges_clear_stuck(struct bridges *bridges, struct task_bridge *n);
 /* Returns the leftover whose bridge n may take over, or NULL. */
 struct task_bridge *leftover_bridges_find_reusable(struct bridges *bridges,

@@ -3,7 +3,7 @@
 #include "applets/worker/bridges/bridges.h"
 #include "applets/lib/engine/netview.h"
 
-enum { GONE_SHOWN_MS = 10000 }; /* then the name may belong to a local network */
+enum { GONE_SHOWN_MS = 10000 }; /* after this time, the name may belong to a local network */
 
 void shown_networks_gone(struct bridges *bridges, const struct task_bridge *n)
 {

@@ -9,7 +9,7 @@
 #include "applets/worker/clients/clients.h"
 #include <string.h>
 
-enum { API_FORWARDS_INTERNAL = 145 }; /* of Docker 26 */
+enum { API_FORWARDS_INTERNAL = 145 }; /* the API version of Docker 26 */
 
 static void change_resolver(struct bridges *bridges, const struct worker_task *t,
 			    enum resolver_change how)

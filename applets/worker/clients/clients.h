@@ -13,7 +13,8 @@ struct attach_requests {
 	struct worker_tasks *tasks;
 	struct bridges *bridges;
 	struct attach_request *first; /* clients that wait for a container's address */
-	/* The project of Docker's Compose with the last warning, and the time for the next. */
+	/* The Docker Compose project that was last warned about, and the earliest time to warn
+	 * again. */
 	char warned_project[64];
 	uint64_t warn_again_ms;
 };
@@ -31,9 +32,9 @@ struct pruner {
 
 /* Returns 1 for a request that may put a container into a network of the swarm, or out of it. */
 int attach_serves(struct slice method, struct slice target);
-/* Handles such a request. */
+/* Handles a request for which attach_serves returned 1. */
 void attach_take(struct attach_requests *attach, const struct event_request *ev);
-/* Makes the next step for each waiting request. */
+/* Advances each waiting request by one step. */
 void attach_pump(struct attach_requests *attach);
 void attach_reply(struct attach_requests *attach, struct attach_request *r,
 		  const struct event_engine_reply *ev);
@@ -60,10 +61,10 @@ void attached_inspected(struct bridges *bridges, struct worker_task *t, const st
 int prune_serves(struct slice method, struct slice target);
 /* Returns 1 for a prune of the builder's cache, with which `docker system prune` ends. */
 int prune_is_of_cache(struct slice method, struct slice target);
-/* Leaves that request to Docker. Podman caches in images and lacks the route, so its client learns
- * that nothing was deleted. */
+/* Passes a prune of the build cache to Docker. Podman caches in images and lacks this route, so its
+ * client is told that nothing was deleted. */
 void prune_cache(struct pruner *pruner, const struct event_request *ev);
-/* Handles such a request. */
+/* Handles a request for which prune_serves returned 1. */
 void prune_take(struct pruner *pruner, const struct event_request *ev);
 /* Begins or refuses a request that waits. */
 void prune_pump(struct pruner *pruner);
@@ -71,7 +72,7 @@ void prune_reply(struct pruner *pruner, const struct event_engine_reply *ev);
 /* After losing the engine: refuses a request that has begun. */
 void prune_lost(struct pruner *pruner);
 void prune_done(struct pruner *pruner);
-/* Takes the leader's answer to the question of a prune of images (image_prune.c). */
+/* Handles the leader's list of needed images, which image_prune.c has asked for. */
 void image_prune_needed(struct pruner *pruner, const struct session_needed *needed);
 
 /* ---- client_reply.c: answers ---- */

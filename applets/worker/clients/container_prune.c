@@ -48,7 +48,7 @@ static bool has_ended(const struct json *container)
 	const struct slice state = json_string(json_get(container, "State"));
 
 	return slice_is(state, "exited") || slice_is(state, "created") || slice_is(state, "dead") ||
-	       slice_is(state, "stopped"); /* Podman's */
+	       slice_is(state, "stopped"); /* a state of Podman */
 }
 
 static void choose_containers(struct pruner *pruner, const struct json *all)
@@ -61,7 +61,8 @@ static void choose_containers(struct pruner *pruner, const struct json *all)
 			continue;
 		if (!prune_request_is_old(pruner, c) || !prune_request_matches_labels(pruner, c))
 			continue;
-		(void)json_to_u64(json_get(c, "SizeRw"), &p->bytes[p->chosen.count]); /* or none */
+		/* stays 0 if absent */
+		(void)json_to_u64(json_get(c, "SizeRw"), &p->bytes[p->chosen.count]);
 		p->chosen = strings_with(&p->arena, &p->chosen, json_text(&p->arena, c, "Id"));
 	}
 }

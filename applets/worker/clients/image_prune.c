@@ -8,7 +8,8 @@
 #include "applets/lib/engine/images/image.h"
 #include "applets/lib/engine/own_tags.h"
 
-#define LOCAL_PREFIX "localhost/" /* of Podman's builds, which it finds also without */
+/* the prefix of Podman's builds; Podman also finds them without it */
+#define LOCAL_PREFIX "localhost/"
 
 int image_prune_is_informed(struct pruner *pruner)
 {
@@ -92,7 +93,7 @@ static bool is_spared_id(struct pruner *pruner, struct slice digits, const char 
 	const struct map *spared = &pruner->prune->spared;
 	const char *key = own_tags_of_id(pruner->step->arena, OWN_TAG_PUSHED, id);
 
-	/* Of a malformed id, the node cannot tell. */
+	/* Spare an image with a malformed id, because the node cannot check it. */
 	if (!key)
 		return true;
 	return map_find(spared, digits) || map_find(spared, slice_of(key));
@@ -154,7 +155,7 @@ static void choose_images(struct pruner *pruner, const struct json *images)
 		uint64_t bytes = 0;
 		uint64_t shared_bytes = 0;
 
-		/* -1 stands for an unknown size. */
+		/* The engine reports -1 for an unknown size, which leaves 0 here. */
 		(void)json_to_u64(json_get(image, "Size"), &bytes);
 		(void)json_to_u64(json_get(image, "SharedSize"), &shared_bytes);
 		for (uint32_t i = 0; i < names.count; i++) {
@@ -232,7 +233,7 @@ void image_prune_reply(struct pruner *pruner, const struct event_engine_reply *e
 		choose_images(pruner, list);
 		p->answers = (const struct json **)arena_array(&p->arena, p->chosen.count + 1,
 							       sizeof(void *));
-	} else if (is_list) { /* the engine, too, passes over an image that it keeps */
+	} else if (is_list) { /* skip an image that the engine keeps, as its own prune does */
 		note_image_removal(p, list);
 	}
 	p->next += p->step == PRUNE_REMOVE;

@@ -168,7 +168,7 @@ static void remove_next_volume(struct pruner *pruner)
 	while (p->next < p->chosen.count && map_get(&needed, slice_of(p->chosen.items[p->next])))
 		p->next++;
 	map_done(&needed);
-	/* While the assignments are incomplete, a needed volume may look unused. */
+	/* While the node's task list is incomplete, a needed volume may look unused. */
 	if (p->next == p->chosen.count || !pruner->session->settled) {
 		answer_prune(pruner);
 	} else if (p->step == PRUNE_LIST) {

@@ -82,7 +82,7 @@ void prune_take(struct pruner *pruner, const struct event_request *ev)
 	p->end_ms = pruner->step->now_ms + PRUNE_WAIT_MS;
 	p->kind = kind_of_prune(path_of_prune(&p->arena, ev->method, ev->target, &p->version));
 	(void)http_url_split(ev->target, &url); /* prune_serves has checked it */
-	/* Docker also reads them from a form in the body, and Podman also as "Filters". */
+	/* Docker also reads filters from a form in the body, and Podman also from "Filters". */
 	if (http_query_find(ev->body, "filters", &p->arena, &filters) != ERR_NOT_FOUND ||
 	    http_query_find(url.query, "Filters", &p->arena, &filters) != ERR_NOT_FOUND) {
 		prune_request_refuse(pruner, 400,
@@ -119,14 +119,14 @@ static enum prune_readiness classify_readiness(struct pruner *pruner)
 		return PRUNE_MAY_BEGIN;
 	if (!is_late)
 		return PRUNE_MUST_WAIT;
-	/* Containers have labels, by which the prune spares all that may be needed. */
+	/* A prune of containers can proceed, because their labels show which ones may be needed. */
 	return pruner->prune->kind == PRUNE_OF_CONTAINERS ? PRUNE_MAY_BEGIN : PRUNE_LACKS_MANAGERS;
 }
 
 static const struct {
 	void (*begin)(struct pruner *pruner);
 	void (*reply)(struct pruner *pruner, const struct event_engine_reply *ev);
-	const char *without_managers; /* the refusal */
+	const char *without_managers; /* the error message if no manager answers */
 } kinds[] = {
 	[PRUNE_OF_VOLUMES] = { node_volume_prune_begin, node_volume_prune_reply,
 			       "the managers have not said yet which volumes services need: try "
@@ -164,7 +164,8 @@ void prune_reply(struct pruner *pruner, const struct event_engine_reply *ev)
 	const struct prune *p = pruner->prune;
 	const bool lacks_list = p->step == PRUNE_LIST && ev->status != 200;
 
-	/* The client gets the engine's own error. A prune of images has a text for its lists. */
+	/* The client gets the engine's own error, except that a prune of images has its own text
+	 * for a failed list. */
 	if (lacks_list && p->kind != PRUNE_OF_IMAGES) {
 		client_reply_json(pruner->step, p->client, ev->status, ev->body);
 		prune_done(pruner);

@@ -139,7 +139,8 @@ bool prune_request_is_old(const struct pruner *pruner, const struct json *object
 {
 	uint64_t created_s = 0;
 
-	(void)json_to_u64(json_get(object, "Created"), &created_s); /* else it is old */
+	/* without a date, the object counts as old */
+	(void)json_to_u64(json_get(object, "Created"), &created_s);
 	return (int64_t)created_s <= pruner->prune->until_ns / SECOND_NS;
 }
 

@@ -18,22 +18,22 @@ enum prune_kind { PRUNE_OF_VOLUMES, PRUNE_OF_IMAGES, PRUNE_OF_CONTAINERS };
 struct prune {
 	struct arena arena; /* owns all that follows */
 	uint64_t client;
-	uint64_t end_ms; /* of the wait; also the id of the question to the leader */
-	int version; /* of the API in the request; 0: none */
+	uint64_t end_ms; /* the end of the wait; also the id of the question to the leader */
+	int version; /* the API version in the request, or 0 */
 	enum prune_kind kind;
 	const struct json *filters;
 	enum { PRUNE_WAIT, PRUNE_USERS, PRUNE_LIST, PRUNE_MEASURE, PRUNE_REMOVE } step;
-	struct strings chosen; /* names; of an image, all of its names in a row */
-	struct strings removed; /* of volumes and containers */
-	uint64_t *bytes; /* of each chosen one */
+	struct strings chosen; /* the names to remove; an image's names are adjacent */
+	struct strings removed; /* the volumes or containers removed so far */
+	uint64_t *bytes; /* the size of each entry in `chosen` */
 	uint32_t next; /* index in `chosen` */
 	uint64_t reclaimed_bytes;
-	int64_t until_ns; /* only older images and containers go */
+	int64_t until_ns; /* only images and containers older than this are removed */
 	/* Only for images: */
-	uint64_t asked_session; /* in which the leader got the question; 0: none */
+	uint64_t asked_session; /* the session in which the leader was asked, or 0 */
 	int is_answered;
 	struct map spared; /* keys of own_tags_of_need, and ids of containers' images */
-	const struct json **answers; /* the engine's, to the removal of each chosen name */
+	const struct json **answers; /* the engine's answer to the removal of each chosen name */
 };
 
 /* Answers with an error or REPLY_BY_ENGINE, and ends the prune. */
@@ -59,19 +59,20 @@ int prune_request_matches_labels(struct pruner *pruner, const struct json *objec
 
 /* ---- node_volume_prune.c ---- */
 
-/* Call it once the assignments have come. */
+/* Begins the prune. Call it once the leader has sent the node's tasks. */
 void node_volume_prune_begin(struct pruner *pruner);
 void node_volume_prune_reply(struct pruner *pruner, const struct event_engine_reply *ev);
 
 /* ---- container_prune.c ---- */
 
-/* Call it once the assignments have come, or the wait for them is over. */
+/* Begins the prune. Call it once the leader has sent the node's tasks, or the wait is over. */
 void container_prune_begin(struct pruner *pruner);
 void container_prune_reply(struct pruner *pruner, const struct event_engine_reply *ev);
 
 /* ---- image_prune.c ---- */
 
-/* Returns 1 if all that the leader can tell has arrived. Otherwise asks it, once in a session. */
+/* Returns 1 if the leader's list of needed images has arrived. Otherwise asks for the list, once in
+ * each session. */
 int image_prune_is_informed(struct pruner *pruner);
 void image_prune_begin(struct pruner *pruner);
 void image_prune_reply(struct pruner *pruner, const struct event_engine_reply *ev);

@@ -60,7 +60,7 @@ static bool needs_new_endpoint(const struct json *asked, struct slice address, u
 		return true;
 	if (mac.len && container_mac_parse(mac) != own_mac)
 		return true;
-	(void)json_to_i64(json_get(asked, "GwPriority"), &priority); /* else there is none */
+	(void)json_to_i64(json_get(asked, "GwPriority"), &priority); /* stays 0 if absent */
 	return priority || json_first(json_get(asked, "Links")) ||
 	       json_first(json_get(asked, "DriverOpts")) ||
 	       json_first(json_get(json_get(asked, "IPAMConfig"), "LinkLocalIPs"));

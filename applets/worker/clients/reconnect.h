@@ -1,6 +1,8 @@
-/* reconnect.h - what a stopped container keeps when a client connects it to a network of the swarm
- * that it has already: its own MAC address, and its address if the client names that, or its MAC
- * address needs it. Pure. attach.c acts on it. */
+/* reconnect.h - decides what a stopped container keeps when it rejoins a swarm network. Pure.
+ *
+ * A client may connect a container to a network that it is already in. The container keeps its own
+ * MAC address. It also keeps its IP address if the client asks for that address, or if the MAC
+ * address requires it. attach.c acts on the decision. */
 #ifndef SB_APPLETS_WORKER_CLIENTS_RECONNECT_H
 #define SB_APPLETS_WORKER_CLIENTS_RECONNECT_H
 #include "applets/worker/bridges/bridges.h"
@@ -8,12 +10,12 @@
 #include "applets/lib/engine/container.h"
 
 struct reconnect {
-	const char *address; /* NULL: it gets a new one */
+	const char *address; /* the address to keep, or NULL to get a new one */
 	const char *task; /* the id of the task that owns `address` */
 	uint64_t mac; /* the user's own MAC address there, or 0 */
 	const char *stays_in; /* the network's name, if leaving it would lose `mac`; else NULL */
-	uint64_t fixed_mac; /* its engine cannot give it another one, or 0, */
-	const char *first_network; /* in this network */
+	uint64_t fixed_mac; /* the MAC address that the engine cannot change, or 0 */
+	const char *first_network; /* the network to which fixed_mac applies */
 };
 
 /* Returns true if the engine obeys the MAC address in a request to connect. */

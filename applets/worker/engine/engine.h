@@ -9,15 +9,17 @@
 #include "applets/lib/model/quota.h"
 
 enum {
-	/* Calls that keep the engine busy: more of them would only wait inside the engine (for
-	 * locks or the disk). */
+	/* The limit for calls that keep the engine busy. More calls would only wait inside the
+	 * engine, for locks or the disk. */
 	WORKER_CALLS_MAX = 16,
-	/* Calls that mostly wait: stops, with a grace period each. A further stop begins only when
-	 * one has ended, so this lies above the size of a large project. */
+	/* Calls that mostly wait: container stops, each with a grace period. At this limit, a
+	 * further stop must wait for another to end, so the limit exceeds the size of a large
+	 * project. */
 	WORKER_SLOW_MAX = 256,
 	WORKER_LOGS_MAX = QUOTA_LOGS_MAX, /* log streams, with one connection each */
 	WORKER_COMMANDS_MAX = QUOTA_COMMANDS_MAX, /* users' commands, with two calls each */
-	WORKER_ARCHIVES_MAX = QUOTA_ARCHIVES_MAX, /* of these, archives, with a process each */
+	/* the commands that are archives, with one process each */
+	WORKER_ARCHIVES_MAX = QUOTA_ARCHIVES_MAX,
 	WORKER_ATTACHES_MAX = 16, /* calls for clients' containers */
 	/* Measurements of tasks at once. An engine before API 1.41 takes a second for each. */
 	WORKER_MEASURES_MAX = 8,
@@ -71,18 +73,20 @@ struct worker_engine {
 	unsigned tries;
 	struct docker_versions versions;
 	char dir[256];
-	char log_driver[32]; /* its default; "": it does not say */
+	char log_driver[32]; /* the engine's default log driver, or "" if it reports none */
 	int remaps_users; /* userns-remap */
 	int lacks_memory_limits; /* the engine accepts and discards them */
-	int keeps_containers; /* they outlive its process: live-restore, or Podman */
-	int ends_containers; /* the opposite, as of the last time that it was up */
+	int keeps_containers; /* containers outlive the engine's process: live-restore, or Podman */
+	/* containers stop with the engine's process, as of when it was last up */
+	int ends_containers;
 	int has_left; /* it has closed its connections, and is not back yet */
 	int64_t since_ns; /* Unix ns of its last start that may have ended the containers */
 	uint64_t retry_ms, up_ms;
 	uint64_t heard_ms; /* when it last sent something */
 	uint64_t check_ms; /* when to check whether it still answers */
 	uint64_t check_call; /* the call for that check, or 0 */
-	uint64_t info_ms, info_call; /* when to ask for its description again; that call */
+	/* when to ask for the engine's description again, and the id of that call */
+	uint64_t info_ms, info_call;
 	/* When the current or last period of silence began; 0: it was never silent. */
 	uint64_t silent_ms;
 	int gave_up; /* silent for too long: report that other nodes should run this node's tasks */
@@ -91,7 +95,7 @@ struct worker_engine {
 	struct node_description description;
 	int described;
 	struct engine_request calls[WORKER_CALLS_ALL];
-	unsigned quick, slow; /* number of calls for tasks */
+	unsigned quick, slow; /* the numbers of quick and slow calls for tasks */
 };
 
 /* ---- calls.c: engine calls in progress ---- */
@@ -99,7 +103,7 @@ struct worker_engine {
 /* Sends a request. more: the body arrives in pieces. Returns the call's id. There must be room. */
 uint64_t call_start(struct worker_engine *engine, enum call_kind kind, void *owner,
 		    const struct docker_request *request, int more);
-/* The same for CALL_TASK, which counts as quick or slow. */
+/* Works like call_start, for CALL_TASK. The call counts against the quick or the slow limit. */
 uint64_t call_start_task(struct worker_engine *engine, void *task,
 			 const struct docker_request *request, int is_slow);
 /* Only enters a call into the table. There must be room. */
@@ -126,7 +130,8 @@ void engine_state_ask(struct worker_engine *engine, enum engine_state state,
 		      struct docker_request request);
 /* Stores a copy of the description. Returns 1 if that has changed. */
 int engine_state_describe(struct worker_engine *engine, const struct node_description *d);
-/* Gives the log of t, a shallow copy of a task, a size, unless something else limits it. */
+/* Sets a size limit for the log of t, a shallow copy of a task, unless the log is already
+ * limited. */
 void engine_state_limit_log(const struct worker_engine *engine, struct task *t);
 void engine_state_done(struct worker_engine *engine);
 #endif

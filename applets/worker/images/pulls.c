@@ -14,7 +14,7 @@
 #include "applets/lib/engine/processor.h"
 
 enum {
-	REVIEW_BUSY_MS = 1000, /* while an attempt runs, or a problem is open */
+	REVIEW_BUSY_MS = 1000, /* the review interval while an attempt runs or a problem is open */
 	REVIEW_IDLE_MS = 60000,
 	/* A failing task's replacement may go to another node, and return later. */
 	FORGET_MS = 3 * PULLS_AGAIN_MAX_MS,
@@ -28,34 +28,37 @@ enum pull_step {
 	STEP_PROVE, /* asks the registry for that image by its digest */
 	STEP_PULL,
 	STEP_NOTE, /* inspects the result: for its processor, and to spare the next proof */
-	STEP_MARK_DIGEST, /* gives it our tag for its digest, which stays when its name moves on */
-	STEP_MARK, /* gives it our tag for its name */
+	/* adds our tag for the digest, which stays when the name moves to another image */
+	STEP_MARK_DIGEST,
+	STEP_MARK, /* adds our tag for the image's name */
 };
 
 struct pull {
 	struct arena arena; /* owns image */
 	const char *image;
 	struct buf login; /* only during an attempt */
-	int refusal_status; /* of the step's try with that login; 0: there was none, or it runs */
+	/* the status of this step's attempt with the login, or 0 if none has ended */
+	int refusal_status;
 	struct errmsg refusal;
-	struct buf asked; /* the name in that step */
+	struct buf asked; /* the image name that the current step uses */
 	enum pull_step step;
 	uint64_t call;
 	struct lines lines;
-	struct errmsg error; /* in the answer so far */
+	struct errmsg error; /* the error found in the answer so far */
 	int is_owed; /* pull the tag even if the engine has it */
-	int must_replace; /* the same, for the running attempt */
-	uint64_t began, answered, ended; /* ticks; answered: `began` of the last ended attempt */
+	int must_replace; /* is_owed, for the running attempt */
+	/* ticks; `answered` is the `began` of the last attempt that ended */
+	uint64_t began, answered, ended;
 	uint64_t silent_ms; /* when tasks stop waiting; 0: the registry has answered */
 	int is_ours; /* the swarm prunes images, and no user has brought this name here */
 	int is_silent;
-	enum image_origin origin; /* at the last STEP_LOOK */
+	enum image_origin origin; /* the image's origin at the last STEP_LOOK */
 	char pulled_id[OWN_TAG_SIZE];
-	char looked_id[OWN_TAG_SIZE]; /* at the last STEP_LOOK */
+	char looked_id[OWN_TAG_SIZE]; /* the image's id at the last STEP_LOOK */
 	char built_id[OWN_TAG_SIZE]; /* the last image that the registry has said it lacks */
-	char architecture[ARCHITECTURE_SIZE]; /* at the last inspection */
-	unsigned failures; /* in a row */
-	struct errmsg why; /* of the last one */
+	char architecture[ARCHITECTURE_SIZE]; /* the image's processor at the last inspection */
+	unsigned failures; /* consecutive failed attempts */
+	struct errmsg why; /* why the last attempt failed */
 	uint64_t due_ms, wanted_ms;
 	uint64_t missed_ms; /* like wanted_ms, but only by tasks without a container */
 	int is_lacking, is_outdated; /* it has set PROBLEM_IMAGE, or PROBLEM_PULL */
@@ -75,7 +78,7 @@ static void review_within(struct pulls *pulls, uint64_t ms)
 		pulls->review_ms = pulls->step->now_ms + ms;
 }
 
-/* A change of the placement replaces no task that may stay. */
+/* Leaves out the placement, because changing it does not replace tasks that may stay. */
 static void digest_task_spec(const struct task *t, uint8_t digest[SHA256_LEN])
 {
 	struct task_spec spec = t->spec;
@@ -317,7 +320,8 @@ void pulls_data(struct pulls *pulls, struct pull *p, struct slice piece)
 	}
 }
 
-/* A rate limit shows that a registry is there. */
+/* Returns 1 if the node should stop asking. Status 429 proves that a registry exists, so it goes
+ * on. */
 static int is_last_doubt(const struct pull *p, int status)
 {
 	return status != 429 && p->failures + 1 >= PULLS_DOUBTS_MAX;
@@ -353,7 +357,7 @@ static void ask_without_login(struct pulls *pulls, struct pull *p, int status)
 	p->refusal_status = status;
 }
 
-/* If the try without the login fails, too, the first answer counts. */
+/* If the attempt without the login also fails, reports the error of the first attempt. */
 static void pull_has_ended(struct pulls *pulls, struct pull *p, const struct event_engine_reply *ev)
 {
 	const uint64_t silent_ms = p->silent_ms;
@@ -518,7 +522,7 @@ void pulls_reject(struct pulls *pulls, struct worker_task *t, const char *why)
 
 /* ---- the review ---- */
 
-/* A rejected task counts until the leader replaces it. */
+/* A rejected task still wants its image until the leader replaces the task. */
 static void review_pulling_task(struct pulls *pulls, const struct worker_task *t)
 {
 	const struct task *spec = t->spec;
@@ -613,8 +617,9 @@ static int is_version_running(const struct pulls *pulls, const struct task *task
 	return 0;
 }
 
-/* An index may be right where its image's configuration is wrong. But a client may have kept the
- * former image's platforms, so no old task stops for them. */
+/* Returns 1 if the service's platforms include this host's processor. An image index may be right
+ * where the image's configuration is wrong. But a client may have kept the former image's
+ * platforms, so they are not trusted for a task that replaces another. */
 static int is_vouched_by_platforms(const struct task *task, const char *own)
 {
 	const struct placement *p = task->replaces ? NULL : task->spec.placement;
@@ -661,7 +666,8 @@ void pulls_compare(struct pulls *pulls, struct worker_task *t, const char *archi
 		deny_for_processor(pulls, t);
 }
 
-/* What has run here keeps running: an image may name the wrong processor. */
+/* An image that has run here is admitted again, because an image may declare the wrong
+ * processor. */
 void pulls_admit(struct pulls *pulls, struct worker_task *t, const char *architecture)
 {
 	const char *own = pulls->engine->description.platform.architecture;

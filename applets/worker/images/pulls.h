@@ -17,11 +17,11 @@
 #include "applets/worker/tasks/tasks.h"
 
 enum {
-	/* A task waits so long for the registry's first word, if the engine or another node has its
+	/* How long a task waits for the registry to respond, if the engine or another node has its
 	 * tag. */
 	PULLS_SILENT_MS = 5000,
-	PULLS_AGAIN_MS = 10000, /* after a failure; doubles with each further failure, */
-	PULLS_AGAIN_MAX_MS = 60000, /* up to this */
+	PULLS_AGAIN_MS = 10000, /* the wait after a failure; it doubles with each further failure */
+	PULLS_AGAIN_MAX_MS = 60000, /* the longest such wait */
 	/* After so many failed questions, about five minutes, an image of unknown origin is left
 	 * alone: the host may have no network at all. */
 	PULLS_DOUBTS_MAX = 9,
@@ -41,9 +41,9 @@ struct pulls {
 };
 
 enum pull_outcome {
-	PULL_WAIT, /* the task runs again when there is news */
-	PULL_USE, /* the engine's image serves */
-	PULL_FETCH, /* no registry gives it, but another node may; t->why has the reason */
+	PULL_WAIT, /* the task is queued again when the pull makes progress */
+	PULL_USE, /* use the image that the engine has */
+	PULL_FETCH, /* no registry has the image, but another node may; t->why has the reason */
 };
 
 /* Returns true if the registry of that name has said that it lacks the image with that id. The node
@@ -51,14 +51,14 @@ enum pull_outcome {
 bool pulls_is_built(const struct pulls *pulls, const char *name, const char *id);
 /* Continues with a task whose image the engine has. */
 void pulls_accept(struct pulls *pulls, struct worker_task *t);
-/* The same, but rejects a new specification's task if this host cannot run programs for the image's
- * processor. architecture NULL: as the last pull has found it. */
+/* Works like pulls_accept, but rejects the task of a new specification if this host cannot run
+ * programs for the image's processor. If architecture is NULL, uses the result of the last pull. */
 void pulls_admit(struct pulls *pulls, struct worker_task *t, const char *architecture);
 /* For IMAGE_STEP_COMPARE: returns the image of a container that runs here for the task's service,
  * or NULL. */
 const char *pulls_running_image(const struct pulls *pulls, const struct worker_task *t);
-/* Ends that step with the processor which that image names, or NULL. If it is the task's foreign
- * one, the service's builds have a wrong name and run. */
+/* Ends IMAGE_STEP_COMPARE with the architecture of the running container's image, or NULL. If that
+ * equals the task's foreign architecture, the service's builds are mislabelled but do run here. */
 void pulls_compare(struct pulls *pulls, struct worker_task *t, const char *architecture);
 /* Continues after a fetch, with the engine's answer. If the name is missing, the task looks for the
  * tag of our pull: Docker's prune leaves a container's image only one name. Then it looks for the
@@ -77,7 +77,7 @@ void pulls_served(struct pulls *pulls, const struct worker_task *t);
 void pulls_reject(struct pulls *pulls, struct worker_task *t, const char *why);
 void pulls_data(struct pulls *pulls, struct pull *p, struct slice piece);
 void pulls_reply(struct pulls *pulls, struct pull *p, const struct event_engine_reply *ev);
-/* After losing the engine, whose calls are cancelled. */
+/* Resets the pulls after the connection to the engine is lost and its calls are cancelled. */
 void pulls_lost(struct pulls *pulls);
 /* Repeats the pulls that are owed, and ends pulls that no task wants. */
 void pulls_pump(struct pulls *pulls);

@@ -11,11 +11,11 @@ enum { SOUGHT_MAX = SESSION_IMAGES_MAX / 2 }; /* the answers share one report wi
 
 struct retained_tag {
 	char config[OWN_TAG_SIZE]; /* the image's key of OWN_TAG_CONFIG, or "" */
-	uint64_t unused_ms; /* since when no service needs it; 0: one may */
+	uint64_t unused_ms; /* since when no service has needed the tag, or 0 if one may need it */
 };
 
 struct sought_image {
-	uint64_t due_ms; /* of the next inspection */
+	uint64_t due_ms; /* the time of the next inspection */
 	bool is_absent, is_local; /* as in struct session_image */
 };
 
@@ -75,7 +75,7 @@ const char *retained_local_id(const struct retained *retained, const char *id)
 	return id;
 }
 
-/* Adds the name to `sought`, and takes over from `old` what is known of it. */
+/* Adds the name to `sought`, and moves its entry from `old` if there is one. */
 static void seek_image(struct retained *retained, struct map *sought, struct slice name,
 		       struct map *old)
 {
@@ -143,7 +143,8 @@ void retained_assign(struct retained *retained, const struct list *transfers)
 			if (map_find(&old, key))
 				continue;
 			tag_unless_held(retained, key);
-			map_done(&retained->to_remove); /* the next list finds the others again */
+			/* the next list finds the other unneeded tags again */
+			map_done(&retained->to_remove);
 			list_retained_within(retained, RETAINED_LIST_MS);
 		}
 	}
@@ -155,7 +156,7 @@ void retained_assign(struct retained *retained, const struct list *transfers)
 
 /* ---- the list ---- */
 
-/* Returns 1 if the leader has heard of this node's images, and knows which of them are needed. */
+/* Returns 1 if the leader has received this node's images, and has said which are needed. */
 static int has_leaders_word(const struct retained *retained)
 {
 	return retained->session->is_up && retained->session->synced &&
@@ -185,8 +186,8 @@ static void note_retained_tag(struct retained *retained, struct slice key, struc
 		map_set(&retained->to_remove, key, NULL);
 }
 
-/* Returns the doomed name whose turn comes first, or NULL. Without a leader, a new project may have
- * built the same image again. */
+/* Returns the doomed name that is due first, or NULL. Returns NULL without a leader, because a new
+ * project may have built the same image again. */
 static struct map_entry *find_next_doomed(const struct retained *retained)
 {
 	struct map_entry *next = NULL;
@@ -202,8 +203,8 @@ static struct map_entry *find_next_doomed(const struct retained *retained)
 	return next;
 }
 
-/* Removes all our tags of an image that no service needs, if one of them is doomed. The doomed
- * names go first, because a tag may be all that tells their image. */
+/* Removes all our tags of an unneeded image, if one of the tags is doomed. The doomed names are
+ * removed first, because a tag may be the only way to identify their image. */
 static void remove_if_doomed(struct retained *retained, const struct json *names)
 {
 	bool is_doomed = false;
@@ -304,8 +305,8 @@ const char *retained_find_name(struct arena *a, const struct json *about, const 
 	return NULL;
 }
 
-/* Removes the name that we gave to an unused image, or the key of an image that has lost the name.
- * A running fetch is about to give the name. */
+/* Removes the name that we gave to an unused image, or the key of an image that has lost its name.
+ * While a fetch runs, a missing name is expected: the fetch is about to set it. */
 static void check_given_name(struct retained *retained, const struct event_engine_reply *ev,
 			     int is_fetching)
 {
@@ -326,8 +327,9 @@ static void check_given_name(struct retained *retained, const struct event_engin
 		remove_own_tag(retained);
 }
 
-/* The engine protects only the last name of a container's image, and our tags are further names.
- * The leader may have called for the image meanwhile. */
+/* Removes the image's name, unless a container uses it or the leader has asked for the image
+ * meanwhile. The engine protects only the last name of a container's image, and our tags are
+ * additional names. */
 static void unname_unless_used(struct retained *retained, const struct event_engine_reply *ev)
 {
 	struct arena *a = retained->step->arena;
@@ -361,7 +363,7 @@ static void saw_sought_image(struct retained *retained, const struct event_engin
 	retained->is_due = 1;
 }
 
-/* An image that has returned from a backup may have another id, and our tag of the former one. */
+/* An image restored from a backup may have a new id, but it has our tag for its former id. */
 static bool is_image_of_id(struct arena *a, const struct json *about, struct slice id)
 {
 	const char *key = own_tags_of_id(a, OWN_TAG_PUSHED, arena_str(a, id));
@@ -374,7 +376,7 @@ static bool is_image_of_id(struct arena *a, const struct json *about, struct sli
 	return slice_equal(json_string(json_get(about, "Id")), id);
 }
 
-/* A build may have given the name to another image, which then keeps it. */
+/* Removes a doomed name only if it still refers to the doomed image. A build may have moved it. */
 static void saw_doomed_name(struct retained *retained, const struct event_engine_reply *ev)
 {
 	struct sought_image *image = map_get(&retained->doomed_names, slice_of(retained->name));
@@ -469,7 +471,7 @@ static void inspect_due_name(struct retained *retained)
 	}
 }
 
-/* Returns false if none is due. */
+/* Inspects the next doomed name. Returns false if no name is due. */
 static bool inspect_doomed_name(struct retained *retained)
 {
 	const struct map_entry *e = find_next_doomed(retained);

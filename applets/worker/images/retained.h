@@ -22,8 +22,10 @@
 #include "applets/lib/engine/own_tags.h"
 
 enum {
-	RETAINED_UNUSED_MS = 60000, /* an unneeded tag stays so long: the leader is faster */
-	RETAINED_LOADING_MS = 3600000, /* the same for an image that the engine may still unpack */
+	/* how long an unneeded tag stays, so that the leader can ask for it first */
+	RETAINED_UNUSED_MS = 60000,
+	/* how long it stays for an image that the engine may still be unpacking */
+	RETAINED_LOADING_MS = 3600000,
 	RETAINED_LIST_MS = 30000, /* between two lists, while the node has or needs such images */
 	RETAINED_DOOMED_MS = 2000, /* between two attempts to remove a doomed image */
 	RETAINED_NAME_SIZE = 512, /* a repository has at most 255 bytes, and a tag 128 */
@@ -33,13 +35,13 @@ enum retained_call {
 	RETAINED_LIST,
 	RETAINED_TAG,
 	RETAINED_CHECK, /* whether a named key's image still has the name */
-	RETAINED_LOOK, /* the same, for an unused key */
-	RETAINED_USERS, /* lists the containers of that name */
-	RETAINED_UNNAME, /* removes that name */
+	RETAINED_LOOK, /* like RETAINED_CHECK, for an unused key */
+	RETAINED_USERS, /* lists the containers that use the image's name */
+	RETAINED_UNNAME, /* removes the image's name */
 	RETAINED_REMOVE,
 	RETAINED_SEEK, /* inspects a name that a copy asks about */
 	RETAINED_DOOMED_LOOK, /* whether a doomed name still means its image */
-	RETAINED_DOOMED_UNNAME, /* removes that name */
+	RETAINED_DOOMED_UNNAME, /* removes the doomed name */
 };
 
 struct pulls;
@@ -51,21 +53,21 @@ struct retained {
 	const struct worker_tasks *tasks;
 	const struct pulls *pulls;
 	struct map sought; /* a name that a copy asks about -> what the engine has shown */
-	struct map doomed_names; /* the same for each doomed "NAME@ID" */
+	struct map doomed_names; /* a doomed "NAME@ID" -> what the engine has shown */
 	struct map doomed_keys;
-	struct map tags; /* key -> what the last list has shown */
-	struct map needed; /* keys from the leader */
-	struct map to_tag, to_remove; /* keys */
+	struct map tags; /* key of our tag -> what the last list has shown */
+	struct map needed; /* the keys that the leader needs */
+	struct map to_tag, to_remove; /* keys whose tags must be added, or removed */
 	struct map to_check; /* named keys: a build or a pull may have taken the name */
 	enum retained_call asked;
-	char key[OWN_TAG_SIZE]; /* of that call */
+	char key[OWN_TAG_SIZE]; /* the key that the current call is about */
 	char name[RETAINED_NAME_SIZE]; /* for RETAINED_USERS, RETAINED_SEEK and doomed names */
 	uint64_t call;
 	uint64_t list_ms; /* when to list the tags; 0: not needed */
 	int is_known; /* a list has arrived */
 	int is_due; /* the report may have changed */
-	uint64_t sent_session; /* of the last report, */
-	uint8_t sent[SHA256_LEN]; /* and its digest */
+	uint64_t sent_session; /* the session in which the last report was sent */
+	uint8_t sent[SHA256_LEN]; /* the digest of the last report */
 };
 
 void retained_done(struct retained *retained);
@@ -74,9 +76,9 @@ void retained_done(struct retained *retained);
 void retained_assign(struct retained *retained, const struct list *transfers);
 /* Gives our tag to a pushed image that the engine knows only by its id. */
 void retained_hold(struct retained *retained, const char *id);
-/* Returns the engine's id of a pushed image, borrowed: that of a task's container, or else the
- * pushed id. They differ if the image has travelled, and the engine's prune takes our tags even
- * from an image in use. */
+/* Returns the engine's id of a pushed image, borrowed: the image of a task's container, or else the
+ * pushed id. The two differ if the image was copied from another node. Our tags are not enough,
+ * because the engine's prune removes them even from an image in use. */
 const char *retained_local_id(const struct retained *retained, const char *id);
 /* Lists the tags again, and reports any change. */
 void retained_changed(struct retained *retained);

@@ -7,7 +7,7 @@
 enum {
 	KILLED_EXIT = 137,
 	TERMINATED_EXIT = 143,
-	LOST_EXIT = 255, /* Docker's, for a process that is gone when it starts */
+	LOST_EXIT = 255, /* Docker sets this if a container's process is gone when Docker starts */
 };
 
 void container_end_as_asked(struct lifecycle *life, struct worker_task *t)
@@ -47,7 +47,7 @@ static bool was_interrupted(const struct lifecycle *life, const struct worker_ta
 	const bool has_got_signal = t->is_evicted || t->restart.is_signalled || is_killed;
 	const int64_t since = life->engine->since_ns;
 
-	/* While the host shuts down, each signal comes from that. */
+	/* While the host shuts down, any signal is assumed to come from the shutdown. */
 	if (step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN && has_got_signal)
 		return true;
 	/* The engine has sent events throughout the run, so it has not stopped. */
@@ -55,7 +55,8 @@ static bool was_interrupted(const struct lifecycle *life, const struct worker_ta
 		return false;
 	if (c->out_of_memory)
 		return false;
-	/* A host without a battery boots with its clock set back, and finds no time server. */
+	/* A host without a clock battery boots with its clock set back, and may find no time
+	 * server. */
 	if (life->session->is_recalled && (is_killed || c->finished_at > life->step->wall_ns))
 		return true;
 	if (c->exit_code == LOST_EXIT)
@@ -63,22 +64,23 @@ static bool was_interrupted(const struct lifecycle *life, const struct worker_ta
 	/* Podman notes no end for a container that ran when the power failed. */
 	if (c->state == CONTAINER_CREATED)
 		return true;
-	/* The present engine has started it. */
+	/* The container was started after the engine's last start. */
 	if (!c->started_at || c->started_at >= since)
 		return false;
-	/* It has ended before the engine's start, or that start has killed it. */
+	/* The container ended before the engine started, or the engine's start killed it. */
 	return c->finished_at <= since || is_killed;
 }
 
 static enum end_kind judge_end(const struct lifecycle *life, const struct worker_task *t,
 			       const struct container *c)
 {
-	/* The node's stop of an unhealthy container counts even if the engine has stopped, too. */
+	/* If the node stopped an unhealthy container, that is the cause even if the engine also
+	 * stopped. */
 	if (t->unhealthy || t->restart.halt == END_UNHEALTHY)
 		return END_UNHEALTHY;
 	if (was_interrupted(life, t, c))
 		return END_INTERRUPTED;
-	/* The node itself has stopped it. */
+	/* The node itself stopped the container. */
 	if (t->restart.halt)
 		return t->restart.halt;
 	/* In Docker's swarm, `docker stop` is an end like any other. */
@@ -105,7 +107,7 @@ const char *container_end_describe(struct lifecycle *life, const struct containe
 
 void container_end_finish(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	/* Its end may be older than the order to stop. */
+	/* The container may have ended before the order to stop arrived. */
 	int is_asked = task_desired(t) >= TASK_SHUTDOWN &&
 		       (t->restart.is_in_place || !restartable_is_waiting(t));
 

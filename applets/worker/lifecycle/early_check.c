@@ -12,10 +12,12 @@
 
 enum {
 	ANSWER_MS = 30000,
-	/* Each pause is a part of the time since the start, but at least one of these. */
+	/* Each pause is the time since the start divided by PAUSE_PARTS, but at least the minimum
+	 * below. */
 	PAUSE_PARTS = 4,
-	CHECK_PAUSE_MS = 100, /* before the next command */
-	LOOK_PAUSE_MS = 20, /* before the next question whether the command has ended */
+	CHECK_PAUSE_MS = 100, /* the minimum pause before the next check command */
+	/* the minimum pause before asking again whether the command has ended */
+	LOOK_PAUSE_MS = 20,
 	GIVE_UP_MS = 60000, /* by then, the pauses are as long as a usual interval */
 };
 

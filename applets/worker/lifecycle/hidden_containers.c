@@ -42,7 +42,8 @@ static void note_living_process(struct lifecycle *life, struct worker_task *t)
 		container_end_without_container(life, t);
 }
 
-/* A container that only a list lacks may yet come with the engine's disk: PHASE_HELD decides. */
+/* If the container is only missing from a list, it may still return with the engine's disk, so
+ * PHASE_HELD decides. */
 static void note_ended_process(struct lifecycle *life, struct worker_task *t)
 {
 	t->pid = t->running = t->is_sought = 0;

@@ -15,7 +15,8 @@
 
 enum {
 	ANSWER_MS = 30000,
-	LOOK_AGAIN_MS = 50, /* the engine notes a command's end after its output has ended */
+	/* the engine records a command's exit only after its output has ended */
+	LOOK_AGAIN_MS = 50,
 	CANNOT_RUN_EXIT = 125, /* as from `docker run` */
 };
 
@@ -57,7 +58,8 @@ static int is_stage_wanted(const struct worker_task *t, enum hook_stage stage)
 	/* A copy of its volumes may take over on another node, so nothing may write to them. */
 	if (t->restart.is_fenced)
 		return 0;
-	/* pre_stop precedes a stop for good and a user's order, if the container can run it. */
+	/* pre_stop runs before a final stop and before a user's stop or restart, if the container
+	 * is up. */
 	if (stage == HOOK_PRE_STOP)
 		return (task_must_stop(t) || desired) && t->restart.run.activity == ACTIVITY_UP;
 	/* post_start ends when the container must stop or restart. */
@@ -66,7 +68,8 @@ static int is_stage_wanted(const struct worker_task *t, enum hook_stage stage)
 		       (!desired || is_start_desired);
 	if (task_must_stop(t) || is_stop_desired)
 		return 0;
-	/* pre_start precedes the first start and a user's, but no restart. */
+	/* pre_start runs before the first start and before a user's start, but not before a
+	 * restart. */
 	if (t->ran && !is_start_desired)
 		return 0;
 	return !settings_of_container(t->spec->spec.container_spec).is_one_off;
@@ -130,7 +133,7 @@ static void fail_hook(struct lifecycle *life, struct worker_task *t, int64_t cod
 
 /* ---- requests ---- */
 
-/* Returns the task that names a pre_start's container. */
+/* Returns a copy of the task with the id and labels for a pre_start container. */
 static struct task task_of_hook(struct arena *a, const struct worker_task *t)
 {
 	struct task task = *t->spec;
@@ -142,7 +145,8 @@ static struct task task_of_hook(struct arena *a, const struct worker_task *t)
 	return task;
 }
 
-/* A step that names its service's image gets the task's version of it, which may be a built one. */
+/* A step that names its service's image uses the task's version of that image, which may be a local
+ * build. */
 static const char *image_of_hook(struct arena *a, const struct worker_task *t, const struct hook *h)
 {
 	const char *pushed = t->image_id[0] ? t->image_id : task_image_id(t->spec);
@@ -232,7 +236,7 @@ static struct docker_request exec_hook_request(struct arena *a, const struct wor
 	return r;
 }
 
-/* The service's login goes to no other registry or account than that of its own image. */
+/* Sends the service's registry login only to the registry or account of the service's own image. */
 static const char *login_for_hook(const struct task *t, const char *image)
 {
 	size_t n = strcspn(image, "/");
@@ -281,7 +285,7 @@ void hook_calls_go(struct lifecycle *life, struct worker_task *t)
 		r = container_connect_request(a, name, &n);
 		break;
 	case HOOK_START:
-		t->err.text[0] = '\0'; /* of its last end; clients would take it for this start's */
+		t->err.text[0] = '\0'; /* or clients blame this start for an old error */
 		task_changed(life->tasks, t);
 		task_observe(life->tasks, t, TASK_STARTING);
 		r = container_start_request(a, name);
@@ -335,7 +339,7 @@ static void take_hook_answer(struct lifecycle *life, struct worker_task *t, stru
 	struct hook_progress *p = &t->restart.hook;
 	const struct json *root = NULL;
 
-	(void)json_parse(life->step->arena, body, &root, NULL); /* most answers have none */
+	(void)json_parse(life->step->arena, body, &root, NULL); /* most answers have no body */
 	switch (p->step) {
 	case HOOK_EXEC:
 		snprintf(p->exec, sizeof(p->exec), "%s", json_text(life->step->arena, root, "Id"));
@@ -398,7 +402,8 @@ void hook_calls_reply(struct lifecycle *life, struct worker_task *t,
 		p->has_pulled = 1;
 		p->step = HOOK_PULL;
 	} else if (p->step == HOOK_PULL && !p->has_pulled) {
-		p->step = HOOK_CREATE; /* without its registry, the step runs the node's image */
+		/* the pull failed, so the step uses the image that the node has */
+		p->step = HOOK_CREATE;
 	} else if (p->stage == HOOK_PRE_STOP && (ev->status == 404 || ev->status == 409)) {
 		finish_hook(life, t); /* the container has ended */
 	} else {
@@ -416,7 +421,7 @@ void hook_calls_review(struct lifecycle *life, struct worker_task *t)
 		worker_retry_at(life->step, p->end_ms);
 		return;
 	}
-	/* The engine would carry out a cancelled create after the removal. */
+	/* A create is not cancelled: the engine would still carry it out, after our removal. */
 	if (p->stage != HOOK_PRE_STOP &&
 	    (is_stage_wanted(t, p->stage) || p->step == HOOK_CREATE || p->step == HOOK_REMOVE))
 		return;

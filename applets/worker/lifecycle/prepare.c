@@ -16,8 +16,9 @@ static enum readiness refuse_need(struct worker_task *t, const char *why)
 	return NEED_FAILS;
 }
 
-/* Returns 1 if only our rules keep the task from leaving through the ingress network. The managers
- * give such a task a level (manager/pass/confinement.h). A staged task is not in the netmap yet. */
+/* Returns 1 if only our nftables rules keep the task from reaching the outside through the ingress
+ * network. The managers set a level on such a task (manager/pass/confinement.h). The netmap cannot
+ * be used here, because a staged task is not in it yet. */
 static int needs_own_rules(const struct lifecycle *life, const struct task *task)
 {
 	const struct network_attachment *all = task->networks_attachments.items;
@@ -71,9 +72,9 @@ static enum readiness need_networks(struct lifecycle *life, struct worker_task *
 	return NEED_IS_READY;
 }
 
-/* Writes the task's secrets and configs. The manager sends a secret's data once, as long as it
- * knows a living task here; if that ended just before the new task arrived, the data is gone, and
- * the manager must send everything again. */
+/* Writes the task's secrets and configs. The manager sends a secret's data only once, as long as it
+ * knows of a live task here that uses it. If that task ended just before the new one arrived, the
+ * data has been wiped, and the manager must send everything again. */
 static enum readiness need_files(struct lifecycle *life, struct worker_task *t)
 {
 	const struct strings resolvers = resolver_texts(life->bridges, t);
@@ -109,13 +110,14 @@ static const struct mount *next_early_volume(const struct lifecycle *life, struc
 	return NULL;
 }
 
-/* Its own volumes, and the containers whose volumes and namespaces it shares. */
+/* Prepares the task's own volumes, and waits for the containers whose volumes and namespaces it
+ * shares. */
 static enum readiness need_volumes(struct lifecycle *life, struct worker_task *t)
 {
 	const struct template_node node = task_template_node(life->engine);
 	struct docker_request request;
 
-	if (t->container[0] || t->spec->is_trial) /* it restarts, or mounts none */
+	if (t->container[0] || t->spec->is_trial) /* the task is restarting, or mounts no volumes */
 		return NEED_IS_READY;
 	if (volume_transfers_hold_task(life->duties, t) ||
 	    group_members_hold_task(life->tasks, t)) {
@@ -181,7 +183,7 @@ void prepare_begin(struct lifecycle *life, struct worker_task *t, enum need firs
 void prepare_go(struct lifecycle *life, struct worker_task *t)
 {
 	assert(t->phase == PHASE_PREPARE && t->spec && !t->call);
-	if (t->writing_files) /* they could not be removed yet */
+	if (t->writing_files) /* files that are being written cannot be removed yet */
 		return;
 	if (task_must_stop(t) && !t->is_denied) {
 		container_end_as_asked(life, t);
@@ -202,7 +204,7 @@ void prepare_go(struct lifecycle *life, struct worker_task *t)
 		task_to(life->tasks, t, t->has_stale_network ? PHASE_CONNECT : PHASE_READY);
 	} else {
 		lifecycle_create(life,
-				 t); /* in this step: a job must not take a volume in between */
+				 t); /* in this step, so that no job can take a volume in between */
 	}
 }
 

@@ -1,8 +1,8 @@
 /* Implements restarts.h.
  *
- * Easy to get wrong: a session seems alive for some seconds after its link has failed. So a task of
- * Docker's rule that the node may restart alone ends only when the managers have answered the
- * report of its container's end. */
+ * Easy to get wrong: a session seems alive for some seconds after its link has failed. So consider
+ * a task that does not restart in place, but has may_restart_alone. It ends only when the managers
+ * have acknowledged the report that its container has ended. */
 #include "applets/worker/lifecycle/restarts.h"
 #include <assert.h>
 #include <string.h>
@@ -35,16 +35,17 @@ static int may_start_again(const struct lifecycle *life, const struct worker_tas
 	/* The managers replace the tasks of a host that shuts down. */
 	if (step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN)
 		return 0;
-	/* Without a manager, only their earlier grant says that no other node takes the task. */
+	/* Without a manager, only may_restart_alone guarantees that no other node takes the
+	 * task. */
 	if (is_on_its_own(life))
 		return t->spec->may_restart_alone;
-	/* With a manager, any other task gets a replacement. */
+	/* With a manager, a task that does not restart in place gets a replacement. */
 	if (!t->restart.is_in_place)
 		return 0;
 	/* The spec may be outdated until the assignments are complete. */
 	if (!has_manager(life))
 		return 0;
-	/* The managers have given the task up, or the node has asked them to. */
+	/* The managers may have given the task up, or the node may have asked them to. */
 	return !t->spec->is_lost && !life->engine->gave_up;
 }
 
@@ -104,10 +105,11 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 	k->hook = (struct hook_progress){ 0 };
 	k->early = (struct early_check){};
 	k->run.is_in_hook = is_post_start_due(life, t);
-	/* As in Docker, such a start begins the count of restarts again. */
+	/* As in Docker, a start by a user or with the engine resets the restart count. */
 	if (is_fresh_start(t))
 		k->run.restarts = k->forgiven = k->backoff_ms = k->paid_ms = 0;
-	/* A start that was under way when the desired state came lacks that state's files. */
+	/* A start that began before the desired state arrived has outdated files, so it does not
+	 * fulfil that state. */
 	if (is_start_desired(t) && !t->has_outdated_files)
 		note_desired_state_reached(life, t);
 	if (k->is_in_place && !task_has_failed(t))
@@ -146,7 +148,8 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 	if (activity == k->run.activity && health == k->run.health)
 		return;
 	if (!k->is_in_place && activity != k->run.activity)
-		task_changed(life->tasks, t); /* after a pause it may have no run to tell */
+		/* after a pause, the task may have no `run` whose report would show the change */
+		task_changed(life->tasks, t);
 	k->run.activity = activity;
 	k->run.health = health;
 	errmsg_set(&k->health_output, 0, "%s", restartable_one_line(life->tasks, c->check_output));
@@ -165,7 +168,8 @@ static void back_off(struct lifecycle *life, struct worker_task *t, int64_t past
 		k->backoff_ms = BACKOFF_MAX_MS;
 	int64_t pause_ms = (int64_t)k->backoff_ms;
 
-	/* Clients fill in the default. */
+	/* Clients fill in the default delay, so a task that restarts in place ignores that
+	 * value. */
 	if (delay / MS_NS > pause_ms && !(k->is_in_place && delay == RESTART_DELAY_DEFAULT))
 		pause_ms = delay / MS_NS;
 	if (past_ms > 0) /* else the clock was set back */
@@ -173,7 +177,7 @@ static void back_off(struct lifecycle *life, struct worker_task *t, int64_t past
 	k->due_ms = life->step->now_ms + (uint64_t)(pause_ms > 0 ? pause_ms : 0);
 }
 
-/* Returns 1 if the restart policy has another attempt for the program's own end. */
+/* Returns 1 if the restart policy allows another restart after the program has exited. */
 static int take_attempt(struct lifecycle *life, struct worker_task *t)
 {
 	const struct restart_policy *p = t->spec->spec.restart_policy;
@@ -181,7 +185,8 @@ static int take_attempt(struct lifecycle *life, struct worker_task *t)
 
 	if (!p)
 		return 1;
-	/* The node has stopped it only because the service asks for a restart when unhealthy. */
+	/* The node stopped the container only because the service asks for a restart when
+	 * unhealthy. */
 	if (k->is_in_place && k->end == END_UNHEALTHY)
 		return 1;
 	if (p->condition == RESTART_NONE)
@@ -215,10 +220,12 @@ static enum activity plan_after_end(struct lifecycle *life, struct worker_task *
 	/* A `compose run` never runs twice. */
 	if (settings_of_task(t).is_one_off)
 		return ACTIVITY_ENDED;
-	/* This daemon has stopped it for the desired state, or the last daemon may have. */
+	/* This daemon stopped the container for the desired state, or the previous daemon may
+	 * have. */
 	if (restartable_find_desired_state(t) && (t->restart.halt || !t->restart.is_watched))
 		return in_place_is_stopped(t->spec) ? ACTIVITY_STOPPED : ACTIVITY_RESTARTING;
-	/* Not ACTIVITY_ENDED: an exit with 0 at the engine's signal would pass for a completion. */
+	/* Not ACTIVITY_ENDED: exit status 0 after the engine's signal would look like a
+	 * completion. */
 	if (must_stay_down(t)) {
 		t->restart.run.stays_stopped = 1;
 		return ACTIVITY_STOPPED;
@@ -236,7 +243,8 @@ static enum activity plan_after_end(struct lifecycle *life, struct worker_task *
 		if (!take_attempt(life, t))
 			return ACTIVITY_ENDED;
 		t->restart.run.restarts++;
-		/* The engine tells of an end only after it has removed the interfaces. */
+		/* Count from the real end: the engine reports it only after removing the
+		 * interfaces. */
 		back_off(life, t, (life->step->wall_ns - t->restart.run.ended_at) / MS_NS);
 		break;
 	case END_NONE:
@@ -249,7 +257,8 @@ static enum activity plan_after_end(struct lifecycle *life, struct worker_task *
 /* What the inspection of a container that does not run tells the node. */
 enum end_news {
 	END_IS_NEW,
-	END_LACKS_TEXT, /* the last daemon has seen a final failure, whose text is not stored */
+	/* the previous daemon saw a final failure, but its error text is not stored */
+	END_LACKS_TEXT,
 	END_IS_KNOWN,
 };
 
@@ -257,7 +266,7 @@ static enum end_news classify_end_news(const struct worker_task *t)
 {
 	const struct restart_state *k = &t->restart;
 
-	/* Noting an end makes the container wait or rest. */
+	/* Once an end has been recorded, the container is waiting or at rest. */
 	if (!restartable_is_waiting(t) && !restartable_is_at_rest(t))
 		return END_IS_NEW;
 	/* Only a final failure needs a text. */
@@ -287,7 +296,7 @@ static void note_new_end(struct lifecycle *life, struct worker_task *t, const st
 		k->run.exit_code = 0;
 		k->run.restarts = k->forgiven = 0;
 	}
-	/* A task that restarts in place does not fail, so only its status tells of a crash. */
+	/* A task that restarts in place does not fail, so only its error text reports a crash. */
 	if (k->is_in_place && has_crashed && k->run.activity != ACTIVITY_STOPPED)
 		errmsg_set(&t->err, 0, "%s", container_end_describe(life, c));
 	life->tasks->is_awaited |= settings_of_task(t).is_one_off;
@@ -298,9 +307,10 @@ int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const str
 {
 	struct restart_state *k = &t->restart;
 
-	t->unhealthy = 0; /* `end` has it now */
+	t->unhealthy = 0; /* restart.end records the cause now */
 	if (c->out_of_memory && k->died_ms && life->engine->versions.is_podman)
-		task_problems_killed(life->tasks, t); /* Podman has no event for that */
+		/* Podman sends no event for an out-of-memory kill */
+		task_problems_killed(life->tasks, t);
 	if (!restartable_applies(t) || task_must_stop(t))
 		return 0;
 	switch (classify_end_news(t)) {
@@ -319,7 +329,7 @@ int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const str
 	t->signalled_ms = t->check_ms = 0;
 	t->drain = (struct drain_state){};
 	task_observe(life->tasks, t, TASK_STARTING);
-	/* Any other task ends with a container that will not start again. */
+	/* A task that does not restart in place ends if its container will not start again. */
 	return k->is_in_place || restartable_is_waiting(t);
 }
 
@@ -365,7 +375,7 @@ void restarts_review_running(struct lifecycle *life, struct worker_task *t)
 		restartable_halt(life->tasks, t, END_UNHEALTHY);
 }
 
-/* how: the condition in an entry of task.dependencies. */
+/* Returns true if the task meets `how`, the condition in an entry of task.dependencies. */
 static bool has_come_so_far(const struct worker_task *t, struct slice how)
 {
 	const struct task_run *run = &t->restart.run;
@@ -376,7 +386,8 @@ static bool has_come_so_far(const struct worker_task *t, struct slice how)
 						run->health == HEALTH_STATUS_HEALTHY));
 }
 
-/* Returns true if this node is bringing up a task of that service, and none has come so far. */
+/* Returns true if this node is starting a task of the entry's service, and no task meets the
+ * entry's condition yet. */
 static bool is_on_its_way(const struct lifecycle *life, const struct worker_task *t,
 			  struct slice entry)
 {
@@ -396,8 +407,8 @@ static bool is_on_its_way(const struct lifecycle *life, const struct worker_task
 	return is_coming;
 }
 
-/* Keeps the order of starts after an outage: by the managers' word, or else among this node's own
- * tasks. The node waits no longer than the managers do. */
+/* Keeps the start order after an outage. The managers decide it; without them, the node orders its
+ * own tasks. The node waits no longer than the managers would. */
 static bool awaits_dependency(const struct lifecycle *life, const struct worker_task *t)
 {
 	const bool is_held = t->restart.run.activity == ACTIVITY_HELD;
@@ -429,12 +440,13 @@ int restarts_hold_start(const struct lifecycle *life, const struct worker_task *
 	/* A copy of its volumes may have taken over on another node: only the managers know. */
 	if (t->restart.is_fenced && !life->session->synced)
 		return 1;
-	/* A first start is the managers' own order, unless they have given the task up since. */
+	/* The managers themselves ordered a first start, so hold it only if they have since given
+	 * the task up. */
 	if (!t->ran)
 		return t->spec->is_lost;
 	if (!may_start_again(life, t))
 		return 1;
-	/* It backs off after a crash. */
+	/* The back-off delay after a crash is not over. */
 	if (life->step->now_ms < t->restart.due_ms)
 		return 1;
 	return awaits_dependency(life, t);
@@ -452,7 +464,7 @@ static bool is_stop_over(const struct lifecycle *life, const struct worker_task 
 
 	if (run->activity != ACTIVITY_STOPPED || run->stays_stopped)
 		return false;
-	/* Only a user may repeat such a program. */
+	/* With restarts_never, only a user may run the program again. */
 	if (t->ran && settings_of_task(t).restarts_never)
 		return false;
 	/* As with Docker's `restart: always`, a stop lasts until the engine's next start. */
@@ -465,12 +477,12 @@ static bool is_stop_over(const struct lifecycle *life, const struct worker_task 
 	return is_stop_temporary(t) && run->ended_at < life->step->config.engine_since_ns;
 }
 
-/* What a container needs that does not run. */
+/* What to do with a container that is not running. */
 enum resting_change {
 	RESTING_UNCHANGED,
 	RESTING_STOP_IS_OVER,
-	RESTING_STAYS_DOWN, /* which fulfils the pending desired state */
-	RESTING_STARTS, /* for the pending desired state, which only the start fulfils */
+	RESTING_STAYS_DOWN, /* staying down fulfils the pending desired state */
+	RESTING_STARTS, /* the pending desired state is fulfilled only by a start */
 };
 
 static enum resting_change classify_resting(const struct lifecycle *life,
@@ -490,7 +502,7 @@ static void mark_stopped(const struct lifecycle *life, struct worker_task *t)
 {
 	struct task_run *run = &t->restart.run;
 
-	/* A final end and its exit code stay. */
+	/* Keep a final end and its exit code. */
 	if (run->activity == ACTIVITY_ENDED)
 		return;
 	run->activity = ACTIVITY_STOPPED;
@@ -536,7 +548,7 @@ static int is_left_to_managers(const struct lifecycle *life, const struct worker
 	const struct task_run *stored = t->spec->status.run;
 	const bool is_shutting_down = step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN;
 
-	/* An autonomous node starts it after the boot, perhaps without a manager. */
+	/* An autonomous node starts the task again after the boot, perhaps without a manager. */
 	if (is_shutting_down && restartable_outlasts_boot(life->tasks, t))
 		return 0;
 	if (t->restart.is_in_place)
@@ -544,7 +556,7 @@ static int is_left_to_managers(const struct lifecycle *life, const struct worker
 	/* The managers have withdrawn their grant. */
 	if (!t->spec->may_restart_alone)
 		return 1;
-	/* They have stored the report of its end, so the link to them works. */
+	/* The managers have stored the report of the container's end, so the link to them works. */
 	return has_manager(life) && stored && stored->activity == ACTIVITY_RESTARTING;
 }
 

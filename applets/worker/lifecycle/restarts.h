@@ -1,15 +1,16 @@
 /* restarts.h - decides when a task's container stops and starts again on its node. Pure.
  *
- * In Docker's swarm a task ends with its container, and the managers create the next task. That
- * fails two kinds of users. A Compose project expects the same container back, with its files. And
- * a node without a manager would start nothing. So a node starts the same container again if the
- * task restarts in place (model/in_place.h), or if the managers have granted may_restart_alone and
+ * In Docker's swarm a task ends with its container, and the managers create the next task. That has
+ * two drawbacks. A Compose project expects the same container back, with its files. And a node
+ * without a manager would start nothing. So a node starts the same container again if the task
+ * restarts in place (model/in_place.h), or if the managers have granted may_restart_alone and
  * cannot be reached. It must never do so while a replacement may run on another node.
  *
- * Each inspection of the container leads to one of the functions for news. After an end,
- * plan_after_end chooses the next activity from the end's cause (container_end.c), the user's
- * desired state and the restart policy. The task then waits in PHASE_RESTARTABLE, where restarts_go
- * applies new desired states, and restarts_hold_start has each reason not to start yet.
+ * Each inspection of the container calls one of the functions under "news from the engine". After
+ * the container ends, plan_after_end chooses the next activity from the cause (container_end.c),
+ * the user's desired state and the restart policy. The task then waits in PHASE_RESTARTABLE. There
+ * restarts_go applies new desired states, and restarts_hold_start checks every reason not to start
+ * yet.
  *
  * tasks/restartable.h has the state. docs/reference/services.md has the rules that users see.
  */
@@ -34,6 +35,7 @@ void restarts_refused(struct lifecycle *life, struct worker_task *t, const char 
 void restarts_review_running(struct lifecycle *life, struct worker_task *t);
 /* Returns 1 if the container must wait in PHASE_RESTARTABLE. */
 int restarts_hold_start(const struct lifecycle *life, const struct worker_task *t);
-/* Runs that phase. A restart needs all prerequisites but the image, like the first start. */
+/* Runs PHASE_RESTARTABLE. A restart checks the same prerequisites as the first start, except the
+ * image. */
 void restarts_go(struct lifecycle *life, struct worker_task *t);
 #endif

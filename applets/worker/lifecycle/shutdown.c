@@ -9,7 +9,8 @@
 #include <string.h>
 #include "applets/worker/lifecycle/lifecycle.h"
 
-/* After that event, for the inspection: only it lets the managers know how the task has ended. */
+/* How long to wait after an end event for the inspection, which alone tells the managers how the
+ * task ended. */
 enum { INSPECTED_MS = 1000 };
 
 static bool may_be_shared(const struct mount *m)
@@ -47,9 +48,10 @@ static bool may_write_shared(const struct worker_task *t)
 	return false;
 }
 
-/* A leaving node removes its tasks, and removed tasks are not reported. But the slowest stop may
- * take a minute, so the managers must learn of each end. The task's record goes with its container,
- * so that report is not delayed. */
+/* Marks the tasks of a leaving node as evicted, so that their ends are reported. Such a node
+ * removes its tasks, and removed tasks are normally not reported. But the slowest stop may take a
+ * minute, so the managers must learn of each end. The report is sent at once, because the task's
+ * record is freed with its container. */
 static void evict_for_leave(struct lifecycle *life)
 {
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
@@ -127,7 +129,8 @@ enum shutdown_stage shutdown_progress(const struct lifecycle *life)
 			continue;
 		if (task_must_stop(t) && life->engine->state == ENGINE_UP)
 			return SHUTDOWN_STOPPING;
-		if (!t->spec->is_lost || !t->spec->may_restart_alone) /* else it stays here */
+		/* otherwise the task stays on this node */
+		if (!t->spec->is_lost || !t->spec->may_restart_alone)
 			stage = SHUTDOWN_AWAITED;
 	}
 	return stage;

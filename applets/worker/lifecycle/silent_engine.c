@@ -23,7 +23,7 @@ static int is_pinned_to_volumes(const struct lifecycle *life, const struct worke
 	return t->spec->awaits_check || volume_transfers_copy_task(life->duties, t->spec);
 }
 
-/* Then the engine does not return, and the daemon has only seconds left. */
+/* While the host shuts down, the engine will not return, and the daemon has only seconds left. */
 static int is_shutting_down(const struct lifecycle *life)
 {
 	return step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN;
@@ -83,7 +83,8 @@ static uint32_t mark_living(struct lifecycle *life, struct slice living, int *is
 	return count;
 }
 
-/* Returns 1 if the engine's return would start a container again, whose files a move would lose. */
+/* Returns 1 if a container would start again when the engine returns. Moving its task would lose
+ * the container's files. */
 static int has_container_to_keep(const struct lifecycle *life)
 {
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
@@ -106,8 +107,9 @@ static enum silence classify_silence(const struct lifecycle *life, uint32_t livi
 {
 	const uint64_t silence_ms = life->step->now_ms - life->engine->silent_ms;
 
-	/* After so long even living tasks are replaced. But a task with volumes cannot be stopped
-	 * now: a move would lose all its writes since the last copy. */
+	/* After this long, even tasks that still run are replaced. The exception is a task with
+	 * volumes: it cannot be stopped now, so a move would lose all its writes since the last
+	 * copy. */
 	if (silence_ms >= ENGINE_GRACE_LIVE_MS && !is_pinned)
 		return SILENCE_IS_FINAL;
 	if (living)
@@ -125,7 +127,7 @@ static bool must_fail_without_engine(const struct lifecycle *life, const struct 
 	/* The same container starts again when the engine is back. */
 	if (t->restart.is_in_place)
 		return false;
-	/* So does a container with may_restart_alone, while no manager could replace it. */
+	/* A container with may_restart_alone also starts again, if no manager could replace it. */
 	return !restartable_applies(t) || life->session->is_up;
 }
 
@@ -136,7 +138,8 @@ static void fail_ended_tasks(struct lifecycle *life, uint32_t living)
 
 		if (!must_fail_without_engine(life, t))
 			continue;
-		/* The program is to blame only if it ran, and others have outlived the engine. */
+		/* The program is blamed only if it ran, and other containers have outlived the
+		 * engine. */
 		if (!living || !t->pid || !life->engine->keeps_containers)
 			t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
 		task_fail(life->tasks, t, "its process has ended, and the %s",
@@ -149,7 +152,7 @@ void engine_sync_processes(struct lifecycle *life, struct slice living)
 	int is_pinned = 0;
 
 	if (life->engine->state != ENGINE_DOWN)
-		return; /* the engine answers again, and is more reliable */
+		return; /* the engine answers again, and knows more than the kernel */
 	const uint64_t silence_ms = life->step->now_ms - life->engine->silent_ms;
 	const uint32_t count = mark_living(life, living, &is_pinned);
 

@@ -102,7 +102,7 @@ static void name_networks(struct lifecycle *life, struct worker_task *t)
 	}
 }
 
-/* Returns 1 if an earlier process has brought the task beyond its image. */
+/* Returns 1 if the task had already got its image under an earlier daemon. */
 static int has_had_image(const struct task *t)
 {
 	const struct container_status *c = t->status.container_status;
@@ -124,8 +124,8 @@ static bool is_end_unreported(const struct lifecycle *life, const struct worker_
 	return t->spec->status.state == TASK_RUNNING && task_is_active(t->spec);
 }
 
-/* A leaving node forgets a task with its container, and the report of that end may have been lost
- * with a session. */
+/* Reports the task's end again. A leaving node forgets a task together with its container, and the
+ * first report may have been lost with a session. */
 static void repeat_end(struct lifecycle *life, const struct worker_task *t)
 {
 	struct session_status end = {
@@ -142,7 +142,7 @@ static void repeat_end(struct lifecycle *life, const struct worker_task *t)
 
 /* How an assigned spec relates to what this node knows of the task. */
 enum assignment_news {
-	ASSIGNED_FIRST, /* to this process */
+	ASSIGNED_FIRST, /* this process sees the task for the first time */
 	ASSIGNED_ORPHANED, /* the managers have ended it, as they do with a dead node's tasks */
 	ASSIGNED_AGAIN,
 };
@@ -168,7 +168,8 @@ static bool is_end_stored(const struct worker_task *t)
 {
 	if (!task_is_dead(t->spec))
 		return false;
-	/* A twin appears after the end, and the managers need that cause, too. */
+	/* A container that another program recreated appears after the end, and the managers need
+	 * that cause too. */
 	return !(t->err_causes & CAUSE_TWIN) || (t->spec->status.causes & CAUSE_TWIN);
 }
 
@@ -210,7 +211,8 @@ void task_runner_assign(struct lifecycle *life, struct worker_task *t, const str
 	t->end_known = is_end_stored(t);
 	if (t->phase == PHASE_DEAD && !task_has_failed(t))
 		t->phase = PHASE_HELD; /* it was considered a container without a task */
-	/* Restored managers want the task again. Its end must not pass for a `docker stop`. */
+	/* Restored managers want the task again. The stop in progress must not be mistaken for a
+	 * `docker stop`. */
 	if (was_ending && t->restart.is_in_place && !task_must_stop(t))
 		restartable_halt(life->tasks, t, END_ORDERED);
 	task_observe(life->tasks, t, TASK_ACCEPTED);

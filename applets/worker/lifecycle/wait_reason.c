@@ -1,6 +1,7 @@
 /* Implements wait_reason.h.
  *
- * The text follows from the task's phase, and every phase has one: so no wait can lack a cause. */
+ * The text is derived from the task's phase, and every phase has a text, so every wait has an
+ * explanation. */
 #include "applets/worker/lifecycle/wait_reason.h"
 #include <stdio.h>
 #include <string.h>
@@ -32,7 +33,7 @@ static const char *explain_image_step(struct lifecycle *life, const struct worke
 	return arena_printf(a, "the engine is inspecting %s", image);
 }
 
-/* Returns NULL if neither its volumes nor its owners hold the task. */
+/* Returns why the task waits for its volumes or its main containers, or NULL if it does not. */
 static const char *explain_hold(struct lifecycle *life, const struct worker_task *t)
 {
 	if (volume_transfers_hold_task(life->duties, t))

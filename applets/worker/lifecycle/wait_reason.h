@@ -4,7 +4,7 @@
 
 struct lifecycle;
 
-/* Reports what each task waits for that has been PREPARING for some seconds. Sets no timer: the
- * check of the engine causes a step often enough. */
+/* Reports what a task is waiting for, once it has been PREPARING for a few seconds. Sets no timer,
+ * because the periodic engine check causes steps often enough. */
 void wait_reason_review(struct lifecycle *life);
 #endif

@@ -1,6 +1,7 @@
-/* Names the ports that this node needs and its firewall closes. Published ports count only where lb
- * relays IPv6: forwarded packets never meet the rules for the host's own ports. Also names the
- * addresses of ports that this host lacks; the leader finds out if another node has them. */
+/* Reports the ports that this node needs but its firewall closes. Published ports are checked only
+ * where lb relays IPv6, because forwarded packets bypass the rules for the host's own ports. Also
+ * reports ports that are bound to an address that this host lacks; the leader checks whether
+ * another node has the address. */
 #include "applets/worker/network/host.h"
 #include <stdio.h>
 #include <string.h>
@@ -11,8 +12,9 @@
 
 enum {
 	TEXT_MAX = 160,
-	LACKING_MAX = 32, /* addresses: other nodes' must leave room for this node's faults */
-	RELAYED_MAX = 16, /* of a service's ports; a range may have thousands */
+	/* missing addresses to report; leaves room for this node's other problems */
+	LACKING_MAX = 32,
+	RELAYED_MAX = 16, /* ports checked for each service; a range may have thousands */
 };
 
 int has_traefik_record(const struct data_plane *d)
@@ -71,8 +73,9 @@ static int has_public_ipv6(const struct data_plane *d)
 	return 0;
 }
 
-/* A published port meets the firewall only in IPv6. A route's port counts in the node's main
- * family: if that is open and the other is not, the rule names its clients on purpose. */
+/* Returns the IP family in which to check the port. A published port passes through the firewall
+ * only in IPv6. A route's port is checked in the node's main family: if only that family is open,
+ * the firewall rule restricts its clients on purpose. */
 static enum ip_family family_of_clients(const struct data_plane *d, const struct plane_listen *l,
 					int is_public)
 {
@@ -83,7 +86,7 @@ static enum ip_family family_of_clients(const struct data_plane *d, const struct
 	return l->is_published && is_public ? IP_V6 : ip_family(netmap_main_address(&d->self));
 }
 
-/* Returns 1 if a problem may name one of the record's ports. */
+/* Returns 1 if one of the record's ports could be reported as a problem. */
 static int has_listen_to_review(const struct data_plane *d, const struct plane_record *r)
 {
 	int is_public = r->listen_count && has_public_ipv6(d);
@@ -228,7 +231,7 @@ static int is_address_of_node(const struct data_plane *d, struct ip address)
 	return 0;
 }
 
-/* All nodes take the records in the same order, so they give an address the same detail. */
+/* All nodes read the records in the same order, so they report the same detail for an address. */
 static void name_lacking_addresses(const struct data_plane *d, struct problems *problems)
 {
 	char address[IP_TEXT_MAX], detail[TEXT_MAX];

@@ -13,25 +13,27 @@
 enum {
 	DNS_PORT_OF_TASKS = 53,
 	CLOSED_PORT = 1, /* a task's kernel refuses it */
-	/* IANA has reserved these. A question needs a port that conntrack has forgotten (30 s):
-	 * firewalls let known connections pass. */
+	/* Source ports for DNS queries, reserved by IANA. Each query needs a port that conntrack
+	 * has forgotten (30 s), because firewalls let known connections pass. */
 	ASKING_PORT_FIRST = 225,
 	ASKING_PORTS = 17,
-	/* Unassigned ports, for this node's own dns. All gateways have one address, so a question
-	 * from a port that a peer has answered would pass for a reply, and go to that peer. */
+	/* Unassigned source ports, for queries to this node's own dns. All gateways have the same
+	 * address, so a query from a port that a peer has answered would be treated as a reply, and
+	 * sent to that peer. */
 	OWN_ASKING_PORT_FIRST = 288,
-	CALLING_PORT_FIRST = 61000, /* likewise for TCP; above those that Linux chooses */
+	/* source ports for TCP probes; above the range that Linux chooses from */
+	CALLING_PORT_FIRST = 61000,
 	CALLING_PORTS = 4096,
-	PORTS_OF_VISIT = 4, /* the service's first ones */
+	PORTS_OF_VISIT = 4, /* only this many of a service's ports are probed */
 	TASKS_OF_PORT = 8, /* with more tasks, a port gets one probe */
 	VISIT_PROBES_MAX = 56,
 	SUSPECTS_MAX = 32,
-	SERVICES_OF_ROUND = 64, /* also those without anything to probe cost their parsing */
+	SERVICES_OF_ROUND = 64, /* even a service with nothing to probe takes time to parse */
 };
 
 enum check_kind {
 	CHECK_SILENT,
-	CHECK_FORWARDED, /* decides whether the visit's ports and routes count */
+	CHECK_FORWARDED, /* decides whether the results for the visit's ports and routes are used */
 	CHECK_PORT,
 	CHECK_ROUTE,
 	CHECK_BACKEND,
@@ -45,20 +47,21 @@ struct round_check {
 	enum check_kind kind;
 	const char *what; /* for the problem's detail */
 	bool is_encrypted;
-	uint32_t first, count; /* its probes; the last of a port goes straight to a task */
+	/* the check's probes; for a port, the last one goes straight to a task */
+	uint32_t first, count;
 };
 
 struct round_visit {
 	struct round_visit *next;
 	const char *key, *service_id, *node_id;
 	struct round_check *checks;
-	bool leaves_ports; /* to another node's visit, which knows if any of them listens */
+	bool leaves_ports; /* another node's visit decides whether any port listens */
 };
 
 struct round_suspect {
-	uint32_t rounds; /* in a row, with this kind */
-	uint64_t seen; /* the number of the last one */
-	uint64_t probed; /* the same without the rounds in which it has waited */
+	uint32_t rounds; /* consecutive rounds with this kind of problem */
+	uint64_t seen; /* the number of the last such round */
+	uint64_t probed; /* like `seen`, but ignoring rounds in which the probe was skipped */
 	enum problem_kind kind;
 	char subject[PROBLEM_SUBJECT_MAX], detail[PROBLEM_DETAIL_MAX];
 };
@@ -120,8 +123,8 @@ static struct ip path_of_visit(const struct round_planning *p)
 	return netmap_path(&p->d->self, p->node);
 }
 
-/* Returns where this node reaches a port of the visited node; it may be not set. bound: the port's
- * address. */
+/* Returns the address at which this node reaches a port of the visited node, or an unset address.
+ * `bound` is the address to which the port is bound. */
 static struct ip find_round_address(const struct round_planning *p, struct ip bound)
 {
 	const struct ip path = path_of_visit(p);
@@ -279,10 +282,11 @@ static void plan_network_check(struct round_planning *p, const struct netmap_net
 	if (!c)
 		return;
 	c->is_encrypted = network->encrypted;
-	/* A kernel refuses about one datagram a second. If it is over that limit for the full one,
-	 * it does not answer the small one after it either. The tunnel may send the full one and
-	 * the next packet as one unit, which a firewall drops as a whole. So the connection comes
-	 * between the datagrams: its packet is repeated. */
+	/* A kernel answers about one datagram a second with "port unreachable". If the full
+	 * datagram hits that limit, the small one after it gets no answer either. The tunnel may
+	 * send the full datagram and the next packet as one unit, which a firewall drops as a
+	 * whole. So the connection goes between the datagrams, because its packet is
+	 * retransmitted. */
 	add_probe(p->r, c, PROBE_FULL, ip_of_v4(task->address), CLOSED_PORT);
 	add_probe(p->r, c, PROBE_CONNECT, ip_of_v4(task->address), CLOSED_PORT);
 	add_probe(p->r, c, PROBE_SMALL, ip_of_v4(task->address), CLOSED_PORT);
@@ -336,7 +340,7 @@ static bool begin_round_visit(struct round_planning *p, const char *service_id,
 	return true;
 }
 
-/* Only a node that runs the tunnel says so. */
+/* Only a node that runs the tunnel reports that it is behind NAT. */
 static bool is_node_behind_nat(const struct netmap_node *node)
 {
 	return node->key && strchr(node->key, '@');
@@ -365,17 +369,18 @@ static bool has_local_port(const struct data_plane *d, const struct netmap *map)
 static bool should_probe_ports(const struct round_planning *p, const struct netmap *map,
 			       const struct netmap_node *node)
 {
-	if (node == p->own) /* a node leaves its ports to the others */
+	if (node == p->own) /* other nodes normally probe this node's ports */
 		return p->d->nodes.node_count == 1 || has_local_port(p->d, map);
-	if (is_silent_in_ingress(p, node)) /* that is the better explanation */
+	if (is_silent_in_ingress(p, node)) /* the node's silence is the better explanation */
 		return false;
-	if (netmap_is_in_tunnel(ip_v4(netmap_path(&p->d->self, node)))) /* it has no address */
+	/* the node has no address outside the tunnel */
+	if (netmap_is_in_tunnel(ip_v4(netmap_path(&p->d->self, node))))
 		return false;
 	return has_plain_path(p, node) || (p->ingress && p->ingress->is_encrypted);
 }
 
-/* A cloud's NAT forwards all ports to its host, and an office's router none. The cluster port,
- * which has the tunnel's number, tells them apart. */
+/* A cloud's NAT forwards all ports to its host, and an office router forwards none. A probe of the
+ * cluster port, which has the same number as the tunnel's port, tells the two apart. */
 static void plan_forwarded_check(struct round_planning *p)
 {
 	struct round_check *c = add_round_check(p, CHECK_FORWARDED, 1, "");
@@ -400,7 +405,7 @@ static void plan_network_checks(struct round_planning *p, const struct netmap *m
 /* from_host: this host itself connects to the ports, as a client would. */
 static void plan_port_checks(struct round_planning *p, const struct netmap *map, bool from_host)
 {
-	/* A node calls its own ports in the name of one of its tasks. */
+	/* A node connects to its own ports from the address of one of its tasks. */
 	const bool from_task = p->node == p->own && p->caller_network;
 
 	for (uint32_t i = 0; i < map->port_count && i < PORTS_OF_VISIT; i++) {
@@ -410,7 +415,8 @@ static void plan_port_checks(struct round_planning *p, const struct netmap *map,
 			continue;
 		if (from_host)
 			plan_port_check(p, port, CHECK_PORT);
-		/* A task calls its gateway, where only a port at all addresses is open. */
+		/* A task connects to its gateway, where only ports bound to all addresses are
+		 * open. */
 		if (from_task && !ip_is_set(port->address))
 			plan_port_check(p, port, CHECK_CALL);
 	}
@@ -427,7 +433,7 @@ static void plan_service_visit(struct round_planning *p, const struct netmap *ma
 	/* The round has no room for a whole visit. */
 	if (p->r->probe_count + VISIT_PROBES_MAX > ROUND_PROBES_MAX)
 		return;
-	/* It has made this visit already, for a suspect. */
+	/* The round has already made this visit, for a suspect. */
 	if (!begin_round_visit(p, map->id, node))
 		return;
 	plan_network_checks(p, map);
@@ -453,8 +459,9 @@ static void plan_record_visits(struct round_planning *p, const struct plane_reco
 	arena_done(&a);
 }
 
-/* Chooses a task here in whose name the node calls its ports. A call from another network than
- * ingress passes more rules. In ingress, it cannot leave by the device by which it has entered. */
+/* Chooses a local task from whose address the node connects to its own ports. Prefers a network
+ * other than ingress, because such a connection passes more rules. In ingress, the packet cannot
+ * leave by the device by which it entered. */
 static void choose_round_caller(struct round_planning *p)
 {
 	for (struct map_entry *e = map_first(&p->d->records); e && !p->d->no_vips;
@@ -476,7 +483,8 @@ static void choose_round_caller(struct round_planning *p)
 	}
 }
 
-/* Only other nodes see what this host's rules do to their packets: asks the two that probe it. */
+/* Asks the two nodes that probe this one to do so now. Only other nodes can see what this host's
+ * rules do to their packets. */
 static void plan_invitations(struct round_planning *p)
 {
 	const struct netmap *all = &p->d->nodes;
@@ -543,7 +551,7 @@ static void plan_suspect_visits(struct round_planning *p)
 		    p->r->probe_count < ROUND_PROBES_MAX - 2 * VISIT_PROBES_MAX)
 			plan_record_visits(p, record, &node, 1);
 		else if (record && node && *record->id)
-			s->seen = p->r->number; /* it waits */
+			s->seen = p->r->number; /* keep the suspect, although this round skips it */
 	}
 }
 
@@ -644,7 +652,7 @@ bool connectivity_probes_choose_subnet(const struct data_plane *d, uint32_t turn
 /* ---- judging ---- */
 
 struct round_finding {
-	enum problem_kind kind; /* PROBLEM_KINDS: all is well */
+	enum problem_kind kind; /* PROBLEM_KINDS if there is no problem */
 	const char *detail;
 };
 
@@ -663,7 +671,7 @@ static bool has_probe_failed(const struct connectivity_probe *t)
 	return t->outcome == PROBE_UNANSWERED || t->outcome == PROBE_REJECTED;
 }
 
-/* A reset comes from the task, unless a task accepts the direct probe. */
+/* A reset is blamed on the task, unless a task accepts the direct probe. */
 static struct round_finding judge_port_check(struct connectivity_probes *r,
 					     const struct round_check *c)
 {
@@ -730,7 +738,8 @@ static struct round_finding judge_round_check(struct connectivity_probes *r,
 	return (struct round_finding){ PROBLEM_KINDS, NULL };
 }
 
-/* The first fault counts. Services publish spare ports, so one listening port is enough. */
+/* Returns the visit's first problem. Services may publish unused ports, so one listening port is
+ * enough. */
 static struct round_finding judge_round_visit(struct connectivity_probes *r,
 					      const struct round_visit *v)
 {
@@ -758,7 +767,7 @@ static void note_round_finding(struct connectivity_probes *r, const struct round
 	struct round_suspect *s = map_get(&r->suspects, slice_of(v->key));
 	bool is_of_service = finding.kind == PROBLEM_NOT_LISTENING;
 
-	/* Such services must leave room for faults of the network. */
+	/* Services that do not listen must leave room for network problems. */
 	if (!s && r->suspects.count < (is_of_service ? SUSPECTS_MAX / 4 : SUSPECTS_MAX)) {
 		s = mem_new(sizeof(*s));
 		map_set(&r->suspects, slice_of(v->key), s);

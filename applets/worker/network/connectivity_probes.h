@@ -32,17 +32,18 @@
 
 enum {
 	ROUND_PROBES_FRESH = 32,
-	ROUND_PROBES_MAX = 160, /* with the repeated probes, and the rest of the last service */
+	/* including the repeated probes, and the rest of the last service */
+	ROUND_PROBES_MAX = 160,
 	ROUNDS_TO_CONFIRM = 2,
-	ROUNDS_TO_LISTEN = 12, /* a task may need so long to open its ports */
+	ROUNDS_TO_LISTEN = 12, /* rounds that a task may need to open its ports */
 };
 
 enum probe_kind {
 	PROBE_CONNECT,
 	PROBE_SMALL, /* a datagram, which the task's kernel should refuse */
-	PROBE_FULL, /* the same with the size of the path's MTU */
+	PROBE_FULL, /* like PROBE_SMALL, but as large as the path's MTU */
 	PROBE_INVITE, /* has no outcome: asks a node to probe this one */
-	/* These are frames, as if a task here had sent them: */
+	/* The following kinds are raw frames, sent as if from a task on this node: */
 	PROBE_NAME, /* a question to a node's dns */
 	PROBE_SYN, /* the first packet of a connection; any answer counts as accepted */
 };
@@ -50,7 +51,7 @@ enum probe_kind {
 enum probe_outcome {
 	PROBE_UNANSWERED,
 	PROBE_ACCEPTED,
-	PROBE_REFUSED, /* by a reset; a datagram: by "port unreachable" */
+	PROBE_REFUSED, /* by a TCP reset, or for a datagram by "port unreachable" */
 	PROBE_REJECTED, /* by another ICMP error, or by this host's kernel */
 	PROBE_SKIPPED, /* this process could not send it */
 };
@@ -60,9 +61,10 @@ struct connectivity_probe {
 	struct ip address;
 	uint16_t port;
 	enum probe_outcome outcome; /* the driver sets it */
-	/* Of frames. All nodes have the same gateway address, so only a frame can choose one: */
+	/* The following fields are only for frames. All nodes have the same gateway address, so
+	 * only a frame can address a particular node. */
 	int link; /* the network's VXLAN device */
-	uint32_t vxlan_id; /* not 0: the frame is for this node, and enters by that device */
+	uint32_t vxlan_id; /* if not 0, the frame is for this node and enters through `link` */
 	uint16_t vxlan_port;
 	uint32_t from;
 	uint16_t from_port;
@@ -72,12 +74,12 @@ struct connectivity_probe {
 /* Zeroed at first. */
 struct connectivity_probes {
 	struct connectivity_probe
-		probes[ROUND_PROBES_MAX]; /* read, after connectivity_probes_plan */
+		probes[ROUND_PROBES_MAX]; /* valid after connectivity_probes_plan */
 	uint32_t probe_count;
-	struct problems problems; /* read, after connectivity_probes_judge */
+	struct problems problems; /* valid after connectivity_probes_judge */
 	struct pass_pace pace;
 	/* private: */
-	struct arena arena; /* of this round */
+	struct arena arena; /* memory for the current round */
 	struct round_visit *visits;
 	struct map suspects; /* "SERVICE-ID NODE-ID" -> struct round_suspect */
 	uint64_t number;

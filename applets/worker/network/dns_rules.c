@@ -1,6 +1,6 @@
 /*
- * Leads containers' questions from port 53 of their gateway to NETMAP_DNS_PORT, where dns listens.
- * A socket at GATEWAY:53 would keep every other program from binding 0.0.0.0:53.
+ * Redirects containers' DNS queries from port 53 of their gateway to NETMAP_DNS_PORT, where dns
+ * listens. A socket at GATEWAY:53 would keep every other program from binding 0.0.0.0:53.
  *
  * The rules replace the port in each packet, after the host's firewall on the way in and before it
  * on the way out. So firewalls and conntrack see only port 53, and a client with a long-lived
@@ -48,8 +48,9 @@ void dns_rules_add(struct buf *out)
 	nft_add_chain(out, plane_table(IP_V4), "dns_answer",
 		      &(struct nft_hook){ "filter", NF_INET_LOCAL_OUT, -350 });
 	for (size_t i = 0; i < sizeof(dns_protocols); i++) {
-		/* Only the first translation counts. This one changes nothing, and keeps ours and
-		 * the engine's from taking the question to a container that publishes port 53. */
+		/* Only the first NAT rule that matches takes effect. This rule changes nothing, but
+		 * keeps our other rules and the engine's from sending the query to a container that
+		 * publishes port 53. */
 		begin_dns_rule(&rule, out, "dns_keep", dns_protocols[i], 0);
 		nft_address(&rule, NFT_DESTINATION, NFT_REG_1);
 		nft_dnat(&rule, 0);

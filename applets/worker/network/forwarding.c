@@ -21,7 +21,7 @@ static const struct nft_set forwarded = {
 };
 static const struct nft_set stand_ins = { "stand_ins", 0, NFT_TYPE_ZONE, NFT_TYPE_ADDRESS, 2, 4 };
 
-/* The managers keep the nodes' addresses in the tunnel apart. */
+/* The managers keep the nodes' tunnel addresses unique, so the stand-ins are unique too. */
 uint32_t forwarding_stand_in(const struct netmap_node *node)
 {
 	return (uint32_t)STAND_IN_FIRST_BYTE << 24 |
@@ -130,7 +130,7 @@ void forwarding_add_translation(struct buf *out, struct nft_table table, const c
 
 /* ---- the netmap ---- */
 
-/* Returns the ingress network if it is on this node and has such tasks; else nullptr. */
+/* Returns the ingress network if it is on this node and has forwarded tasks; else nullptr. */
 static const struct plane_network *find_forwarding_ingress(const struct data_plane *d)
 {
 	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
@@ -142,8 +142,8 @@ static const struct plane_network *find_forwarding_ingress(const struct data_pla
 	return nullptr;
 }
 
-/* A translated connection may enter any network. So only those are translated that isolation.c
- * would let reach an interface in the ingress network. */
+/* A translated connection may enter any network. So the rules translate only connections that
+ * isolation.c would allow to reach an interface in the ingress network. */
 void forwarding_want_ingress(struct data_plane *d, struct buf *out)
 {
 	const struct plane_network *ingress = find_forwarding_ingress(d);
@@ -171,7 +171,8 @@ void forwarding_want_ingress(struct data_plane *d, struct buf *out)
 	wanted_add(&d->rules, ARRIVING, out);
 }
 
-/* Names an element of one of our maps. The kernel overwrites none, and its address may change. */
+/* Adds a desired element to one of our maps. The address may have changed, and the kernel does not
+ * overwrite elements, so an existing element is removed first. */
 static void want_mapping(struct data_plane *d, const struct nft_set *set, struct slice key,
 			 uint32_t address, struct buf *out)
 {

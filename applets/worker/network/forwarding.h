@@ -25,16 +25,17 @@ bool forwarding_is_virtual_address(const struct data_plane *d, const struct netm
 
 /* These add sets and chains to a new table, and a rule to each chain that the caller names. */
 
-/* chain: of the hook "prerouting", after the translation. It ends there for these connections. */
+/* `chain` belongs to the hook "prerouting", after NAT. Forwarded connections skip the rest of
+ * it. */
 void forwarding_add_before_routing(struct buf *out, struct nft_table table, const char *chain);
-/* chain: of the hook "forward". */
+/* `chain` belongs to the hook "forward". */
 void forwarding_add_after_routing(struct buf *out, struct nft_table table, const char *chain);
-/* The chains translate the destinations of passing packets, and of the node's own. */
+/* The two chains do destination NAT, for packets in transit and for the node's own packets. */
 void forwarding_add_translation(struct buf *out, struct nft_table table, const char *passing_chain,
 				const char *own_chain);
 
-/* These name the rules for the ingress network, for another node that has this conntrack zone, and
- * for a record's tasks, in the current round. */
+/* These add desired rules to the current round: for the ingress network, for another node with this
+ * conntrack zone, and for a record's tasks. */
 void forwarding_want_ingress(struct data_plane *d, struct buf *out);
 void forwarding_want_node(struct data_plane *d, const struct netmap_node *node, uint16_t zone,
 			  struct buf *out);

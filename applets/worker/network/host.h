@@ -16,8 +16,8 @@ void repair_done(struct data_plane *d);
 /* ---- host_routes.c ---- */
 
 void host_routes_message(struct data_plane *d, const struct netlink_message *message);
-/* The kernel removes an interface's routes without news: when it is turned off or removed, and with
- * its last address. */
+/* Forgets an interface's routes. The kernel removes them without a notification when the interface
+ * goes down, is removed, or loses its last address. */
 void host_routes_forget_link(struct data_plane *d, int index);
 void host_routes_address_gone(struct data_plane *d, int index);
 /* Returns our bridge interfaces that have a route, with its subnet. The texts are in a. */
@@ -31,6 +31,6 @@ int may_be_parent(const struct link *link);
 int has_traefik_record(const struct data_plane *d);
 /* Returns 1 if this host has the address. */
 int has_host_address(const struct data_plane *d, struct ip address);
-/* Notes the record's listens. */
+/* Records the addresses and ports at which the record's routes and published ports listen. */
 void closed_ports_record(struct data_plane *d, struct plane_record *r, const struct netmap *map);
 #endif

@@ -10,8 +10,10 @@
 enum {
 	ROUTES_KEPT_MAX = 1024, /* a router may have a million */
 	ROUTES_TOLD_MAX = 64, /* the managers store them with the node */
-	INTERFACES_TOLD_MAX = 64, /* likewise; the oldest count */
-	TOLD_BITS_MAX = 24, /* a VPN has a route to each peer: one subnet stands for all */
+	/* also stored with the node; the oldest interfaces are reported */
+	INTERFACES_TOLD_MAX = 64,
+	/* a VPN has a route to each peer, so report one subnet for all of them */
+	TOLD_BITS_MAX = 24,
 	/* A route to all of 10.0.0.0/8 says little about the addresses in use, and many providers
 	 * set it. */
 	NAMED_BITS_MIN = 9,
@@ -105,7 +107,7 @@ static void name_hiding_networks(const struct data_plane *d, const struct fib_ro
 	}
 }
 
-/* In IPv6, the host's addresses stand for its routes. */
+/* For IPv6, checks the host's addresses instead of its routes. */
 static void name_hidden_prefixes(const struct data_plane *d, struct problems *problems)
 {
 	char text[IP_TEXT_MAX];

@@ -1,15 +1,16 @@
 /*
- * Decides which new connections may enter a network, whatever the host's firewall lets pass. Also
- * stands in for the engine's rules that a flush removes: those for internal networks, and the
- * masquerading of connections to the outside.
+ * Decides which new connections may enter a network, whatever the host's firewall allows. Also
+ * replaces the engine's rules that a flush removes: those for internal networks, and the
+ * masquerading of outgoing connections.
  *
- * In the ingress network, the node of the calling task decides: only there is a connection to a
- * published port told from a direct one, by its translation. So the called task's node accepts what
- * comes from tasks on other nodes.
+ * In the ingress network, the node of the calling task decides. Only that node can tell a
+ * connection to a published port from a direct one, by its NAT. So the called task's node accepts
+ * whatever comes from tasks on other nodes.
  *
- * A task with NETMAP_INTERNAL has two more ways out to lose: the ingress network, in which a route
- * gives it its default route, and the routes of lb, which listens at every gateway. As under
- * Docker, the host's own servers stay open at the gateway of the task's own network.
+ * For a task with NETMAP_INTERNAL, two more ways out are blocked: the ingress network, which is its
+ * default route if its service has an lb route, and the routes of lb, which listens at every
+ * gateway. As under Docker, the host's own servers stay reachable at the gateway of the task's own
+ * network.
  */
 #include "applets/worker/network/rules.h"
 #include <endian.h>
@@ -28,7 +29,7 @@
 enum {
 	NAME_BYTES = LINK_NAME_MAX + 1,
 	DESTINATION_PORT = 2, /* an offset in the headers of TCP and UDP */
-	AFTER_ENGINE = 101, /* the first translation counts, and the engine's has priority 100 */
+	AFTER_ENGINE = 101, /* the first NAT rule wins, and the engine's has priority 100 */
 	STATE_KNOWN = NF_CT_STATE_BIT(IP_CT_ESTABLISHED) | NF_CT_STATE_BIT(IP_CT_RELATED),
 	STATE_NEW = NF_CT_STATE_BIT(IP_CT_NEW),
 };
@@ -191,8 +192,9 @@ void isolation_add(struct buf *out, struct nft_table table, const char *chain)
 	nft_rule_end(&rule);
 }
 
-/* A task whose answer would go astray sees this node as its client. A client in the ingress network
- * keeps its address: the answer finds it there, and its frames lack this node's MAC address. */
+/* Masquerades connections to tasks whose replies would not return through this node. A client in
+ * the ingress network keeps its address: the reply finds it there, and its frames lack this node's
+ * MAC address. */
 static void add_astray_rules(const struct ip_subnet *ingress, struct nft_table table,
 			     struct buf *out)
 {
@@ -223,7 +225,8 @@ static void add_network_rules(const struct data_plane *d, const struct plane_net
 		match_link(&rule, NFT_META_OIFNAME, n, 0);
 		nft_verdict(&rule, NF_DROP);
 		nft_rule_end(&rule);
-	} else if (subnet->bits && !d->nodes.is_routable) { /* else the user may exempt it */
+		/* with routable networks, the user may exempt the subnet from masquerading */
+	} else if (subnet->bits && !d->nodes.is_routable) {
 		nft_rule_begin(&rule, out, table, OUTSIDE);
 		nft_in_subnet(&rule, NFT_SOURCE, subnet);
 		match_link(&rule, NFT_META_OIFNAME, n, 0);
@@ -264,7 +267,7 @@ static void add_entering_rules(const struct data_plane *d, struct nft_table tabl
 	}
 	match_ct_bits(&rule, NFT_CT_STATUS, IPS_DST_NAT);
 	decide_and_go_on(&rule, NF_ACCEPT, ENTERING);
-	if (d->nodes.is_routable) { /* but not from one network to another */
+	if (d->nodes.is_routable) { /* accept routed clients, but not from one network to another */
 		nft_meta(&rule, NFT_META_IIFNAME, NFT_REG_1);
 		nft_equal(&rule, NFT_REG_1, BRIDGE_INTERFACE_PREFIX,
 			  strlen(BRIDGE_INTERFACE_PREFIX));

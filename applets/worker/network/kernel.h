@@ -13,7 +13,7 @@ struct port_errors {
 	struct map errors; /* "SERVICE-ID tcp/80" -> struct errmsg */
 	size_t netmap_bytes; /* size of lb's netmap file; 0: write it as a whole */
 	int netmap_new; /* the netmap has changed since the last answer */
-	struct errmsg netmap_why; /* why that file cannot be written; "": it can */
+	struct errmsg netmap_why; /* why the netmap file cannot be written, or "" */
 	uint64_t netmap_retry_ms; /* when to try writing it again; 0: not needed */
 };
 
@@ -27,30 +27,35 @@ struct worker_kernel {
 	struct port_errors *ports;
 	int plane_due; /* recompute the kernel's settings */
 	int has_run; /* this process has computed them from a complete netmap */
-	int awaits_listeners; /* so many answers: other events may come before EVENT_SOCKETS */
-	int holds_reports; /* until that event: a task that refuses would pass for ready */
+	/* the number of answers awaited; other events may come before EVENT_SOCKETS */
+	int awaits_listeners;
+	/* delay status reports until EVENT_SOCKETS, or a task that does not listen would look
+	 * ready */
+	int holds_reports;
 	/* When to send settings again that the kernel refused; 0: it refused none. */
 	uint64_t plane_retry_ms;
-	uint64_t ipv6_retry_ms; /* likewise, for the table of IPv6 */
-	uint64_t ipv6_pause_ms; /* before the last such attempt */
+	uint64_t ipv6_retry_ms; /* like plane_retry_ms, for the IPv6 table */
+	uint64_t ipv6_pause_ms; /* the pause before the last retry of the IPv6 table */
 	enum firewall firewall; /* UNKNOWN: the engine has restarted and may have changed it */
 	enum firewall firewall_asked; /* UNKNOWN: no request is under way */
 	int firewall_again; /* the firewall has changed since the request */
 	uint64_t firewall_retry_ms; /* when to repeat a failed request; 0: not needed */
 	unsigned firewall_tries;
-	int engine_needs_forwarding; /* of IPv6, before it creates such a network */
-	struct buf firewall_rules; /* of the last answer */
+	/* the engine needs IPv6 forwarding before it creates an IPv6 network */
+	int engine_needs_forwarding;
+	struct buf firewall_rules; /* the firewall's rules, from the last answer */
 	enum tunnel_state { TUNNEL_UNKNOWN, TUNNEL_STOPPED, TUNNEL_RUNS } tunnel;
 	/* The rules of net/tunnel_rules.h. UNKNOWN: also after a refusal, or another program's
 	 * change. */
 	enum guard_state { GUARD_UNKNOWN, GUARD_REMOVED, GUARD_SENT } guard;
 	struct kernel_refusal {
 		int is_open; /* the kernel refused the last messages */
-		int is_lasting; /* and no removed interface explains that; it is logged */
+		int is_lasting; /* no removed interface explains the refusal, so it is logged */
 		uint64_t since_ms;
 	} refused[NETLINK_RULES + 1]; /* by family */
 	struct arena routes_arena; /* owns routes and interfaces */
-	struct strings routes, interfaces; /* the host's, for the node's description */
+	/* the host's routes and interfaces, for the node's description */
+	struct strings routes, interfaces;
 	struct ip second_address; /* for the description; may be not set */
 	uint64_t rebuild_ms; /* when to look for removed bridges; 0: not needed */
 };
@@ -95,7 +100,7 @@ void kernel_done(struct worker_kernel *kernel);
 
 /* ---- listeners.c: where the tasks' programs listen ---- */
 
-/* Gives an EFFECT_SOCKETS, if one is due. Returns 1 until its answer has come. */
+/* Emits an EFFECT_SOCKETS, if one is due. Returns 1 until its answer has come. */
 int listeners_ask(struct worker_kernel *kernel);
 /* Handles EVENT_SOCKETS, and sets the tasks' refusals. */
 void listeners_take(struct worker_kernel *kernel, struct slice lines);
@@ -103,7 +108,8 @@ void listeners_take(struct worker_kernel *kernel, struct slice lines);
 /* ---- port_errors.c: published ports that lb cannot serve here ---- */
 
 void port_errors_done(struct port_errors *ports);
-/* Reads lb's status file (lb_status in lb/routing/lb.h). whole: the earlier lines are void. */
+/* Reads lb's status file (lb_status in lb/routing/lb.h). If `whole` is set, the text replaces all
+ * earlier lines. */
 void port_errors_status(struct port_errors *ports, struct slice status, int whole);
 /* Writes the changes of the netmap for lb and dns, and retries until that succeeds. */
 void port_errors_publish(struct port_errors *ports);

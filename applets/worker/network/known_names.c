@@ -8,7 +8,8 @@
 
 enum {
 	SERVICE_NAME = 's',
-	SINGLE_ALIAS = 'a', /* of a single service; it may also be its container's host name */
+	/* an alias of a service with one replica; it may also be the container's host name */
+	SINGLE_ALIAS = 'a',
 	HOST_NAME = 'h',
 	CONTAINER_ID_SHORT = 12,
 	RECORD_NAMES_MAX = 1 << 20,
@@ -78,7 +79,8 @@ static int has_network_id(const struct task *t, struct slice id)
 	return 0;
 }
 
-/* Adds the names of that kind in the task's networks. stack: only of that stack; empty: of all. */
+/* Adds the names of this kind in the task's networks. If `stack` is not empty, adds only that
+ * stack's names. */
 static void collect_known_names(const struct data_plane *d, const struct task *t, char kind,
 				struct slice stack, struct map *found)
 {

@@ -17,10 +17,11 @@ enum { KNOWN_NAMES_MAX = 1024 }; /* for one network of a task: the engine stores
 /* Returns the names of a record, as a text that the caller frees (mem_free). */
 char *known_names_of_record(const struct netmap *map);
 /*
- * Returns, in the arena, the names that the engine must not look up in one network of the task. In
- * the ingress network these are the names in all networks of the task, those of services first. In
- * another network they are the names of the services of the task's stack, and the aliases of other
- * projects' single services: the engine would answer a host name with the task's own address.
+ * Returns, in the arena, the names that the engine must not look up in one network of the task. For
+ * the ingress network, these are the names in all of the task's networks, service names first. For
+ * another network, they are the service names of the task's project or stack, and the aliases of
+ * other projects' services with one replica. The engine would otherwise answer such a host name
+ * with the task's own address.
  */
 struct strings known_names_to_hide(const struct data_plane *d, struct arena *a,
 				   const struct task *t, int is_ingress);

@@ -1,13 +1,14 @@
-/* Asks the kernel where tasks listen: for named_ports.h, and to report the ports of routes that a
- * task refuses (model/condition.h). Implements a part of kernel.h. Programs see no connection.
+/* Asks the kernel where tasks listen: for named_ports.h, and to report the route ports at which a
+ * task refuses connections (model/condition.h). Implements a part of kernel.h. The programs see no
+ * connection.
  *
- * The tables do not tell whether a listener at :: takes IPv4, by which lb connects. So a line of
- * the question may end with " ADDRESS PORT,PORT". The edge tries such listeners at that address,
- * and ends the task's answer with "!PORT,PORT" for those that refuse.
+ * The kernel's tables do not show whether a listener at :: accepts IPv4, which lb uses. So a line
+ * of the query may end with " ADDRESS PORT,PORT". The edge tries such listeners at that address,
+ * and ends the task's answer with "!PORT,PORT" for the ports that refuse.
  *
- * No event tells when a program opens a port, and each look makes the kernel walk a table of the
- * whole host. So the node looks often after a start, ever less often later, and after a change, as
- * before a healthy task gets clients. */
+ * No event reports that a program has opened a port, and each query makes the kernel walk a table
+ * of the whole host. So the node queries often after a start and less often later. It also queries
+ * after a change, for example before a healthy task gets clients. */
 #include <linux/in.h>
 #include <stdio.h>
 #include "applets/worker/network/kernel.h"
@@ -19,9 +20,11 @@
 
 enum {
 	LOOK_MIN_MS = 100,
-	LOOK_AGE_PARTS = 16, /* while a listener is expected, the pause is this part of the age */
+	/* while a listener is expected, the pause is the age divided by this */
+	LOOK_AGE_PARTS = 16,
 	LOOK_AWAITED_MS = 3000, /* the longest pause while a release may wait */
-	LOOK_EXPECTED_MS = 60000, /* the same for any missing listener, and the end of the haste */
+	/* the longest pause for any missing listener; also the end of frequent queries */
+	LOOK_EXPECTED_MS = 60000,
 	LOOK_MAX_MS = 300000,
 	QUESTION_BYTES_MAX = 1 << 20,
 	LISTENERS_MAX = 90, /* with more, the edge may have cut a table */
@@ -217,7 +220,8 @@ static void add_list_word(char *list, size_t size, const char *word)
 		(void)snprintf(list + len, size - len, "%s%s", len ? "," : "", word);
 }
 
-/* Returns the awaited ports that the task refuses, as yet without a stage. Sets n->has_listener. */
+/* Returns the awaited ports that the task refuses; the caller sets the stage. Sets
+ * n->has_listener. */
 static struct seen_refusal read_task_refusal(struct worker_kernel *kernel,
 					     const struct plane_record *r, struct named_task *n,
 					     struct slice answer)
@@ -269,7 +273,8 @@ static int are_ports_excused(struct arena *a, const struct plane_record *r, cons
 	return 1;
 }
 
-/* A check that passes before the program listens anywhere says nothing about its start. */
+/* Returns how long the task may take to listen. A health check that passes before the program
+ * listens anywhere does not show that the program has started. */
 static uint64_t time_to_listen_s(const struct plane_record *r, const struct worker_task *t,
 				 const struct named_task *n)
 {
@@ -278,7 +283,7 @@ static uint64_t time_to_listen_s(const struct plane_record *r, const struct work
 	return r->deadline_s > CONDITION_PORT_S ? r->deadline_s : CONDITION_PORT_S;
 }
 
-/* An overdue port stays so, although a new daemon begins to count again. */
+/* An overdue port stays overdue, even though a new daemon restarts the timer. */
 static void judge_task_ports(struct worker_kernel *kernel, struct worker_task *t,
 			     struct named_task *n, struct slice lines)
 {

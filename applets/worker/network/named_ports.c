@@ -100,7 +100,8 @@ static bool is_clients_network(const struct netmap_network *n, const struct netm
 	return t->flags & NETMAP_FORWARDED ? !n->ingress : n->ingress;
 }
 
-/* Returns the network in which the task has this address, or NULL. *has_clients: as above. */
+/* Returns the network in which the task has this address, or NULL. Sets *has_clients to the result
+ * of is_clients_network. */
 static const struct netmap_network *find_tasks_network(const struct netmap *map, const char *id,
 						       uint32_t address, bool *has_clients)
 {
@@ -129,7 +130,8 @@ static uint32_t find_named_port(const struct named_task *t, const struct named_p
 	return i;
 }
 
-/* The engine's own translation needs the answers to such a port's clients as they are. */
+/* Returns 1 for a port published in host mode. The engine's own NAT needs the replies from such a
+ * port unchanged. */
 static int is_host_port(const struct task *task, const struct named_port *p)
 {
 	for (uint32_t i = 0; i < task->ports.count; i++) {
@@ -142,7 +144,8 @@ static int is_host_port(const struct task *task, const struct named_port *p)
 	return 0;
 }
 
-/* Adds the listeners at a name, and then drops the ports that the clients reach anyway. */
+/* Adds the ports at which the server listens only at its name's address, and then drops the ports
+ * that clients reach anyway. */
 static void note_listeners(struct named_task *t, const struct netmap *map, const struct task *task,
 			   struct slice lines)
 {
@@ -194,8 +197,9 @@ int named_ports_read(struct data_plane *d, const struct task *task, struct slice
 	return 1;
 }
 
-/* A client that is routed to the server's own address gets its answers by the same way as those of
- * a published port. No rule could tell them apart. */
+/* Returns NULL in routable networks. There, replies to a client that is routed to the server's own
+ * address take the same path as replies from a published port, and no rule could tell them
+ * apart. */
 const struct named_task *named_ports_find(const struct data_plane *d,
 					  const struct netmap_network *network,
 					  const struct netmap_task *task)

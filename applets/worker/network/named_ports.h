@@ -15,7 +15,8 @@
 #define SB_APPLETS_WORKER_NETWORK_NAMED_PORTS_H
 #include "applets/worker/network/data_plane.h"
 
-enum { NAMED_PORTS_MAX = 64 }; /* of a task; each costs its packets three rules */
+/* for each task; every port adds three rules for the task's packets */
+enum { NAMED_PORTS_MAX = 64 };
 
 struct named_port {
 	uint32_t address; /* at which the server listens */
@@ -28,13 +29,13 @@ struct named_port {
 struct named_task {
 	struct named_port ports[NAMED_PORTS_MAX];
 	uint32_t count;
-	/* Of listeners.c, which says when to look: */
+	/* The fields below belong to listeners.c, which decides when to query the kernel. */
 	int64_t pid;
 	uint64_t started_ms, looked_ms, change;
-	uint64_t refused_ms; /* since when the task refuses the same ports; 0: it does not */
-	char awaited_ports[NETMAP_AWAITED_MAX]; /* at the last look */
-	int has_listener; /* at any address but the loopback's */
-	int has_listened; /* its process has had a TCP port at any look */
+	uint64_t refused_ms; /* since when the task has refused the same ports, or 0 */
+	char awaited_ports[NETMAP_AWAITED_MAX]; /* the awaited ports at the last query */
+	int has_listener; /* the task listens at an address other than loopback */
+	int has_listened; /* some query has found a listening TCP port of this process */
 };
 
 /* Reads a line of EVENT_SOCKETS. Returns 1 for a socket that takes new clients. *address: where it
@@ -49,6 +50,6 @@ int named_ports_read(struct data_plane *d, const struct task *task, struct slice
 const struct named_task *named_ports_find(const struct data_plane *d,
 					  const struct netmap_network *network,
 					  const struct netmap_task *task);
-/* Names the rules for a record's tasks, in the current round. */
+/* Adds the desired rules for a record's tasks to the current round. */
 void named_ports_want(struct data_plane *d, const struct netmap *map, struct buf *out);
 #endif

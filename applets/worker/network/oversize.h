@@ -15,10 +15,10 @@
 #include "applets/worker/network/data_plane.h"
 #include "applets/lib/net/nft.h"
 
-/* Adds the chain that lowers the MSS to a new table. chain: of the hook "forward"; it gets a rule
- * that leads there. */
+/* Adds the chain that lowers the MSS to a new table, and a jump to it in `chain`, which belongs to
+ * the hook "forward". */
 void oversize_add(struct buf *out, struct nft_table table, const char *chain);
-/* Names that chain's rules in the current round. */
+/* Adds the desired rules of the MSS chain to the current round. */
 void oversize_clamp_mss(struct data_plane *d, struct buf *out);
 /* Appends the message that lets full packets into the tunnel, if a network needs that. */
 void oversize_widen_tunnel(const struct data_plane *d, struct buf *out);

@@ -5,11 +5,12 @@
 #include "applets/lib/model/session.h"
 
 enum {
-	/* The rest between two questions to one peer, in heartbeats: */
+	/* The pause between two probes of one peer, in heartbeats: */
 	BEATS_MIN = 7, /* with two rounds to confirm, a broken path is named within a minute */
 	BEATS_OF_PEER = 2, /* for each other node */
 	REST_MAX_MS = 24 * 3600 * 1000,
-	SILENCE_PARTS = 8, /* a silent peer rests for this part of its silence */
+	/* the pause for a silent peer is the length of its silence divided by this */
+	SILENCE_PARTS = 8,
 	BEATS_OF_PROBE = 5, /* all nodes together make one probe in this time */
 	FAULT_BEATS_MAX = 120,
 	ROUNDS_ALONE = 3, /* the probes of a swarm's only node do not leave its host */
@@ -38,7 +39,8 @@ void pace_set_rest(const struct data_plane *d, const struct netmap_node *own,
 	peer->phase_ms = (uint32_t)(peer->rest_ms * place / others);
 }
 
-/* It counts ticks instead of time: while this process stood still, no answer was missing. */
+/* Counts ticks instead of time, so that a stall of this process does not count as missed
+ * answers. */
 bool pace_asks(struct peer_pace *p, const struct probe_peer *peer, struct pace_tick tick)
 {
 	const bool has_turn = (tick.now_ms + peer->phase_ms) / peer->rest_ms !=

@@ -1,7 +1,7 @@
 /* pace.h - when a node probes the others: after changes and failures, and rarely otherwise. Pure.
  *
- * The rests grow with the heartbeat and with the number of nodes. So an idle node's traffic does
- * not grow with the swarm, even if all others probe that one node.
+ * The pauses between probes ("rests") grow with the heartbeat interval and with the number of
+ * nodes. So an idle node's traffic does not grow with the swarm, even if all other nodes probe it.
  *
  * Whatever the heartbeat, each change of a service or of the host's firewall costs some tens of KB.
  *
@@ -15,20 +15,21 @@
 
 enum {
 	PACE_TICK_MS = 300,
-	PACE_USED_MS = 500, /* a path counts as used for so long after a packet: over a tick */
-	PACE_MISSES_USED = 3, /* unanswered questions, until the peer is silent */
-	PACE_MISSES_IDLE = 10, /* no client waits, and a radio may need seconds to wake up */
+	PACE_USED_MS = 500, /* how long a path counts as used after a packet; longer than a tick */
+	PACE_MISSES_USED = 3, /* unanswered probes after which a peer in use counts as silent */
+	/* the limit for an idle peer: no client waits, and a radio may need seconds to wake up */
+	PACE_MISSES_IDLE = 10,
 };
 
 /* Zero it when the peer has answered. */
 struct peer_pace {
-	uint64_t silent_ms; /* read: since when the peer is silent; 0: it is not */
+	uint64_t silent_ms; /* read-only: since when the peer has been silent, or 0 */
 	uint64_t again_ms; /* when to ask the silent peer */
 	uint32_t misses;
 };
 
 struct pace_tick {
-	uint64_t now_ms, last_ms; /* of this tick, and of the previous one */
+	uint64_t now_ms, last_ms; /* the times of this tick and of the previous one */
 	bool is_used; /* this node has just sent packets to the peer */
 	bool is_doubted; /* the peer is new, or this host's rules have changed */
 	bool has_news; /* the netmap has changed */
@@ -45,9 +46,9 @@ bool pace_asks(struct peer_pace *p, const struct probe_peer *peer, struct pace_t
 /* Zeroed at first. */
 struct pass_pace {
 	bool is_invited; /* set by the caller: the rules of a node that we probe have changed */
-	uint64_t probes; /* of this pass; the caller counts them */
-	bool is_passing; /* read, as the next two */
-	uint64_t since; /* the pass takes the records with a later change */
+	uint64_t probes; /* the number of probes in this pass; the caller counts them */
+	bool is_passing; /* this and the next two fields are read-only for callers */
+	uint64_t since; /* the pass probes only the records that changed after this change number */
 	uint32_t turn; /* counts the passes in a row that no change has caused */
 	uint64_t until; /* private: data_plane.changes at the pass's start */
 	uint64_t neighbours, rest;
@@ -56,8 +57,9 @@ struct pass_pace {
 /* Begins a pass, if one is due. Returns true if this host's rules have changed since the last. */
 bool pace_begin_round(struct pass_pace *p, const struct data_plane *d,
 		      const struct netmap_node *own);
-/* Ends the pass. After one over all services, the rest begins. */
+/* Ends the pass. After a pass over all services, the pause before the next one begins. */
 void pace_end_pass(struct pass_pace *p, const struct data_plane *d, const struct netmap_node *own);
-/* Returns how many rounds a fault rests that was probed so often since it became a problem. */
+/* Returns how many rounds to wait before probing a failure again. `repeats` is the number of probes
+ * since the failure became a problem. */
 uint64_t pace_fault_rest(const struct data_plane *d, uint64_t repeats);
 #endif

@@ -98,7 +98,7 @@ int data_plane_retry_without_ipv6(struct data_plane *d)
 {
 	if (!d->is_table_new)
 		return 0;
-	/* If IPv4 alone was refused, too, the cause is another one. */
+	/* If the kernel also refused the table without IPv6, then IPv6 is not the cause. */
 	d->lacks_ipv6_rules = tables_wanted(d) == IP_FAMILIES;
 	d->paths_due = 1;
 	d->table = TABLE_UNKNOWN;
@@ -136,7 +136,8 @@ int paths_note_nodes(struct data_plane *d)
 	return has_moved;
 }
 
-/* The node without IPv4 reports the pair: the other one may be of a version that cannot. */
+/* Reports pairs of nodes without a common IP family. The node without IPv4 does this, because the
+ * other node's version may be too old to. */
 static void name_lost_pairs(const struct data_plane *d, struct problems *problems)
 {
 	problems_clear(problems, PROBLEM_FAMILY, NULL);
@@ -202,7 +203,8 @@ void data_plane_note_mtu(struct data_plane *d, const char *network_id, uint32_t 
 	char name[BRIDGE_INTERFACE_MAX + 1];
 
 	name_bridge_link(d, network_id, name);
-	d->nodes_due |= mtu != data_plane_engine_mtu(d, name); /* TCP's segment size follows it */
+	/* the TCP segment size depends on the MTU */
+	d->nodes_due |= mtu != data_plane_engine_mtu(d, name);
 	if (mtu)
 		map_set(&d->engine_mtus, slice_of(name), (void *)(uintptr_t)mtu);
 	else
@@ -227,7 +229,8 @@ struct mtu_review data_plane_review_mtu(const struct data_plane *d, const char *
 	const struct link *link = main_link(d);
 	const uint32_t wanted = data_plane_mtu(d, path_mtu, is_encrypted, has_ipv6);
 
-	/* Until the host has its address, the MTU of its interface is a guess: too weak to grow. */
+	/* Until the host has its address, the interface's MTU is only a guess, so do not raise the
+	 * network's MTU. */
 	r.is_outdated = r.present > wanted ||
 			(r.present < wanted && link_with(d, netmap_main_address(&d->self)));
 	if (d->nodes.node_count > 1)

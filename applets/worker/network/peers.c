@@ -11,7 +11,8 @@ void data_plane_silent(struct data_plane *d, struct slice peers)
 	records_due(d);
 }
 
-/* After a switch, networks on one path differ in their MAC addresses, and share this name. */
+/* Returns the key that identifies a node on one path. After a switch of paths, networks on the same
+ * path have different MAC addresses, but share this key. */
 static struct mac name_peer(const struct netmap_node *node, int is_encrypted)
 {
 	return gateway_mac(node->address, is_encrypted);
@@ -33,7 +34,8 @@ int is_node_silent(const struct data_plane *d, const struct netmap_node *node, i
 	return 0;
 }
 
-/* Adds the network's other nodes, each once. seen: by address, for such networks. */
+/* Adds the network's other nodes, each once. `seen` has the addresses already added for networks of
+ * this kind (plain or encrypted). */
 static void add_network_peers(struct data_plane *d, const struct plane_network *network,
 			      struct map *seen, struct buf *out)
 {

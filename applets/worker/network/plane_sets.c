@@ -10,7 +10,8 @@ const struct nft_set plane_sets[PLANE_SETS] = {
 	[SET_BOUND] = { "bound", 0, NFT_TYPE_PROTOCOL_PORT_ADDRESS, NFT_TYPE_VERDICT, 12, 4 },
 	/* Virtual IPs without a healthy task: connections are refused at once. */
 	[SET_IDLE] = { "idle", 0, NFT_TYPE_ADDRESS, 0, 4, 0 },
-	/* The same for published TCP ports, which lb would accept first. */
+	/* Published TCP ports without a healthy task. They are refused here, because lb would
+	 * accept the connection first. */
 	[SET_IDLE_PORTS] = { "idle_ports", 0, NFT_TYPE_PORT, 0, 2, 0 },
 	/* Pairs (task, same task) for this node's tasks: a task may connect to its own service and
 	 * reach itself. */

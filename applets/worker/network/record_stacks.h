@@ -3,7 +3,7 @@
 #define SB_APPLETS_WORKER_NETWORK_RECORD_STACKS_H
 #include "applets/worker/network/data_plane.h"
 
-/* Adds the id of each service that has a record. Its value is the name of its stack, or else that
- * id; in a. */
+/* Adds the id of each service that has a record. The value, allocated in a, is the name of the
+ * service's stack, or the id if it has no stack. */
 void record_stacks_list(const struct data_plane *d, struct arena *a, struct map *out);
 #endif

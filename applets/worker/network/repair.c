@@ -1,9 +1,11 @@
 /*
- * Undoes what other programs change at our bridges: addresses, routes, neighbours, MTUs, ports, and
- * the removal of a bridge itself. The engine makes most of these, but restores none.
+ * Undoes what other programs change on our bridges: addresses, routes, neighbours, MTUs, ports, and
+ * the removal of a bridge itself. The engine creates most of these settings, but does not restore
+ * them.
  *
- * The engine's own removal of a container or a network begins with the same news. So a repair only
- * brings back what an interface had a moment ago, and does no harm if the interface is gone.
+ * When the engine itself removes a container or a network, the kernel sends the same notifications.
+ * So a repair only restores what an interface had a moment ago, and does no harm if the interface
+ * is gone.
  */
 #include "applets/worker/network/host.h"
 #include <stdio.h>
@@ -111,12 +113,13 @@ void repair_address(struct data_plane *d, const struct link_address *removed)
 		return;
 	fib_restore_address(&d->repairs, removed->index, removed->address,
 			    family == IP_V4 ? n->subnet_bits : n->ipv6.bits);
-	/* The kernel has removed the routes of forwarding.h, and sends no news of that. */
+	/* The kernel has removed the routes of forwarding.h, without a notification. */
 	if (n->is_ingress && n->forwarded)
 		n->has_lost_entries = n->is_due = 1;
 }
 
-/* Our own removals come back as news, too: those entries are no longer wanted. */
+/* The kernel also reports our own removals. Those entries are no longer wanted, so they are not
+ * restored. */
 static void repair_entry(struct data_plane *d, const struct link_entry *removed)
 {
 	char of_mac[MAC_KIND_MAX];
@@ -142,7 +145,8 @@ static void repair_route(struct data_plane *d, const struct fib_route *removed)
 
 	if (n && removed->subnet == n->subnet && removed->bits == n->subnet_bits)
 		fib_restore(&d->repairs, removed);
-	else if (n && removed->bits == 32) /* as for the neighbour of that address */
+	/* handled like the removal of the neighbour entry for that address */
+	else if (n && removed->bits == 32)
 		repair_entry(d, &(struct link_entry){ removed->index, removed->subnet, 0 });
 }
 
@@ -179,7 +183,8 @@ void repair_network(struct data_plane *d, struct plane_network *n, struct buf *o
 	char key[KEY_MAX];
 	int index;
 
-	/* A bridge is turned off before its removal sets its ports free. */
+	/* Reattach ports only to a bridge that is up: a bridge that is being removed goes down
+	 * before it releases its ports. */
 	for (struct map_entry *e = map_first(&d->orphans); e && bridge && bridge->is_up;
 	     e = map_next(e)) {
 		memcpy(&index, e->key.data, sizeof(index));
@@ -188,7 +193,7 @@ void repair_network(struct data_plane *d, struct plane_network *n, struct buf *o
 	}
 	if (!n->has_lost_entries)
 		return;
-	/* After a flush, most of the news were lost. */
+	/* After a flush, most notifications were lost, so send all entries again. */
 	n->has_lost_entries = 0;
 	snprintf(key, sizeof(key), "%08x neighbour", (unsigned)n->bridge);
 	wanted_repeat(&d->entries, key);

@@ -11,9 +11,10 @@
 
 /* ---- dns_rules.c ---- */
 
-/* Adds the chains that lead containers' questions to dns, which listens only by IPv4. */
+/* Adds the chains that redirect containers' DNS queries to dns, which listens only on IPv4. */
 void dns_rules_add(struct buf *out);
-/* Adds a rule to the chain that accepts such questions. protocol: IPPROTO_TCP or IPPROTO_UDP. */
+/* Adds a rule to the chain that accepts DNS queries to a gateway. protocol: IPPROTO_TCP or
+ * IPPROTO_UDP. */
 void dns_rules_accept(struct buf *out, const char *chain, uint8_t protocol);
 
 /* ---- rules_table.c ---- */
@@ -64,20 +65,21 @@ void rules_end(struct buf *out, size_t empty);
 
 /* ---- plane_state.c ---- */
 
-/* Names an element of a set in the current round. */
+/* Adds a desired element of a set to the current round. */
 void want_element(struct data_plane *d, int family, const struct nft_set *set,
 		  const struct nft_value *element, struct buf *out);
-/* The same for an element that is one address, in the table of its family. */
+/* Works like want_element, for an element that is one address, in the table of its family. */
 void want_address(struct data_plane *d, const struct nft_set *set, struct ip address,
 		  struct buf *out);
 
 /* ---- isolation.c ---- */
 
-/* Adds its sets and chains to a new table. chain: of the hook "forward"; it gets its last rules. */
+/* Adds the isolation sets and chains to a new table, and appends the last rules to `chain`, which
+ * belongs to the hook "forward". */
 void isolation_add(struct buf *out, struct nft_table table, const char *chain);
-/* The same for a chain of the hook "input". */
+/* Works like isolation_add, for a chain of the hook "input". */
 void isolation_add_input(struct buf *out, struct nft_table table, const char *chain);
-/* These name the rules for all networks, and for a record's tasks, in the current round. */
+/* These add desired rules to the current round: for all networks, and for a record's tasks. */
 void isolation_networks(struct data_plane *d, struct buf *out);
 void isolation_record(struct data_plane *d, const struct netmap *map, struct buf *out);
 #endif

@@ -21,14 +21,14 @@
 
 enum {
 	ICMP_REDIRECT = 5,
-	ICMPV6_ADVERTISEMENT = 134, /* of a router */
+	ICMPV6_ADVERTISEMENT = 134, /* a router advertisement */
 	ICMPV6_REDIRECT = 137,
 	MAC_BYTES = 6,
 	MAC_TO = 0,
 	MAC_FROM = 6, /* offsets in an Ethernet header */
 	PORT_TO = 2,
 	VXLAN_FLAGS_AT = 8,
-	VXLAN_TYPE_AT = 8 + 8 + 12, /* of the frame in it */
+	VXLAN_TYPE_AT = 8 + 8 + 12, /* the EtherType of the inner frame */
 	VXLAN_ID_AT = 8 + 4, /* offsets from a UDP header */
 	VXLAN_HAS_ID = 0x08000000, /* RFC 7348, section 5 */
 	TCP_SEQUENCE = 4,
@@ -341,7 +341,8 @@ static void add_refusals(struct target to)
 	nft_rule_end(&rule);
 }
 
-/* Notes where VXLAN goes, at any port. ARP does not count: the nodes probe each other with it. */
+/* Records the destinations of VXLAN packets, at any port. ARP is excluded, because the nodes probe
+ * each other with it. */
 static void add_used_paths(struct target to)
 {
 	struct nft_rule rule;
@@ -404,7 +405,7 @@ void rules_table_add(struct buf *out, struct nft_table table)
 {
 	const struct target to = { out, table };
 
-	rules_table_remove(out, table); /* of an earlier daemon */
+	rules_table_remove(out, table); /* an earlier daemon may have left the table */
 	nft_add_table(out, table);
 	for (size_t i = 0; i < PLANE_SETS; i++)
 		nft_add_set(out, table, &plane_sets[i]);

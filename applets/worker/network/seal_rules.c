@@ -77,7 +77,7 @@ static void seal_way_outside(struct buf *out, struct nft_table table)
 	refuse_containers(out, table, TO_OUTSIDE);
 }
 
-/* Of the host, a container needs only dns, and ICMP for IPv6's neighbour discovery. */
+/* On the host, a container needs only dns, and ICMP for IPv6 neighbour discovery. */
 static void seal_way_to_host(struct buf *out, struct nft_table table)
 {
 	struct nft_rule rule;

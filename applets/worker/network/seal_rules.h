@@ -14,9 +14,9 @@
 struct data_plane;
 struct task;
 
-/* Returns true if the node's tables must have the rules. */
+/* Returns true if the node's tables must have the sealing rules. */
 bool seal_rules_are_wanted(const struct data_plane *d);
-/* Adds their chains to a new table. */
+/* Adds the sealing chains to a new table. */
 void seal_rules_add(struct buf *out, struct nft_table table);
 /* Returns true if the kernel has the rules, or the netmap says that none are needed. */
 bool seal_rules_are_settled(const struct data_plane *d);

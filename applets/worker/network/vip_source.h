@@ -1,13 +1,13 @@
-/* vip_source.h - makes a project's single service connect from its virtual IP. Pure.
+/* vip_source.h - makes a project's one-replica service connect from its virtual IP. Pure.
  *
  * Servers admit a client by the address of its name, and proxies resolve a name only once. The
  * virtual IP outlives every task, so the node of a task with NETMAP_SINGLE translates the source of
  * its new connections within each network. The task keeps its own address.
  *
  * The frames of such a connection get the node's MAC address as their source. The server's node
- * then returns the answers as it does for a published port (rules_table.c). So no node needs to
- * know where a virtual IP lives, two tasks can use it during an update, and open connections
- * outlast a scaling. Connections to a task with NETMAP_NO_WAY_BACK stay as they are.
+ * then returns the replies as it does for a published port (rules_table.c). So no node needs to
+ * know where a virtual IP is, two tasks can use it during an update, and open connections survive
+ * scaling. Connections to a task with NETMAP_NO_WAY_BACK are not changed.
  *
  * docs/reference/networks.md has the rules that users see.
  */
@@ -16,10 +16,11 @@
 #include "applets/worker/network/data_plane.h"
 #include "applets/lib/net/nft.h"
 
-/* Adds its sets to a new table. chain: translates sources; it gets its last rules. */
+/* Adds this module's sets to a new table, and appends the last rules to `chain`, which does source
+ * NAT. */
 void vip_source_add(struct buf *out, struct nft_table table, const char *chain);
-/* These name the rules for all networks, and for the tasks of a record in one network and family,
- * in the current round. The second needs a network that reaches other nodes. */
+/* These add desired rules to the current round: for all networks, and for a record's tasks in one
+ * network and family. vip_source_want_tasks needs a network that reaches other nodes. */
 void vip_source_want_networks(struct data_plane *d, struct buf *out);
 void vip_source_want_tasks(struct data_plane *d, const struct netmap_network *network,
 			   enum ip_family family, struct buf *out);

@@ -57,7 +57,8 @@ void old_containers_pump(struct old_containers *old, struct worker_tasks *tasks)
 	}
 }
 
-/* A boot empties /run, so no program keeps there what it needs later. */
+/* Ignores the container's mounts, and /run: a boot empties /run, so no program keeps lasting data
+ * there. */
 static void note_mounts(struct old_containers *old, const struct json *container)
 {
 	arena_done(&old->arena);

@@ -40,7 +40,7 @@ static const char *trouble_of_task(const struct worker_task *t)
 	return t->running && t->state == TASK_RUNNING ? NULL : "is not running";
 }
 
-/* A worker has no commands for services, so the next step names the container. */
+/* Service commands do not work on a worker, so the advice names the container. */
 static const char *advise_on_task(struct arena *a, const struct worker_task *t)
 {
 	if (!t->container[0])

@@ -18,13 +18,15 @@ struct status_reports {
 	const struct bridges *bridges;
 	const struct problems *unmanaged; /* `others` of struct unmanaged */
 	int description_due;
-	int left; /* this session knows that the node has left */
-	uint64_t problems_sent; /* the changes of all lists that this session knows */
+	int left; /* this session has been told that the node has left */
+	/* the problem lists' total change count at this session's last report */
+	uint64_t problems_sent;
 	int has_sent_problems; /* the leader has a list that is not empty */
-	uint64_t load_number, load_session; /* of the last load that was sent */
+	/* the number and session of the last load report that was sent */
+	uint64_t load_number, load_session;
 	uint64_t sent_ms, report_ms;
 	uint64_t session_ms; /* when this session began */
-	uint64_t stopped_sent; /* a hash of the stopped tasks that it knows */
+	uint64_t stopped_sent; /* a hash of the stopped tasks last reported to the leader */
 };
 
 struct usage_meter {
@@ -34,7 +36,7 @@ struct usage_meter {
 	struct worker_tasks *tasks;
 	struct arena arena; /* owns to_measure */
 	struct strings to_measure; /* ids of tasks whose usage the manager wants */
-	uint32_t measured; /* how many of them have been measured, or are */
+	uint32_t measured; /* how many of those tasks are measured or being measured */
 	bool is_traffic_due; /* the manager has asked for the requests of each service */
 	struct route_answers answers;
 };
@@ -72,13 +74,14 @@ void usage_reply(struct usage_meter *meter, const struct worker_task *t,
 struct old_containers {
 	struct map judged; /* task id -> the subject of its problem, or "" */
 	uint64_t call, retry_ms;
-	char task_id[WORKER_ID_MAX + 1]; /* of that call */
+	char task_id[WORKER_ID_MAX + 1]; /* the task that `call` is about */
 	struct arena arena; /* owns `ignored` */
-	struct strings ignored; /* its mount points; none: the call asks for them */
+	struct strings ignored; /* the container's mount points; empty while `call` asks for them */
 };
 
 void old_containers_done(struct old_containers *old);
-/* Asks the engine once for the files of each such container, and ends outdated problems. */
+/* Asks the engine once for the changed files of each kept container, and clears outdated
+ * problems. */
 void old_containers_pump(struct old_containers *old, struct worker_tasks *tasks);
 void old_containers_reply(struct old_containers *old, struct worker_tasks *tasks,
 			  const struct event_engine_reply *ev);
@@ -87,9 +90,11 @@ void old_containers_reply(struct old_containers *old, struct worker_tasks *tasks
 
 struct unmanaged {
 	int is_current; /* the caller clears it when a user's container may have changed */
-	size_t task_count, stopped_count; /* at the last look; the second: stopped at the engine */
+	/* tasks, and tasks stopped through the engine, at the last listing */
+	size_t task_count, stopped_count;
 	uint64_t call;
-	struct problems others; /* of the projects without tasks here, which the swarm may lack */
+	/* problems for Compose projects without tasks here, which may be unknown to the swarm */
+	struct problems others;
 	struct old_containers old; /* the other containers that no task runs */
 };
 

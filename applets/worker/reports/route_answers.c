@@ -9,7 +9,7 @@
 #include "applets/lib/model/error_streak.h"
 
 enum {
-	REPORTED_ERRORS = 2, /* a single error is everyday life */
+	REPORTED_ERRORS = 2, /* a single error is normal */
 	ROUTES_IN_REPORT = 500, /* so many fit into SESSION_REPORT_MAX */
 	ERROR_CLASS = 5, /* 5xx: the last of a route's "responses" */
 };
@@ -19,15 +19,16 @@ struct lb_counters {
 };
 
 struct route_record {
-	struct lb_counters counters; /* at the last reading */
+	struct lb_counters counters; /* lb's counters at the last reading */
 	uint64_t reading; /* the number of the last reading that had this route */
-	bool was_explained; /* at that reading */
+	bool was_explained; /* the result of is_route_explained at the last reading */
 	struct error_streak streak;
 	struct error_count unsent;
-	uint64_t good_ms; /* the start of the last period that was no part of a streak; 0: none */
-	uint64_t mixed_ms; /* the end of that period, if it had errors, too; else 0 */
-	bool is_known; /* the leader has got the route's past, and gets each further period */
-	struct route_window *window; /* from its first request on */
+	uint64_t good_ms; /* the start of the last period outside an error streak, or 0 */
+	uint64_t mixed_ms; /* the end of the good_ms period if it also had errors, or 0 */
+	/* the leader has received the route's history, and receives each further period */
+	bool is_known;
+	struct route_window *window; /* NULL until the route's first request */
 };
 
 static void free_route_record(struct route_record *r)
@@ -69,8 +70,9 @@ static struct lb_counters read_lb_counters(const struct json *route)
 	return counters;
 }
 
-/* Returns true if lb refuses the route's requests itself, for a cause that `health` names or that a
- * user wants: the service has no task for them, or the route lacks its protection. */
+/* Returns true if lb itself refuses the route's requests, for a reason that is intended or that
+ * `health` already reports: the service has no task, or the route's access rules cannot be
+ * applied. */
 static bool is_route_explained(const struct route_answers *all, const struct json *route)
 {
 	const struct problems *problems = all->step->config.problems;
@@ -95,7 +97,8 @@ static void add_route_period(const struct route_answers *all, struct route_recor
 	const bool has_restarted = now.good < r->counters.good || now.errors < r->counters.errors;
 	const struct lb_counters before = has_restarted ? (struct lb_counters){} : r->counters;
 	const uint64_t start_ms = start_of_period_ms(all);
-	/* A fault seldom begins with a period, so its first errors are in the one before. */
+	/* A failure seldom begins exactly with a period, so its first errors are in the previous
+	 * period. */
 	const bool follows_errors = r->mixed_ms && start_ms - r->mixed_ms < SESSION_LOAD_MS;
 	const struct error_count period = {
 		.answers = now.good - before.good + now.errors - before.errors,

@@ -14,9 +14,9 @@
 struct route_answers {
 	const struct step_context *step;
 	const struct worker_session *session;
-	struct map routes; /* private, as all below: "SERVICE-ID ROUTE" -> what lb has answered */
+	struct map routes; /* "SERVICE-ID ROUTE" -> lb's response counts; private from here on */
 	struct map watched; /* ids of services */
-	uint64_t readings, read_ms; /* of lb's counters: their number, and the last */
+	uint64_t readings, read_ms; /* how often lb's counters have been read, and when last */
 	bool has_news; /* a report may be due */
 };
 
@@ -25,7 +25,7 @@ void route_answers_done(struct route_answers *all);
 void route_answers_count(struct route_answers *all, struct slice lines);
 /* Replaces the list of the services that the leader watches. */
 void route_answers_watch(struct route_answers *all, const struct strings *service_ids);
-/* Forgets that list, and what the leader knows. */
+/* Forgets the watched services, and what has been reported to the leader. */
 void route_answers_new_session(struct route_answers *all);
 /* Sends the figures of all routes (route_figures.h), which the leader has asked for. */
 void route_answers_send_figures(const struct route_answers *all);

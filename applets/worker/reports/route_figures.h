@@ -13,19 +13,21 @@ struct route_figures {
 	struct latency latency;
 };
 
-/* One period more than SESSION_FIGURES_MS has, because the newest period may just have begun. */
+/* One period more than fits into SESSION_FIGURES_MS, because the newest period may just have
+ * begun. */
 enum { ROUTE_PERIODS = SESSION_FIGURES_MS / SESSION_LOAD_MS + 1 };
 
 /* Zeroed at first. All fields are private. */
 struct route_window {
 	struct route_figures totals; /* lb's counters at the last reading */
 	struct route_period {
-		uint64_t read_ms; /* of its last reading */
+		uint64_t read_ms; /* the time of the period's last reading */
 		struct route_figures growth;
 	} periods[ROUTE_PERIODS];
 };
 
-/* Takes a reading of lb's counters. is_baseline: it is not known when they have grown. */
+/* Records a reading of lb's counters. With is_baseline, only stores the totals, because the time of
+ * their growth is unknown. */
 void route_figures_take(struct route_window *w, const struct route_figures *totals, uint64_t now_ms,
 			bool is_baseline);
 /* Returns the sums of the last SESSION_FIGURES_MS. */

@@ -1,5 +1,5 @@
-/* Finds the containers that Docker's Compose runs on this node. Beside a project's tasks, they are
- * among the node's problems; the leader judges all others. See reports.h. */
+/* Finds the containers that Docker Compose runs on this node. If their project also has tasks here,
+ * the node reports them as a problem; the leader assesses all others. See reports.h. */
 #include "applets/worker/reports/reports.h"
 #include "applets/lib/engine/project_labels.h"
 
@@ -92,7 +92,7 @@ void unmanaged_pump(struct unmanaged *unmanaged, struct worker_engine *engine,
 static struct labels gather_by_project(struct arena *a, const struct json *containers)
 {
 	struct labels projects = { NULL, 0 };
-	struct map by_name; /* -> its project */
+	struct map by_name; /* container name -> project */
 
 	map_init(&by_name);
 	for (const struct json *e = json_first(containers); e; e = json_next(e)) {

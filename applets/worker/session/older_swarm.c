@@ -1,13 +1,14 @@
 /* Ignores the orders of a swarm below LEVEL_OLDEST. See session.h.
  *
- * No leader names its level, so the orders must show it. Below level 5, struct session_node lacks
- * wants_mounts. From level 5 on, each transfer names the level; without transfers, the orders are
- * those of LEVEL_OLDEST. Both also follow the level that the leader has stored for this node, and
- * that is outdated for a moment after an upgrade. */
+ * No leader states its level, so the node infers it from the orders. Below level 5, struct
+ * session_node lacks wants_mounts. From level 5 on, each transfer states the level; without
+ * transfers, the orders equal those of LEVEL_OLDEST. Both signs also depend on the level that the
+ * leader has stored for this node, which is briefly outdated after an upgrade. */
 #include "applets/worker/session/session.h"
 #include "applets/lib/model/level.h"
 
-enum { PATIENCE_MS = 5000 }; /* a leader stores our level sooner, and ends most migrations */
+/* within this time, a leader stores our level and finishes most migrations */
+enum { PATIENCE_MS = 5000 };
 
 static bool has_older_transfer(const struct session_assign *assign)
 {

@@ -80,7 +80,7 @@ void status_resync(struct worker_session *session)
 
 	session->synced = 0;
 	if (session->is_up)
-		(void)send_report(session, &report); /* it has one part */
+		(void)send_report(session, &report); /* this report always fits into one message */
 }
 
 void status_log(const struct worker_session *session, const struct session_log *log)
@@ -89,7 +89,7 @@ void status_log(const struct worker_session *session, const struct session_log *
 	struct session_report report = { .log = &copy };
 
 	if (session->is_up)
-		(void)send_report(session, &report); /* it has one part */
+		(void)send_report(session, &report); /* this report always fits into one message */
 }
 
 void status_log_text(const struct worker_session *session, uint64_t id, enum logmux_stream stream,
@@ -115,12 +115,12 @@ void status_output(const struct worker_session *session, struct session_output *
 void status_usage(const struct worker_session *session, struct session_report *report)
 {
 	if (session->is_up)
-		(void)send_report(session, report); /* it has one part */
+		(void)send_report(session, report); /* this report always fits into one message */
 }
 
 void status_attach(const struct worker_session *session, const struct list *attach)
 {
 	struct session_report report = { .attach = *attach };
 
-	(void)send_report(session, &report); /* it has one part */
+	(void)send_report(session, &report); /* this report always fits into one message */
 }

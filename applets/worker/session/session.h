@@ -15,9 +15,10 @@
 
 /* What the orders say about a swarm below LEVEL_OLDEST. */
 struct older_swarm {
-	bool by_node, by_transfers; /* the session's last order of that kind has shown it */
+	/* the session's last order of this kind showed an older swarm */
+	bool by_node, by_transfers;
 	uint64_t tell_ms;
-	bool is_told; /* until an assignment is taken, also in later sessions */
+	bool is_told; /* reported; stays set across sessions until an assignment is accepted */
 };
 
 struct worker_session {
@@ -31,11 +32,12 @@ struct worker_session {
 	struct older_swarm older;
 	/* As in the last struct session_node: */
 	int prunes_images, limits_logs;
-	uint32_t heartbeat_ms; /* likewise; 0: none has come */
+	uint32_t heartbeat_ms; /* from the last struct session_node, or 0 before the first */
 	int is_autonomous; /* as in the last struct session_node, also a stored one */
 	int is_recalled; /* the assignments are from the disk: no leader has sent any yet */
-	/* The node has a session, but gets no answer: the managers lack a leader, or it is in
-	 * safe mode. That begins at unanswered_ms; 0: an assignment has come. */
+	/* The node has a session, but gets no answer, because the managers have no leader or the
+	 * leader is in safe mode. The state begins at unanswered_ms, which is 0 once an assignment
+	 * has arrived. */
 	int is_unanswered;
 	uint64_t unanswered_ms;
 	int leaving; /* the node leaves the swarm */
@@ -44,7 +46,7 @@ struct worker_session {
 	int is_vacating; /* the node reports that it is down */
 };
 
-/* Returns 1 if the node has no reason to expect a manager's word. */
+/* Returns 1 if the node cannot expect any order from a manager. */
 static inline int session_is_alone(const struct worker_session *session)
 {
 	return !session->is_up || session->is_unanswered;
@@ -73,7 +75,7 @@ void send_in_parts(const struct worker_session *session, struct session_report *
 bool older_swarm_refuses(struct worker_session *session, const struct session_order *order);
 /* Returns true while the present session's orders are ignored. */
 bool older_swarm_is_seen(const struct worker_session *session);
-/* If that lasts, says so once: in the log, as a problem, and to the leader, which then gives the
- * node no tasks. Call it after each event. */
+/* If orders stay ignored, reports that once: in the log, as a problem, and to the leader, which
+ * then gives the node no tasks. Call it after each event. */
 void older_swarm_pump(struct worker_session *session);
 #endif

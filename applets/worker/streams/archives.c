@@ -17,7 +17,7 @@ struct archive_job {
 	struct strings writers; /* ids of the tasks that ran when the job began */
 };
 
-/* Only an export may have several. */
+/* Only an export may name several volumes. */
 static bool has_valid_volumes(const struct transfer *x)
 {
 	for (uint32_t i = 0; i < x->volumes.count; i++) {

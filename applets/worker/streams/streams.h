@@ -16,9 +16,9 @@ struct log_streams {
 	struct worker_engine *engine;
 	const struct worker_session *session;
 	struct worker_tasks *tasks;
-	struct map all; /* by id, 8 bytes big-endian */
-	struct map flows; /* likewise */
-	uint64_t pages; /* of request logs that it has asked for */
+	struct map all; /* log streams by id, as 8 bytes big-endian */
+	struct map flows; /* flows by id, in the same form */
+	uint64_t pages; /* the number of request log pages that the node has asked for */
 };
 
 struct task_commands {
@@ -32,7 +32,7 @@ struct task_commands {
 struct binary_upgrade {
 	struct step_context *step;
 	const struct worker_session *session;
-	struct buf binary; /* a new swarmbox, as far as it has arrived */
+	struct buf binary; /* the bytes of the new swarmbox binary received so far */
 };
 
 /* ---- log_streams.c: log streams ---- */
@@ -63,7 +63,7 @@ void commands_order(struct task_commands *commands, const struct session_exec *o
 void commands_data(struct task_commands *commands, struct task_command *c, struct slice bytes);
 void commands_reply(struct task_commands *commands, struct task_command *c,
 		    const struct event_engine_reply *ev);
-/* Makes the next step for each command. */
+/* Advances each command by one step. */
 void commands_pump(struct task_commands *commands);
 /* Disconnects from all commands, and tells the manager why if there is a session. */
 void commands_end_all(struct task_commands *commands, const char *why);

@@ -1,7 +1,8 @@
 /* Implements group_members.h.
  *
- * Easy to get wrong: a guest that has not started only waits for an owner that ends. If it ended
- * too, the managers would send the next guest to the same owner at once, until they know. */
+ * Easy to get wrong: if a main container is ending, a sidecar that has not started only waits. If
+ * the sidecar ended too, the managers would keep sending new sidecars to the same main container
+ * until they learn of its end. */
 #include "applets/worker/tasks/group_members.h"
 #include <string.h>
 #include "applets/lib/model/settings.h"
@@ -35,7 +36,8 @@ static bool is_up_to_stay(const struct worker_task *o)
 	return o->running && o->state >= TASK_STARTING && !task_must_halt(o) && !o->restart.end;
 }
 
-/* Returns what the owner has yet to do for the guest, or NULL. o: NULL if it is not known yet. */
+/* Returns what the main container `o` must still do before the sidecar can start, or NULL. `o` is
+ * NULL if the node does not know that task yet. */
 static const char *find_awaited_step(const struct worker_task *t, const struct worker_task *o,
 				     const struct share *share)
 {
@@ -44,7 +46,7 @@ static const char *find_awaited_step(const struct worker_task *t, const struct w
 	/* A container's volumes can be shared after its end. */
 	if (share->kind == SHARE_VOLUMES && has_finished(o))
 		return NULL;
-	/* A stopped guest is only created, which needs only the owner's container. */
+	/* A stopped sidecar is only created, so the main container only has to exist. */
 	if (o->container[0] && !t->container[0] && in_place_is_stopped(t->spec))
 		return NULL;
 	if (!is_up_to_stay(o))
@@ -64,8 +66,8 @@ static bool has_lost_container(const struct worker_task *o)
 	return o->state != TASK_REJECTED && task_desired(o) < TASK_REMOVE;
 }
 
-/* Returns true if the guest's status should name its wait. An ordinary start or stop of the owner
- * is no fault, and the owner's status tells about it. */
+/* Returns true if the sidecar's status should say what it waits for. An ordinary start or stop of
+ * the main container is no problem, and shows in that container's own status. */
 static bool is_wait_worth_telling(const struct worker_task *t, const struct worker_task *o)
 {
 	if (task_desired(t) < TASK_RUNNING || task_must_halt(o))
@@ -106,12 +108,14 @@ int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 		const char *step = find_awaited_step(t, o, share);
 
 		if (!step && o->phase == PHASE_INSPECT)
-			return 1; /* if it turns out to have restarted, its guests are stopped */
+			/* if the main container turns out to have restarted, its sidecars are
+			 * stopped */
+			return 1;
 		if (!step)
 			continue;
 		if (!o)
 			return 1;
-		/* The guest shares only volumes, which have gone with that container. */
+		/* The sidecar shares only volumes, which were removed with the main container. */
 		if (has_lost_container(o) && !share_needs_running(&shares, share->owner)) {
 			t->err_causes = CAUSE_OWNER_ENDED;
 			task_fail(tasks, t, "the container of service %s was removed",
@@ -169,7 +173,7 @@ static bool has_started(const struct worker_task *t)
 	return t->state >= TASK_STARTING || t->running;
 }
 
-/* Stops each guest that has started in the owner's namespaces. */
+/* Stops each sidecar that has started in the main container's namespaces. */
 static void evict_guests_of(struct worker_tasks *tasks, const struct worker_task *owner)
 {
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
@@ -179,15 +183,17 @@ static void evict_guests_of(struct worker_tasks *tasks, const struct worker_task
 			continue;
 		if (!is_in_namespace_of(tasks, t, owner))
 			continue;
-		/* If both containers will start again, the guest keeps its task. */
+		/* If both containers will start again, the sidecar keeps its task. */
 		if (restartable_applies(t) && restartable_applies(owner) &&
 		    !task_must_stop(owner)) {
-			/* A guest that has ended needs no stop, unless it may be starting again. */
+			/* A sidecar that has ended needs no stop, unless it may be starting
+			 * again. */
 			if (!t->restart.end || t->phase == PHASE_START || t->phase == PHASE_INSPECT)
 				restartable_halt(tasks, t, END_ORDERED);
 			continue;
 		}
-		t->err_causes = CAUSE_OWNER_ENDED; /* the managers keep that for the next daemon */
+		/* the managers store this cause for the next daemon */
+		t->err_causes = CAUSE_OWNER_ENDED;
 		task_changed(tasks, t);
 		task_run(tasks, t);
 	}
@@ -268,13 +274,14 @@ void group_members_explain_end(struct worker_task *t)
 	errmsg_set(&t->err, 0, "the container whose namespaces it shared has ended");
 }
 
-/* Returns 1 if the last daemon has ended between the restarts of an owner and its guest. */
+/* Returns 1 if the previous daemon exited after restarting the main container, but before
+ * restarting its sidecar. */
 static int is_older_than_owner(struct worker_tasks *tasks, const struct worker_task *t,
 			       const struct worker_task *o)
 {
 	if (t->phase != PHASE_RUNNING || t->is_new || !restartable_applies(t))
 		return 0;
-	/* A start in the future tells no order: the clock was set back since. */
+	/* A start time in the future means that the clock was set back, so the order is unknown. */
 	if (o->restart.run.started_at > tasks->step->wall_ns)
 		return 0;
 	return t->restart.run.started_at < o->restart.run.started_at &&
@@ -307,7 +314,8 @@ void group_members_run(struct worker_tasks *tasks)
 
 		if (is_guest_task(t))
 			check_one_guest(tasks, t);
-		/* Restored managers may give its guest another owner, or none. */
+		/* Restored managers may give the awaited sidecar another main container, or
+		 * none. */
 		if (t->awaits_guests && t->phase == PHASE_RUNNING)
 			task_run(tasks, t);
 	}

@@ -13,13 +13,14 @@
 
 enum {
 	STOP_SLOW_MS = 2000, /* a shorter stop is not worth a message */
-	STOP_UNASSIGNED_MS = 60000, /* stands for a grace period that only the engine knows */
+	/* used for an unassigned task, whose grace period only the engine knows */
+	STOP_UNASSIGNED_MS = 60000,
 };
 
 /* ---- what a container may write to ---- */
 
-/* Adds the places of t and of the tasks whose volumes it shares. Returns false if the node does
- * not know all these tasks. */
+/* Adds the volumes and folders ("places") that t may write to, including those of the tasks whose
+ * volumes it shares. Returns false if the node does not know all these tasks. */
 static bool collect_places(struct worker_tasks *tasks, const struct worker_task *t,
 			   struct strings *places)
 {
@@ -49,8 +50,9 @@ static bool collect_places(struct worker_tasks *tasks, const struct worker_task 
 	return true;
 }
 
-/* Returns the task's places; NULL if they are not known, so that it may write anywhere. They are
- * kept, because a guest's container may outlive its owner's task. */
+/* Returns the volumes and folders that the task may write to, or NULL if they are unknown and it
+ * may write anywhere. The result is cached, because a sidecar's container may outlive the main
+ * container's task. */
 static const struct strings *find_places(struct worker_tasks *tasks, struct worker_task *t)
 {
 	enum { PLACE_BYTES = 96 }; /* an arena's usual first block is larger than a task */
@@ -81,7 +83,7 @@ static bool may_be_running(const struct worker_task *t)
 {
 	if (!t->container[0])
 		return false;
-	/* Of a container without an assignment, the node knows only the engine's word. */
+	/* For a container without an assigned task, only the engine's state is known. */
 	if (!t->spec)
 		return t->running;
 	/* The container is a user's own. */
@@ -99,7 +101,8 @@ static bool may_be_running(const struct worker_task *t)
 	return t->phase != PHASE_RESTARTABLE && t->phase != PHASE_DEAD && t->phase != PHASE_REMOVE;
 }
 
-/* Returns true if the task's container was told to end, for good or for a while, and has not. */
+/* Returns true if the task's container was told to stop, permanently or for a restart, but has not
+ * stopped yet. */
 static bool is_ending(const struct worker_task *t)
 {
 	/* The engine has lost the container, whose process may run on. */
@@ -141,10 +144,10 @@ static bool stays_beside(const struct worker_task *other, const struct worker_ta
 {
 	if (other == starting)
 		return false;
-	/* It ends, or has ended. */
+	/* `other` is ending, or has ended. */
 	if (task_desired(other) >= TASK_SHUTDOWN || task_has_failed(other))
 		return false;
-	/* It only takes the place of another task. */
+	/* `other` only replaces another task. */
 	if (other->spec->replaces)
 		return false;
 	/* A `compose run` says nothing about which services share a place. */
@@ -197,8 +200,9 @@ static bool has_any_folder(const struct strings *places)
 	return false;
 }
 
-/* Two paths may lead to one folder, by a link or after `mv`. Returns true if the starting task may
- * have the ending one's folders under other paths: it is a project's same program, started new. */
+/* Returns true if the starting task may use the ending task's folders under other paths, which a
+ * link or `mv` makes possible. This is assumed for a first start of the same program in the same
+ * project. */
 static bool may_have_same_folders(struct worker_tasks *tasks, const struct worker_task *starting,
 				  const struct worker_task *ending)
 {
@@ -258,7 +262,7 @@ bool one_writer_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 {
 	const struct strings *places = find_places(tasks, t);
 
-	/* It shares the volumes of a task that the node does not know yet. */
+	/* The task shares the volumes of a task that the node does not know yet. */
 	if (!places)
 		return true;
 	if (!places->count)
@@ -272,7 +276,8 @@ bool one_writer_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 		}
 	}
 	set_awaited(tasks, t, NULL);
-	/* The assignments are incomplete: the order that ends the task before it may follow. */
+	/* While the assignments are incomplete, an order to stop the task's predecessor may still
+	 * follow. */
 	return tasks->session->is_partial && !t->ran;
 }
 
@@ -311,7 +316,8 @@ static enum stop_pace time_stop(struct worker_tasks *tasks, struct worker_task *
 		w->slow_ms = 0;
 		return t->presence == PRESENCE_HIDDEN ? PACE_HIDDEN : PACE_USUAL;
 	}
-	/* Its time begins when its guests have ended, and the engine has room for the call. */
+	/* The stop's time limit begins when the sidecars have ended and the engine has room for the
+	 * call. */
 	const bool is_postponed = t->awaits_guests || (t->phase == PHASE_STOP && t->queued);
 
 	if (!w->slow_ms || is_postponed)

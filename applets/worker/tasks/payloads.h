@@ -22,7 +22,8 @@ void payloads_assigned(struct task_payloads *payloads);
 void payloads_sweep(struct task_payloads *payloads);
 /* Returns 1 if the task uses secrets or configs. */
 int payloads_has(const struct worker_task *t);
-/* Notes whether the task's next spec names other versions. Its next start then writes them. */
+/* Records whether the task's next spec names other versions of its secrets or configs. If so, the
+ * next start writes them. */
 void payloads_reassign(struct worker_task *t, const struct task *next);
 /* Writes the task's files; EVENT_TASK_FILES reports the result. 0; ERR_NOT_FOUND: the manager must
  * send the data again; ERR_INVALID or ERR_LIMIT with msg: an owner is not a number, or an error in

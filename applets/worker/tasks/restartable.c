@@ -43,7 +43,7 @@ uint64_t restartable_restarts_alone(const struct worker_task *t)
 
 	if (k->is_in_place || !task_has_failed(t) || !k->run.restarts)
 		return 0;
-	/* The managers count the restart that is left to them. */
+	/* Leaves out a pending restart, because the managers count that one themselves. */
 	return k->run.restarts - (restartable_is_waiting(t) && k->end != END_INTERRUPTED);
 }
 
@@ -79,8 +79,8 @@ static int rank_of_run(const struct task_run *run)
 		       RANK_UP;
 }
 
-/* A task of Docker's rule has no run until its container is paused or unhealthy, or ends without
- * it. */
+/* A task that does not restart in place reports a `run` only if its container is paused or
+ * unhealthy, or has ended while the task goes on. */
 static int has_run_to_tell(const struct worker_task *t)
 {
 	if (t->restart.is_in_place)
@@ -90,10 +90,10 @@ static int has_run_to_tell(const struct worker_task *t)
 	       !task_has_failed(t);
 }
 
-/* Returns when the task's news may be sent. Each report is a write on all managers, so a container
- * that keeps changing must wait for credit. But the managers must never take an ended container for
- * a serving one: they would lead clients to it, and end its predecessor. So its start waits
- * instead, until it has lasted for a moment. */
+/* Returns when the task's next report may be sent. Each report is a write on all managers, so a
+ * container that keeps changing must wait for its budget. But the managers must never mistake an
+ * ended container for a serving one: they would send clients to it, and stop its predecessor. So
+ * that end is reported at once, and a start only after it has lasted for a moment. */
 static uint64_t find_report_time(const struct worker_tasks *tasks, const struct worker_task *t)
 {
 	const struct restart_state *k = &t->restart;

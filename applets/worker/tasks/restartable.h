@@ -17,10 +17,10 @@
 enum end_kind {
 	END_NONE,
 	END_OWN,
-	END_UNHEALTHY, /* the node has stopped it for its health check */
+	END_UNHEALTHY, /* the node stopped the container because its health check failed */
 	END_ORDERED, /* the node has stopped it for a desired state, or to start it again */
 	END_BY_HAND, /* `docker stop` or `docker kill` */
-	END_INTERRUPTED, /* with its engine or host */
+	END_INTERRUPTED, /* the container ended together with its engine or host */
 };
 
 /* The engine call that a hook needs next (lifecycle/hook_calls.c). */
@@ -40,7 +40,7 @@ enum hook_step {
 
 struct hook_progress {
 	enum hook_stage stage;
-	uint32_t index; /* among the stage's hooks; beyond them: the stage is over */
+	uint32_t index; /* the index among the stage's hooks; past the end if the stage is over */
 	enum hook_step step;
 	int has_pulled, has_failed;
 	int64_t code;
@@ -56,37 +56,40 @@ enum early_check_step { EARLY_CHECK_CREATE, EARLY_CHECK_START, EARLY_CHECK_LOOK 
 /* Zeroed at each start of the container. */
 struct early_check {
 	const char
-		*request; /* the body that creates the command, in `seen`; NULL: none is wanted */
+		/* the request body that creates the check command, in `seen`; NULL for no check */
+		*request;
 	enum early_check_step step;
 	char exec[65]; /* the engine's id of the command */
 	uint64_t began_ms, asked_ms; /* when the container, and the command, were started */
-	uint64_t due_ms; /* of the next step */
+	uint64_t due_ms; /* the time of the next step */
 	bool has_passed;
 };
 
 struct restart_state {
-	int is_in_place; /* by its spec */
-	int is_given_up; /* the managers replace it, although the node may restart it alone */
+	int is_in_place; /* the task's spec asks for restarts in place */
+	int is_given_up; /* the managers replace the task, although the node may restart it alone */
 	struct task_run run;
 	struct errmsg health_output, hook_error;
-	uint64_t hook_error_serial; /* the serial of the last desired state at that error */
+	uint64_t hook_error_serial; /* the serial of the desired state when hook_error was set */
 	struct hook_progress hook;
 	struct early_check early;
 	enum end_kind end;
-	enum end_kind halt; /* why the node now stops the container, to keep it */
+	enum end_kind halt; /* why the node is stopping the container without ending the task */
 	int is_fenced; /* a copy may take over: neither the container nor a hook may run */
-	int64_t fence_grace_ns; /* then the longest time for its stop */
+	int64_t fence_grace_ns; /* the longest time for the stop of a fenced container */
 	int is_watched; /* the engine's events have covered its run since the last inspection */
-	int is_paused; /* at the last inspection */
-	int is_signalled; /* by an event since its last start */
+	int is_paused; /* the container was paused at the last inspection */
+	int is_signalled; /* an event has reported a stop signal since the last start */
 	int is_killed; /* the last such signal was SIGKILL */
-	uint64_t died_ms; /* when an event told of its end, since its last start; 0: none has */
-	uint64_t due_ms; /* of its next start */
+	/* when an event reported the container's end, or 0 if none has since the last start */
+	uint64_t died_ms;
+	uint64_t due_ms; /* the time of the next start */
 	uint64_t backoff_ms;
-	uint64_t window_ms, forgiven; /* the end of the policy's window; the restarts before it */
+	/* the end of the restart policy's window; the restarts before the window */
+	uint64_t window_ms, forgiven;
 	uint64_t paid_ms; /* its reports have used up their budget until then */
 	int is_report_owed;
-	int told_rank; /* how well it was in the last report */
+	int told_rank; /* the rank (down, up or well) in the last report */
 };
 
 struct worker_task;
@@ -108,9 +111,11 @@ uint64_t restartable_restarts_alone(const struct worker_task *t);
 void restartable_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why);
 /* Returns the end of a command's output as one line, in the step's arena. */
 const char *restartable_one_line(struct worker_tasks *tasks, struct slice output);
-/* Reports a change of `run`. After a burst, news waits, so that a crash loop or a flapping check
- * causes about twelve reports a minute. While is_report_owed, call it again at each retry. */
+/* Reports a change of `run`. After a burst, reports are delayed, so that a crash loop or a flapping
+ * check causes about twelve reports a minute. While is_report_owed is set, call it again at each
+ * retry. */
 void restartable_report(struct worker_tasks *tasks, struct worker_task *t);
-/* Returns the run for a status that is sent now, in the step's arena; NULL if it needs none. */
+/* Returns the `run` for a status that is sent now, in the step's arena; or NULL if the status needs
+ * no `run`. */
 struct task_run *restartable_tell(struct worker_tasks *tasks, struct worker_task *t);
 #endif

@@ -11,8 +11,8 @@ static void end_signalled(struct worker_tasks *tasks, struct worker_task *t)
 	t->signalled_ms = 0;
 }
 
-/* A container that outlives SIGKILL hangs, and the command that sent it has failed. That may have
- * been our own last daemon, so a later end does not count as the operator's stop. */
+/* A container that survives SIGKILL hangs, and the command that sent the signal has failed. Our
+ * previous daemon may have sent it, so a later end does not count as a user's stop. */
 static void outlive_signal(struct worker_tasks *tasks, struct worker_task *t)
 {
 	if (t->signalled_ms && t->restart.is_killed && !t->restart.died_ms)
@@ -97,7 +97,7 @@ static void started_late(struct worker_tasks *tasks, struct worker_task *t)
 static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int signal)
 {
 	enum { MARGIN_MS = 2000 }; /* for the engine to kill the container and say so */
-	enum { KILL_WAIT_MS = 10000 }; /* so long Docker waits for the effect of SIGKILL */
+	enum { KILL_WAIT_MS = 10000 }; /* how long Docker waits for SIGKILL to take effect */
 
 	/* Other signals may ask for a reload. */
 	if (!signal || (signal != SIGTERM && signal != SIGKILL && signal != t->stop_signal))
@@ -118,8 +118,9 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	task_changed(tasks, t);
 }
 
-/* The stream begins with events from before this daemon's start. Such a signal may be our last
- * daemon's, for an order that restored managers have forgotten. */
+/* Returns 1 for an event from before this daemon's start, with which the stream begins. Our
+ * previous daemon may have sent such a signal, for an order that restored managers have
+ * forgotten. */
 static int is_before_start(const struct step_context *step, const struct docker_event *event)
 {
 	const int is_clock_set_back = step->wall_ns < step->started_ns;

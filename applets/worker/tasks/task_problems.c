@@ -1,9 +1,11 @@
-/* Lists what the engine does not do for tasks among the node's problems. See tasks.h. */
+/* Reports the engine's warnings, ignored limits and out-of-memory kills as the node's problems. See
+ * tasks.h. */
 #include "applets/worker/tasks/tasks.h"
 
 enum {
 	OOM_SHOWN_MS = 3600 * 1000,
-	OOM_DELAY_MS = 60 * 1000, /* a host without memory reports a container's end so late */
+	/* a host that is out of memory may report a container's end this late */
+	OOM_DELAY_MS = 60 * 1000,
 };
 
 void task_problems_created(struct worker_tasks *tasks, const struct worker_task *t,
@@ -14,7 +16,7 @@ void task_problems_created(struct worker_tasks *tasks, const struct worker_task 
 	if (!t->spec)
 		return;
 	if (text.len && warnings[text.len - 1] == '.')
-		text.len--; /* the readers add their own */
+		text.len--; /* drop the full stop: the code that shows the text adds its own */
 	if (text.len && !task_has_failed(t))
 		problems_set(&tasks->step->problems, PROBLEM_ENGINE_WARNING, t->spec->service_id,
 			     arena_str(tasks->step->arena, text));
@@ -80,7 +82,8 @@ static bool was_killed_unnoticed(const struct worker_tasks *tasks, const struct 
 	       t->sigkill_ms < *counted_ms + OOM_DELAY_MS;
 }
 
-/* The tasks of a service share one problem, so those that keep it come last. */
+/* The tasks of a service share one problem. So it is cleared first, and then set again by the tasks
+ * that still have it. */
 static void review_kills(struct worker_tasks *tasks)
 {
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {

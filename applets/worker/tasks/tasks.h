@@ -33,7 +33,7 @@ enum phase {
 	PHASE_RUNNING, /* runs, healthy or not yet */
 	PHASE_CHECK, /* runs, with a health check in progress: only on Podman */
 	PHASE_EARLY_CHECK, /* runs, and the node itself tries its health check */
-	PHASE_HOOK, /* before its start, after it, or before its stop (model/hooks.h) */
+	PHASE_HOOK, /* a hook runs: before or after the start, or before the stop (model/hooks.h) */
 	PHASE_STOP,
 	PHASE_RESTARTABLE, /* does not run, and may start later (restartable.h) */
 	PHASE_DEAD, /* ended; the container may be kept as history */
@@ -47,10 +47,10 @@ enum need { NEED_IMAGE, NEED_NETWORKS, NEED_FILES, NEED_VOLUMES, NEED_NOTHING };
 
 /* How far a task has come with NEED_IMAGE. */
 enum image_step {
-	IMAGE_STEP_LOOK, /* asks whether the engine has it */
+	IMAGE_STEP_LOOK, /* asks whether the engine has the image */
 	IMAGE_STEP_PULL, /* waits for a registry (pulls.h) */
 	IMAGE_STEP_FETCH, /* waits for another node (image_transfers.c) */
-	IMAGE_STEP_COMPARE, /* asks which processor the image of the running version names */
+	IMAGE_STEP_COMPARE, /* asks which processor the running version's image is for */
 	IMAGE_STEP_DONE,
 };
 
@@ -62,7 +62,8 @@ enum task_presence {
 	PRESENCE_HIDDEN, /* the engine lacks it, but its process runs */
 };
 
-/* How long a container that was told to end has needed so far. No stop reaches a hidden one. */
+/* How long a container is taking to stop. PACE_HIDDEN: the engine has lost it, so it cannot be
+ * stopped. */
 enum stop_pace { PACE_USUAL, PACE_SLOW, PACE_HANGS, PACE_HIDDEN };
 
 /* Only one_writer.c changes this. */
@@ -70,8 +71,9 @@ struct task_writes {
 	struct arena arena; /* owns places */
 	struct strings places; /* where its container may write (engine/writable.h) */
 	int knows_places;
-	enum stop_pace pace; /* of its own stop */
-	uint64_t slow_ms, hang_ms; /* when that pace changes; slow_ms 0: it is not stopping */
+	enum stop_pace pace; /* the pace of this task's own stop */
+	/* when the stop becomes slow, and hanging; slow_ms is 0 if it is not stopping */
+	uint64_t slow_ms, hang_ms;
 	char awaited[WORKER_ID_MAX + 1]; /* the task whose container must end first, or "" */
 	enum stop_pace awaited_pace;
 };
@@ -93,11 +95,12 @@ struct drain_state {
 	enum drain_scope scope;
 	uint64_t began_ms;
 	uint64_t spread_ms; /* by then, all nodes know that the task will stop */
-	uint64_t search_ms; /* of the next search for its connections, or of the one in progress */
-	uint64_t end_ms; /* open connections postpone the stop no longer */
+	/* the time of the next or the current search for the task's connections */
+	uint64_t search_ms;
+	uint64_t end_ms; /* after this time, open connections no longer postpone the stop */
 };
 
-/* As struct task_refusal. */
+/* The fields are as in struct task_refusal. */
 struct seen_refusal {
 	int stage;
 	char ports[128], listeners[128];
@@ -114,7 +117,7 @@ struct worker_task {
 	enum phase phase;
 	enum need need; /* in PHASE_PREPARE: the first prerequisite that it lacks */
 	enum image_step image_step;
-	int is_denied; /* it cannot get that prerequisite */
+	int is_denied; /* the task cannot get the prerequisite `need` */
 	uint64_t call; /* the engine call in progress, or 0 */
 	int queued; /* 1: in a run queue */
 	struct worker_task *next_run;
@@ -122,11 +125,12 @@ struct worker_task {
 	unsigned tries; /* number of consecutive failures of the last call */
 	/* the container: */
 	char container[WORKER_ID_MAX + 1]; /* the engine's id, or "" */
-	char announced[WORKER_ID_MAX + 1]; /* likewise, while only an event has named it */
-	int running; /* at the last inspection */
+	/* a container id that only an event has reported so far, or "" */
+	char announced[WORKER_ID_MAX + 1];
+	int running; /* the container was running at the last inspection */
 	int lives; /* the engine does not answer, but the task's process runs */
 	enum task_presence presence;
-	int is_sought; /* the kernel's next answer decides that */
+	int is_sought; /* the kernel's next answer decides `presence` */
 	int ran; /* it was running at some time: only then it is kept as history */
 	int is_new; /* this process has created or started it */
 	int is_unverified; /* only the managers say that it runs: inspect before reporting */
@@ -135,14 +139,15 @@ struct worker_task {
 	struct task_writes writes;
 	int listed; /* the engine's last list had its container */
 	int again; /* an event arrived during the inspection: inspect again */
-	uint64_t oom_ms; /* until then, a kill for memory is a problem of the node; 0: none is */
+	/* until when an out-of-memory kill is reported as the node's problem, or 0 */
+	uint64_t oom_ms;
 	uint64_t sigkill_ms; /* when it ended by a SIGKILL that its engine does not explain; or 0 */
 	int unhealthy; /* it is being stopped for being unhealthy */
 	int is_evicted; /* it is being stopped because the host shuts down, or leaves */
-	int awaits_guests; /* it must stop, but its guests do so first (group_members.h) */
+	int awaits_guests; /* the task must stop, but its sidecars stop first (group_members.h) */
 	int stop_signal; /* as in struct container */
-	/* The engine or a user has told it to end; if it still runs at this time, it has ignored
-	 * that. 0: no signal. */
+	/* The engine or a user has sent a stop signal. If the container still runs at this time, it
+	 * has ignored the signal. 0 without a signal. */
 	uint64_t signalled_ms;
 	struct drain_state drain;
 	uint64_t check_ms; /* when a health check is due, on Podman; 0: never */
@@ -150,44 +155,50 @@ struct worker_task {
 	/* It may have files of secrets and configs, also from an earlier daemon. */
 	int may_have_files;
 	int has_files; /* this process has written them */
-	int has_outdated_files; /* its spec has named other versions since */
+	/* the spec has named other secrets or configs since the files were written */
+	int has_outdated_files;
 	int has_resolver; /* its files include a resolv.conf */
 	int writing_files; /* waits for EVENT_TASK_FILES */
-	uint32_t mounts_ready; /* so many of its mounts have their volumes, on Podman */
+	uint32_t mounts_ready; /* on Podman: the number of mounts whose volumes exist */
 	uint32_t attached; /* number of connected networks, in the order of the spec */
-	int has_stale_network; /* one was created again: connect it before its next start */
-	int may_lack_mac; /* likewise; the engine may have dropped its MAC address for that */
-	enum image_origin origin; /* of the engine's image, */
-	uint64_t looked; /* at this tick of pulls.c */
-	struct errmsg why; /* why no registry or node has given it; why another need fails */
+	int has_stale_network; /* a network was recreated: connect it again before the next start */
+	/* a network was recreated, so the engine may have dropped the MAC address */
+	int may_lack_mac;
+	enum image_origin origin; /* where the engine's image came from */
+	uint64_t looked; /* the tick of pulls.c at which `origin` was read */
+	/* why the image could not be fetched, or why another prerequisite failed */
+	struct errmsg why;
 	int is_impatient; /* it asks other nodes while the registry is silent */
 	int has_fetched; /* another node may have sent its image */
-	enum own_tag_kind sought_tag; /* if the engine lacks the image's name even so */
+	/* our tag to look for if the engine still lacks the image's name */
+	enum own_tag_kind sought_tag;
 	int looks_for_id; /* its pushed image lacks our tag */
 	char image_id[OWN_TAG_SIZE]; /* the engine's id of an image that lacks the name, or "" */
 	char listed_image[OWN_TAG_SIZE]; /* the id of its listed container's image, or "" */
 	char listed_name[WORKER_NAME_SIZE]; /* Compose's name by that container's labels, or "" */
 	int64_t listed_s; /* when that container was created, as Unix time */
-	char foreign_processor[16]; /* for IMAGE_STEP_COMPARE: as its image names it */
+	/* for IMAGE_STEP_COMPARE: the processor that the task's image is for */
+	char foreign_processor[16];
 	/* the reported status: */
 	int state; /* enum task_state; never goes back */
 	int dirty;
 	int end_known; /* the manager knows that it has ended: do not report that */
 	const char *message; /* a string literal */
-	int is_fetching; /* while it prepares: it wants other nodes' image */
+	int is_fetching; /* the task is preparing, and wants its image from other nodes */
 	uint64_t preparing_ms; /* when it became PREPARING */
 	char awaited[256]; /* as in struct task_status; "": nothing (lifecycle/wait_reason.c) */
 	struct errmsg err;
 	uint64_t err_causes; /* enum cause; 0 stands for CAUSE_OTHER */
 	struct seen_refusal refusal; /* set by network/listeners.c */
-	int has_check; /* of its container's health */
+	int has_check; /* the container has a health check */
 	int64_t timestamp;
 	int64_t pid, exit_code;
-	uint64_t mac; /* as in struct container_status, like the next */
+	uint64_t mac; /* this and the next field are as in struct container_status */
 	int has_other_dns;
 	struct arena seen; /* owns all below */
 	struct strings image_volumes, anonymous; /* as in struct container_status */
-	/* Of a user's container that was created without this network's dns; else NULL: */
+	/* These two are NULL, except for a user's container that was created without this network's
+	 * dns. */
 	const char *resolv_path, *gateway;
 	struct list ports; /* struct port_config */
 };
@@ -203,21 +214,22 @@ struct worker_tasks {
 	struct map all; /* id -> struct worker_task */
 	struct run_queue quick_run, slow_run;
 	unsigned dirty; /* how many statuses must be sent */
-	int is_awaited; /* a user's command waits for one of them: it is not delayed */
+	/* a user's command waits for one of these statuses, so send them without delay */
+	int is_awaited;
 	unsigned hanging; /* how many containers do not stop */
 };
 
 /* ---- task.c: the table and the queues ---- */
 
 struct worker_task *task_get(struct worker_tasks *tasks, struct slice id);
-/* Returns t's owner of that service (model/share.h); NULL if the node does not know that task yet,
- * or no longer. service may be NULL. */
+/* Returns the task of the main container in `service` that the sidecar t shares with
+ * (model/share.h), or NULL if the node does not know that task. service may be NULL. */
 struct worker_task *task_find_owner(struct worker_tasks *tasks, const struct task *t,
 				    const char *service);
 /* Returns the task with that id, and creates it if needed; NULL if there are too many. */
 struct worker_task *task_add(struct worker_tasks *tasks, struct slice id);
 void task_remove(struct worker_tasks *tasks, struct worker_task *t);
-/* Returns 1 if its next call mostly waits. */
+/* Returns 1 if the task's next engine call mostly waits, as a stop does. */
 int task_is_slow(const struct worker_task *t);
 /* Queues a changed task: its next call is chosen when there is room. */
 void task_run(struct worker_tasks *tasks, struct worker_task *t);
@@ -235,11 +247,11 @@ void task_keep_volumes(struct worker_task *t, const struct strings *of_image,
 void task_observe(struct worker_tasks *tasks, struct worker_task *t, int state);
 /* Moves to a phase, whose `go` runs as soon as there is room. */
 void task_to(struct worker_tasks *tasks, struct worker_task *t, enum phase phase);
-/* Return 1 if the task is preparing, and waits for that. */
+/* These return 1 if the task is preparing, and waits for this prerequisite or image step. */
 int task_awaits(const struct worker_task *t, enum need need);
 int task_awaits_image(const struct worker_task *t, enum image_step step);
-/* These note news about the prerequisite that the task waits for, and queue the task: its image
- * needs another step; it cannot be had. */
+/* Both queue a task that waits for a prerequisite. task_image_to moves it to another image step;
+ * task_deny records that the prerequisite cannot be met. */
 void task_image_to(struct worker_tasks *tasks, struct worker_task *t, enum image_step step);
 void task_deny(struct worker_tasks *tasks, struct worker_task *t, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
@@ -251,7 +263,7 @@ int task_has_failed(const struct worker_task *t);
 int task_desired(const struct worker_task *t);
 /* Returns 1 if the task's container must not run. */
 int task_must_stop(const struct worker_task *t);
-/* Returns 1 if it must stop, for good or for a while. */
+/* Returns 1 if the task's container must stop, permanently or for a restart. */
 int task_must_halt(const struct worker_task *t);
 /* Returns how many of the task's networks the create request contains. Docker 28 ignores the MAC
  * address of a network that is connected later, so it is all of them if the engine permits. */
@@ -284,13 +296,15 @@ void task_events_lost(struct worker_tasks *tasks);
 
 /* ---- task_problems.c: the engine's shortcomings ---- */
 
-/* Makes the engine's warnings about a task's new container, or "", those of its service. */
+/* Reports the engine's warnings about a task's new container as a problem of its service. "" clears
+ * the problem. */
 void task_problems_created(struct worker_tasks *tasks, const struct worker_task *t,
 			   const char *warnings);
-/* Drops these warnings if the task was its service's last on this node. */
+/* Clears the service's engine warnings if this was its last task on this node. */
 void task_problems_ended(struct worker_tasks *tasks, const struct worker_task *t);
 /* Notes that the kernel has killed a process of the task for lack of memory. */
 void task_problems_killed(struct worker_tasks *tasks, struct worker_task *t);
-/* Ends that problem when it is over. Sets one while the engine ignores a running task's limit. */
+/* Clears outdated out-of-memory problems. Sets a problem while the engine ignores a running task's
+ * memory limit. */
 void task_problems_review_memory(struct worker_tasks *tasks);
 #endif

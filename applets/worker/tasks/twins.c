@@ -60,7 +60,7 @@ void twins_review(struct worker_tasks *tasks, struct worker_task *t)
 void twins_inspected(struct worker_tasks *tasks, struct worker_task *t, const struct container *c)
 {
 	assert(twins_is_other(t, slice_of(t->container)));
-	t->ran = 1; /* else it would be removed before its start */
+	t->ran = 1; /* otherwise the container would be removed before its start */
 	t->running = c->state == CONTAINER_RUNNING;
 	t->restart.is_paused = c->is_paused;
 	t->twins.has_run |= c->started_at > 0;

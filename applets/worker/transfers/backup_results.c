@@ -3,7 +3,7 @@
  * Easy to get wrong: the job runs once, but a leader may lose its result. */
 #include "applets/worker/transfers/transfer_assignment.h"
 
-enum { REPORT_REST_BYTES = 4096 }; /* for what a session's report has beside the result */
+enum { REPORT_REST_BYTES = 4096 }; /* room for the rest of the session's report */
 
 void backup_results_repeat(struct duties *duties, struct transfer_assignment *d, int is_new_session)
 {

@@ -1,7 +1,8 @@
-/* Keeps on a peer when its copies were last current (idle_rounds.c). See transfer_assignment.h.
+/* Remembers, on the node that holds copies, when they were last current (idle_rounds.c). See
+ * transfer_assignment.h.
  *
  * An entry outlives its assignment, which the leader replaces when the home is lost. The driver
- * keeps the entries in the run folder, so they also outlive the daemon, and cost no sync. */
+ * keeps the entries in the run folder, so they also outlive the daemon, and need no fsync. */
 #include "applets/worker/transfers/transfer_assignment.h"
 #include "base/mem.h"
 
@@ -77,7 +78,7 @@ void confirmations_remind(struct duties *duties)
 	for (struct map_entry *e = map_first(&duties->confirmations); e; e = map_next(e)) {
 		const struct confirmation *c = e->value;
 
-		/* A later time is from before a boot that has not emptied the run folder. */
+		/* A time in the future is from before a boot that did not empty the run folder. */
 		if (c->began_ms <= now_ms)
 			transfer_add_idle(duties->step->arena, &message.copies,
 					  (struct idle_copy){ e->key.data, c->generation, c->step,

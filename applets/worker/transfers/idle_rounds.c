@@ -27,10 +27,12 @@ enum {
 	/* After so many transfers in a row with changes, a round would only add a scan. A single
 	 * write may take two: its file gets no stamp while it is very recent. */
 	BUSY_CHANGES = 3,
-	OWN_ROUNDS_MAX = 4, /* that a peer begins at once: a process each, on both nodes */
-	ROUNDS_MAX = 16, /* with those that the node answers */
+	/* rounds that this node begins at once; each needs a process on both nodes */
+	OWN_ROUNDS_MAX = 4,
+	ROUNDS_MAX = 16, /* all rounds, including those that this node answers */
 	SLOW_MS = 1000, /* a copy that takes longer gets its own round, and so delays no other */
-	PATIENCE_MS = 3000, /* for a round, beyond three times the duration of the last one */
+	/* a round's timeout is this plus three times the duration of the last round */
+	PATIENCE_MS = 3000,
 	PATIENCE_MAX_MS = 86400000,
 	SCAN_REST_MAX_MS = 20000,
 	INSPECTION_MS = 60000,
@@ -39,8 +41,8 @@ enum {
 struct idle_round {
 	struct arena arena;
 	struct session_round message; /* its copies have what a job needs */
-	bool is_own; /* this node is the peer */
-	uint64_t job; /* 0: the peer waits for the answer */
+	bool is_own; /* this node holds the copies, and began the round */
+	uint64_t job; /* the running job, or 0 while this node waits for the answer */
 	uint64_t began_ms;
 };
 
@@ -94,7 +96,7 @@ static void begin_round(struct duties *duties, const struct session_round *messa
 	worker_retry_at(step, step->now_ms + message->patience_ms);
 }
 
-/* Sends the round's message with these copies, without what only a job needs. */
+/* Sends the round's message with these copies, leaving out the fields that only a job needs. */
 static void send_round(struct duties *duties, struct session_round message, enum round_stage stage,
 		       const struct list *copies)
 {
@@ -136,7 +138,8 @@ void idle_rounds_assign(struct transfer_assignment *d, bool is_fresh)
 		volume_id(x->volumes.items[0], d->idle.id);
 		d->idle.changes = BUSY_CHANGES;
 	}
-	/* A transfer tells a new leader all about the copy, and serves `volume copy`. */
+	/* Make the next check a full transfer, which tells a new leader all about the copy, and
+	 * serves `volume copy`. */
 	if (is_fresh)
 		d->idle.step = d->idle.round = 0;
 }
@@ -193,7 +196,7 @@ static bool may_ask(const struct duties *duties, const struct transfer_assignmen
 	       !d->job && x->level >= IDLE_ROUND_LEVEL && !shares_folder(duties, d);
 }
 
-/* Returns true if d may come early, in the round that is due for `first`. */
+/* Returns true if d may be checked early, in the round that is due for `first`. */
 static bool may_join(const struct duties *duties, const struct transfer_assignment *d,
 		     const struct transfer_assignment *first)
 {
@@ -237,7 +240,7 @@ bool idle_rounds_replace_fetch(struct duties *duties, struct transfer_assignment
 	for (struct map_entry *e = map_first(&duties->rounds); e; e = map_next(e))
 		own_count += ((const struct idle_round *)e->value)->is_own;
 	if (own_count >= OWN_ROUNDS_MAX)
-		return true; /* each of them ends with an event */
+		return true; /* wait: each running round ends with an event */
 	add_to_question(duties, &question, d);
 	for (struct map_entry *e = map_first(&duties->all);
 	     e && question.copies.count < ROUND_COPIES_MAX; e = map_next(e)) {
@@ -263,8 +266,8 @@ static void plan_next_round(struct duties *duties, const struct idle_round *r,
 		d->due_ms = now_ms + rest_ms;
 }
 
-/* Gives each of the round's copies a transfer at once, unless it is among `kept`. answer: it has
- * these copies; nullptr: they go on to the question. */
+/* Schedules an immediate transfer for each of the round's copies that is not in `kept`. If `answer`
+ * is given, it confirms the kept copies. If it is nullptr, they go into the question. */
 static void sort_copies(struct duties *duties, const struct idle_round *r, const struct list *kept,
 			const struct session_round *answer)
 {
@@ -317,7 +320,7 @@ static void take_question(struct duties *duties, const struct session_round *que
 
 		if (!d || d->what->generation != c->generation)
 			continue;
-		/* What would keep a transfer from starting must not go unnoticed. */
+		/* Skip a copy whose transfer could not start, so that the obstacle gets noticed. */
 		if (duties->rounds.count >= ROUNDS_MAX || !volume_transfers_may_send(duties, d))
 			continue;
 		reverse_dial_scanned(duties, d, true);

@@ -5,10 +5,11 @@
 enum {
 	IMAGE_TRIES = 300, /* refusals of a busy source */
 	SOURCES_MS = 10000, /* for the leader to name sources */
-	/* For an image's holders to reach a new leader. Those that have not are down after 15 s. */
+	/* The time for the nodes that have an image to reach a new leader. A node that has not done
+	 * so counts as down after 15 s. */
 	HOLDERS_MS = 20000,
 	SECOND_COPY_MAX_MS = 60000, /* between two attempts to get a second copy */
-	SECOND_COPY_TRIES = 3, /* then another node tries, too */
+	SECOND_COPY_TRIES = 3, /* after this many failures, another node also tries */
 };
 
 void image_transfers_fetch(struct duties *duties, struct worker_task *t)
@@ -29,7 +30,7 @@ static int has_same_image(const struct task *a, const struct task *b)
 	       slice_equal(slice_of(task_image_id(a)), slice_of(task_image_id(b)));
 }
 
-/* is_over: 0 if the fetcher only gives up its turn. */
+/* is_over is 0 if the fetching task only gives up its turn. */
 void image_transfers_end_fetch(struct duties *duties, int is_over, int has_image)
 {
 	struct worker_task *fetcher = task_get(duties->tasks, slice_of(duties->fetcher));

@@ -1,9 +1,11 @@
 /*
- * Decides when the sender of volumes dials, as it must from behind NAT. See transfer_assignment.h.
+ * Decides when the sender of volumes opens the connection, as it must from behind NAT. See
+ * transfer_assignment.h.
  *
- * A receiver always dials. Only after a failure does it open its cluster port, and a call then
- * replaces its next attempt. A sender calls when the receiver is overdue. Both remember that for
- * the pair of nodes, so that a move's final copy need not find it out while the task is stopped.
+ * Normally the receiver connects. Only after a failure does it open its cluster port, and an
+ * incoming connection then replaces its next attempt. A sender connects when the receiver is
+ * overdue. Both remember the working direction for the pair of nodes, so that a move's final copy
+ * need not discover it while the task is stopped.
  */
 #include "applets/worker/transfers/transfer_assignment.h"
 
@@ -11,8 +13,9 @@ enum {
 	CALL_FIRST_MS = 100, /* the other end gets its list at about the same time */
 	OVERDUE_MS = 3000,
 	CALL_AGAIN_MAX_MS = 5000,
-	PATIENCE_MS = 10000, /* of a receiver, before it reports that neither end gets through */
-	PAIRS_MAX = 4096, /* then all are forgotten */
+	/* how long a receiver waits before it reports that neither end can connect */
+	PATIENCE_MS = 10000,
+	PAIRS_MAX = 4096, /* remembered pairs of nodes; at this limit, all are forgotten */
 };
 
 static struct slice key_of_pair(const struct duties *duties, const struct transfer *x)
@@ -61,7 +64,8 @@ static void note_direction(struct duties *duties, const struct transfer_assignme
 	if (is_reversed)
 		map_set(&duties->reversed, key_of_pair(duties, d->what), NULL);
 	else
-		(void)map_remove(&duties->reversed, key_of_pair(duties, d->what)); /* no value */
+		/* the entries have no value to free */
+		(void)map_remove(&duties->reversed, key_of_pair(duties, d->what));
 	if (d->what->action == TRANSFER_FETCH)
 		reverse_dial_listen(duties);
 }
@@ -132,6 +136,7 @@ int reverse_dial_ended(struct duties *duties, struct transfer_assignment *d, int
 	}
 	if (!d->call_ms)
 		d->call_ms = duties->step->now_ms + PATIENCE_MS;
-	/* The error of the last call says more, and the sender rests after it. */
+	/* Stay quiet if a failure is already reported: that error is more informative, and the
+	 * sender pauses after it. */
 	return duties->step->now_ms < d->call_ms || d->has_failed;
 }

@@ -1,20 +1,21 @@
-/* The gate that each start of a container passes: a job checks the marks of its volumes
- * (model/lineage.h). See transfer_assignment.h.
+/* The check before each start of a container: a job compares the version counters ("marks") of its
+ * volumes (model/lineage.h). See transfer_assignment.h.
  *
- * A task's first start also waits until the managers have stored the new marks, so that it writes
- * nothing that they could overlook. A restart needs no manager.
+ * A task's first start also waits until the managers have stored the new marks, so that the task
+ * writes nothing that they could overlook. A restart needs no manager.
  *
- * The job also gives writable folders their release's files (model/tracked.h). A task may outlive a
- * failed release, so a job for only those files runs whenever the managers name others. If the
- * files cannot be brought, the task starts all the same, and that job keeps trying. */
+ * The job also copies the release files into writable folders (model/tracked.h). A task may outlive
+ * a failed release, so a job for only those files runs whenever the managers list other files. If
+ * the files cannot be copied, the task starts anyway, and that job keeps trying. */
 #include "applets/worker/transfers/transfer_assignment.h"
 #include <assert.h>
 #include "base/mem.h"
 #include "base/timefmt.h"
 
 enum {
-	CHECK_TRIES = 5, /* then the task is rejected */
-	FILES_TRIES = 2, /* then it may start without its release's files */
+	CHECK_TRIES = 5, /* after this many failed checks, the task is rejected */
+	/* after this many failures, the task may start without its release files */
+	FILES_TRIES = 2,
 	CHECK_FIRST_MS = 100,
 	CHECK_AGAIN_MAX_MS = 2000,
 	FILES_AGAIN_MAX_MS = 30000,
@@ -33,7 +34,8 @@ void start_checks_begin(struct duties *duties, struct transfer_assignment *d, st
 	struct transfer_check *check = &what->as.check;
 
 	assert(what->action == TRANSFER_CHECK);
-	/* Without managers, restarts on older data could catch up with the newest mark. */
+	/* Without managers, do not advance the marks: restarts on older data could catch up with
+	 * the newest mark. */
 	if (!duties->session->is_recalled)
 		check->added_steps =
 			!session_is_alone(duties->session) || start_checks_is_first(duties, d);
@@ -57,7 +59,8 @@ void start_checks_ended(struct duties *duties, struct transfer_assignment *d,
 			const struct event_transfer_done *ev)
 {
 	struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
-	/* The data may return; else the managers replace the task, without blaming it. */
+	/* Wait if the data may return. Otherwise the managers replace the task, without blaming
+	 * it. */
 	int waits = ev->err == ERR_NO_VOLUME || session_is_alone(duties->session) ||
 		    duties->session->is_recalled;
 
@@ -127,7 +130,8 @@ void start_checks_recall_fences(struct duties *duties, struct slice text)
 	}
 }
 
-/* The stop begins after half of the time, and may take a quarter. */
+/* Stops a task whose node has lost the managers. The stop begins after half of fence_ms, and may
+ * take a quarter of it. */
 static void fence_task(struct duties *duties, struct transfer_assignment *d, struct worker_task *t)
 {
 	const uint64_t quarter_ms = transfer_as_check(d->what)->fence_ms / 4;
@@ -144,7 +148,7 @@ static void fence_task(struct duties *duties, struct transfer_assignment *d, str
 		worker_retry_at(duties->step, duties->step->now_ms);
 	t->restart.is_fenced = 1; /* until the next assignment */
 	t->restart.fence_grace_ns = (int64_t)quarter_ms * MS_NS;
-	if (!t->spec) { /* lifecycle.c stops it; the managers' next word starts it again */
+	if (!t->spec) { /* lifecycle.c stops the container; the next assignment starts it again */
 		if (t->running)
 			restartable_halt(duties->tasks, t, END_INTERRUPTED);
 		return;
@@ -162,7 +166,7 @@ static void fence_task(struct duties *duties, struct transfer_assignment *d, str
 	worker_retry_at(duties->step, duties->step->now_ms);
 }
 
-/* A leader hears this node, so no copy takes over. */
+/* Resets the fencing timer. A leader hears this node, so no copy takes over. */
 static void pause_fences(struct duties *duties)
 {
 	if (!duties->alone_ms)
@@ -181,11 +185,11 @@ void start_checks_pump(struct duties *duties, struct transfer_assignment *d)
 	else if (!duties->session->synced && transfer_as_check(x)->fence_ms && t)
 		fence_task(duties, d, t);
 	if (!t || t->phase != PHASE_READY) {
-		d->is_over = 0; /* a check serves one start */
+		d->is_over = 0; /* each start needs its own check */
 		return;
 	}
 	if (d->is_for_files)
-		d->due_ms = 0; /* the pause after such a job delays no start */
+		d->due_ms = 0; /* the pause after a job for files must not delay a start */
 	if (!d->is_over || d->is_passed ||
 	    (start_checks_is_first(duties, d) &&
 	     !volume_report_is_heard(duties->volumes, &x->volumes, d->checked_id)))

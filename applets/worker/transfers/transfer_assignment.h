@@ -13,65 +13,75 @@
 
 enum {
 	FIRST_TRY_MS = 100, /* the other end gets its list at about the same time */
-	SECOND_COPY_MS = 1000, /* a task may bring a second copy meanwhile, or a holder report it */
+	SECOND_COPY_MS = 1000, /* the delay lets a task fetch a second copy, or a node report one */
 };
 
-/* What idle_rounds.c knows of a regular copy. All but `id` is only for the peer. */
+/* What idle_rounds.c knows about a periodic copy. All fields but `id` are used only on the node
+ * that holds the copy. */
 struct idle_state {
-	char id[ID_LEN + 1]; /* as in struct idle_copy; "": the assignment is no such copy */
-	uint64_t step; /* of the stored copy; 0: the next round is a transfer */
-	uint64_t digest, fingerprint; /* as in struct idle_copy, like the next */
+	/* as in struct idle_copy, or "" if the assignment is not a periodic copy */
+	char id[ID_LEN + 1];
+	uint64_t step; /* the stored copy's step, or 0 if the next check must be a transfer */
+	uint64_t digest, fingerprint; /* these two and has_obstacle are as in struct idle_copy */
 	bool has_obstacle;
-	unsigned changes; /* the last transfers in a row that have brought some */
-	uint64_t round; /* id of the round that asks about the copy; 0: none */
+	unsigned changes; /* the number of consecutive transfers that brought changes */
+	uint64_t round; /* the id of the round that is checking the copy, or 0 */
 	uint64_t took_ms; /* the duration of the last round or transfer */
 	uint64_t inspected_ms;
 };
 
 struct transfer_assignment {
 	const struct transfer *what; /* in duties.arena */
-	struct restic_report *result; /* likewise, of a backup that is over; else NULL */
-	uint64_t job; /* 0: none runs */
+	/* the result of a finished backup, in duties.arena; or NULL */
+	struct restic_report *result;
+	uint64_t job; /* the id of the running job, or 0 */
 	uint64_t due_ms, started_ms;
 	unsigned tries;
-	unsigned failures; /* of a second copy or a draft, without refusals */
+	unsigned failures; /* failed jobs for a second copy or a draft, not counting refusals */
 	int is_listed, is_over;
 	int is_change; /* restores, clears or removes a volume, without a task */
-	int has_marked; /* a job has sent the volumes, and so has marked them */
-	int has_failed; /* the last report had an error, which says more than a refusal */
+	int has_marked; /* the transfer restores, clears or removes a volume, without a task */
+	int has_failed; /* the last report had an error, which a refusal must not overwrite */
 	uint64_t step; /* receiver_step of its next job */
 	uint64_t checked_id; /* each job with a higher id has begun after the last check or draft */
-	int needs_rest; /* it copies a stopped container's volumes, and ends when that starts */
-	int is_passed; /* with is_over: the check's task may start */
-	int needs_files; /* no job has had the check's present `tracked` yet */
-	int is_for_files; /* the job has only those, because its task is not about to start */
-	int skips_files; /* the job lacks them, because they may have failed the last one */
-	int is_unpacking; /* the job is the second of a draft's two */
+	int needs_rest; /* jobs with a higher id began after the last check or draft */
+	/* the job copies a stopped container's volumes, and is cancelled if the container starts */
+	int is_passed;
+	int needs_files; /* no job has copied the check's current `tracked` files yet */
+	/* the job copies only the `tracked` files, because its task is not about to start */
+	int is_for_files;
+	/* the job skips the `tracked` files, which may have made the last job fail */
+	int skips_files;
+	int is_unpacking; /* the job unpacks a draft that the previous job has fetched */
 	int awaits_list; /* a draft is unpacked, and its report waits for a list after checked_id */
-	unsigned drafts; /* that the target has unpacked */
-	int is_dialling; /* the job has not accepted its connection */
-	/* A sender dials then; a receiver waits for that until then. 0: no time. */
+	unsigned drafts; /* the number of drafts that the target has unpacked */
+	int is_dialling; /* the job opens its own connection, instead of having accepted one */
+	/* For a sender, the time to connect to the receiver. For a receiver, the end of its wait
+	 * for that connection. 0 if not set. */
 	uint64_t call_ms;
 	struct idle_state idle;
 };
 
 /* ---- transfer_jobs.c ---- */
 
-/* Returns the text by which both ends name the transfer, for this step. */
+/* Returns the text by which both ends identify the transfer, valid during this step. */
 const char *transfer_jobs_request(struct duties *duties, const struct transfer *x);
 /* Cancels the job, if one runs. The caller clears d->job, or drops the assignment. */
 void transfer_jobs_cancel(struct duties *duties, const struct transfer_assignment *d);
 
 /* ---- idle_rounds.c ---- */
 
-/* Takes an entry of the leader's list. is_fresh: it is new, or has a new session or interval. */
+/* Handles an entry of the leader's list. is_fresh: the entry is new, or has a new session or
+ * interval. */
 void idle_rounds_assign(struct transfer_assignment *d, bool is_fresh);
-/* Takes the report of a stored copy. facts: "SAME,DIGEST,FINGERPRINT" of its job's result. */
+/* Handles the report that a copy was stored. `facts` is "SAME,DIGEST,FINGERPRINT" from the job's
+ * result. */
 void idle_rounds_fetched(struct duties *duties, struct transfer_assignment *d,
 			 const struct session_copied *copied, struct slice facts);
-/* For an assignment that is due. Returns true if an idle round takes the place of its job. */
+/* Call it for an assignment that is due. Returns true if an idle round replaces the assignment's
+ * job. */
 bool idle_rounds_replace_fetch(struct duties *duties, struct transfer_assignment *d);
-/* Takes the end of a job. Returns false if it is no job of a round. */
+/* Handles the end of a job. Returns false if the job does not belong to a round. */
 bool idle_rounds_ended(struct duties *duties, const struct event_transfer_done *ev);
 /* Ends the rounds that take too long, or have lost their session. */
 void idle_rounds_expire(struct duties *duties);
@@ -79,13 +89,13 @@ void idle_rounds_done(struct duties *duties);
 
 /* ---- image_transfers.c ---- */
 
-/* Ends the turn of the task that fetches, and runs the tasks that have waited for it. */
+/* Ends the turn of the task that is fetching an image, and queues the tasks that waited for it. */
 void image_transfers_end_fetch(struct duties *duties, int is_over, int has_image);
-/* Ends that turn when the task has had no source for too long. is_answered: the leader's list has
- * an entry for the task. */
+/* Ends the fetching task's turn if it has had no source for too long. is_answered: the leader's
+ * list has an entry for the task. */
 void image_transfers_await_sources(struct duties *duties, const struct worker_task *fetcher,
 				   int is_answered);
-/* Take the end of a fetch for a task, and of a fetch of a second copy. */
+/* These handle the end of an image fetch: for a task, and for a second copy. */
 void image_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *d,
 				 const struct event_transfer_done *ev);
 void image_transfers_copy_ended(struct duties *duties, struct transfer_assignment *d,
@@ -93,7 +103,7 @@ void image_transfers_copy_ended(struct duties *duties, struct transfer_assignmen
 
 /* ---- volume_transfers.c ---- */
 
-/* Returns 1 for a move's copy that is not the last. */
+/* Returns 1 for a draft: a copy that a move makes before its final one. */
 int volume_transfers_is_draft(const struct transfer *x);
 /* Returns 1 for a job that freezes the volumes' writers. */
 int volume_transfers_freezes(const struct transfer *x);
@@ -101,15 +111,15 @@ int volume_transfers_freezes(const struct transfer *x);
 int volume_transfers_is_resting(struct duties *duties, const struct transfer *x);
 /* Returns 1 if the engine and the tasks allow the sender's job now. */
 int volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *d);
-/* Returns 1 for a removal that only a report of its own can confirm. */
+/* Returns 1 for a removal that needs its own report, because the list of volumes cannot show it. */
 int volume_transfers_reports_removal(const struct transfer *x);
 /* Runs the tasks that volume_transfers_hold_task may have held. */
 void volume_transfers_wake_tasks(struct duties *duties);
 /* Returns 1 while a volume of the task has yet to be restored or cleared. */
 int volume_transfers_await_content(struct duties *duties, const struct worker_task *t);
-/* Takes the end of a job that sends volumes or an image. */
+/* Handles the end of a job that sends volumes or an image. */
 void volume_transfers_send_ended(struct duties *duties, struct transfer_assignment *d, int err);
-/* Take the end of a fetch of volumes, and of a job with is_change. */
+/* These handle the end of a volume fetch, and of a job with is_change. */
 void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *d,
 				  const struct event_transfer_done *ev);
 void volume_transfers_change_ended(struct duties *duties, struct transfer_assignment *d,
@@ -120,33 +130,36 @@ void volume_transfers_change_ended(struct duties *duties, struct transfer_assign
 struct confirmation {
 	uint64_t generation, step;
 	uint64_t at_ns; /* the swarm's time at which the copy was current */
-	uint64_t began_ms; /* when that round began */
+	uint64_t began_ms; /* when the confirming round began */
 };
 
-/* id: as in struct idle_copy. */
+/* Stores a confirmation. `id` is as in struct idle_copy. */
 void confirmations_keep(struct duties *duties, struct slice id, struct confirmation c);
-/* Returns them as a text for confirmations_recall, for this step. Drops the unneeded ones. */
+/* Returns the confirmations as a text for confirmations_recall, valid during this step. Drops those
+ * that are no longer needed. */
 struct slice confirmations_write(struct duties *duties);
-/* Sends them to a new leader. */
+/* Sends the confirmations to a new leader. */
 void confirmations_remind(struct duties *duties);
 
 /* ---- reverse_dial.c: the sender of volumes dials, if the receiver cannot reach it ---- */
 
 #define REVERSE_REQUEST "call" /* follows the request and a '+' */
 
-/* Takes a new assignment. */
+/* Plans the first connection for a new assignment. */
 void reverse_dial_begin(struct duties *duties, struct transfer_assignment *d);
 /* Returns 1 if this node has last seen that the receiver cannot reach its sender. */
 int reverse_dial_is_needed(const struct duties *duties, const struct transfer_assignment *d);
 /* Notes that the other end has dialled. */
 void reverse_dial_asked(struct duties *duties, struct transfer_assignment *d);
-/* Takes the end of a job that sends or fetches. Returns 1 if it is not worth a report or a rest. */
+/* Handles the end of a job that sends or fetches. Returns 1 if the end needs neither a report nor a
+ * pause. */
 int reverse_dial_ended(struct duties *duties, struct transfer_assignment *d, int err);
 /* Notes at the sender that an idle round has asked about the copy, or has found a change. */
 void reverse_dial_scanned(struct duties *duties, struct transfer_assignment *d, bool is_same);
-/* Tells the driver whether other nodes may dial this one, the fences and the confirmations. */
+/* Tells the driver whether other nodes may connect to this one, and gives it the fences and
+ * confirmations to store. */
 void reverse_dial_listen(struct duties *duties);
-/* Returns when the next copy should begin, after the job of one. */
+/* Returns when the next copy should begin. Call it after a copy's job has ended. */
 uint64_t reverse_dial_next_copy_ms(const struct duties *duties,
 				   const struct transfer_assignment *d);
 
@@ -160,13 +173,14 @@ void backup_results_repeat(struct duties *duties, struct transfer_assignment *d,
 
 /* ---- start_checks.c: for TRANSFER_CHECK ---- */
 
-/* Completes the order of the next job. */
+/* Fills in the order for the next check job. */
 void start_checks_begin(struct duties *duties, struct transfer_assignment *d,
 			struct transfer *what);
 void start_checks_ended(struct duties *duties, struct transfer_assignment *d,
 			const struct event_transfer_done *ev);
 /* Returns 1 if the check is for a task's first start, which waits for the managers. */
 int start_checks_is_first(struct duties *duties, const struct transfer_assignment *d);
-/* Lets the task start when it may, and stops it at its fence. Call it after each event. */
+/* Lets the task start when its check has passed, and stops it when it must be fenced. Call it after
+ * each event. */
 void start_checks_pump(struct duties *duties, struct transfer_assignment *d);
 #endif

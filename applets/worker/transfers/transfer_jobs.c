@@ -3,8 +3,9 @@
 #include "applets/worker/transfers/transfer_assignment.h"
 
 enum {
-	JOBS_MAX = 4, /* of each action, for images and for volumes: a process each */
-	AGAIN_MAX_MS = 2000, /* after a refusal */
+	/* concurrent jobs for each action, separately for images and volumes; each is a process */
+	JOBS_MAX = 4,
+	AGAIN_MAX_MS = 2000, /* the longest pause after a refusal */
 };
 
 /* Both ends must agree on the request. */
@@ -19,7 +20,7 @@ static unsigned *jobs_like(struct duties *duties, const struct transfer_assignme
 	return &duties->jobs[d->what->action][d->what->is_image];
 }
 
-/* Returns 1 if the assignment would give its peer all jobs of a kind. That peer may hang. */
+/* Returns 1 if the assignment would give one node all job slots of a kind. That node may hang. */
 static int would_starve_others(struct duties *duties, const struct transfer_assignment *d)
 {
 	unsigned same = 0;
@@ -46,7 +47,7 @@ static bool is_folder_busy(const struct duties *duties, const struct transfer_as
 
 		if (o == d || !o->job || o->what->action != TRANSFER_FETCH || o->is_unpacking)
 			continue;
-		/* That job is not expected to reach its sender. */
+		/* The other job is not expected to reach its sender. */
 		if (o->is_dialling && reverse_dial_is_needed(duties, o))
 			continue;
 		if (slice_is(slice_of(o->what->slot), d->what->slot))
@@ -101,7 +102,7 @@ static void begin_job(struct duties *duties, struct transfer_assignment *d, int 
 		return;
 	writers_list(duties->tasks, task_get(duties->tasks, slice_of(what->task_id)), x);
 	d->needs_rest = volume_transfers_is_resting(duties, what);
-	if (d->needs_rest) { /* the first has no process to freeze */
+	if (d->needs_rest) { /* the first writer is stopped, and has no process to freeze */
 		x->writers++;
 		x->writer_count--;
 	}
@@ -115,7 +116,8 @@ void transfer_jobs_cancel(struct duties *duties, const struct transfer_assignmen
 	effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer.id = d->job;
 }
 
-/* A job that is still dialling gives way, unless its direction has worked. */
+/* Returns 1 if an incoming connection may start the job. It replaces a job that is still
+ * connecting, unless that job's direction is known to work. */
 static int may_accept(struct duties *duties, const struct transfer_assignment *d)
 {
 	const int sends = d->what->action == TRANSFER_SEND;
@@ -137,7 +139,7 @@ void transfer_jobs_asked(struct duties *duties, const struct event_transfer_aske
 	const struct slice request = slice_cut(&rest, '+');
 	const enum transfer_action action =
 		slice_is(rest, REVERSE_REQUEST) ? TRANSFER_FETCH : TRANSFER_SEND;
-	uint64_t step = 0; /* of the receiver's copy */
+	uint64_t step = 0; /* the step of the receiver's copy */
 
 	if (rest.len && action == TRANSFER_SEND &&
 	    slice_to_u64(rest, LINEAGE_NUMBER_MAX, &step) < 0)
@@ -164,8 +166,9 @@ static void fetching_ended(struct duties *duties, struct transfer_assignment *d,
 {
 	const int is_quiet = reverse_dial_ended(duties, d, ev->err);
 
-	/* No event tells of new files. The leader must know of other data under these names before
-	 * the draft's report, at which it stops the tasks. */
+	/* No engine event reports new files, so list the volumes again. The leader must know of
+	 * other data under these names before it gets the draft's report, because it then stops the
+	 * tasks. */
 	if (d->is_unpacking) {
 		volume_report_changed(duties->volumes, 0);
 		d->checked_id = duties->step->last_id;
@@ -285,15 +288,15 @@ static bool may_start_job(struct duties *duties, const struct transfer_assignmen
 /* Follows what has happened to tasks and to the list of volumes since the last step. */
 static void update_assignment(struct duties *duties, struct transfer_assignment *d)
 {
-	/* The job has frozen nothing, so its copy would be torn once that container starts. */
+	/* The job froze nothing, so its copy would be inconsistent once the stopped container
+	 * starts. */
 	if (d->job && d->needs_rest && !volume_transfers_is_resting(duties, d->what)) {
 		transfer_jobs_cancel(duties, d);
 		d->job = 0;
 	}
 	if (d->what->action == TRANSFER_CHECK)
 		start_checks_pump(duties, d);
-	/* The leader now knows of other data under the draft's names, so it may hear of the
-	 * draft. */
+	/* The leader has now received the list of volumes, so the draft may be reported. */
 	if (d->awaits_list && volume_report_is_sent(duties->volumes, d->checked_id)) {
 		d->awaits_list = 0;
 		volume_transfers_fetch_ended(duties, d, &(struct event_transfer_done){ .err = 0 });

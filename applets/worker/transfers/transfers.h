@@ -9,28 +9,30 @@
 #include "applets/worker/reports/reports.h"
 #include "applets/lib/model/lineage.h"
 
-/* What the leader has heard of the engine's volumes, and what it must hear (volume_report.c). */
+/* What the leader knows about the engine's volumes, and what it must still be told
+ * (volume_report.c). */
 struct volume_report {
 	struct step_context *step;
 	const struct worker_engine *engine;
 	const struct worker_session *session;
 	struct status_reports *status;
-	int is_wanted; /* in this session */
-	int has_sent_copies; /* likewise */
-	int awaits_files; /* tasks wait until the path of a tie has some */
-	uint64_t list_job, measure_job; /* 0: none runs */
+	int is_wanted; /* the leader wants volume reports in this session */
+	int has_sent_copies; /* the list of copies has been sent in this session */
+	int awaits_files; /* tasks are waiting for files to appear at a host path that they need */
+	uint64_t list_job, measure_job; /* the ids of the running jobs, or 0 */
 	int is_outdated; /* the result of list_job may miss a change of ours */
-	uint64_t due_ms, listed_ms; /* start of the next list, and of the last */
+	/* when the next listing starts, and when the last one started */
+	uint64_t due_ms, listed_ms;
 	unsigned tries;
 	uint8_t sent[SHA256_LEN]; /* digest of the last list; zeros: always send the next */
 	enum { SIZES_UNWANTED, SIZES_WANTED, SIZES_KNOWN } sizing;
 	struct arena sizes_arena;
 	struct list sizes; /* struct session_holding, by name */
 	struct list stored, contents, logs; /* as in struct session_holdings */
-	bool sends_logs; /* the leader has asked for them */
+	bool sends_logs; /* the leader has asked for the sizes of logs */
 	/* Each maps a volume's name to its struct volume_mark: */
-	struct map known; /* the newest that the managers know */
-	struct map expected; /* likewise, when list_job began */
+	struct map known; /* the newest marks that the managers know */
+	struct map expected; /* the content of `known` when list_job began */
 	struct map listed; /* the result of the job `listed_id` */
 	uint64_t listed_id;
 };
@@ -45,14 +47,16 @@ struct duties {
 	struct retained *retained;
 	struct volume_report *volumes;
 	struct map all; /* of struct transfer_assignment */
-	struct map reversed; /* its keys: see reverse_dial.c */
+	struct map reversed; /* pairs of nodes for which the sender connects (reverse_dial.c) */
 	struct map rounds; /* id of its job -> an open round of idle_rounds.c */
 	struct map confirmations; /* id of a set's first volume -> struct confirmation */
 	struct arena arena;
-	unsigned jobs[TRANSFER_ACTIONS][2]; /* how many run: for volumes, for images */
+	/* running jobs for each action: [0] for volumes, [1] for images */
+	unsigned jobs[TRANSFER_ACTIONS][2];
 	char fetcher[WORKER_ID_MAX + 1]; /* id of the task that fetches its image, or "" */
-	uint64_t fetcher_ms; /* since when it waits for the leader's sources */
-	uint64_t alone_ms; /* since when fenced tasks have had no manager; 0: they have one */
+	/* since when the fetching task has waited for the leader to name sources */
+	uint64_t fetcher_ms;
+	uint64_t alone_ms; /* since when tasks with a fence have had no manager, or 0 */
 };
 
 /* ---- duties.c: the leader's list ---- */
@@ -74,7 +78,7 @@ int transfer_jobs_is_fetching(const struct duties *duties);
 
 /* ---- idle_rounds.c and confirmations.c: copies of unchanged data ---- */
 
-/* Takes a message that the leader has passed on. */
+/* Handles an idle round's message that the leader has forwarded. */
 void idle_rounds_take(struct duties *duties, const struct session_round *message);
 /* Takes over the confirmations of an earlier process's last EFFECT_TRANSFERS. */
 void confirmations_recall(struct duties *duties, struct slice text);
@@ -123,16 +127,17 @@ void writers_list(struct worker_tasks *tasks, const struct worker_task *first,
 /* ---- volume_report.c: tells the leader which volumes the engine has ---- */
 
 void volume_report_done(struct volume_report *volumes);
-/* Begins the reports of a session; 0 when a session begins or ends. */
+/* Starts or stops the volume reports. Call it with 0 when a session begins or ends. */
 void volume_report_want(struct volume_report *volumes, int is_wanted);
-/* Takes the known marks from the leader's list of struct transfer_message. */
+/* Reads the known marks from the leader's list of struct transfer_message. */
 void volume_report_assign(struct volume_report *volumes, const struct list *transfers);
 /* Returns the newest mark that the managers know of this volume; zeros: none. */
 struct volume_mark volume_report_known(const struct volume_report *volumes, const char *name);
 /* Returns 1 if a job with an id above after_id has listed the volumes for the leader. Also 1 if the
  * node keeps failing to list them, or that job hangs. */
 int volume_report_is_sent(const struct volume_report *volumes, uint64_t after_id);
-/* The same, but the managers must also have stored these volumes' marks from that list. */
+/* Works like volume_report_is_sent, but the managers must also have stored these volumes' marks
+ * from that list. */
 int volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
 			   uint64_t after_id);
 /* Handles measure_volumes. with_logs: the order has measure_logs, too. */

@@ -1,8 +1,8 @@
 /* Tells the leader which named volumes the engine has. See transfers.h.
  *
- * Easy to get wrong: the leader takes each list for the whole and present truth. So a list that may
- * miss one of this node's own changes is dropped. Measuring may take minutes, so its job only
- * provides the sizes for the next list. */
+ * Easy to get wrong: the leader treats each list as complete and current. So a list that may miss
+ * one of this node's own changes is dropped. Measuring may take minutes, so its job only provides
+ * the sizes for the next list. */
 #include <stdlib.h>
 #include "applets/worker/transfers/transfers.h"
 #include "base/mem.h"
@@ -12,9 +12,9 @@
 
 enum {
 	BURST_MS = 20, /* after an engine's event, further ones may follow */
-	PAUSE_MS = 250, /* at least, from one list to the next that events cause */
-	EMPTY_AGAIN_MS = 60000, /* no event tells that a volume has got its first file */
-	MISSING_AGAIN_MS = 3000, /* nor that a disk is mounted */
+	PAUSE_MS = 250, /* the minimum time between two listings that events cause */
+	EMPTY_AGAIN_MS = 60000, /* no event reports that a volume has got its first file */
+	MISSING_AGAIN_MS = 3000, /* no event reports that a disk has been mounted */
 	HOPELESS_TRIES = 6, /* about 15 s */
 	HUNG_MS = 60000, /* a list never ends while the NFS server of one folder is down */
 	RARELY_MS = 1800000,
@@ -35,7 +35,7 @@ static void put_mark(struct map *marks, struct volume_mark mark)
 	struct volume_mark *kept = mem_new(sizeof(*kept));
 
 	*kept = mark;
-	kept->name = NULL; /* the key has it */
+	kept->name = NULL; /* the map's key is the name */
 	mem_free(map_set(marks, slice_of(mark.name), kept));
 }
 
@@ -62,7 +62,8 @@ static int differs_from_list(const struct volume_report *volumes, struct volume_
 	       !map_find(&volumes->listed, slice_of(mark.name));
 }
 
-/* The leader judges a list by what it counts on, so it needs a new list when that changes. */
+/* The leader compares each list with the marks that it expects, so it needs a new list when those
+ * marks change. */
 void volume_report_assign(struct volume_report *volumes, const struct list *transfers)
 {
 	struct map old = volumes->known;
@@ -150,7 +151,8 @@ void volume_report_measure(struct volume_report *volumes, bool with_logs)
 	volumes->sends_logs = with_logs;
 	if (volumes->is_wanted && volumes->sizing == SIZES_UNWANTED)
 		volumes->sizing = SIZES_WANTED;
-	/* A rollback asks in this way which files have changed, and measuring may take long. */
+	/* A rollback uses this request to learn which files have changed. List them at once,
+	 * because measuring may take long. */
 	for (struct map_entry *e = map_first(&volumes->listed); e; e = map_next(e)) {
 		if (projects_is_releases(e->key.data))
 			volumes->due_ms = 0;
@@ -237,7 +239,8 @@ static int note_holdings(struct volume_report *volumes, const struct session_hol
 	return differs;
 }
 
-/* Sends the first pieces of a list. A folder's name counts like a volume's. */
+/* Sends the stored copies, as the first pieces of a list. A folder's name counts towards the limit
+ * like a volume's name. */
 static void send_copies(struct volume_report *volumes, const struct list *copies)
 {
 	struct session_stored *all = copies->items;
@@ -274,7 +277,7 @@ static void send_sizes(struct volume_report *volumes, const struct list *all)
 
 static void send_contents(struct volume_report *volumes)
 {
-	enum { CONTENTS_MAX = PIECE_ITEMS / 2 }; /* each has more than a name */
+	enum { CONTENTS_MAX = PIECE_ITEMS / 2 }; /* an entry is larger than a name */
 
 	for (uint32_t at = 0; at < volumes->contents.count; at += CONTENTS_MAX) {
 		const uint32_t left = volumes->contents.count - at;
@@ -302,7 +305,8 @@ static void send_holdings(struct volume_report *volumes, const struct session_ho
 
 		all[i].bytes = measured ? measured->bytes : NULL;
 	}
-	/* The node's description and the tasks' states are older than the list. */
+	/* Send the node's description and task states first, because they are older than the
+	 * list. */
 	status_all(volumes->status);
 	send_copies(volumes, &found->copies);
 	if (volumes->sizing == SIZES_KNOWN) {
@@ -329,7 +333,7 @@ static void send_holdings(struct volume_report *volumes, const struct session_ho
 		forget_sizes(volumes);
 }
 
-/* Makes the lines after a list the worker's problems of these kinds. */
+/* Replaces the worker's mount problems by the lines that follow the list in the job's result. */
 static void note_missing_mounts(struct volume_report *volumes, struct slice result)
 {
 	struct problems *all = &volumes->step->problems, found = { 0 };
@@ -373,7 +377,8 @@ static void list_ended(struct volume_report *volumes, const struct event_transfe
 		put_mark(&volumes->listed, volume_mark_of_holding(v));
 		v->is_behind = !lineage_descends(volume_mark_of_holding(v),
 						 get_mark(&volumes->expected, v->name));
-		if (v->is_empty || persistent_path(v->name)) /* no event tells of a folder */
+		/* no event reports changes of a folder */
+		if (v->is_empty || persistent_path(v->name))
 			list_again_by(volumes, volumes->step->now_ms + EMPTY_AGAIN_MS);
 	}
 	if (volumes->awaits_files)
@@ -416,7 +421,7 @@ static uint64_t begin_list(struct volume_report *volumes, int measures)
 {
 	struct transfer *what = arena_new(volumes->step->arena, sizeof(*what));
 
-	/* Only managers that were restored need the copies, and they begin a new session. */
+	/* Only restored managers need the list of copies, and they begin a new session. */
 	*what = (struct transfer){ TRANSFER_LIST, "",
 				   .as.list.has_copies = !measures && !volumes->has_sent_copies };
 	if (!measures)
@@ -440,7 +445,8 @@ static uint64_t begin_list(struct volume_report *volumes, int measures)
 
 void volume_report_pump(struct volume_report *volumes)
 {
-	/* Also while the node leaves: a slow stop may keep it for long. */
+	/* This also runs while the node leaves, because a slow stop may keep it in the swarm for
+	 * long. */
 	if (!volumes->is_wanted || volumes->engine->state != ENGINE_UP)
 		return;
 	if (volumes->sizing == SIZES_WANTED && !volumes->measure_job)

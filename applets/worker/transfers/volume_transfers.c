@@ -4,16 +4,17 @@
 #include "applets/lib/model/volume.h"
 
 enum {
-	QUIET_TRIES = 20, /* refusals that are not worth a report */
-	REST_MAX_MS = 20000, /* between two captures */
-	TOO_SLOW_MS = 300000, /* after a capture that froze the task for too long */
-	CHANGE_AGAIN_MS = 2500, /* the leader withdraws a failed one, if it gets the report */
+	QUIET_TRIES = 20, /* this many refusals are not reported */
+	REST_MAX_MS = 20000, /* the longest pause between two snapshots */
+	TOO_SLOW_MS = 300000, /* the pause after a snapshot that froze the task for too long */
+	CHANGE_AGAIN_MS = 2500, /* the leader withdraws a failed change, if it gets the report */
 	CHANGE_AGAIN_MAX_MS = 60000,
-	QUICK_DRAFT_MS = 5000, /* during a slower one, so much has changed that another follows */
-	QUICK_REDRAFT_MS = 600000, /* likewise for a later one, which mostly looks at files */
+	/* after a slower first draft, so much has changed that another draft follows */
+	QUICK_DRAFT_MS = 5000,
+	QUICK_REDRAFT_MS = 600000, /* the limit for a later draft, which mostly compares files */
 	LONG_DRAFT_MS = 60000,
 	DRAFTS_MAX = 3,
-	/* A leader of a lower level takes `is_full` for a failed copy, even after a success. */
+	/* A leader below this level treats `is_full` as a failed copy, even after a success. */
 	SHORTAGE_LEVEL = 8,
 };
 
@@ -35,7 +36,7 @@ int volume_transfers_is_resting(struct duties *duties, const struct transfer *x)
 	return t && t->phase == PHASE_RESTARTABLE;
 }
 
-/* A draft is of no single moment, so any container may run or start. */
+/* A draft need not be consistent, so any container may run or start during it. */
 int volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *d)
 {
 	const struct transfer *x = d->what;
@@ -105,17 +106,17 @@ static bool is_held_by(struct duties *duties, const struct transfer_assignment *
 	const struct transfer *x = d->what;
 	const bool sends_final = x->action == TRANSFER_SEND && transfer_is_final(x);
 
-	/* A job replaces the volumes' content, or reads their last state on this node. */
+	/* A running job replaces the volumes' content, or sends their final state from this
+	 * node. */
 	if (d->job && (d->is_change || sends_final))
 		return writers_mounts(duties->tasks, t, &x->volumes);
-	/* Of the others, only a change that is still to come holds tasks, and not after a
-	 * failure. */
+	/* Otherwise only a pending change holds tasks back, and not after it has failed. */
 	if (!d->is_change || d->is_over || d->has_failed)
 		return false;
 	if (!writers_mounts(duties->tasks, t, &x->volumes))
 		return false;
-	/* A change that waits for a running task holds no other task: that may be its
-	 * replacement. */
+	/* A change that waits for a running task holds back no other task, which may be the running
+	 * task's replacement. */
 	return !writers_block(duties->tasks, x);
 }
 
@@ -137,7 +138,8 @@ int volume_transfers_hold_task(struct duties *duties, const struct worker_task *
 	return t->phase == PHASE_READY && !is_checked;
 }
 
-/* Returns 1 if the marks of a check would hide that the volumes still need their content. */
+/* Returns 1 while a volume of the task must still be restored or cleared. A check would set marks
+ * that hide this. */
 int volume_transfers_await_content(struct duties *duties, const struct worker_task *t)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
@@ -156,7 +158,7 @@ void volume_transfers_needed(struct duties *duties, struct map *names)
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
 
-		/* A peer has the copy in its own folder, and needs no volume of that name. */
+		/* A node keeps a copy in a separate folder, and needs no volume of that name. */
 		if (x->action == TRANSFER_REMOVE ||
 		    (x->action == TRANSFER_FETCH && !transfer_is_move(x)))
 			continue;
@@ -203,7 +205,8 @@ void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignm
 
 		if (++d->drafts < DRAFTS_MAX && took_ms > quick_ms && !d->has_failed)
 			return;
-		/* The tasks stop now, and an unpacking that their end cancels would be lost. */
+		/* The tasks stop now. Start no further draft, because their end would cancel its
+		 * unpacking. */
 		d->due_ms = duties->step->now_ms + TOO_SLOW_MS;
 	}
 	if (ev->err == ERR_DENIED && (d->tries < QUIET_TRIES || d->has_failed))
@@ -232,14 +235,15 @@ void volume_transfers_change_ended(struct duties *duties, struct transfer_assign
 							       .task_id = copied.task_id,
 							       .generation = copied.generation } });
 	if (d->is_over || duties->engine->state != ENGINE_UP)
-		return; /* the engine's failure is not the volume's */
+		return; /* a failure of the engine is not a failure of the volume */
 	d->has_failed = 1;
 	d->due_ms = duties->step->now_ms +
 		    worker_backoff(duties->step, ++d->tries, CHANGE_AGAIN_MS, CHANGE_AGAIN_MAX_MS);
 	status_usage(duties->session, &(struct session_report){ .copied = &copied });
 }
 
-/* Neither a greedy peer nor a large volume may keep the task frozen most of the time. */
+/* Pauses after sending, so that neither frequent requests nor a large volume keep the task frozen
+ * most of the time. */
 static void rest_after_sending(struct duties *duties, struct transfer_assignment *d, int err)
 {
 	uint64_t ms =

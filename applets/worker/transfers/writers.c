@@ -34,7 +34,7 @@ struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t)
 	}
 	for (uint32_t i = 0; i < folders.count; i++)
 		names = strings_with(a, &names, folders.items[i].key);
-	/* Its owners' volumes are among these. */
+	/* These include the volumes of a sidecar's main containers. */
 	for (uint32_t i = 0; i < t->group_volumes.count && settings_of_container(c).shared_volumes;
 	     i++)
 		names = strings_with(a, &names,
@@ -87,7 +87,7 @@ static int is_idle_container(const struct worker_task *t)
 static int would_disturb_job(const struct transfer *x, const struct worker_task *t)
 {
 	if (x->action == TRANSFER_SEND &&
-	    !transfer_is_final(x)) /* it freezes the running containers */
+	    !transfer_is_final(x)) /* this job freezes the running containers */
 		return !is_idle_container(t) && !(t->running && t->pid > 0);
 	return x->action == TRANSFER_SEND || x->action == TRANSFER_REMOVE || !is_idle_container(t);
 }
