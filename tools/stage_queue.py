@@ -44,7 +44,7 @@ class Load:
         self.since = time.monotonic()
         ticks = [int(word) for word in Path("/proc/stat").read_text().split()[1:8]]
         _, nice, _, idle, iowait, _, _ = ticks
-        # Such work keeps a share even on a full machine, so only a part of it counts.
+        # Niced work gets a share even on a full machine, so only a part of it counts as spare time.
         self.spare, self.all = nice / 4 + idle + iowait, sum(ticks)
 
     def has_spare_time(self) -> bool:

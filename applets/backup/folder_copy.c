@@ -1,5 +1,5 @@
-/* Implements folder_copy.h. The table's names become names of files, so it may have no others than
- * those of a data folder. */
+/* Implements folder_copy.h. The names in the table become file names, so only those of a data
+ * folder's files are accepted. */
 #include "applets/backup/folder_copy.h"
 #include <errno.h>
 #include <string.h>

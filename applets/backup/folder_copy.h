@@ -20,7 +20,7 @@ enum copied_part { COPIED_NODE, COPIED_IDENTITY, COPIED_KEY, COPIED_PARTS };
 
 struct copied_file {
 	char name[32]; /* "snapshot-" and 16 digits fit */
-	uint64_t offset, size; /* in the text */
+	uint64_t offset, size; /* the file's position in the backup's text */
 };
 
 struct folder_copy {
@@ -29,8 +29,8 @@ struct folder_copy {
 	uint32_t count;
 };
 
-/* Reads the table into a. c borrows text. ERR_INVALID, without msg: these are not such files.
- * Other errors as sealed_read. */
+/* Reads the table into arena a. c borrows text. Returns ERR_INVALID, without msg, if the table does
+ * not list a data folder's files. Other errors are those of sealed_read. */
 [[nodiscard]] int folder_copy_open(struct folder_copy *c, struct sealed_reader *text,
 				   struct arena *a, struct errmsg *msg);
 /* Appends a whole file to out; if it is too large for that, out->failed is set. The caller wipes

@@ -5,8 +5,8 @@
 /* Makes the program's relocated constants read-only (RELRO), such as its tables of functions.
  * 0, or -1 with errno. */
 [[nodiscard]] int start_protect(void);
-/* Opens /dev/null on each standard descriptor that is closed, or the next file or socket would get
- * its number. Without that device, it takes the reading end of a pipe that has no writer, which
- * io/output.h treats alike. Comes first in the process. 0, or -1 with errno. */
+/* Opens /dev/null on each closed standard descriptor, so that the next file or socket does not get
+ * that number. Without /dev/null, it uses the read end of a pipe without a writer, which
+ * io/output.h treats the same way. Call it first in the process. Returns 0, or -1 with errno. */
 [[nodiscard]] int start_open_streams(void);
 #endif

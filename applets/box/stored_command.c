@@ -8,10 +8,10 @@
 
 #define DATA_DIR_OPTION	       "--data-dir"
 #define COMMANDS_WITH_DATA_DIR "backup doctor offsite restore"
-/* These choose their binary themselves (daemon/processes/program.h). */
+/* These commands choose their binary themselves (daemon/processes/program.h). */
 #define DAEMON_COMMANDS "init join manager worker"
-/* Packages and `machine` ask for the file's version. The others copy the file, or write its path
- * into links and units. */
+/* Packages and `machine` use --version to learn the installed file's version. The other commands
+ * copy that file, or write its path into links and units. */
 #define FILE_COMMANDS "--version --install daemon docker-socket"
 
 static bool means_installed_file(struct slice command, const char *next)
@@ -19,13 +19,14 @@ static bool means_installed_file(struct slice command, const char *next)
 	const struct applet *applet = applet_find(applets, command);
 
 	if (applet && (applet->flags & APPLET_HELPER))
-		return true; /* it has the version of the daemon that starts it */
+		return true; /* a helper must have the version of the daemon that starts it */
 	if (slice_is(command, "swarm"))
 		return words_have(DAEMON_COMMANDS, slice_of(next));
 	return words_have(DAEMON_COMMANDS, command) || words_have(FILE_COMMANDS, command);
 }
 
-/* After other commands, the option's name may be a word for a container. */
+/* Returns the data folder. Only some commands have --data-dir: after others, that word may be an
+ * argument for a container. */
 static const char *find_data_dir(struct slice command, char **words)
 {
 	const char *data_dir = DAEMON_DATA_DIR;

@@ -3,8 +3,8 @@
 #define SB_BOX_STORED_COMMAND_H
 #include "base/slice.h"
 
-/* Replaces this process by the node's stored binary, if there is one and the command does not mean
- * the installed file. command: an applet's name, or what stands in its place. words: the part of
- * argv that follows it. */
+/* Replaces this process with the node's stored binary, if there is one, unless the command needs
+ * the installed file. command: an applet's name, or an option such as --version. words: the rest of
+ * argv after the command. */
 void stored_command_run(struct slice command, char **words, char **argv);
 #endif

@@ -1,7 +1,9 @@
 /* Implements attempts.h. */
 #include "applets/dns/attempts.h"
 
-enum { REPEAT_PART = 5 }; /* of the timeout: with 5 s, a datagram is repeated at 1, 3 and 7 s */
+/* The first pause is the timeout divided by this. With 5 s, a datagram is repeated at 1, 3 and 7
+ * s. */
+enum { REPEAT_PART = 5 };
 
 static uint64_t earlier_ms(uint64_t a, uint64_t b)
 {
@@ -15,8 +17,9 @@ static uint64_t end_of_turn_ms(const struct forward *f, const struct attempt *a,
 							     f->timeout_ms - ATTEMPTS_EARLY_MS);
 }
 
-/* Returns until when the attempt keeps its question open. glibc asks twice from one socket, so it
- * takes an answer for two timeouts. A silent server does not hold back another one's error. */
+/* Returns the time until which the query waits for this attempt. glibc asks twice from one socket,
+ * so it accepts an answer for two timeouts. A silent server does not delay another server's
+ * error. */
 static uint64_t end_of_hope_ms(const struct attempts *all, const struct forward *f, uint32_t server)
 {
 	const struct attempt *a = &all->at[server];
@@ -88,7 +91,7 @@ void attempts_heard(struct forward *f, uint32_t server, uint64_t now_ms)
 	f->servers[server].is_silent = false;
 }
 
-/* A later server's answer must not outlast the failure of an earlier one. */
+/* A fallback server's answer must not stay in the cache after an earlier server has recovered. */
 uint32_t attempts_ttl_s(const struct forward *f, uint32_t server, const struct dns_reply *reply)
 {
 	for (uint32_t i = 0; i < server; i++) {

@@ -1,5 +1,5 @@
 /* Opens and closes the sockets at the node's gateways, as the netmap says. dns binds port 53 only
- * while the kernel lacks the rules that lead that port to NETMAP_DNS_PORT. */
+ * while the kernel lacks the rules that redirect that port to NETMAP_DNS_PORT. */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -109,7 +109,8 @@ void dns_open_listeners(struct dns_app *app)
 	for (struct map_entry *e = map_first(&app->listeners); e; e = map_next(e)) {
 		struct dns_listener *l = e->value;
 
-		/* The rules follow the bridge, so their time begins when the address exists. */
+		/* The redirect rules are added after the bridge, so the wait for them starts only
+		 * when the address exists. */
 		if (l->not_before_ms && !l->udp.events && !sock_is_local(ip_of_v4(l->address)))
 			l->not_before_ms = loop_now_ms(&app->loop) + DNS_RULES_MS;
 		waits |= open_listener(l, e->key.data);
@@ -133,8 +134,9 @@ static void want_listener(struct dns_app *app, uint32_t address, uint16_t port, 
 		l->udp.call = dns_datagram;
 		l->tcp.call = dns_accept;
 		l->udp.context = l->tcp.context = l;
-		/* The rules usually come in a moment, and a task may need the port meanwhile. But
-		 * after an upgrade, the containers depend on the port at once. */
+		/* Wait before binding port 53: the redirect rules usually appear in a moment, and a
+		 * task may need the port meanwhile. At the start, as after an upgrade, bind it at
+		 * once, because running containers depend on it. */
 		if (port == DNS_PORT && app->has_listened && !app->alone)
 			l->not_before_ms = loop_now_ms(&app->loop) + DNS_RULES_MS;
 		map_set(&app->listeners, slice_of(name), l);

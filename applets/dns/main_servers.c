@@ -10,12 +10,14 @@
 
 enum {
 	PROBE_EVERY_MS = 1000,
-	PROBE_FOR_MS = 300000, /* after the last question: an idle node sends nothing */
-	PROBE_SOCKET_MS = 60000, /* a socket keeps its source address, which the host may lose */
+	/* how long to probe after the last query, so that an idle node sends nothing */
+	PROBE_FOR_MS = 300000,
+	/* A probe socket's lifetime. A socket keeps its source address, which the host may lose. */
+	PROBE_SOCKET_MS = 60000,
 };
 
-/* Returns a socket that connects, or ERR_*. The sandbox has no call that gives an interface's
- * number. */
+/* Returns a socket that connects to a server with an IPv6 zone, or ERR_*. It binds to the device by
+ * name, because the sandbox allows no call that returns an interface's index. */
 static int connect_in_zone(const struct forward_server *server, int type)
 {
 	union sock_address to = sock_address_of(server->address, server->port);
@@ -24,7 +26,7 @@ static int connect_in_zone(const struct forward_server *server, int type)
 
 	if (fd < 0)
 		return ERR_LIMIT;
-	/* After an error here, connect fails. */
+	/* If setsockopt fails, connect fails too. */
 	if (slice_to_u64(slice_of(server->zone), UINT32_MAX, &number) < 0)
 		(void)setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, server->zone,
 				 sizeof(server->zone));
@@ -89,7 +91,7 @@ static void send_server_probe(struct loop_timer *t)
 		return;
 	if (!p->watch.events && dns_connect_server(p->app, p->server, 0, &p->watch) == 0)
 		p->opened_ms = now_ms;
-	if (p->watch.events) /* after an error, the next probe follows */
+	if (p->watch.events) /* an error is ignored: another probe follows */
 		(void)send(p->watch.fd, question, sizeof(question) - 1, MSG_NOSIGNAL);
 	loop_timer_set(&p->app->loop, t, now_ms + PROBE_EVERY_MS);
 }
@@ -106,6 +108,6 @@ void dns_probe_server(struct dns_app *app, uint32_t index, struct slice question
 	p->until_ms = loop_now_ms(&app->loop) + PROBE_FOR_MS;
 	if (!p->again.place)
 		send_server_probe(&p->again);
-	if (p->watch.events && question.len) /* after an error, the probes remain */
+	if (p->watch.events && question.len) /* an error is ignored: the probes continue */
 		(void)send(p->watch.fd, question.data, question.len, MSG_NOSIGNAL);
 }

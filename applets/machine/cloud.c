@@ -64,7 +64,7 @@ static struct slice key_material(const char *line)
 {
 	struct slice rest = slice_of(line);
 
-	(void)slice_cut(&rest, ' '); /* the type is part of the material, too */
+	(void)slice_cut(&rest, ' '); /* the base64 part contains the type, too */
 	return slice_trim(slice_cut(&rest, ' '));
 }
 
@@ -73,7 +73,8 @@ int cloud_is_same_key(const char *a, const char *b)
 	return key_material(a).len && slice_equal(key_material(a), key_material(b));
 }
 
-/* Returns the time from which the provider's "not found" is true, by the world's now_ms. */
+/* Returns the time from which the provider's "not found" can be trusted, on the clock of
+ * world->now_ms. */
 static uint64_t settled_at_ms(struct machine *m)
 {
 	int64_t asked_s = driver_number(m, CALL_TIME);
@@ -127,7 +128,7 @@ int cloud_settle(struct machine *m, const struct cloud_object *o, struct errmsg 
 	return 0;
 }
 
-/* Finds the mark of the secret in use: too short to help in guessing it. */
+/* Computes a hash of the secret in use, truncated so that it does not help to guess the secret. */
 static int find_secret_mark(struct machine *m, const char **mark, struct errmsg *msg)
 {
 	uint8_t hash[SHA256_LEN];
@@ -168,7 +169,7 @@ int cloud_create(struct machine *m, const struct cloud_object *o, struct errmsg 
 			return errmsg_set(msg, failure, "%s", why.text);
 		failure = request_object(m, o, &why);
 		if (failure < 0 && !driver_number(m, o->pending_key)) {
-			(void)machine_save(m, NULL); /* the first error counts */
+			(void)machine_save(m, NULL); /* the first error is reported */
 			return errmsg_set(msg, failure, "%s", why.text);
 		}
 		if (failure < 0)
@@ -200,13 +201,14 @@ int cloud_delete(struct machine *m, const struct cloud_object *o, struct errmsg 
 		return err;
 	err = cloud_insist(m, o->delete, msg);
 	if (err == 0 && find_secret_mark(m, &mark, NULL) == 0)
-		driver_set_text(m, SECRET_MARK, mark); /* this secret has shown its account */
+		driver_set_text(m, SECRET_MARK, mark); /* proven to be the right account */
 	if (err == ERR_NOT_FOUND)
 		err = accept_absence(m, msg);
 	if (err < 0)
 		return err;
 	tree_remove(m->config, arena_printf(m->arena, "Driver.%s", o->id_key));
-	/* A full disk must not stop a removal. The id that stays is merely deleted again. */
+	/* A full disk must not stop a removal. If the id stays in the config, the deletion is
+	 * merely repeated later. */
 	(void)machine_save(m, NULL);
 	return 0;
 }
@@ -218,8 +220,9 @@ int cloud_remove(struct machine *m, struct errmsg *msg)
 	return err < 0 ? err : cloud_delete(m, &m->driver->cloud->key, msg);
 }
 
-/* Decides for an account that has neither the server nor the key, and another secret. A config of
- * docker-machine or of the first release has no mark: then the address is the last witness. */
+/* Decides whether the objects are gone, when the secret differs from the recorded one and its
+ * account has neither the server nor the key. A config of docker-machine or of the first release
+ * has no SECRET_MARK. Then they count as gone unless the machine's address answers. */
 static int judge_empty_account(struct machine *m, struct errmsg *msg)
 {
 	const char *noun = m->driver->cloud->server.noun;
@@ -243,7 +246,7 @@ static int judge_empty_account(struct machine *m, struct errmsg *msg)
 	return 0;
 }
 
-/* Asks for the SSH key, which shows the right account. */
+/* Looks up the machine's SSH key. An account that has the key is the right account. */
 static int find_witness_key(struct machine *m, struct errmsg *msg)
 {
 	const struct cloud *cloud = m->driver->cloud;
@@ -277,7 +280,8 @@ int cloud_check_account(struct machine *m, struct errmsg *msg)
 		err = find_witness_key(m, msg);
 	if (err != ERR_NOT_FOUND)
 		return err;
-	/* Only now: those requests may have replaced a saved secret that is revoked. */
+	/* Hash the secret only now, because the requests above may have replaced a saved secret
+	 * that was revoked. */
 	err = find_secret_mark(m, &mark, msg);
 	if (err < 0 || strcmp(mark, driver_text(m, SECRET_MARK)) == 0)
 		return err;

@@ -1,17 +1,17 @@
 /* cloud.h - creates and deletes a machine's server and SSH key so that neither is ever lost. Pure.
  *
- * A driver describes its two objects; the rules are here:
+ * A driver describes its two objects, and this module applies these rules:
  *
  * - The config records the intent before the request (struct call's `pending`), and the id as soon
- *   as it is known. An object that is pending without an id is searched for; otherwise an object
- *   with the machine's name is another owner's.
- * - A provider may not know a new object at once. Until CLOUD_SETTLE_S after the last creating
- *   request, "not found" proves nothing: the question is repeated, and so is a deletion.
- * - Another account does not know the object either. So "not found" counts only with the secret
- *   that created the machine, or in an account that has the machine's SSH key.
+ *   as it is known. An object that is pending without an id is searched for. In any other case, an
+ *   object with the machine's name belongs to someone else.
+ * - A provider may not list a new object at once. Until CLOUD_SETTLE_S after the last create
+ *   request, "not found" proves nothing, so lookups and deletions are repeated.
+ * - Another account also answers "not found". So that answer is trusted only with the secret that
+ *   created the machine, or in an account that has the machine's SSH key.
  *
- * If the store does not say which account has created a machine, as with docker-machine's, it is
- * enough that the machine's address is silent.
+ * docker-machine's store does not record which account created a machine. In such a store, "not
+ * found" is trusted if the machine's address does not answer.
  */
 #ifndef SB_MACHINE_CLOUD_H
 #define SB_MACHINE_CLOUD_H
@@ -30,14 +30,16 @@ struct cloud_object {
 	const char *id_key, *pending_key; /* members of "Driver"; the id is a number or a text */
 	/* Requests the object with pending_key as the call's `pending`, and sets its id. */
 	cloud_step request;
-	/* Searches for the result of such a request, and sets its id. ERR_NOT_FOUND: only if a
-	 * complete list lacks it. */
+	/* Searches for the object that such a request created, and sets its id. Returns
+	 * ERR_NOT_FOUND only if a complete list lacks the object. */
 	cloud_step search;
 	/* Deletes the object with that id. ERR_NOT_FOUND: the provider does not know it. */
 	cloud_step delete;
-	/* Returns 1 if the object is the user's own, and stays. NULL: never. */
+	/* Returns 1 if the user provided the object, so that it must not be deleted. May be NULL if
+	 * that never happens. */
 	int (*is_borrowed)(const struct machine *m);
-	/* A text that shows a request in the first release, which lacks pending_key; or NULL. */
+	/* For configs of the first release, which lack pending_key: a member of "Driver" that is
+	 * set if the object was requested. May be NULL. */
 	const char *old_sign;
 };
 
@@ -45,9 +47,9 @@ struct cloud {
 	const char *name; /* "DigitalOcean" */
 	struct cloud_object server, key;
 	/*
-	 * Checks the secret and the settings against what the provider offers, and fills in those
-	 * that the user has left open. It does not use the machine's name, and creates nothing: so
-	 * it runs once for all machines of a command. msg names the flag at fault.
+	 * Checks the secret and the settings against what the provider offers, and fills in the
+	 * settings that the user has omitted. It does not use the machine's name and creates
+	 * nothing, so it runs once for all machines of a command. msg names the wrong flag.
 	 */
 	cloud_step choose;
 	/* Asks for the machine's SSH key, own or borrowed. ERR_NOT_FOUND: the account lacks it. */
@@ -55,10 +57,11 @@ struct cloud {
 	/* Finds the secret that requests use now. ERR_DENIED: there is no secret. */
 	int (*secret)(struct machine *m, const char **value, struct errmsg *msg);
 	struct rate_limit rate_limit;
-	/* Only an order shows where a server can be. So a swarm's first server is ordered alone,
-	 * and is the `neighbour` of the others (machine.h). */
+	/* True if only ordering a server shows where the provider has capacity. Then a swarm's
+	 * first server is ordered alone, and is the `neighbour` of the others (machine.h). */
 	bool is_placed_by_order;
-	/* For rest.h: "/v2"; the member of a page that announces another; the largest page. */
+	/* For rest.h: the URL prefix, such as "/v2"; the JSON member that announces a next page;
+	 * and the maximum page size. */
 	const char *prefix, *next_page;
 	int page_size;
 };
@@ -67,22 +70,25 @@ struct cloud {
 int cloud_has_id(const struct machine *m, const struct cloud_object *o);
 /* Returns 1 if the provider has the object, or may have it, and `rm` must delete it. */
 int cloud_may_exist(const struct machine *m, const struct cloud_object *o);
-/* Returns 1 if that is so for the server or the key; 0 for a driver without a cloud. */
+/* Returns 1 if cloud_may_exist is true for the server or the key; 0 for a driver without a
+ * cloud. */
 int cloud_has_objects(const struct machine *m);
 /* Returns "droplet 9", or "droplet NAME" without an id, in m's arena. */
 const char *cloud_describe(const struct machine *m, const struct cloud_object *o);
 
-/* Returns the config's member that identifies a request; if it is empty, makes a random one. */
+/* Returns the request's idempotency token from the config member `key`. Creates a random one if the
+ * member is empty. */
 const char *cloud_request_token(struct machine *m, const char *key);
-/* Like machine_make_key, but never ERR_NOT_FOUND: for a search. */
+/* Like machine_make_key, but never returns ERR_NOT_FOUND, which a search would mistake for a
+ * missing object. */
 [[nodiscard]] int cloud_public_key(struct machine *m, const char **text, struct errmsg *msg);
 /* Compares two lines of public keys without their comments, which providers change. */
 int cloud_is_same_key(const char *a, const char *b);
 
 /* Repeats the step while it returns ERR_NOT_FOUND and the machine's objects are new. */
 [[nodiscard]] int cloud_insist(struct machine *m, cloud_step step, struct errmsg *msg);
-/* Learns the result of a request without an answer. Afterwards the object has an id, or has not
- * been created. Errors of its search. */
+/* Finds out whether an unanswered request created the object. Afterwards the object either has an
+ * id or does not exist. Errors are those of its `search`. */
 [[nodiscard]] int cloud_settle(struct machine *m, const struct cloud_object *o, struct errmsg *msg);
 /* Makes sure that the object exists once, and saves its id. Errors of its steps. */
 [[nodiscard]] int cloud_create(struct machine *m, const struct cloud_object *o, struct errmsg *msg);
@@ -94,7 +100,8 @@ int cloud_is_same_key(const char *a, const char *b);
 /* Deletes the server, then the key: a driver's `remove`. */
 [[nodiscard]] int cloud_remove(struct machine *m, struct errmsg *msg);
 
-/* Checks that the user has a valid secret of the account that has or had the machine's objects.
- * ERR_AMBIGUOUS: it may be another account's. 0 for a driver without a cloud. */
+/* Checks that the user's secret is valid, and belongs to the account that has or had the machine's
+ * objects. Returns ERR_AMBIGUOUS if it may belong to another account, and 0 for a driver without a
+ * cloud. */
 [[nodiscard]] int cloud_check_account(struct machine *m, struct errmsg *msg);
 #endif

@@ -14,7 +14,7 @@
 #   machine                     the command's name, for messages
 # shellcheck disable=SC2154 # those variables
 
-# Exists from the line "@restart" until the host has started again.
+# This file exists from the time the script prints "@restart" until the host has rebooted.
 restart_flag=/run/machine-new-kernel
 
 # put PATH MODE TEXT: writes the file if it has another content. Do not call it in a pipeline, where
@@ -29,7 +29,8 @@ put() {
 	changed=1
 }
 
-# Both quote each line of their argument as one word: for a unit file, and for a shell.
+# These two functions quote each line of their argument as one word: for a unit file, and for a
+# shell.
 for_unit() { printf %s "$1" | sed 's/[\\"]/\\&/g; s/%/%%/g; s/.*/"&"/' | tr '\n' ' '; }
 for_shell() { printf %s "$1" | sed "s/'/'\\\\''/g; s/.*/'&'/" | tr '\n' ' '; }
 
@@ -54,8 +55,8 @@ allow() {
 	done
 }
 
-# From version 10 on, the RHEL family has the engine's netfilter modules in a package that nothing
-# installs. Its archives drop old kernels: then only a new kernel helps.
+# From version 10 on, the RHEL family has the engine's netfilter modules in a package that is not
+# installed by default. Its repositories drop old kernels, so a new kernel may have to be installed.
 modules() {
 	case " $ID ${ID_LIKE:-} " in *' amzn '*) return ;; *' rhel '*|*' centos '*|*' ol '*) ;; *) return ;; esac
 	case ${VERSION_ID:-} in [1-9][0-9]*) ;; *) return ;; esac
@@ -143,7 +144,8 @@ ${environment:+export $(for_shell "$environment")}"
 	rc-update -q add docker default
 }
 
-# $undo has the old files until the engine has started: an interrupted run leaves it.
+# $undo keeps the old files until the engine has started. An interrupted run leaves that folder
+# behind.
 configure() {
 	folder=/etc/systemd/system/docker.service.d undo=/run/machine-undo
 	settings=/etc/conf.d/docker
@@ -188,7 +190,8 @@ provision() {
 		die "the host trusts another authority: remove $PWD/ca.pem there, or see '$machine adopt --help'"
 	# dockerd refuses a flag whose setting is in its file, too.
 	! grep -qs '"labels"' daemon.json || options=$(printf %s "$options" | sed /=provider=/d)
-	# Later the zones are the administrator's, who may have restricted the port.
+	# Change the interfaces' zones only on the first run. Later, the administrator may have
+	# restricted the port there.
 	[ ! -f ca.pem ] || addresses=
 	allow "$port/tcp"
 	configure

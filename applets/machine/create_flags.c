@@ -214,7 +214,8 @@ static const char *path_of_setting(struct machine *m, const struct setting *s)
 	return strchr(s->key, '.') ? s->key : arena_printf(m->arena, "Driver.%s", s->key);
 }
 
-/* flag, variable: their texts, or NULL. An empty flag counts, but no empty variable. */
+/* flag, variable: their values, or NULL. An empty flag is stored, but an empty variable is
+ * ignored. */
 static void take_text(struct cli *cli, struct machine *m, const struct setting *s, const char *flag,
 		      const char *variable)
 {

@@ -8,10 +8,11 @@ const struct command *create_flags_command(struct arena *a, const struct command
 					   const struct driver *driver);
 /* Stores the settings that are the same for all names of the command. */
 void create_flags_take(struct cli *cli, struct machine *m);
-/* Stores the settings that differ for the name number `index`. Errors of host_values_take. */
+/* Stores the per-host settings for the command's machine name at `index`. Errors are those of
+ * host_values_take. */
 [[nodiscard]] int create_flags_take_own(struct cli *cli, struct machine *m, uint32_t index,
 					struct errmsg *msg);
-/* Refuses a flag that would make --resume look elsewhere for what exists: prints why, and returns
- * CLI_FAILED. */
+/* Refuses a flag that would make --resume look for the existing server in another place. In that
+ * case it prints the reason and returns CLI_FAILED. */
 [[nodiscard]] int create_flags_check_fixed(struct cli *cli, struct machine *m);
 #endif

@@ -9,10 +9,10 @@ struct host_values_place {
 };
 
 /*
- * Stores m's value of a setting with SETTING_EACH. given: the flag's values; without any, the
- * setting's variable counts. One value serves all names, else there must be one for each. Commas
- * separate values, too, except in a key's path. ERR_INVALID with msg: another number of values, an
- * empty one among several, or a number that is no port.
+ * Stores m's value of a setting with SETTING_EACH. given: the flag's values; if it is empty, the
+ * setting's environment variable is used. There must be one value for all machine names, or one for
+ * each. Commas also separate values, except in a key's path. Returns ERR_INVALID with msg for a
+ * wrong number of values, an empty value among several, or an invalid port.
  */
 [[nodiscard]] int host_values_take(struct machine *m, const struct setting *s, struct strings given,
 				   struct host_values_place place, struct errmsg *msg);

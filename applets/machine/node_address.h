@@ -12,7 +12,8 @@
 #include <stdbool.h>
 #include "applets/machine/machine.h"
 
-/* Returns true if the provider's firewall keeps the machine's node to its private address. */
+/* Returns true if the provider's firewall lets other nodes reach the machine only at its private
+ * address. */
 bool node_address_is_confined(const struct machine *m);
 /* Returns the address for a swarm that spans networks: the public address, unless the node is
  * confined. */

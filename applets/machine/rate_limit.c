@@ -3,7 +3,8 @@
 
 #include "base/timefmt.h"
 
-/* A longer queue than the jobs of a command can make: the clock was set back. */
+/* The jobs of a command cannot queue for longer than QUEUE_MAX_MS. A longer wait means that the
+ * clock was set back. */
 enum { QUEUE_MAX_MS = 600000, NUMBER_MAX = 32 };
 
 static int64_t read_whole_at_ms(struct machine *m, const char *path)
@@ -12,7 +13,7 @@ static int64_t read_whole_at_ms(struct machine *m, const char *path)
 	int64_t at_ms = 0;
 
 	buf_init(&text, NUMBER_MAX);
-	/* Without a file, or with a damaged one, the allowance is whole. */
+	/* If the file is missing or damaged, the full burst is available. */
 	if (m->world->read_file(m->world, path, NUMBER_MAX, &text, NULL) == 0)
 		(void)slice_to_i64(buf_slice(&text), &at_ms);
 	buf_done(&text);

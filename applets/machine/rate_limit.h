@@ -1,8 +1,8 @@
 /* rate_limit.h - keeps the requests of all commands of a store below a provider's rate limit. Pure.
  *
  * Each request reserves its time in the file STORE/cache/NAME.pace, which holds the time at which
- * the allowance is whole again. So the jobs of one `create`, and commands that run side by side,
- * share one allowance.
+ * the full burst is available again. So the jobs of one `create`, and commands that run at the same
+ * time, share one limit.
  */
 #ifndef SB_MACHINE_RATE_LIMIT_H
 #define SB_MACHINE_RATE_LIMIT_H

@@ -111,7 +111,8 @@ static int read_given_binary(struct machine *m, const char *path, struct release
 	return err < 0 || fits_host(buf_slice(out), build) ? err : ERR_NOT_FOUND;
 }
 
-/* A file that the user has not named may be left from another release. */
+/* Reads the binary beside this program, and checks its version, because it may be left over from
+ * another release. */
 static int read_neighbour(struct machine *m, struct release_build build, struct buf *out,
 			  struct errmsg *msg)
 {

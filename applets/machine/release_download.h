@@ -13,22 +13,23 @@
 /* What a host needs. */
 struct release_build {
 	const char *processor; /* as `uname -m` names it */
-	enum version_build wanted; /* the release's name for BUILD_OPENSSL ends with -openssl */
-	bool is_required; /* the other build must not take its place */
+	/* the preferred build; for BUILD_OPENSSL, the file's name ends with -openssl */
+	enum version_build wanted;
+	bool is_required; /* true if the other build is not acceptable */
 };
 
 /* Checks the values of --swarm-binary: each is a swarmbox, or a folder. ERR_INVALID with msg. */
 [[nodiscard]] int release_download_check(struct world *w, struct arena *a, struct strings given,
 					 struct errmsg *msg);
 /*
- * Reads a binary that fits into out (at most BINARY_MAX bytes).
- * It is the first of: a file in `given`; swarmbox-linux-ARCH in a folder in `given`; this program;
- * swarmbox-linux-ARCH of this version beside it. Within `given`, and within the other two places,
- * the wanted build comes first.
+ * Reads a binary that suits the host into out (at most BINARY_MAX bytes). It uses the first of: a
+ * file in `given`; swarmbox-linux-ARCH in a folder in `given`; this program; swarmbox-linux-ARCH of
+ * this version beside this program. Within `given`, and within the other two places, the wanted
+ * build comes first.
  *
- * With msg: ERR_NOT_FOUND (none of them; msg names the file to get), ERR_UNSUPPORTED (no release
- * has that processor), ERR_CORRUPT (the file differs from SHA256SUMS beside it, or from its name),
- * ERR_STALE (the one beside this program has another version).
+ * Errors, with msg: ERR_NOT_FOUND (no candidate; msg names the file to get), ERR_UNSUPPORTED (no
+ * release for that processor), ERR_CORRUPT (the file does not match the SHA256SUMS beside it, or
+ * its name), ERR_STALE (the file beside this program has another version).
  */
 [[nodiscard]] int release_download_read(struct machine *m, struct release_build build,
 					struct strings given, struct buf *out, struct errmsg *msg);

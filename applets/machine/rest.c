@@ -97,7 +97,8 @@ int rest_list_paced(struct machine *m, const char *target, const char *member,
 		if (err < 0)
 			return err == ERR_NOT_FOUND ? ERR_INVALID : err;
 		const struct tree *items = tree_find(answer, member);
-		/* The address in `next` is not used: it could lead the token elsewhere. */
+		/* The URL in `next` is not followed, because that could send the token to another
+		 * host. */
 		const struct tree *next = tree_find(answer, cloud->next_page);
 
 		if (!items || items->type != JSON_ARRAY)

@@ -38,7 +38,7 @@ void rest_take_id(struct machine *m, const char *id_key, const struct tree *obje
  * page. Never ERR_NOT_FOUND, so that a missing list does not look like a missing element. */
 [[nodiscard]] int rest_list(struct machine *m, const char *target, const char *member,
 			    const struct tree **first, struct errmsg *msg);
-/* The same for a list with a rate limit of its own, which replaces the cloud's. */
+/* Like rest_list, for a list whose own rate limit replaces the cloud's. */
 [[nodiscard]] int rest_list_paced(struct machine *m, const char *target, const char *member,
 				  const struct rate_limit *limit, const struct tree **first,
 				  struct errmsg *msg);

@@ -59,8 +59,9 @@ node() {
 	echo "@node $($program info --format '{{.Swarm.NodeID}}')"
 }
 
-# Prints the id and the role of the node that the host already is. It may be restarting. A stopped
-# node starts without the service, which opens a port, and later takes over.
+# Prints the id and the role of the node that this host already is, waiting if it is restarting. A
+# stopped node is started directly, because the system service would open a port. The service takes
+# over later.
 standing() {
 	is_node || return 0
 	$program info >/dev/null 2>&1 || $program manager --foreground=false >/dev/null 2>&1 || :
@@ -86,7 +87,8 @@ release() {
 	die "$why"
 }
 
-# Prints the IPv6 address of a manager whose own is IPv4. A new node reports it within seconds.
+# Prints the second, IPv6 address of a manager whose main address is IPv4. A new node reports it
+# within seconds.
 second() {
 	for _attempt in $(seq 25); do
 		a=$($program node inspect -f '{{.Description.SwarmboxSecondAddress}}' self) || :
@@ -95,7 +97,7 @@ second() {
 	done
 }
 
-# A custom image may leave the private interface without its address.
+# Checks that the host has the address. A custom image may leave the private interface unconfigured.
 holds() { grep -qFw "$1" /proc/net/fib_trie || echo @lacking yes; }
 
 # Prints each node as ID=ADDRESS, and whether the swarm encrypts.

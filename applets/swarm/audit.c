@@ -55,7 +55,8 @@ static int write_audit_log(struct cli *cli, const struct json *array, enum rows_
 	return 0;
 }
 
-/* As cli_time, but also takes days, as in 7d, and a date, which begins in UTC like the table's. */
+/* Like cli_time, but also accepts days, as in 7d, and a date. A date begins at midnight UTC,
+ * because the table shows UTC. */
 static int read_audit_time(struct cli *cli, const char *text, const char **out)
 {
 	struct slice rest = slice_of(text);
@@ -68,7 +69,8 @@ static int read_audit_time(struct cli *cli, const char *text, const char **out)
 	return cli_time(cli, text, out, NULL);
 }
 
-/* The log has the requests that Compose's commands send. */
+/* Translates filters for Compose commands. The log records the stack requests that those commands
+ * send. */
 static void translate_actions(const struct strings *filters)
 {
 	static const char *const actions[][2] = {

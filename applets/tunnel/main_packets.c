@@ -26,8 +26,8 @@ union segment_control {
 
 /* ---- to other nodes ---- */
 
-/* The kernel refuses a run whose datagrams need fragments, or whose interface cannot compute
- * checksums. */
+/* Sends a run's datagrams one by one. The kernel refuses a whole run if its datagrams need
+ * fragmenting, or if the interface cannot compute checksums. */
 static void send_run_singly(const struct packets *p, struct packets_run *run)
 {
 	struct mmsghdr messages[OFFLOAD_SEGMENTS_MAX];
@@ -215,7 +215,7 @@ void packets_flush(struct packets *p)
 
 /* ---- opening ---- */
 
-/* A kernel refuses the offloads that it does not know. The first call only asks for one. */
+/* A kernel refuses the offloads that it does not know. The first ioctl only tests for support. */
 static void choose_offloads(struct packets *p, int fd)
 {
 	p->join.may_join = ioctl(fd, TUNSETOFFLOAD, (unsigned long)TUN_SPLITS_UDP) == 0;
@@ -314,7 +314,8 @@ int packets_open(struct packets *p, struct loop *loop, struct tunnel *t, struct 
 	t->send = queue_datagram;
 	t->deliver = join_packet;
 	t->context = p;
-	/* Its buffers need a right that the process gives up. Until it is bound, it has no port. */
+	/* Open the IPv6 socket now, because its buffer sizes need a capability that the process
+	 * later drops. It uses no port until it is bound. */
 	(void)watch_packets(p, &p->wires[IP_V6], tune_wire(p, sock_open(IP_V6, SOCK_DGRAM)), NULL);
 	err = watch_packets(p, &p->wires[IP_V4], open_wire(p, msg), msg);
 	if (err == 0)

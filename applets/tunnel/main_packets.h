@@ -14,8 +14,8 @@
 #include "io/sock.h"
 
 enum {
-	PACKETS_READS = 64, /* from the device, before other events get their turn */
-	PACKETS_RUNS = 64, /* sent with one system call */
+	PACKETS_READS = 64, /* device reads before other events get their turn */
+	PACKETS_RUNS = 64, /* runs sent with one system call */
 	PACKETS_RECEIVES = 16, /* runs received with one system call */
 	PACKETS_RUN_BYTES = 65487, /* the largest UDP payload in both families */
 	PACKETS_OUT_BYTES = 2 * PACKETS_RUN_BYTES,
@@ -34,7 +34,7 @@ struct packets {
 	struct tunnel *tunnel;
 	struct loop_watch device, wires[IP_FAMILIES];
 	int is_ipv6_bound;
-	enum ip_family family; /* of the waiting runs */
+	enum ip_family family; /* the IP family of the queued runs */
 	int has_gso;
 	unsigned run_count;
 	size_t out_bytes;
@@ -51,7 +51,7 @@ struct packets {
 			       struct errmsg *msg);
 /* Opens the port for IPv6, too, unless it is open. 0, or ERR_IO with msg. */
 [[nodiscard]] int packets_bind_ipv6(struct packets *p, struct errmsg *msg);
-/* Sends what waits. Call it before the loop sleeps. */
+/* Sends the queued datagrams. Call it before the loop sleeps. */
 void packets_flush(struct packets *p);
 /* Closes what is open, which removes the device. */
 void packets_close(struct packets *p);

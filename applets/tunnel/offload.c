@@ -126,8 +126,8 @@ static uint16_t begin_checksum(const uint8_t *ip, size_t n)
 	return add_to_checksum(add_to_checksum(0, ip + IPV4_ADDRESSES, 8), rest, sizeof(rest));
 }
 
-/* Completes a checksum whose field holds the sum of what is not among the n bytes. UDP reads 0 as
- * "no checksum", so that sum is written in its other form. */
+/* Completes a checksum over n bytes, whose field already holds the sum of the other bytes (the
+ * pseudo header). UDP reads 0 as "no checksum", so 0 is written as 0xffff. */
 static void finish_checksum(uint8_t *start, size_t n, size_t offset)
 {
 	uint16_t sum = (uint16_t)~add_to_checksum(0, start, n);
@@ -252,7 +252,8 @@ static size_t find_tcp_data(const uint8_t *packet, size_t n)
 	return data >= INNER_TCP + TCP_BYTES && data < n ? data : 0;
 }
 
-/* The kernel checks no sum of a joined packet, and a segment may have come damaged to its node. */
+/* Verifies the checksums before joining. The kernel verifies none in a joined packet, and a segment
+ * may have been damaged before it entered the tunnel. */
 static bool is_intact_segment(const uint8_t *packet, size_t n)
 {
 	const uint8_t *ip = packet + INNER_IP;

@@ -18,13 +18,13 @@ enum {
 	OFFLOAD_SEGMENTS_MAX = 64, /* the kernel's limit for UDP */
 };
 
-/* Some kernels accept an offload, and then lose its packets without an error. These functions know
- * them by their release, as uname(2) gives it. */
+/* Some kernels accept an offload, and then lose its packets without an error. These functions
+ * recognize such kernels by their release, as uname(2) gives it. */
 
-/* Returns true if it may lose joined datagrams. Before 6.8.5 they do not reach a VXLAN socket, and
- * some releases up to 6.10 refuse the frame. */
+/* Returns true if the kernel may lose joined datagrams. Before 6.8.5 they do not reach a VXLAN
+ * socket, and some releases up to 6.10 refuse the frame. */
 bool offload_loses_joined(const char *release);
-/* Returns true if it may damage the datagrams of a socket's UDP_SEGMENT: 7.0 to 7.1.4 do so with
+/* Returns true if the kernel may damage datagrams sent with UDP_SEGMENT. 7.0 to 7.1.4 do so with
  * some network cards. */
 bool offload_damages_runs(const char *release);
 
@@ -43,19 +43,19 @@ struct offload_sink {
 struct offload_join {
 	struct offload_sink sink; /* receives frames */
 	int may_join; /* the kernel splits UDP datagrams */
-	int may_join_tcp; /* it also takes a large TCP packet in VXLAN */
-	size_t len; /* private, as are the following: bytes of the packet */
+	int may_join_tcp; /* the kernel also accepts a large TCP packet in VXLAN */
+	size_t len; /* the packet's length in bytes; private from here on */
 	size_t header_bytes, segment_bytes; /* of each joined packet */
 	uint32_t count;
 	uint8_t frame[OFFLOAD_OPTIONS + OFFLOAD_FRAME_MAX];
 };
 
-/* Adds an IPv4 packet of n bytes, which is also its header's length. Consecutive UDP datagrams with
- * the same ends and size become one frame. Their checksums are not checked. If they have the
- * intact segments of a TCP stream, the frame is one datagram with one large segment. */
+/* Adds an IPv4 packet of n bytes; n must equal the length in its header. Consecutive UDP datagrams
+ * with the same endpoints and size become one frame. Their checksums are not checked. If they carry
+ * intact segments of one TCP stream, the frame is one datagram with one large segment. */
 void offload_join_add(struct offload_join *j, const uint8_t *packet, size_t n);
 /* Passes on the frame that is still open. */
 void offload_join_flush(struct offload_join *j);
-/* Returns true if the sink has got such a large segment. */
+/* Returns true if a frame that the sink received is a joined TCP segment. */
 bool offload_is_joined_tcp(struct slice frame);
 #endif

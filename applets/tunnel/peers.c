@@ -9,7 +9,7 @@
 
 enum {
 	SLOTS_MAX = 65536,
-	/* After so many reviews without a message from a peer, all its sessions have ended. */
+	/* After this many reviews without a message from a peer, all its sessions have ended. */
 	QUIET_REVIEWS = TUNNEL_REJECT_MS / TUNNEL_REVIEW_MS + 1,
 	/* With more peers, the answers to greetings would look like a flood. */
 	GREETED_MAX = TUNNEL_HANDSHAKES_MAX / 2,
@@ -109,7 +109,7 @@ static int parse_peer_key(const char *text, struct noise_key *key, uint32_t *nea
 	return err;
 }
 
-/* path: its netmap_path. */
+/* Adds or updates the node's peer. path: the node's netmap_path. */
 static void set_peer(struct tunnel *t, const struct netmap_node *node, struct ip path,
 		     const struct noise_key *key, uint32_t nearby, uint64_t now_ms)
 {
@@ -163,8 +163,8 @@ static int lists_key(const struct netmap_node *node, const struct noise_key *wan
 	       memcmp(&key, wanted, sizeof(key)) == 0;
 }
 
-/* The other nodes have ceased to know the former key. Behind NAT, the node must contact those that
- * have forgotten where it is. */
+/* Switches to the new key, once the other nodes have dropped the previous one. Behind NAT, this
+ * node must then contact those that have forgotten its endpoint. */
 static void use_next_key(struct tunnel *t, uint64_t now_ms)
 {
 	if (memcmp(&t->identity.open, &t->next.open, sizeof(t->next.open)) == 0)
@@ -178,7 +178,8 @@ static void use_next_key(struct tunnel *t, uint64_t now_ms)
 	}
 }
 
-/* The swarm's heartbeat does not count: only the operator knows how soon this router forgets. */
+/* Sets the NAT keepalive period from the node's own heartbeat setting. The swarm's heartbeat is not
+ * used, because only the operator knows how soon this node's router forgets a mapping. */
 static void set_nat_period(struct tunnel *t, uint32_t heartbeat_ms, uint64_t now_ms)
 {
 	const uint32_t before_ms = t->nat_ms;
@@ -243,9 +244,10 @@ void tunnel_count(struct tunnel *t, const struct device_traffic *traffic)
 		p->endpoint = (struct tunnel_endpoint){ traffic->endpoint, traffic->port };
 }
 
-/* A host without a hardware clock may boot with an earlier time, and its handshakes then pass for
- * repeated ones. So the time of a peer's last handshake ends with its sessions. The kernel forgets
- * it only with the peer. A node behind NAT begins the handshakes itself. */
+/* A host without a hardware clock may boot with an earlier time, and its handshakes then look like
+ * replays. So the time of a peer's last handshake is cleared when its sessions have ended. The
+ * kernel clears that time only if the peer is removed. A node behind NAT skips this, because it
+ * begins the handshakes itself. */
 static void review_quiet_peer(struct tunnel *t, struct tunnel_peer *p, int is_heard)
 {
 	p->quiet_reviews = is_heard ? 0 : p->quiet_reviews + 1;
@@ -306,7 +308,8 @@ static void restore_endpoint(struct tunnel *t, const struct saved_endpoint *save
 	p->endpoint.port = (uint16_t)bytes_get(saved->port, sizeof(saved->port));
 }
 
-/* The kernel sends a keepalive, and so begins a handshake, when a peer gets a period for them. */
+/* Setting a keepalive period makes the kernel send a keepalive at once, which begins a
+ * handshake. */
 static void greet_kernel_peer(struct tunnel *t, const struct tunnel_peer *p)
 {
 	t->tell(t->context, &(struct device_peer){ .key = p->key.bytes,

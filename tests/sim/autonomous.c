@@ -41,7 +41,7 @@ void autonomous_show(struct scenario *s, char *const *args)
 	host->identity.store_count = 0;
 }
 
-/* Only the last line breaks, so that a worker that follows a part of the text is noticed. */
+/* Damages only the last line, to catch a worker that uses a part of the damaged text. */
 void autonomous_damage(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);

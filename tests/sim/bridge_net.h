@@ -10,6 +10,6 @@ struct bridge_net {
 	char id[32]; /* the swarm's id of the network */
 	char subnet[IP_TEXT_MAX], gateway[IP_TEXT_MAX]; /* of IPv4 */
 	int is_internal;
-	int is_miscounted; /* it "has active endpoints" until the engine restarts */
+	int is_miscounted; /* removal fails with "has active endpoints" until the engine restarts */
 };
 #endif

@@ -1,8 +1,8 @@
 /* bucket.h - restic's repositories in a scenario, and the invariants of backups off site. Pure.
  *
- * A worker gets only the passwords of its own services. The managers list only snapshots that
- * were saved whole. No pruning follows a failure, or takes a volume's last snapshot, or data that
- * a remaining state needs, unless the operator has given it up.
+ * A worker gets only the passwords of its own services. The managers list only snapshots that were
+ * saved completely. Pruning never follows a failure. It never deletes a volume's last snapshot, or
+ * data that a remaining state needs, unless the operator has given that data up.
  */
 #ifndef SB_TESTS_SIM_BUCKET_H
 #define SB_TESTS_SIM_BUCKET_H
@@ -10,16 +10,17 @@
 
 /* Runs TRANSFER_BACKUP. Returns its error, or writes its report. */
 [[nodiscard]] int bucket_run(struct host *host, const struct transfer *x, struct buf *out);
-/* The step "dumps are whole, hanging, failing or truncated"; the load of the last kind fails after
+/* The step "dumps are whole, hanging, failing or truncated". Loading a truncated dump fails after
  * it has written a part. */
 void bucket_change_dumps(struct scenario *s, char *const *args);
 /* Returns 1 if the job is a dump that does not end yet. */
 int bucket_is_hanging(const struct sim *sim, const struct transfer *x);
-/* "volume * is too busy to capture": each job with that one fails, until the step names another. */
+/* The step "volume * is too busy to capture": each job with this volume fails, until the step names
+ * another volume. */
 void bucket_make_busy(struct scenario *s, char *const *args);
-/* "folder * is too large to capture": until the step names another. */
+/* The step "folder * is too large to capture". It lasts until the step names another folder. */
 void bucket_make_huge(struct scenario *s, char *const *args);
-/* "all images have the VOLUME *". The second returns that path, or NULL. */
+/* The step "all images have the VOLUME *". bucket_image_volume returns that path, or NULL. */
 void bucket_declare_volume(struct scenario *s, char *const *args);
 const char *bucket_image_volume(const struct sim *sim);
 /* "containers of * cannot read restored files", like a database's next major version. */

@@ -1,5 +1,5 @@
-/* Implements check_affinity.h. It reads the label itself, so that it shares no mistake with the
- * product's reader. A set of hosts has a bit for each. */
+/* Implements check_affinity.h. It parses the needs label itself, so that it shares no bug with the
+ * product's parser. A set of hosts is a bit mask. */
 #include "check_affinity.h"
 #include <string.h>
 #include "check_tasks.h"
@@ -12,18 +12,21 @@
 
 enum { STEADY_US = 2 * SECOND, REBALANCE_S = 15 };
 
-/* A service with the label. */
+/* A service that has the needs label. */
 struct needy {
 	struct needy *next;
 	const char *id, *name, *project;
-	const char *wishes; /* all that the next members were read from */
+	const char *wishes; /* the spec values from which the next members were parsed */
 	struct strings shared, data, constraints;
-	int has_other_filter; /* such as a device: it may fit no node */
+	/* another placement filter, such as a device, which may exclude every node */
+	int has_other_filter;
 	int is_wanted, needs_host, needs_network, asks_for_copies;
-	int has_host_key; /* as a single, it needs its host */
-	const struct host *needed; /* NULL: it is not held, or has not run with its need */
-	const struct host *needed_before; /* before it got replicas; or NULL */
-	const struct host *target; /* of its project's move, while that lasts; or NULL */
+	int has_host_key; /* with one replica, the service needs its host */
+	/* the host that it needs, or NULL if it is not held to one, or has not run with its need */
+	const struct host *needed;
+	/* the host that it needed before it got replicas, or NULL */
+	const struct host *needed_before;
+	const struct host *target; /* the target of its project's current move, or NULL */
 	uint64_t freed_us; /* when a user last changed or removed a neighbour in a held party */
 	uint64_t needed_us; /* when `needed` last changed */
 	uint64_t template_us; /* when an update last had to replace its containers */
@@ -42,7 +45,8 @@ struct placed_task {
 struct requirements {
 	struct needy *services;
 	struct placed_task *tasks;
-	uint64_t lift_versions[HOSTS]; /* of the node, in the last request for a lift */
+	/* each node's version in the last request to lift its needs */
+	uint64_t lift_versions[HOSTS];
 	unsigned lifted;
 };
 
@@ -264,7 +268,8 @@ static unsigned find_admitted_hosts(const struct sim *sim, const struct needy *n
 	return hosts;
 }
 
-/* waiting: the bits for a task that has no node. */
+/* Returns the hosts that have a task of the service. waiting: the bits to add for a task without a
+ * node. */
 static unsigned find_task_hosts(struct sim *sim, const struct needy *n, unsigned waiting)
 {
 	unsigned hosts = check_affinity_hosts(sim, n->id);
@@ -347,7 +352,8 @@ static int runs_older_template(const struct sim *sim, const struct needy *n,
 	return c != NULL;
 }
 
-/* A service that runs already gets a need, or has not left its host while the need was lifted. */
+/* Records the needed host of a running service that has just got a need, or has stayed on its host
+ * while the need was lifted. */
 static void notice_needed_host(struct sim *sim, struct needy *n)
 {
 	const unsigned hosts = check_affinity_hosts(sim, n->id);
@@ -361,7 +367,8 @@ static void notice_needed_host(struct sim *sim, struct needy *n)
 		set_needed(sim, n, host);
 }
 
-/* Returns the hosts to which a rebalancing may take a service that needs another. */
+/* Returns the hosts to which a rebalance may move a service that needs another host: those of its
+ * neighbours. */
 static unsigned find_gathering_hosts(struct sim *sim, const struct needy *n)
 {
 	unsigned hosts = 0;

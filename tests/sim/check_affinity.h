@@ -1,27 +1,29 @@
 /* check_affinity.h - the invariants of a project's placement, in seeds and scenarios. Pure.
  *
- * They know the operator's specs and commands, the engines and the disks, and what `node ls` and
- * `service ps` show. They read no home, no set and no other record of the managers.
+ * The checks know the operator's specs and commands, the engines and the disks, and what `node ls`
+ * and `service ps` show. They read no home, no set and no other record of the managers. A need is a
+ * setting that depends on the host. Neighbours are services that must run on the same host.
  *
- * No service runs away from a host that it needs. That is the host on which it has run with the
- * need. Allowed are:
- *   - a service with a constraint, or with data: the judge has the rules of data;
+ * A service with a need stays on the host on which it has run with that need. The exceptions are:
+ *   - a service with a constraint, or with data: the judge checks the rules for data;
  *   - a task that is placed after `node rm` of that host, or while a drain has lifted the needs;
  *   - the target of its project's move, which it needs from then on;
  *   - after `service rebalance` of that service, a neighbour's host;
  *   - the return to the host that it needed before it had replicas;
  *   - a task that was placed before the service had run there.
  *
- * No neighbours run apart, and no replicas that need a network of their host. Allowed are:
+ * Neighbours run on one host, and so do replicas that need a network of their host. The exceptions
+ * are:
  *   - a container on a host that is cut off, or whose daemon or engine fails;
- *   - a container that has got its signal to stop, or that a user has paused;
+ *   - a container that has received its stop signal, or that a user has paused;
  *   - APART_MAX_S seconds beyond that, for a move;
- *   - neighbours that had tasks, data or needed hosts in two places when they became neighbours,
- *     or when a move took the need of one along, and left that of another project;
+ *   - neighbours that had tasks, data or needed hosts in two places when they became neighbours, or
+ *     when a move took the need of one along, and left that of another project;
  *   - neighbours whose constraints or devices leave them no common node, or exclude the host that
  *     holds one of them;
  *   - neighbours with copied data, if one of them has a constraint: each keeps its own copy.
- * The last three excuses end when all have run on one host.
+ *
+ * The last three exceptions end when all neighbours have run on one host.
  */
 #ifndef SB_TESTS_SIM_CHECK_AFFINITY_H
 #define SB_TESTS_SIM_CHECK_AFFINITY_H
@@ -35,16 +37,18 @@ void check_affinity_look(struct sim *sim);
 void check_affinity_asked(struct sim *sim, struct slice target);
 void check_affinity_changed(struct sim *sim, const struct change *change);
 void check_affinity_start(struct host *host, const struct container *c);
-/* Returns 1 if one of the last three excuses holds for the service. */
+/* Returns 1 if one of the last three exceptions above applies to the service. */
 int check_affinity_is_parted(const struct sim *sim, const char *service_id);
-/* Returns the service's project if that is a whole; else NULL. */
+/* Returns the service's project if that project is placed as a unit, or else NULL. */
 const char *check_affinity_whole(const struct sim *sim, const char *service_id);
 int check_affinity_has_neighbours(const struct sim *sim, const char *service_id);
-/* Lends check_wholes.c a count that lasts as long as the service; NULL: it has no needs. */
+/* Returns a counter for check_wholes.c that lives as long as the service, or NULL if the service
+ * has no needs. */
 int *check_affinity_split_s(struct sim *sim, const char *service_id);
 /* Returns 1 if the service or a neighbour has needed its host at some time. */
 int check_affinity_was_held(const struct sim *sim, const char *service_id);
-/* Returns 1 if a user has changed or removed such a neighbour since the task was placed. */
+/* Returns 1 if a user has changed or removed a neighbour that needed its host, since the task was
+ * placed. */
 int check_affinity_was_freed(const struct sim *sim, const struct task *t);
 /* Returns 1 during a drain that has lifted the needs of the host. */
 int check_affinity_is_lifted(const struct host *host);

@@ -82,7 +82,8 @@ static void check_claims(struct host *host, const struct route_records *routes)
 	arena_done(&a);
 }
 
-/* The claims above read the same index on both sides. */
+/* Compares the index `definers` with a full scan. check_claims cannot, because it uses the index on
+ * both sides. */
 static void check_definers(struct host *host)
 {
 	const struct state *s = &host->manager->state;
@@ -157,7 +158,7 @@ static bool are_equal_reports(const struct affinity_report *a, const struct affi
 	       a->has_neighbours == b->has_neighbours;
 }
 
-/* Each fresh answer costs a study of its project, so this asks only for one service of few. */
+/* Each fresh answer requires analysing a whole project, so only a few services are checked. */
 static void check_kept_view(struct host *host)
 {
 	const struct kept_view *kept = &host->manager->api.placement;

@@ -16,7 +16,7 @@
 #include "witness.h"
 
 enum {
-	NEWS_S = 10, /* the leader may need so long to learn of an end, or of a silent node */
+	NEWS_S = 10, /* how long the leader may need to learn of an exit, or of a silent node */
 	PAUSE_EVERY_S = 17,
 	PAUSE_S = 35,
 	WATCHED_MAX = 32,
@@ -25,11 +25,15 @@ enum {
 
 static struct watched_service {
 	char id[ID_LEN + 1];
-	int64_t lacking_s, calm_s; /* the second: of these, after the last fault */
+	/* seconds without enough containers: in all, and since the last fault */
+	int64_t lacking_s, calm_s;
 	int64_t unnamed_s;
-	int64_t noticed_s; /* with no container at all, and only a notice of this leader: */
-	uint64_t term, life; /* each restore of one backup gives the same term */
-	uint64_t working; /* containers, at the last look */
+	/* seconds with no container at all, and only a notice from this leader */
+	int64_t noticed_s;
+	/* That leader's term and process. The term alone repeats after each restore of the same
+	 * backup. */
+	uint64_t term, life;
+	uint64_t working; /* the number of working containers at the last check */
 } watched[WATCHED_MAX];
 
 /* Returns the leader's list, or NULL without a leader that answers. */
@@ -148,14 +152,16 @@ static int is_end_withheld(struct sim *sim, const struct service *s)
 	return 0;
 }
 
-/* Runs about volumes part managers for long, and replace them. The leader then first waits for the
- * other managers, and after that for the nodes whose news those have relayed. */
+/* Returns how long the leader may need to learn of a change. Runs about volumes partition and
+ * replace managers for a long time. The leader then waits first for the other managers, and then
+ * for the nodes that reported through them. */
 static int64_t news_s_of(const struct sim *sim)
 {
 	return sim->plan.has_volumes && sim->plan.hosts > 1 ? 2 * NEWS_S : NEWS_S;
 }
 
-/* What `health` says about roll-outs or copies does not tell that replicas are missing. */
+/* Demands that `health` reports the missing replicas. A problem about a rollout or a copy is not
+ * enough. */
 static void demand_naming(struct sim *sim, struct watched_service *w, const struct service *s,
 			  const struct json *problems)
 {
@@ -207,13 +213,14 @@ static void watch_services(struct sim *sim, struct arena *a)
 		if (working >= wanted)
 			continue;
 		(void)snprintf(w->id, sizeof(w->id), "%s", s->meta.id); /* it fits */
-		/* A service that was scaled down to its containers was whole between two looks. */
+		/* A service that was scaled down to its working containers was complete between two
+		 * checks. */
 		for (const struct watched_service *o = before; o < before + WATCHED_MAX; o++) {
 			if (strcmp(o->id, w->id) == 0 && o->working < wanted)
 				*w = *o;
 		}
 		w->working = working;
-		/* A roll-out may lack one replica after the other. */
+		/* A rollout may lack one replica after another. */
 		w->calm_s =
 			sim->faults || is_end_withheld(sim, s) || (working && is_rolling_out(s)) ?
 				0 :
@@ -295,7 +302,7 @@ static int has_home_left(struct sim *sim, const char *id)
 	return host && host->exited;
 }
 
-/* Returns 1 if tasks were let at a volume of this name on several hosts. */
+/* Returns 1 if tasks were allowed to use a volume of this name on several hosts. */
 static int has_rival_data(const struct sim *sim, const char *id)
 {
 	const struct volume *v = state_find(&sim->checks.shadow, OBJECT_VOLUME, id);
@@ -340,7 +347,8 @@ static int lacks_last_copy(struct sim *sim, const struct volume *v)
 	return has_home_left(sim, v->meta.id) || check_volumes_is_behind(sim, v);
 }
 
-/* Returns 1 for what no healing undoes, and the users of these runs leave as it is. */
+/* Returns 1 for a problem that healing the faults does not remove, and that the simulated users do
+ * not fix. */
 static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *p)
 {
 	const struct state *state = &sim->checks.shadow;
@@ -358,7 +366,8 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 		return check_affinity_is_parted(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "project-copy")) /* it follows from the operator's files */
 		return 1;
-	/* So does this, or from where the data is. The drill checks that the forecast is right. */
+	/* This follows from the operator's files, or from where the data is. The drill checks that
+	 * the forecast is right. */
 	if (problem_has(p, "rule", "failover"))
 		return problem_has(p, "severity", "notice") || count_fit_nodes(state) < 2 ||
 		       strstr(json_text(a, p, "text"), "could be older than " COPY_AGE_LABEL);
@@ -384,7 +393,8 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 		       has_rival_data(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "volume-missing"))
 		return check_volumes_is_behind(sim, v) || has_home_left(sim, v->meta.id);
-	/* A failover that a host could not unpack is named for an hour: the next may fail, too. */
+	/* A failover that a host could not unpack is reported for an hour, because the next may
+	 * fail, too. */
 	if (problem_has(p, "rule", "volume-move"))
 		return !v->move && (sim->plan.has_volumes ||
 				    map_find(&sim->checks.not_unpacked, slice_of(v->name)));

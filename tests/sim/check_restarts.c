@@ -1,5 +1,5 @@
-/* Implements check_restarts.h. It judges by the specs, and not by the managers' permission, which
- * may be wrong itself. */
+/* Implements check_restarts.h. It uses the specs, and not the managers' permission to restart,
+ * which may itself be wrong. */
 #include "check_restarts.h"
 #include <string.h>
 #include "applets/manager/state/group.h"
@@ -7,7 +7,8 @@
 #include "check_affinity.h"
 #include "applets/lib/model/settings.h"
 
-/* Docker's back-off allows ten restarts in a minute. Each has an end, a start and a health. */
+/* Docker's back-off allows ten restarts in a minute. Each logs an exit, a start and a health
+ * status. */
 enum { ENTRIES_PER_MINUTE_MAX = 30 };
 
 void check_restarts_entry(struct sim *sim, const struct change *change,

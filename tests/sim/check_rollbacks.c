@@ -1,5 +1,5 @@
-/* Implements check_rollbacks.h. It judges by what tasks have done, and not by the managers' note of
- * the last good version. Its keys in checks.services begin with the service's id. */
+/* Implements check_rollbacks.h. It uses what tasks have done, and not the managers' record of the
+ * last working version. Its keys in checks.services begin with the service's id. */
 #include "check_rollbacks.h"
 #include <string.h>
 #include "applets/manager/orchestrate/last_good.h"

@@ -47,7 +47,7 @@ static int is_project_split(const struct sim *sim, const char *project)
 	const struct project_record *r = state_project(&sim->checks.shadow, project);
 	unsigned hosts = 0;
 
-	if (r && r->move && r->move->state == PROJECT_MOVING) /* that gathers it */
+	if (r && r->move && r->move->state == PROJECT_MOVING) /* the move reunites it */
 		return 0;
 	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_SERVICE); e;
 	     e = map_next(e)) {
@@ -60,7 +60,8 @@ static int is_project_split(const struct sim *sim, const char *project)
 	return (hosts & (hosts - 1)) != 0;
 }
 
-/* Without a leader that answers, nothing is hidden. */
+/* Returns 1 if the leader's `health` does not report the split project. Returns 0 if no leader
+ * answers. */
 static int is_project_hidden(struct sim *sim, const char *project)
 {
 	struct buf health;

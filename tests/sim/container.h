@@ -20,12 +20,12 @@ struct container {
 	uint64_t mark; /* the client's mark in the spec */
 	enum life state;
 	enum health health;
-	int is_paused, exit_code, app, image_version; /* the last two: see images.h */
+	int is_paused, exit_code, app, image_version; /* for app and image_version, see images.h */
 	uint64_t started_us;
-	uint64_t ended_us, started_ns, ended_ns; /* the last two by its host's clock */
+	uint64_t ended_us, started_ns, ended_ns; /* the times in ns are by the host's clock */
 	uint64_t measured_us; /* when its usage was last asked for */
-	int64_t cpu_ns; /* what it had used then */
-	unsigned starts, is_restarted_alone; /* its worker had no session */
+	int64_t cpu_ns; /* its CPU time at measured_us */
+	unsigned starts, is_restarted_alone; /* alone: restarted while its worker had no session */
 	unsigned life; /* life of the process that started it */
 	int unasked; /* the process that started it had already ended */
 	int disowned; /* the start succeeded, but the engine reported an error */
@@ -36,11 +36,12 @@ struct container {
 	char targets[CONTAINER_VOLUMES][TEXT]; /* where they are mounted */
 	int is_read_only[CONTAINER_VOLUMES];
 	int volume_count;
-	uint64_t grace_us; /* of a stop that names no time */
+	uint64_t grace_us; /* the grace period of a stop request without a timeout */
 	uint64_t stop_us; /* from the signal to its end; see stops.h */
 	int hangs; /* no signal ends it before stop_us, or ever if that is 0 */
 	uint64_t told_us; /* when this run was told to end; 0 = never */
-	unsigned told_life, killed_life; /* its daemon's life then, and at that stop's SIGKILL */
+	/* its daemon's `life` at told_us, and at that stop's SIGKILL */
+	unsigned told_life, killed_life;
 	int is_hidden; /* the engine does not know it, but its process may run */
 	int was_fenced; /* its worker has kept a fence for it */
 	char listens[TEXT]; /* its variable LISTEN, see container_steps.h */

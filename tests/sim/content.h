@@ -5,18 +5,19 @@
 
 enum { COPY_VOLUMES = 128 }; /* of one set; tests/bench/steps.c needs 100 */
 
-/* The last write stands for the whole content; NULL: it is empty. */
+/* One write, linked to the earlier ones. The last write represents the whole content, and NULL an
+ * empty volume. */
 struct write {
 	const struct write *before;
 	uint64_t at_us; /* when it was acknowledged */
-	int is_start; /* the first of a container's run */
+	int is_start; /* the first write of a container's run */
 	int is_outside; /* no task has made it */
 	uint64_t runs; /* containers that have started on this content */
 	int is_imported; /* it is an archive's whole content */
 	int is_torn; /* a part of a dump, whose load has not succeeded */
 };
 
-/* What an import has put beside a volume. */
+/* The previous content that an import has set aside. */
 struct displaced {
 	const struct displaced *earlier;
 	uint64_t generation; /* of the import */
@@ -27,16 +28,18 @@ struct displaced {
 struct content {
 	const char *name;
 	const struct write *last;
-	uint64_t mark, step, line; /* 0: it has none */
-	uint64_t identity; /* of its folder */
+	uint64_t mark, step, line; /* the version counters, each 0 if it is not set */
+	uint64_t identity; /* identifies the volume's folder */
 	uint64_t created_us;
 	int is_shared;
 	uint64_t options; /* volume_digest */
 	char stack[64]; /* the label of the mount that has created it, or "" */
 	const struct displaced *displaced;
 	uint64_t returned_to; /* the generation of the last ARCHIVE_FORMER, plus 1 */
-	const struct memfs_tree *files; /* only in a copy, and if the run has files (compose/) */
-	const struct memfs_tree *store; /* likewise, those of model/tracked.h */
+	/* the files; set only in a copy, and if the run has files (compose/) */
+	const struct memfs_tree *files;
+	/* the store of model/tracked.h; like `files`, only in a copy */
+	const struct memfs_tree *store;
 };
 
 /* A folder of DATA/copies. */

@@ -1,8 +1,8 @@
 /* contents.h - what the simulated machines have in their volumes and copies. Pure.
  *
- * Content is a history of writes, which knows nothing of the product's generations. A container
- * writes when it starts, each second, and after each capture. So no copy has all while it runs,
- * unless its host is idle.
+ * Content is a history of writes, independent of the product's generations. A container writes when
+ * it starts, each second, and after each capture. So no copy has all writes while the container
+ * runs, unless its host is idle.
  */
 #ifndef SB_TESTS_SIM_CONTENTS_H
 #define SB_TESTS_SIM_CONTENTS_H
@@ -12,7 +12,8 @@
 void contents_init(struct sim *sim);
 void contents_done(struct sim *sim);
 
-/* Return NULL if it is absent. host and folder may be NULL. */
+/* These two return the host's volume or copy, or NULL if it is absent. host and folder may be
+ * NULL. */
 struct content *contents_find(const struct host *host, const char *name);
 struct content_copy *contents_copy(const struct host *host, const char *folder);
 /* Returns 1 if a container of the host mounts the volume. runs: only running containers count. */
@@ -29,30 +30,33 @@ void contents_notice(struct host *host, const struct transfer *x);
 /* Gives the volume the files of `copied`, which may be NULL. */
 void contents_unpack(struct host *host, const char *name, const struct content *copied);
 
-/* The engine creates the volume if it does not exist, and removes it. */
+/* These two simulate the engine: it creates the volume if it does not exist, or removes it. */
 struct content *contents_create(struct host *host, const char *name);
 void contents_remove(struct host *host, const char *name);
 /* Somebody outside the swarm fills a volume. */
 void contents_fill(struct host *host, const char *name);
 /* As `docker system prune --volumes`, for one volume. Returns 0 if a container runs on it. */
 int contents_prune(struct host *host, const char *name);
-/* The same, by the operator. */
+/* Like contents_prune, but tells the judge that the operator has deleted the volume. */
 int contents_delete(struct host *host, const char *name);
-/* A container starts. */
+/* Records the writes of a container that starts. */
 void contents_started(struct host *host, const struct container *c);
 /* The container acknowledges a write to each of its volumes, if it can. */
 void contents_write(struct host *host, const struct container *c);
-/* The same for a dump, on whose data so many containers had started. */
+/* Like contents_write, for loading a dump. runs: the number of containers that had started on the
+ * dump's data. */
 void contents_load(struct host *host, const struct container *c, uint64_t runs, int is_torn);
 /* Adds a volume to a copy. */
 void contents_capture(struct host *host, struct content *volume, struct content_copy *copy);
 void contents_store(struct host *host, const char *folder, const struct content_copy *copy);
-/* Returns an archive's whole content, on which so many containers had started. */
+/* Returns the write that represents an imported archive. runs: the number of containers that had
+ * started on its data. */
 struct write *contents_import(struct host *host, uint64_t runs);
 /* As TRANSFER_STAGE: stores an archive's content in the folder of that id, and returns it. */
 struct content *contents_stage(struct host *host, const char *name, const char *id);
-/* To be called each second: as the daemon, removes the copies that the worker has long not kept. */
+/* Removes the copies that the worker has not needed for a long time, as the daemon does. Call it
+ * each second. */
 void contents_sweep(struct host *host);
-/* `to` is the same machine as a new node: it has the volumes, but no copies. */
+/* Gives `to`, the same machine as a new node, the volumes of `from`, but not its copies. */
 void contents_inherit(struct host *to, struct host *from);
 #endif

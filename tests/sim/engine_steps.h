@@ -3,26 +3,26 @@
 #define SB_TESTS_SIM_ENGINE_STEPS_H
 #include "scenario.h"
 
-/* It refuses connections, and its containers go on. */
+/* The engine refuses connections, and its containers keep running. */
 void engine_steps_stop(struct scenario *s, char *const *args);
-/* It ends its containers, and refuses connections for 12 s. */
+/* The engine stops its containers, and refuses connections for 12 s. */
 void engine_steps_restart(struct scenario *s, char *const *args);
-/* The same, and it returns with live-restore. */
+/* Like engine_steps_restart, but the engine comes back with live-restore enabled. */
 void engine_steps_turn_live_restore_on(struct scenario *s, char *const *args);
-/* It restarts with live-restore, and knows only the containers of its other store. */
+/* The engine restarts with live-restore, and knows only the containers of its other store. */
 void engine_steps_switch_store(struct scenario *s, char *const *args);
-/* The operator ends the processes of the containers that it does not know. */
+/* The operator kills the processes of the containers that the engine does not know. */
 void engine_steps_kill_hidden(struct scenario *s, char *const *args);
-/* It answers no request that changes a container. */
+/* The engine answers no request that changes a container. */
 void engine_steps_ignore_changes(struct scenario *s, char *const *args);
-/* It answers no new request, but sends events: so does Docker during its shutdown, while systemd
- * holds its socket. */
+/* The engine answers no new request, but sends events. Docker does so during its shutdown, while
+ * systemd holds its socket. */
 void engine_steps_take_no_calls(struct scenario *s, char *const *args);
-/* It refuses to remove any of its present networks until the step that restarts it. */
+/* The engine refuses to remove any of its present networks until a step restarts it. */
 void engine_steps_miscount(struct scenario *s, char *const *args);
-/* Prints its networks, with their subnets. */
+/* Prints the engine's networks, with their subnets. */
 void engine_steps_show_networks(struct scenario *s, char *const *args);
-/* It reports the version args[1], such as 26 or 29.8. */
+/* The engine reports the version args[1], such as 26 or 29.8. */
 void engine_steps_set_version(struct scenario *s, char *const *args);
 /* Ends each of these faults. */
 void engine_steps_start(struct scenario *s, char *const *args);

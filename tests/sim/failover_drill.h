@@ -1,5 +1,7 @@
-/* failover_drill.h - loses one host while all else works, and lets the judge hold the swarm to its
- * forecast and to the copies' interval (judge/promises.c). Pure. */
+/* failover_drill.h - switches one host off while everything else works. Pure.
+ *
+ * The judge then checks that the swarm keeps to its forecast and to the copies' interval
+ * (judge/promises.c). */
 #ifndef SB_TESTS_SIM_FAILOVER_DRILL_H
 #define SB_TESTS_SIM_FAILOVER_DRILL_H
 #include "sim.h"

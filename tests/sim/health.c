@@ -7,7 +7,7 @@
 #include "applets/lib/model/answer.h"
 #include "applets/lib/model/health_answer.h"
 
-/* The judge cannot wait for further steps. */
+/* Computes the whole answer at once, because the judge cannot wait for further steps. */
 static void write_whole_health(struct call *c, struct buf *out)
 {
 	struct view_health h;
@@ -56,8 +56,8 @@ static struct manager *begin_leaders_turn(struct sim *sim, struct api_context *t
 	return m;
 }
 
-/* The checks look for the problems of services and volumes. So each project's entry gives way to
- * its details, whose worst severity it must have. */
+/* The checks look for the problems of services and volumes. So each project's entry is replaced by
+ * its details. The entry must have the worst severity among them. */
 static void write_flat_health(struct sim *sim, struct arena *a, struct slice text, struct buf *out)
 {
 	const struct json *root = NULL;

@@ -8,6 +8,6 @@
 [[nodiscard]] int health_of_leader(struct sim *sim, struct buf *out);
 /* Returns 1 if a leader answers, and says that the volume would fail over if its home were lost. */
 int health_predicts_failover(struct sim *sim, const char *volume);
-/* The same for a manager that knows only the committed state. */
+/* Like health_of_leader, for a manager that knows only the committed state. */
 void health_of_committed(struct sim *sim, struct buf *out);
 #endif

@@ -35,7 +35,7 @@ struct stored_image {
 struct image_store {
 	struct stored_image *images;
 	int is_containerd, has_users;
-	unsigned apps; /* a bit for each that it has ever had */
+	unsigned apps; /* a bit for each app that the store has ever had */
 };
 
 static int app_of_name(struct slice name)
@@ -95,7 +95,7 @@ static struct stored_image *find_stored_image(struct host *host, struct slice ke
 	return NULL;
 }
 
-/* origin: makes the id of containerd's store, where each load writes another manifest. */
+/* origin: varies the id in containerd's store, where each load writes another manifest. */
 static struct stored_image *store_image(struct host *host, int app, int version, int origin)
 {
 	struct image_store *store = host->engine.store;

@@ -8,13 +8,13 @@
 
 enum { AGING_US = 2 * SECOND, AGING_ROUNDS = 5, CUT_US = 5 * SECOND };
 
-/* Of the one scenario that runs. */
+/* The plan of the scenario that is running. */
 static struct {
 	bool is_aging_due, is_aging;
-	uint64_t level; /* of the aged data */
+	uint64_t level; /* the level of the aged data */
 	uint64_t faults_left;
-	uint64_t struck_term; /* of the last leader that has failed */
-	uint64_t seen_index; /* of the last change */
+	uint64_t struck_term; /* the term of the last leader that has failed */
+	uint64_t seen_index; /* the log index of the last change */
 } planned;
 
 /* ---- the state of level 6 ---- */
@@ -216,7 +216,8 @@ void migrations_stepped(struct host *host, const struct event *ev, struct effect
 		return;
 	planned.struck_term = m->raft.hard.term;
 	planned.faults_left--;
-	/* At once the change is mostly lost; a little later it is committed. */
+	/* After an immediate failure the change is usually lost. After a slightly later one it is
+	 * committed. */
 	sim_at_host(host, 0, rng_below(&sim->rng, 4) * 200 * US, strike_leader, NULL);
 }
 

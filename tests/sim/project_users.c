@@ -18,11 +18,12 @@
 enum {
 	BODY_MAX = 1 << 16,
 	TRIES_MAX = 100,
-	STILL_S = 40, /* without a new container, the swarm is at rest */
+	STILL_S = 40, /* the swarm has settled after this long without a new container */
 	REST_MAX_S = 300,
-	PATIENCE_S = 30, /* of the operator, from one way out to the next */
+	PATIENCE_S = 30, /* how long the operator waits between two remedies */
 	DRILL_S = 40,
-	HOME_WAIT_S = 120, /* of a project with data, but without a copy */
+	/* how long a project with data, but without a copy, waits for its home */
+	HOME_WAIT_S = 120,
 };
 
 enum { SHOP_APP, SHOP_DB, SHOP_WEB, SHOP_JOB, BLOG_APP, BLOG_DB, WATCH_AGENT, WATCH_UI, MEMBERS };
@@ -63,7 +64,7 @@ void project_users_plan(struct sim *sim)
 	are_plain = rng_chance(&sim->rng, 1, 2);
 	p->workers = p->hosts == 1 ? 3 : 1;
 	p->faults_us = sim_between(sim, 60, p->hosts == 1 ? 180 : 80) * SECOND;
-	/* Hosts that fail all the time would excuse all neighbours. */
+	/* Hosts that fail all the time would exempt all neighbours from the checks. */
 	if (rng_chance(&sim->rng, 1, 2)) {
 		sim->options[OPT_ERROR] = sim->options[OPT_HANG] = sim->options[OPT_CRASH] = 0;
 		sim->options[OPT_DISK_DIES] = sim->options[OPT_SESSION] = 0;
@@ -180,7 +181,7 @@ static void put_member_labels(struct sim *sim, struct json_writer *w, int member
 	json_close_object(w);
 }
 
-/* mark: a new one replaces the containers. */
+/* mark: a new value makes the service replace its containers. */
 static const char *member_template(struct arena *a, int member, uint64_t mark)
 {
 	const struct shape *s = &shapes[member];
@@ -490,7 +491,7 @@ static void wait_for_rest(struct sim *sim)
 	}
 }
 
-/* or_staged: also a successor, beside which the old task still runs. */
+/* or_staged: also counts a replacement task beside which the old task still runs. */
 static int has_waiting_task(const struct sim *sim, const struct service *s, int or_staged)
 {
 	struct state_tasks it;
@@ -643,8 +644,8 @@ static unsigned hosts_of_member(const struct sim *sim, int member)
 	return check_affinity_hosts(sim, find_member(sim, member)->meta.id);
 }
 
-/* The singles that need nothing must run on one host, and with the project's data if that is on
- * one host. The data of a service with a constraint does not call the project to its host. */
+/* The services with one replica and no needs must run on one host. If the project's data is on one
+ * host, it must be the same host. */
 static void check_gathered(struct sim *sim, int member)
 {
 	unsigned singles = 0, data = 0;

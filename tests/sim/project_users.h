@@ -4,7 +4,7 @@
 #define SB_TESTS_SIM_PROJECT_USERS_H
 #include "sim.h"
 
-/* Makes this such a run. */
+/* Makes this a run about projects. */
 void project_users_plan(struct sim *sim);
 void project_users_start(struct sim *sim);
 /* Returns 1 if the container is of the projects' job. */
@@ -12,7 +12,7 @@ int project_users_is_job(const struct container *c);
 /* Phase 2, before the operator acts: checks that the swarm comes to rest, and that `health` names
  * each service whose task waits. */
 void project_users_rest(struct sim *sim);
-/* Phase 2, each second: takes the way out for a neighbour that cannot follow. */
+/* Phase 2, each second: does what an operator would for a neighbour that cannot follow. */
 void project_users_follow(struct sim *sim);
 /* Phase 2: runs the `compose move` that a warning of `health` names. */
 void project_users_answer(struct sim *sim, const char *warning);

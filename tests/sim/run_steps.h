@@ -3,13 +3,15 @@
 #define SB_TESTS_SIM_RUN_STEPS_H
 #include "scenario.h"
 
-/* args: a number of requests, perhaps after "link". The last of them takes effect without an
- * answer. Then the command dies, or goes on without a connection. */
+/* args: a number of requests, optionally after the word "link". The last of these requests takes
+ * effect, but gets no answer. Then the command dies or, with "link", continues without a
+ * connection. */
 void run_steps_lose_client(struct scenario *s, char *const *args);
 /* Leaves only the output of commands to compare. */
 void run_steps_hide_events(struct scenario *s, char *const *args);
 /* args: a seed. Engines, jobs and disks take random times, in place of their shortest. */
 void run_steps_draw_times(struct scenario *s, char *const *args);
-/* Plays a step that takes no time after a delay, also in the middle of a command. */
+/* Schedules a step that takes no time to be played after a delay, even in the middle of a
+ * command. */
 void run_steps_put_off(struct scenario *s, uint64_t delay_us, char *const *words, int count);
 #endif

@@ -7,7 +7,7 @@
 #define SB_TESTS_SIM_STOPS_H
 #include "scenario.h"
 
-enum { STOPS_KILL_WAIT_US = 12 * SECOND }; /* so long Docker waits for the effect of its kill */
+enum { STOPS_KILL_WAIT_US = 12 * SECOND }; /* how long Docker waits for its kill to take effect */
 
 /* Tells a running container to end, and kills it after grace_us. Returns 1 if it has ended. */
 int stops_signal(struct host *host, struct container *c, uint64_t grace_us);
@@ -17,8 +17,8 @@ void stops_release(struct host *host);
  * all other checks still apply. */
 void stops_start_forgotten(struct sim *sim);
 
-/* Steps. The first two concern the containers that run now. args: an image, and seconds; an image;
- * a host. */
+/* Scenario steps. The first two apply to the containers that run now. Their args are: an image and
+ * seconds; an image; a host. */
 void stops_make_slow(struct scenario *s, char *const *args);
 void stops_make_hang(struct scenario *s, char *const *args);
 void stops_end_hung(struct scenario *s, char *const *args);

@@ -24,7 +24,7 @@ struct changed_table {
 
 static struct changed_table changed[CHANGED_MAX];
 static uint32_t changed_count;
-static uint32_t old_level; /* with which the hosts begin */
+static uint32_t old_level; /* the level with which the hosts begin */
 
 static void make_writable(void *at, size_t bytes)
 {

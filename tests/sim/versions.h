@@ -27,7 +27,7 @@ void versions_install(struct host *host, uint32_t level);
 /* To be called when the host's process starts. An older binary refuses a newer data folder;
  * then this returns 0, and the operator of a random run installs a newer binary. */
 int versions_boot(struct host *host);
-/* Switch to the tables of the host's binary, and back. */
+/* These two switch to the tables of the host's binary, and back. */
 void versions_enter(const struct host *host);
 void versions_leave(const struct host *host);
 

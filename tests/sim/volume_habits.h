@@ -16,15 +16,15 @@ enum habit {
 	HABIT_GIVE_UP,
 	HABIT_EARLIER_DATA,
 	HABIT_IMPORT,
-	HABIT_SHARES, /* in a third of those */
+	HABIT_SHARES, /* only in a third of the runs that have this bit */
 	HABIT_SET_BACK,
 	HABIT_HIDE,
 	HABIT_IN_PLACE,
 	HABIT_FOLDER, /* `single` keeps a folder instead of its volume */
 	HABIT_RENAME,
 	HABIT_SLOW_STOPS,
-	HABIT_HUNG_STOPS, /* in half of those */
-	HABIT_LIMITS, /* of copies and failovers */
+	HABIT_HUNG_STOPS, /* only in half of the runs with slow stops */
+	HABIT_LIMITS, /* varies the limits of copies and failovers */
 	HABIT_TOGETHER, /* replicas stay with their volumes, as in a project */
 	HABIT_IDLE, /* the writers pause for long; also in runs about projects */
 };

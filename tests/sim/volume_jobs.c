@@ -456,7 +456,7 @@ static bool is_volume_unchanged(struct host *host, const struct transfer *x, con
 	return is_same_content(&now, content_in_copy(contents_copy(host, x->slot), name));
 }
 
-/* For the judge, the peer has just received such a copy again. */
+/* Tells the judge of a confirmed idle copy as if its node had just received it again. */
 static void show_confirmation(struct host *home, const struct idle_copy *c, uint64_t began_us)
 {
 	struct sim *sim = home->sim;

@@ -4,12 +4,12 @@
 #define SB_TESTS_SIM_VOLUME_JOBS_H
 #include "contents.h"
 
-/* These return 0, or the error of EVENT_TRANSFER_DONE. */
+/* The next three functions return 0, or the error of EVENT_TRANSFER_DONE. */
 
 /* TRANSFER_SEND: replaces the sender's own copy, and sets *sent. */
 [[nodiscard]] int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 				      struct content_copy *sent);
-/* TRANSFER_FETCH. */
+/* TRANSFER_FETCH: stores the received copy. */
 [[nodiscard]] int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
 				      const struct content_copy *copy);
 /* Any other action. TRANSFER_LIST appends its result to out. */

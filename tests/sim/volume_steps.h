@@ -17,12 +17,13 @@ void volume_steps_show(struct scenario *s, char *const *args);
 void volume_steps_change_disk(struct scenario *s, char *const *args);
 /* "HOST reports N free bytes". The disk itself stays as it is. */
 void volume_steps_report_room(struct scenario *s, char *const *args);
-/* Transfers can no longer dial that host. */
+/* Makes the host unreachable for transfers. */
 void volume_steps_hide_host(struct scenario *s, char *const *args);
 /* Fails unless each service with volumes runs, and has fresh copies. First calls
  * stops_start_forgotten. */
 void volume_steps_judge(struct scenario *s, char *const *args);
-/* The judge then demands each predicted failover, with all but the last interval's writes. */
+/* Switches the host off for good. The judge then demands each predicted failover, with all but the
+ * last interval's writes. */
 void volume_steps_lose_host(struct scenario *s, char *const *args);
 /* Makes the host's containers "idle" or "busy"; idle ones write only when they start. */
 void volume_steps_set_idle(struct scenario *s, char *const *args);

@@ -25,13 +25,14 @@ enum {
 	TARGET_MAX = 200,
 	COPY_EVERY_MAX_S = 12,
 	COPY_WAIT_MAX_S = 30,
-	DRILL_S = 90, /* a node is down, its wait has ended, and so has the judge's patience */
-	LEAVING_MAX_S = 60, /* that a container takes to stop in a drill */
+	/* long enough for a node to be down, its wait to end, and the judge's deadline to pass */
+	DRILL_S = 90,
+	LEAVING_MAX_S = 60, /* the longest time that a container takes to stop in a drill */
 	GRACE_S = 90,
 	STOP_MAX_S = 100,
 	HANG_MAX_S = 120,
-	PATIENCE_S = 20, /* of the operator, who reads a message only if a task waits so long */
-	LAST_RESORT_S = 90, /* then the operator also changes services that run */
+	PATIENCE_S = 20, /* the operator reads a message only after a task has waited this long */
+	LAST_RESORT_S = 90, /* after this long, the operator also changes services that run */
 };
 
 enum { SINGLE, SLOTS, FRONT, BACK, VPN, KINDS, KEEPERS = KINDS + VPN };
@@ -693,7 +694,7 @@ static int lift_constraint(struct sim *sim)
 	return 0;
 }
 
-/* A guest waits for an owner that was removed or stopped. */
+/* A sidecar waits for a main service that was removed or stopped. */
 static int bring_back_owner(struct sim *sim)
 {
 	for (int keeper = 0; keeper < KEEPERS; keeper++) {

@@ -4,7 +4,7 @@
 #define SB_TESTS_SIM_VOLUME_USERS_H
 #include "sim.h"
 
-/* Makes this such a run. */
+/* Makes this a run about volumes. */
 void volume_users_plan(struct sim *sim);
 void volume_users_start(struct sim *sim);
 /* Switches a machine off, parts the network or crashes tasks; lets former hosts join again. */

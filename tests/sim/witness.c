@@ -25,9 +25,9 @@ struct witness {
 	struct judge_world world;
 	struct judge *judge;
 	struct buf text;
-	/* At the last look, to notice what has ended and begun again since: */
+	/* The values at the last look, to notice what has ended and restarted since then. */
 	uint64_t sessions[HOSTS], term;
-	unsigned lives[HOSTS], relay_lives[HOSTS]; /* the second: when the session was new */
+	unsigned lives[HOSTS], relay_lives[HOSTS]; /* relay_lives: as of the session's start */
 	int64_t clock_ns;
 };
 
@@ -124,7 +124,7 @@ static uint64_t time_of_stamp(struct sim *sim, int64_t stamp_ns)
 							      sim->now_us;
 }
 
-/* leader NULL: none works. */
+/* leader is NULL if no leader works. */
 static void show_machine(struct witness *w, const struct host *host, const struct host *leader)
 {
 	const struct node *n = state_node(&host->sim->checks.shadow, host->node_id);

@@ -12,18 +12,19 @@
 
 void witness_init(struct sim *sim);
 void witness_done(struct sim *sim);
-/* Does without the judge in a run whose specs it cannot read, or that has too many services for it.
- * The simulator's own checks stay. */
+/* Disables the judge in a run whose specs it cannot read, or that has too many services for it. The
+ * simulator's own checks stay. */
 void witness_dismiss(struct sim *sim);
 
-/* Return the judge for an event: as it is, or after it has looked at the present world. */
+/* These two return the judge, to pass it an event. witness_look first lets it look at the present
+ * world. */
 struct judge *witness_judge(struct sim *sim);
 struct judge *witness_look(struct sim *sim);
 /* Observes a committed change. */
 void witness_changed(struct sim *sim, const struct change *change);
 /* The managers have returned to a backup of that time, and the shadow state with them. */
 void witness_restored(struct sim *sim, uint64_t backup_us);
-/* A call to the host's engine, or a job, fails or hangs. */
+/* Notes that a call to the host's engine, or a job, fails or hangs. */
 void witness_mishap(struct host *host);
 /* Returns 1 if the host, or its way to the leader, has failed within that time. */
 int witness_was_troubled(const struct host *host, uint64_t within_us);

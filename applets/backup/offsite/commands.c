@@ -221,7 +221,7 @@ static int tell_recovery_joins(struct cli *cli, const struct offsite_recovery *r
 	return 0;
 }
 
-/* Names the data that has not returned as of the chosen run. */
+/* Warns about each part that the restored backup run failed to save. */
 static void warn_of_unsaved_parts(struct cli *cli, const struct offsite_status *s)
 {
 	for (uint32_t i = 0; i < s->parts.count; i++) {
@@ -236,7 +236,8 @@ static void warn_of_unsaved_parts(struct cli *cli, const struct offsite_status *
 	}
 }
 
-/* Waits until the data is back, and the services run. Returns the exit status, as do the next. */
+/* Waits until the data is restored and the services run. Returns the exit status, as the next
+ * functions do. */
 static int follow_recovery(struct cli *cli, const struct offsite_status *s)
 {
 	if (offsite_status_follow(cli, GOAL_RESTORE, nullptr))
@@ -260,7 +261,7 @@ static int refuse_other_swarm(struct cli *cli)
 			"this host is in a swarm: use a blank host, or 'swarmbox offsite restore'");
 }
 
-/* For a host without a running manager, and for --list. */
+/* Starts a recovery on a host without a running manager, or handles --list. */
 static int begin_recovery(struct cli *cli, const struct offsite_settings *set, int64_t at_ns)
 {
 	const struct offsite_options *o = cli->options;
@@ -282,7 +283,8 @@ static int begin_recovery(struct cli *cli, const struct offsite_settings *set, i
 	return has_come_from_backup(&s.plan) ? follow_recovery(cli, &s) : refuse_other_swarm(cli);
 }
 
-/* For a host whose manager runs. Options that could only have counted at the start are refused. */
+/* Follows a recovery on a host whose manager already runs. Refuses options that apply only when a
+ * recovery starts. */
 static int resume_recovery(struct cli *cli, const struct offsite_status *s, int64_t at_ns)
 {
 	const struct offsite_options *o = cli->options;

@@ -20,18 +20,18 @@ struct offsite_options {
 
 enum offsite_path { PATH_FREE, PATH_FOLDER, PATH_TAKEN };
 
-/* cli->edge. */
+/* The I/O functions that these commands find in cli->edge. */
 struct offsite_edge {
-	/* Makes this host the manager of the last state up to at_ns, or prints the states for
-	 * --list. 0, or an error with msg. */
+	/* Makes this host the manager of the last state saved up to at_ns. With --list, only prints
+	 * the states. Returns 0, or an error with msg. */
 	int (*recover)(struct cli *cli, const struct offsite_settings *settings, int64_t at_ns,
 		       struct errmsg *msg);
-	/* Fetches the state that the query of POST /swarm/offsite/get chooses, and gives its
-	 * stack of that name, in cli->arena. The same results, as in make_folder. */
+	/* Fetches the state selected by a query of POST /swarm/offsite/get, and reads the named
+	 * stack from it into cli->arena. Like make_folder, returns 0 or an error with msg. */
 	int (*read_stack)(struct cli *cli, const char *query, const char *name,
 			  struct offsite_stack *out, struct errmsg *msg);
 	enum offsite_path (*look)(const char *path);
-	int (*make_folder)(const char *path, struct errmsg *msg); /* it may exist */
+	int (*make_folder)(const char *path, struct errmsg *msg); /* the folder may already exist */
 	const struct extractor *extract;
 };
 

@@ -14,10 +14,10 @@ enum { PRIVATE_FILE = 0600, PRIVATE_FOLDER = 0700 };
 struct download {
 	struct cli *cli;
 	const struct offsite_edge *edge;
-	const char *to; /* absolute; NULL: standard output */
-	const char *name; /* that the file or folder gets; NULL before its entry */
+	const char *to; /* the absolute target path, or NULL for standard output */
+	const char *name; /* the local name of the file or folder, or NULL before its tar entry */
 	struct tar_reader reader;
-	int is_open; /* edge->extract, or the stream */
+	int is_open; /* whether edge->extract or the output stream is open */
 };
 
 /* Opens the folder that gets the first entry, and chooses its name there. */
@@ -105,7 +105,7 @@ int download_part(struct cli *cli, const char *title, const char *query, const c
 					   arena_printf(cli->arena, "/swarm/offsite/get?%s", query),
 					   .context = &x, .is_quiet = o->rows.quiet == OPTION_YES,
 					   .write = take_archive_bytes };
-	struct errmsg ignored = { "" }; /* the first error counts */
+	struct errmsg ignored = { "" }; /* only the first error is reported */
 
 	if (strcmp(to, "-") != 0)
 		x.to = path_clean(cli->arena, cli->folder(cli), slice_of(to));
@@ -157,7 +157,7 @@ static int write_source(const struct offsite_edge *edge, struct slice path, stru
 	return err;
 }
 
-/* Returns NULL if the project has none. */
+/* Returns the project's saved compose and env files as JSON, or NULL if there are no such files. */
 static const struct json *parse_sources(struct arena *a, const struct project_record *project)
 {
 	const struct json *files = NULL;
@@ -165,12 +165,14 @@ static const struct json *parse_sources(struct arena *a, const struct project_re
 
 	buf_init(&text, PROJECTS_SOURCES_MAX);
 	if (project && base64_decode(slice_of(project->sources), &text) == 0)
-		(void)json_parse(a, arena_copy(a, buf_slice(&text)), &files, NULL); /* or NULL */
+		/* NULL on error */
+		(void)json_parse(a, arena_copy(a, buf_slice(&text)), &files, NULL);
 	buf_wipe(&text);
 	return files;
 }
 
-/* Without this file, `up` would mount an empty folder for each file that is missing. */
+/* Writes OFFSITE_FETCHED_FILE, which lists the project's bound files. Without it, `up` would mount
+ * an empty folder for each missing file. */
 static int write_fetched_file(struct cli *cli, const struct project_record *project,
 			      struct errmsg *msg)
 {

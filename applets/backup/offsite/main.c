@@ -27,7 +27,7 @@
 #include "io/temporary.h"
 
 enum { LIST_MS = 120 * 1000, FETCH_MS = 3600 * 1000 };
-#define CLOCKS_APART_NS (600 * SECOND_NS) /* less than that is no jump */
+#define CLOCKS_APART_NS (600 * SECOND_NS) /* a smaller difference is not a clock jump */
 
 struct returning {
 	struct cli *cli;
@@ -47,7 +47,8 @@ static int is_age_given(const struct returning *r)
 	return r->options->at && duration_parse(slice_of(r->options->at), &age_ns) == 0;
 }
 
-/* A swarm's time stays ahead after its clock has been. */
+/* Returns 1 if --at is an age, and some backup is dated in the future. A swarm's time stays ahead
+ * once its clock has been ahead. */
 static int is_age_misleading(const struct returning *r, const struct list *origins)
 {
 	if (!is_age_given(r))
@@ -101,7 +102,8 @@ static int choose_saved_state(struct returning *r, int64_t at_ns, struct errmsg 
 	return 0;
 }
 
-/* The node keeps its port, and its address if this host has that one. */
+/* Sets the recovered node's addresses. It keeps its port, and also its IP address if this host has
+ * that address. */
 static int readdress_node(const struct returning *r, struct manager_config *node,
 			  struct errmsg *msg)
 {
@@ -117,7 +119,8 @@ static int readdress_node(const struct returning *r, struct manager_config *node
 				 ip_format_port(address_usual(node), port, text), node, msg);
 }
 
-/* A second swarm would prune the backups of an original that still runs. */
+/* Asks for confirmation if the original swarm may still run, because the new swarm would prune the
+ * original's backups. */
 static int require_takeover(const struct returning *r, int original_may_run, struct errmsg *msg)
 {
 	const int has_yes = r->options->agrees == OPTION_YES;
@@ -175,13 +178,14 @@ static int fetch_saved_state(struct returning *r, int64_t at_ns, struct errmsg *
 {
 	static struct daemon_config host;
 	struct arena *a = r->cli->arena;
-	/* Of a container's folders, the engine can mount only this one for restic. */
+	/* If swarmbox runs in a container, the data folder is all that the engine can
+	 * mount for restic. */
 	const char *folder = arena_printf(a, "%s/" DATADIR_RECOVERY, r->data_dir);
 	char *work = arena_new(a, PATH_MAX);
 	struct restic_part *part = arena_new(a, sizeof(*part));
 	struct restic_report done;
 
-	job_remove_tree(folder); /* of an attempt that was cut short */
+	job_remove_tree(folder); /* left by an interrupted attempt */
 	if (file_mkdirs(folder, 0700, msg) < 0)
 		return ERR_IO;
 	if (!realpath(folder, work))
@@ -218,7 +222,7 @@ static int start_recovered_node(const struct returning *r, struct errmsg *msg)
 				       { "host", r->cli->host } };
 	char program[FILE_PATH_MAX] = "";
 	const char *argv[8] = { program, "init", "--force-new-cluster" };
-	struct buf advice; /* for a swarm that still has hosts */
+	struct buf advice; /* discarded: it is meant for a swarm that still has hosts */
 
 	for (size_t i = 0, n = 3; i < sizeof(given) / sizeof(*given); i++) {
 		if (given[i].value)
@@ -258,7 +262,7 @@ static int recover_this_host(struct cli *cli, const struct offsite_settings *set
 				  "the new host");
 	if (o->list != OPTION_YES &&
 	    node_file_load(cli->arena, r.data_dir, &node, &founder, NULL) == 0) {
-		if (!node.raft_id && !node.contacts.count) /* an earlier attempt has come so far */
+		if (!node.raft_id && !node.contacts.count) /* an earlier attempt wrote this node */
 			return start_recovered_node(&r, msg);
 		return errmsg_set(msg, ERR_EXISTS,
 				  "%.300s has a node: start it, or move that folder away",

@@ -8,7 +8,8 @@
 #include "base/timefmt.h"
 #include "applets/lib/model/project.h"
 
-/* Lists show whole seconds, so a time means the end of its second, and a day its end. */
+/* Lists show whole seconds, so a time means the end of that second, and a date the end of that
+ * day. */
 int offsite_restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg)
 {
 	const char *text = ((const struct offsite_options *)cli->options)->at;
@@ -72,7 +73,8 @@ static struct strings texts_or_none(const struct strings *texts)
 	return texts ? *texts : (struct strings){};
 }
 
-/* Shows what needs a yes, and asks for it. 0, or ERR_DENIED with msg. */
+/* Prints the restore's risks and the shared data that it changes, and asks for confirmation.
+ * Returns 0, or ERR_DENIED with msg. */
 static int require_consent(struct cli *cli, const struct offsite_restore_answer *preview,
 			   struct errmsg *msg)
 {
@@ -103,7 +105,8 @@ static int require_consent(struct cli *cli, const struct offsite_restore_answer 
 			  refusal.text);
 }
 
-/* The restore's request holds the services from their first moment, so it comes before them. */
+/* Recreates a removed stack. The restore is requested before the services are created, so that it
+ * keeps them from starting without their data. */
 static int undelete_stack(struct cli *cli, const char *query, struct offsite_restore_answer *answer,
 			  struct errmsg *msg)
 {
@@ -127,7 +130,8 @@ static int undelete_stack(struct cli *cli, const char *query, struct offsite_res
 	return err;
 }
 
-/* Only what the user has seen has a yes: the managers refuse a question that has come up since. */
+/* Starts the restore. The user confirms only the warnings in the preview: the managers refuse the
+ * request if a new reason to ask has appeared since. */
 static int begin_restore(struct cli *cli, const char *query,
 			 const struct offsite_restore_answer *preview,
 			 struct offsite_restore_answer *answer, struct errmsg *msg)

@@ -12,7 +12,7 @@
 #include "applets/lib/cli/volume_query.h"
 
 enum { POLL_MS = 250, PROGRESS_MS = 5000 };
-enum { GOAL_IS_OPEN = -1 }; /* in the place of an exit status */
+enum { GOAL_IS_OPEN = -1 }; /* replaces the exit status while the work continues */
 
 const char *offsite_status_volume_name(struct cli *cli, const char *typed)
 {
@@ -42,7 +42,7 @@ static const struct offsite_repository_status *repository_at(const struct offsit
 	return LIST_AT(&s->repositories, struct offsite_repository_status, i);
 }
 
-/* only: the name of the repository that matters; NULL: all do. */
+/* Returns true if r is the repository named by `only`, or if `only` is NULL. */
 static bool is_meant(const struct offsite_repository_status *r, const char *only)
 {
 	return !only || strcmp(r->name, only) == 0;
@@ -56,7 +56,7 @@ static int tell_if_failed(struct cli *cli, const char *name, const char *text)
 	return *text ? cli_fail(cli, "%s: %s", name, text) : 0;
 }
 
-/* Names the data that the run lacks, although no part has failed. Returns the exit status. */
+/* Reports a part that the backup lacks although no step failed. Returns the exit status. */
 static int tell_run_gap(struct cli *cli, const struct offsite_part_status *p)
 {
 	if (*p->excused)
@@ -77,7 +77,8 @@ static int tell_run_gap(struct cli *cli, const struct offsite_part_status *p)
 	return 0;
 }
 
-/* A run of one stack also saves the state. only: as for is_meant. */
+/* Returns true if a backup of the repository `only` (NULL: of all) includes the part. A backup of
+ * one stack also saves the swarm's state. */
 static bool is_of_run(const struct offsite_part_status *p, const char *only)
 {
 	return !only || strcmp(p->repository, only) == 0 ||
@@ -131,7 +132,7 @@ static int tell_run_result(struct cli *cli, const struct offsite_status *s, cons
 	return status;
 }
 
-/* only: as for is_meant, also in the next functions. */
+/* Here and in the next functions, `only` is a repository's name, or NULL for all. */
 static void tell_restore_warnings(struct cli *cli, const struct offsite_status *s, const char *only)
 {
 	for (uint32_t i = 0; i < s->repositories.count; i++) {
@@ -153,8 +154,8 @@ static enum restore_progress classify_restores(const struct offsite_status *s, c
 
 		if (!is_meant(r, only))
 			continue;
-		/* A failure counts once the former data is back, and all other restores have
-		 * ended. */
+		/* A failure is reported only after the previous data is back, and all other
+		 * restores have ended. */
 		if (*r->restore_err && !r->is_reverting)
 			has_failed = true;
 		else if (r->restoring)
@@ -184,7 +185,7 @@ static int judge_restores(struct cli *cli, const struct offsite_status *s, const
 
 		if (is_meant(r, only) && *r->restore_err)
 			(void)cli_fail(cli, "%s%s", r->restore_err,
-				       outlook); /* it gives CLI_FAILED */
+				       outlook); /* always CLI_FAILED */
 	}
 	return CLI_FAILED;
 }
@@ -218,7 +219,8 @@ static int judge_offsite_goal(struct cli *cli, const struct offsite_status *s,
 
 /* ---- the progress ---- */
 
-/* told: the lines so far, which are not repeated. only: the repository that matters, or NULL. */
+/* Prints the progress. told: the lines already printed, which are not repeated. only: the
+ * repository to report on, or NULL for all. */
 static void tell_backup_jobs(struct cli *cli, struct arena *a, const struct offsite_status *s,
 			     const char *only, struct map *told, int with_progress)
 {
@@ -300,7 +302,7 @@ int offsite_status_await(struct cli *cli, enum offsite_goal goal, const char *re
 
 /* ---- lists ---- */
 
-/* Returns the gravest thing to say of the part, or "". */
+/* Returns the part's most serious problem, or "". */
 static const char *explain_part(struct arena *a, const struct offsite_part_status *p)
 {
 	if (*p->excused)
@@ -390,7 +392,7 @@ int offsite_status_show(struct cli *cli)
 
 	tell_backup_jobs(cli, cli->arena, &s, NULL, &told, 1);
 	map_done(&told);
-	/* These errors leave the exit status to `health`. */
+	/* These errors do not change the exit status. Scripts use `health` for that. */
 	for (uint32_t i = 0; i < s.repositories.count; i++)
 		(void)tell_if_failed(cli, repository_at(&s, i)->name, repository_at(&s, i)->err);
 	for (uint32_t i = 0; i < s.repositories.count; i++)
@@ -403,7 +405,8 @@ int offsite_status_show(struct cli *cli)
 	return status;
 }
 
-/* json: the same snapshot. A newer manager may name a kind that the enum lacks. */
+/* json: the snapshot n as JSON. The kind is read from there, because a newer manager may send a
+ * kind that the enum lacks. */
 static const char *name_snapshot_kind(struct arena *a, const struct offsite_snapshot *n,
 				      const struct json *json)
 {
@@ -413,7 +416,7 @@ static const char *name_snapshot_kind(struct arena *a, const struct offsite_snap
 			 json_text(a, json, "Kind");
 }
 
-/* titles: the earlier results, because many snapshots have the same volume. */
+/* titles: a cache of earlier results, because many snapshots have the same volume. */
 static const char *find_title(struct cli *cli, struct labels *titles, const char *name)
 {
 	if (!labels_get(titles, name))
@@ -441,7 +444,7 @@ static int write_backup_list(struct cli *cli, const struct json *array, enum row
 		name = volume_query_resolve(cli, name);
 	rows_init(&rows, a, columns, COLUMNS);
 	for (const struct json *e = json_first(array); e; e = json_next(e)) {
-		/* A value of a newer manager counts as absent. */
+		/* An unknown value from a newer manager is treated as absent. */
 		if (model_decode_answer(a, &repository_table, e, &r, msg) < 0 && !r.name)
 			return ERR_INVALID;
 		const struct json *json = json_first(json_get(e, "Snapshots"));

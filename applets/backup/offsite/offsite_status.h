@@ -10,11 +10,12 @@ const char *offsite_status_volume_name(struct cli *cli, const char *typed);
 /* Sends GET /swarm/offsite. Errors as cli_get. */
 [[nodiscard]] int offsite_status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out,
 				       struct errmsg *msg);
-/* Shows the progress until that work has ended, and then its failures. repository: of a restore or
- * a verification; NULL: all. Returns the exit status, like `status` and `ls` below. */
+/* Shows the progress until the work for the goal has ended, and then prints its failures.
+ * repository: the one being restored or verified, or NULL for all. Returns the exit status, like
+ * the functions below. */
 [[nodiscard]] int offsite_status_follow(struct cli *cli, enum offsite_goal goal,
 					const char *repository);
-/* Likewise unless --detach is given. */
+/* Calls offsite_status_follow, unless --detach is given. */
 [[nodiscard]] int offsite_status_await(struct cli *cli, enum offsite_goal goal,
 				       const char *repository);
 [[nodiscard]] int offsite_status_show(struct cli *cli);

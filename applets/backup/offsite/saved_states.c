@@ -56,7 +56,8 @@ int saved_states_choose(const struct saved_states_query *q, uint32_t *index, str
 			owners++;
 			owner_index = i;
 		}
-		if (all[i].run_at / SECOND_NS == q->at_ns / SECOND_NS) { /* a time of the list */
+		/* a time that --list shows */
+		if (all[i].run_at / SECOND_NS == q->at_ns / SECOND_NS) {
 			exact++;
 			exact_index = i;
 		}

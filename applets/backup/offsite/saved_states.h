@@ -1,8 +1,8 @@
 /* saved_states.h - lists a destination's saved states, and chooses one for `offsite recover`. Pure.
  *
- * The choice is the last backup of the writer that has accepted those of all others
- * (model/backup_origin.h). If there is no such writer, only the operator knows which swarm was the
- * real one.
+ * A writer is a swarm that saves to the destination. The choice is the last backup of the writer
+ * that has accepted the backups of all other writers (model/backup_origin.h). If there is no such
+ * writer, only the operator knows which swarm was the real one.
  *
  * docs/reference/backups.md has the rules that users see.
  */
@@ -12,13 +12,15 @@
 
 struct saved_states_query {
 	struct list origins; /* struct restic_origin, of all states */
-	int64_t at_ns; /* only the runs that had all their data by then, or began in that second */
-	const char *writer; /* only its runs; NULL: those of all */
-	int is_age; /* at_ns is no time of the list, so its second means no run */
+	/* Selects the runs that had saved all data by this time, or that began in this second. */
+	int64_t at_ns;
+	const char *writer; /* selects this writer's runs, or all runs if NULL */
+	/* 1 if at_ns comes from an age, so that its exact second does not select a run */
+	int is_age;
 };
 
-/* Sets *index to that of the chosen origin. 0, or with msg: ERR_NOT_FOUND if no state matches,
- * and ERR_INVALID if the operator must choose a writer. */
+/* Sets *index to the chosen origin's index. Returns 0, or with msg: ERR_NOT_FOUND if no state
+ * matches, and ERR_INVALID if the operator must choose a writer. */
 [[nodiscard]] int saved_states_choose(const struct saved_states_query *q, uint32_t *index,
 				      struct errmsg *msg);
 /* Prints the matching states. 0, or with msg: ERR_NOT_FOUND, or the error of a wrong --format. */

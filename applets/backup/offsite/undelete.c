@@ -10,11 +10,11 @@
 struct undelete {
 	struct cli *cli;
 	struct plan *plan;
-	struct strings created; /* paths and names, so that each object comes once */
-	const struct json *networks; /* of the swarm */
+	struct strings created; /* paths and names already in the plan, to avoid duplicates */
+	const struct json *networks; /* the swarm's existing networks */
 };
 
-/* Unlike the API's form, this one has all that the state has stored. */
+/* Encodes the object in its stored form, which has fields that the API's form omits. */
 static struct slice encode_stored(struct arena *a, const struct table *table, const void *object)
 {
 	struct json_writer w;
@@ -44,7 +44,8 @@ static struct plan_step *add_request(struct undelete *x, const char *noun, const
 	return step;
 }
 
-/* all: the answer with the swarm's objects of that kind. Returns 1 only once for each name. */
+/* Returns 1 if the object neither exists nor is in the plan yet. all: the API's list of the swarm's
+ * objects of that kind. */
 static int must_create(struct undelete *x, const struct json *all, const char *path,
 		       const char *name)
 {
@@ -140,7 +141,8 @@ static const char *join_names(struct arena *a, const struct strings *names)
 	return text;
 }
 
-/* Returns 1 if the network was the service's project's own, and now has another owner. */
+/* Returns 1 if the network belonged to the service's project, but the existing network of that name
+ * does not. */
 static int has_changed_owner(const struct undelete *x, const struct network_spec *saved,
 			     const struct service_spec *s)
 {
@@ -200,7 +202,8 @@ int undelete_prepare(struct cli *cli, struct offsite_stack *stack, struct plan *
 	return err < 0 ? err : send_rehearsal(cli, plan, msg);
 }
 
-/* A project that has left folders still has its record, which is the newer one. */
+/* Restores the project's record, unless the swarm still has one. A removed project keeps its record
+ * while its folders remain, and that record is newer. */
 static int restore_record(struct cli *cli, const struct project_record *record, struct errmsg *msg)
 {
 	const char *path = cli_path(cli->arena, "/swarm/projects/%s?version=0", record->name);

@@ -1,5 +1,5 @@
-/* Implements verify_report.h. A stored test result may have no results of single services, so its
- * own sentences must be enough. */
+/* Implements verify_report.h. A stored test result may lack the results of individual services, so
+ * its own messages must be enough for a report. */
 #include "applets/backup/offsite/verify_report.h"
 #include <string.h>
 #include "applets/lib/cli/rows.h"
@@ -12,14 +12,15 @@ void verify_report_explain(struct cli *cli, const struct offsite_test_result *v,
 	for (uint32_t i = 0; i < v->untried.count; i++)
 		cli_printf(cli, CLI_ERR, "%s: %s: %s\n", word, v->repository, v->untried.items[i]);
 	if (v->err)
-		(void)cli_fail(cli, "%s: %s", v->repository, v->err); /* the caller judges */
+		(void)cli_fail(cli, "%s: %s", v->repository, v->err); /* status ignored */
 	for (uint32_t i = 0; i < v->results.count; i++) {
 		const struct offsite_service_result *r =
 			LIST_AT(&v->results, struct offsite_service_result, i);
 
 		if (r->outcome == OFFSITE_FAILED &&
 		    !slice_equal(slice_of(r->reason), slice_of(v->err)))
-			(void)cli_fail(cli, "%s: %s", v->repository, r->reason); /* likewise */
+			/* status ignored */
+			(void)cli_fail(cli, "%s: %s", v->repository, r->reason);
 		for (uint32_t n = 0; n < r->lines.count; n++)
 			cli_printf(cli, CLI_ERR, "%s | %s\n", r->service, r->lines.items[n]);
 	}

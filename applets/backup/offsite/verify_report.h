@@ -8,10 +8,11 @@
  * all. Returns the exit status. */
 [[nodiscard]] int verify_report_tell(struct cli *cli, const struct offsite_plan *plan,
 				     const char *repository);
-/* Prints to stderr what has failed or was not tried, with the tests' last lines. word: begins each
- * line about the latter. */
+/* Prints to stderr what failed or was not tested, with the tests' last log lines. word: the prefix
+ * of each line about something untested. */
 void verify_report_explain(struct cli *cli, const struct offsite_test_result *v, const char *word);
-/* Returns when the repository has last passed, and what has happened since; in the cli's arena. */
+/* Returns a text, in cli's arena, that says when the repository last passed and what has happened
+ * since. */
 const char *verify_report_age(struct cli *cli, const struct offsite_plan *plan,
 			      const char *repository);
 #endif

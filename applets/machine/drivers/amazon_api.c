@@ -10,7 +10,7 @@
 
 enum { RETRIES_MAX = 100 };
 
-/* These two actions have allowances of their own: 5 requests, and 2 more each second. */
+/* These two actions have their own rate limits: a burst of 5 requests, then 2 each second. */
 static const struct rate_limit launches = { "amazonec2-launches", 3, 600 };
 
 const char *amazon_api_add(struct machine *m, const char *parameters, const char *name,
@@ -35,7 +35,7 @@ static int parse_amazon_answer(struct machine *m, struct call *c, struct slice b
 		     action = slice_cut(&form, '&');
 
 	c->answer = xml_parse(m->arena, body);
-	/* Another server's page must not pass for an empty list. */
+	/* A page from some other server must not be mistaken for an empty list. */
 	if (c->answer &&
 	    strcmp(c->answer->key, arena_printf(m->arena, "%.*sResponse", SLICE_ARGS(action))) == 0)
 		return 0;

@@ -9,21 +9,22 @@
 
 enum { AMAZON_PAGES_MAX = 50 };
 
-/* Member of "Driver": true if the instance is reached by IPv6. Then so may be the API. */
+/* Member of "Driver": true if the instance is reached by IPv6. The API is then also tried at its
+ * dual-stack endpoint. */
 #define AMAZON_BY_IPV6 "Ipv6AddressOnly"
 
 struct amazon_request {
 	const char *action; /* "RunInstances" */
 	const char *parameters; /* "&Name=value...", or "" */
 	const char *pending; /* as in struct call */
-	int is_patient; /* 1: waits for a new key pair or group that is "not found" */
+	int is_patient; /* 1 to retry while a new key pair or group is "not found" */
 	const char *code; /* out: Amazon's name of the error, or "" */
 };
 
 /* Returns the parameters with "&NAME=value" appended, in m's arena; unchanged if value is "". */
 const char *amazon_api_add(struct machine *m, const char *parameters, const char *name,
 			   const char *value);
-/* The same for "&Filter.N.Name=name&Filter.N.Value.1=value". */
+/* Like amazon_api_add, but appends "&Filter.N.Name=name&Filter.N.Value.1=value". */
 const char *amazon_api_filter(struct machine *m, const char *parameters, int n, const char *name,
 			      const char *value);
 

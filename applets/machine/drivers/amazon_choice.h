@@ -1,7 +1,7 @@
-/* amazon_choice.h - checks an instance's type, image and subnet, and chooses what is open. Pure.
+/* amazon_choice.h - checks an instance's type, image and subnet, and chooses the defaults. Pure.
  *
- * A policy that was written for docker-machine may forbid asking for types and images. Then those
- * checks are left to RunInstances.
+ * An IAM policy that was written for docker-machine may forbid asking for types and images. Then
+ * those checks are left to RunInstances.
  */
 #ifndef SB_MACHINE_AMAZON_CHOICE_H
 #define SB_MACHINE_AMAZON_CHOICE_H

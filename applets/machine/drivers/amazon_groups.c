@@ -147,7 +147,8 @@ static int has_rule_for(const struct machine *m, const struct tree *group, int64
 	return admission_to(group, port, family_of_machine(m)) != ADMITS_NONE;
 }
 
-/* A port that its owner has limited in one family is not opened to all in the other. */
+/* If the owner has restricted a port in one IP family, it is not opened to everyone in the
+ * other. */
 static int may_open_port(const struct machine *m, const struct tree *group, int64_t port)
 {
 	enum ip_family other = family_of_machine(m) == IP_V4 ? IP_V6 : IP_V4;
@@ -165,7 +166,8 @@ static int has_members_rule(const struct tree *group)
 	return 0;
 }
 
-/* Appends rule n for a range of ports, from all; range NULL: for everything, from the members. */
+/* Appends rule n, which opens a range of ports to everyone. If range is NULL, the rule opens all
+ * ports to the group's members. */
 static const char *write_group_rule(struct machine *m, const char *form, int n,
 				    const struct port_range *range, const char *id)
 {

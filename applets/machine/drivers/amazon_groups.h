@@ -1,10 +1,10 @@
 /* amazon_groups.h - an instance's security groups. Pure.
  *
  * The machines of a VPC share their groups, which cost nothing and are never deleted. The group
- * "docker-machine", and any that `create` makes, opens SSH and the ports with TLS to all, and every
- * port to its members. A port that has a rule already keeps it, however narrow. Other groups only
- * get the ports of --amazonec2-open-port. New rules are for the family in which the machine is
- * reached.
+ * "docker-machine", and any group that `create` makes, opens SSH and the TLS ports to everyone, and
+ * all ports to the group's members. A port that already has a rule keeps it, however narrow. Other
+ * groups only get the ports of --amazonec2-open-port. New rules are for the IP family by which the
+ * machine is reached.
  *
  * docs/reference/machines.md has the rules that users see.
  */

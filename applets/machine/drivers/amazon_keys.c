@@ -12,7 +12,7 @@ enum {
 	FILE_MAX = 1 << 20,
 	METADATA_MS = 2000,
 	METADATA_TRIES = 3,
-	PROCESS_MS = 120000, /* it may ask for a second factor */
+	PROCESS_MS = 120000, /* the program may ask for a second factor */
 };
 
 #define FOUND "Found." /* in m->secrets */
@@ -24,7 +24,7 @@ static const char *read_aws_variable(struct machine *m, const char *name)
 	return value ? value : "";
 }
 
-/* Takes three values, of which the last two may be "@PATH". */
+/* Copies the given id, secret and token into *keys. The secret and the token may be "@PATH". */
 static int take_given_keys(struct machine *m, struct amazon_keys given, struct amazon_keys *keys,
 			   struct errmsg *msg)
 {
@@ -86,7 +86,7 @@ static int take_json_keys(struct machine *m, struct slice text, struct amazon_ke
 {
 	size_t end = text.len;
 
-	/* A program's warnings may surround it. */
+	/* A program may print warnings before or after the JSON. */
 	while (end > 0 && text.data[end - 1] != '}')
 		end--;
 	text.len = end;
@@ -344,7 +344,8 @@ static const char *ask_metadata(struct machine *m, const char *method, const cha
 	return NULL;
 }
 
-/* Other clouds have other services at the same address, and other hosts would wait for it. */
+/* Returns 1 on an EC2 host. Elsewhere the metadata address belongs to another cloud's service, or
+ * the request would time out. */
 static int is_host_of_ec2(struct machine *m)
 {
 	static const char *const signs[][2] = {
@@ -482,7 +483,7 @@ static int find_container_header(struct machine *m, const char **header, struct 
 	return 0;
 }
 
-/* A container that has a role never takes its instance's, which may have more rights. */
+/* A container with a role never falls back to its instance's role, which may have more rights. */
 static int take_container_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
 {
 	const char *path = read_aws_variable(m, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
@@ -555,7 +556,8 @@ static int search_keys(struct machine *m, struct amazon_keys *keys, struct errms
 		err = take_container_keys(m, keys, msg);
 	if (err == ERR_NOT_FOUND)
 		err = take_instance_keys(m, keys, msg);
-	/* With no other source: the saved one's error, or its new keys. */
+	/* If no other source has keys, try the saved source again, for its error or its new
+	 * keys. */
 	return err == ERR_NOT_FOUND ? take_saved_keys(m, keys, msg) : err;
 }
 

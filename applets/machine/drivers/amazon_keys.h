@@ -19,8 +19,8 @@
 /* Texts in the machine's arena. Never print the secret or the token. */
 struct amazon_keys {
 	const char *id, *secret;
-	const char *token; /* "": the key is not temporary */
-	const char *profile; /* "": the source is not a profile */
+	const char *token; /* the session token, or "" if the key is not temporary */
+	const char *profile; /* the profile's name, or "" for another source */
 	const char *source; /* for messages: "the profile \"work\"" */
 };
 

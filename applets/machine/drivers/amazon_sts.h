@@ -6,10 +6,10 @@
 #include "applets/machine/machine.h"
 
 struct amazon_web_identity {
-	const char *role; /* its ARN */
+	const char *role; /* the role's ARN */
 	const char *token; /* never printed */
-	const char *session; /* its name in Amazon's audit log */
-	const char *endpoint; /* a URL; "": that of the machine's region */
+	const char *session; /* the session's name in Amazon's audit log */
+	const char *endpoint; /* a URL, or "" for the endpoint of the machine's region */
 };
 
 /* Sets *credentials to an object with AccessKeyId, SecretAccessKey and SessionToken, in m's arena.

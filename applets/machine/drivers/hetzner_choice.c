@@ -1,6 +1,6 @@
-/* Implements hetzner_choice.h. Hetzner's list of types has each type's stock and price by location,
- * but it errs in both directions. So only an order shows what can be had, and the list's stock only
- * breaks ties and gives advice. */
+/* Implements hetzner_choice.h. Hetzner's list of types shows each type's stock and price by
+ * location, but the stock can be wrong either way. Only an order shows what is available, so the
+ * listed stock is used only to break ties and to give advice. */
 #include "applets/machine/drivers/hetzner_choice.h"
 
 #include <string.h>
@@ -15,9 +15,9 @@ enum { DEFAULT_PRICE_FACTOR = 4 };
 struct offer {
 	const struct tree *type;
 	const char *name, *location;
-	int64_t cents; /* a month; 0: not listed */
+	int64_t cents; /* the monthly price, or 0 if it is not listed */
 	bool is_refused; /* an order has failed */
-	bool is_on_sale; /* by the list, and not refused */
+	bool is_on_sale; /* listed as in stock, and no order was refused */
 	bool is_deprecated, is_recommended;
 };
 
@@ -26,11 +26,11 @@ struct market {
 	struct machine *machine;
 	const struct hetzner_refusals *refusals;
 	const struct tree *types;
-	struct offer *offers; /* without those that are withdrawn */
+	struct offer *offers; /* all offers except withdrawn ones */
 	uint32_t count;
-	const char *type; /* the user's, or "" */
-	const char *location; /* the user's, else the swarm's, or "" */
-	const struct tree *image; /* if the user has given the id of one; else NULL */
+	const char *type; /* the type that the user gave, or "" */
+	const char *location; /* the location that the user gave, else the swarm's, or "" */
+	const struct tree *image; /* the image, if the user gave its id; else NULL */
 };
 
 /* ---- reading the market -------------------------------------------------------------------- */
@@ -80,7 +80,7 @@ static int check_hetzner_location(struct machine *m, const struct tree *types, s
 	const char *names = " ";
 	int64_t id = 0;
 
-	(void)slice_to_i64(slice_of(driver_text(m, "Location")), &id); /* or a name */
+	(void)slice_to_i64(slice_of(driver_text(m, "Location")), &id); /* 0 for a name */
 	for (const struct tree *t = types; t; t = t->next)
 		for (const struct tree *p = tree_items(t, "locations"); p; p = p->next) {
 			const char *word = arena_printf(m->arena, " %s ", tree_text(p, "name"));
@@ -171,7 +171,8 @@ static int read_market(struct machine *m, const struct hetzner_refusals *refusal
 
 /* ---- choosing ------------------------------------------------------------------------------ */
 
-/* Returns true for the user's type; without one, for a type that may be the default. */
+/* Returns true if the offer has the user's type or, if the user gave none, a type that may be the
+ * default. */
 static bool is_suitable_type(const struct market *market, const struct offer *o)
 {
 	const char *processor = market->image ? tree_text(market->image, "architecture") : "x86";
@@ -198,8 +199,9 @@ static const struct offer *find_cheapest_offer(const struct market *market)
 	return cheapest;
 }
 
-/* Returns true in the user's or the swarm's location; without one, wherever the cheapest suitable
- * type has its lowest price. The other locations are on other continents. */
+/* Returns true if the offer is in the user's or the swarm's location. If neither is set, returns
+ * true where the cheapest suitable type has its lowest price. The other locations are on other
+ * continents. */
 static bool is_suitable_place(const struct market *market, const struct offer *o)
 {
 	if (*market->location)
@@ -229,7 +231,7 @@ enum offer_use { FOR_ORDER, FOR_ADVICE };
 static const struct offer *find_best_offer(const struct market *market, enum offer_use use)
 {
 	const struct offer *best = nullptr;
-	int64_t lowest_cents = INT64_MAX; /* also of what is sold out */
+	int64_t lowest_cents = INT64_MAX; /* including sold-out offers */
 
 	for (const struct offer *o = market->offers; o < market->offers + market->count; o++) {
 		if (!is_suitable_type(market, o) || !is_suitable_place(market, o))

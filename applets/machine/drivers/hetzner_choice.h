@@ -1,7 +1,8 @@
 /* hetzner_choice.h - chooses a server's type, location and image at Hetzner. Pure.
  *
- * The settings "Type" and "Location" are the user's, and are never overridden. What is ordered has
- * members of its own, so that --resume can tell its own choice from the user's.
+ * The settings "Type" and "Location" come from the user, and are never overwritten. The ordered
+ * type and location are stored in separate members, so that --resume can distinguish the driver's
+ * choice from the user's.
  *
  * docs/reference/machines.md has the rules that users see.
  */
@@ -9,7 +10,7 @@
 #define SB_MACHINE_HETZNER_CHOICE_H
 #include "applets/machine/machine.h"
 
-/* Members of "Driver": what the last order has named. */
+/* Members of "Driver": the type and location of the last order. */
 #define HETZNER_CHOSEN_TYPE	"ChosenType"
 #define HETZNER_CHOSEN_LOCATION "ChosenLocation"
 
@@ -20,7 +21,7 @@ struct hetzner_refusal {
 	const char *type, *location, *reason;
 };
 
-/* Zero it first. */
+/* The orders refused so far. Zero the struct first. */
 struct hetzner_refusals {
 	struct hetzner_refusal items[HETZNER_REFUSALS_MAX];
 	uint32_t count;

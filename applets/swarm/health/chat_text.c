@@ -24,7 +24,7 @@ static bool follows_word(struct slice text, size_t i)
 	return i > 0 && ascii_is_alnum(text.data[i - 1]);
 }
 
-/* An underscore after a letter begins no emphasis, and a backslash there would break a URL. */
+/* An underscore after a letter does not start emphasis, and escaping it would break a URL. */
 static bool is_discord_markup(struct slice text, size_t i)
 {
 	if (text.data[i] == '_')
@@ -40,7 +40,7 @@ static void add_chat_character(struct buf *out, enum notify_format format, struc
 	switch (format) {
 	case NOTIFY_SLACK:
 		add_html_character(out, c);
-		/* Mattermost takes Slack's body, and finds @all in plain text. */
+		/* Mattermost accepts Slack's format, and treats @all in plain text as a mention. */
 		if (c == '@' && !follows_word(text, i))
 			buf_add_str(out, ZERO_WIDTH_SPACE);
 		break;
@@ -99,7 +99,7 @@ const char *chat_text_build(struct arena *a, enum notify_format format, struct s
 	buf_done(&escaped);
 	if (format == NOTIFY_GOOGLE_CHAT)
 		return arena_printf(a, "```\n%s\n```", text);
-	/* Anywhere else, Telegram takes @NAME for a mention, and /PATH for a command. */
+	/* Outside a code block, Telegram treats @NAME as a mention, and /PATH as a command. */
 	if (format == NOTIFY_TELEGRAM)
 		return arena_printf(a, "<pre>%s</pre>", text);
 	return text;

@@ -1,4 +1,5 @@
-/* Implements webhook.h. Errors reach `health` and the log, whose readers may not know the URL. */
+/* Implements webhook.h. Errors appear in `health` and in the log, whose readers must not learn the
+ * URL. */
 #include "applets/swarm/health/webhook.h"
 #include "applets/swarm/health/chat_text.h"
 #include "codec/base64.h"
@@ -10,10 +11,10 @@
 #define TELEGRAM_URL "https://api.telegram.org/botTOKEN/sendMessage?chat_id=ID"
 
 enum {
-	SHARED_JSON_MAX = 20000, /* with the card, that is within the 28 KB of Teams */
+	SHARED_JSON_MAX = 20000, /* leaves room for the card within Teams' limit of 28 KB */
 	REASON_MAX = 160,
 	SECRET_MIN = 4, /* shorter words of a URL are not hidden */
-	GOTIFY_SOUNDS = 5, /* priorities, by what its app for Android does */
+	GOTIFY_SOUNDS = 5, /* priorities, named after what the Android app does */
 	GOTIFY_VIBRATES = 8,
 };
 
@@ -44,7 +45,7 @@ static void split_hook_login(struct arena *a, struct remote_request *r)
 		return;
 	r->url = arena_printf(a, "%.*s%s", (int)start, r->url, login.data + login.len);
 	login.len--;
-	(void)http_url_decode(a, login, &login); /* else its % is meant as it stands */
+	(void)http_url_decode(a, login, &login); /* if invalid, % is literal */
 	buf_init(&coded, CLI_TEXT_MAX);
 	base64_encode(login, &coded);
 	r->headers = arena_printf(a, "Authorization: Basic %s\r\n", buf_str(&coded));
@@ -86,7 +87,7 @@ static bool is_telegram_hook(const struct hook_post *p)
 	return slice_has_prefix(slice_of(p->path), "/bot") && has_path_ending(p, "/sendMessage");
 }
 
-/* Paths count rather than hosts, of which each service has several. */
+/* Guesses the format mostly from the URL's path, because each service has several hosts. */
 static enum notify_format guess_hook_format(const struct hook_post *p)
 {
 	const struct slice path = slice_of(p->path);
@@ -101,7 +102,7 @@ static enum notify_format guess_hook_format(const struct hook_post *p)
 		return NOTIFY_GOOGLE_CHAT;
 	if (is_telegram_hook(p))
 		return NOTIFY_TELEGRAM;
-	/* ntfy's templates read our JSON. */
+	/* A URL with an ntfy template gets our JSON, which the template reads. */
 	if (strstr(p->host, "ntfy") && !has_hook_parameter(p, "tpl") &&
 	    !has_hook_parameter(p, "template") && !has_hook_parameter(p, "x-template"))
 		return NOTIFY_NTFY;
@@ -116,8 +117,8 @@ static const char *cut_hook_query(const struct hook_post *p)
 	return arena_str(p->arena, (struct slice){ p->request.url, strcspn(p->request.url, "?") });
 }
 
-/* Discord's endpoint for Slack's body cannot forbid mentions, so its own takes the message. Without
- * wait=true, Discord answers before it knows whether the message is saved. */
+/* Builds the URL of Discord's own endpoint, because its Slack-compatible endpoint cannot disable
+ * mentions. Without wait=true, Discord answers before it knows whether the message is saved. */
 static const char *build_discord_url(const struct hook_post *p)
 {
 	struct slice base = slice_of(cut_hook_query(p));
@@ -129,7 +130,7 @@ static const char *build_discord_url(const struct hook_post *p)
 			    has_hook_parameter(p, "wait") ? "" : wait);
 }
 
-/* Completes a post that has its message. */
+/* Fills in the rest of p from the URL of p->message. */
 static int read_hook_url(struct hook_post *p, struct errmsg *msg)
 {
 	const enum notify_format chosen = (enum notify_format)p->message->format;
@@ -163,7 +164,8 @@ static int read_hook_url(struct hook_post *p, struct errmsg *msg)
 
 /* ---- the body ---- */
 
-/* A user's own flow or server may have such a URL, too, and reads the members for programs. */
+/* Opens the body's JSON object. If the format was guessed, the URL may belong to a user's own flow
+ * or server, so the object also gets the members of the plain JSON format. */
 static void open_shared_object(struct json_writer *w, const struct hook_message *m)
 {
 	json_open_object(w);
@@ -228,7 +230,8 @@ static bool has_ntfy_parameter(const struct hook_post *p, struct slice spellings
 	return false;
 }
 
-/* A header would override the user's own parameter. */
+/* Adds a title and a priority, unless the URL sets them: a header would override the user's
+ * parameter. */
 static void add_ntfy_headers(struct hook_post *p)
 {
 	struct remote_request *r = &p->request;
@@ -315,8 +318,8 @@ static struct slice find_hook_reason(struct arena *a, struct slice body)
 	return body;
 }
 
-/* Returns a refusal's start in one line. Servers quote the path and the parameters' values, which
- * are secret. */
+/* Returns the start of a refusal's text as one line. It hides the URL's path and parameter values,
+ * which are secret, and which servers may quote. */
 static const char *show_hook_reason(const struct hook_post *p, struct slice body)
 {
 	struct arena *a = p->arena;
@@ -326,7 +329,7 @@ static const char *show_hook_reason(const struct hook_post *p, struct slice body
 	for (struct slice rest = p->query; rest.len;) {
 		struct slice value = slice_cut(&rest, '&');
 		const struct slice name = slice_cut(&value, '=');
-		const bool is_bare = !value.len || *value.data == '='; /* base64 may end so */
+		const bool is_bare = !value.len || *value.data == '='; /* base64 may end in = */
 
 		hide_url_words(a, reason, arena_str(a, is_bare ? name : value));
 	}
@@ -337,8 +340,8 @@ static const char *show_hook_reason(const struct hook_post *p, struct slice body
 	return arena_printf(a, "%s%.*s", *reason ? ": " : "", REASON_MAX, reason);
 }
 
-/* A group of Telegram gets another id when it becomes a supergroup. Returns true if the answer
- * names that id, which p then has. */
+/* A Telegram group gets a new id when it becomes a supergroup. If the answer has such an id, stores
+ * it in p and returns true. */
 static bool follow_telegram_group(struct hook_post *p, const struct remote_answer *answer)
 {
 	const struct json *root;

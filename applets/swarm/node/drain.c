@@ -10,8 +10,7 @@
 #include "applets/lib/model/answer.h"
 #include "applets/lib/model/persistent.h"
 
-/* Reads a list of the table's struct, which is empty after an error. query: begins with the path's
- * last part. */
+/* Fetches /nodes/NODE/QUERY into a list of the table's struct. The list is empty after an error. */
 static int ask_managers(struct cli *cli, const char *node, const char *query,
 			const struct table *table, struct list *all, struct errmsg *msg)
 {
@@ -70,7 +69,7 @@ struct list drain_read_forecast(struct cli *cli, const char *node)
 	struct errmsg ignored = { "" };
 	struct list all;
 
-	/* A drain needs no forecast. */
+	/* An error is ignored, because a drain works without a forecast. */
 	(void)ask_managers(cli, node, "forecast", &move_answer_forecast_table, &all, &ignored);
 	return all;
 }
@@ -85,7 +84,7 @@ static bool shares_line(const struct forecast_answer *a, const struct forecast_a
 	return strcmp(a->drain.reason, b->drain.reason) == 0;
 }
 
-/* Prints one line for all services that fare like s in the drain, if s is the first of them. */
+/* Prints one line for all services that share s's line, if s is the first of them. */
 static void tell_outlook(struct cli *cli, struct list forecast, const struct forecast_answer *s)
 {
 	struct arena *a = cli->arena;
@@ -188,7 +187,8 @@ static bool has_target(const struct planned_move *move)
 	return *move->node_id != '\0';
 }
 
-/* What no service uses may stay on the drained node. */
+/* Returns true if the move blocks the drain. Data that no service uses may stay on the drained
+ * node. */
 static bool is_in_the_way(const struct planned_move *move)
 {
 	return !has_target(move) && move->is_in_use;
@@ -273,7 +273,7 @@ static int look_at_set(void *context, struct arena *a, struct errmsg *msg)
 	return 1;
 }
 
-/* Returns as move_client_run. */
+/* Moves a volume and its set. Returns the same values as move_client_run. */
 static int move_set(struct cli *cli, const char *name, const char *to, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
@@ -293,7 +293,7 @@ static int move_set(struct cli *cli, const char *name, const char *to, struct er
 	return result < 0 ? result : 0;
 }
 
-/* Returns as move_client_run. */
+/* Returns the same values as move_client_run. */
 static int make_move(struct cli *cli, const struct planned_move *move, struct strings *told,
 		     struct errmsg *msg)
 {
@@ -322,8 +322,8 @@ static const struct planned_move *find_next_move(struct arena *a, const struct l
 	return nullptr;
 }
 
-/* Each round ends a move's turn, or rules out a node for it. The later targets depend on the
- * earlier moves, so each round asks the managers again. */
+/* Each round either finishes one move, or rules out one target node for it. The later targets
+ * depend on the earlier moves, so each round asks the managers again. */
 int drain_move_all(struct cli *cli, const char *node_id, struct strings *told, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;

@@ -27,7 +27,8 @@ static int check_swap(const struct service_flags *f, const struct resources *r, 
 			  "add --limit-memory");
 }
 
-/* A local network is its engine's, which gets all options. */
+/* Checks a network's driver options. A local network accepts all, because they are passed to its
+ * engine. */
 static int check_network_flag(struct cli *cli, const char *flag, struct errmsg *msg)
 {
 	struct network_target target;

@@ -50,7 +50,7 @@ static void advise_move(struct cli *cli, const struct rebalance_move *move)
 		   move->project, move->hold, move->project, move->host);
 }
 
-/* A move that is undone leaves its project as it was, so the others go on. */
+/* A move that is undone leaves its project unchanged, so the other moves continue. */
 static int spread_projects(struct cli *cli, const struct rebalance_options *o)
 {
 	struct arena *a = cli->arena;

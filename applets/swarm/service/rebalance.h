@@ -1,4 +1,4 @@
-/* rebalance.h - `service rebalance`: of the named services, or without names of the projects. Pure.
+/* rebalance.h - `service rebalance`: spreads the named services, or else the projects. Pure.
  *
  * The managers choose the projects' moves (applets/manager/project_placement/spreading.h).
  */

@@ -37,7 +37,8 @@ static int names_run_value(enum run_id id, const char *name, const char *value)
 		slice_is(d.source, name));
 }
 
-/* Removes the values that a name means; with is_key, only the value with that name's key. */
+/* Removes the values that match `name`. With is_key, removes only the value that has the same key
+ * as `name`. */
 static void drop_run_values(enum run_id id, struct strings *all, const char *name, int is_key)
 {
 	uint32_t count = 0;

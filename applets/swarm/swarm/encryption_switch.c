@@ -10,7 +10,8 @@
 #include "applets/lib/net/link.h"
 
 enum {
-	/* The tunnels start and exchange keys, and repeat a lost handshake after 5 s. */
+	/* Time for the tunnels to start and exchange keys. A lost handshake is repeated after 5
+	 * s. */
 	PROOF_MS = 15000,
 	PAIRS_SHOWN = 4,
 };
@@ -21,7 +22,7 @@ struct proof {
 	bool has_switched; /* the nodes must have left the other path */
 	unsigned port;
 	struct objects nodes;
-	struct errmsg fault; /* of the last check; empty: all paths work */
+	struct errmsg fault; /* the last check's problem, or "" if all paths work */
 };
 
 /* A line of /swarm/check: "NODE-ID KIND SUBJECT\tDETAIL" (daemon/doctor/doctor.h). */
@@ -51,7 +52,7 @@ static const char *name_checked_node(const struct proof *p, struct arena *a, str
 	return n ? n->description.hostname : arena_str(a, id);
 }
 
-/* Returns true if that is the name of the wanted path, or of the other path. */
+/* Returns true if `name` names the wanted path or, with is_wanted false, the other path. */
 static bool names_path(const struct proof *p, struct slice name, bool is_wanted)
 {
 	return slice_is(name, p->is_of_tunnel == is_wanted ? PATH_TUNNEL : PATH_PLAIN);
@@ -134,7 +135,8 @@ static void judge_findings(struct proof *p, struct arena *a, struct slice lines)
 	const struct node *late = find_late_node(p, lines);
 	const char *closed = list_broken_paths(p, a, lines, silence, true);
 	const char *narrow = list_broken_paths(p, a, lines, PROBLEM_MTU, true);
-	/* Where no path carries full packets, the networks have an MTU of their own. */
+	/* If the other path also drops full-size packets, the networks use their own MTU, so this
+	 * is not a new problem. */
 	const bool was_narrow =
 		p->has_switched || list_broken_paths(p, a, lines, PROBLEM_MTU, false);
 
@@ -214,7 +216,7 @@ void encryption_switch_cancel(struct cli *cli)
 {
 	struct errmsg ignored = { "" };
 
-	/* A label that stays only keeps the tunnels running, until the command is repeated. */
+	/* If the label remains, it only keeps the tunnels running until the command is repeated. */
 	(void)set_check_label(cli, "", &ignored);
 }
 
@@ -228,7 +230,8 @@ int encryption_switch_prepare(struct cli *cli, bool turns_on, struct errmsg *msg
 		return err;
 	if (encryption_is_on(&cluster) == turns_on || p.nodes.count == 1)
 		return 0;
-	/* After the first wait, Ctrl-C does not end the program, so it can say what holds. */
+	/* After the first call of wait, Ctrl-C no longer kills the program, so that it can report
+	 * the swarm's state. */
 	if (cli->wait(cli, 0))
 		return errmsg_set(msg, ERR_UNAVAILABLE, "nothing has changed: interrupted");
 	err = set_check_label(cli, "true", msg);

@@ -5,6 +5,7 @@
 
 enum { COPY_NOW_MS = 60000 };
 
-/* Has the volume's set copied to its peer, and waits at most so long. 0, or an error with msg. */
+/* Asks for the volume's set to be copied to the copy's node, and waits at most COPY_NOW_MS. Returns
+ * 0, or an error with msg. */
 [[nodiscard]] int copy_now_await(struct cli *cli, const char *name, struct errmsg *msg);
 #endif

@@ -1,8 +1,8 @@
 /* move_client.h - moves a project, for each command that does so. Pure.
  *
- * The managers check, choose and carry out (applets/manager/api/volumes/project_move.h). These
- * functions ask, watch and tell; Ctrl-C ends only the watching. A move may take hours and outlive a
- * leader.
+ * The managers check, plan and carry out the move (applets/manager/api/volumes/project_move.h).
+ * These functions send the request, watch the move and print its progress. Ctrl-C only stops the
+ * watching. A move may take hours and outlive a leader.
  *
  * docs/reference/projects.md has the rules that users see.
  */
@@ -16,7 +16,8 @@ struct move_client {
 	const char *project;
 	int detaches;
 	int is_quiet; /* only warnings are printed */
-	struct move_answer answer; /* of the managers, after move_client_ask; else zeroed */
+	/* the managers' answer to move_client_ask, or zeroes before it */
+	struct move_answer answer;
 };
 
 enum move_client_request { MOVE_CLIENT_TRY, MOVE_CLIENT_BEGIN };
@@ -24,12 +25,13 @@ enum move_client_request { MOVE_CLIENT_TRY, MOVE_CLIENT_BEGIN };
 /* Sends the request. Errors as cli_call: ERR_EXISTS for a refusal. */
 [[nodiscard]] int move_client_ask(struct move_client *r, enum move_client_request request,
 				  const char *node, struct errmsg *msg);
-/* Warns of each need of a host that the answer's move takes along. */
+/* Warns about each host-dependent setting of the services that the move in r->answer takes
+ * along. */
 void move_client_warn(const struct move_client *r);
-/* Follows the answer's move, and then judges the services (sequence.h). Returns 0; or with msg:
- * ERR_EXISTS if the move was undone, ERR_IO if a service does not run afterwards, or another error
- * if the watching has ended early. */
+/* Follows the move in r->answer, and then waits for the services to run (sequence.h). Returns 0, or
+ * with msg: ERR_EXISTS if the move was undone, ERR_IO if a service does not run afterwards, or
+ * another error if the watching ended early. */
 [[nodiscard]] int move_client_follow(const struct move_client *r, struct errmsg *msg);
-/* Begins a move, and follows it. Returns as these two. */
+/* Begins a move, and follows it. Errors are those of move_client_ask and move_client_follow. */
 [[nodiscard]] int move_client_run(struct move_client *r, const char *node, struct errmsg *msg);
 #endif

@@ -12,7 +12,7 @@ enum { MEASURE_MS = 15000 };
 struct outside_folder {
 	const char *path;
 	int is_awaited; /* its node may still report its size */
-	const char *size; /* with its host; NULL: not known */
+	const char *size; /* the size and the host as text, or NULL if unknown */
 };
 
 struct outside_folders {

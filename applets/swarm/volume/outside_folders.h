@@ -1,14 +1,17 @@
-/* outside_folders.h - names the folders outside their projects that the backups save. Pure.
+/* outside_folders.h - lists the backed-up folders that are outside their projects. Pure.
  *
- * Such a folder may be huge, so the command that adds it to the backups tells its size. That
- * command has succeeded anyway, so these functions omit what the managers do not tell.
+ * Such a folder may be huge, so the command that adds it to the backups prints its size. That
+ * command has already succeeded, so these functions ignore errors, and omit what the managers do
+ * not report.
  */
 #ifndef SB_APPLETS_VOLUME_OUTSIDE_FOLDERS_H
 #define SB_APPLETS_VOLUME_OUTSIDE_FOLDERS_H
 #include "applets/lib/cli/cli.h"
 
-/* Returns their paths, in the command's arena; none while backups are off. stack: NULL for all. */
+/* Returns the paths of these folders, in the command's arena. The list is empty while backups are
+ * off. stack: NULL for all. */
 struct strings outside_folders_list(struct cli *cli, const char *stack);
-/* Prints a line on stderr for each of them that `known` lacks. Waits a while for their sizes. */
+/* Prints a line on stderr for each such folder that is not in `known`. Waits a while for the
+ * sizes. */
 void outside_folders_tell(struct cli *cli, const char *stack, const struct strings *known);
 #endif

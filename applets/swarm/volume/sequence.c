@@ -122,7 +122,8 @@ static bool is_first_staged_on_node(const struct sequence *s, const struct seque
 	return part->staged != nullptr;
 }
 
-/* Each new part renews all parts on its node, and the smallest part is an empty dump. */
+/* A node restarts the expiry time of all parts whenever a new part arrives. So this sends each node
+ * the smallest possible part, an empty dump. */
 void sequence_keep(struct sequence *s)
 {
 	const uint64_t now_ms = s->cli->now_ms(s->cli);
@@ -165,7 +166,7 @@ void sequence_drop(const struct sequence *s)
 
 	for (uint32_t i = 0; i < s->request.parts.count; i++) {
 		const char *node_id = LIST_AT(&s->request.parts, struct sequence_part, i)->node_id;
-		struct errmsg ignored = { "" }; /* the parts then expire */
+		struct errmsg ignored = { "" }; /* after an error, the parts expire */
 
 		if (!node_id || strings_have(&nodes, node_id))
 			continue;

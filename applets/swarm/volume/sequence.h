@@ -44,11 +44,12 @@ struct volume_tar_exchange;
 /* All results are in cli->arena. Each function with a msg returns 0, or an error with msg. */
 struct sequence {
 	struct cli *cli;
-	const char *project; /* gets the data; it may have no services yet */
+	const char *project; /* the project that receives the data; it may have no services yet */
 	struct sequence_request request; /* the parts need only `volume`, and a node if it is new */
 	struct sequence_plan plan; /* the result of sequence_check */
-	bool has_consent; /* to plan.shared and plan.risks; sequence_ask sets it */
-	const char *owner; /* private: tells this command's parts from others on a node */
+	/* whether the user accepted plan.shared and plan.risks; set by sequence_ask */
+	bool has_consent;
+	const char *owner; /* private: distinguishes this command's parts from others on a node */
 	uint64_t kept_ms; /* private: when sequence_keep last told the nodes, or began to wait */
 };
 
@@ -56,13 +57,13 @@ struct sequence {
  * (data_origin_table) and later given as request.origin. */
 [[nodiscard]] int sequence_read_origin(struct cli *cli, const char *project,
 				       struct data_origin *out, struct errmsg *msg);
-/* Lets the managers check all parts, and gives each part its node and their verdict. Changes
- * nothing. */
+/* Asks the managers to check all parts, and stores each part's node and result. Changes nothing in
+ * the swarm. */
 [[nodiscard]] int sequence_check(struct sequence *s, struct errmsg *msg);
 /* Prints the plan's notes and warnings. */
 void sequence_tell(const struct sequence *s);
-/* The same, and asks if the plan has warnings, or if there is a step as for cli_require_consent.
- * ERR_DENIED without consent. */
+/* Calls sequence_tell, and asks for confirmation if the plan has warnings or if `step` is not NULL
+ * (see cli_require_consent). Returns ERR_DENIED if the user does not confirm. */
 [[nodiscard]] int sequence_ask(struct sequence *s, const char *step, bool has_yes,
 			       struct errmsg *msg);
 /* Lets the node check the target of one part, and sends it that part as a tar archive. The caller
@@ -72,30 +73,34 @@ void sequence_tell(const struct sequence *s);
 				 struct volume_tar_exchange *input, struct errmsg *msg);
 /* Tells the nodes that have parts to keep them, if it has not done so recently. */
 void sequence_keep(struct sequence *s);
-/* Tells the nodes to delete the parts now. After sequence_check; never during a swap. */
+/* Tells the nodes to delete the fetched parts now. Call it only after sequence_check, and never
+ * during a swap. */
 void sequence_drop(const struct sequence *s);
-/* Has one node delete the parts that wait there. owner: a project, or the id of a staged part. */
+/* Tells one node to delete the fetched parts that wait there. owner: a project, or the id of a
+ * staged part. */
 [[nodiscard]] int sequence_drop_on_node(struct cli *cli, const char *node_id, const char *owner,
 					struct errmsg *msg);
-/* Has the managers stop the services, swap all parts and start the services, and waits for that.
- * After ERR_IO, each part has its former content again. */
+/* Asks the managers to stop the services, swap all parts and start the services, and waits until
+ * they are done. After ERR_IO, each part has its previous content again. */
 [[nodiscard]] int sequence_swap(struct sequence *s, struct errmsg *msg);
 
-/* What a command has done, for the judge. */
+/* What a command has done, as input for sequence_judge. */
 struct sequence_result {
 	const char *done; /* begins the message about a failed service: "the data is back" */
 	struct strings services; /* names of the services that must run */
-	struct strings volumes; /* that have got other content, to which old data is the way back */
+	/* the volumes whose content was replaced, and can be restored from old data */
+	struct strings volumes;
 	const char *undo; /* for a move, the command that moves back; else NULL */
 	bool is_quiet; /* no progress is shown */
 };
 
-/* Waits until the services run. Returns the exit status, after a line for each service that does
- * not, and the commands that undo the change.
+/* Waits until the services run. Returns the exit status. Prints a line for each service that does
+ * not run, and then the commands that undo the change.
  *
  * A service runs if its replicas have worked for PROGRESS_STABLE_MS without a failure. A program
- * may fail until its database is ready, so only WAITING_STALL_MS without a sound start end the
- * waiting. Jobs, the services of `compose run`, and what a user has stopped do not count. */
+ * may fail until its database is ready, so the wait ends only after WAITING_STALL_MS without a
+ * successful start. Jobs, the services of `compose run`, and services that a user has stopped are
+ * ignored. */
 [[nodiscard]] int sequence_judge(struct cli *cli, const struct sequence_result *result);
 /* Adds the names of a stack's services to *names; with stack = NULL, those of the whole swarm. */
 [[nodiscard]] int sequence_list_services(struct cli *cli, const char *stack, struct strings *names,

@@ -1,7 +1,7 @@
 /* Implements sequence_judge and sequence_list_services of sequence.h.
  *
- * Easy to get wrong: the failures that the replaced data has caused are still listed, and must not
- * count. And a program that ends at once is running at most looks, if it restarts in place. */
+ * Easy to get wrong: failures caused by the replaced data are still listed, and must be ignored.
+ * Also, a program that exits at once but restarts in place appears as running in most polls. */
 #include "applets/swarm/volume/sequence.h"
 #include <string.h>
 #include "applets/lib/cli/prefetch.h"
@@ -39,7 +39,8 @@ struct judgement {
 	uint64_t begin_ms, moved_ms; /* when a service that has not failed was last seen starting */
 };
 
-/* Unlike struct progress, this counts a failure from which a container has recovered in place. */
+/* Returns the time of the last failure. Unlike struct progress, this includes a failure from which
+ * a container has recovered in place. */
 static int64_t find_last_failure(const struct progress_look *look)
 {
 	struct condition all = { 0 };
@@ -175,7 +176,8 @@ static int look_at_services(void *context, struct arena *a, struct errmsg *msg)
 	}
 	const uint64_t idle_ms = x->cli->now_ms(x->cli) - x->moved_ms;
 
-	/* A service that has just come up gets its time, but a loop of crashes does not last. */
+	/* A service that has just come up gets time to prove stable, but a crash loop does not
+	 * extend the wait further. */
 	return !is_open || idle_ms >= WAITING_STALL_MS + (is_settling ? PROGRESS_STABLE_MS : 0);
 }
 
@@ -272,7 +274,7 @@ int sequence_list_services(struct cli *cli, const char *stack, struct strings *n
 	buf_init(&path, CLI_TEXT_MAX);
 	buf_add_str(&path, "/services");
 	(void)cli_filters(&path, &(struct strings){ &filter, stack != NULL }, NULL,
-			  NULL); /* it accepts all keys */
+			  NULL); /* cannot fail */
 	const int err = objects_list(cli, a, buf_str(&path), &service_table, &all, msg);
 
 	buf_done(&path);

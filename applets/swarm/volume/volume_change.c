@@ -1,5 +1,5 @@
-/* Implements volume_change.h. A move may take hours and outlive a leader, so its watch has no time
- * limit and bears a minute without an answer. */
+/* Implements volume_change.h. A move may take hours and outlive a leader, so watching it has no
+ * time limit, and tolerates a minute without an answer. */
 #include "applets/swarm/volume/volume_change.h"
 #include <string.h>
 #include "applets/lib/cli/volume_query.h"
@@ -21,11 +21,12 @@ enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
 struct watch {
 	struct cli *cli;
 	const char *name; /* as the user has typed it */
-	const char *stored; /* with an alias resolved: it may soon mean another volume */
+	/* the name with any alias resolved, because the alias may soon refer to another volume */
+	const char *stored;
 	const char *node_id, *host; /* of a move's target */
 	struct strings others; /* the volumes that move with it */
-	/* Gets NULL if the volume is gone. Returns as a look of struct waiting_loop, with
-	 * w->msg. */
+	/* Checks the volume's state. v is NULL if the volume is gone. Returns the same values as
+	 * `look` of struct waiting_loop, with errors in w->msg. */
 	int (*judge)(struct watch *w, struct arena *a, const struct volume_answer *v);
 	const char *removal; /* the path of the request that deletes the volume */
 	uint64_t begin_ms, told_ms;
@@ -101,7 +102,8 @@ static const char *describe_move(struct watch *w, struct arena *a, const struct 
 	return arena_printf(a, "copying to %s", w->host);
 }
 
-/* On the target, the set may gain members that were there before. */
+/* Remembers the other members of the volume's set during the move. Afterwards, the set may also
+ * include volumes that were already on the target. */
 static void note_others(struct watch *w, const struct volume *v)
 {
 	struct arena *a = w->cli->arena;
@@ -187,7 +189,7 @@ static int follow_move(struct watch *w, const char *from, const struct objects *
 	return verdict;
 }
 
-/* Likewise, if the managers have answered with the move of the volume's project. */
+/* Like follow_move, for when the managers answer that the volume's whole project moves. */
 static int follow_project(struct watch *w, const struct move_answer *answer,
 			  const struct objects *services)
 {
@@ -283,7 +285,7 @@ static int forget_stack(struct cli *cli)
 	return 0;
 }
 
-/* A misspelt name must not leave the others half done. */
+/* All names are checked first, so that a misspelt name does not leave the command half done. */
 int volume_change_forget(struct cli *cli)
 {
 	const struct volume_change_options *o = cli->options;
@@ -430,7 +432,7 @@ static int discard_on_host(struct cli *cli, const char *path, const struct holde
 	return err < 0 ? cli_failed(cli, &msg) : 0;
 }
 
-/* Unlike is_addressed, it takes no host for another whose id begins with the given name. */
+/* Unlike is_addressed, this does not match a host whose id merely begins with the given name. */
 static int is_named_host(const struct volume_change_options *o, const struct holder_answer *h)
 {
 	return !o->node || slice_is_nocase(slice_of(h->host), o->node) ||
@@ -446,7 +448,7 @@ static int remove_former(struct cli *cli, const char *name)
 	struct volume_answer v;
 	int status = 0, hosts = 0;
 
-	/* The next request has the error. */
+	/* The next request reports any error. */
 	(void)volume_query_measure(cli, path, VOLUME_QUERY_MEASURE_MS, nullptr);
 	if (volume_query_named(cli, a, name, &v, &msg) < 0)
 		return cli_failed(cli, &msg);
@@ -462,7 +464,7 @@ static int remove_former(struct cli *cli, const char *name)
 		if ((h->displaced.count || with_folder) &&
 		    discard_on_host(cli, path, h, with_folder) != 0)
 			status = CLI_FAILED;
-		else if (with_folder) /* that ends a warning; the node may have been faster */
+		else if (with_folder) /* clears a warning, unless the node already has */
 			(void)cli_send(cli, "DELETE",
 				       arena_printf(a, "%s?node=%s", path, h->node_id), SLICE(""),
 				       &msg);
@@ -477,8 +479,8 @@ static int remove_former(struct cli *cli, const char *name)
 	return status;
 }
 
-/* Asks before the files of a project's own folder are deleted. owned: gets the arguments that stand
- * for such folders. Returns 0, or an error with msg. */
+/* Asks before deleting the files of a project's folder under /var/lib/swarmbox-projects. owned:
+ * receives the arguments that refer to such folders. Returns 0, or an error with msg. */
 static int confirm_folders(struct cli *cli, struct strings *owned, struct errmsg *msg)
 {
 	const struct volume_change_options *o = cli->options;

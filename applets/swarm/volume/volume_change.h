@@ -12,8 +12,9 @@
 struct volume_change_options {
 	int cancel, detach, force, former, quiet, warnings, yes;
 	const char *node, *keep, *stack;
-	const char *spared; /* for `rm` without a node: nodes' ids to omit, with commas */
-	bool dooms_all_copies; /* likewise: a host that is down deletes its copy when it returns */
+	const char *spared; /* for `rm` without --node: the comma-separated ids of nodes to skip */
+	/* for `rm` without --node: a host that is down deletes its copy when it returns */
+	bool dooms_all_copies;
 };
 
 /* The commands. Each returns its exit status. */

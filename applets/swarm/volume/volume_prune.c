@@ -1,5 +1,5 @@
-/* Implements volume_prune.h. Easy to get wrong: a folder may lie within another, and to delete it
- * first would change that. So the parts are sorted by their volumes' names. */
+/* Implements volume_prune.h. Easy to get wrong: a folder may be inside another, and deleting the
+ * inner one first would modify the outer one. So the parts are sorted by their volumes' names. */
 #include "applets/swarm/volume/volume_prune.h"
 #include <stdlib.h>
 #include <string.h>

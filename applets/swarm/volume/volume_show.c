@@ -12,7 +12,7 @@
 #include "applets/lib/model/persistent.h"
 
 enum { HOSTS_SHOWN = 3, THOUSAND = 1000 };
-/* The table has no column from LEFT on: scripts read those with --format. */
+/* The table omits the columns from LEFT on. Scripts read them with --format. */
 enum { NAME, HOST, SIZE, USERS, COPY, STATE, OLD, BACKUP, LEFT, EXTRA, FORMER, ALIAS, COLUMNS };
 
 static const struct column columns[COLUMNS] = {
@@ -58,7 +58,8 @@ static const char *name_holder(struct arena *a, const struct holder_answer *h)
 	return h->host;
 }
 
-/* The same for a holder whose data does not count: also "h2 (may be newer)" or "h2 (12.3MB)". */
+/* Like name_holder, for a host with old data. May also return "h2 (may be newer)" or "h2
+ * (12.3MB)". */
 static const char *name_old_holder(struct arena *a, const struct holder_answer *h,
 				   const uint64_t *bytes)
 {
@@ -128,7 +129,7 @@ static enum holder_column classify_holder(const struct volume_answer *v,
 	switch ((enum holder_standing)h->standing) {
 	case HOLDER_HOME:
 		return IN_HOST;
-	case HOLDER_OWN: /* counts, unless all users have come to follow the home */
+	case HOLDER_OWN: /* in use, unless all users now follow the home */
 		if (!has_home || !has_only_pinned_users(v))
 			return IN_HOST;
 		break;
@@ -144,7 +145,7 @@ static enum holder_column classify_holder(const struct volume_answer *v,
 	return has_own_data(v, h) ? IN_LEFT_BEHIND : IN_NO_COLUMN;
 }
 
-/* Sorts the holders into those whose data counts, and those that were left behind. */
+/* Sorts the holders into hosts whose data is in use, and hosts whose data was left behind. */
 static void fill_hosts(struct arena *a, const struct volume_answer *v, const char **row)
 {
 	const bool has_home = volume_answer_home(v) != nullptr;
@@ -221,7 +222,7 @@ static const char *name_users(struct arena *a, const struct volume_answer *v)
 	return text;
 }
 
-/* A manager of 0.8 tells no age. */
+/* A manager of 0.8 does not send the copy's age, so the local clock is used then. */
 static const char *describe_copy_age(struct cli *cli, const struct volume_answer *v,
 				     const struct volume_copy *copy)
 {
@@ -310,7 +311,7 @@ static void explain_waits(struct cli *cli, const struct list *volumes, struct bu
 	}
 }
 
-/* Prints the table and below it how old data goes, for a person at a terminal. */
+/* Prints the table, and below it a hint on deleting old data, for a user at a terminal. */
 static void explain_old_data(struct cli *cli, const struct list *volumes, struct buf *table)
 {
 	bool has_some = false;
@@ -375,7 +376,7 @@ static const char *measured_path(struct cli *cli, const char *name)
 {
 	const char *path = volume_ref_path(cli, cli->arena, name);
 
-	/* The request that follows has the error. */
+	/* The next request reports any error. */
 	(void)volume_query_measure(cli, path, VOLUME_QUERY_MEASURE_MS, nullptr);
 	return path;
 }

@@ -14,7 +14,7 @@
 /* Returns the names of the services that use the volume or the rest of its set, in the command's
  * arena; none if the volume cannot be read. */
 struct strings volume_show_users_of_set(struct cli *cli, const char *name);
-/* Returns the peer and the age of the volume's copy; "" if it is not copied. */
+/* Returns the node and the age of the volume's copy, or "" if the volume is not copied. */
 const char *volume_show_copy(struct cli *cli, const struct volume_answer *v);
 /* Returns the age of a backup as the API has it, or why no backup exists; "" for NULL. */
 const char *volume_show_backup(struct cli *cli, const struct offsite_part_status *backup);

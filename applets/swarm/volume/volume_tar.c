@@ -1,9 +1,9 @@
 /*
  * Implements volume_tar.h. api/volumes/archive.h describes the requests.
  *
- * An export reads the archive while it writes it: so it knows whether the archive is whole, and how
- * to mark a broken one in a pipe. An import sends its input from inside the answer's first piece,
- * over a second connection. The node says nothing meanwhile, unless it gives up.
+ * An export parses the archive while writing it. So it knows whether the archive is complete, and
+ * can mark a broken archive in a pipe. An import sends its input over a second connection, from the
+ * callback for the answer's first piece. Meanwhile the node sends nothing, unless it gives up.
  */
 #include "applets/swarm/volume/volume_tar.h"
 #include "applets/lib/cli/feed.h"
@@ -57,8 +57,7 @@ struct archive_run {
 	const char *volume;
 	int imports;
 	int is_copy; /* the node reads a folder of its own */
-	const struct volume_tar_exchange
-		*exchange; /* has the input, in place of the stream; or NULL */
+	const struct volume_tar_exchange *exchange; /* replaces the stream as input, or NULL */
 	const char *id, *node_id, *host; /* from the answer's first line; NULL before it */
 	struct feed_answer answer;
 	struct buf bytes; /* of one piece, encoded or decoded */
@@ -66,7 +65,7 @@ struct archive_run {
 	uint64_t done, size; /* bytes; size 0: not known */
 	uint64_t shown_ms;
 	int is_drawn; /* the terminal's last line shows progress */
-	int has_ended; /* with success */
+	int has_ended; /* the job has ended successfully */
 	int is_written; /* the stream has taken all that the reader has seen */
 	struct errmsg why; /* the first error */
 };
@@ -273,7 +272,7 @@ static int export_archive(struct archive_run *x)
 	tar_read_init(&x->reader);
 	err = run_archive_job(x, cli_path(cli->arena, "/swarm/volumes/%s/export?node=%s",
 					  volume_ref_of(cli, cli->arena, x->volume), node));
-	/* The end marker comes last, so whatever fails after it takes nothing from the archive. */
+	/* The end marker comes last, so an error after it does not make the archive incomplete. */
 	if (x->is_written && tar_read_end(&x->reader, err < 0 ? NULL : &x->why) == 0)
 		err = 0;
 	else

@@ -24,26 +24,27 @@ extern const struct option volume_tar_export_options[], volume_tar_import_option
 
 /* A node's job that takes an input like an import, or has an output like an export. */
 struct volume_tar_exchange {
-	const char *title; /* of the lines of progress */
-	const char *path; /* of the request */
+	const char *title; /* the prefix of the progress lines */
+	const char *path; /* the request's path */
 	struct slice body;
-	/* Gives at most max bytes; none at the end. max is at least 128 KiB. */
+	/* Reads at most max bytes of input, and zero bytes at the end. max is at least 128 KiB. */
 	int (*read)(void *context, size_t max, struct slice *bytes, struct errmsg *msg);
 	void *context;
-	uint64_t size; /* about so many bytes; 0: not known */
+	uint64_t size; /* the approximate input size in bytes, or 0 if unknown */
 	int is_quiet;
-	struct buf *output; /* gets the job's; may be NULL */
-	/* In place of `read` and `output`: the job has no input, and this takes its output. */
+	struct buf *output; /* receives the job's output; may be NULL */
+	/* Receives the output of a job without input. Set it instead of `read` and `output`. */
 	int (*write)(void *context, struct slice bytes, struct errmsg *msg);
-	bool captures; /* with `write`: the output is that of volumes, and not of a backup */
-	const char *id, *node_id; /* results: of the job, and where it has run */
+	/* with `write`: true if the output comes from volumes, false if from a backup */
+	bool captures;
+	const char *id, *node_id; /* results: the job's id, and the node that ran it */
 };
 
 /* Each returns 0, or an error with msg. */
 [[nodiscard]] int volume_tar_exchange(struct cli *cli, struct volume_tar_exchange *e,
 				      struct errmsg *msg);
-/* Imports the archive that e->read gives into a volume on the node e->node_id. Of e's other
- * members, only `context`, `size` and `is_quiet` count. */
+/* Imports the archive from e->read into a volume on the node e->node_id. Of e's other members, only
+ * `context`, `size` and `is_quiet` are used. */
 [[nodiscard]] int volume_tar_send(struct cli *cli, const struct volume_tar_exchange *e,
 				  const char *volume, struct errmsg *msg);
 /* Imports a folder of a node into a volume on that node. */

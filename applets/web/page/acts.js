@@ -94,7 +94,8 @@ function changeLine({Service, What, Image, NewImage, Replicas, NewReplicas}) {
 	);
 }
 
-// `from` keeps the button from undoing a deploy that its confirmation has not shown.
+// The `from` parameter prevents the button from undoing a deploy that the confirmation dialog has
+// not shown.
 async function planRollback(revisions, to) {
 	const path = `swarm/stacks/${encodeURIComponent(revisions[0].Stack)}/rollback?${to ? `to=${to}&` : ""}`;
 	const {From, To, Changes, Warnings} = await (await post(`${path}check=1`)).json();
@@ -131,7 +132,7 @@ function rollbackButton(revisions, to) {
 	);
 }
 
-// Promises the managers' dry run of an act on a service, with the `path` that carries it out.
+// Resolves to the managers' dry run of an action on a service, with the `path` that carries it out.
 async function checkAct(service, act) {
 	const path = `swarm/act/${service.id}`;
 	return {...(await (await post(`${path}?check=${act}`)).json()), path: `${path}?do=${act}`};
@@ -204,7 +205,7 @@ function runButton(job) {
 	return !isSuspended(job) && actButton(job, "Run", "restart", explain, awaitRun);
 }
 
-// For a service that is not of a project.
+// The buttons for a service that does not belong to a project.
 function restartButtons(s) {
 	const start = () => h("p", isJob(s) ? "The suspended job is resumed." : "The stopped containers start, with their files.");
 	const restart = () => taskList(s, REPLACED_WORDS) || h("p", "The service has no task to replace.");

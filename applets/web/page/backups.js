@@ -14,7 +14,8 @@ function verificationOf(plan, repository) {
 	];
 }
 
-// What the last verifications have not passed, with the trials' last lines.
+// Shows what failed or was not tested in the last verifications, with the test starts' last log
+// lines.
 function trialSection({Verdicts = []}) {
 	const shown = Verdicts.filter(v => matches(v.Repository)).flatMap(v => {
 		const results = (v.Results ?? []).filter(r => r.Reason);

@@ -19,7 +19,7 @@ const isErrorLine = line => lookOfLine(line) === "span.c1";
 
 const LAST_LINES = 40;
 
-// A long trace must not displace its error.
+// Returns the last log lines, and the last error line even if a long stack trace has pushed it out.
 async function readLastLines(answer) {
 	const lines = [];
 	await readLogLines(answer, line => lines.push(plainText(line.text)));
@@ -97,7 +97,7 @@ function causeBanner(service, tasks, revision) {
 	const problems = problemsOf([service]).filter(p => p.tone !== "notice");
 	const failed = tasks.filter(isFailingTask).sort((a, b) => b.active - a.active || b.since - a.since);
 	const isLacking = ["bad", "busy"].includes(serviceTone(service));
-	// An old failure explains no problem of a service whose tasks all run, except a stopped roll-out.
+	// If all tasks run, an old failure is shown only for a stopped rollout.
 	const culprit =
 		(isLacking || hasProblem(service, p => p.severity !== "notice" && ["update", "replicas"].includes(p.rule))) &&
 		failed.find(t => t.active || t.created >= (service.started ?? 0));

@@ -58,7 +58,7 @@ function commandBanners() {
 	);
 }
 
-// Counts the dry runs, since a late answer must not replace that of a later question.
+// Numbers the dry runs, so that a slow answer does not replace the answer to a later one.
 let questionCount = 0;
 
 function askFirst(label, name, prepare, field) {

@@ -1,4 +1,4 @@
-// The swarm's recent events: its changes (GET /swarm/changes), and what the objects' times tell.
+// The swarm's recent events, from its changes (GET /swarm/changes) and the objects' time stamps.
 
 /* global h, ago, all, count, empty, lastChange, link, matches, more, nameOf, nodeOf, polled */
 /* global filter, rowsMax, swarm, tones */
@@ -16,7 +16,7 @@ function isPresentPause(service, update, time) {
 	return /paused/.test(update) && service?.update === update && time >= service.started;
 }
 
-// Returns the events in a line of /swarm/changes. Each object has its own creation.
+// Returns the events in a line of /swarm/changes. Creation events come from the objects instead.
 function eventsOfChange({Type, Action, Actor: {ID, Attributes: facts = {}}, timeNano}) {
 	const object = swarm[Type]?.get(ID);
 	const [image, update, state] = ["image", "updatestate", "state"].map(key => facts[`${key}.new`]);
@@ -41,7 +41,7 @@ const TASK_ENDS = {
 	shutdown: "stopped"
 };
 
-// Of a container that restarts in place, the swarm knows the last end and the last start.
+// For a container that restarts in place, the swarm knows only the last exit and the last start.
 function eventsOfTask(task) {
 	const where = ` on ${nodeOf(task)?.name ?? "no node"}`;
 	const end = TASK_ENDS[task.state];

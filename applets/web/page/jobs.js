@@ -26,7 +26,7 @@ function lastRunOf(job) {
 	return [resultOfJob(job), !job.exit && job.error && h("span.error.tone.bad", job.error)];
 }
 
-// A run that outlasts the next time delays the next run.
+// A run that lasts beyond the next scheduled time delays the next run.
 function nextRunOf({state, next}) {
 	if (state === "suspended") return "none until a start";
 	if (!next) return false;

@@ -9,8 +9,9 @@ function cpuShare(cpu) {
 	return cpu >= 0 && `${+(cpu / 10).toFixed(cpu < 100 ? 1 : 0)}%`;
 }
 
-// Returns the texts {CPU, Memory} for these tasks together. The view tells of a task's end sooner
-// than the next answer. A sum that lacks a task is NaN, and is not shown.
+// Returns the texts {CPU, Memory} for these tasks together. Tasks that have ended are left out,
+// because the page learns of that before the next usage answer. A sum that lacks a task is NaN, and
+// is not shown.
 function loadOf(tasks, usage) {
 	const up = tasks.filter(t => t.active && ["running", "unhealthy", "paused"].includes(stateOf(t)));
 	const total = key => up.reduce((sum, t) => sum + usage[t.id]?.[key], 0);
@@ -24,7 +25,7 @@ function pollUsage(id, moreOf) {
 	return {poller, usage: value};
 }
 
-// The poller outlasts a change of the list, so that the figures stay while one types a filter.
+// The poller survives changes of the list, so that the figures stay while the user types a filter.
 let listedIds = [];
 
 // Returns {poller, loads: a map from these services' ids to loadOf()}.

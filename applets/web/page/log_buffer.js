@@ -1,8 +1,9 @@
-// The lines of a log that the page keeps, in the order of their time stamps. No element is made here.
+// The lines of a log that the page keeps, in the order of their time stamps. No element is made
+// here.
 //
-// While the log follows, new lines displace the oldest. While it is held, the kept lines stay: new
-// lines join them as far as there is room, then wait, and at last are skipped and counted. The hits
-// of a search have further room.
+// While the log is followed, new lines displace the oldest. While it is held (paused), the kept
+// lines stay. New lines are added while there is room, are then queued, and are finally skipped and
+// counted. Lines that match a search have extra room.
 
 /* global searchFor */
 
@@ -17,7 +18,8 @@ const LOG_HELD_MAX = 10000, // new lines of a held log; as many hits may follow
 	LOG_LATE_MAX = 500, // lines of slow nodes that a held log takes before it drops its oldest
 	LOG_CHARACTERS_MAX = 8e6; // of each of these groups of lines
 
-// A line is {key: unique, and with all that the task has printed, id: of its task, stamp, time, text}.
+// A line is {key, id, stamp, time, text}. key is unique, and contains all that the task printed in
+// the line. id is the task's id.
 function compareLines(a, b) {
 	return a.time - b.time || (a.stamp > b.stamp) - (a.stamp < b.stamp);
 }
@@ -53,7 +55,8 @@ class LogBuffer {
 	#arrived = [];
 	#keys = new Set();
 
-	// The line counts from the next settle(). After a new request, some lines come again.
+	// Queues the line until the next settle(). Ignores duplicates, which arrive after a new
+	// request.
 	add(line) {
 		if (this.#keys.has(line.key)) return;
 		this.#keys.add(line.key);
@@ -109,7 +112,8 @@ class LogBuffer {
 		}
 	}
 
-	// A hit beyond the room has holes around it, so only a search shows it.
+	// A hit that is kept in the extra room has gaps around it, so it is shown only during a
+	// search.
 	shown() {
 		if (!this.search.words) return this.lines.filter(line => !this.held?.apart.has(line));
 		return this.lines.filter(line => this.#isHit(line));

@@ -78,7 +78,8 @@ function awaitReplicas(before, oldTasks) {
 		if (/paused/.test(s.update) && s.started !== before.started) throw failure(s.message);
 		const isReady = s.ready >= dueOf(s) && s.running <= s.desired && !/^(updating|rollback_started)$/.test(s.update);
 		readyAt = isReady ? (readyAt ?? Date.now()) : undefined;
-		// The action may be what ends an earlier problem.
+		// The action may be about to fix an earlier problem, so a problem is a failure only
+		// after a delay.
 		const late = problemsOf([s]).find(p => p.severity !== "notice" && OUTAGE_RULES.includes(p.rule));
 		const isStarting = tasksOf(s).some(t => t.active && ["preparing", "starting"].includes(stateOf(t)));
 		if (late && !isReady && !isStarting && Date.now() - seenAt > OUTCOME_SETTLE_MS) throw failure(late.text);

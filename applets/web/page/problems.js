@@ -6,7 +6,7 @@
 // These rules tell why replicas do not serve.
 const OUTAGE_RULES = ["replicas", "restarts", "unhealthy", "starting", "not_listening", "waiting", "placement", "volume"];
 
-// A project's entry stands for the problems in its details.
+// Also searches the problems that a project's entry groups in its details.
 function hasProblem(service, holds) {
 	return health.problems.some(entry => [entry, ...(entry.details ?? [])].some(p => p.object === service.id && holds(p)));
 }
@@ -20,8 +20,8 @@ function isDown(service) {
 	return !service.job && dueOf(service) > 0 && !service.ready && serviceTone(service) === "bad";
 }
 
-// Returns these problems, the worst first, each with a `word` and a `tone`. An outage is a notice
-// until it is late, so that it raises no alert. Whoever looks at the page must see it at once.
+// Returns these problems, the worst first, each with a `word` and a `tone`. A new outage is only a
+// notice, so that it raises no alert, but the page must show it at once.
 function ranked(problems) {
 	const down = new Set(all("service").filter(isDown).map(s => s.name));
 	function rate(p) {
@@ -67,7 +67,8 @@ function hrefOfProblem(p) {
 	return /^(volume|copy|failover)/.test(p.rule) ? "#/volumes" : "#/nodes";
 }
 
-// The first sentence leads to the problem's object. Each way out of a project's entry gets a line.
+// The first sentence links to the problem's object. Each remedy in a project's entry gets its own
+// line.
 function problemText(p) {
 	const [, first, rest] = p.text.match(/^(.*?)(\. .*|)$/s),
 		href = hrefOfProblem(p);

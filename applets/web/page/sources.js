@@ -1,5 +1,6 @@
-// Repeats the requests of the shown view, and decides for all views which data is out of date.
-// A source is {at, error}: when its data was last known to be current, and why it is not now.
+// Polls the requests of the shown view, and decides for all views which data is out of date. A
+// source is {at, error}: when its data was last known to be current, and why it is no longer
+// current.
 
 /* global h, ago, clock, health, now, render, request, sleep, trouble, viewedAt */
 
@@ -9,7 +10,7 @@ const SOURCE_OLD_MS = 12000, // every source answers at least twice in that time
 
 // By path: {value, at, error, users}.
 const polls = new Map();
-// The polls whose old value the present drawing shows.
+// The polls whose outdated value the current rendering shows.
 let oldPolls = [],
 	visibleSince = 0;
 

@@ -37,7 +37,8 @@ function holderLine(holder, ...more) {
 	);
 }
 
-// Beside a home, all other data is old.
+// Returns true if the holder's data is old data. If a volume has a home, the data on other hosts is
+// old.
 function isLeft(volume, holder) {
 	const followed = volume.Users.length > 0 && volume.Users.every(user => user.Bound);
 	return (
@@ -130,7 +131,8 @@ function volumeTable(volumes) {
 	return h(".stack", shown.map(remarksOf), table(shown, VOLUME_COLUMNS, storedName));
 }
 
-// Changes when data has arrived somewhere, a host is back, or a new leader lacks the sizes.
+// Returns a key that changes when data has arrived somewhere, a host is back, or a new leader lacks
+// the sizes.
 function placesOf(volumes) {
 	const holders = volumes.flatMap(v => v.Holders.map(o => [v.Name, o.NodeID, o.NodeState, o.Standing]));
 	const leader = all("node").find(node => node.role === "leader");

@@ -1,8 +1,8 @@
 /* Implements checkouts.h.
  *
- * Each commit, secret and image has a number of its own, so an answer tells where it came from. A
- * set of them is a bit mask. Where the rules leave a choice, the model has a set with several
- * members, and then adopts the member that it sees. */
+ * Each commit, secret and image has its own number, so an answer shows where it came from. A set of
+ * numbers is a bit mask. Where the rules allow several results, the model keeps the set of them,
+ * and then adopts the result that it observes. */
 #include "checkouts.h"
 #include <string.h>
 #include "base/rng.h"
@@ -25,23 +25,25 @@ struct clone {
 struct deployment {
 	struct commit_files files;
 	bool has_password;
-	int image, replicas; /* of web */
-	bool is_image_set; /* by set-image */
+	int image, replicas; /* web's image and number of replicas */
+	bool is_image_set; /* the image was set by set-image */
 };
 
 struct project_model {
 	const char *name;
 	bool has_web, has_db;
 	struct deployment now;
-	struct deployment revisions[NUMBERS]; /* those with an image are known */
-	bool had_password; /* at the last `up` */
-	bool may_ask; /* a rollback has made that uncertain */
-	uint64_t images; /* what the next `up` may deploy; none: it must be told to build */
-	uint64_t given; /* all images that it has been given */
-	uint64_t before_hand; /* `images` before a build by hand that it has not yet deployed */
+	struct deployment revisions[NUMBERS]; /* an entry is known only if it has an image */
+	bool had_password; /* has_password at the last `up` */
+	bool may_ask; /* a rollback has made had_password uncertain */
+	/* the images that the next `up` may deploy; if empty, it must be told to build */
+	uint64_t images;
+	uint64_t given; /* all images that the project has been given */
+	uint64_t before_hand; /* `images` before a manual build that is not deployed yet */
 	uint64_t keys; /* all secrets that it has had since the last `down -v` */
-	const struct clone *key_source; /* has replaced the secret last */
-	const char *web_containers, *db_containers; /* nullptr: the command may replace them */
+	const struct clone *key_source; /* the clone that last replaced the secret */
+	/* the last known containers, or nullptr if the command may replace them */
+	const char *web_containers, *db_containers;
 };
 
 struct team {
@@ -145,7 +147,7 @@ static const char *type_compose(struct team *t, const char *words)
 	const char *option = t->project == &t->projects[STAGING] ? "-p staging " : "";
 	const char *output = console_type(c, "swarmbox compose %s%s", option, words);
 
-	console_step(c, "after 6 s"); /* a revision has then proved itself */
+	console_step(c, "after 6 s"); /* until the revision counts as working */
 	return output;
 }
 
@@ -289,7 +291,8 @@ static void act_up(struct team *t)
 	note_release(t);
 }
 
-/* Its own container comes from the files. It deploys the dependency only if that is missing. */
+/* `run` creates its own container from the files. It deploys the dependency only if that is
+ * missing. */
 static void act_run(struct team *t)
 {
 	struct project_model *p = t->project;

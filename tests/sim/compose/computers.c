@@ -1,4 +1,5 @@
-/* Implements computers.h. The edge's functions get no context, so one variable has the computer. */
+/* Implements computers.h. The edge's functions get no context, so a global variable holds the
+ * current computer. */
 #include "computers.h"
 #include <string.h>
 #include "../images.h"
@@ -20,7 +21,7 @@ struct computers {
 };
 
 static struct computer *present;
-static struct slice unread; /* of the open stream */
+static struct slice unread; /* the rest of the open stream */
 
 /* ---- the computers ---- */
 

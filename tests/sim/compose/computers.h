@@ -25,7 +25,7 @@ struct compose_edge;
 struct computer {
 	struct memfs fs;
 	struct tools_view view;
-	struct host *host; /* NULL: it is a laptop */
+	struct host *host; /* its host, or NULL for a laptop */
 	struct labels commits; /* private: a checkout's folder -> the number of its commit */
 };
 

@@ -1,7 +1,7 @@
-/* console.h - all that the seeded operator and its judge have of a swarm: they type a scenario's
- * steps, and read what comes back. Pure.
+/* console.h - the only view of a swarm that the seeded operator and its judge have. Pure.
  *
- * The transcript is a scenario, which plays the same run without the judge.
+ * They type a scenario's steps, and read the output. The transcript is itself a scenario, which
+ * replays the run without the judge.
  */
 #ifndef SB_TESTS_SIM_COMPOSE_CONSOLE_H
 #define SB_TESTS_SIM_COMPOSE_CONSOLE_H
@@ -15,7 +15,7 @@ struct console {
 	struct scenario *scenario;
 	struct arena *arena; /* lasts for the run */
 	struct buf *transcript;
-	const char *computer; /* at which the operator sits */
+	const char *computer; /* the computer at which the operator types */
 	int has_stopped; /* the operator wants services to be down, so that is no problem */
 };
 
@@ -23,9 +23,9 @@ struct console {
 
 /* Plays a step. Returns its output, each line after a tab; "" once the run has failed. */
 const char *console_step(struct console *c, const char *format, ...) CONSOLE_FORMAT;
-/* The same for a command on the operator's computer. */
+/* Like console_step, for a command on the operator's computer. */
 const char *console_type(struct console *c, const char *format, ...) CONSOLE_FORMAT;
-/* The same for a command that must exit with 0. */
+/* Like console_type, for a command that must exit with 0. */
 const char *console_demand(struct console *c, const char *format, ...) CONSOLE_FORMAT;
 /* Returns 1 if a command with that output has exited with 0. */
 int console_has_succeeded(const char *output);

@@ -7,11 +7,11 @@
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/tracked.h"
 
-enum { FRESH_S = 120 }; /* so long, a version may wait for the deploy that names it */
+enum { FRESH_S = 120 }; /* how long a version may wait for the deploy that refers to it */
 
 struct delivered {
 	struct release_entry e;
-	const char *path, *text; /* absolute; of the file that it gets */
+	const char *path, *text; /* the absolute path, and the text to write there */
 	enum release_step step;
 	int sets_aside;
 };

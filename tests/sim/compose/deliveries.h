@@ -11,10 +11,10 @@
  * msg. */
 [[nodiscard]] int deliveries_run(struct host *host, const struct transfer *x, struct slice input,
 				 struct buf *out, struct errmsg *msg);
-/* As their namesakes of daemon/transfer/release/release_store.h. */
+/* These two simulate the corresponding functions of daemon/transfer/release/release_store.h. */
 void deliveries_fit(const struct host *host, const struct transfer *x);
 void deliveries_report(const struct host *host, struct session_holding *h);
-/* Bring a folder's store (model/tracked.h) into a copy, and out of it. */
+/* These two copy a folder's store (model/tracked.h) into a volume's copy, and back out of it. */
 void deliveries_pack_store(const struct host *host, struct content *copied);
 void deliveries_unpack_store(const struct host *host, const struct transfer *x,
 			     const struct content *copied);

@@ -8,9 +8,9 @@
 #include "../sim.h"
 
 struct memfs_file {
-	const char *text; /* NULL: it is a folder */
+	const char *text; /* the content, or NULL for a folder */
 	int64_t written_s; /* Unix time */
-	uint64_t number; /* of its inode, which a rename keeps */
+	uint64_t number; /* the inode number, which a rename keeps */
 	int64_t born_ns, changed_ns; /* Unix time; a folder changes with its list of names */
 };
 
@@ -20,7 +20,7 @@ struct memfs {
 	struct map all; /* private: path -> struct memfs_file */
 };
 
-/* What a path has had, with all below it. Parents come first. */
+/* A snapshot of a path and everything below it. Parents come first. */
 struct memfs_tree {
 	const struct memfs_tree *next;
 	const char *below; /* "" or "/path" */
@@ -33,7 +33,8 @@ int64_t memfs_now_s(const struct memfs *fs);
 const struct memfs_file *memfs_find(const struct memfs *fs, const char *path);
 /* Returns a file's text; NULL for a folder or a missing path. */
 const char *memfs_read(const struct memfs *fs, const char *path);
-/* Creates the folders above it, too. text NULL: a folder, unless the path exists. */
+/* Writes a file, and creates the folders above it. If text is NULL, creates a folder, unless the
+ * path exists. */
 void memfs_write(struct memfs *fs, const char *path, const char *text);
 /* Removes the path with all below it. */
 void memfs_remove(struct memfs *fs, const char *path);
@@ -41,7 +42,7 @@ void memfs_remove(struct memfs *fs, const char *path);
 struct strings memfs_list(const struct memfs *fs, struct arena *a, const char *path);
 /* Returns 1 for a file, and for a folder with anything in it. */
 int memfs_has_content(const struct memfs *fs, const char *path);
-/* Returns NULL if the path is missing. */
+/* Returns a snapshot of the path, or NULL if the path is missing. */
 const struct memfs_tree *memfs_pack(const struct memfs *fs, const char *path);
 /* Replaces the path with the tree; with an empty folder for NULL. */
 void memfs_unpack(struct memfs *fs, const char *path, const struct memfs_tree *tree);

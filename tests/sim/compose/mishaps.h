@@ -6,7 +6,7 @@
 
 enum { MISHAP_HOSTS = 3 };
 
-/* Types the command amid a mishap, then mends that and lets the swarm come to rest. Returns the
- * command's output. */
+/* Types the command during a random failure, then repairs the failure and lets the swarm settle.
+ * Returns the command's output. */
 const char *mishaps_type(struct console *c, struct rng *rng, const char *command);
 #endif

@@ -1,4 +1,5 @@
-/* Implements operator.h. Between two acts, the swarm is whole and `serving` serves. */
+/* Implements operator.h. Between two actions, the swarm is healthy and runs the release in
+ * `serving`. */
 #include "operator.h"
 #include <string.h>
 #include "mishaps.h"
@@ -13,11 +14,14 @@ struct operator_run {
 	struct rng rng;
 	int managers;
 	struct shop_release releases[RELEASES_MAX], *newest; /* the checkout has the newest */
-	const struct shop_release *serving; /* within an act, NULL: unknown */
-	const struct shop_release *former; /* what a plain rollback must bring; NULL: unknown */
-	const struct shop_release *revisions[REVISIONS_MAX]; /* of the whole, successful deploys */
+	/* the running release, or NULL while an action makes it unknown */
+	const struct shop_release *serving;
+	/* the release that a plain rollback must restore, or NULL if unknown */
+	const struct shop_release *former;
+	/* the releases of complete, successful deploys, by revision */
+	const struct shop_release *revisions[REVISIONS_MAX];
 	struct ledger ledger;
-	int has_had_mishap; /* the last command */
+	int has_had_mishap; /* whether the last command met a mishap */
 };
 
 /* ---- commands ---- */
@@ -90,7 +94,8 @@ static const char *deploy_checkout(struct operator_run *o)
 	const char *command = ways[rng_below(&o->rng, sizeof(ways) / sizeof(*ways))];
 	const char *output = type_until_done(o, command);
 
-	/* Only --wait promises health. Even then, the node of entry must hear of it first. */
+	/* Only --wait promises health. Even then, the node that receives the request must learn of
+	 * it first. */
 	console_step(c, command == ways[0] ? "after 30 s" : "after 200 ms");
 	verdicts_serves(c, o->newest);
 	o->serving = o->revisions[draw_revision(o, 1)] = o->newest;
@@ -137,8 +142,8 @@ static int has_flaw_in_folder(const struct shop_release *r)
 	return r->flaw && r->parts[PART_SETTINGS] && strstr(r->parts[PART_SETTINGS], r->flaw);
 }
 
-/* A drain in a release's first seconds leaves it unproven, so a rollback passes over it, and says
- * so. Returns the release that it has then chosen; else r. */
+/* A drain in a release's first seconds leaves it unproven, so a rollback skips it, and says so.
+ * Returns the release that the rollback has chosen instead, or else r. */
 static const struct shop_release *find_proven_release(struct operator_run *o,
 						      const struct shop_release *r)
 {
@@ -188,7 +193,7 @@ static void act_undone_release(struct operator_run *o)
 	conclude_rollback(o, deploy_flaw(o, UP " -d --rollback-on-failure"), o->serving);
 }
 
-/* The old containers may serve on, beside successors that fail. */
+/* The old containers may keep serving, beside new ones that fail. */
 static void act_failed_release(struct operator_run *o)
 {
 	struct console *c = o->console;

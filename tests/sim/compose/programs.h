@@ -35,7 +35,7 @@ int programs_is_buggy(const struct container *c);
 bool programs_is_slow(const struct container *c);
 /* Returns true if the program is well long before the engine checks that. */
 bool programs_is_seldom_checked(const struct container *c);
-/* The container has started. Returns 1 if its health check will fail. */
+/* Starts the container's program. Returns 1 if its health check will fail. */
 int programs_start(struct host *host, struct container *c);
 /* Appends what the container's command has printed, as the engine's stream. */
 void programs_output(const struct container *c, struct buf *out);

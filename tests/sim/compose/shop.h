@@ -23,11 +23,12 @@ struct shop_release {
 	enum shop_storage storage;
 
 	int number;
-	const char *parts[SHOP_PARTS]; /* their texts; NULL: it lacks that part */
-	const char *flaw; /* NULL, or the word of programs.h that a part has */
+	const char *parts[SHOP_PARTS]; /* the text of each part, or NULL if the release lacks it */
+	const char *flaw; /* the keyword of programs.h that one part contains, or NULL */
 	const char *site, *db; /* the services' names */
 	int replicas; /* of the site */
-	int db_version, volume; /* each new number replaces the database's container; its volume */
+	/* A new db_version replaces the database's container, and a new `volume` its volume. */
+	int db_version, volume;
 };
 
 /* Returns the path at which the site serves a part; "" for the variable. */

@@ -9,7 +9,7 @@
 #include "../scenario.h"
 #include "applets/lib/cli/cli.h"
 
-/* As cli->exchange. */
+/* Implements cli->exchange for a host. */
 [[nodiscard]] int socket_exchange(struct host *host, const struct cli_request *r, struct arena *a,
 				  struct cli_answer *answer, struct errmsg *msg);
 #endif

@@ -29,8 +29,8 @@ struct tools_view {
 const struct tools_mount *tools_find_mount(const struct tools_view *v, const char *path);
 /* Returns where v->fs has a path; in the run's arena. */
 const char *tools_locate(const struct tools_view *v, const char *path);
-/* Runs a command, and appends its output and errors to out. Returns its exit status; without any
- * output TOOLS_UNKNOWN. */
+/* Runs a command, and appends its output and errors to out. Returns its exit status. For an unknown
+ * command, returns TOOLS_UNKNOWN and prints nothing. */
 [[nodiscard]] int tools_run(const struct tools_view *v, struct strings words, struct slice input,
 			    struct buf *out);
 #endif

@@ -1,6 +1,7 @@
 /* verdicts.h - judges the shop by what a user sees: curl, and the output of commands. Pure.
  *
- * Each function types its own questions, and objects to a wrong answer (console.h).
+ * Each function types its own commands, and fails the run on a wrong answer (console.h). Its
+ * comment states what it checks.
  */
 #ifndef SB_TESTS_SIM_COMPOSE_VERDICTS_H
 #define SB_TESTS_SIM_COMPOSE_VERDICTS_H
@@ -18,10 +19,10 @@ struct ledger {
 
 /* Exactly the release's replicas answer, each with the release's variable and files. */
 void verdicts_serves(struct console *c, const struct shop_release *r);
-/* If `health` finds nothing wrong, one of the two serves in that way. */
+/* If `health` finds nothing wrong, release a or b serves as verdicts_serves demands. */
 void verdicts_is_whole(struct console *c, const struct shop_release *a,
 		       const struct shop_release *b);
-/* Beside a release that fails, a replica of this one still answers. */
+/* While another release fails, a replica of r still answers. */
 void verdicts_serves_on(struct console *c, const struct shop_release *r);
 /* No request to the site is answered. */
 void verdicts_is_down(struct console *c, const struct shop_release *r);

@@ -1,6 +1,7 @@
-/* Which losses the operator has permitted. Implements the consent part of private.h.
+/* Decides which losses of data the operator has permitted. Implements the consent part of
+ * private.h.
  *
- * A refused command permits nothing; nor does a move, or giving up another host's data. */
+ * A refused command permits nothing. Neither does a move, or giving up another host's data. */
 #include <string.h>
 #include "http/url.h"
 #include "private.h"
@@ -51,7 +52,7 @@ static unsigned find_named_machines(struct judge *j, struct slice query, const c
 	return named;
 }
 
-/* Returns 1 if a `forget` or `rm` with this query concerns the data that counts. */
+/* Returns 1 if a `forget` or `rm` with this query affects the newest data. */
 static int gives_newest_up(struct judge *j, const struct history *h, struct slice query)
 {
 	const unsigned node = find_named_machines(j, query, "node");
@@ -214,7 +215,8 @@ static int is_wait_limited(const struct judge *j, const struct history *h)
 	return 0;
 }
 
-/* A home that lacks one volume counts as down for those that it loses later, too. */
+/* Returns when the loss began. A home that lacks one volume also counts as down for the volumes
+ * that it loses later. */
 static uint64_t find_loss_begin_us(const struct judge *j, const struct history *h)
 {
 	const struct judge_machine *home = &j->world->machines[h->home];

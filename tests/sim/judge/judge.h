@@ -36,17 +36,17 @@
 
 enum { JUDGE_MACHINES = 9 };
 
-/* A machine that joins again is a new one, with the old one's volumes. */
+/* A machine that joins again counts as a new machine, with the old one's volumes. */
 struct judge_machine {
 	const char *name, *node_id, *role;
 	const struct container *containers;
 	const struct map *volumes, *copies; /* of struct content, of struct content_copy */
 	int is_member, is_ready, is_down, is_active, is_drained; /* as in `node ls` */
 	uint64_t down_us; /* its UpdatedAt when it was shown as down; a slow log shows that late */
-	int is_full; /* its disk takes or unpacks no copy */
+	int is_full; /* its disk has no room to store or unpack a copy */
 	uint64_t broken_us; /* when its daemon, its engine or a job last failed to work */
 	uint64_t absent_us; /* when its daemon was last out of touch with a leader that works */
-	uint64_t troubled_us; /* the later of both */
+	uint64_t troubled_us; /* the later of broken_us and absent_us */
 };
 
 /* The caller keeps this current for each call. */
@@ -72,7 +72,7 @@ void judge_free(struct judge *j);
 
 /* To be called each second, and before and after a change of the nodes or the services. */
 void judge_look(struct judge *j);
-/* To be called each second, after that. */
+/* Checks what `health` reports. Call it each second, after judge_look. */
 void judge_read_health(struct judge *j);
 /* Returns NULL if each service with volumes runs, with copies of at most one interval's age; else
  * what is amiss. */
@@ -82,7 +82,8 @@ int judge_forgotten_stop(struct judge *j, const struct container *c);
 
 /* ---- commands ---- */
 
-/* A manager gets a request; it answers. Some requests get no answer. */
+/* These two report that a manager receives a request, and that it answers. Some requests get no
+ * answer. */
 void judge_asked(struct judge *j, uint64_t id, struct slice method, struct slice target);
 void judge_answered(struct judge *j, uint64_t id, int status);
 /* `service inspect` shows this spec now, in JSON. An empty spec: the service is removed. */
@@ -105,7 +106,7 @@ int judge_was_commanded(struct judge *j, const char *volume, const char *task);
 void judge_start(struct judge *j, int machine, const struct container *c);
 /* A running container gets its signal to stop. */
 void judge_stop(struct judge *j, int machine, const struct container *c);
-/* The volume has a new last write. c NULL: somebody outside the swarm has written it. */
+/* The volume has a new last write. c is NULL if it was written from outside the swarm. */
 void judge_written(struct judge *j, int machine, const struct container *c,
 		   const struct content *volume);
 /* Another machine has agreed to send the volume's data to this one. */

@@ -200,8 +200,8 @@ static int has_returned_to_former(const struct start *s)
 	return h->displaced && content_includes(s->found, h->displaced);
 }
 
-/* A node that is out of touch may still carry out an order, or restart what could run nowhere
- * else. It must know that a volume with a limited wait lets its task leave. */
+/* A node that is out of touch may still carry out an order, or restart a task that could run
+ * nowhere else. But it must know that a task may move away if its volume has a limited wait. */
 static int could_not_know_of_move(const struct judge *j, const struct start *s)
 {
 	const uint64_t steady_us = j->steady_us[s->machine];

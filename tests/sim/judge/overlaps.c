@@ -96,7 +96,8 @@ void overlaps_start(struct judge *j, int machine, const struct container *c)
 	}
 }
 
-/* A restarted daemon gives a container its time again; a minute if it has no task. */
+/* Demands that `health` reports a container that does not stop. A restarted daemon gives the
+ * container its grace period again, or a minute if it has no task. */
 void overlaps_demand_naming(struct judge *j, int machine)
 {
 	/* Restored managers may want a container to run on. */

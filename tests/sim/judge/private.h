@@ -8,56 +8,58 @@
 #include "judge.h"
 
 #define SECOND_US UINT64_C(1000000)
-#define NEWS_US	  (3 * SECOND_US) /* without trouble, news passes between node and leader so fast */
-#define ACTION_US (30 * SECOND_US) /* and the swarm acts on it so fast, with all its pauses */
-#define LATE_US	  (60 * SECOND_US) /* a copy may be so much later than due, until `health` warns */
+#define NEWS_US	  (3 * SECOND_US) /* the longest delay between node and leader, without faults */
+#define ACTION_US (30 * SECOND_US) /* the longest time for the swarm to act, with all its pauses */
+#define LATE_US	  (60 * SECOND_US) /* how overdue a copy may be before `health` warns */
 
-/* Clocks differ in speed by up to a twentieth, so a duration may be off by this part of it. */
+/* Clocks differ in speed by up to a twentieth, so a duration may be off by 1/DRIFT_PART. */
 enum { DRIFT_PART = 16 };
 
 /* A volume that a service mounts, or has mounted. */
 struct use {
 	struct use *next;
 	struct history *volume;
-	uint64_t slot; /* 0: all replicas have this name */
-	uint64_t dropped_us; /* when the spec has lost the mount */
-	int is_over; /* since then, the service's tasks have all been replaced */
-	unsigned apart; /* a bit for each machine on which it has had data of its own */
+	uint64_t slot; /* the slot that has this volume, or 0 if all replicas do */
+	uint64_t dropped_us; /* when the mount was removed from the spec */
+	int is_over; /* all tasks of the service have been replaced since dropped_us */
+	unsigned apart; /* a bit for each machine on which the service has had separate data */
 };
 
 /* The labels swarmbox.copy* of one service. */
 struct copy_labels {
 	uint64_t every_us, wait_us, age_max_us;
-	int has_wait; /* it asks for copies, or names a wait */
+	int has_wait; /* the service asks for copies, or sets a wait */
 };
 
 /* A service as the operator wants it. */
 struct spec {
 	struct spec *next;
 	const char *id, *name;
-	uint64_t replicas, removed_us, idle_us; /* the last: since when it has no replicas */
-	struct slice together; /* the volumes with which all replicas stay, with commas */
+	uint64_t replicas, removed_us, idle_us; /* idle_us: since when it has had no replicas */
+	struct slice together; /* the comma-separated volumes with which all replicas must stay */
 	int is_global, is_job, keeps_folders, starts_first;
 	int may_give_up; /* its restart policy may leave a slot without a task */
-	uint64_t started_first_us; /* when it last had that order */
+	uint64_t started_first_us; /* when starts_first was last true */
 	const struct json *constraints;
 	const char *image;
-	int updates_first; /* starts_first, of updates alone */
+	int updates_first; /* like starts_first, but considers only updates */
 	int fits_anywhere; /* no placement, reservation, host port, network, volume or need */
-	uint64_t changed_us, changed_before_us; /* the last two changes */
+	uint64_t changed_us, changed_before_us; /* the times of the last two changes */
 	uint64_t shrunk_us; /* when it last lost replicas */
-	const char *owners; /* the services with which it runs, between commas */
+	const char *owners; /* the main services of which it is a sidecar, between commas */
 	struct use *uses;
-	struct slice slotted; /* how the names of its slots' volumes begin; empty: it has none */
-	int party; /* equal for services that a volume or a group ties together */
+	struct slice slotted; /* the name prefix of its per-slot volumes, or empty */
+	int party; /* equal for services that share a volume or a sidecar group */
 	uint64_t regrouped_us; /* when its volumes, owners or replicas last changed */
 	struct copy_labels own;
-	uint64_t every_us, wait_us, age_max_us; /* by those, or by the labels of its project */
+	/* the effective values, from `own` or the project's labels */
+	uint64_t every_us, wait_us, age_max_us;
 	int is_fenced, gives_up_waiting;
-	const char *project; /* NULL: `compose up` has not made it */
-	int makes_whole; /* a deploy has made its project one set */
-	int stays_home; /* its project is a whole, and it neither spreads nor has a constraint */
-	int whole; /* equal for the services of a copied project; 0: its own labels decide */
+	const char *project; /* its project, or NULL if `compose up` has not made the service */
+	int makes_whole; /* a deploy has made its project's data one set */
+	/* its project moves as a unit, and it neither spreads nor has a constraint */
+	int stays_home;
+	int whole; /* equal for the services of a copied project, or 0 if its own labels decide */
 	int circle; /* equal for services that may share a copy: by party, project or neighbours */
 	const struct json *mounts;
 	struct slice needs, folders, excluded; /* the labels' values */
@@ -74,10 +76,10 @@ struct spare {
 	int machine;
 	uint64_t taken_us, stored_us;
 	int lacks_volume; /* the copy is of other volumes, so it has no mark of this one */
-	uint32_t volume_count; /* of the whole copy */
-	int is_shown; /* by `volume ls` */
+	uint32_t volume_count; /* the number of volumes in the whole copy */
+	int is_shown; /* `volume ls` has shown the copy */
 	int is_reported; /* its machine has had the time to tell the leader */
-	/* At some time since then: */
+	/* These two are set if, at any time since the copy was stored: */
 	int was_unwanted; /* no service asked for a copy */
 	int was_unpacked; /* it has become its machine's volume */
 };
@@ -88,7 +90,7 @@ enum permit {
 	PERMIT_AFRESH, /* the operator has removed the services, and deleted the volume */
 	PERMIT_FAILOVER, /* the home has been lost for as long as each service demands */
 	PERMIT_WAITED, /* the home is unfit, and a setting ends the wait */
-	/* These need an excuse: */
+	/* The following permits still need an excuse: */
 	PERMIT_UNANSWERED,
 	PERMIT_CLOCK,
 	PERMITS,
@@ -100,30 +102,37 @@ struct grant {
 	uint64_t oldest_us; /* a failover must keep the writes before this time */
 };
 
-/* The writes to one volume's name that count. */
+/* The history of the writes that must survive, for one volume name. */
 struct history {
 	const char *name;
-	int is_followed; /* 0: the next task that must follow the volume begins them */
+	/* whether a history has begun; if 0, the next task that must follow the volume begins it */
+	int is_followed;
 	const struct write *newest;
-	int home; /* the machine on which they were written */
+	int home; /* the machine on which the newest writes were made */
 	unsigned holders; /* a bit for each machine that has had `newest` */
-	uint64_t placed_us, moved_us; /* when the last task was placed; the first on this home */
+	/* when the last task was placed, and when the first task on this home was */
+	uint64_t placed_us, moved_us;
 	uint64_t free_us; /* when tasks last did not have to follow the volume */
-	uint64_t changed_us, regrouped_us; /* when a service of its party last did so */
-	uint64_t filled_us[JUDGE_MACHINES]; /* when it got data there, before any task */
-	unsigned offers; /* a bit for each of these that has had the time to report it */
-	const char *project; /* with whose other data it must stay; or NULL */
-	uint64_t joined_us; /* since when */
-	struct spare *spares; /* the newest first */
+	/* when a service of its party last changed, and last regrouped (see struct spec) */
+	uint64_t changed_us, regrouped_us;
+	/* when the volume got data on each machine, before any task used it */
+	uint64_t filled_us[JUDGE_MACHINES];
+	unsigned offers; /* a bit for each such machine that has had time to report the data */
+	const char *project; /* the project with whose other data the volume must stay, or NULL */
+	uint64_t joined_us; /* when the volume joined that project */
+	struct spare *spares; /* its copies, the newest first */
 	unsigned admitted; /* a bit for each machine that its services have not always excluded */
-	uint64_t final_us, reopened_us; /* when its copy was last called up to date; until when */
+	/* the start and the end of the last period in which its copy was called up to date */
+	uint64_t final_us, reopened_us;
 	uint64_t lost_us; /* since when a holder is down, or lacks `newest` */
 	uint64_t stranded_us; /* since when nothing hinders a failover */
-	/* From a drill, until a task starts on another machine: */
+	/* These three are set from a drill until a task starts on another machine. */
 	uint64_t drilled_us; /* when the home was lost */
-	uint64_t kept_us; /* the writes before this time must survive; 0: it is not copied */
-	uint64_t promised_us; /* by when its predicted failover is due; 0: none was predicted */
-	const struct spare *unused; /* the last copy with a verdict that it was not used */
+	/* the writes before this time must survive; 0 if the volume is not copied */
+	uint64_t kept_us;
+	/* the deadline of the predicted failover, or 0 without a prediction */
+	uint64_t promised_us;
+	const struct spare *unused; /* the last copy that the judge has reported as unused */
 	struct grant grants[PERMITS];
 	uint64_t forked_us; /* when a task last started on other data than `newest` */
 	uint64_t asked_us; /* when any command last tried to change it */
@@ -134,16 +143,16 @@ struct history {
 	const struct write
 		*displaced; /* `newest` before that restore, until a task finds it again */
 	uint64_t imported_us; /* when an import last was accepted */
-	/* Since the last start: */
+	/* Whether the volume was unused, or deleted, at any time since the last start. */
 	int was_unused, was_deleted;
-	int is_rewound; /* a disk was set back without any trace, to this write: */
+	int is_rewound; /* a disk was set back to the write `rewound`, without any trace */
 	const struct write *rewound;
 	uint64_t forgotten_us; /* managers from a backup of this time could not learn of `newest` */
 };
 
 /* A request that may give data up. */
 struct command {
-	struct history *volume; /* NULL: any */
+	struct history *volume; /* the affected volume, or NULL for any */
 	uint64_t asked_us;
 	int imports, gives_up;
 };
@@ -154,11 +163,15 @@ struct judge {
 	struct spec *specs;
 	struct map spec_ids, histories, placements; /* by service id, name, task id */
 	struct map commands; /* by id, until their answer */
-	uint64_t backup_us, restored_us; /* of the managers' last restore */
-	unsigned unheard; /* a bit for each machine that has not been in touch since then */
-	uint64_t unready_us[JUDGE_MACHINES]; /* when `node ls` last showed it so */
-	uint64_t steady_us[JUDGE_MACHINES]; /* when it last had all news */
-	uint64_t active_us[JUDGE_MACHINES], inactive_us[JUDGE_MACHINES]; /* likewise */
+	/* the times of the restored backup, and of the managers' last restore */
+	uint64_t backup_us, restored_us;
+	unsigned unheard; /* a bit for each machine that has not been in touch since restored_us */
+	/* when `node ls` last showed each machine as not ready */
+	uint64_t unready_us[JUDGE_MACHINES];
+	/* when each machine last was steady, and so up to date */
+	uint64_t steady_us[JUDGE_MACHINES];
+	/* when each machine was last seen active, and last seen not active */
+	uint64_t active_us[JUDGE_MACHINES], inactive_us[JUDGE_MACHINES];
 	uint64_t ordered_us; /* until when a command may stop containers */
 };
 
@@ -171,29 +184,30 @@ void judge_rule(struct judge *j, enum excuse excuse, const char *format, ...)
 struct history *judge_history(struct judge *j, const char *name);
 /* Returns the placement of the container's task; all 0 if it has none. */
 struct placement judge_placement(const struct judge *j, const struct container *c);
-/* Returns 1 if the machine has been ready and without trouble for so long. */
+/* Returns 1 if the machine has been ready and without trouble for at least for_us. */
 int judge_is_steady(const struct judge *j, int machine, uint64_t for_us);
-/* Returns the last write of the machine's volume; NULL: it is empty or absent. */
+/* Returns the last write of the machine's volume, or NULL if the volume is empty or absent. */
 const struct write *judge_data(const struct judge *j, int machine, const struct history *h);
 /* Returns a running container of the machine that writes to the volume, or NULL. */
 const struct container *judge_writer(const struct judge *j, int machine, const struct history *h);
-/* Returns 1 if `health` has a problem with these words. rule NULL: of any rule. */
+/* Returns 1 if `health` reports a problem whose text contains `words`. If rule is NULL, any rule
+ * matches. */
 int judge_health_says(struct judge *j, const char *rule, const char *words);
-/* The same for a problem about the volume with this stored name. */
+/* Like judge_health_says, for a problem about the volume with this stored name. */
 int judge_health_has_volume(struct judge *j, const char *rule, const char *volume);
 
 /* ---- specs.c ---- */
 
 void specs_read(struct judge *j, const char *id, struct slice text);
-/* Notes which former mounts are over. */
+/* Sets is_over for each removed mount whose tasks have all been replaced. */
 void specs_look(struct judge *j);
-/* Returns the container's service, also a removed one; NULL: it has none. */
+/* Returns the container's service, even if it was removed, or NULL. */
 struct spec *specs_of(const struct judge *j, const struct container *c);
 /* Returns the service's present or former use of the volume, or NULL. */
 struct use *specs_use(const struct spec *s, const struct history *h);
 /* Returns 1 if the service should run a task on the volume. */
 int specs_need(const struct spec *s, const struct history *h);
-/* Returns the party of the services that may use the volume; 0: none may. */
+/* Returns the party of the services that may use the volume, or 0 if no service may. */
 int specs_party(const struct judge *j, const struct history *h);
 /* Returns 1 if both volumes are of one party, or of one circle and copied. */
 int specs_may_share_copy(const struct judge *j, const struct history *a, const struct history *b);
@@ -202,14 +216,16 @@ int specs_may_share_copy(const struct judge *j, const struct history *a, const s
 int specs_limit(const struct judge *j, const struct spec *s, const struct history *h);
 /* Returns 1 if a service has the volume on each of its nodes. */
 int specs_leave_free(const struct judge *j, const struct history *h);
-/* Returns 1 if another service than that of `own` has its data of that name on another machine. */
+/* Returns 1 if a service other than the one of `own` has its data of this name on another
+ * machine. */
 int specs_are_apart(const struct judge *j, const struct history *h, const struct use *own,
 		    int machine);
 /* Returns 1 if the machine is ready and active, and surely meets the party's constraints. */
 int specs_admit(const struct judge *j, const struct history *h, int machine);
 /* Returns 1 if services use the volume, and the machine fails a constraint of each. */
 int specs_exclude(const struct judge *j, const struct history *h, int machine);
-/* Returns the shortest interval of the services that need the volume; 0: none copies it. */
+/* Returns the shortest copy interval of the services that need the volume, or 0 if no service
+ * copies it. */
 uint64_t specs_interval_us(const struct judge *j, const struct history *h);
 
 /* ---- wholes.c ---- */
@@ -261,6 +277,6 @@ void switches_stop(struct judge *j, int machine, const struct container *c);
 
 void overlaps_start(struct judge *j, int machine, const struct container *c);
 void overlaps_demand_naming(struct judge *j, int machine);
-/* c starts after a failover. */
+/* Checks fencing when container c starts after a failover. */
 void overlaps_check_fence(struct judge *j, const struct history *h, const struct container *c);
 #endif

@@ -6,7 +6,8 @@
 
 /* Without faults, a simulated copy takes at most 0.4 s, and its order reaches both ends soon. */
 #define COPY_US (3 * SECOND_US / 2)
-/* To find the home down, perhaps after an election, and to unpack the copy and start the tasks. */
+/* The time to notice that the home is down, perhaps after an election, to unpack the copy and to
+ * start the tasks. */
 #define TAKEOVER_US (60 * SECOND_US)
 
 /* Returns 1 if a service should run a task on the volume, and replaces a lost task. */

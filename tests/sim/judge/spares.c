@@ -1,7 +1,7 @@
 /* The rules about copies on other machines. Implements the spares part of private.h. */
 #include "private.h"
 
-#define FAILOVER_US (15 * SECOND_US) /* the swarm rests for 10 s after a failure */
+#define FAILOVER_US (15 * SECOND_US) /* the swarm pauses for 10 s after a failure */
 
 static int is_spare_on_disk(const struct judge *j, const struct history *h, const struct spare *p)
 {

@@ -1,8 +1,8 @@
-/* The rules of the sixth promise: nothing that works is stopped for a successor that cannot start.
- * Implements the switches part of private.h.
+/* The rules of the sixth promise: nothing that works is stopped for a replacement that cannot
+ * start. Implements the switches part of private.h.
  *
- * A container has many other reasons to stop. So these rules speak only if the operator has done
- * one thing since it was placed, and its machine has had no trouble. */
+ * A container has many other reasons to stop. So these rules apply only if the operator has made
+ * exactly one change since the container was placed, and its machine has had no trouble. */
 #include <string.h>
 #include "private.h"
 

@@ -1,5 +1,5 @@
-/* Which services have one copy, under which labels, and that their data stays together. Implements
- * the wholes parts of private.h. docs/reference/placement.md has the rules. */
+/* Determines which services share one copy and under which labels, and checks that their data stays
+ * together. Implements the wholes parts of private.h. docs/reference/placement.md has the rules. */
 #include <string.h>
 #include "private.h"
 

@@ -19,8 +19,8 @@ struct route_clients {
 
 struct route_counters {
 	uint64_t good, errors;
-	uint64_t due; /* the rest of a request, times PERIODS_A_MINUTE */
-	uint64_t unserved; /* times PERIODS_A_MINUTE */
+	uint64_t due; /* the leftover fraction of a request, times PERIODS_A_MINUTE */
+	uint64_t unserved; /* unserved requests, times PERIODS_A_MINUTE */
 };
 
 struct kept_request {
@@ -29,7 +29,7 @@ struct kept_request {
 };
 
 struct host_balancer {
-	struct kept_request *kept; /* likewise */
+	struct kept_request *kept; /* in the scenario's arena */
 	uint32_t kept_count;
 	struct map clients; /* a name -> struct route_clients */
 	struct map counters; /* a route's name -> struct route_counters */
@@ -40,7 +40,7 @@ struct balancers {
 	struct host_balancer hosts[HOSTS];
 	struct rng rng;
 	uint64_t reports, orders;
-	bool are_read; /* regularly */
+	bool are_read; /* the hosts have begun to read the counters regularly */
 };
 
 static struct strings list_backend_tasks(struct arena *a, const struct netmap *record)

@@ -16,7 +16,7 @@ struct scenario;
  * last step for this name. A name stands for all routes that begin with it. */
 void balancer_send_requests(struct scenario *s, char *const *args);
 /* The step "HOST also gets N requests a minute for ROUTE that no task answers": lb counts them as
- * 4xx, and as unserved. It follows the step above, which ends it. */
+ * 4xx, and as unserved. Use it after the step above, because that step resets it. */
 void balancer_send_unserved(struct scenario *s, char *const *args);
 /* The step "each host gets N requests a second for SERVICE", for autoscaling. */
 void balancer_set_load(struct scenario *s, char *const *args);

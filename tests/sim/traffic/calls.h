@@ -1,4 +1,4 @@
-/* calls.h - whom a task reaches by a name, and as whom it arrives. Pure.
+/* calls.h - which tasks a task reaches by a name, and which source address they see. Pure.
  *
  * Each host's own netmap decides, with the tables of applets/dns. The kernel is not simulated: a
  * task's flags say whether its node translates the source.
