@@ -10,6 +10,7 @@
 #include "applets/lib/routes/keyring.h"
 #include "applets/manager/dispatch/netmap.h"
 #include "applets/manager/dispatch/guest_names.h"
+#include "applets/manager/dispatch/removed_service.h"
 #include "applets/manager/dispatch/task_names.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/network/client_network.h"
@@ -419,6 +420,7 @@ struct netmap_record {
 	char *text;
 	uint32_t has_ports;	/* 1: published ones, or routes */
 	uint32_t is_removed;
+	bool has_had_routes;
 	char entry[ID_LEN + 1];	/* its netmap_ipv6_entry; "": none */
 	char id[ID_LEN + 1];	/* of the service; "" = the record of the nodes */
 };
@@ -483,6 +485,7 @@ static void set_record(struct netmap_feed *f, const char *id, const struct netma
 	note_ipv6_entry(f, r, map);
 	r->has_ports = has_ports;
 	r->is_removed = is_removed;
+	r->has_had_routes |= map->route_count > 0;
 	r->version = ++f->version;
 	r->newer = NULL;
 	r->older = f->newest;
@@ -508,6 +511,7 @@ static const struct service *attached_container(struct derivation *d, const char
 static void derive_service(struct netmap_feed *f, const struct state *s, const char *id)
 {
 	const struct service *service = state_service(s, id);
+	const struct netmap_record *last = map_get(&f->records, slice_of(id));
 	struct derivation d = { .state = s, .known = &f->nodes, .map.id = id };
 	struct state_tasks it;
 	struct arena a;
@@ -539,6 +543,8 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 		add_service_networks(&d, service);
 		confinement_mark_ipv6_clients(service, &d.map);
 		add_service_routes(&d, service, &f->routes);
+	} else if (last && last->has_had_routes) {
+		removed_service_fill(&a, s, last->text, &d.map);
 	}
 	note_route_secrets(f, &d.map);
 	if (!d.map.port_count && !d.map.network_count)

@@ -47,7 +47,9 @@ static enum drain_scope choose_scope(const struct task_drain *drain, const struc
 		return DRAIN_NOTHING;
 	if (data_plane_has_other_open(drain->plane, at->service_id, at->meta.id))
 		return DRAIN_ALL;
-	return data_plane_has_routes(drain->plane, at->service_id) ? DRAIN_ROUTES : DRAIN_NOTHING;
+	if (data_plane_has_had_routes(drain->plane, at->service_id))
+		return DRAIN_ROUTES;
+	return DRAIN_NOTHING;
 }
 
 /* A user's timeout for the stop, as in `stop -t 0`, also limits the drain. */

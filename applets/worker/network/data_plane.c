@@ -469,6 +469,7 @@ void data_plane_record(struct data_plane *d, struct slice text)
 		set_record_text(d, r, is_removed ? SLICE("") : text);
 		r->has_ports = map.port_count > 0;
 		r->has_routes = map.route_count > 0;
+		r->has_had_routes = (r->has_had_routes || r->has_routes) && !is_removed;
 		snprintf(r->awaited_ports, sizeof(r->awaited_ports), "%.*s",
 			 SLICE_ARGS(slice_of(map.awaited_ports)));
 		snprintf(r->excused_ports, sizeof(r->excused_ports), "%.*s",
@@ -528,11 +529,11 @@ int data_plane_has_ports(const struct data_plane *d, const char *service_id)
 	return r && r->has_ports;
 }
 
-bool data_plane_has_routes(const struct data_plane *d, const char *service_id)
+bool data_plane_has_had_routes(const struct data_plane *d, const char *service_id)
 {
 	const struct plane_record *r = map_get(&d->records, slice_of(service_id));
 
-	return r && r->has_routes;
+	return r && r->has_had_routes;
 }
 
 const uint32_t *data_plane_gateways(const struct data_plane *d, struct arena *a, uint32_t *count)

@@ -107,8 +107,8 @@ void data_plane_record(struct data_plane *d, struct slice text);
 void data_plane_records(const struct data_plane *d, struct buf *out);
 /* Returns 1 if the service has published ports. */
 int data_plane_has_ports(const struct data_plane *d, const char *service_id);
-/* Returns true if the service has routes. */
-bool data_plane_has_routes(const struct data_plane *d, const char *service_id);
+/* Returns true if the service has routes, or has had some whose requests may still be open. */
+bool data_plane_has_had_routes(const struct data_plane *d, const char *service_id);
 /* Returns the networks' gateways, from which the lb of every node connects; in the arena. */
 const uint32_t *data_plane_gateways(const struct data_plane *d, struct arena *a, uint32_t *count);
 /* Returns 1 if another task of the service than this one accepts new connections. */

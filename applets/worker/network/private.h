@@ -61,6 +61,7 @@ struct plane_record {
 	size_t bytes;
 	char *names;			/* see known_names.h */
 	int has_ports, has_routes, has_open_task, is_traefik, is_unprobed;
+	bool has_had_routes;		/* also in an earlier record */
 	char awaited_ports[NETMAP_AWAITED_MAX], excused_ports[NETMAP_AWAITED_MAX];
 	uint64_t deadline_s;		/* these three as in struct netmap */
 	char stack[NAME_MAX_LEN + 1];	/* "": none */

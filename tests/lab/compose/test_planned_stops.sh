@@ -38,6 +38,7 @@ services:
     deploy: {replicas: 2}
     labels: {swarmbox.http.host: pair.test, swarmbox.http.port: 80}
 END
+echo 'services: {other: {image: lab/box}}' >other.yaml
 cat >seldom.yaml <<'END'
 services:
   db:
@@ -99,6 +100,18 @@ check "an export" eval 'sb 1 volume export -q shop_data >data.tar'
 check "an import drains" drains sb 1 volume import -q shop_data data.tar
 check "scaling to 0 drains" drains eval 'sb 1 service scale -q shop_web=0 && sb 1 service scale -q shop_web=1'
 check "compose down drains" drains c down
+
+check "the project again" c up --wait
+check "  --remove-orphans drains" drains c -p shop -f other.yaml up -d --remove-orphans
+check "  the end of that project" c down -v --yes --remove-orphans
+site=pair.test
+check "a stack" sb 1 stack deploy --detach=false -c pair.yaml pair
+check "  stack rm drains" drains sb 1 stack rm pair
+check "  and removes its network" eventually 20 not has pair_default sb 1 network ls
+check "the stack again" sb 1 stack deploy --detach=false -c pair.yaml pair
+check "  service rm drains" drains sb 1 service rm pair_web
+check "  the end of that stack" sb 1 stack rm pair
+check "  leaves no network" eventually 20 not has pair_default sb 1 network ls
 
 check "a first start succeeds" wait "$first_up"
 check "  only after the engine's health check" is healthy d 1 inspect -f '{{.State.Health.Status}}' "$(c -p seldom ps -q db)"

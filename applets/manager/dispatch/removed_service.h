@@ -1,0 +1,15 @@
+/* removed_service.h - the netmap's record of a removed service whose tasks still run. Pure.
+ *
+ * The nodes need the tasks' addresses until the open requests have finished. The record has nothing
+ * else, because a new service may take the names, the virtual IPs, the ports and the routes at once.
+ */
+#ifndef SB_APPLETS_MANAGER_DISPATCH_REMOVED_SERVICE_H
+#define SB_APPLETS_MANAGER_DISPATCH_REMOVED_SERVICE_H
+#include "applets/lib/net/netmap.h"
+#include "applets/manager/state/state.h"
+
+/* Fills the empty record *map with the tasks of the service's last record that have not ended. They
+ * are closed. Without such tasks, *map stays empty. Allocates in a. */
+void removed_service_fill(struct arena *a, const struct state *s, const char *last_record,
+			  struct netmap *map);
+#endif
