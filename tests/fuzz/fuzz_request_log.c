@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			     latency_bounds_ms[LATENCY_BUCKETS - 2]);
 		if (request_log_parse_spooled(r.entry, &r)) {
 			fuzz_require(r.series < REQUEST_SERIES);
-			fuzz_require(slice_find(r.service_id, '/') == ID_LEN);
+			fuzz_require(slice_find(r.log_id, '/') == ID_LEN);
 		}
 		print_fuzzed_entry(r.entry, false);
 		print_fuzzed_entry(r.entry, true);

@@ -8,7 +8,7 @@
 #include "applets/daemon/store/datadir.h"
 #include "applets/daemon/working/working.h"
 #include "applets/lib/io/helper.h"
-#include "applets/worker/network/record_stacks.h"
+#include "applets/worker/network/record_spaces.h"
 #include "base/mem.h"
 #include "io/background.h"
 #include "io/dir.h"
@@ -29,8 +29,7 @@ struct request_keeper {
 	struct file_watch watch;
 	struct background thread;
 	struct request_store store;
-	struct arena projects_arena;
-	uint64_t listed_changes; /* the data plane's change count when store.projects was filled */
+	uint64_t listed_changes; /* the data plane's change count when store.spaces was filled */
 	struct request_job job;
 	struct buf pages; /* struct effect_requests that wait */
 	bool is_spool_due, is_sweep_due;
@@ -85,7 +84,7 @@ static int run_request_job(void *context)
 	return 0;
 }
 
-static bool is_project_list_outdated(const struct request_keeper *k)
+static bool is_space_list_outdated(const struct request_keeper *k)
 {
 	const struct worker *w = k->working->worker;
 
@@ -93,13 +92,12 @@ static bool is_project_list_outdated(const struct request_keeper *k)
 	       k->store.is_complete != worker_has_whole_netmap(w);
 }
 
-static void list_request_projects(struct request_keeper *k)
+static void list_request_spaces(struct request_keeper *k)
 {
 	const struct data_plane *plane = worker_plane(k->working->worker);
 
-	map_done(&k->store.projects);
-	arena_reset(&k->projects_arena);
-	record_stacks_list(plane, &k->projects_arena, &k->store.projects);
+	map_done(&k->store.spaces);
+	record_spaces_list(plane, &k->store.spaces);
 	k->store.is_complete = worker_has_whole_netmap(k->working->worker);
 	k->listed_changes = plane->changes;
 	k->is_sweep_due = k->store.is_complete && k->has_files;
@@ -109,8 +107,8 @@ static void prepare_request_job(struct request_keeper *k)
 {
 	struct request_job *job = &k->job;
 
-	if (is_project_list_outdated(k))
-		list_request_projects(k);
+	if (is_space_list_outdated(k))
+		list_request_spaces(k);
 	*job = (struct request_job){ .takes_spool = k->is_spool_due, .sweeps = k->is_sweep_due };
 	k->is_spool_due = k->is_sweep_due = false;
 	buf_init(&job->frames, SIZE_MAX / 2); /* a page has a limit */
@@ -149,7 +147,7 @@ void request_keeper_review(struct request_keeper *k)
 {
 	if (!k || k->is_wiped || k->thread.busy)
 		return;
-	if (!k->is_spool_due && !k->pages.len && !(k->has_files && is_project_list_outdated(k)))
+	if (!k->is_spool_due && !k->pages.len && !(k->has_files && is_space_list_outdated(k)))
 		return;
 	prepare_request_job(k);
 	if (background_begin(&k->thread) == 0)
@@ -194,7 +192,6 @@ struct request_keeper *request_keeper_new(struct working *working, const char *n
 	name_request_folder(working->config, k->folder);
 	k->store.folder = k->folder;
 	k->has_files = access(k->folder, F_OK) == 0;
-	arena_init(&k->projects_arena);
 	buf_init(&k->pages, SIZE_MAX / 2); /* the worker limits its logs */
 	background_init(&k->thread, working->loop, run_request_job, on_request_job_done, k);
 	k->thread.is_apart = 1;
@@ -213,10 +210,9 @@ void request_keeper_free(struct request_keeper *k)
 	background_end(&k->thread);
 	buf_done(&k->job.frames);
 	k->job = (struct request_job){ .takes_spool = !k->is_wiped };
-	k->store.is_complete = false; /* the list of projects may be outdated */
+	k->store.is_complete = false; /* the list of spaces may be outdated */
 	(void)run_request_job(k); /* it has no errors */
 	request_store_done(&k->store);
-	arena_done(&k->projects_arena);
 	buf_done(&k->pages);
 	mem_free(k);
 }

@@ -21,14 +21,14 @@ struct lost_requests {
 
 struct series_files {
 	uint64_t first, last; /* the numbers of the oldest and the newest file */
-	uint64_t bytes; /* the total size; valid while its project is trimmed */
+	uint64_t bytes; /* the total size; valid while its space is trimmed */
 };
 
 /* The folder during one call. */
 struct request_folder {
 	const char *path;
 	struct arena arena;
-	struct map series; /* "SERVICE-ID.SERIES" -> struct series_files */
+	struct map series; /* "LOG-ID.SERIES" -> struct series_files */
 	struct strings names;
 	struct errmsg *msg;
 };
@@ -71,12 +71,12 @@ static void close_request_folder(struct request_folder *f)
 	arena_done(&f->arena);
 }
 
-static struct slice name_series(struct request_folder *f, struct slice service_id, int series)
+static struct slice name_series(struct request_folder *f, struct slice log_id, int series)
 {
-	return slice_of(arena_printf(&f->arena, "%.*s.%d", SLICE_ARGS(service_id), series));
+	return slice_of(arena_printf(&f->arena, "%.*s.%d", SLICE_ARGS(log_id), series));
 }
 
-static struct slice service_of_series(struct slice series)
+static struct slice log_of_series(struct slice series)
 {
 	return (struct slice){ series.data, series.len < ID_LEN ? series.len : ID_LEN };
 }
@@ -166,13 +166,6 @@ static int append_to_series(struct request_folder *f, struct slice series, struc
 	return err;
 }
 
-static struct slice project_of_series(const struct request_store *s, struct slice series)
-{
-	const char *project = map_get(&s->projects, service_of_series(series));
-
-	return project ? slice_of(project) : service_of_series(series);
-}
-
 /* Deletes the oldest file of a series, and returns its size. A series keeps at least an empty file,
  * so that the numbering continues for readers that follow the log. */
 static uint64_t drop_oldest_file(struct request_folder *f, const struct map_entry *series)
@@ -191,14 +184,13 @@ static uint64_t drop_oldest_file(struct request_folder *f, const struct map_entr
 	return size;
 }
 
-static void trim_project(const struct request_store *s, struct request_folder *f,
-			 struct slice project)
+static void trim_space(struct request_folder *f, struct slice space)
 {
 	uint64_t bytes = 0;
 
 	for (struct map_entry *e = map_first(&f->series); e; e = map_next(e)) {
 		struct series_files *files = e->value;
-		const bool belongs = slice_equal(project_of_series(s, e->key), project);
+		const bool belongs = slice_equal(request_log_space_of(e->key), space);
 
 		files->bytes = 0;
 		for (uint64_t n = files->first; belongs && n <= files->last; n++)
@@ -217,9 +209,9 @@ static void trim_project(const struct request_store *s, struct request_folder *f
 	}
 }
 
-static bool is_service_removed(const struct request_store *s, struct slice service_id)
+static bool is_log_removed(const struct request_store *s, struct slice log_id)
 {
-	return s->is_complete && !map_find(&s->projects, service_id);
+	return s->is_complete && !map_find(&s->spaces, request_log_space_of(log_id));
 }
 
 /* The entries of one series in a spool. */
@@ -235,12 +227,12 @@ static void sort_spool(const struct request_store *s, struct request_folder *f, 
 		struct spooled_request r;
 
 		if (!request_log_parse_spooled(slice_cut(&spool, '\n'), &r) ||
-		    is_service_removed(s, r.service_id))
+		    is_log_removed(s, r.log_id))
 			continue;
-		if (!map_find(&s->projects, r.service_id) &&
+		if (!map_find(&s->spaces, request_log_space_of(r.log_id)) &&
 		    f->names.count + all->count >= REQUEST_STORE_UNKNOWN_MAX)
 			continue;
-		const struct slice name = name_series(f, r.service_id, (int)r.series);
+		const struct slice name = name_series(f, r.log_id, (int)r.series);
 		struct spooled_series *series = map_get(all, name);
 
 		if (!series) {
@@ -254,24 +246,24 @@ static void sort_spool(const struct request_store *s, struct request_folder *f, 
 	}
 }
 
-static void note_lost_requests(struct request_store *s, struct slice service_id,
+static void note_lost_requests(struct request_store *s, struct slice log_id,
 			       struct lost_requests more)
 {
-	struct lost_requests *lost = map_get(&s->losses, service_id);
+	struct lost_requests *lost = map_get(&s->losses, log_id);
 
 	if (!lost && s->losses.count >= REQUEST_STORE_UNKNOWN_MAX)
 		return;
 	if (!lost) {
 		lost = mem_new(sizeof(*lost));
-		map_set(&s->losses, service_id, lost);
+		map_set(&s->losses, log_id, lost);
 	}
 	*lost = (struct lost_requests){ lost->count + more.count, more.last_ns };
 }
 
-/* Appends the entry about the service's lost entries, if it has any. */
-static void describe_loss(const struct request_store *s, struct slice service_id, struct buf *out)
+/* Appends the entry about the log's lost entries, if it has any. */
+static void describe_loss(const struct request_store *s, struct slice log_id, struct buf *out)
 {
-	const struct lost_requests *lost = map_get(&s->losses, service_id);
+	const struct lost_requests *lost = map_get(&s->losses, log_id);
 
 	buf_init(out, REQUEST_LOG_ENTRY_MAX);
 	if (lost)
@@ -281,24 +273,24 @@ static void describe_loss(const struct request_store *s, struct slice service_id
 static int store_spooled_series(struct request_store *s, struct request_folder *f,
 				struct slice name, const struct spooled_series *series)
 {
-	const struct slice service_id = service_of_series(name);
+	const struct slice log_id = log_of_series(name);
 	struct slice lines = buf_slice(&series->lines);
 	struct buf loss;
 
-	describe_loss(s, service_id, &loss);
+	describe_loss(s, log_id, &loss);
 	struct slice notice = buf_slice(&loss);
 	int err = append_to_series(f, name, &notice);
 
 	buf_done(&loss);
 	if (err == 0) {
-		mem_free(map_remove(&s->losses, service_id));
+		mem_free(map_remove(&s->losses, log_id));
 		err = append_to_series(f, name, &lines);
 	}
 	if (err < 0)
 		note_lost_requests(
-			s, service_id,
+			s, log_id,
 			(struct lost_requests){ count_entry_lines(lines), series->last_ns });
-	trim_project(s, f, project_of_series(s, name));
+	trim_space(f, request_log_space_of(name));
 	return err;
 }
 
@@ -329,7 +321,7 @@ bool request_store_sweep(struct request_store *s)
 	for (uint32_t i = 0; i < f.names.count; i++) {
 		const char *name = f.names.items[i];
 
-		if (!is_service_removed(s, service_of_series(slice_of(name))) ||
+		if (!is_log_removed(s, log_of_series(slice_of(name))) ||
 		    unlink(arena_printf(&f.arena, "%s/%s", f.path, name)) < 0)
 			has_files = true;
 	}
@@ -339,7 +331,7 @@ bool request_store_sweep(struct request_store *s)
 
 void request_store_done(struct request_store *s)
 {
-	map_done(&s->projects);
+	map_done(&s->spaces);
 	map_done_with_values(&s->losses);
 }
 
@@ -465,7 +457,7 @@ static void add_unwritten_loss(const struct request_store *s, const struct effec
 	struct buf loss;
 	int64_t time_ns;
 
-	describe_loss(s, slice_of(page->service_id), &loss);
+	describe_loss(s, slice_of(page->log_id), &loss);
 	const struct slice entry = slice_trim(buf_slice(&loss));
 
 	if (request_log_parse_entry(entry, &time_ns) && time_ns >= page->since_ns)
@@ -483,7 +475,7 @@ int request_store_read(const struct request_store *s, const struct effect_reques
 	for (int i = 0; i < REQUEST_SERIES && err == 0; i++) {
 		struct series_reader *r = &all[i];
 
-		r->name = name_series(&f, slice_of(page->service_id), i);
+		r->name = name_series(&f, slice_of(page->log_id), i);
 		r->place = page->at.places[i];
 		const struct series_files *files = map_get(&f.series, r->name);
 

@@ -1,10 +1,10 @@
 /* request_store.h - the request log on a node's disk (routes/request_log.h). I/O.
  *
- * The folder has files named SERVICE-ID.SERIES.NUMBER, with one entry in each line. A series grows
+ * The folder has files named LOG-ID.SERIES.NUMBER, with one entry in each line. A series grows
  * by new files. When a project exceeds its space, its largest series loses its oldest file.
  *
- * The files belong to a service's id and not to a name. So a new project of the same name never
- * sees them, and the node can delete them by itself once it knows that the service is gone.
+ * A new project of the same name has another space, so it never sees the old files. The node
+ * deletes them by itself once it knows that their space is gone.
  *
  * Nothing is synced. After a power cut or on a full disk, a file may end in a torn line, which the
  * next write ends and all readers skip.
@@ -21,26 +21,24 @@ enum {
 	REQUEST_STORE_PROJECT_BYTES = 10 << 20, /* some 30,000 requests */
 	REQUEST_STORE_FILE_BYTES = 512 << 10, /* a file ends with the line that exceeds this */
 	REQUEST_STORE_PAGE_BYTES = 64 << 10, /* the size of a page, for each series */
-	REQUEST_STORE_UNKNOWN_MAX = 4096, /* with more files, only known services get a new one */
+	REQUEST_STORE_UNKNOWN_MAX = 4096, /* with more files, only known spaces get a new one */
 };
 
 /* Set `folder`; the rest is zeroed at first. */
 struct request_store {
 	const char *folder; /* it is created with the first entry */
-	/* A service's id -> its project's name, as from record_stacks_list. The caller fills
-	 * it. Until it is complete, each unknown service counts as a project of its own. */
-	struct map projects;
-	bool is_complete; /* `projects` lists all services that exist */
-	struct map losses; /* private: a service's id -> the entries that could not be written */
+	struct map spaces; /* those in use, without values. The caller fills it */
+	bool is_complete; /* `spaces` lists all spaces that exist */
+	struct map losses; /* private: a log's id -> the entries that could not be written */
 };
 
 /* Frees both maps. */
 void request_store_done(struct request_store *s);
-/* Stores the lines of a spool, and skips invalid ones and those of services that are gone. Returns
+/* Stores the lines of a spool, and skips invalid ones and those of spaces that are gone. Returns
  * 0, or the last error of io/file.h with msg; the log then counts the lost entries. */
 [[nodiscard]] int request_store_add(struct request_store *s, struct slice spool,
 				    struct errmsg *msg);
-/* Deletes the files of the services that are gone. Returns true if any files remain. */
+/* Deletes the files of the spaces that are gone. Returns true if any files remain. */
 bool request_store_sweep(struct request_store *s);
 /* Appends a page to `frames`, and sets out->next and out->is_end. 0, or an error of io/file.h. */
 [[nodiscard]] int request_store_read(const struct request_store *s,

@@ -36,6 +36,12 @@ static bool admit_ordinary(struct lb_log_budget *budget, uint64_t now_ms, const 
 			      KEPT_ORDINARY_BURST);
 }
 
+/* An older manager names no log. */
+static const char *log_of_member(const struct lb_member *m)
+{
+	return m->route->request_log ? m->route->request_log : m->service;
+}
+
 bool kept_requests_add(struct lb_member *m, const struct lb_access *a, uint64_t now_ms,
 		       struct buf *out)
 {
@@ -47,7 +53,7 @@ bool kept_requests_add(struct lb_member *m, const struct lb_access *a, uint64_t 
 		m->log.dropped++;
 		return false;
 	}
-	request_log_begin_spooled(m->service, is_notable ? REQUESTS_NOTABLE : REQUESTS_ORDINARY,
+	request_log_begin_spooled(log_of_member(m), is_notable ? REQUESTS_NOTABLE : REQUESTS_ORDINARY,
 				  out);
 	report_access(keeps_all ? LB_LOG_JSON : LB_LOG_OFF, a, out);
 	return true;
@@ -68,7 +74,7 @@ bool kept_requests_tell_dropped(const struct lb_router *r, uint64_t now_ms, int6
 			has_more = true;
 			continue;
 		}
-		request_log_begin_spooled(m->service, REQUESTS_NOTABLE, out);
+		request_log_begin_spooled(log_of_member(m), REQUESTS_NOTABLE, out);
 		request_log_add_dropped(wall_ns, m->route->set.name, m->log.dropped, out);
 		m->log.dropped = 0;
 		m->log.told_ms = now_ms;

@@ -395,6 +395,9 @@ void router_update(struct lb_router *r, const struct netmap *record)
 			auth_servers_target(route, peer);
 		route->is_stopped = record->is_stopped;
 		route->stack_hash = route_hash(slice_of(record->stack));
+		if (record->request_log)
+			route->request_log =
+				arena_str(&route->arena, slice_of(record->request_log));
 		if (!route->set.hold.given)
 			route->set.hold.value = ROUTE_HOLD_MS;
 		if (defaults)

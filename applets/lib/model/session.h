@@ -197,7 +197,7 @@ struct session_logs {
 	const char *task_id;
 	int check;		/* no log, but the problems that the node finds */
 	int metrics;		/* no log, but the node's metrics */
-	const char *requests_of;	/* a service's id: its request log instead */
+	const char *requests_of;	/* the id of a request log: that log instead */
 	int cancel;		/* the client has disconnected: stop */
 	int stdout_too, stderr_too, follow;
 	int details;		/* each line begins with what log options such as `labels` add */

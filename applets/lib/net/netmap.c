@@ -335,6 +335,8 @@ void netmap_build(const struct netmap *map, struct buf *out)
 	if (map->node_count)
 		build_nodes(map, &w);
 	put_name_list(&w, "routes", map->routes, map->route_count);
+	if (map->request_log)
+		json_put_str(&w, "log", map->request_log);
 	if (map->route_defaults)
 		json_put_str(&w, "route_defaults", map->route_defaults);
 	put_name_list(&w, "held_ports", map->held_ports, map->held_port_count);
@@ -372,7 +374,7 @@ void netmap_build(const struct netmap *map, struct buf *out)
 int netmap_is_removal(const struct netmap *map)
 {
 	return *map->id && !map->port_count && !map->network_count && !map->route_count &&
-	       !map->is_traefik && !map->held_port_count;
+	       !map->is_traefik && !map->held_port_count && !map->request_log;
 }
 
 void netmap_for_node(struct slice text, const char *node, struct buf *out)
@@ -736,6 +738,7 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	result.has_dns_rules = (uint8_t)json_is_true(json_get(root, "dns_rules"));
 	result.forwards_short_names = (uint8_t)json_is_true(json_get(root, "short_names"));
 	(void)parse_text(&p, json_get(root, "stack"), &result.stack);	/* NULL: none */
+	(void)parse_text(&p, json_get(root, "log"), &result.request_log);	/* likewise */
 	err = parse_nodes(&p, json_get(root, "nodes"), &result);
 	if (err < 0)
 		return err;

@@ -1,4 +1,4 @@
-/* Implements request_log.h. A service's id becomes a file's name, and lb is not trusted. */
+/* Implements request_log.h. A log's id becomes a file's name, and lb is not trusted. */
 #include "applets/lib/routes/request_log.h"
 #include "base/ascii.h"
 #include "base/id.h"
@@ -6,6 +6,13 @@
 #include "docker/logmux.h"
 
 #define ENTRY_START "{\"time\":\""
+
+struct slice request_log_space_of(struct slice log_id)
+{
+	if (log_id.len > REQUEST_LOG_SPACE_LEN)
+		log_id.len = REQUEST_LOG_SPACE_LEN;
+	return log_id;
+}
 
 bool request_log_parse_entry(struct slice line, int64_t *time_ns)
 {
@@ -39,9 +46,9 @@ bool request_log_parse_spooled(struct slice line, struct spooled_request *out)
 	return true;
 }
 
-void request_log_begin_spooled(const char *service_id, enum request_series series, struct buf *out)
+void request_log_begin_spooled(const char *log_id, enum request_series series, struct buf *out)
 {
-	buf_printf(out, "%s %d ", service_id, (int)series);
+	buf_printf(out, "%s %d ", log_id, (int)series);
 }
 
 void request_log_begin_entry(int64_t wall_ns, struct buf *out)

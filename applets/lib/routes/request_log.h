@@ -9,7 +9,10 @@
  *	lib/cli/request_printer.h       sorts and prints them
  *
  * An entry is a JSON object in printable ASCII that begins with its time: a request (report.h), or
- * {"time":...,"route":...,"dropped":N}. A line of the spool is "SERVICE-ID SERIES ENTRY".
+ * {"time":...,"route":...,"dropped":N}. A line of the spool is "LOG-ID SERIES ENTRY".
+ *
+ * Each service has a log, whose id the managers choose (manager/dispatch/request_spaces.h). Logs
+ * whose ids begin alike share a space: they have one size limit, and are deleted together.
  */
 #ifndef SB_APPLETS_LIB_ROUTES_REQUEST_LOG_H
 #define SB_APPLETS_LIB_ROUTES_REQUEST_LOG_H
@@ -22,23 +25,26 @@
 enum {
 	/* the first level whose nodes keep requests, and report routes' figures */
 	REQUEST_LOG_LEVEL = 8,
+	REQUEST_LOG_SPACE_LEN = 15, /* so many characters of a log's id name its space */
 	REQUEST_LOG_SPOOL_MAX = 4 << 20, /* bytes: it is in memory, and fills without a daemon */
 	REQUEST_LOG_ENTRY_MAX = 4096, /* bytes: lb shortens a request's texts to half of that */
 };
 
 struct spooled_request {
-	struct slice service_id, entry;
+	struct slice log_id, entry;
 	enum request_series series;
 	int64_t time_ns;
 };
 
+/* Returns the space of a log's id, or of a text that begins with that id; borrowed. */
+struct slice request_log_space_of(struct slice log_id);
 /* Returns true, and the entry's time, if the line has the form of an entry. The line has no line
  * break. The JSON is not parsed, so any thread may call this function. */
 [[nodiscard]] bool request_log_parse_entry(struct slice line, int64_t *time_ns);
 /* Parses a line of the spool; *out borrows from it. Returns false for an invalid line. */
 [[nodiscard]] bool request_log_parse_spooled(struct slice line, struct spooled_request *out);
 /* Appends the start of a line of the spool. */
-void request_log_begin_spooled(const char *service_id, enum request_series series, struct buf *out);
+void request_log_begin_spooled(const char *log_id, enum request_series series, struct buf *out);
 /* Appends the start of an entry, up to the end of its time. */
 void request_log_begin_entry(int64_t wall_ns, struct buf *out);
 /* Appends an entry for requests that were not kept. route: a name that needs no escapes, or "" if

@@ -111,6 +111,7 @@ struct lb_route {
 	int is_router;		/* it comes from traefik/router.h */
 	uint64_t guest_rank;	/* 0: its stack had the host first; higher for each later stack */
 	bool is_stopped;	/* set by lb: an operator has stopped its service */
+	const char *request_log;	/* set by lb, as in struct netmap */
 	uint32_t stack_hash;	/* set by lb: route_hash of its service's stack */
 	const char *error_page;	/* its own, or that of the swarm's defaults; or NULL */
 	const char *asker;	/* id of the service that has lent its forward-auth, or NULL */

@@ -21,7 +21,7 @@ struct request_cursor {
 /* Read the next page of a service's request log. Answered by EVENT_REQUESTS. */
 struct effect_requests {
 	uint64_t id;
-	char service_id[ID_LEN + 1];
+	char log_id[ID_LEN + 1]; /* see routes/request_log.h */
 	bool has_tail; /* begin with the last `tail` entries of each series */
 	bool is_past; /* the reader has not reached the end before */
 	uint64_t tail;

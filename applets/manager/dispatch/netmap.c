@@ -11,6 +11,7 @@
 #include "applets/manager/dispatch/netmap.h"
 #include "applets/manager/dispatch/guest_names.h"
 #include "applets/manager/dispatch/removed_service.h"
+#include "applets/manager/dispatch/request_spaces.h"
 #include "applets/manager/dispatch/task_names.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/network/client_network.h"
@@ -385,6 +386,8 @@ static void add_service_routes(struct derivation *d, const struct service *servi
 	if (share_network_owner(service->spec.task_template.container_spec))
 		return;		/* it has no address; the API has said so */
 	route_records_fill(routes, d->state, d->arena, &d->map);
+	if (d->map.route_count)
+		d->map.request_log = request_spaces_log_of(d->arena, d->state, service);
 	/* A program that is not healthy need not listen. */
 	d->map.is_unprobed = settings_of_service(&service->spec).is_unprobed ||
 			     (d->best != FIT_NOT && d->best != FIT_WELL);
@@ -545,6 +548,8 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 		add_service_routes(&d, service, &f->routes);
 	} else if (last && last->has_had_routes) {
 		removed_service_fill(&a, s, last->text, &d.map);
+	} else {
+		d.map.request_log = request_spaces_log_of_record(&a, s, id);
 	}
 	note_route_secrets(f, &d.map);
 	if (!d.map.port_count && !d.map.network_count)
@@ -630,6 +635,8 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 
 	f->all_due |= f->has_sparing_node != has_sparing_node;
 	f->has_sparing_node = has_sparing_node;
+	f->all_due |= f->level != state_level(s);	/* for request_spaces.h */
+	f->level = state_level(s);
 	remember_nodes(f, s, map.nodes);
 	set_record(f, "", &map);
 	arena_done(&a);
@@ -716,6 +723,8 @@ void netmap_note(struct netmap_feed *f, const struct change *change)
 	else if (change->kind == OBJECT_TASK && change->service_id &&
 		 may_change_record(f, change))
 		map_set(&f->due, slice_of(change->service_id), NULL);
+	else if (change->kind == OBJECT_REVISION && change->action != CHANGE_UPDATE)
+		request_spaces_mark(change->object ? change->object : change->old, &f->due);
 }
 
 int netmap_is_due(const struct netmap_feed *f)
@@ -739,6 +748,9 @@ void netmap_run(struct netmap_feed *f, const struct state *s)
 		if (task_is_attachment(state_entry(e)))
 			map_set(&f->due, e->key, NULL);
 	}
+	for (struct map_entry *e = f->all_due ? state_first(s, OBJECT_REVISION) : NULL; e;
+	     e = map_next(e))
+		request_spaces_mark(state_entry(e), &f->due);
 	f->nodes_due = f->all_due = 0;
 	for (int n = 0; n < RECORDS_PER_RUN && f->due.count; n++) {
 		const char *id = map_first(&f->due)->key.data;

@@ -14,6 +14,7 @@ struct netmap_feed {
 	struct map due;		/* private: ids of services whose record may have changed */
 	int nodes_due, all_due;	/* private: the same for the nodes, and for all services */
 	int has_sparing_node;	/* its engine stays out of the firewall */
+	uint32_t level;		/* private: the swarm's, as the records have it */
 	struct route_records routes;	/* read */
 	uint64_t version;	/* read: of the newest record */
 	struct map secrets;	/* read: service id -> its routes' secrets, a name in each line */

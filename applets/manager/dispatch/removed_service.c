@@ -23,7 +23,7 @@ static void keep_ending_tasks(const struct state *s, const char *id, struct netm
 			.address = t->address,
 			.node = t->node,
 			.closed = 1,
-			.flags = t->flags & ~(NETMAP_STARTING | NETMAP_SOLE | NETMAP_SINGLE),
+			.flags = t->flags & (uint8_t)~(NETMAP_STARTING | NETMAP_SOLE | NETMAP_SINGLE),
 			.mac = t->mac,
 		};
 	}

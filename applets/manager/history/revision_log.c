@@ -162,6 +162,8 @@ static void follow_revision(const struct call *c, const struct revision *last, b
 {
 	const struct api_context *turn = c->turn;
 
+	if (state_level(turn->state) >= REVISIONS_BEGAN_LEVEL)
+		r->began_at = revisions_began_at(last);
 	for (uint32_t i = 0; i < last->spared.count; i++)
 		if (!ends_exemption(c, r, last->spared.items[i]))
 			r->spared = strings_with(turn->arena, &r->spared, last->spared.items[i]);

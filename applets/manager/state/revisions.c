@@ -46,6 +46,7 @@ static const struct field revision_fields[] = {
 		 UNSHOWN | REVISIONS_SCOPE_LEVEL << FIELD_LEVEL_SHIFT) },
 	{ MEMBER(secret_contents, "SecretContents", LABELS,
 		 UNSHOWN | PAYLOAD_FORMER_LEVEL << FIELD_LEVEL_SHIFT) },
+	{ MEMBER(began_at, "BeganAt", I64, UNSHOWN | REVISIONS_BEGAN_LEVEL << FIELD_LEVEL_SHIFT) },
 	{ MEMBER(services, "Services", LIST, UNSHOWN), .table = &service_table },
 	{ MEMBER(networks, "Networks", LIST, UNSHOWN), .table = &network_table },
 	{ MEMBER(captures, "Captures", BOOL, UNSHOWN) },
@@ -105,6 +106,11 @@ const struct revision *revisions_find(const struct state *s, const char *stack, 
 	const struct revision *r = number ? revisions_next(s, stack, number - 1) : nullptr;
 
 	return r && r->number == number ? r : nullptr;
+}
+
+int64_t revisions_began_at(const struct revision *newest)
+{
+	return newest->began_at ? newest->began_at : newest->meta.created_at;
 }
 
 bool revisions_has_services(const struct state *s, const char *stack)

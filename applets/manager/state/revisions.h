@@ -15,6 +15,7 @@ enum {
 	/* the number of histories kept for projects that are down; each retains images */
 	REVISIONS_DOWN_KEPT = 20,
 	REVISIONS_SCOPE_LEVEL = 8, /* the first level that stores `base` and `excused` */
+	REVISIONS_BEGAN_LEVEL = 8, /* the first level that stores `began_at` */
 	REVISION_BYTES_MAX = 3 << 20, /* fits a line of a snapshot */
 };
 
@@ -42,6 +43,7 @@ struct revision {
 	/* When a single request last added to the revision; 0 for a batch. This and all members
 	 * below are internal. */
 	int64_t extended_at;
+	int64_t began_at; /* see revisions_began_at; 0 in a history's first revision */
 	/* a deploy token made it, so its automatic rollback may also change only images */
 	int only_images;
 	int has_started; /* it was superseded while its tasks ran, within their monitor period */
@@ -80,6 +82,9 @@ const struct revision *revisions_next(const struct state *s, const char *stack, 
 const struct revision *revisions_newest(const struct state *s, const char *stack);
 /* Returns the stack's revision with this number, or NULL. */
 const struct revision *revisions_find(const struct state *s, const char *stack, uint64_t number);
+/* Returns when the history of this newest revision began, in Unix ns. That time never changes, and
+ * tells the history from an earlier one of the same name. */
+int64_t revisions_began_at(const struct revision *newest);
 /* Returns true if the stack has a service. After `compose down`, it has only a history. */
 bool revisions_has_services(const struct state *s, const char *stack);
 /* Returns the last revision before r with this outcome, or NULL. */

@@ -475,7 +475,8 @@ void data_plane_record(struct data_plane *d, struct slice text)
 		snprintf(r->excused_ports, sizeof(r->excused_ports), "%.*s",
 			 SLICE_ARGS(slice_of(map.excused_ports)));
 		r->deadline_s = map.deadline_s;
-		snprintf(r->stack, sizeof(r->stack), "%.*s", SLICE_ARGS(slice_of(map.stack)));
+		snprintf(r->request_log, sizeof(r->request_log), "%.*s",
+			 SLICE_ARGS(slice_of(map.request_log)));
 		mem_free(r->names);
 		r->names = known_names_of_record(&map);
 		set_members(d, r, &map);

@@ -64,7 +64,7 @@ struct plane_record {
 	bool has_had_routes;		/* also in an earlier record */
 	char awaited_ports[NETMAP_AWAITED_MAX], excused_ports[NETMAP_AWAITED_MAX];
 	uint64_t deadline_s;		/* these three as in struct netmap */
-	char stack[NAME_MAX_LEN + 1];	/* "": none */
+	char request_log[ID_LEN + 1];	/* likewise; "": none */
 	char only_open[ID_LEN + 1];	/* that task's id; "": there are several */
 	struct wanted_group entries, rules;
 	struct member *members;

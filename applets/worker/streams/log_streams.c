@@ -279,7 +279,7 @@ static void begin_request_log(struct log_stream *l)
 {
 	struct effect_requests *page = &l->page;
 
-	snprintf(page->service_id, sizeof(page->service_id), "%s", l->order.requests_of);
+	snprintf(page->log_id, sizeof(page->log_id), "%s", l->order.requests_of);
 	page->has_tail = slice_to_u64(slice_of(l->order.tail), UINT64_MAX, &page->tail) == 0;
 	(void)slice_to_fixed(slice_of(l->order.since), 9, &page->since_ns);	/* else all */
 	page->is_past = true;

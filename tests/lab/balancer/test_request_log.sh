@@ -78,7 +78,7 @@ check "  is kept or counted" eventually 15 is $((before + 700)) counted
 check "  and the output says so" has 'h1 shop_web dropped [0-9]+ entr' compose logs --requests
 
 check "a full disk" x 2 sh -c "mount -t tmpfs -o size=4k full $KEPT &&
-	head -c 4096 /dev/zero >$KEPT/$(sb 1 service inspect -f '{{.ID}}' shop_web).filler"
+	head -c 4096 /dev/zero >$KEPT/$(x 2 ls $KEPT | head -c 25).filler"
 check "  stops no request" visit 2 /cgi-bin/broken/4
 check "  and the log names it" eventually 5 has 'h2 - dropped 1 entry: the disk' compose logs --requests
 x 2 umount $KEPT
@@ -98,6 +98,11 @@ check "  a followed log begins with a warning" says "^warning: the requests on h
 	"$LAB" x 1 "$SWARMBOX" compose -p shop logs --requests -f --tail 0
 check "it boots" eval '"$LAB" boot 2 && sb 2 worker --foreground=false'
 check "  and still has them" eventually 30 is "$THREE" kept --since "$since" --until "$until"
+
+check "down" compose down
+check "  and the manager restarts" eval 'sb_kill 1 TERM && sb 1 manager --foreground=false'
+check "  and up" eventually 20 compose up -d --wait
+check "  keep the requests" eventually 20 is "$THREE" kept --since "$since" --until "$until"
 
 check "the worker is away" sb_kill 2 TERM
 check "the project is destroyed" compose destroy --yes

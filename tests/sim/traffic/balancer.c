@@ -5,6 +5,7 @@
 #include "../scenario.h"
 #include "applets/lib/routes/request_log.h"
 #include "applets/lib/routes/route.h"
+#include "applets/manager/dispatch/request_spaces.h"
 #include "base/mem.h"
 #include "applets/lib/net/netmap.h"
 
@@ -24,7 +25,7 @@ struct route_counters {
 };
 
 struct kept_request {
-	const char *service_id, *entry; /* in the scenario's arena */
+	const char *log_id, *entry; /* in the scenario's arena */
 	int64_t time_ns;
 };
 
@@ -249,6 +250,7 @@ void balancer_keep_request(struct scenario *s, char *const *args)
 		return;
 	}
 	struct host_balancer *lb = &find_balancers(s)->hosts[host->number];
+	const char *log_id = request_spaces_log_of(&s->arena, &s->sim->checks.shadow, service);
 	const int64_t time_ns = host_wall_ns(host);
 	struct buf entry;
 
@@ -258,7 +260,7 @@ void balancer_keep_request(struct scenario *s, char *const *args)
 		   args[1], args[2]);
 	lb->kept = arena_grow(&s->arena, lb->kept, lb->kept_count, sizeof(*lb->kept));
 	lb->kept[lb->kept_count++] =
-		(struct kept_request){ arena_str(&s->arena, slice_of(service->meta.id)),
+		(struct kept_request){ arena_str(&s->arena, slice_of(log_id)),
 				       arena_str(&s->arena, buf_slice(&entry)), time_ns };
 	buf_done(&entry);
 	if (host->up && host->worker)
@@ -278,7 +280,7 @@ void balancer_read_requests(struct host *host, const struct effect_requests *x)
 	if (!ev.requests.is_end) {
 		const struct kept_request *r = &lb->kept[ev.requests.next.places[0]++];
 
-		if (strcmp(r->service_id, x->service_id) == 0 && r->time_ns >= x->since_ns)
+		if (strcmp(r->log_id, x->log_id) == 0 && r->time_ns >= x->since_ns)
 			request_log_add_frame(r->time_ns, slice_of(r->entry), &frame);
 	}
 	ev.requests.frames = buf_slice(&frame);

@@ -13,6 +13,7 @@
 #include "applets/manager/api/streams/log_lines.h"
 #include "applets/manager/api/streams/node_stream.h"
 #include "applets/manager/api/private.h"
+#include "applets/manager/dispatch/request_spaces.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
@@ -47,7 +48,7 @@ struct stream {
 	struct log_output output;
 	struct client_log_flow flow;
 	uint32_t open;		/* number of parts that have not ended */
-	struct map seen;	/* task id, or NODE-ID/SERVICE-ID -> struct log_source */
+	struct map seen;	/* task id, or NODE-ID/LOG-ID -> struct log_source */
 	int64_t since_ns;	/* the client wants no older lines, */
 	char tail[24];		/* and at most so many of each task's past; or "" */
 	struct map absent;	/* ids of the tasks whose nodes were away at the start */
@@ -713,9 +714,9 @@ static enum request_reach classify_request_node(const struct api_context *turn,
 
 /* Begins the part of a service on a node, or continues it after the node's return. */
 static void read_node_requests(struct api *api, struct api_context *turn, struct stream *s,
-			       const struct node *node, const char *service_id)
+			       const struct node *node, const char *service_id, const char *log_id)
 {
-	const char *name = arena_printf(turn->arena, "%s/%s", node->meta.id, service_id);
+	const char *name = arena_printf(turn->arena, "%s/%s", node->meta.id, log_id);
 	const struct log_source *from = map_get(&s->seen, slice_of(name));
 
 	if (from && from->is_cut && node->status.state == NODE_DOWN)
@@ -729,7 +730,7 @@ static void read_node_requests(struct api *api, struct api_context *turn, struct
 	const int64_t since_ns =
 		from ? log_lines_resume_s(&from->position) * SECOND_NS : s->since_ns;
 	struct session_logs order = {
-		.requests_of = service_id, .follow = s->follow, .tail = from ? NULL : s->tail,
+		.requests_of = log_id, .follow = s->follow, .tail = from ? NULL : s->tail,
 		.since = arena_printf(turn->arena, "%jd.%09jd", since_ns / SECOND_NS,
 				      since_ns % SECOND_NS),
 	};
@@ -745,11 +746,13 @@ static void read_all_requests(struct api *api, struct api_context *turn, struct 
 
 		if (!service || !labelled_needs_ingress(service))
 			continue;
+		const char *log_id = request_spaces_log_of(turn->arena, turn->state, service);
+
 		for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e;
 		     e = map_next(e)) {
 			if (s->follow && effects_room(turn->fx) < EFFECTS_MAX / 4)
 				return;
-			read_node_requests(api, turn, s, state_entry(e), id->key.data);
+			read_node_requests(api, turn, s, state_entry(e), id->key.data, log_id);
 		}
 	}
 }

@@ -12,7 +12,7 @@
 #include "unit.h"
 
 #define WEB	   "aaaaaaaaaaaaaaaaaaaaaaaaa"
-#define API	   "bbbbbbbbbbbbbbbbbbbbbbbbb"
+#define API	   "aaaaaaaaaaaaaaabbbbbbbbbb" /* in the same space */
 #define BLOG	   "ccccccccccccccccccccccccc"
 #define FIRST_FILE WEB ".0.0000000000"
 
@@ -39,9 +39,8 @@ static void begin_store_test(void)
 	arena_init(&arena);
 	store = (struct request_store){ arena_printf(&arena, "%s/requests", folder),
 					.is_complete = true };
-	map_set(&store.projects, SLICE(WEB), arena_str(&arena, SLICE("shop")));
-	map_set(&store.projects, SLICE(API), arena_str(&arena, SLICE("shop")));
-	map_set(&store.projects, SLICE(BLOG), arena_str(&arena, SLICE("blog")));
+	map_set(&store.spaces, request_log_space_of(SLICE(WEB)), nullptr);
+	map_set(&store.spaces, request_log_space_of(SLICE(BLOG)), nullptr);
 	buf_init(&spool, SIZE_MAX / 2);
 	buf_init(&text, SIZE_MAX / 2);
 	unit_after_test(end_store_test);
@@ -128,7 +127,7 @@ static uint64_t bytes_of_files(const char *prefix)
 	return bytes;
 }
 
-#define READ(...) read_log((struct effect_requests){ .service_id = __VA_ARGS__ })
+#define READ(...) read_log((struct effect_requests){ .log_id = __VA_ARGS__ })
 
 TEST(both_series_of_one_service_come_in_order_of_time)
 {
@@ -228,12 +227,12 @@ TEST(a_full_disk_loses_entries_and_the_log_counts_them)
 	CHECK_STR(READ(WEB), "11 12 3 16 ");
 }
 
-TEST(only_a_complete_netmap_deletes_a_missing_service)
+TEST(only_a_complete_netmap_deletes_a_missing_space)
 {
 	begin_store_test();
 	store_entry(WEB, REQUESTS_NOTABLE, 1);
 	store_entry(BLOG, REQUESTS_NOTABLE, 2);
-	map_remove(&store.projects, SLICE(WEB));
+	map_remove(&store.spaces, request_log_space_of(SLICE(WEB)));
 	store.is_complete = false;
 	store_entry(WEB, REQUESTS_NOTABLE, 3);
 	CHECK(request_store_sweep(&store));
