@@ -463,7 +463,8 @@ static void set_record(struct netmap_feed *f, const char *id, const struct netma
 {
 	struct netmap_record *r = map_get(&f->records, slice_of(id));
 	uint32_t is_removed = netmap_is_removal(map) != 0;
-	uint32_t has_ports = map->port_count || map->route_count;
+	/* All nodes keep the ingress network until a removed service's requests have finished. */
+	uint32_t has_ports = map->port_count || map->route_count || removed_service_is_in(map);
 	struct buf text;
 
 	buf_init(&text, RECORD_TEXT_MAX);

@@ -47,3 +47,8 @@ void removed_service_fill(struct arena *a, const struct state *s, const char *la
 			map->networks[map->network_count++] = last.networks[i];
 	}
 }
+
+bool removed_service_is_in(const struct netmap *map)
+{
+	return map->network_count && slice_is(slice_of(map->networks->services->name), map->id);
+}

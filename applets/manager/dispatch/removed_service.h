@@ -12,4 +12,6 @@
  * are closed. Without such tasks, *map stays empty. Allocates in a. */
 void removed_service_fill(struct arena *a, const struct state *s, const char *last_record,
 			  struct netmap *map);
+/* Returns true for a record that removed_service_fill has filled. */
+bool removed_service_is_in(const struct netmap *map);
 #endif

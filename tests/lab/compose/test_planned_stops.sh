@@ -101,7 +101,7 @@ check "an import drains" drains sb 1 volume import -q shop_data data.tar
 check "scaling to 0 drains" drains eval 'sb 1 service scale -q shop_web=0 && sb 1 service scale -q shop_web=1'
 check "compose down drains" drains c down
 
-check "the project again" c up --wait
+check "the project again" c up --wait --yes
 check "  --remove-orphans drains" drains c -p shop -f other.yaml up -d --remove-orphans
 check "  the end of that project" c down -v --yes --remove-orphans
 site=pair.test
