@@ -56,7 +56,7 @@ static void write_entry_text(struct arena *a, const struct json *entry, const ch
 	const char *route = json_text(a, entry, "route");
 	const uint64_t dropped = entry_number(entry, "dropped");
 
-	buf_printf(out, "%-24s %s %s ", json_text(a, entry, "time"), node, *route ? route : "-");
+	buf_printf(out, "%s %s %s ", json_text(a, entry, "time"), node, *route ? route : "-");
 	if (!dropped)
 		write_request_text(a, entry, out);
 	else

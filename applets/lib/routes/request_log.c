@@ -55,8 +55,10 @@ void request_log_begin_entry(int64_t wall_ns, struct buf *out)
 {
 	char time[TIME_TEXT_MAX];
 
-	time_format(wall_ns / MS_NS * MS_NS, time);
-	buf_printf(out, ENTRY_START "%s\"", time);
+	/* With three decimals in each entry, the times sort as texts and form a column. */
+	time_format(wall_ns, time);
+	buf_printf(out, ENTRY_START "%.*s.%03jdZ\"", (int)strcspn(time, ".Z"), time,
+		   wall_ns % SECOND_NS / MS_NS);
 }
 
 void request_log_add_dropped(int64_t wall_ns, const char *route, uint64_t count, struct buf *out)

@@ -172,3 +172,12 @@ TEST(the_histogram_is_cumulative_and_includes_its_bounds)
 				    "swarmbox_lb_response_seconds_sum{route=\"web\"} 32.506\n"
 				    "swarmbox_lb_response_seconds_count{route=\"web\"} 3\n"));
 }
+
+TEST(each_time_has_three_decimals)
+{
+	begin_plain_test("name=web\n");
+	request_log_begin_entry(WALL_NS / SECOND_NS * SECOND_NS, &out);
+	request_log_begin_entry((WALL_NS / SECOND_NS * SECOND_NS) + (50 * MS_NS), &out);
+	CHECK_STR(buf_str(&out), "{\"time\":\"2027-01-15T08:00:00.000Z\""
+				 "{\"time\":\"2027-01-15T08:00:00.050Z\"");
+}
