@@ -217,6 +217,7 @@ static void settle_listeners(struct lb_app *app)
 	if (msg.text[0])
 		log_printf(LOG_WARNING, "lb: %s", msg.text);
 	lb_sweep_upstreams(app);
+	lb_wake_leaving_upstreams(app);
 	lb_wake_by(app, &app->check, 0);
 	lb_wake_by(app, &app->tick, loop_now_ms(&app->loop) + LB_TICK_MS);
 	if (app->drain_end_ms)

@@ -299,6 +299,8 @@ void lb_confine_finder(struct lb_app *app);
 void lb_forget_trusts(struct lb_app *app);
 /* Closes unused connections that are old, or whose backend is gone. */
 void lb_sweep_upstreams(struct lb_app *app);
+/* Wakes the exchanges whose response by HTTP/1 comes from a backend that is gone. */
+void lb_wake_leaving_upstreams(struct lb_app *app);
 /* Starts the checks that are due: the callback of app->check. */
 void lb_run_checks(struct loop_timer *t);
 

@@ -446,6 +446,13 @@ void lb_sweep_upstreams(struct lb_app *app)
 	}
 }
 
+void lb_wake_leaving_upstreams(struct lb_app *app)
+{
+	for (struct lb_upstream *u = app->upstreams; u; u = u->in[ALL].next)
+		if (u->backend->gone && !u->http2 && !u->in[UNUSED].link && u->has_head)
+			u->stream.wake(u->stream.owner);
+}
+
 /* ---- checks ---- */
 
 /* why: NULL if the check has succeeded. */

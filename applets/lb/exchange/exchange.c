@@ -679,16 +679,38 @@ static bool is_grpc_call(const struct lb_exchange *x, unsigned state)
 	return (x->seen & REWRITE_GRPC) && (state & STREAM_SHARED);
 }
 
+static bool is_open_tunnel(const struct lb_exchange *x)
+{
+	return x->status == 101 && !x->is_up_done && !x->is_down_done;
+}
+
+static bool has_event_stream(const struct lb_exchange *x)
+{
+	return x->status && (x->seen & REWRITE_EVENTS);
+}
+
 /* gRPC calls, tunnels and event streams have no idle timeout, unless the route sets one. */
 static int64_t limit_of_silence(const struct lb_exchange *x, unsigned state)
 {
 	const struct option_number idle = x->pool->route->set.idle_timeout;
-	const bool is_open_tunnel = x->status == 101 && !x->is_up_done && !x->is_down_done;
-	const bool has_events = x->status && (x->seen & REWRITE_EVENTS);
 
 	if (idle.given)
 		return idle.value;
-	return is_grpc_call(x, state) || is_open_tunnel || has_events ? ENDLESS_MS : idle.value;
+	if (is_grpc_call(x, state) || is_open_tunnel(x) || has_event_stream(x))
+		return ENDLESS_MS;
+	return idle.value;
+}
+
+/* Returns when an exchange that would never finish is ended, or UINT64_MAX. A route's last task
+ * stops only after its open requests, and all new visitors are held meanwhile. A stream whose events
+ * keep coming may be an answer that is nearly complete. */
+static uint64_t find_eviction_ms(const struct lb_exchange *x)
+{
+	if (!x->backend || !x->backend->gone || x->pool->backend_count || !x->pool->hold_ms)
+		return UINT64_MAX;
+	if (is_open_tunnel(x))
+		return x->now_ms;
+	return has_event_stream(x) ? x->since_ms + EXCHANGE_QUIET_MS : UINT64_MAX;
 }
 
 /* Returns how long the current wait may last, and sets *reason to the error for a timeout. */
@@ -752,9 +774,13 @@ static uint64_t watch_exchange(struct lb_exchange *x)
 {
 	enum lb_reason reason;
 	uint64_t at_ms = x->since_ms + (uint64_t)limit_of_exchange(x, &reason);
-	uint64_t look_ms = UINT64_MAX;
+	uint64_t look_ms = find_eviction_ms(x);
 	int is_late = at_ms <= x->now_ms;
 
+	if (look_ms <= x->now_ms) {
+		close_exchange(x, LB_FINE, STREAM_ABORT);
+		return x->now_ms;
+	}
 	if (reason == LB_SLOW_BACKEND && (is_late || should_leave_backend(x))) {
 		/* The backend may still work on a request that has timed out. */
 		x->has_all_sent &= !is_late || !(state_of_stream(x->upstream) & STREAM_SENT);

@@ -32,6 +32,7 @@
 
 enum {
 	EXCHANGE_LOOK_MS = 250, /* how often a waiting request checks whether its backend is down */
+	EXCHANGE_QUIET_MS = 1000, /* an event stream that is silent so long delays no restart */
 	/* body bytes kept for a retry, in case HTTP/2 refuses the request */
 	EXCHANGE_REPLAY_MAX = 64 << 10,
 	EXCHANGE_ANSWER_MAX =

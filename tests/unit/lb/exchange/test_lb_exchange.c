@@ -618,6 +618,58 @@ TEST(a_get_on_a_connection_that_was_already_closed_is_held)
 	CHECK(has_got(&t.client, "502 Bad Gateway (connect_failed)"));
 }
 
+#define EVENTS "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n"
+
+static void begin_held_websocket(void)
+{
+	begin_routed(HOLDING, middleware_table, 0,
+		     "GET / HTTP/1.1\r\nHost: h\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n");
+	offer_piece(t.backends,
+		    "HTTP/1.1 101 Switching\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n", "", 0);
+	run_for(1000);
+	CHECK(t.x.status == 101 && !t.client.ends);
+}
+
+TEST(a_websocket_does_not_delay_the_stop_of_the_last_backend)
+{
+	begin_held_websocket();
+	add_exchange_routes("hold=30s\n");
+	run_for(0);
+	CHECK(t.client.ends && t.backends[0].ends && t.reason == LB_FINE);
+}
+
+TEST(a_websocket_stays_while_another_backend_serves_or_nobody_is_held)
+{
+	begin_held_websocket();
+	add_exchange_routes("backend=10.0.0.2:80\nhold=30s\n");
+	run_for(HOUR_MS);
+	add_exchange_routes("hold=0\n");
+	run_for(HOUR_MS);
+	CHECK(t.x.backend->gone && !t.client.ends);
+}
+
+TEST(an_event_stream_of_the_last_backend_ends_once_it_is_quiet)
+{
+	begin_routed(HOLDING, middleware_table, 0, GET);
+	offer_piece(t.backends, EVENTS, "a", 0);
+	add_exchange_routes("hold=30s\n");
+	run_for(EXCHANGE_QUIET_MS - 1);
+	offer_piece(t.backends, NULL, "b", 0);
+	run_for(EXCHANGE_QUIET_MS - 1);
+	CHECK_INT(t.client.ends, 0);
+	run_for(1);
+	CHECK(t.client.ends && t.reason == LB_FINE);
+}
+
+TEST(a_download_from_the_last_backend_may_finish)
+{
+	begin_routed(HOLDING, middleware_table, 0, GET);
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\n\r\n", "a", 0);
+	add_exchange_routes("hold=30s\n");
+	run_for(30000);
+	CHECK(t.x.backend->gone && !t.client.ends);
+}
+
 TEST(a_client_that_gives_up_leaves_the_queue)
 {
 	begin_routed("hold=30s\n", middleware_table, 0, GET);
