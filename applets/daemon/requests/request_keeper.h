@@ -20,7 +20,7 @@ struct request_keeper *request_keeper_new(struct working *working, const char *n
 void request_keeper_free(struct request_keeper *k);
 /* Carries out EFFECT_REQUESTS. k may be NULL. */
 void request_keeper_read(struct request_keeper *k, const struct effect_requests *x);
-/* Deletes the requests of spaces that are gone, if the worker's netmap has changed. k may be NULL. */
+/* Deletes the spaces that are gone, if the worker's netmap has changed. k may be NULL. */
 void request_keeper_review(struct request_keeper *k);
 /* Deletes the whole log, because the node leaves its swarm, and stores no more. k may be NULL. */
 void request_keeper_wipe(struct request_keeper *k, const struct daemon_config *config);

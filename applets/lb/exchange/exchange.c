@@ -702,8 +702,8 @@ static int64_t limit_of_silence(const struct lb_exchange *x, unsigned state)
 }
 
 /* Returns when an exchange that would never finish is ended, or UINT64_MAX. A route's last task
- * stops only after its open requests, and all new visitors are held meanwhile. A stream whose events
- * keep coming may be an answer that is nearly complete. */
+ * stops only after its open requests, and all new visitors are held meanwhile. A stream whose
+ * events keep coming may be an answer that is nearly complete. */
 static uint64_t find_eviction_ms(const struct lb_exchange *x)
 {
 	if (!x->backend || !x->backend->gone || x->pool->backend_count || !x->pool->hold_ms)

@@ -53,8 +53,8 @@ bool kept_requests_add(struct lb_member *m, const struct lb_access *a, uint64_t 
 		m->log.dropped++;
 		return false;
 	}
-	request_log_begin_spooled(log_of_member(m), is_notable ? REQUESTS_NOTABLE : REQUESTS_ORDINARY,
-				  out);
+	request_log_begin_spooled(log_of_member(m),
+				  is_notable ? REQUESTS_NOTABLE : REQUESTS_ORDINARY, out);
 	report_access(keeps_all ? LB_LOG_JSON : LB_LOG_OFF, a, out);
 	return true;
 }

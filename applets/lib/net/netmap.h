@@ -177,8 +177,8 @@ struct netmap {
 	const char *stack;		/* NULL: none */
 	const char **routes;		/* the service's routes as texts (lib/routes/route.h) */
 	uint32_t route_count;
-	/* The id of the routes' request log (routes/request_log.h); NULL: none. A stack's history has
-	 * a record with only this member, so that the nodes keep its logs while it is down. */
+	/* The id of the routes' request log (routes/request_log.h); NULL: none. A stack's history
+	 * has a record with only this member, so that the nodes keep its logs while it is down. */
 	const char *request_log;
 	const char *route_defaults;	/* the swarm's, as a route's text; NULL: none */
 	const char **held_ports;	/* of routes, which its tasks need: "NODE tcp IP:PORT" */

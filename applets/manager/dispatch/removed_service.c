@@ -1,5 +1,5 @@
 /* Implements removed_service.h. The tasks' flags depend on the service's spec, which is gone, so
- * they come from the last record. A new leader lacks that record, and the tasks then stop at once. */
+ * they come from the last record. A new leader lacks that record, so it cannot keep the tasks. */
 #include "applets/manager/dispatch/removed_service.h"
 
 static bool may_have_requests(const struct state *s, const char *task_id)
@@ -23,7 +23,8 @@ static void keep_ending_tasks(const struct state *s, const char *id, struct netm
 			.address = t->address,
 			.node = t->node,
 			.closed = 1,
-			.flags = t->flags & (uint8_t)~(NETMAP_STARTING | NETMAP_SOLE | NETMAP_SINGLE),
+			.flags = t->flags &
+				 (uint8_t)~(NETMAP_STARTING | NETMAP_SOLE | NETMAP_SINGLE),
 			.mac = t->mac,
 		};
 	}

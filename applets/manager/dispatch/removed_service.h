@@ -1,7 +1,7 @@
 /* removed_service.h - the netmap's record of a removed service whose tasks still run. Pure.
  *
  * The nodes need the tasks' addresses until the open requests have finished. The record has nothing
- * else, because a new service may take the names, the virtual IPs, the ports and the routes at once.
+ * else, because a new service may take the names, virtual IPs, ports and routes at once.
  */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_REMOVED_SERVICE_H
 #define SB_APPLETS_MANAGER_DISPATCH_REMOVED_SERVICE_H

@@ -262,8 +262,10 @@ int compose_logs_run(struct cli *cli)
 	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (o->requests > 0 && !services.count)
-		return cli_fail(cli, "%s has no such service in the swarm: if it is down, its "
-				"requests are shown again after 'swarmbox compose up'", p.name);
+		return cli_fail(cli,
+				"%s has no such service in the swarm: if it is down, its "
+				"requests are shown again after 'swarmbox compose up'",
+				p.name);
 	if (o->requests > 0)
 		return print_project_requests(&p, &services);
 	if ((o->index.value &&

@@ -618,14 +618,13 @@ TEST(a_get_on_a_connection_that_was_already_closed_is_held)
 	CHECK(has_got(&t.client, "502 Bad Gateway (connect_failed)"));
 }
 
-#define EVENTS "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n"
+#define UPGRADE "Connection: upgrade\r\nUpgrade: websocket\r\n\r\n"
+#define EVENTS	"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n"
 
 static void begin_held_websocket(void)
 {
-	begin_routed(HOLDING, middleware_table, 0,
-		     "GET / HTTP/1.1\r\nHost: h\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n");
-	offer_piece(t.backends,
-		    "HTTP/1.1 101 Switching\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n", "", 0);
+	begin_routed(HOLDING, middleware_table, 0, "GET / HTTP/1.1\r\nHost: h\r\n" UPGRADE);
+	offer_piece(t.backends, "HTTP/1.1 101 Switching\r\n" UPGRADE, "", 0);
 	run_for(1000);
 	CHECK(t.x.status == 101 && !t.client.ends);
 }
