@@ -79,6 +79,7 @@ struct worker_config {
 	/* from the previous process's last EFFECT_TRANSFERS; only for worker_new */
 	struct slice fences;
 	struct slice confirmations; /* from the same effect as `fences`; only for worker_new */
+	struct slice saved_confirmations; /* the same, but perhaps from before the host's boot */
 	/* the last EFFECT_STORE, or why it is lost; only for worker_new */
 	struct slice stored, stored_error;
 	/* For the node's description. If it changes between two steps, the next step reports it (a

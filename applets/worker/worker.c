@@ -90,7 +90,8 @@ struct worker *worker_new(const struct worker_config *config, uint64_t seed)
 	buf_init(&w->kernel.firewall_rules, SIZE_MAX / 2);
 	add_left_files(w, config->left_files);
 	start_checks_recall_fences(&w->duties, config->fences);
-	confirmations_recall(&w->duties, config->confirmations);
+	confirmations_recall(&w->duties, config->saved_confirmations, false);
+	confirmations_recall(&w->duties, config->confirmations, true);
 	autonomy_init(&w->autonomy);
 	return w;
 }

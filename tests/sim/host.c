@@ -660,6 +660,8 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 			 SLICE_ARGS(x->transfers.fences));
 		snprintf(host->confirmations, sizeof(host->confirmations), "%.*s",
 			 SLICE_ARGS(x->transfers.confirmations));
+		if (x->transfers.saves_confirmations)
+			strcpy(host->saved_confirmations, host->confirmations);
 		check_engine_fences(host);
 		break;
 	case EFFECT_RESOLVER:
@@ -690,6 +692,7 @@ static void start_due(struct sim *sim, struct happening *h)
 		.devices = &host->devices, .oom_kill_ms = &host->oom_kill_ms,
 		.encryption_obstacle = &host->encryption_obstacle, .load = &host->load,
 		.confirmations = slice_of(host->confirmations),
+		.saved_confirmations = slice_of(host->saved_confirmations),
 		.fences = slice_of(host->fences), .stored = host->identity.stored,
 		.engine_since_ns = host->engine.away ? host_wall_ns(host) :
 						       (int64_t)host->engine.since_ns,

@@ -263,6 +263,7 @@ struct host {
 	int is_tight;			/* its disk takes a copy, but has no room to unpack it */
 	char tunnel_key[32], fences[1024];	/* for its worker_config */
 	char confirmations[2048];	/* likewise */
+	char saved_confirmations[2048];	/* these outlive a boot */
 	uint64_t fetch_count;	/* of the copies that it has received */
 	uint64_t counted_index;	/* of its log, at the last "counts its work" */
 	int is_idle;		/* its containers write to volumes only when they start */

@@ -15,6 +15,7 @@
  *	swarmbox	the binary of an upgrade, with swarmbox.base (daemon/processes/program.c)
  *	docker-socket	says that the host answers at Docker's socket (docker_socket.h)
  *	copies/		copies of volumes, and the work of transfers
+ *	confirmations	when these copies were last current (worker/transfers/confirmations.c)
  *	folders/	the marks of users' folders (volumes/folders.h)
  *	requests/	the request log (requests/request_store.h)
  *	offsite-recovery/	the state that `offsite recover` is fetching
@@ -36,6 +37,7 @@
 #define DATADIR_PROGRAM "swarmbox"
 #define DATADIR_DOCKER_SOCKET "docker-socket"
 #define DATADIR_COPIES "copies"
+#define DATADIR_CONFIRMATIONS "confirmations"
 #define DATADIR_FOLDERS "folders"
 #define DATADIR_REQUESTS "requests"
 #define DATADIR_RECOVERY "offsite-recovery"

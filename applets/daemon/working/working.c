@@ -30,37 +30,39 @@ static int64_t birth_of_socket(const char *path)
 
 enum { NOTE_PATH_MAX = FILE_PATH_MAX + sizeof("/confirmations") };
 
-static const char *path_of_note(const struct working *w, const char *name, char path[NOTE_PATH_MAX])
+static const char *path_of_note(const char *folder, const char *name, char path[NOTE_PATH_MAX])
 {
-	snprintf(path, NOTE_PATH_MAX, "%s/%s", w->config->run_dir, name);
+	snprintf(path, NOTE_PATH_MAX, "%s/%s", folder, name);
 	return path;
 }
 
-static void keep_note(const struct working *w, const char *name, struct slice text)
+static void keep_note(const char *folder, const char *name, struct slice text)
 {
 	char path[NOTE_PATH_MAX];
 	struct errmsg why;
 
 	if (!text.len)
-		(void)remove(path_of_note(w, name, path)); /* it seldom exists */
-	else if (file_write(path_of_note(w, name, path), text, 0600, FILE_VOLATILE, &why) < 0)
+		(void)remove(path_of_note(folder, name, path)); /* it seldom exists */
+	else if (file_write(path_of_note(folder, name, path), text, 0600, FILE_VOLATILE, &why) < 0)
 		log_printf(LOG_WARNING, "the %s end with this process: %s", name, why.text);
 }
 
 /* The caller frees the text. */
-static struct slice read_note(const struct working *w, const char *name, struct buf *text)
+static struct slice read_note(const char *folder, const char *name, struct buf *text)
 {
 	char path[NOTE_PATH_MAX];
 
 	buf_init(text, JSON_TEXT_MAX);
-	(void)file_read(path_of_note(w, name, path), JSON_TEXT_MAX, text, NULL); /* or empty */
+	(void)file_read(path_of_note(folder, name, path), JSON_TEXT_MAX, text, NULL); /* or empty */
 	return buf_slice(text);
 }
 
 void working_keep_notes(const struct working *w, const struct effect_transfers *x)
 {
-	keep_note(w, "fences", x->fences);
-	keep_note(w, "confirmations", x->confirmations);
+	keep_note(w->config->run_dir, "fences", x->fences);
+	keep_note(w->config->run_dir, "confirmations", x->confirmations);
+	if (x->saves_confirmations)
+		keep_note(w->config->data_dir, DATADIR_CONFIRMATIONS, x->confirmations);
 }
 
 void working_store(const struct working *w, struct slice text)
@@ -76,7 +78,7 @@ void working_store(const struct working *w, struct slice text)
 
 void working_create(struct working *w, struct worker_config *config)
 {
-	struct buf left_files, fences, confirmations, stored;
+	struct buf left_files, fences, confirmations, saved, stored;
 	struct errmsg why = { "" };
 	uint64_t seed;
 
@@ -96,8 +98,9 @@ void working_create(struct working *w, struct worker_config *config)
 	config->dns_options = w->dns_options;
 	config->files_dir = w->files_dir;
 	config->left_files = buf_slice(&left_files);
-	config->fences = read_note(w, "fences", &fences);
-	config->confirmations = read_note(w, "confirmations", &confirmations);
+	config->fences = read_note(w->config->run_dir, "fences", &fences);
+	config->confirmations = read_note(w->config->run_dir, "confirmations", &confirmations);
+	config->saved_confirmations = read_note(w->config->data_dir, DATADIR_CONFIRMATIONS, &saved);
 	buf_init(&stored, STORED_BYTES_MAX);
 	if (assignment_file_read(&w->dir->folder, &w->dir->key, &stored, &why) == 0)
 		config->stored = buf_slice(&stored);
@@ -107,6 +110,7 @@ void working_create(struct working *w, struct worker_config *config)
 	buf_wipe(&stored);
 	buf_done(&fences);
 	buf_done(&confirmations);
+	buf_done(&saved);
 	buf_done(&left_files);
 }
 

@@ -31,7 +31,7 @@ struct working {
 
 /* Creates the worker. config: what other parts tell it; this adds the node's names and files. */
 void working_create(struct working *w, struct worker_config *config);
-/* Stores the fences and the confirmations of EFFECT_TRANSFERS in the run folder. */
+/* Stores the fences and the confirmations of EFFECT_TRANSFERS. */
 void working_keep_notes(const struct working *w, const struct effect_transfers *x);
 /* Carries out EFFECT_STORE. */
 void working_store(const struct working *w, struct slice text);

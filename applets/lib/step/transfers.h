@@ -46,5 +46,6 @@ struct effect_transfers {
 	int sends; /* other nodes will ask for data, so even a worker needs its cluster port */
 	struct slice fences; /* keep this text for the next worker's config, until the host boots */
 	struct slice confirmations; /* kept in the same way as `fences` */
+	bool saves_confirmations; /* also keep them beyond a boot, but without a sync */
 };
 #endif

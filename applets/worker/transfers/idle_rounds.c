@@ -44,6 +44,7 @@ struct idle_round {
 	bool is_own; /* this node holds the copies, and began the round */
 	uint64_t job; /* the running job, or 0 while this node waits for the answer */
 	uint64_t began_ms;
+	uint64_t began_ns; /* by the wall clock */
 };
 
 /* ---- both ends ---- */
@@ -84,6 +85,7 @@ static void begin_round(struct duties *duties, const struct session_round *messa
 	model_copy_to(&r->arena, &session_round_table, message, &r->message);
 	r->is_own = is_own;
 	r->began_ms = step->now_ms;
+	r->began_ns = (uint64_t)step->wall_ns;
 	r->job = ++step->last_id;
 	if (is_own)
 		r->message.id = r->job;
@@ -285,7 +287,8 @@ static void sort_copies(struct duties *duties, const struct idle_round *r, const
 			confirmations_keep(duties, slice_of(idle->id),
 					   (struct confirmation){ d->what->generation, idle->step,
 								  (uint64_t)answer->asked_at,
-								  r->began_ms });
+								  .began_ms = r->began_ms,
+								  .began_ns = r->began_ns });
 		}
 	}
 }

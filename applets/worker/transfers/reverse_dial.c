@@ -51,7 +51,7 @@ void reverse_dial_listen(struct duties *duties)
 	}
 	x->fences = slice_of(arena_str(duties->step->arena, buf_slice(&fences)));
 	buf_done(&fences);
-	x->confirmations = confirmations_write(duties);
+	confirmations_write(duties, x);
 }
 
 static void note_direction(struct duties *duties, const struct transfer_assignment *d,

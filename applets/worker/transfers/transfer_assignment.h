@@ -130,14 +130,16 @@ void volume_transfers_change_ended(struct duties *duties, struct transfer_assign
 struct confirmation {
 	uint64_t generation, step;
 	uint64_t at_ns; /* the swarm's time at which the copy was current */
-	uint64_t began_ms; /* when the confirming round began */
+	uint64_t began_ms; /* when the confirming round began; 0: perhaps before the last boot */
+	uint64_t began_ns; /* the same by the host's wall clock */
+	uint64_t saved_ms; /* the began_ms that would outlive a boot; 0: none */
 };
 
 /* Stores a confirmation. `id` is as in struct idle_copy. */
 void confirmations_keep(struct duties *duties, struct slice id, struct confirmation c);
-/* Returns the confirmations as a text for confirmations_recall, valid during this step. Drops those
- * that are no longer needed. */
-struct slice confirmations_write(struct duties *duties);
+/* Adds the confirmations to the effect, as a text for confirmations_recall. Drops those that are no
+ * longer needed. */
+void confirmations_write(struct duties *duties, struct effect_transfers *x);
 /* Sends the confirmations to a new leader. */
 void confirmations_remind(struct duties *duties);
 

@@ -81,7 +81,7 @@ int transfer_jobs_is_fetching(const struct duties *duties);
 /* Handles an idle round's message that the leader has forwarded. */
 void idle_rounds_take(struct duties *duties, const struct session_round *message);
 /* Takes over the confirmations of an earlier process's last EFFECT_TRANSFERS. */
-void confirmations_recall(struct duties *duties, struct slice text);
+void confirmations_recall(struct duties *duties, struct slice text, bool is_of_this_boot);
 
 /* ---- image_transfers.c: images from other nodes ---- */
 
