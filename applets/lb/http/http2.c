@@ -480,14 +480,17 @@ static int on_h2_stream_closed(nghttp2_session *session, int32_t id, uint32_t co
 }
 
 /* Lets the peer send as much again as the owner has read. */
-static void open_h2_window(struct http2_stream *s, size_t n)
+static void open_h2_window(struct http2_stream *s, size_t n, bool is_with_head)
 {
 	struct http2 *h = find_h2_connection(s);
 
 	if (!h || s->is_in_done || !n)
 		return;
 	(void)nghttp2_session_consume_stream(h->session, s->id, n); /* allocation cannot fail */
-	if (!s->is_wide && h->wide < HTTP2_WIDE_MAX && n >= HTTP2_WINDOW / 8) {
+	/* A new request may still wait long for a backend, and its body would pile up here. */
+	const bool is_in_flow = n >= HTTP2_WINDOW / 8 && !(is_with_head && h->config.is_server);
+
+	if (!s->is_wide && h->wide < HTTP2_WIDE_MAX && is_in_flow) {
 		s->is_wide = 1;
 		h->wide++;
 		(void)nghttp2_session_set_local_window_size(h->session, NGHTTP2_FLAG_NONE, s->id,
@@ -516,7 +519,7 @@ static int read_h2_stream(struct http_stream *stream, struct http_piece *piece)
 	s->has_head = 0;
 	s->in_at += n;
 	s->is_in_read = (uint8_t)piece->is_last;
-	open_h2_window(s, n);
+	open_h2_window(s, n, piece->head != nullptr);
 	return 1;
 }
 

@@ -275,3 +275,46 @@ TEST(an_unknown_frame_beside_each_request_is_no_flood)
 	}
 	message_done(&response);
 }
+
+/* Returns how many further bytes the server's waiting frames allow on that stream. */
+static uint32_t sum_flood_windows(uint32_t stream)
+{
+	enum { HEAD = 9 };
+	const size_t len = read_flood_answers();
+	const uint8_t *bytes = (const uint8_t *)flood.out.data;
+	uint32_t sum = 0;
+
+	for (size_t at = 0; at < len; at += HEAD + (size_t)(bytes[at + 1] << 8 | bytes[at + 2])) {
+		uint32_t words[2];
+
+		if (bytes[at + 3] != FRAME_WINDOW_UPDATE)
+			continue;
+		memcpy(words, bytes + at + HEAD - sizeof(*words), sizeof(words));
+		sum += __builtin_bswap32(words[0]) == stream ? __builtin_bswap32(words[1]) : 0;
+	}
+	return sum;
+}
+
+/* lb counts one ordinary window for each request that it holds. */
+TEST(an_upload_gets_a_wide_window_only_once_its_owner_reads_the_body)
+{
+	static const char zeros[16 << 10];
+	const struct slice data = { zeros, sizeof(zeros) };
+	struct http_piece piece;
+	int is_too_large;
+
+	unit_after_test(end_flood_test);
+	begin_flood_test();
+	add_flood_frame(FRAME_DATA, 0, OPEN_STREAM, data);
+	CHECK_INT(feed_flood_frames(SIZE_MAX / 2), 0);
+	struct http_stream *s = http2_accept(flood.server, &piece, &is_too_large);
+
+	s->wake = ignore_flood_wake;
+	CHECK_INT(piece.data.len, data.len);
+	CHECK(sum_flood_windows(OPEN_STREAM) <= data.len);
+	add_flood_frame(FRAME_DATA, 0, OPEN_STREAM, data);
+	CHECK_INT(feed_flood_frames(SIZE_MAX / 2), 0);
+	CHECK_INT(s->kind->read(s, &piece), 1);
+	CHECK(sum_flood_windows(OPEN_STREAM) >= HTTP2_WIDE_WINDOW - HTTP2_WINDOW);
+	s->kind->end(s, STREAM_ABORT);
+}
