@@ -1,5 +1,6 @@
 /* Implements error_page.h. */
 #include "applets/lb/exchange/error_page.h"
+#include "http/parse.h"
 #include "http/write.h"
 
 static const char neutral_page[] =
@@ -50,13 +51,12 @@ static void fill_placeholders(struct slice rest, const struct report_reason *why
 
 static bool accepts_html(const struct http_message *request)
 {
-	for (struct slice rest = message_find(request, "accept"); rest.len;) {
-		struct slice range = slice_cut(&rest, ',');
+	const struct http_head head = {
+		.header_count = 1,
+		.headers = { { SLICE("Accept"), message_find(request, "accept") } },
+	};
 
-		if (slice_is_nocase(slice_trim(slice_cut(&range, ';')), "text/html"))
-			return true;
-	}
-	return false;
+	return http_head_accepts(&head, "text/html") > 0;
 }
 
 void error_page_write(const struct http_message *request, enum lb_reason reason, const char *page,

@@ -694,6 +694,13 @@ TEST(a_browser_gets_a_neutral_page_with_the_reason)
 	CHECK(has_got(&t.client, "503 (no_backend)") && !has_got(&t.client, "{{"));
 }
 
+TEST(a_client_that_refuses_html_gets_the_error_as_a_line)
+{
+	begin_routed("name=plain\n", middleware_table, 0,
+		     "GET / HTTP/1.1\r\nHost: h\r\nAccept: text/html;q=0, */*\r\n\r\n");
+	CHECK(has_got(&t.client, "\r\n\r\n503 Service Unavailable (no_backend)\n"));
+}
+
 TEST(every_client_gets_the_routes_own_page_with_its_placeholders_filled)
 {
 	static const char page[] = "{{{status}}} {{title}}: {{reason}} {{host}} {";
