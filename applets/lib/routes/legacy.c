@@ -3,6 +3,17 @@
 #include "applets/lib/model/level.h"
 #include "applets/lib/routes/route.h"
 
+/* Of two values of a setting, lb takes the last that it reads. */
+static void close_tls13_route(const char *text, struct buf *out)
+{
+	struct lb_route *route = nullptr;
+
+	if (route_parse(text, &route, nullptr) == 0 && route->set.require_tls13 == OPTION_YES)
+		buf_printf(out, "weight=0\n" ROUTE_LEVEL "=%d weight=%jd\n", LEVEL_OWN,
+			   (intmax_t)route->set.weight.value);
+	route_free(route);
+}
+
 const char *legacy_route_text(struct arena *a, const char *text)
 {
 	bool has_newer = false;
@@ -20,8 +31,10 @@ const char *legacy_route_text(struct arena *a, const char *text)
 		buf_add_slice(&out, line);
 		buf_add_char(&out, '\n');
 	}
-	if (has_newer)
+	if (has_newer) {
+		close_tls13_route(text, &out);
 		text = arena_str(a, buf_slice(&out));
+	}
 	buf_done(&out);
 	return text;
 }

@@ -5,6 +5,7 @@
 #include "codec/json.h"
 #include "applets/lb/routing/lb.h"
 #include "applets/lib/routes/keyring.h"
+#include "applets/lib/routes/legacy.h"
 #include "applets/lib/model/session.h"
 #include "unit.h"
 
@@ -177,6 +178,39 @@ TEST(the_new_settings_travel_in_lines_that_0_8_skips)
 	CHECK_STR(load_told_pool()->route->error_page, "oops");
 	CHECK(strstr(told.record, "\\n@level=8 hold=5s\\n"));
 	CHECK(strstr(told.record, "\"trust=10.0.0.0/8\\n@level=8 error-page=oops\\n\""));
+}
+
+/* Returns the weight that lb reads in the netmap's form of a route with these further lines. */
+static int64_t read_told_weight(const char *lines, bool is_0_8)
+{
+	const char *sent = legacy_route_text(
+		&told.api.arena, TEXT("host=a.test\nport=80\ncertificate=own\n%s", lines));
+	const char *seen = "";
+	struct lb_route *route;
+
+	for (struct slice rest = slice_of(sent); rest.len;) {
+		const struct slice line = slice_cut(&rest, '\n');
+
+		if (!is_0_8 || !slice_has_prefix(line, ROUTE_LEVEL "="))
+			seen = TEXT("%s%.*s\n", seen, SLICE_ARGS(line));
+	}
+	if (route_parse(seen, &route, nullptr) < 0)
+		return -1;
+	const int64_t weight = route->set.weight.value;
+
+	route_free(route);
+	return weight;
+}
+
+TEST(an_lb_of_0_8_gives_no_backend_to_a_route_that_requires_tls13)
+{
+	begin_told_swarm();
+	CHECK_INT(read_told_weight("require-tls13=true\n", true), 0);
+	CHECK_INT(read_told_weight("require-tls13=true\n", false), 1);
+	CHECK_INT(read_told_weight("require-tls13=1\nweight=7\n", true), 0);
+	CHECK_INT(read_told_weight("require-tls13=1\nweight=7\n", false), 7);
+	CHECK_INT(read_told_weight("require-tls13=false\n", true), 1);
+	CHECK_INT(read_told_weight("hold=5s\n", true), 1);
 }
 
 static uint32_t level_of_told(enum object_kind kind)
