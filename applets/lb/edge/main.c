@@ -198,6 +198,28 @@ static void report_port_problem(const struct lb_app *app, const struct lb_port *
 		helper_problem_clear(PROBLEM_LISTEN, name);
 }
 
+/* Opens and closes the ports that are due. It looks at no route, so it is cheap to repeat. */
+static void settle_ports(struct lb_app *app)
+{
+	if (app->drain_end_ms)
+		return;
+	for (struct lb_port *p = NULL; (p = lb_next_due(&app->lb, p)) != NULL;)
+		if (p->listener && !should_be_open(app, p)) {
+			close_port(app, p);
+			log_printf(LOG_INFO, "lb: port %u/%s: closed", p->at.port,
+				kind_names[p->at.kind]);
+		}
+	for (struct lb_port *p = NULL; (p = lb_next_due(&app->lb, p)) != NULL;) {
+		if (!p->listener && should_be_open(app, p))
+			open_port(app, p);
+		settle_twin(app, p);
+		report_port_problem(app, p);
+	}
+	if (app->options.netmap)
+		write_status(app);
+	lb_sweep(&app->lb);
+}
+
 /* Opens and closes listeners according to the configuration. */
 static void settle_listeners(struct lb_app *app)
 {
@@ -220,28 +242,12 @@ static void settle_listeners(struct lb_app *app)
 	lb_wake_leaving_upstreams(app);
 	lb_wake_by(app, &app->check, 0);
 	lb_wake_by(app, &app->tick, loop_now_ms(&app->loop) + LB_TICK_MS);
-	if (app->drain_end_ms)
-		return;
-	for (struct lb_port *p = NULL; (p = lb_next_due(&app->lb, p)) != NULL;)
-		if (p->listener && !should_be_open(app, p)) {
-			close_port(app, p);
-			log_printf(LOG_INFO, "lb: port %u/%s: closed", p->at.port,
-				kind_names[p->at.kind]);
-		}
-	for (struct lb_port *p = NULL; (p = lb_next_due(&app->lb, p)) != NULL;) {
-		if (!p->listener && should_be_open(app, p))
-			open_port(app, p);
-		settle_twin(app, p);
-		report_port_problem(app, p);
-	}
-	if (app->options.netmap)
-		write_status(app);
-	lb_sweep(&app->lb);
+	settle_ports(app);
 }
 
 static void retry_ports(struct loop_timer *t)
 {
-	settle_listeners(t->context);
+	settle_ports(t->context);
 }
 
 static void write_counters(struct lb_app *app, int as_metrics)

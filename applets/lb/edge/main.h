@@ -58,7 +58,8 @@ enum {
 	LB_FLOW_IDLE_MS = 60000,	/* a request and its answer take seconds at most */
 	LB_SILENT_MS = 1000,		/* LB_PASS_MS for datagrams, if the service answers them */
 	LB_DRAIN_MS = 10000,		/* as long as the worker gives a stopping task */
-	LB_RETRY_MS = 1000,		/* between two attempts to bind a port */
+	LB_RETRY_MS = 50,		/* between two attempts to bind a port: when lb replaces
+					 * another proxy, the sites are down for this time */
 	LB_PAUSE_MS = 100,		/* how long a port does not accept after the system ran out
 					 * of descriptors */
 	LB_LEAVERS = 32,		/* at the limit, one in so many connections is closed:
