@@ -192,7 +192,12 @@ static void lend_group(const struct label_join *j, const char *prefix, int of_gu
 		struct slice own = find_text_setting(*text, key);
 
 		if (own.data && !http_list_has(SLICE(ADDING_UP), key)) {
-			if (!slice_is(own, l->value))
+			/* traefik/router.c writes each certificate on its own line. */
+			bool is_listed =
+				strcmp(key, "certificate") == 0 &&
+				http_list_has(slice_of(l->value), arena_str(j->arena, own));
+
+			if (!slice_is(own, l->value) && !is_listed)
 				name_unapplied_label(j, l,
 						     arena_printf(j->arena,
 								  "%s, which has its own: keep one",

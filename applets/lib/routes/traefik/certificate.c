@@ -2,6 +2,7 @@
 #include "applets/lib/routes/traefik/certificate.h"
 #include "applets/lib/routes/subjects.h"
 #include "applets/lib/routes/traefik/acme.h"
+#include "http/parse.h"
 
 static int has_wildcard_name(const struct strings *names)
 {
@@ -52,7 +53,6 @@ static int write_acme_settings(const struct traefik_certificate *c, const struct
 		err = route_add(text, SLICE("acme-domain"), slice_of(c->own_domain), msg);
 	for (uint32_t i = 0; i < domains->count && err == 0; i++)
 		err = route_add(text, SLICE("acme-domain"), slice_of(domains->items[i]), msg);
-	buf_add_str(text, "certificate=" ROUTE_ACME "\n");
 	return err;
 }
 
@@ -69,7 +69,7 @@ static bool must_order(const struct traefik_certificate *c, const struct certifi
 {
 	/* swarmbox's own labels for the router take precedence. */
 	if (c->own)
-		return !s->secret;
+		return !s->secret || http_list_has(slice_of(c->own), ROUTE_ACME);
 	if (c->own_dns || c->own_domain)
 		return true;
 	/* With a DNS provider, tls.domains orders a certificate even without a resolver. */
@@ -111,6 +111,9 @@ int traefik_certificate_write(struct arena *a, struct traefik_certificate *c, st
 	}
 	if (orders)
 		err = write_acme_settings(c, &s.domains, text, msg);
+	/* A label such as "old_cert, acme" already lists it. */
+	if (orders && !(c->own && s.secret))
+		buf_add_str(text, "certificate=" ROUTE_ACME "\n");
 	if (s.secret && err == 0)
 		err = route_add(text, SLICE("certificate"), slice_of(s.secret), msg);
 	return err < 0 ? err : orders || s.secret;
