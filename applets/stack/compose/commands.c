@@ -27,7 +27,7 @@
 	FLAG_OF(type, 0, "no-log-prefix", no_prefix, "Do not begin a line with its task's name")
 #define TIMEOUT(type) \
 	ROW_OF(type, 't', "timeout", COUNT, "seconds", timeout, \
-	       "Kill a container so long after its stop signal (default: stop_grace_period)")
+	       "Kill a container this long after its stop signal (default: stop_grace_period)")
 #define CONFIRMS_CHECKOUT(type) \
 	FLAG_OF(type, 'y', "yes", agrees, \
 		"Delete volumes even if this checkout does not belong to the project")
@@ -52,7 +52,7 @@ static const char *const format_names[] = { "yaml", "json", NULL };
 static const struct option global_options[] = {
 	GLOBAL('f', "file", LIST, "file", files,
 	       "A compose file, or - for standard input; later files win"),
-	GLOBAL('p', "project-name", STRING, "name", name, "The name of the project and its stack"),
+	GLOBAL('p', "project-name", STRING, "name", name, "The name of the project"),
 	GLOBAL(0, "project-directory", STRING, "folder", folder,
 	       "The base of relative paths (default: the first file's folder)"),
 	GLOBAL(0, "env-file", LIST, "file", env_files, "A file with variables, in place of .env"),
@@ -66,7 +66,9 @@ static const struct option global_options[] = {
 	GLOBAL(0, "verbose", FLAG, NULL, is_verbose, "Print each request to the manager"),
 	GLOBAL(0, "no-ansi", FLAG, NULL, unused, "No effect: the output has no colours"),
 	GLOBAL(0, "parallel", INT, NULL, parallel, "No effect: the nodes set their own pace"),
-	GLOBAL(0, "progress", STRING, "kind", progress, "quiet: no progress; plain: as in a pipe"),
+	GLOBAL(0, "progress", STRING, "kind", progress,
+	       "quiet: show no progress; plain: print it "
+	       "line by line"),
 	{ .name = NULL },
 };
 
@@ -88,7 +90,8 @@ const struct command compose_front = {
 		CHOICE_OF(up_options, "pull", pull, pull_names, \
 			  "Use this in place of each pull_policy"), \
 		CHOICE_OF(up_options, "untracked", untracked, untracked_names, \
-			  "What a new bind gets of the content that git does not track (default: " \
+			  "Whether a new bind includes files that git does not track (default: " \
+			  "ask)" \
 			  "ask)"), \
 		UP(0, "quiet-build", build.quiet, "Do not show the output of builds"), \
 		UP(0, "quiet-pull", quiet_pull, "Do not show the progress of pulls"), \
@@ -99,17 +102,18 @@ const struct command compose_front = {
 		UP(0, "force-recreate", force_recreate, \
 		   "Replace the tasks even if nothing has changed"), \
 		CHOICE_OF(up_options, "folders", folders, folders_names, \
-			  "Where the project's folders lie from now on (default: keep)"), \
+			  "Where the project's folders are stored from now on (default: keep)"), \
 		UP(0, "keep-host-files", keeps_host_files, \
-		   "Leave a file as the host has it, where the release cannot replace it"), \
+		   "Keep the host's version of a file that the release cannot replace"), \
 		UP(0, "replace-host-files", replaces_host_files, \
-		   "Replace a file that the host has changed, and keep that one beside the bind"), \
+		   "Replace a file that was changed on the host; the old file is kept beside " \
+		   "the bind"), \
 		UP(0, "no-build", no_build, "Build no image"), \
 		UP(0, "no-recreate", no_recreate, "Do not change services that run"), \
 		ROW_OF(up_options, 0, "scale", LIST, "service=number", scales, \
 		       "The number of replicas"), \
 		UP('y', "yes", agrees, \
-		   "Answer each question with yes, and do not fail for ending a route")
+		   "Answer yes to all questions, and allow routes to be removed")
 #define DEPLOYED(type) \
 	FLAG_OF(type, 0, "deployed", is_deployed, \
 		"Use the project as it is deployed, and no files (default: outside its checkout)")
@@ -131,7 +135,7 @@ static const struct option up_rows[] = {
 	       "Stop all services when this one ends, and exit with its status"),
 	ROW_OF(up_options, 0, "format", STRING, "json", format, HISTORY_FORMAT_HELP),
 	ROW_OF(up_options, 0, "home", STRING, "NODE", home,
-	       "The host on which a new project begins"),
+	       "The host on which a new project starts"),
 	ROW_OF(up_options, 0, "no-attach", LIST, "service", no_attach,
 	       "Do not show this service's logs"),
 	UP(0, "menu", unused, "No effect: there is no menu"),
@@ -145,7 +149,7 @@ static const struct option up_rows[] = {
 	UP(0, "timestamps", timestamps, "Print the time of each line"),
 	UP(0, "wait", wait, "Return when the services run and are healthy"),
 	ROW_OF(up_options, 0, "wait-timeout", COUNT, "seconds", wait_timeout,
-	       "Fail if that, or the wait for dependencies, takes longer"),
+	       "Fail if --wait, or the wait for dependencies, takes longer"),
 	UP(0, "with-registry-auth", with_logins,
 	   "Give the nodes your logins for the images' registries (default: true)"),
 	{ .name = NULL },
@@ -209,7 +213,9 @@ static const struct option logs_rows[] = {
 	ROW_OF(logs_options, 'n', "tail", STRING, "number", tail,
 	       "Number of lines from the end, for each present container"),
 	FLAG_OF(logs_options, 't', "timestamps", timestamps, "Print the time of each line"),
-	ROW_OF(logs_options, 0, "until", STRING, "time", until, "Print lines before such a time"),
+	ROW_OF(logs_options, 0, "until", STRING, "time", until,
+	       "Print lines before a time or "
+	       "duration, as for --since"),
 	{ .name = NULL },
 };
 
@@ -265,7 +271,7 @@ static const struct option events_rows[] = {
 	ON(0, "json", FLAG, NULL, json, "Print a JSON object in each line"),
 	ON(0, "since", STRING, "time", since,
 	   "Begin at a time (2026-01-02T13:23:37Z) or duration (42m)"),
-	ON(0, "until", STRING, "time", until, "End at such a time"),
+	ON(0, "until", STRING, "time", until, "End at a time or duration, as for --since"),
 	{ .name = NULL },
 };
 
@@ -309,9 +315,13 @@ static const struct option config_rows[] = {
 		"Do not check the services, or read their env files"),
 	FLAG_OF(config_options, 0, "no-env-resolution", is_unchecked, "The same"),
 	FLAG_OF(config_options, 0, "no-interpolate", no_interpolate,
-		"Only merge the files; variables stay"),
-	FLAG_OF(config_options, 0, "no-normalize", no_normalize, "Keys keep their form"),
-	FLAG_OF(config_options, 0, "no-path-resolution", keeps_paths, "Relative paths stay"),
+		"Only merge the files, and do not replace variables"),
+	FLAG_OF(config_options, 0, "no-normalize", no_normalize,
+		"Do not rewrite keys in their "
+		"long form"),
+	FLAG_OF(config_options, 0, "no-path-resolution", keeps_paths,
+		"Do not make relative paths "
+		"absolute"),
 	FLAG_OF(config_options, 0, "normalize", normalizes,
 		"Print Compose's long forms (default: under the name docker-compose)"),
 	ROW_OF(config_options, 'o', "output", STRING, "file", output, "Write to this file"),
@@ -369,7 +379,7 @@ static const struct option stop_rows[] = { TIMEOUT(start_stop_options), { .name 
 static const struct option start_rows[] = {
 	STATE(0, "wait", wait, "Return when the services are healthy"),
 	ROW_OF(start_stop_options, 0, "wait-timeout", COUNT, "seconds", wait_timeout,
-	       "Fail if that takes longer"),
+	       "Fail if --wait takes longer"),
 	{ .name = NULL },
 };
 
@@ -395,7 +405,9 @@ static const struct option rm_rows[] = {
 #define REGISTRY(...) FLAG_OF(pull_push_options, __VA_ARGS__)
 #define REGISTRY_ROWS(failures) \
 	REGISTRY(0, failures, forgives, "Only warn of an image that fails"), \
-		REGISTRY(0, "include-deps", with_dependencies, "Also those of dependencies"), \
+		REGISTRY(0, "include-deps", with_dependencies, \
+			 "Also include the images of " \
+			 "dependencies"), \
 		REGISTRY('q', "quiet", quiet, "Show no progress")
 
 static const char *const policy_names[] = { "missing", "always", NULL };
@@ -468,14 +480,16 @@ static const struct option restore_rows[] = {
 	OFFSITE(0, "at", STRING, "time", at,
 		"Use the last backup up to then: 2026-01-02T13:23:37Z, or 36h ago"),
 	OFFSITE(0, "force", FLAG, NULL, force,
-		"Restore although a service has swapped a volume since"),
+		"Restore even if a service has switched to another volume since the backup"),
 	OFFSITE(0, "from", STRING, "volumes|dump|either", from,
-		"What a database with a dump returns from"),
+		"Restore a database from its volumes or from its dump"),
 	OFFSITE(0, "no-services", FLAG, NULL, no_services,
 		"Bring back only the data of a removed project"),
-	OFFSITE(0, "run", STRING, "number", run, "Use that run's backup: see 'offsite ls'"),
+	OFFSITE(0, "run", STRING, "number", run,
+		"Use the backup with this run number: see "
+		"'offsite ls'"),
 	OFFSITE(0, "skip-shared", FLAG, NULL, skips_shared,
-		"Leave outside folders, and volumes that others share, as they are"),
+		"Skip shared volumes, and folders outside the project"),
 	OFFSITE('y', "yes", FLAG, NULL, agrees, "Answer each question with yes"),
 	{ .name = NULL },
 };
@@ -551,7 +565,7 @@ const struct command compose_commands[] = {
 	  .arguments = "" },
 	{ OF_SERVICES(build, compose_build_run, "Build the images of services"), .example = "web" },
 	{ OF_SERVICES(config, compose_config_run,
-		      "Print what the files say together, or what is deployed"),
+		      "Print the merged compose files, or what is deployed"),
 	  .example = "--services" },
 	{ VERB(cp, containers, compose_cp_run, "Copy files to or from a service's containers",
 	       "db:/tmp/dump.sql ."),
@@ -609,12 +623,12 @@ const struct command compose_commands[] = {
 	{ VERB(restart, start_stop, compose_restart_run, "Restart the same containers", "web"),
 	  ANY_SERVICES },
 	{ VERB(restore, compose_offsite, compose_offsite_restore,
-	       "Set the project's data back to a backup", "--at 36h"),
+	       "Restore the project's data from a backup", "--at 36h"),
 	  .arguments = "" },
 	{ VERB(rm, start_stop, compose_rm_run, "Remove stopped services", "-sf web"),
 	  ANY_SERVICES },
 	{ .name = "rollback",
-	  .summary = "Return the project to its last good revision, or to another",
+	  .summary = "Return the project to its last working revision, or to another",
 	  .example = "3",
 	  .arguments = "[REVISION]",
 	  .options = rollback_rows,
@@ -641,7 +655,9 @@ const struct command compose_commands[] = {
 	{ PLAIN(unpause, compose_signal_unpause, "Let frozen containers continue") },
 	{ OF_SERVICES(up, compose_up_run, "Build, create, update and start services"),
 	  .example = "-d --build" },
-	{ VERB(version, ls, compose_version_run, "Print the version of Compose that this follows",
+	{ VERB(version, ls, compose_version_run,
+	       "Print the Compose version that swarmbox is "
+	       "compatible with",
 	       "--short"),
 	  .arguments = "", .alone = 1 },
 	{ VERB(volumes, ls, compose_volumes_run, "List the project's volumes", "db"),

@@ -291,7 +291,7 @@ static int check_copy(struct copy *x)
 	    look_at_copy_end(x, from, o->follows_link > 0 || means_folder(from)) < 0)
 		return ERR_NOT_FOUND;
 	if (from->kind == TAR_FIFO || (means_folder(from) && from->kind != TAR_FOLDER))
-		return errmsg_set(&x->c.msg, ERR_INVALID, "%s is no directory%s", from->typed,
+		return errmsg_set(&x->c.msg, ERR_INVALID, "%s is not a directory%s", from->typed,
 				  means_folder(from) ? "" : " or regular file");
 	return is_standard_stream(&x->to) ? 0 : place_copy(x);
 }

@@ -82,7 +82,7 @@ static struct writer *name_writer(struct printer *x, const struct log_task *from
 		w->is_hidden = x->o->tail && strcmp(x->o->tail, "all") != 0;
 		if (w->is_hidden && cli->err_is_tty && !x->hidden_count++)
 			cli_printf(cli, CLI_ERR,
-				   "Without --tail, the log also has replaced containers\n");
+				   "Omit --tail to see the logs of replaced containers, too\n");
 	}
 	if (x->o->index.value && (uint64_t)x->o->index.value != t.slot)
 		w->is_hidden = 1;

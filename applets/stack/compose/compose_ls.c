@@ -258,6 +258,6 @@ int compose_version_run(struct cli *cli)
 		cli_printf(cli, CLI_OUT,
 			   "Docker Compose version v" FOLLOWED_VERSION " (compatible: swarmbox)\n");
 	else
-		return cli_usage(cli, "--format is pretty or json");
+		return cli_usage(cli, "--format must be pretty or json");
 	return 0;
 }

@@ -53,7 +53,10 @@ int compose_port_run(struct cli *cli)
 	uint64_t wanted = 0;
 
 	if (!lists_all && slice_to_u64(slice_of(cli->args[1]), UINT16_MAX, &wanted) < 0)
-		return cli_fail(cli, "\"%s\" is no port: give a number up to 65535", cli->args[1]);
+		return cli_fail(cli,
+				"\"%s\" is not a port: give a number up to "
+				"65535",
+				cli->args[1]);
 	if (project_containers_of_service(cli, cli->args[0], WITH_ONE_OFFS, &c) < 0)
 		return cli_failed(cli, &c.msg);
 	const struct list ports = published_ports(cli->arena, c.items);

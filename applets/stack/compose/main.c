@@ -480,8 +480,8 @@ int compose_main(struct compose_offsite offsite, const char *overriding, int arg
 		const char *name = find_late_option(&applet, &words)->name;
 
 		output_printf(OUTPUT_ERR,
-			      "swarmbox: compose: --%s stands before the command: "
-			      "'swarmbox compose --%s ... %s'\n",
+			      "swarmbox: compose: --%s must come before the command: 'swarmbox "
+			      "compose --%s ... %s'\n",
 			      name, name, words.args[0]);
 	} else {
 		if (words.host)

@@ -69,9 +69,9 @@ static void print_list(const struct project *p, const struct remains *r)
 	buf_printf(&out, "This data of %s stays:\n", p->name);
 	rows_write(&r->rows, ROWS_TABLE, &out);
 	if (r->has_hidden)
-		buf_add_str(&out, "Docker's Compose does not find anonymous volumes and own "
-				  "folders: "
-				  "'swarmbox volume export NAME' gives you their files.\n");
+		buf_add_str(&out, "Docker's Compose does not find anonymous volumes or the "
+				  "project's folders on the hosts: 'swarmbox volume export NAME' "
+				  "gives you their files.\n");
 	cli_write(p->cli, CLI_ERR, &out);
 	buf_done(&out);
 }

@@ -229,8 +229,9 @@ static int check_existing_network(struct planner *p, const struct json *have,
 			"belong to stack %s%s", n.name, p->stack,
 			is_project ? ": set `external: true` to use it" : "");
 	if (!is_project && network_diff_restriction(have, want))
-		return errmsg_set(p->msg, ERR_EXISTS, "network %s exists without %s, which "
-			"restricts, and a stack keeps its networks: give it another name",
+		return errmsg_set(p->msg, ERR_EXISTS, "network %s exists without %s, which is a "
+			"restriction, and a stack never replaces its networks: "
+			"give it another name",
 			n.name, network_diff_restriction(have, want));
 	const struct service *sharer = find_sharer(p, &n);
 	const char *lack = network_diff_for_sharing(p->arena, have, want);

@@ -8,7 +8,9 @@
 const struct option set_image_rows[] = {
 	{ "detach", 'd', OPTION_FLAG, NULL, NULL, "Do not wait until the services run",
 	  offsetof(struct set_image_options, detach), NULL },
-	{ "force", 0, OPTION_FLAG, NULL, NULL, "Also if the registry does not give an image",
+	{ "force", 0, OPTION_FLAG, NULL, NULL,
+	  "Deploy even if the registry does not provide an "
+	  "image",
 	  offsetof(struct set_image_options, force), NULL },
 	{ "message", 0, OPTION_STRING, "text", NULL, HISTORY_MESSAGE_HELP,
 	  offsetof(struct set_image_options, message), NULL },

@@ -710,7 +710,8 @@ static const char *const resolve_choices[] = { "always", "changed", "never", NUL
 
 static const struct option config_options[] = {
 	COMPOSE_FILES,
-	{ "skip-interpolation", 0, OPTION_FLAG, NULL, NULL, "Only merge the files; variables stay",
+	{ "skip-interpolation", 0, OPTION_FLAG, NULL, NULL, "Only merge the files, and do not "
+		"replace variables",
 	  offsetof(struct deploy_options, skip_interpolation), NULL },
 	{ .name = NULL },
 };
@@ -767,7 +768,7 @@ static const struct option tasks_options[] = {
 	.args_min = 1, .args_max = -1 }
 
 const struct command stack_commands[] = {
-	{ .name = "config", .summary = "Print what several compose files say together",
+	{ .name = "config", .summary = "Print the merged compose files",
 	  .example = "-c compose.yml -c production.yml",
 	  .arguments = "", .options = config_options, .size = sizeof(struct deploy_options),
 	  .run = print_config },
@@ -789,7 +790,8 @@ const struct command stack_commands[] = {
 	  .shows = 1,
 	  .args_min = 1, .args_max = 1 },
 	REMOVE("rm"),
-	{ .name = "rollback", .summary = "Return a stack to its last good revision, or to another",
+	{ .name = "rollback", .summary = "Return a stack to its last working revision, or to "
+		"another",
 	  .arguments = "STACK [REVISION]", .example = "shop", .options = history_rollback_rows,
 	  .size = sizeof(struct rollback_options), .run = roll_stack_back,
 	  .args_min = 1, .args_max = 2 },

@@ -83,7 +83,7 @@ static int load_build_secret(struct loader *l, const struct yaml *item, struct s
 		return 0;
 	}
 	if (!variable)
-		return load_fail(l, item, "\"%.*s\" is no secret with a file or a variable",
+		return load_fail(l, item, "\"%.*s\" is not a secret with a file or a variable",
 				 SLICE_SHOWN(slice_of(name)));
 	/* The running service does not use this variable. */
 	const struct variable_use **uses = l->uses;
@@ -262,8 +262,8 @@ static int check_build_circles(struct loader *l, struct stack_build *b)
 
 		if (!next)
 			return errmsg_set(l->msg, ERR_INVALID,
-					  "%s: the services in additional_contexts need "
-					  "each other in a circle",
+					  "%s: the services in additional_contexts depend on each "
+					  "other in a cycle",
 					  b->place);
 		next->state = BUILD_CHECKED;
 	}

@@ -142,8 +142,8 @@ int load_file(struct loader *l, const struct stack_source *source, struct yaml *
 		return load_error(
 			l, ERR_UNSUPPORTED, (*root)->next,
 			"a further document may "
-			"restrict, but a stack would drop it: make it a file of its own for a "
-			"further -c, or deploy with " LOAD_COMPOSE_UP);
+			"restrict the services, but a stack would drop it: put it into its own "
+			"file and add another -c, or deploy with " LOAD_COMPOSE_UP);
 	err = load_document(l, *root);
 	for (struct yaml *d = err == 0 ? (*root)->next : NULL; d && err == 0; d = d->next)
 		err = load_document(l, d);

@@ -218,8 +218,8 @@ static int load_type(struct loader *l, const struct yaml *value, void *to)
 static int refuse_image(struct loader *l, const struct yaml *value, void *to)
 {
 	(void)to;
-	return load_error(l, ERR_UNSUPPORTED, value, "nodes mount no images: copy those files in "
-			  "a build");
+	return load_error(l, ERR_UNSUPPORTED, value, "image mounts are not supported: copy those "
+			  "files in a build");
 }
 
 #define LONG(name_, load_, member) \

@@ -56,7 +56,7 @@ check "nor does a save whose reader ends" eval 'compose wiki save | head -c 1000
 check "the archive is loaded as a new project" eval 'compose copy load -i wiki.tar 2>said || ! cat said'
 check "its single file causes no warning" not grep strip-components said
 check "it has the saved image" is saved inside copy_app 'cat /version'
-check "under a name of its own" has 'gets the name copy-app' cat said
+check "under a name of its own" has 'is named copy-app' cat said
 check "so the name keeps its image" is "${other-}" image_of lab/tool
 check "the slots are told apart" has 'shard \(replica 1\), shard \(replica 2\)' eval 'compose copy --dry-run load -i wiki.tar 2>&1'
 check "the checkout deploys over it" eval '(cd wiki && compose copy up -d --wait)'

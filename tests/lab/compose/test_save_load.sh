@@ -104,7 +104,7 @@ check "a second clone asks on the terminal" eval 'write_all 1 shop second && com
 check "a stopped project stays stopped" is '' container 1 staging
 check "and starts with the new data" eval 'compose 1 staging start && is second read_all 1 staging'
 check "the database's files have brought shop's password" is hush inside 1 staging_db 'cat /var/lib/mysql/password'
-check "with its dump, the database begins afresh" has 'db gets its dump' eval 'clone staging load -y 2>&1 | tee said'
+check "with its dump, the database begins afresh" has 'db is loaded from its dump' eval 'clone staging load -y 2>&1 | tee said'
 check "so nobody is told to set its password again" eval 'has "secret staging_password" cat said && not grep "set it in" said'
 check "and has its own password, and all rows" is $'other\n1500000' \
 	inside 1 staging_db 'cat /var/lib/mysql/password; wc -l </var/lib/mysql/rows'

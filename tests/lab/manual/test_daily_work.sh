@@ -77,7 +77,7 @@ check "a dry rollback names the change" has '^service web: changed' sb 1 compose
 check "  and changes nothing" is $'1\n2' sb 1 compose history -q
 check "the hint undoes the release" has 'rolled back to revision 1' from_hint
 check "  the log's tail is the present container's" is 'web-1  | serving' sb 1 compose logs --tail 3 web
-check "  as a terminal is told" eval 'typed compose logs --tail 3 web && shown "Without --tail"'
+check "  as a terminal is told" eval 'typed compose logs --tail 3 web && shown "Omit --tail"'
 check "  the whole log" typed compose logs web
 check "  marks the other" shown '^web-1 \(replaced\) +\| Error'
 check "  but not for scripts" has '^web-1 +\| Error' sb 1 compose logs web
@@ -126,9 +126,9 @@ check "  'web token ls' says what it has made" eventually 5 has "token named ls.
 mkdir conf empty && echo 1 >conf/a
 echo 'services: {app: {image: lab/box, stop_signal: KILL, volumes: ["./conf:/conf:ro", "v:/conf/v", "./empty:/e:ro"]}}
 volumes: {v: {}}' >blog.yaml
-check "a note appears when it becomes true" is 2 eval 'other up -d 2>&1 | grep -cE "gets a copy|does not travel"'
+check "a note appears when it becomes true" is 2 eval 'other up -d 2>&1 | grep -cE "gets a copy|is not copied to other nodes"'
 echo 2 >conf/a
-check "  and not at the next release" not has 'gets a copy|does not travel' other up -d
+check "  and not at the next release" not has 'gets a copy|is not copied to other nodes' other up -d
 echo 'services: {app: {image: "lab/box:${TAG:-latest}", command: [sh, -c, "${RUN:-sleep 999}"], restart: always, stop_signal: KILL,
   healthcheck: {test: "${TEST:-true}", interval: 1s, retries: 999}, deploy: {replicas: 2, update_config: {order: start-first}}},
   a: {image: lab/box, scale: 0, volumes: ["./conf:/conf:ro"]}}' >blog.yaml

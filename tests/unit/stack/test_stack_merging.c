@@ -344,7 +344,7 @@ TEST(only_a_build_needs_the_variable_of_its_secret)
 	static const struct project_case all[] = {
 		{ "|main=" BUILT, "cannot build: the secret k needs the variable T" },
 		{ INCLUDE "|a/.env=T=t|a/c=" BUILT, "!cannot build" },
-		{ "|main=" W("build: {secrets: [k]}"), "?\"k\" is no secret" },
+		{ "|main=" W("build: {secrets: [k]}"), "?\"k\" is not a secret" },
 		{ NULL, NULL },
 	};
 #undef BUILT

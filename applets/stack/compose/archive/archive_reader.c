@@ -150,9 +150,9 @@ int archive_reader_open(struct archive_reader *r, struct arena *a,
 	if (got != TAR_ENTRY || !slice_is(r->tar.entry.path, ARCHIVE_INDEX_FILE))
 		return errmsg_set(msg, ERR_INVALID,
 				  r->tar.offset ?
-					  "the input is no archive of 'compose save', which begins "
-					  "with " ARCHIVE_INDEX_FILE
-					  "; if it is compressed, decompress it first" :
+					  "the input is not an archive of 'compose save', which "
+					  "begins with " ARCHIVE_INDEX_FILE "; if it is "
+					  "compressed, decompress it first" :
 					  "the input is empty");
 	const int err = read_index(r, a, msg);
 

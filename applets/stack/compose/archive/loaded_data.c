@@ -72,7 +72,7 @@ static int pair_data(struct loaded_data *x, const struct archive_part *saved, st
 
 	if (!place)
 		return errmsg_set(msg, ERR_NOT_FOUND,
-				  "project %s has nothing in the place of %s: deploy it with the "
+				  "project %s has no mount that matches %s: deploy it with the "
 				  "same mounts, or add --exclude %s",
 				  x->project->name, saved->name, saved->path);
 	if (place->obstacle)
@@ -166,8 +166,8 @@ bool loaded_data_tell(const struct loaded_data *x)
 					     describe_place(p->cli->arena, pair->place));
 		if (!pair->place && !find_sequence_part(x, pair)->is_unused)
 			cli_printf(p->cli, CLI_ERR,
-				   "note: %s gets its dump, and so keeps its own users and "
-				   "passwords\n",
+				   "note: %s is loaded from its dump, and so keeps its own users "
+				   "and passwords\n",
 				   pair->saved->name);
 	}
 	OBJECTS_EACH(project_part, place, &x->mounted) {

@@ -68,13 +68,13 @@ static const char *find_volume_obstacle(const struct part_lister *l, const struc
 	const struct holder_answer *home = volume_answer_home(v);
 
 	if (home)
-		return home->is_shared ? "it lies on other storage" : nullptr;
+		return home->is_shared ? "it is on external storage" : nullptr;
 	if (o && o->driver &&
 	    (o->driver->options.count || !slice_is(slice_of(o->driver->name), "local")))
 		return labels_get(&o->driver->options, "o") &&
 				       strstr(labels_get(&o->driver->options, "o"), "bind") ?
 			       nullptr :
-			       "it lies on other storage";
+			       "it is on external storage";
 	return v && v->holders.count ? "no single host has its data" : nullptr;
 }
 

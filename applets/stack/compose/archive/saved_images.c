@@ -231,8 +231,8 @@ int saved_images_choose_names(struct project *p, const struct archive_index *ind
 			return ERR_IO;
 		if (strcmp(name, wanted) != 0)
 			cli_printf(p->cli, CLI_ERR,
-				   "note: %s is another image here, so the archive's gets the name "
-				   "%s\n",
+				   "note: the name %s belongs to another image here, so the "
+				   "archive's image is named %s\n",
 				   wanted, name);
 		*names = labels_with(p->cli->arena, names, image->path, name);
 	}
@@ -351,7 +351,8 @@ int saved_images_name(struct project *p, const struct list *loaded, struct errms
 
 		if (err == ERR_EXISTS)
 			return errmsg_set(msg, err,
-					  "another image has got the name %s meanwhile: load again",
+					  "another image has taken the name %s meanwhile: run "
+					  "'load' again",
 					  image->name);
 		if (err < 0)
 			return err;

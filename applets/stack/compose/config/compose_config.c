@@ -374,7 +374,8 @@ int compose_config_run(struct cli *cli)
 	int err = 0;
 
 	if ((o->no_interpolate > 0 || o->is_unchecked > 0) && o->images > 0)
-		return cli_usage(cli, "--images excludes --no-interpolate and --no-consistency");
+		return cli_usage(cli, "--images cannot be combined with --no-interpolate or "
+				      "--no-consistency");
 	for (struct slice rest = slice_of(o->hash); rest.len && !slice_is(rest, "*");)
 		keys = strings_with(cli->arena, &keys,
 				    arena_str(cli->arena, slice_cut(&rest, ',')));

@@ -41,9 +41,9 @@ int bind_checks_new(struct bind_walk *w, const struct declared_service *d,
 	/* The user's files serve only tasks on the host where the command runs. */
 	if (b->is_users && !w->host->is_here)
 		return errmsg_set(w->msg, ERR_UNSUPPORTED,
-				  "%s: %s is on this computer, and cannot go to the nodes: %s; "
-				  "%suse a named volume, or copy the project to %s and run this "
-				  "command there",
+				  "%s: %s is on this computer, and cannot be copied to the nodes: "
+				  "%s; %suse a named volume, or copy the project to %s and run "
+				  "this command there",
 				  b->place, bind->source, b->why_kept,
 				  bind->read_only ? "" : "add :ro to send its files, ",
 				  w->host->name);
@@ -63,8 +63,9 @@ int bind_checks_new(struct bind_walk *w, const struct declared_service *d,
 	if (b->is_users && bind->read_only && !*w->unseen.text &&
 	    !missing_sources_find_stored(d, bind))
 		cli_printf(w->project->cli, CLI_ERR,
-			   "%s runs on %s, because %s does not travel: %s\n", d->details->key,
-			   w->host->name, bind->source, b->why_kept);
+			   "%s runs on %s, because %s is not copied to other nodes: "
+			   "%s\n",
+			   d->details->key, w->host->name, bind->source, b->why_kept);
 	return err;
 }
 

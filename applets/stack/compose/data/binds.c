@@ -304,8 +304,8 @@ static int attach_bind(struct bind_walk *w, struct declared_service *d, const st
 	case FOLDER_IN_DOUBT:
 		return errmsg_set(w->msg, ERR_EXISTS,
 				  "%s: %s has files here, but %s has used that path before: to use "
-				  "these files, run 'swarmbox volume forget %s --node %s'; to use "
-				  "those, move these away",
+				  "the files here, run 'swarmbox volume forget %s --node %s'; to "
+				  "use that host's files, move the files here away",
 				  b->place, f.path, v->host, volume_argument(a, f.name), v->host);
 	case FOLDER_SPLIT:
 		return errmsg_set(w->msg, ERR_EXISTS, "%s: %s is on %s, but %s is here: first %s",

@@ -164,7 +164,7 @@ static int ask_for_this_folder(struct bind_walk *w, const struct bound_folder *f
 	if (w->project->is_dry || !cli->ask(cli, question, CLI_TERMINAL_ONLY))
 		return errmsg_set(w->msg, ERR_EXISTS,
 				  "%s: if the data is in this checkout now, add "
-				  "--folders=checkout; or else --folders=keep",
+				  "--folders=checkout; otherwise add --folders=keep",
 				  fact);
 	if (bind_walk_look(w, path) == PATH_FILLED)
 		warn_of_left_folder(w, f, old);

@@ -311,8 +311,8 @@ static const char *settle_owners(const struct project *p, struct declared_servic
 	else if (d->is_chosen && !p->is_quiet && !project_has_deployed(p, d))
 		cli_printf(
 			p->cli, CLI_ERR,
-			"%s keeps the deployed owner and mode of %s: 'up --force-recreate' takes "
-			"those of this checkout\n",
+			"%s keeps the deployed owner and mode of %s: run 'up --force-recreate' to "
+			"apply those of this checkout\n",
 			d->details->key, first);
 	store_owners(a, d->container, &all);
 	return note;

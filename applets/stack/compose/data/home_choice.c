@@ -320,8 +320,8 @@ int home_choice_read(struct release_plan *r, struct errmsg *msg)
 	if (slice_is(json_string(json_get(home, "HomeID")), n.meta.id))
 		return 0;
 	return errmsg_set(msg, ERR_EXISTS,
-			  "--home chooses only a first host, and %s lives on %s: omit it, or first "
-			  "run 'swarmbox compose move %s'",
+			  "--home applies only to a new project, and %s already runs on %s: omit "
+			  "--home, or first run 'swarmbox compose move %s'",
 			  p->name, json_text(a, home, "Home"), name);
 }
 
@@ -406,8 +406,8 @@ static void tell_of_first_home(const struct project *p, const struct objects *al
 	}
 	if (*away)
 		cli_printf(p->cli, CLI_ERR,
-			   "%s has its home on %s: %s. That host cannot take all of it, so it runs "
-			   "%s\n",
+			   "%s has its home on %s: %s. That host cannot take all its services, so "
+			   "it runs %s\n",
 			   p->name, host, why, away);
 	else if (has_single)
 		cli_printf(p->cli, CLI_ERR,

@@ -182,8 +182,8 @@ static const char *describe_left_edit(const struct release_plan *r, const char *
 	return arena_printf(a,
 			    "%.150s has changed here since its move to %s, so the containers do "
 			    "not see that change: make it on %s, then confirm with 'swarmbox "
-			    "compose up -d --keep-host-files'; or give the project its own folder "
-			    "with --folders=swarm, which gets the files that git tracks",
+			    "compose up -d --keep-host-files'; or add --folders=swarm, so that "
+			    "'up' delivers the files that git tracks",
 			    arena_printf(a, "%s%s", folder, below), v->host, v->host);
 }
 

@@ -136,7 +136,7 @@ static int choose_data_to_adopt(const struct release_plan *r, struct bind_root *
 	if (past->data && (!past->in_checkout || past->is_own))
 		return errmsg_set(
 			msg, ERR_UNSUPPORTED,
-			"%s: the data of %s lies in several folders: bring it into one, or use "
+			"%s: the data of %s is in several folders: move it into one, or use "
 			"'swarmbox volume export' and 'import'",
 			root->bind->place, root->path);
 	if (past->data) {
@@ -273,9 +273,9 @@ static int check_own_root(const struct release_plan *r, const struct bind_root *
 	if (root->needs_checkout)
 		return errmsg_set(
 			msg, ERR_UNSUPPORTED,
-			"%s: a service that is global, or not kept with its data, cannot use the "
-			"swarm's folder for %s: use a named volume, or --folders=checkout on "
-			"its host",
+			"%s: a service that is global, or that is not pinned to its data, cannot "
+			"use the swarm's folder for %s: use a named volume, or --folders=checkout "
+			"on its host",
 			root->bind->place, root->path);
 	if (!persistent_path(root->source))
 		return errmsg_set(msg, ERR_LIMIT,

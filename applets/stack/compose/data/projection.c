@@ -81,7 +81,9 @@ static const char *list_pieces(struct projection *x, const char *source, struct 
 		}
 		if (bytes > BINDS_BYTES_MAX || files > BINDS_FILES_MAX ||
 		    queue.count + names.count > 4 * BINDS_FILES_MAX)
-			return arena_printf(a, "at most %d files with %d MiB travel in a project",
+			return arena_printf(a,
+					    "a project can copy at most %d files with %d MiB to "
+					    "the nodes",
 					    BINDS_FILES_MAX, BINDS_BYTES_MAX >> 20);
 		piece.has_names = names.count > 0;
 		add_bind_piece(a, pieces, &piece);

@@ -269,8 +269,8 @@ static const char *find_leaving_link(const struct lister *l, const char *path,
 	if (host_path_is_within(target, top) && !slice_has_prefix(e->link, "/"))
 		return NULL;
 	return arena_printf(l->arena,
-			    "%.150s is a link that leaves the project, to %.150s: put the files in "
-			    "its place, or make it relative",
+			    "%.150s is a link that leaves the project, to %.150s: replace it with "
+			    "the files, or make it relative",
 			    path, target);
 }
 

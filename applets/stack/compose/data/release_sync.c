@@ -689,9 +689,9 @@ static int check_in_place(struct release_plan *r, const struct bind_root *root, 
 	path = path ? path : find_changed_kind(a, &root->files, &last);
 	if (path && !r->is_one_off)
 		return errmsg_set(msg, ERR_UNSUPPORTED,
-				  "%.200s changes between a file and a folder where tasks write: "
-				  "first release its removal, and delete what remains of it with "
-				  "'swarmbox compose exec'",
+				  "%.200s changes between a file and a folder, inside a writable "
+				  "bind: first deploy a release without it, and delete what "
+				  "remains of it with 'swarmbox compose exec'",
 				  path);
 	if (!root->adopted || r->project->is_dry || may_replace(r, root))
 		return 0;

@@ -52,13 +52,13 @@ static void tell_of_unsent(const struct release_plan *r, const struct bind_root 
 		return;
 	if (root->is_file)
 		cli_printf(r->project->cli, CLI_ERR,
-			   "warning: %s is data, and the swarm has its own, so it is not sent: to "
+			   "warning: %s is data that the swarm already has, so it is not sent: to "
 			   "deliver it with each 'up', add it to git or mount it :ro\n",
 			   file);
 	else
 		cli_printf(r->project->cli, CLI_ERR,
-			   "warning: %s is data, like all in %s that git does not track, so it is "
-			   "not sent: add it to git, or use 'swarmbox compose cp'\n",
+			   "warning: %s is data, like every file in %s that git does not track, so "
+			   "it is not sent: add it to git, or use 'swarmbox compose cp'\n",
 			   file, root->path);
 }
 

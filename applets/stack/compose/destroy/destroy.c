@@ -146,7 +146,7 @@ static int await_images(struct destruction *x)
 
 	if (result == 0)
 		cli_printf(cli, CLI_ERR,
-			   "warning: a host has yet to delete an image, and keeps trying: a "
+			   "warning: a host has not deleted an image yet, and keeps trying: a "
 			   "container outside the swarm may use it\n");
 	return result < 0 ? cli_failed(cli, &msg) : 0;
 }
@@ -211,8 +211,8 @@ int destroy_run(struct cli *cli)
 	}
 	for (uint32_t i = 0; i < x.plan.silent_hosts.count; i++)
 		cli_printf(cli, CLI_ERR,
-			   "warning: %s does not answer, so the list may lack some of its part. It "
-			   "deletes that part when it returns\n",
+			   "warning: %s does not answer, so the list may lack some of its data. It "
+			   "deletes that data when it returns\n",
 			   x.plan.silent_hosts.items[i]);
 	if (x.project.is_dry)
 		return 0;

@@ -120,7 +120,7 @@ static const char *explain_untouched(const struct planning *x, const struct disk
 	if (volume_answer_home(v) && is_strange(x, v, volume_answer_home(v)))
 		return "never mounted by this project";
 	if (is_on_other_storage(v))
-		return "its data lies on other storage";
+		return "its data is on external storage";
 	return is_restored_copy(v) ? nullptr : volume_owner_explain_borrowed(x->owner->project, v);
 }
 
@@ -147,7 +147,7 @@ static const char *explain_kept_data(const struct planning *x, const struct disk
 		/* The engine removes such a volume, but leaves its files. */
 		if (slice_of(row->item->device).len &&
 		    (h->standing == HOLDER_LEFT || strcmp(row->type, "data") == 0))
-			return arena_printf(x->arena, "its files lie in %s", row->item->device);
+			return arena_printf(x->arena, "its files are in %s", row->item->device);
 	}
 	return "";
 }

@@ -815,7 +815,8 @@ static int take_engines_image(struct project *p, struct declared_service *d, boo
 	if (!d->image)
 		return errmsg_set(
 			msg, ERR_NOT_FOUND,
-			"%s: the manager has no image %s, and may neither pull nor build it",
+			"%s: the manager has no image %s, and the options or pull_policy allow "
+			"neither a pull nor a build",
 			d->details->place, d->container->image);
 	if (is_built || !d->details->has_own_image)
 		all->origin = IMAGE_FIXED;

@@ -532,8 +532,8 @@ static int fail_with_node(const struct dependency_order *w, const struct service
 	const bool is_stop = w->kind == DESIRED_STOP;
 
 	return errmsg_set(msg, ERR_UNAVAILABLE,
-			  "%s %s, as %sits node %s does not answer. It %s when that returns; see "
-			  "'swarmbox health'",
+			  "%s %s, as %sits node %s does not answer. It %s when the node is back; "
+			  "see 'swarmbox health'",
 			  project_container_name(w->project, s, t),
 			  is_stop ? "may still run" : "has not started",
 			  n->status.state == NODE_DISCONNECTED ? "the engine of " : "",

@@ -380,7 +380,7 @@ static int choose_project_name(struct search *s, const struct stack_source *sour
 	if (!*p->name || strlen(p->name) > NAME_MAX_LEN ||
 	    strcmp(p->name, normal_project_name(a, slice_of(p->name))) != 0)
 		return errmsg_set(s->msg, ERR_INVALID,
-				  "invalid project name \"%.*s\": give -p with 1 to %d small "
+				  "invalid project name \"%.*s\": give -p with 1 to %d lowercase "
 				  "letters, digits, - and _, beginning with a letter or digit",
 				  SLICE_SHOWN(slice_of(p->name)), NAME_MAX_LEN);
 	p->variables = labels_with(a, &p->variables, PROJECT_NAME_VARIABLE, p->name);

@@ -92,8 +92,8 @@ static int check_one_off_node(struct follower *f)
 	if (err < 0 || node.status.state != NODE_DOWN)
 		return err;
 	return errmsg_set(&f->msg, ERR_IO,
-			  "its node %s is down, and the command will not run again: "
-			  "check how far it has come",
+			  "its node %s is down, and the command will not run again: check how much "
+			  "of its work is done",
 			  node.description.hostname);
 }
 

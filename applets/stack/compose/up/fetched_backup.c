@@ -63,7 +63,7 @@ int fetched_backup_check(const struct project *p, struct errmsg *msg)
 	if (!lacks_any)
 		return err;
 	return errmsg_set(msg, ERR_NOT_FOUND,
-			  "'offsite get' has not brought these files, so nothing was changed: take "
+			  "'offsite get' has not fetched these files, so nothing was changed: take "
 			  "them from your repository or with 'swarmbox compose cp', or delete %s "
 			  "to go on without them",
 			  path);

@@ -144,7 +144,8 @@ int network_changes_check(struct project *p, const struct strings *changed, int 
 
 		if (err < 0)
 			return errmsg_prefix(msg, err,
-					     "network %s would stay without %s, which restricts",
+					     "network %s would be kept without %s, which is a "
+					     "restriction",
 					     want->name, lack);
 	}
 	return 0;

@@ -7,8 +7,8 @@ const char *option_checks_find_conflict(const struct up_options *o, const struct
 {
 	if (o->folders.value != FOLDERS_KEEP &&
 	    (keys->count || o->no_recreate > 0 || o->rolls_back > 0))
-		return "--folders changes the whole project: it excludes services, "
-		       "--no-recreate and --rollback-on-failure";
+		return "--folders changes the whole project: it cannot be combined with service "
+		       "names, --no-recreate or --rollback-on-failure";
 	if (o->keeps_host_files > 0 && o->replaces_host_files > 0)
 		return "--keep-host-files and --replace-host-files exclude each other";
 	if (o->builds > 0 && o->no_build > 0)
@@ -16,11 +16,12 @@ const char *option_checks_find_conflict(const struct up_options *o, const struct
 	if (o->rolls_back > 0 && o->detach <= 0 && o->wait <= 0)
 		return "--rollback-on-failure needs --detach or --wait";
 	if (o->no_recreate > 0 && (o->force_recreate > 0 || o->renews_volumes > 0))
-		return "--no-recreate excludes --force-recreate and --renew-anon-volumes";
+		return "--no-recreate cannot be combined with --force-recreate or "
+		       "--renew-anon-volumes";
 	if ((o->detach > 0 || o->wait > 0) && (o->aborts_on_exit > 0 || o->aborts_on_failure > 0 ||
 					       o->exit_code_from || o->attach.count))
-		return "--detach and --wait exclude --abort-on-container-*, --exit-code-from and "
-		       "--attach";
+		return "--detach and --wait cannot be combined with --abort-on-container-*, "
+		       "--exit-code-from or --attach";
 	return history_refuse_message(o->message);
 }
 
@@ -59,7 +60,8 @@ int option_checks_apply_scales(struct up *u)
 		if (!d->is_chosen)
 			return errmsg_set(
 				&u->msg, ERR_INVALID,
-				"--scale %s: the command leaves that service out: name it",
+				"--scale %s: the command does not include that service: add it to "
+				"the service names",
 				u->o.scales.items[i]);
 		d->spec->mode.replicated->replicas = replicas;
 		service_groups_scale(&u->project, d);

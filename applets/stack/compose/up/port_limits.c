@@ -253,8 +253,9 @@ static int close_internal_service(const struct openings *o, struct declared_serv
 		return 0;
 	if (has_local_network(d))
 		return errmsg_set(o->msg, ERR_UNSUPPORTED,
-				  "%s: a route would give it a way out of its internal local "
-				  "network: remove the route, or use a network of the swarm",
+				  "%s: a route would connect it to the outside, although its local "
+				  "network is internal: remove the route, or use a network of the "
+				  "swarm",
 				  d->details->place);
 	return 0;
 }

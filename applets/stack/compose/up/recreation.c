@@ -171,8 +171,8 @@ static int choose_stopped_replicas(struct up *u, const struct declared_service *
 	if (swarm_level_read(u->project.cli) >= ADDED_STOPPED_LEVEL)
 		return 0;
 	return errmsg_set(&u->msg, ERR_UNSUPPORTED,
-			  "%s: below level %d, the added replicas would start: stop the service "
-			  "first, or upgrade all managers",
+			  "%s: the swarm is below level %d, so the added replicas would start: "
+			  "stop the service first, or upgrade all managers",
 			  d->details->place, ADDED_STOPPED_LEVEL);
 }
 

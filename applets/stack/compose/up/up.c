@@ -309,7 +309,9 @@ static int make_bind_folders(struct up *u)
 		if (err == ERR_DENIED && missing_sources_is_engines(p, u->folders.items[i]))
 			continue;
 		if (err < 0)
-			return errmsg_prefix(&u->msg, err, "create the folder of a bind yourself");
+			return errmsg_prefix(&u->msg, err,
+					     "cannot create the folder of a bind, so "
+					     "create it yourself");
 	}
 	return 0;
 }
@@ -623,13 +625,16 @@ int up_services(struct cli *cli, const struct up_options *o, const struct string
 		[UP_PREPARING] = "has not begun, and the services are as before",
 		[UP_SYNCING] = "has reached no service, but its files may be in their folders",
 		[UP_SWITCHING] = "may have reached some services and their folders",
-		[UP_SWITCHED] = "is with the managers, which go on without this command",
+		[UP_SWITCHED] = "has reached the managers, which continue without this command",
 	};
 	struct up u = { .o = *o };
 	const int status = run_release(cli, &u, keys);
 
 	if (status == CLI_FAILED && cli->is_cut_off && u.host.node_id && !u.project.is_dry)
-		cli_printf(cli, CLI_ERR, "The link is lost. The release %s: %s.\n", stages[u.stage],
+		cli_printf(cli, CLI_ERR,
+			   "The connection is lost. The release %s: "
+			   "%s.\n",
+			   stages[u.stage],
 			   u.stage == UP_SWITCHED ?
 				   "'history' shows its outcome, and another 'up' finishes it" :
 				   "run 'up' again to finish it");
