@@ -228,7 +228,7 @@ static int read_audit_number(struct call *c, const char *name, unsigned decimals
 	if (!text.len || (slice_to_fixed(text, decimals, value) == 0 && *value >= 0))
 		return 0;
 	fail(c, 400, "%s: \"%.*s\" must be %s", name, SLICE_SHOWN(text),
-	     decimals ? "a Unix time" : "a number from 0 on");
+	     decimals ? "a Unix time" : "a number that is not negative");
 	return -1;
 }
 

@@ -15,7 +15,7 @@ static void warn_of_stored_secrets(struct call *c, const struct node *stored, co
 				   const struct cluster_spec *swarm)
 {
 	if (autonomy_is_absent(c->turn->state, stored) && !node_is_autonomous(n, swarm))
-		warnings_add(c, "%s is down: its disk keeps the secrets until it returns",
+		warnings_add(c, "%s is down: the secrets stay on its disk until it reconnects",
 			     monitor_node_name(n));
 }
 
@@ -173,7 +173,7 @@ const char *autonomous_missed(const struct api_context *turn, const struct node 
 	struct arena *a = turn->arena;
 
 	if (names.count)
-		text = arena_printf(a, "on its return it takes the changes of %s",
+		text = arena_printf(a, "when it reconnects, it applies the changes of %s",
 				    join_first_names(a, names));
 	if (version)
 		text = arena_printf(a, "%s%sit needs 'swarmbox upgrade' to %.48s", text,

@@ -72,7 +72,9 @@ const char *level_rise_obstacle(const struct api_context *turn, uint32_t level)
 		return arena_printf(turn->arena, "not all managers answer: start or demote %s",
 				    b.silent.text);
 	if (b.trying.count)
-		return arena_printf(turn->arena, "a new version is on trial on %s: wait a moment",
+		return arena_printf(turn->arena,
+				    "a new version is in its test run on %s: wait a "
+				    "moment",
 				    b.trying.text);
 	return NULL;
 }
@@ -104,9 +106,9 @@ bool level_rise_is_behind(const struct api_context *turn, const struct api_manag
 const char *level_rise_held(const struct state *s, struct arena *a)
 {
 	return arena_printf(a,
-			    "the swarm is held at level %u, and this version of swarmbox manages "
-			    "nothing below level %d: run 'swarmbox swarm update "
-			    "--hold-level=false', or install the former version again",
+			    "the swarm is held at level %u, but this version of swarmbox needs "
+			    "level %d or higher: run 'swarmbox swarm update --hold-level=false', "
+			    "or install the previous version again",
 			    state_level(s), LEVEL_OLDEST);
 }
 

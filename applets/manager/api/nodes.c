@@ -162,7 +162,7 @@ static int check_node_labels(struct call *c, const struct node *stored,
 		warnings_add(c, "the heartbeat delays this node's failover, but only a worker "
 				"also becomes quiet");
 	else if (heartbeat_ns >= NAT_IDLE_S * SECOND_NS)
-		warnings_add(c, "a NAT may forget an idle connection after 4 minutes: orders then "
+		warnings_add(c, "a NAT may drop an idle connection after 4 minutes: changes then "
 				"wait for the node's next heartbeat");
 	return 0;
 }

@@ -155,7 +155,9 @@ enum api_outcome payload_versions_compare(struct call *c)
 				    SLICE_SHOWN(json_key(e)));
 		bytes += slice_of(p->spec.data).len;
 		if (bytes > PAYLOAD_COMPARED_MAX)
-			return fail(c, 413, "these have more than %d bytes: compare fewer at once",
+			return fail(c, 413,
+				    "these objects have more than %d bytes: compare fewer "
+				    "at once",
 				    PAYLOAD_COMPARED_MAX);
 		digest_payload_data(p->spec.data, digest);
 		if (is_same_digest(json_string(e), digest) ||

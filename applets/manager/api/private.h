@@ -290,7 +290,7 @@ void service_change(struct call *c, const struct service *stored, const struct s
 
 /* ---- group_rules.c: what a new or changed service means for its group (state/group.h) ---- */
 
-#define GROUP_NOT_REBALANCED "service %s runs in a group, which cannot be rebalanced"
+#define GROUP_NOT_REBALANCED "service %s is a sidecar or has one, so it cannot be rebalanced"
 
 /*
  * Checks the group of a service that a request creates or changes, and adds warnings to the call.

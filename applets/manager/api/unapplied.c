@@ -399,7 +399,7 @@ static void warn_of_copy_limits(struct call *c, const struct service_spec *spec)
 	for (size_t i = 0; i < sizeof(limits) / sizeof(*limits); i++) {
 		if (labels_get(&spec->labels, limits[i]) && !labels_get(&spec->labels, COPY_LABEL))
 			warnings_add(c,
-				     "label %s makes no copies: it counts only if a service "
+				     "label %s makes no copies: it takes effect only if a service "
 				     "of the volume or project has " COPY_LABEL,
 				     limits[i]);
 	}

@@ -250,7 +250,7 @@ static void enter_era(struct backup_pass *k, struct repository *r)
 	r->job = NULL;
 	if (r->requests.count && !k->plan->recovery && !r->restore.is_staged) {
 		restore_steps_abandon(r);
-		r->restore_err = "a restore was ended, because the managers were restored";
+		r->restore_err = "a restore was cancelled, because the managers were restored";
 		r->restore_at = k->turn->wall_ns;
 	}
 	if (r->plan) {

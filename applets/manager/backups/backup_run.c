@@ -59,7 +59,7 @@ static struct part_source find_volume_source(const struct backup_pass *k, const 
 	if (!v || !home)
 		return (struct part_source){ 0 };
 	if (v->import || v->arrival)
-		return (struct part_source){ .err = "it was getting new content" };
+		return (struct part_source){ .err = "it was receiving new content" };
 	if (volume_is_missing(home))
 		return (struct part_source){ .err = arena_printf(k->arena, "%s %s",
 								 holder_hostname(k->state, home),
@@ -108,7 +108,7 @@ static struct part_source find_part_source(const struct backup_pass *k, const st
 	if (p->kind == RESTIC_VOLUME && !c->is_loose)
 		return find_volume_source(k, state_volume(k->state, p->name));
 	return (struct part_source){ t ? t->node_id : NULL,
-				     t ? NULL : "its service has no task that runs" };
+				     t ? NULL : "its service has no running task" };
 }
 
 /* Returns true if the part is a pushed image, which never changes, and has a sound snapshot. */
@@ -301,12 +301,12 @@ static const char *find_restore_obstacle(const struct backup_pass *k, const stru
 	if (!r->requests.count)
 		return NULL;
 	if (r->restore_err)
-		return "its data has yet to return: see 'swarmbox offsite status'";
+		return "its data has not been restored yet: see 'swarmbox offsite status'";
 	for (uint32_t i = 0; i < r->parts.count; i++) {
 		const struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
 
 		if (p->kind <= RESTIC_DUMP && (p->captured_on || p->run_at == k->plan->run_at))
-			return "a restore began while its stack was being saved";
+			return "a restore began during its backup";
 	}
 	return NULL;
 }
@@ -508,7 +508,7 @@ static int was_saved_with_files(const struct repository *r, const char *name)
 static const char *explain_uncaptured(struct backup_pass *k, const struct offsite_part *p)
 {
 	return arena_printf(k->arena,
-			    "it was read live, as its node has no room to capture it: make room, "
+			    "it was read live, as its node has no room for a snapshot: make room, "
 			    "or accept that with the label " BACKUP_LIVE_LABEL "=%s",
 			    p->name);
 }
@@ -516,7 +516,7 @@ static const char *explain_uncaptured(struct backup_pass *k, const struct offsit
 /* Returns why the save has failed, or NULL. */
 static const char *find_save_error(const struct restic_report *in, int kind)
 {
-	static const char unnamed[] = "its node has named no snapshot";
+	static const char unnamed[] = "its node has reported no snapshot";
 
 	if (in->err)
 		return in->err;
@@ -567,8 +567,8 @@ static bool take_saved_part(struct backup_pass *k, const struct repository *r,
 	case SAVE_UNMOUNTED:
 		close_part(k, p,
 			   doubt ? doubt :
-				   "it or its disk is absent: mount the disk, or put a "
-				   "file into the folder to do without",
+				   "it or its disk is absent: mount the disk, or put a file into "
+				   "the folder to back it up as it is",
 			   0);
 		return false;
 	case SAVE_NOT_ON_NODE:

@@ -22,16 +22,19 @@ const char *const coverage_reasons[] = {
 	[OMITS_UNCLAIMED] = "its service's labels are unknown: run that service once",
 	[OMITS_UNFOLLOWED] = ("each node has its own" ACCEPT),
 	[OMITS_ODD_PATH] = ("its path is too long, or has a template, '..' or '//'" ACCEPT),
-	[OMITS_NAMELESS] = ("it ends with its task, without the label " KEEP_LABEL),
+	[OMITS_NAMELESS] = ("it is deleted with its task, unless its service has the "
+			    "label " KEEP_LABEL),
 	[OMITS_OF_TASK] = ("each task has its own" ACCEPT),
 	[OMITS_REMOTE] = ("its data is on other storage" ACCEPT),
 	[OMITS_SHARDS] = "each replica has its own volumes, which are saved instead",
-	[OMITS_OF_IMAGE] = "the image's VOLUME ends with its task: mount a volume at that path",
-	[OMITS_HIDDEN] = ("the image's VOLUME lies outside the mount above it, and ends with its "
-			  "task: copy its data out, and mount a volume at exactly that path"),
+	[OMITS_OF_IMAGE] = "the image's VOLUME is deleted with its task: mount a volume at that "
+			   "path",
+	[OMITS_HIDDEN] = ("the image's VOLUME is not part of the mount above it, and is deleted "
+			  "with its task: copy its data out, and mount a volume at exactly that "
+			  "path"),
 	[OMITS_UNTIL_DEPLOY] = "its next 'up' or deploy adds it, unless a label excludes it",
-	[OMITS_DESTINATION] = ("the backups lie in it, so bind only the folders beside them, "
-			       "or name it in the label " BACKUP_EXCLUDE_LABEL),
+	[OMITS_DESTINATION] = ("it contains the backups, so bind only the folders beside them, or "
+			       "list it in the label " BACKUP_EXCLUDE_LABEL),
 	[OMITS_OTHER_HOST] = "only that path of another host is saved: give each host its own path",
 };
 

@@ -32,9 +32,9 @@ static const char *explain_networks(const struct seal_look *x)
 		const struct network *n = state_network(x->state, target->target);
 
 		if (slice_is(slice_of(target->target), "host"))
-			return "it has the host's network";
+			return "it uses the host's network";
 		if (interface_is_local(target) || (n && interface_is_direct_driver(n->spec.driver)))
-			return arena_printf(x->arena, "its network %s lies outside the swarm",
+			return arena_printf(x->arena, "its network %s is outside the swarm",
 					    n ? n->spec.name : target->target);
 	}
 	return nullptr;
@@ -101,7 +101,7 @@ static const char *explain_hook(const struct seal_look *x, const struct hook *h,
 	if (stage != HOOK_PRE_START)
 		return nullptr;
 	if (slice_is(slice_of(h->network), "host"))
-		return "it has the host's network";
+		return "it uses the host's network";
 	const struct task step = { .spec = pre_start_spec(x->arena, &x->task->spec, h) };
 	const struct seal_look own = { x->arena, x->state, &step, step.spec.container_spec };
 
@@ -249,7 +249,7 @@ static const char *explain_volume(const struct seal_look *x, const struct mount 
 	if (m->read_only)
 		return nullptr;
 	if (storage.is_remote)
-		return arena_printf(x->arena, "it can write to %s, which lies on other storage",
+		return arena_printf(x->arena, "it can write to %s, which is on other storage",
 				    title);
 	const enum content_origin origin = find_exact_origin(x->state, name);
 

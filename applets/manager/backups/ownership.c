@@ -223,8 +223,8 @@ const char *ownership_check_pending(const struct backup_pass *k, struct reposito
 		r->plan->foreign_writer = r->err = nullptr;
 		break;
 	case DESTINATION_FOREIGN:
-		return "that destination has backups of another swarm: choose an empty one, or add "
-		       "--take-over if that swarm saves there no more";
+		return "that destination has backups of another swarm: choose an empty one, or "
+		       "add --take-over if that swarm no longer saves there";
 	case DESTINATION_OWN:
 		/* A foreign writer and its error belong to the old destination. Other errors still
 		 * apply. */

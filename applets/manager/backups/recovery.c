@@ -107,7 +107,8 @@ static void choose_database_way(struct rewriting *w, struct repository *r, const
 			repository_drop_request(r, RESTIC_VOLUME, emptied.items[i]);
 		if (w->request->notes)
 			buf_printf(w->request->notes,
-				   "%s returns from its dump: %s; " DUMPS_CAVEAT "\n", name, why);
+				   "%s is restored from its dump: %s; " DUMPS_CAVEAT "\n", name,
+				   why);
 		return;
 	}
 	const bool is_of_run = run && runs_snapshot(r, run, runs_find_part(run, RESTIC_DUMP, name));
@@ -118,7 +119,7 @@ static void choose_database_way(struct rewriting *w, struct repository *r, const
 	else
 		repository_drop_request(r, RESTIC_DUMP, name);
 	if (w->request->notes)
-		buf_printf(w->request->notes, "%s returns from its volumes\n", name);
+		buf_printf(w->request->notes, "%s is restored from its volumes\n", name);
 }
 
 /* Warns of each requested volume whose newest data is in a dump that will not be loaded. */
@@ -138,7 +139,7 @@ static void warn_of_newer_dumps(const struct rewriting *w, const struct reposito
 		time_format(repository_newest(r, p->kind, p->name, INT64_MAX)->run_at, volume_time);
 		time_format(dump->run_at, dump_time);
 		buf_printf(w->request->notes,
-			   "warning: %s returns as of %.19sZ, and the dump of %.19sZ is not "
+			   "warning: %s is restored as of %.19sZ, and the dump of %.19sZ is not "
 			   "loaded: fetch it with 'swarmbox offsite get dump:%s .'\n",
 			   p->name, volume_time, dump_time, db);
 	}
@@ -192,13 +193,13 @@ static int64_t choose_run(struct rewriting *w, const struct repository *r)
 	time_format(count ? all[count - 1].run_at : 0, time);
 	if (w->request->notes && count)
 		buf_printf(w->request->notes,
-			   "warning: %s returns as of %.19sZ, because its later runs lack %s. For "
-			   "a newer backup of one part, see 'swarmbox offsite ls %s'\n",
+			   "warning: %s is restored as of %.19sZ, because its later runs lack %s. "
+			   "For a newer backup of one part, see 'swarmbox offsite ls %s'\n",
 			   owner, time, title, owner);
 	else if (w->request->notes)
 		buf_printf(w->request->notes,
-			   "warning: no run has all data of %s, so each part returns from its own "
-			   "last backup\n",
+			   "warning: no run has all data of %s, so each part is restored from its "
+			   "own last backup\n",
 			   owner);
 	return count ? all[count - 1].run_at : INT64_MAX;
 }
@@ -321,8 +322,8 @@ static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 	own->only = plan->only;
 	if (plan->only && w->request->notes)
 		buf_printf(w->request->notes,
-			   "note: this run has saved only the data of %s, so all other data "
-			   "returns from earlier runs\n",
+			   "note: this run has saved only the data of %s, so all other data is "
+			   "restored from earlier runs\n",
 			   repository_stack(plan->only));
 	own->names = strings_with(&w->arena, &own->names, OFFSITE_SWARM);
 	for (struct map_entry *e = state_first(w->state, OBJECT_REPOSITORY); e; e = map_next(e))

@@ -15,7 +15,7 @@ int restore_database_refuse_partial_run(const struct restore_planner *x,
 	while (whole && runs_find_missing(x->source, whole))
 		whole = runs_choose(x->state, x->source, whole->run_at - 1);
 	if (whole)
-		earlier = arena_printf(x->arena, "take the last whole one with --at %s, or ",
+		earlier = arena_printf(x->arena, "use the last complete one with --at %s, or ",
 				       restore_planner_time_as_text(x->arena, whole->run_at));
 	return errmsg_set(x->msg, ERR_INVALID,
 			  "the backup of %s lacks %s: %srestore its parts by name",
@@ -102,8 +102,10 @@ static enum database_way classify_database(const struct restore_query *q,
 
 static void explain_dump_instead(struct restore_planner *x, const char *target, const char *why)
 {
-	const char *text =
-		arena_printf(x->arena, "%s returns from its dump: %s; " DUMPS_CAVEAT, target, why);
+	const char *text = arena_printf(x->arena,
+					"%s is restored from its dump: "
+					"%s; " DUMPS_CAVEAT,
+					target, why);
 
 	/* `--from either` has agreed to the dump, and --as leaves the original as it is. */
 	if (x->query->from == OFFSITE_FROM_EITHER || *x->query->as)
@@ -144,8 +146,8 @@ int restore_database_choose_way(struct restore_planner *x, const struct offsite_
 		assert(!why);
 		restore_planner_add_note(
 			x, arena_printf(x->arena,
-					"%s returns from its volumes, not from its dump, with the "
-					"backup's passwords",
+					"%s is restored from its volumes, not from its dump, with "
+					"the backup's passwords",
 					target));
 		x->unloaded = strings_with(x->arena, &x->unloaded, target);
 		request_spare_dump(x, run, dump, target);
@@ -165,8 +167,8 @@ int restore_database_choose_way(struct restore_planner *x, const struct offsite_
 		break;
 	case DATABASE_REFUSED:
 		return errmsg_set(x->msg, ERR_INVALID,
-				  "%s cannot return from its volumes: %s; omit --from, or restore "
-				  "a volume by its name",
+				  "%s cannot be restored from its volumes: %s; omit --from, or "
+				  "restore a volume by its name",
 				  target, why);
 	}
 	return 0;

@@ -9,7 +9,7 @@
 #include "applets/manager/mounts/bind_volume.h"
 
 #define SEE_STATUS    ": see 'swarmbox offsite status'"
-#define YET_TO_RETURN "its data has yet to return from the backup" SEE_STATUS
+#define YET_TO_RETURN "its data has not been restored from the backup yet" SEE_STATUS
 
 /* What one repository's requests mean for one task. */
 struct task_stake {
@@ -137,7 +137,7 @@ static struct restore_hold describe_hold(const struct repository *r, const struc
 	const bool lacks_data = is_blank || r->restore.phase == RESTORE_STUCK;
 
 	return (struct restore_hold){
-		.why = lacks_data ? YET_TO_RETURN : "its stack's data is being restored" SEE_STATUS,
+		.why = lacks_data ? YET_TO_RETURN : "its data is being restored" SEE_STATUS,
 		.must_stop = has_switched && !in_place_is_at_rest(t),
 		.must_rest = has_switched && !is->serves_dump,
 	};

@@ -144,7 +144,7 @@ int restore_name_find_part(const struct restore_planner *x, struct saved_part *o
 	case NAME_OF_DUMPED_VOLUME:
 		return errmsg_set(
 			x->msg, ERR_INVALID,
-			"the dump of %s has taken the place of %s: name that service%s",
+			"the dump of %s has replaced the backups of %s: restore that service%s",
 			all.newest.name, all.name,
 			all.volume.snapshot ?
 				", or put \"volume:\" before the name for its older files" :
@@ -276,7 +276,8 @@ static int check_new_volume(const struct restore_planner *x, const struct saved_
 	if (!persistent_name_is_valid(as) || persistent_is_tie(as))
 		return errmsg_set(
 			x->msg, ERR_INVALID,
-			"\"%.80s\" is no name for a volume: use letters, digits, '_', '.' and '-'",
+			"\"%.80s\" is not a valid volume name: use letters, digits, '_', '.' and "
+			"'-'",
 			as);
 	/* --as with the volume's own name means a plain restore. */
 	if (strcmp(as, f->part.name) == 0 || !state_volume(x->state, as))

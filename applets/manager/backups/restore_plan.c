@@ -31,7 +31,7 @@ static int store_requests(struct restore_planner *x, struct repository *r)
 	if (r->requests.count && !join_restore(x, r, source, has_failed))
 		return errmsg_set(
 			x->msg, ERR_INVALID,
-			"another restore of %s goes on: wait, or run 'swarmbox offsite cancel'",
+			"another restore of %s is running: wait, or run 'swarmbox offsite cancel'",
 			r->name);
 	if (r->job && r->job->order.verb == RESTIC_FETCH)
 		r->job = NULL;

@@ -50,7 +50,8 @@ void restore_planner_note_start(struct restore_planner *x, const struct service 
 {
 	if (s && s->wish && s->wish->kind == DESIRED_STOP)
 		restore_planner_add_note(x, arena_printf(x->arena,
-							 "%s is started for it, and then runs on",
+							 "%s is started for the restore, and keeps "
+							 "running afterwards",
 							 s->spec.name));
 }
 
@@ -73,15 +74,16 @@ int restore_planner_check_dump_target(struct restore_planner *x, const char *nam
 		restore_planner_add_note(
 			x,
 			arena_printf(x->arena,
-				     "%s begins empty for it; its present content stays beside it",
+				     "%s is emptied for the dump; its current content is kept "
+				     "beside it",
 				     restore_planner_title_of(x, RESTIC_VOLUME, emptied.items[i])));
 	restore_planner_note_start(x, s);
 	if (!emptied.count)
 		restore_planner_add_question(
 			x, &x->risks,
 			arena_printf(x->arena,
-				     "%s has no volume that may begin empty, so the dump goes "
-				     "into its present data, and cannot be undone",
+				     "%s has no volume that may be emptied, so the dump is loaded "
+				     "into its current data, which cannot be undone",
 				     name));
 	return 0;
 }
@@ -110,7 +112,7 @@ int restore_planner_request_part(struct restore_planner *x, int kind, const char
 					   .node_id = from->node_id };
 
 	restore_planner_add_note(x,
-				 arena_printf(x->arena, "%s returns as of %s%s%s",
+				 arena_printf(x->arena, "%s is restored as of %s%s%s",
 					      restore_planner_title_of(x, kind, name),
 					      restore_planner_time_as_text(x->arena, from->run_at),
 					      strcmp(name, target) != 0 ? " into " : "",

@@ -149,7 +149,7 @@ static const char *explain_volume(const struct restore_sharers *x, const char *n
 		return text;
 	if (!path || is_in_project(x, name, path))
 		return NULL;
-	return arena_printf(a, "%s lies outside the project", text);
+	return arena_printf(a, "%s is outside the project", text);
 }
 
 /* Returns the volumes and folders that a load of the service's dump may change. */

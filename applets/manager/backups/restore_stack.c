@@ -14,7 +14,7 @@ int restore_stack_choose_run(struct restore_planner *x, const struct offsite_run
 	*out = runs_choose(x->state, x->source, x->query->at_ns);
 	if (!*out)
 		return errmsg_set(x->msg, ERR_NOT_FOUND,
-				  "no stack named %.255s has a backup%s" SEE_LIST, stack,
+				  "no project or stack named %.255s has a backup%s" SEE_LIST, stack,
 				  restore_planner_up_to_then(x));
 	if (x->query->is_exact && (*out)->run_at != x->query->at_ns)
 		return errmsg_set(x->msg, ERR_NOT_FOUND,
@@ -139,20 +139,20 @@ static int plan_run_part(struct restore_planner *x, const struct offsite_run_par
 	case FATE_NEWER_RELEASE:
 		restore_planner_leave_part(
 			x, part,
-			"stays as it is: a newer release reads it. To set it back, restore it "
-			"by its name");
+			"stays as it is: a newer release reads it. To restore it anyway, give its "
+			"name");
 		break;
 	case FATE_UNUSED_ROOT:
 		restore_planner_leave_part(
 			x, part,
 			arena_printf(x->arena,
-				     "stays as it is: it has the whole project, and no service "
-				     "uses it. To set it back: " RESTORE_AT " %s %s",
+				     "stays as it is: it contains the whole project, and no "
+				     "service uses it. To restore it anyway: " RESTORE_AT " %s %s",
 				     restore_planner_time_as_text(x->arena, x->run->run_at),
 				     volume_argument(x->arena, part->name)));
 		break;
 	case FATE_OUTSIDE:
-		restore_planner_leave_part(x, part, "stays as it is: it lies outside the project");
+		restore_planner_leave_part(x, part, "stays as it is: it is outside the project");
 		break;
 	case FATE_NOT_SAVED:
 		return restore_database_refuse_partial_run(x, x->run, part);
@@ -165,8 +165,8 @@ static int plan_run_part(struct restore_planner *x, const struct offsite_run_par
 			x->query->as, title);
 	case FATE_OF_OTHER_STACK:
 		return errmsg_set(x->msg, ERR_INVALID,
-				  "%s belongs to service %s by now: restore the parts by name",
-				  title, c->service->spec.name);
+				  "%s now belongs to service %s: restore the parts by name", title,
+				  c->service->spec.name);
 	}
 	return 0;
 }
@@ -228,7 +228,8 @@ static int choose_target_stack(struct restore_planner *x)
 	/* Only the services of another stack tell where its data belongs. */
 	if (*q->as && (!is_deployed || strcmp(q->as, q->stack) == 0))
 		return errmsg_set(x->msg, ERR_INVALID,
-				  "%.255s is no other stack: deploy it first, from the same files",
+				  "%.255s must be another deployed project or stack: deploy it "
+				  "first, from the same files",
 				  q->as);
 	if (is_deployed || !q->brings_services)
 		return 0;

@@ -334,8 +334,7 @@ static void await_services(struct backup_pass *k, struct repository *r)
 	if (!map_find(&k->deployed, slice_of(r->name))) {
 		if (r->restore_at > k->turn->wall_ns - PATIENCE_NS)
 			return;
-		r->restore_err =
-			"a restore was ended, because its stack's services were not created";
+		r->restore_err = "a restore was cancelled, because the services were not created";
 		r->restore_at = k->turn->wall_ns;
 		end_restore(r);
 		return;
@@ -592,8 +591,8 @@ static void judge_start(struct backup_pass *k, struct repository *r, struct rest
 			k, r,
 			arena_printf(
 				k->arena,
-				"%s did not start on its restored volumes (%.200s), so it got "
-				"its dump, which may lack other databases, users and settings. "
+				"%s did not start on its restored volumes (%.200s), so its dump "
+				"was loaded, which may lack other databases, users and settings. "
 				"The restored files stay beside the volumes",
 				db->spec.name, reason));
 		break;
@@ -792,7 +791,7 @@ void restore_steps_next(struct backup_pass *k, struct repository *r)
 {
 	/* Managers that have returned to an older state must not swap anything back. */
 	if (r->restore.is_staged && r->restore.era != k->control->era) {
-		r->restore_err = "a load was ended, because the managers were restored";
+		r->restore_err = "a load was cancelled, because the managers were restored";
 		end_restore(r);
 		return;
 	}
@@ -835,7 +834,7 @@ void restore_steps_take_result(struct backup_pass *k, struct repository *r,
 		return;
 	}
 	if (in->occupied.count && !repository_is_recovering(k->plan, r)) {
-		fail_restore(k, r, w, "it has files: choose a new or empty folder");
+		fail_restore(k, r, w, "it is not empty: choose a new or empty folder");
 		return;
 	}
 	const int is_staged = !is_load && part->kind <= RESTIC_DUMP && !part->is_only_checked;

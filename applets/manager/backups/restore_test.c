@@ -125,7 +125,7 @@ static void end_service(struct verifier *x, enum offsite_outcome outcome, const 
 static void end_without_data(struct verifier *x, const char *what)
 {
 	end_service(x, OFFSITE_UNTRIED,
-		    arena_printf(x->k->arena, "%s was not tried: its trial lacks %s",
+		    arena_printf(x->k->arena, "%s was not tried: its test start lacks %s",
 				 x->v->services.items[0], what));
 }
 
@@ -144,7 +144,7 @@ static void end_failed_start(struct verifier *x, const struct restore_test_spec 
 		end_service(x, OFFSITE_UNTRIED,
 			    arena_printf(a,
 					 "%s was not tried: it has not started (%.200s), perhaps "
-					 "because its trial lacks %s",
+					 "because its test start lacks %s",
 					 name, reason, t->lacks));
 	else
 		end_service(x, OFFSITE_FAILED,

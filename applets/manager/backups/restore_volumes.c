@@ -103,7 +103,7 @@ static struct import_outcome follow_imports(struct backup_pass *k, struct reposi
 		w->stage = has_new_content(k, w) ? OFFSITE_RESTORED : OFFSITE_WANTED;
 		if (w->stage == OFFSITE_WANTED && !failed.request)
 			failed = (struct import_outcome){
-				w, v && v->err ? v->err : "its import was ended", 0
+				w, v && v->err ? v->err : "its import was cancelled", 0
 			};
 	}
 	return failed;

@@ -263,8 +263,8 @@ int swaps_check(struct arena *a, const struct state *state, const struct swaps_r
 					      r->number);
 	}
 	return errmsg_set(msg, ERR_INVALID,
-			  "%.*s %s swapped %.100s for %.100s since that backup, so the data "
-			  "would be of two moments: first %s, or add --force to restore anyway",
+			  "%.*s %s swapped %.100s for %.100s since that backup, so the restored "
+			  "data would be inconsistent: first %s, or add --force to restore anyway",
 			  SLICE_ARGS(service_of_mount(swap.present)), is_sure ? "has" : "may have",
 			  swap.saved->value, swap.present->value, remedy);
 }

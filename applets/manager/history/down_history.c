@@ -136,7 +136,7 @@ enum api_outcome down_history_remove(struct call *c)
 		return API_REPLIED;
 	if (revisions_has_services(c->turn->state, c->ref))
 		return fail(c, 409,
-			    "stack %s has services, so its history stays: remove them first",
+			    "%s still has services: remove them before you delete its history",
 			    c->ref);
 	down_history_end(c->turn, c->ref);
 	return reply_later(c, 200, nullptr);

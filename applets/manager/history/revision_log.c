@@ -402,7 +402,7 @@ const struct revision *revision_log_find_newest(struct call *c)
 	if (scope_check(c, c->ref) < 0)
 		return NULL;
 	if (!newest)
-		fail(c, 404, "stack %s not found: see 'swarmbox stack ls'", c->ref);
+		fail(c, 404, "project or stack %s not found: see 'swarmbox stack ls'", c->ref);
 	return newest;
 }
 
@@ -438,7 +438,7 @@ struct strings revision_log_list_skips(struct arena *a, const struct state *s,
 		r = revisions_next(s, r->stack, r->number);
 		const char *why = r->outcome == REVISION_FAILED ?
 					  arena_printf(a, "has failed: %.200s", r->message) :
-					  "was superseded before it had proved itself";
+					  "was superseded before its monitoring period ended";
 
 		if (r->number > first)
 			all = strings_with(

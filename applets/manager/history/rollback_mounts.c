@@ -298,7 +298,7 @@ int rollback_mounts_adapt(struct call *c, uint64_t revision, const struct servic
 			return -1;
 	}
 	warn_of_left_files(&x, &present->labels, &wanted->labels, "tasks write there");
-	warn_of_left_files(&x, &now->spec.labels, &of_revision, "they lie in a checkout");
+	warn_of_left_files(&x, &now->spec.labels, &of_revision, "they are in a checkout");
 	if (wanted->mounts.count && present->mounts.count) {
 		spec->labels = with_present_care(x.arena, spec->labels, &now->spec.labels);
 		wanted->labels = with_present_care(x.arena, wanted->labels, &present->labels);

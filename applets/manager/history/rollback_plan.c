@@ -48,7 +48,7 @@ static int refuse_rollback(const struct rollback *x, const char *noun, const cha
 			   const char *advice)
 {
 	fail(x->call, 409,
-	     "revision %ju needs the %s %s, which is gone: %s, or name another revision",
+	     "revision %ju needs the %s %s, which is gone: %s, or choose another revision",
 	     x->target->number, noun, name, advice);
 	return -1;
 }
@@ -108,7 +108,7 @@ static int choose_rollback_target(struct rollback *x)
 		x->target = state_find(s, OBJECT_REVISION, revisions_id(x->arena, c->ref, number));
 	}
 	if (*from && strcmp(from, arena_printf(x->arena, "%ju", x->newest->number)) != 0)
-		fail(c, 409, "stack %s is at revision %ju by now: see its history", c->ref,
+		fail(c, 409, "%s is now at revision %ju: see its history", c->ref,
 		     x->newest->number);
 	else if (!*to && !revisions_has_services(s, c->ref))
 		fail(c, 409,
@@ -117,20 +117,19 @@ static int choose_rollback_target(struct rollback *x)
 		     c->ref, name_history_command(x));
 	else if (!*to && x->newest->restores && x->newest->outcome != REVISION_FAILED)
 		fail(c, 409,
-		     "the last change was a rollback already, to revision %ju: for another one, "
-		     "name a revision of '%s'",
+		     "the last change was already a rollback, to revision %ju: for another one, "
+		     "give a revision number from '%s'",
 		     x->newest->restores, name_history_command(x));
 	else if (!x->target && *to)
-		fail(c, 404, "stack %s has no revision %.40s: see '%s'", c->ref, to,
+		fail(c, 404, "%s has no revision %.40s: see '%s'", c->ref, to,
 		     name_history_command(x));
 	else if (!x->target && find_withdrawn(x))
 		fail(c, 404,
 		     "revision %ju has run, but has failed since (%s): to return to it anyway, "
-		     "name its number",
+		     "give its number",
 		     find_withdrawn(x)->number, find_withdrawn(x)->message);
 	else if (!x->target)
-		fail(c, 404,
-		     "stack %s has no earlier revision that has run: deploy a corrected one",
+		fail(c, 404, "%s has no earlier revision that has run: deploy a corrected one",
 		     c->ref);
 	else if (!x->target->services.count)
 		fail(c, 409, "revision %ju was too large to keep: deploy its files again",
@@ -229,8 +228,8 @@ static int renew_secret(struct rollback *x, const struct service *now, struct pa
 		return 0;
 	if (file)
 		warnings_add(x->call,
-			     "the present %s stays, because that of revision %ju is gone: run "
-			     "'swarmbox compose up' with that revision's files",
+			     "the current %s stays, because the version of revision %ju is gone: "
+			     "run 'swarmbox compose up' with that revision's files",
 			     file, x->target->number);
 	else if (now ? now->meta.created_at > x->target->meta.created_at :
 		       !revisions_has_services(state, x->target->stack))
@@ -378,7 +377,10 @@ static void create_network_again(struct rollback *x, const struct network_spec *
 	if (again.ipam.config.count && is_subnet_taken(x, again.ipam.config.items))
 		again.ipam.config.count = 0;
 	if (!again.ipam.config.count)
-		warnings_add(x->call, "network %s returns with another subnet", spec->name);
+		warnings_add(x->call,
+			     "network %s is created again with another "
+			     "subnet",
+			     spec->name);
 	x->networks = strings_with(x->arena, &x->networks, spec->name);
 	add_rollback_part(x, spec->name, "/networks/create", &network_spec_table, &again);
 }
@@ -738,7 +740,7 @@ static void write_previewed_change(const struct rollback *x, struct json_writer 
 	const char *what = difference_describe(a, one->now, one->wanted);
 
 	if (!*what)
-		what = "its paused roll-out starts again";
+		what = "its paused rollout starts again";
 	json_open_object(w);
 	json_printf(w, "'Service':%s,'What':%s,'Image':%s,'NewImage':%s", named->spec.name, what,
 		    one->now ? difference_image(one->now) : "",

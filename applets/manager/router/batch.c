@@ -253,7 +253,7 @@ static void warn_of_undone_releases(struct call *c, const struct draft *draft)
 
 		if (r)
 			warnings_add(c, "%s no longer runs %s, which %s has released in revision "
-				     "%ju: to keep that image, name it in the file",
+				     "%ju: to keep that image, put it in the file",
 				     old->spec.name, difference_image(old), r->by, r->number);
 	}
 }

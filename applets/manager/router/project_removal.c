@@ -363,9 +363,7 @@ enum api_outcome project_removal_finish(struct call *c)
 	if (!check_request(c))
 		return API_REPLIED;
 	if (stacks_first(&s->stacks, c->ref, &it))
-		return fail(c, 409,
-			    "project %s has services, so its record stays: remove them first",
-			    c->ref);
+		return fail(c, 409, "project %s still has services: remove them first", c->ref);
 	const struct project_record *r = state_project(s, c->ref);
 	struct cluster cluster = *state_cluster(s);
 

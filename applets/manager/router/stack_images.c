@@ -69,8 +69,8 @@ static int add_requested_services(struct arena *a, const struct state *state,
 	if (chosen->count > before)
 		return 0;
 	return errmsg_set(msg, 404,
-			  "stack %s has no service %s%sthat runs %.*s: only an image's tag or "
-			  "digest can change",
+			  "%s has no service %s%sthat runs %.*s: only an image's tag or digest can "
+			  "change",
 			  w->stack, w->service ? w->service : "", w->service ? " " : "",
 			  SLICE_ARGS(reference_repository(w->image)));
 }
@@ -100,7 +100,7 @@ int stack_images_choose(struct arena *a, const struct state *state, const char *
 			return status;
 	}
 	if (!chosen.count)
-		return errmsg_set(msg, 400, "no image is named: add image=NAME:TAG");
+		return errmsg_set(msg, 400, "no image was given: add image=NAME:TAG");
 	*out = chosen;
 	return 0;
 }

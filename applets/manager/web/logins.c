@@ -177,7 +177,8 @@ static int check_stack(struct call *c, const char *stack)
 {
 	if (name_is_valid(slice_of(stack)) && has_stack(c->turn->state, stack))
 		return 0;
-	fail(c, 404, "stack %.*s not found: deploy it first", SLICE_SHOWN(slice_of(stack)));
+	fail(c, 404, "project or stack %.*s not found: deploy it "
+		     "first", SLICE_SHOWN(slice_of(stack)));
 	return -1;
 }
 

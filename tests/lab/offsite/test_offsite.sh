@@ -69,7 +69,7 @@ check "  but a time of offsite ls finds its run" is "${listed:?}" recover --key-
 must "the recovery waits for the other host" has 'swarmbox join --token' recover --key-file key
 "$LAB" crash 1 && "$LAB" boot 1
 must "  also after a power cut" start 1
-check "  and so do the tasks" eventually 30 has 'yet to return' sb 1 stack ps --no-trunc notes
+check "  and so do the tasks" eventually 30 has 'has not been restored from the backup yet' sb 1 stack ps --no-trunc notes
 must "a node that takes no tasks" sb 1 node update --availability pause h1
 check "  gets no data" is "notes_app db" names_of_unplaced
 must "  until that changes" sb 1 node update --availability active h1

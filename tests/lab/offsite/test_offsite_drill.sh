@@ -115,7 +115,7 @@ check "  leaves the NAS alone" is newer cat "$NAS/photos/cat"
 check "  and warns of it" grep "/srv/photos already has data.*the original.s storage" "$LAB_TMP/recovered"
 check "it starts no service on data that it has found" is_barred shop_photos "it can write to /srv/photos"
 check "  nor on a folder without a backup" is_barred cache "it can write to /srv/cache"
-check "  nor with the host's network" is_barred shop_vpn "it has the host's network"
+check "  nor with the host's network" is_barred shop_vpn "it uses the host's network"
 check "  nor with the engine's socket" is_barred shop_updater '/var/run/docker.sock gives it access'
 check "  nor what depends on these" is_barred shop_gallery 'it needs shop_photos'
 check "  nor a new one with privileges" bars 'it is privileged' --privileged
@@ -125,7 +125,7 @@ check "  with a privileged hook" bars_hook 'privileged in a hook' 'post_start: [
 check "  with a step in the host's network" bars_hook "host's network in a hook" \
 	'pre_start: [{command: "true", network_mode: host}]'
 check "  with a step's own capability" bars_hook 'SYS_ADMIN in a hook' 'pre_start: [{command: "true", cap_add: [SYS_ADMIN]}]'
-check "  or on NFS" bars 'volume far, which lies on other storage' \
+check "  or on NFS" bars 'volume far, which is on other storage' \
 	--mount source=far,target=/far,volume-opt=type=nfs,volume-opt=device=:/far,volume-opt=o=addr=127.0.0.1
 check "a dump for such a service fails" exits 1 said offsite restore --from dump --yes shop_vpn
 check "  and says why" grep 'was not restored: the drill is sealed' "$LAB_TMP/said"

@@ -39,7 +39,7 @@ check "enable names the link's target" has "^Backups include $SRV/films \(" said
 must "the first run ends" eventually 120 offsite_is_idle
 
 must "newer files" inside shop 'echo newer | tee /media/inbox/text /media/scans/text /films/text /own/text'
-check "a restore asks about the link's target" has "folder $SRV/films lies outside" said offsite restore --stack shop
+check "a restore asks about the link's target" has "folder $SRV/films is outside" said offsite restore --stack shop
 must "--skip-shared" offsite restore --stack shop --skip-shared
 check "  leaves it" is $'newer\nsaved' inside shop 'cat /films/text /own/text'
 must "the outer folder is restored" offsite restore --stack shop --yes

@@ -17,7 +17,7 @@ sql() { sb 1 service exec shop_db psql -h 127.0.0.1 -U "${2:-shop}" -d shop -Atq
 returns() {
 	"$@" >"$LAB_TMP/said" 2>&1
 	must "${*:3:2} succeeds" eval "cat '$LAB_TMP/said'; [ $? = 0 ]"
-	check "  by the volumes" grep 'shop_db returns from its volumes' "$LAB_TMP/said"
+	check "  by the volumes" grep 'shop_db is restored from its volumes' "$LAB_TMP/said"
 	check "  without a warning" not grep warning "$LAB_TMP/said"
 	must "  the shop answers" shop_await 1
 	check "  with the rows of both databases" shop_has_rows 1

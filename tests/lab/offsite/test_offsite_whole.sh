@@ -90,7 +90,7 @@ must "  all is well" eventually 30 has '^All is well' sb 1 health
 
 must "the files are damaged" damage broken
 must "  and so are the rows" sql "delete from orders where id > 10"
-check "a restore asks about the outside folder" has "folder $SRV/media lies outside" said offsite restore --stack shop
+check "a restore asks about the outside folder" has "folder $SRV/media is outside" said offsite restore --stack shop
 check "  and fails without an answer" exits 1 offsite restore --stack shop
 check "  nothing has changed" is 'broken broken broken broken' texts
 check "  also in the database" has '^10\|' orders

@@ -35,12 +35,12 @@ check "  raises the level to $NEW_LEVEL" eventually 20 has "\"SwarmboxLevel\":$N
 	x 1 curl -s --unix-socket /run/swarmbox/docker.sock http://swarm/swarm
 check "  and all stays open" always 3 is "open open open open open" states
 check "the next deploy" deploy
-for line in 'p_db: this deploy closes port 5432/tcp on all nodes' 'p_routed: this deploy closes its way out' \
-	'p_web: this deploy closes port 8002/tcp for IPv6' "p_web: this deploy closes its ports wherever the host's firewall" \
+for line in 'p_db: this deploy closes port 5432/tcp on all nodes' 'p_routed: from this deploy on, it can no longer connect out' \
+	'p_web: this deploy closes port 8002/tcp for IPv6' "p_web: from this deploy on, the host's firewall can block its ports" \
 	'p_bound: this deploy closes port 8003/tcp at all addresses but 127.0.0.1'; do
 	check "  says: $line" has "$line" cat said
 done
 check "  and closes it" eventually 10 is "closed closed closed closed closed" states
-check "another deploy has nothing to close" eval 'deploy && not has closes cat said'
+check "another deploy has nothing to close" eval 'deploy && not has "closes|from this deploy on" cat said'
 check "a rollback is not refused" sb 1 service rollback p_db
 lab_end

@@ -154,7 +154,8 @@ static const struct shop_release *find_proven_release(struct operator_run *o,
 
 	while (rest.len)
 		last = console_line(o->console, &rest);
-	if (!strstr(last, "superseded before it had proved itself") || !strstr(last, words))
+	if (!strstr(last, "superseded before its monitoring period ended") ||
+	    !strstr(last, words))
 		return r;
 	rest = slice_of(strstr(last, words) + strlen(words));
 	if (slice_to_u64(slice_cut(&rest, ';'), REVISIONS_MAX - 1, &number) < 0)

@@ -320,7 +320,7 @@ TEST(a_recovery_names_a_newer_dump_that_it_cannot_load)
 						  .notes = &notes };
 
 	CHECK_INT(recovery_begin(state, &request, NULL), 0);
-	CHECK(slice_has_prefix(buf_slice(&notes), "warning: pages returns as of "));
+	CHECK(slice_has_prefix(buf_slice(&notes), "warning: pages is restored as of "));
 	CHECK(strstr(arena_str(&s->arena, buf_slice(&notes)), "offsite get dump:wiki"));
 	buf_done(&notes);
 	scenario_free(s);

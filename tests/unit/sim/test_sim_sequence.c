@@ -53,7 +53,7 @@ TEST(staged_parts_take_their_places_while_all_their_services_are_stopped)
 
 	CHECK_INT(count_words(events, "is restored"), 2);
 	CHECK_INT(count_words(events, " runs "), 2);
-	CHECK_INT(count_words(events, "waits: its stack's data is being restored"), 2);
+	CHECK_INT(count_words(events, "waits: its data is being restored"), 2);
 	CHECK(strstr(scenario_do(s, "host1$ GET /swarm/projects/shop/data"),
 		     "{\"Running\":false}"));
 	CHECK(!s->sim->failed);

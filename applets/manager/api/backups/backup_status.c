@@ -65,7 +65,7 @@ static const char *describe_backup_job(const struct api_context *turn, const str
 		what = arena_printf(turn->arena, "%s%s", p->name,
 				    order->inside ? order->inside : "");
 	if (order->verb == RESTIC_TAIL)
-		what = "the trial's last lines";
+		what = "the last log lines of the test start";
 	if (order->verb == RESTIC_LOAD && strcmp(p->name, p->target) != 0)
 		what = arena_printf(turn->arena, "%s into %s", what, p->target);
 	if (order->parts.count > 1)
@@ -85,7 +85,7 @@ static const char *describe_restore(const struct api_context *turn, const struct
 	if (r->restore.awaits_services)
 		return arena_printf(turn->arena, "waiting for the services of %s", r->name);
 	if (r->restore.phase == RESTORE_REVERTING)
-		return arena_printf(turn->arena, "bringing the former data of %s back", r->name);
+		return arena_printf(turn->arena, "putting back the previous data of %s", r->name);
 	for (uint32_t i = 0; i < r->requests.count && r->restore.phase == RESTORE_SWITCHING; i++) {
 		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
 
@@ -94,7 +94,7 @@ static const char *describe_restore(const struct api_context *turn, const struct
 		if (w->part.kind == RESTIC_VOLUME)
 			return offsite_is_restore_test(r->name) ?
 				       "" :
-				       "putting the data in place, while its services are held";
+				       "putting the data in place, while its services are stopped";
 		dump = dump ? dump : w;
 	}
 	if (!dump)
@@ -102,7 +102,7 @@ static const char *describe_restore(const struct api_context *turn, const struct
 	const char *db = offsite_is_restore_test(r->name) ? dump->part.name : offsite_target(dump);
 	const char *text =
 		arena_printf(turn->arena, "waiting until %s %s%s", db,
-			     dump->is_spare ? "runs on its volumes" : "can take its dump",
+			     dump->is_spare ? "runs on its volumes" : "can load its dump",
 			     dump->is_fallback ? ", as it did not start on its volumes" : "");
 
 	if (offsite_is_restore_test(r->name) || turn->wall_ns < r->restore_at + SLOW_NS ||

@@ -136,7 +136,7 @@ static int check_schedule(struct call *c, const char *what, const char *schedule
 				  "%s: that time zone needs level 8: upgrade all managers first",
 				  what);
 	if (!cron_next(&cron, c->turn->wall_ns))
-		return errmsg_set(msg, ERR_INVALID, "%s: that day never comes", what);
+		return errmsg_set(msg, ERR_INVALID, "%s: the schedule matches no date", what);
 	return 0;
 }
 
@@ -221,8 +221,8 @@ enum api_outcome backups_enable(struct call *c)
 		return fail_text(c, 400, "", &msg);
 	if (set.wants_new_key && slice_is(slice_of(r->plan->settings.destination), set.destination))
 		return fail(c, 409,
-			    "the present backups open only with the present key: give a new, empty "
-			    "destination with the new key");
+			    "the existing backups can only be read with the current key: give a "
+			    "new, empty destination with the new key");
 	if (ownership_judge(r) == OWNERSHIP_DRILL && !set.takes_over &&
 	    slice_is(slice_of(r->plan->settings.destination), set.destination))
 		return fail(c, 409, "%s", ownership_drill_text);
@@ -252,8 +252,8 @@ static enum api_outcome want_stack_run(struct call *c, struct repository *state)
 
 	if (state_level(c->turn->state) < STACK_RUN_LEVEL)
 		return fail(c, 409,
-			    "the swarm saves a single project only after its upgrade: run "
-			    "'swarmbox offsite run'");
+			    "saving a single project needs an upgrade of the swarm: run 'swarmbox "
+			    "offsite run' to save everything");
 	if (!has_anything_to_save(c, name))
 		return fail(c, 404,
 			    "the swarm has neither services nor data of %.80s: see 'swarmbox "
@@ -275,7 +275,8 @@ enum api_outcome backups_run(struct call *c)
 		return refuse_while_off(c);
 	if (repository_is_any_advancing(c->turn->state))
 		return fail(c, 409,
-			    "the swarm's data has yet to return: see 'swarmbox offsite status'");
+			    "the swarm's data is still being restored: see 'swarmbox offsite "
+			    "status'");
 	if (c->ref)
 		return want_stack_run(c, r);
 	if (http_query_bool(c->query, "prune"))
@@ -370,7 +371,7 @@ enum api_outcome backups_verify(struct call *c)
 			    *name ? "deployed stack named " : "stack", name);
 	if (r->plan->recovery || (r->plan->verification && r->plan->is_verify_cancelled))
 		return fail(c, 409, "%s: try again afterwards",
-			    r->plan->recovery ? "the swarm's data has yet to return" :
+			    r->plan->recovery ? "the swarm's data is still being restored" :
 						"the last verification is being cleaned up");
 	name_audit_object(c, *name ? names.items[0] : NULL);
 	verification_begin(c->turn->arena, r->plan, names, c->turn->wall_ns);
@@ -395,9 +396,12 @@ enum api_outcome backups_forget(struct call *c)
 			"no stack or service named %.255s has a backup: see 'swarmbox offsite ls'",
 			typed);
 	if (coverage_services(a, c->turn->state, name).count)
-		return fail(c, 409, "%s is deployed, so its backups stay: remove it first", typed);
+		return fail(c, 409,
+			    "%s is still deployed: remove it before you forget its "
+			    "backups",
+			    typed);
 	if (repository_has_restore(r) || (r->job && r->job->order.verb != RESTIC_PRUNE))
-		return fail(c, 409, "a run or a restore is at work on %s: try again afterwards",
+		return fail(c, 409, "a backup or restore of %s is running: try again afterwards",
 			    name);
 	for (uint32_t i = 0; i < r->snapshots.count; i++)
 		r->expired = strings_with(a, &r->expired,
@@ -418,7 +422,7 @@ static enum api_outcome resume_recovery(struct call *c, const char *text)
 	struct repository *r = repository_edit(c->turn->arena, s, OFFSITE_STATE);
 
 	if (!r->plan || !r->plan->recovery)
-		return fail(c, 409, "no recovery waits for nodes");
+		return fail(c, 409, "no recovery is waiting for nodes");
 	if (slice_to_u64(slice_of(text), UINT32_MAX, &r->plan->recovery->nodes) < 0)
 		return fail(c, 400, "nodes: must be a number");
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY);
@@ -482,7 +486,7 @@ static int read_restore_query(struct call *c, struct restore_query *q)
 	if (*run && slice_to_u64(slice_of(run), UINT32_MAX, &serial) == 0)
 		q->at_ns = runs_time_of_serial(c->turn->state, serial);
 	if (*run && (!serial || !q->at_ns))
-		fail(c, 404, "no backup is of run %.20s: see 'swarmbox offsite ls'", run);
+		fail(c, 404, "run %.20s has no backup: see 'swarmbox offsite ls'", run);
 	else if (*at && !*run && time_parse(slice_of(at), &q->at_ns) < 0)
 		fail(c, 400, "at: must be a time such as 2026-01-02T13:23:37Z");
 	else if (*ago && duration_parse(slice_of(ago), &ago_ns) < 0)
@@ -596,7 +600,7 @@ enum api_outcome backups_bring_back(struct call *c)
 	const struct strings *questions = chosen.shared.count ? &chosen.shared : &chosen.risks;
 
 	if (questions->count && !http_query_bool(c->query, "yes"))
-		return fail(c, 409, "%s; that needs a yes: add --yes", questions->items[0]);
+		return fail(c, 409, "%s; to confirm, add --yes", questions->items[0]);
 	name_audit_object(c, chosen.repository->name);
 	chosen.repository->restore_at = c->turn->wall_ns;
 	txn_put(c->turn->txn, OBJECT_REPOSITORY, chosen.repository);

@@ -92,15 +92,15 @@ static const char *explain_omission(const struct notes *x, const struct covered 
 	char time[TIME_TEXT_MAX];
 
 	if (c->omission == OMITS_DUMPED)
-		return "only a dump has its data, and that is not loaded";
+		return "its data is only in a dump, which is not being loaded";
 	if (c->omission)
 		return arena_printf(x->arena, "it is not saved (%s)",
 				    coverage_reasons[c->omission]);
 	if (!saved || strcmp(c->repository, x->chosen->repository->name) == 0)
-		return "that backup does not have it";
+		return "that backup does not include it";
 	time_format(saved->run_at, time);
 	return arena_printf(x->arena,
-			    "it is shared with %s %s, whose backup has it. To set it back for "
+			    "it is shared with %s %s, whose backup includes it. To restore it for "
 			    "both: swarmbox offsite restore --at %.19sZ %s",
 			    stack ? "project" : "service",
 			    stack ? stack : strchr(c->repository, '-') + 1, time,
@@ -196,8 +196,8 @@ static void note_newer_backups(struct notes *x, int64_t at_ns)
 		if (n && n->run_at > run->run_at)
 			add_line(x,
 				 arena_printf(x->arena,
-					      "%s was saved again after the stack's removal: for "
-					      "that backup, restore it by name",
+					      "%s was saved again after the project or stack was "
+					      "removed: to use that backup, restore it by name",
 					      coverage_title(x->arena, &part, NULL)));
 	}
 }

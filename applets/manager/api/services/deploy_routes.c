@@ -94,8 +94,8 @@ static void warn_of_joining(struct call *c, const struct service *s,
 		for (uint32_t i = 0; i < sets[is_new].count; i++)
 			if (!labels_get(&sets[!is_new], sets[is_new].items[i].key))
 				warnings_add(c,
-					     "service %s: all its labels count together, "
-					     "so lb %s serves the route %s",
+					     "service %s: all its labels are now read together, so "
+					     "lb %s serves the route %s",
 					     s->spec.name, is_new ? "now" : "no longer",
 					     sets[is_new].items[i].value);
 }
@@ -167,8 +167,8 @@ static void warn_of_routes(struct call *c, const struct state *after, struct ask
 
 	if (stranger && !is_left)
 		warnings_add(c,
-			     "service %s: forward-auth names service %s, which is in none of "
-			     "its networks: if that is meant, give them a common one",
+			     "service %s: forward-auth uses service %s, but they share no network: "
+			     "if you mean that service, add both to one network",
 			     s->spec.name, stranger);
 	if (idle)
 		warnings_add(c, "service %s: %s", s->spec.name, idle);
@@ -380,8 +380,8 @@ static void warn_of_keyless_workers(struct call *c, const struct claims *all)
 
 	if (workers.count)
 		warnings_add(c,
-			     "%s%.64s redirects to HTTPS but does not serve it: let the host names "
-			     "lead to a manager, or give the keys to a worker with 'swarmbox node "
+			     "%s%.64s redirects to HTTPS but does not serve it: point the host "
+			     "names to a manager, or give the keys to a worker with 'swarmbox node "
 			     "update --label-add " TLS_LABEL "=true NODE'",
 			     workers.count > 1 ? "a worker such as " : "worker ", workers.items[0]);
 }
@@ -643,13 +643,14 @@ static void warn_of_confining(struct call *c, const struct service *before,
 
 	if (service_has_ingress(before) &&
 	    confinement_is_internal(state, service, &service->spec.task_template))
-		warnings_add(c, "this deploy closes its way out of its internal networks");
+		warnings_add(c, "from this deploy on, it can no longer connect out of its internal "
+				"networks");
 	if (has_any_worker(state))
 		warn_of_limited_networks(c, service);
 	if (hosts.count && has_ingress_port(&service->endpoint))
 		warnings_add(c,
-			     "this deploy closes its ports wherever the host's firewall does, on "
-			     "%.64s%s: the engine stays out of it there",
+			     "from this deploy on, the host's firewall can block its ports on "
+			     "%.64s%s, because the engine does not manage the firewall there",
 			     hosts.items[0],
 			     hosts.count > 1 ?
 				     arena_printf(c->turn->arena, " and %u more", hosts.count - 1) :
@@ -689,9 +690,9 @@ static void confine_ipv6_clients(struct call *c, const struct service *stored,
 
 	if (before && has_ingress_port(&before->endpoint) &&
 	    confinement_has_ipv6_network(state, before))
-		warnings_add(c, "from this deploy on, the host's firewall decides about its IPv6 "
-				"clients wherever it does under Compose, as with Docker before 27: "
-				"allow its ports there");
+		warnings_add(c, "from this deploy on, the host's firewall filters its IPv6 clients "
+				"wherever it would under Compose, as with Docker before 27: allow "
+				"its ports there");
 }
 
 static void require_whole_backup(const struct state *state, const struct service *stored,

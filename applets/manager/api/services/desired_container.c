@@ -164,7 +164,9 @@ static enum api_outcome store_for_replica(struct call *c, const struct service *
 		return fail(c, 404, "service %s has no such replica: see 'swarmbox service ps %s'",
 			    service->spec.name, service->spec.name);
 	if (!in_place_is_set(&t->spec))
-		return fail(c, 409, "that replica restarts in place only after its update");
+		return fail(c, 409,
+			    "that replica cannot restart in place until it has been "
+			    "updated");
 	struct task changed = *t;
 
 	changed.wish = service->wish;

@@ -26,8 +26,8 @@ static const char *find_group_fault(struct arena *a, const struct group *group)
 
 		if (m->needs >> i & 1)
 			return arena_printf(a,
-					    "service %s would wait for itself: it shares with a "
-					    "service that must start after it",
+					    "service %s would wait for itself: it is a sidecar of "
+					    "a service that must start after it",
 					    spec->name);
 		if (m->is_owner && (spec->mode.replicated_job || spec->mode.global_job))
 			return arena_printf(a, "no service can share the containers of the job %s",
@@ -71,8 +71,8 @@ static void warn_of_member(struct call *c, const struct group *group, const stru
 	if (group_tasks_stop_first(m) &&
 	    (is_start_first(spec->update_config) || is_start_first(spec->rollback_config)))
 		warnings_add(c,
-			     "start-first has no effect: service %s runs in a group, so each old "
-			     "task stops first",
+			     "start-first has no effect: service %s is a sidecar or has one, so "
+			     "each old task stops first",
 			     spec->name);
 	if (m->shares.count && placement && placement->preferences.count)
 		warnings_add(c,

@@ -123,7 +123,7 @@ int guards_check(struct call *c, const struct service *stored, const struct serv
 		return 0;
 	if (stored && slice_is(slice_of(find_void_guard(c->turn->arena, &stored->spec)), why))
 		return 0;
-	fail(c, 400, INVALID_ARGUMENT "service %s would lack a guard: %s", spec->name, why);
+	fail(c, 400, INVALID_ARGUMENT "service %s would lack an access rule: %s", spec->name, why);
 	return -1;
 }
 

@@ -112,8 +112,8 @@ static void note_route_key(struct route_scan *x, const char *key, const char *wh
 	else if (!map_find(x->faults, slice_of(key)))
 		map_set(x->faults, slice_of(key),
 			arena_printf(x->arena,
-				     "a route of %s no longer works: %.300s "
-				     "(if that is meant, add --yes)",
+				     "a route of %s no longer works: %.300s (if this is intended, "
+				     "add --yes)",
 				     x->service->spec.name, why));
 }
 

@@ -79,7 +79,7 @@ bool archive_may_read(struct call *c, const struct volume *v, const char *node_i
 		return false;
 	if (!h || h->standing != HOLDER_HOME || !v->arrival)
 		return true;
-	fail(c, 409, "volume %s is getting its content: try again afterwards", c->ref);
+	fail(c, 409, "volume %s is still receiving its content: try again afterwards", c->ref);
 	return false;
 }
 
@@ -124,7 +124,7 @@ const char *archive_choose_import_node(struct call *c, const char *named)
 
 	if (!persistent_name_is_valid(c->ref)) {
 		fail(c, 400,
-		     "\"%.80s\" is no name for a volume: use letters, digits, '_', '.' and '-'",
+		     "\"%.80s\" is not a valid volume name: use letters, digits, '_', '.' and '-'",
 		     c->ref);
 		return NULL;
 	}
@@ -283,8 +283,8 @@ enum api_outcome archive_discard(struct call *c)
 
 	if (other && volume_is_missing(volume_holder(other, node_id)))
 		return fail(c, 409,
-			    "%s lacks %s, which may lie in old data of %s: bring that back first, "
-			    "or forget it",
+			    "%s lacks %s, which may be inside old data of %s: bring that back "
+			    "first, or forget it",
 			    host, persistent_path(other->name), c->ref);
 	if (!http_query_bool(c->query, "left"))
 		return begin_archive(c, node_id, &x);
@@ -294,7 +294,8 @@ enum api_outcome archive_discard(struct call *c)
 	if (!projects_owns_data(v->name) && nested_has_release_files(c->turn->arena, s, v->key))
 		return fail(
 			c, 409,
-			"%s has files of a checkout, which 'up' needs: delete the others yourself",
+			"%s contains files of a checkout, which 'up' needs: delete the other files "
+			"yourself",
 			c->ref);
 	if (other)
 		return fail(c, 409, "%s overlaps %s, which is in use on %s: move that away first",

@@ -333,7 +333,7 @@ static void choose_for_project(struct evacuation *e, struct leaver *p)
 	if (!only) {
 		p->to = move_targets_choose(e->c, &search, &p->obstacle);
 	} else if (strings_have(&search.avoided, only->meta.id)) {
-		p->obstacle = "its other parts are on a node that has not taken it";
+		p->obstacle = "its other parts are on a node to which it could not move";
 	} else {
 		p->obstacle = p->data->move ? NULL : move_targets_refuse(e->c, &search, only);
 		p->to = p->obstacle ? NULL : only;

@@ -155,7 +155,7 @@ const struct node *move_targets_choose(struct call *c, const struct move_search 
 				       const char **why)
 {
 	const struct state *s = c->turn->state;
-	const char *refusal = "no other node takes tasks";
+	const char *refusal = "no other node is available for tasks";
 	const struct node *best = NULL;
 
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {

@@ -168,7 +168,7 @@ enum api_outcome project_move_post(struct call *c)
 	int status = 0;
 
 	if (!projects_name_is_valid(c->ref))
-		return fail(c, 400, "\"%.80s\" is no name for a project", c->ref);
+		return fail(c, 400, "\"%.80s\" is not a valid name for a project", c->ref);
 	request.to = *ref ? resolve(c, OBJECT_NODE, ref, &status, &msg) : NULL;
 	if (*ref && !request.to)
 		return fail_text(c, status, "", &msg);
@@ -202,7 +202,7 @@ enum api_outcome project_move_post_home(struct call *c)
 	struct body b;
 
 	if (!projects_name_is_valid(c->ref))
-		return fail(c, 400, "\"%.80s\" is no name for a project", c->ref);
+		return fail(c, 400, "\"%.80s\" is not a valid name for a project", c->ref);
 	if (read_body(c, &root) < 0)
 		return API_REPLIED;
 	if (model_decode(c->turn->arena, &home_request_table, MODEL_API, root, &request, &msg) < 0)

@@ -18,7 +18,9 @@ static int check_project(struct call *c)
 {
 	if (projects_name_is_valid(c->ref))
 		return 0;
-	fail(c, 400, "\"%.80s\" is no name for a project: use letters, digits, '_' and '-'",
+	fail(c, 400,
+	     "\"%.80s\" is not a valid name for a project: use letters, digits, '_' and "
+	     "'-'",
 	     c->ref);
 	return -1;
 }

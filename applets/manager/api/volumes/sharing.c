@@ -255,7 +255,7 @@ static const char *advise_other_stack(struct arena *a, const struct service *s,
 	if (!ours || !theirs || strcmp(ours, theirs) == 0)
 		return NULL;
 	return arena_printf(a,
-			    "give %s its own data, as with a checkout of its own, unless it "
+			    "give %s its own data, for example with a separate checkout, unless it "
 			    "replaces %s",
 			    ours, theirs);
 }
@@ -278,7 +278,10 @@ static const char *find_second_server(struct sharing *sh, const struct service *
 		const char *advice = advise_other_stack(sh->arena, s, other);
 
 		if (advice)
-			advice = arena_printf(sh->arena, "%s, which must then go first", advice);
+			advice = arena_printf(sh->arena,
+					      "%s, which you must then remove "
+					      "first",
+					      advice);
 		else
 			advice = arena_printf(sh->arena, "first run 'swarmbox service rm %s'",
 					      other->spec.name);
@@ -443,7 +446,7 @@ static void warn_of_common_host(struct sharing *sh, const struct service *s)
 	const bool is_copied =
 		settings_of_service(&s->spec).copy_every_ns || is_project_copied(sh, s);
 	const char *drain = is_copied ? "all of them while the volume moves" :
-					"all of them, unless it has --move-volumes";
+					"all of them, unless you add --move-volumes";
 
 	sh->warnings = strings_with(
 		sh->arena, &sh->warnings,

@@ -272,7 +272,9 @@ enum api_outcome staged_parts_put(struct call *c)
 	    request.parts.count > PARTS_MAX)
 		return fail(c, 400, "give a project's name, and from 1 to %d parts", PARTS_MAX);
 	if (repository_has_restore(r))
-		return fail(c, 409, "project %s is getting other data: try again afterwards",
+		return fail(c, 409,
+			    "the data of project %s is already being replaced: try again "
+			    "afterwards",
 			    c->ref);
 	if (!request_parts(c, &request, r))
 		return API_REPLIED;

@@ -50,7 +50,9 @@ static const struct volume_holder *resolve_holder(struct call *c, const struct v
 	if (!found)
 		fail(c, 404, "%s has no volume %s: see 'swarmbox volume ls'", ref, v->name);
 	else if (ties)
-		fail(c, 400, "%s names several nodes: use a NodeID of 'swarmbox volume inspect %s'",
+		fail(c, 400,
+		     "%s matches several nodes: use a NodeID from 'swarmbox volume inspect "
+		     "%s'",
 		     ref, volume_argument(c->turn->arena, v->name));
 	return ties ? NULL : found;
 }
@@ -106,8 +108,8 @@ static const char *tell_what_follows(struct arena *a, const struct state *s, con
 	switch (next.kind) {
 	case AFTER_FORGET_UNDECIDED:
 		return arena_printf(a,
-				    "Several hosts still have data of unknown order: choose with "
-				    "'swarmbox volume forget %s --keep HOST'.",
+				    "Several hosts still have data, and it is unknown which is the "
+				    "newest: choose with 'swarmbox volume forget %s --keep HOST'.",
 				    volume_argument(a, v->name));
 	case AFTER_FORGET_CHOSEN_HOLDER:
 	case AFTER_FORGET_FORMER_HOME:
@@ -207,8 +209,8 @@ static enum api_outcome forget_data(struct call *c, const struct volume *v, enum
 			    volume_use_names(a, &users), v->name);
 	if (!h)
 		return fail(c, 409,
-			    "%s has no single host whose data counts: name one with --node or "
-			    "--keep",
+			    "%s has no single host with the current data: choose one with --node "
+			    "or --keep",
 			    v->name);
 	const struct set_event event = { kind == FORGET_OTHERS ? SET_KEEP : SET_FORGET,
 					 .volume = v->name, h->node_id };
@@ -312,8 +314,8 @@ static const char *refuse_deleting(struct call *c, const struct volume *v,
 	if (n->status.state != NODE_READY)
 		return arena_printf(
 			a,
-			"%s is not ready: 'swarmbox volume rm --force %s' has it delete "
-			"that when it returns",
+			"%s is not ready: 'swarmbox volume rm --force %s' makes it delete the data "
+			"when it returns",
 			host, volume_argument(a, v->name));
 	if (h->is_shared)
 		return arena_printf(a,
@@ -331,8 +333,8 @@ static const char *refuse_one(struct call *c, const struct volume *v, const stru
 
 	if (h->standing == HOLDER_HOME)
 		return arena_printf(a,
-				    "%s has the data that counts: with --old-data, the command "
-				    "deletes only the old data there",
+				    "%s has the current data: add --old-data to delete only the "
+				    "old data there",
 				    holder_hostname(s, h));
 	if (http_query_bool(c->query, "prune") && !old_data_may_remove(a, s, &c->api->sizes, v, h))
 		return arena_printf(a, "%s has data that a prune spares", holder_hostname(s, h));
@@ -359,7 +361,7 @@ static int read_spared_nodes(struct call *c, const struct volume *v, struct stri
 		if (!h)
 			return -1;
 		if (h->standing == HOLDER_HOME) {
-			fail(c, 409, "%s has the data that counts, so it cannot be spared",
+			fail(c, 409, "%s has the current data, so it cannot be spared",
 			     holder_hostname(c->turn->state, h));
 			return -1;
 		}

@@ -558,7 +558,7 @@ TEST(forward_auth_reaches_another_network_by_a_name_that_the_deploy_has_meant)
 	begin_routing_swarm();
 	deploy_in_network("auth", "", "far", "x", "");
 	deploy_in_network("s_app", "s", "n", "app", OWN_ASKS("auth"));
-	CHECK(strstr(fake.body, "in none of its networks") && do_nodes_get("http://auth/v"));
+	CHECK(strstr(fake.body, "they share no network") && do_nodes_get("http://auth/v"));
 	deploy_in_network("s_app", "s", "n", "app", OWN_ASKS("t_sso"));
 	deploy_in_network("t_sso", "t", "far", "sso", "");
 	CHECK(do_nodes_get("http://t_sso/v"));

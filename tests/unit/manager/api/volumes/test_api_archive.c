@@ -89,7 +89,7 @@ TEST(an_import_goes_only_to_the_home_and_clears_the_last_error)
 	begin_with_holders(FAKE_HOLDER(2, "home"), ",'Err':'earlier'");
 	expect_archive("v/import?node=node3&staged=" STAGED, 409, "is on host2");
 	expect_archive("v/import?staged=../../../../../../../etc/", 400, "staged");
-	expect_archive("..v/stage?node=host2", 400, "no name for a volume");
+	expect_archive("..v/stage?node=host2", 400, "not a valid volume name");
 	expect_archive("v/stage?strip=65", 400, "0 to 64");
 	CHECK(!state_volume(&f.state, "v")->import);
 	expect_archive("v/import?staged=" STAGED, 202, "");

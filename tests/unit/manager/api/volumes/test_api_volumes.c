@@ -306,7 +306,7 @@ TEST(forget_names_hosts_also_after_their_removal)
 			9) ",{'NodeID':'old3','Host':'host3','Standing':'unsorted'}" UNSORTED(1),
 		"");
 	POST(DATA "/forget?node=host4", 404, "host4 has no volume data");
-	POST(DATA "/forget?node=node", 400, "names several nodes");
+	POST(DATA "/forget?node=node", 400, "matches several nodes");
 	POST(DATA "/forget?keep=host9", 409, "host9 was removed");
 	POST(DATA "/forget?keep=host2&node=host3", 400, "exclude each other");
 	POST(DATA "/forget?node=host9", 200, "");
@@ -333,7 +333,7 @@ TEST(while_a_service_uses_a_volume_only_what_was_left_can_be_deleted)
 {
 	begin_with_db(LEFT(3) UNSORTED(1), LOST);
 	DELETE(DATA "?force=1", 409, "data is used by db");
-	DELETE(DATA "?node=host2&force=1", 409, "host2 has the data that counts");
+	DELETE(DATA "?node=host2&force=1", 409, "host2 has the current data");
 	DELETE(DATA "?node=host1", 409, "may be the newest");
 	DELETE(DATA "?node=host3", 200, "");
 	CHECK_STR(standings_of_data(), "home doomed unsorted");
