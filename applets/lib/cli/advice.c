@@ -56,7 +56,8 @@ static const char *advise_following_docker(struct cli *cli)
 				    machine, machine);
 	if (place_of_address(cli->env(cli, "DOCKER_HOST")) == PLACE_HERE)
 		return NULL;
-	return "only docker follows $DOCKER_HOST: name the manager with -H or $SWARMBOX_HOST";
+	return "swarmbox does not use $DOCKER_HOST: give the manager's address with -H or "
+	       "$SWARMBOX_HOST";
 }
 
 /* Returns true if the path exists. Reading a socket fails, but not with ERR_NOT_FOUND. */

@@ -78,8 +78,8 @@ int cli_require_consent(struct cli *cli, const char *step, int has_yes, struct e
 {
 	if (!step || has_yes || cli->ask(cli, "Continue?", CLI_TERMINAL_ONLY))
 		return 0;
-	return errmsg_set(msg, ERR_DENIED, "%s needs a yes, so nothing has changed: if that is "
-			  "meant, add --yes", step);
+	return errmsg_set(msg, ERR_DENIED, "%s needs confirmation, so nothing has changed: add "
+			  "--yes to confirm", step);
 }
 
 const char *cli_path(struct arena *a, const char *format, ...)
@@ -309,8 +309,9 @@ int cli_call(struct cli *cli, const struct cli_request *r, struct arena *a,
 	if (refusal == REFUSAL_NO_SWARM && answer->status == 503)
 		text = explain_no_swarm(cli, a, text);
 	if (cli->command->shows && !cli->no_leader && refusal == REFUSAL_NO_LEADER) {
-		cli_printf(cli, CLI_ERR, "WARNING: %s\nThis is what the manager here knows. It may "
-			   "be old:\n", text);
+		cli_printf(cli, CLI_ERR, "WARNING: %s\n"
+			   "The following comes from this manager alone, and may be "
+			   "out of date:\n", text);
 		cli->no_leader = 1;
 		return cli_call(cli, r, a, answer, msg);
 	}

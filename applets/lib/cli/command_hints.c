@@ -73,9 +73,10 @@ static const struct {
 } misuse_intentions[] = {
 	{ "swarmbox logs", " (this is the node's own log; for a service's, use "
 			   "'swarmbox compose logs SERVICE' or 'swarmbox service logs SERVICE')" },
-	{ "swarmbox backup", " (this has no volumes: 'swarmbox offsite run' saves them, and "
-			     "'swarmbox offsite restore' brings them back)" },
-	{ "swarmbox restore", " (this brings no volumes back; 'swarmbox offsite restore' does)" },
+	{ "swarmbox backup", " (this command saves no volumes: 'swarmbox offsite run' saves them, "
+			     "and 'swarmbox offsite restore' restores them)" },
+	{ "swarmbox restore", " (this command restores no volumes: use 'swarmbox offsite "
+			      "restore')" },
 };
 
 const char *command_hints_of_word(const char *parent, const char *word)

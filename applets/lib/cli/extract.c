@@ -24,7 +24,7 @@ static struct {
 static int fail_extraction(struct slice path, struct errmsg *msg)
 {
 	return errmsg_set(msg, ERR_IO, "cannot write %.*s: %s", SLICE_SHOWN(path),
-			  errno == EXDEV ? "it lies outside the destination" : strerror(errno));
+			  errno == EXDEV ? "it is outside the destination" : strerror(errno));
 }
 
 static void close_keeping_errno(int fd)

@@ -343,7 +343,7 @@ static int report_drain(struct moves *m)
 		print_needy_services(m);
 	(void)cli_fail(m->cli, "the node is drained, but services need %s: their tasks %s",
 		       has_data ? "the data on it" : "it",
-		       runs_on ? "run on there until it can move" :
+		       runs_on ? "keep running there until the data can move" :
 				 "wait until it is active again");
 	return MOVES_DATA_STAYS;
 }
@@ -403,7 +403,7 @@ static int is_resting(const struct task *all, int n)
 static void tell_of_rest(const struct moves *m)
 {
 	if (!m->quiet)
-		cli_printf(m->cli, CLI_ERR, "%s does not move: it does not run\n", m->subject);
+		cli_printf(m->cli, CLI_ERR, "%s does not move: it is not running\n", m->subject);
 }
 
 /* "0 tasks moved" does not say why a project's single service stays. */
@@ -481,8 +481,9 @@ static int check_node_of_wish(struct moves *m, const struct task *t)
 	if (n.status.state != NODE_DOWN && n.status.state != NODE_DISCONNECTED)
 		return 0;
 	return errmsg_set(&m->msg, ERR_UNAVAILABLE, "%s: its container on %s may still run as "
-			  "before, as that node or its engine does not answer (it follows when "
-			  "it returns: see 'swarmbox health')", m->subject, n.description.hostname);
+			  "before, because that node or its engine does not answer "
+			  "(the change applies when it returns: see 'swarmbox "
+			  "health')", m->subject, n.description.hostname);
 }
 
 /* t has yet to carry out its wish. Returns 0, or an error with m->msg if it is held up. */

@@ -189,7 +189,10 @@ static const char *explain_removal(struct arena *a, const struct volume_answer *
 	if (is_old)
 		return "that is old data";
 	if (is_home && v->stored.copy && v->stored.copy->copied_at)
-		return arena_printf(a, "%s continues from the copy, unless that is old", who);
+		return arena_printf(a,
+				    "%s continues from the copy, unless the copy is too "
+				    "old",
+				    who);
 	if (is_home && v->stored.former)
 		return arena_printf(a, "%s may continue from a former copy: see 'swarmbox health'",
 				    who);

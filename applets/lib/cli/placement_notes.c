@@ -37,8 +37,9 @@ int placement_notes_is_needed(const struct objects *all, const char *node_id)
 static void warn_of_lost_need(struct cli *cli, const char *name, const struct json *placement)
 {
 	cli_printf(cli, CLI_ERR,
-		   "warning: service %s has \"%s\": check that this works on its next host\n", name,
-		   json_text(cli->arena, placement, "HostNeed"));
+		   "warning: service %s has \"%s\", which depends on the host: check that it works "
+		   "on its next host\n",
+		   name, json_text(cli->arena, placement, "HostNeed"));
 }
 
 void placement_notes_warn_lifted(struct cli *cli, const struct objects *all, const char *node_id,
@@ -64,8 +65,10 @@ static void warn_of_move(struct cli *cli, const char *name, const struct json *w
 	const char *left = json_text(a, is, "LeftBehind");
 
 	if (*left && !*json_text(a, was, "LeftBehind"))
-		cli_printf(cli, CLI_ERR, "warning: service %s cannot follow, and waits: %s\n", name,
-			   left);
+		cli_printf(cli, CLI_ERR,
+			   "warning: service %s cannot follow the services whose "
+			   "host it must share, and waits: %s\n",
+			   name, left);
 	else if (needed.len && !strings_have(told, name) &&
 		 !slice_is(needed, json_text(a, is, "NeededNodeID")))
 		warn_of_lost_need(cli, name, was);

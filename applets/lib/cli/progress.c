@@ -97,8 +97,8 @@ static int progress_reason(const struct progress *p, struct errmsg *why)
 	else if (has_own_reason(p))
 		errmsg_set(why, 0, "%s", p->message);
 	else if (is_watched(p))
-		errmsg_set(why, 0, "waiting: the manager watches whether the new tasks keep "
-			"running, before it continues");
+		errmsg_set(why, 0, "waiting: the manager checks that the new tasks keep running "
+			"before it continues");
 	else
 		return 0;
 	return 1;
@@ -369,13 +369,14 @@ static void tell_of_end(struct waits *w, struct wait *s)
 	if (s->last.ports[REFUSAL_EXCUSED] && (!w->quiet || w->goal->project) &&
 	    (w->goal->awaits_ports || s->last.update != UPDATE_NONE)) {
 		erase_lines(w);
-		cli_printf(w->cli, CLI_ERR, "warning: %s: %s (not awaited: the former version "
-			   "refused there, too)\n", s->service, s->last.refusal);
+		cli_printf(w->cli, CLI_ERR, "warning: %s: %s (not waiting for it: the previous "
+			   "version also refused connections "
+			   "there)\n", s->service, s->last.refusal);
 	}
 	if (s->last.deferred && !w->quiet) {
 		erase_lines(w);
-		cli_printf(w->cli, CLI_ERR, "%s: an autonomous node is absent, and follows when it "
-			   "returns\n", s->service);
+		cli_printf(w->cli, CLI_ERR, "%s: an autonomous node is absent, and is updated when "
+			   "it returns\n", s->service);
 	}
 	if (w->quiet || !w->cli->err_is_tty || !s->shown)
 		return;
@@ -420,8 +421,8 @@ static void stop_waiting(struct waits *w, struct wait *s, const char *why)
 		next = "the container keeps running, and the update continues if it recovers; "
 			"'up --force-recreate' replaces it";
 	if (s->last.ports[REFUSAL_OVERDUE])
-		next = "listen at that port of 0.0.0.0, or correct the route's label for the port; "
-			"swarmbox.probes=off in deploy.labels ends this check";
+		next = "listen on that port of 0.0.0.0, or correct the route's label for the "
+			"port; swarmbox.probes=off in deploy.labels disables this check";
 	s->has_failed = 1;
 	end_wait(w, s);
 	if (strings_have(&w->goal->optional, s->service)) {
@@ -469,7 +470,7 @@ static void note_progress(struct waits *w, struct wait *s, const struct progress
 	if (now->update == UPDATE_UPDATING && *now->refusal && *now->error)
 		errmsg_set(&s->overdue, 0, "%s", now->refusal);
 	if (now->update == UPDATE_UPDATING && now->deadline_ms)
-		errmsg_set(&s->overdue, 0, "it has not got ready within its deadline%s%s",
+		errmsg_set(&s->overdue, 0, "it did not become ready within its deadline%s%s",
 			   *now->error ? ": " : "", now->error);
 	s->last = *now;
 	if (!s->shown && !now->desired)

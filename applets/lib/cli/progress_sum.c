@@ -36,7 +36,7 @@ static const char *explain_last_attempt(const struct service *s)
 	if (policy && policy->condition == RESTART_NONE)
 		return "its restart condition is \"none\"";
 	return policy && policy->max_attempts ? "its restart attempts are used up" :
-						"it has no successor";
+						"no task replaces it";
 }
 
 /* Records the slot's error. The last failure takes precedence over a reason for waiting. A

@@ -90,7 +90,7 @@ static int read_helper_answer(struct arena *a, int status, struct slice text,
 		return errmsg_set(msg, ERR_IO, "%.200s", text.len && text.data[0] != '{' ?
 				  arena_str(a, slice_cut(&text, '\n')) : "it has failed");
 	if (json_parse(a, text, &root, NULL) < 0 || !json_get(root, "Secret"))
-		return errmsg_set(msg, ERR_INVALID, "its answer is no login");
+		return errmsg_set(msg, ERR_INVALID, "its answer contains no login");
 	login->user = json_string(json_get(root, "Username"));
 	login->password = json_string(json_get(root, "Secret"));
 	if (slice_is(login->user, HELPER_TOKEN_USER))
@@ -342,8 +342,8 @@ void registry_auth_warn(struct cli *cli, struct strings images)
 			continue;
 		doubled = strings_with(cli->arena, &doubled, s.host);
 		cli_printf(cli, CLI_ERR, "warning: --with-registry-auth sends Docker's login for "
-			   "%s, and Podman has another: for that one, run 'docker logout %s', and "
-			   "deploy again\n", s.host, s.host);
+			   "%s, but Podman has a different one: to send Podman's, run "
+			   "'docker logout %s', and deploy again\n", s.host, s.host);
 	}
 	for (uint32_t i = 0; i < lacking.count; i++) {
 		const struct auth_subject s = auth_file_subject(cli->arena, lacking.items[i]);

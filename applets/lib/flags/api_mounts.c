@@ -82,8 +82,8 @@ static int check_socket_spelling(const struct labels *labels, struct errmsg *msg
 		    (is_ours && (key_has(l->key, "sock") || key_has(l->key, "only") ||
 				 settings_resembles(slice_of(l->value), "read-only"))))
 			return errmsg_set(msg, ERR_INVALID,
-					  "unknown label %.64s: the socket could write: give the "
-					  "container " SOCKET_LABEL "=read-only, or =full",
+					  "unknown label %.64s: the socket would allow changes: "
+					  "give the container " SOCKET_LABEL "=read-only, or =full",
 					  l->key);
 	}
 	return 0;
@@ -110,7 +110,7 @@ int api_mounts_check(struct arena *a, const struct service_spec *spec, struct er
 		if (is_sockets_folder(a, source))
 			return errmsg_set(msg, ERR_INVALID,
 					  "label " SOCKET_LABEL ": the bind of %s contains a "
-					  "socket that can write: remove that bind",
+					  "socket that allows changes: remove that bind",
 					  source);
 	}
 	if (api_mounts_exist(c))

@@ -166,7 +166,7 @@ int mounts_parse_flag(struct arena *a, const char *text, struct mount *out, stru
 	}
 	if (err == 0 && d.type == MOUNT_BIND && d.source && d.source[0] != '/')
 		err = errmsg_set(msg, ERR_INVALID,
-			"the source of a bind mount is an absolute path");
+			"the source of a bind mount must be an absolute path");
 	if (err == 0)
 		err = mounts_finish(a, &d, out, msg);
 	return err < 0 ? errmsg_prefix(msg, err, "\"%.*s\"", SLICE_SHOWN(slice_of(text))) : 0;

@@ -500,58 +500,65 @@ struct needs_row {
 /* If a key has no rows for its own mapping, its class applies to everything below it. */
 static const struct needs_row needs_rows[] = {
 	NEEDS_ROW("", "network_mode networks", BY_VALUE, judge_networks,
-		  "`host`, and a local bridge of the manager, need the host for all replicas. "
-		  "`service:NAME` makes a group, whose members share their needs of the host."),
+		  "With `host` or a local bridge of the manager, all replicas stay on the host. "
+		  "`service:NAME` makes the service a sidecar; if it or its main container depends "
+		  "on the host, both do."),
 	NEEDS_ROW("networks.*", "ipv4_address ipv6_address", BY_VALUE, NULL,
-		  "Needs as neighbours the services in the host's network, of each project that "
-		  "uses this network."),
-	NEEDS_ROW("", "ports", BY_VALUE, judge_ports, "`mode: host` needs the host."),
+		  "The service must run on the same host as the services with `network_mode: "
+		  "host`, of each project that uses this network."),
+	NEEDS_ROW("", "ports", BY_VALUE, judge_ports, "`mode: host` depends on the host."),
 	NEEDS_ROW("ports", "mode", BY_VALUE, NULL, ""),
 	NEEDS_ROW("", "extra_hosts", BY_VALUE, judge_extra_hosts,
-		  "An *address of the host* needs the host: a link-local one, "
-		  "the gateway of one of the project's networks or of an engine's bridge, such as "
-		  "`172.18.0.1`, {DEFAULT_GATEWAYS}, {NAMES_OF_HOST}. The loopback is one only for "
-		  "logs and volumes, which the engine connects."),
-	NEEDS_ROW("", "dns", BY_VALUE, judge_dns, "An address of the host needs the host."),
+		  "An *address of the host* depends on the host: a link-local address, the gateway "
+		  "of one of the project's networks or of an engine's bridge, such as "
+		  "`172.18.0.1`, {DEFAULT_GATEWAYS}, {NAMES_OF_HOST}. The loopback address counts "
+		  "only for logs and volumes, which the engine connects."),
+	NEEDS_ROW("", "dns", BY_VALUE, judge_dns, "An address of the host depends on the host."),
 	NEEDS_ROW("", "command entrypoint env_file environment", BY_VALUE, judge_program,
-		  "{DEFAULT_GATEWAYS} need the host, except as a subnet. Further addresses of "
-		  "the host do so if they are numeric and have a port."),
+		  "{DEFAULT_GATEWAYS} depend on the host, except as a subnet. Other addresses of "
+		  "the host count only if they are numeric and have a port."),
 	NEEDS_ROW("", "logging", BY_VALUE, judge_logging,
-		  "The drivers {LOCAL_LOGS} need nothing. Others need the host, unless one of "
-		  "{REMOTE_LOGS} names another machine, and no option names a file."),
+		  "The drivers {LOCAL_LOGS} work on any host. Other drivers depend on the host, "
+		  "unless one of {REMOTE_LOGS} points to another machine and no option points to a "
+		  "file."),
 	NEEDS_ROW("logging", "driver options", BY_VALUE, NULL, ""),
 	NEEDS_ROW("", "volumes", BY_VALUE, judge_mounts,
-		  "A named volume, and a folder that the swarm keeps, are data. Each other bind "
-		  "needs the host. Binds of one path, or of a path within another, are neighbours, "
-		  "except a read-only `/` and {UNSHARED_PATHS}. `/dev/shm` counts as `ipc: host`."),
+		  "A named volume, and a folder that the swarm keeps, are data. Any other bind "
+		  "depends on the host. Services that bind the same path, or nested paths, must "
+		  "run on the same host, except for a read-only `/` and {UNSHARED_PATHS}. "
+		  "`/dev/shm` counts as `ipc: host`."),
 	NEEDS_ROW("volumes", "read_only source type", BY_VALUE, NULL,
-		  "Nothing is needed by a tmpfs, by files that travel, and by {HARMLESS_PATHS}. "
-		  "An engine's socket and {ENGINE_PATHS} move only with their project. With "
-		  "`swarmbox.volume.keep=false`, other mounts need nothing."),
+		  "A tmpfs, files that are copied to the nodes, and {HARMLESS_PATHS} work on any "
+		  "host. An engine's socket and {ENGINE_PATHS} move only with their project. With "
+		  "`swarmbox.volume.keep=false`, other mounts do not depend on the host."),
 	NEEDS_ROW("/volumes", "driver driver_opts", BY_VALUE, NULL,
-		  "Plugins and the types {REMOTE_TYPES} need nothing, unless they have an address "
-		  "of the host. A path as `device` or `mountpoint` counts as a bind. Services that "
-		  "share another type are neighbours, and need the host unless it is `tmpfs`. "
-		  "So it is with a plugin whose name contains one of {LOCAL_PLUGINS}."),
+		  "Plugins and the types {REMOTE_TYPES} work on any host, unless they use an "
+		  "address of the host. A path as `device` or `mountpoint` counts as a bind. "
+		  "Services that share a volume of another type must run on the same host, and "
+		  "depend on that host unless the type is `tmpfs`. The same applies to a plugin "
+		  "whose name contains one of {LOCAL_PLUGINS}."),
 	NEEDS_ROW("", "security_opt", BY_VALUE, judge_options,
-		  "An AppArmor profile of your own needs the host."),
+		  "An AppArmor profile of your own depends on the host."),
 	NEEDS_ROW("", "labels label_file", BY_VALUE, judge_options,
 		  "A label `swarmbox.run.*` counts as its key."),
 	NEEDS_ROW("", "post_start pre_start pre_stop", BY_VALUE, judge_hooks,
-		  "`privileged` needs the host. The keys of a `pre_start` step count like the "
+		  "`privileged` depends on the host. The keys of a `pre_start` step count like the "
 		  "service's."),
 	NEEDS_ROW(
 		"",
 		"cgroup cgroup_parent cpu_rt_period cpu_rt_runtime cpuset device_cgroup_rules pid "
 		"privileged storage_opt userns_mode uts",
-		HOST, judge_options, "Except for `false`, `private` and a group."),
+		HOST, judge_options,
+		"Except for `false`, `private`, and a value that makes the "
+		"service a sidecar."),
 	NEEDS_ROW(
 		"blkio_config",
 		"device_read_bps device_read_iops device_write_bps device_write_iops weight_device",
 		HOST, judge_options, "They name a disk."),
 	NEEDS_ROW("swarmbox.run", "cpuset_mems", HOST, judge_options, ""),
 	NEEDS_ROW("", "ipc volumes_from", NEIGHBOURS, judge_options,
-		  "All services with `ipc: host` are neighbours. A service's name makes a group."),
+		  "All services with `ipc: host` must run on the same host. A service's name makes "
+		  "this service its sidecar."),
 	NEEDS_ROW("", "devices gpus platform runtime", NOTHING, NULL,
 		  "The service runs only on nodes that have them."),
 	NEEDS_ROW("",

@@ -12,7 +12,7 @@ int profile_option(struct arena *a, const char *path, struct slice content, cons
 	if (json_parse(a, content, &root, msg) < 0)
 		return errmsg_prefix(msg, ERR_INVALID, "the seccomp profile %s", path);
 	if (json_type(root) != JSON_OBJECT)
-		return errmsg_set(msg, ERR_INVALID, "the seccomp profile %s is no JSON object",
+		return errmsg_set(msg, ERR_INVALID, "the seccomp profile %s is not a JSON object",
 				  path);
 	buf_init(&text, JSON_TEXT_MAX);
 	buf_add_str(&text, "seccomp=");

@@ -112,7 +112,7 @@ int archive_index_parse(struct arena *a, struct slice text, struct archive_index
 	if (format != ARCHIVE_FORMAT)
 		return errmsg_set(msg, ERR_UNSUPPORTED,
 				  "the archive has format %ju, and this swarmbox reads format %d: "
-				  "upgrade it",
+				  "upgrade swarmbox",
 				  format, ARCHIVE_FORMAT);
 	if (model_decode(a, &archive_index_table, MODEL_API, root, out, msg) < 0)
 		return errmsg_prefix(msg, ERR_CORRUPT, "its index cannot be read");

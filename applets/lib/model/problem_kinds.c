@@ -16,7 +16,7 @@
 	"Open UDP port 2377 on both and between the hosts (with ufw: ufw allow 2377/udp). Rules " \
 	"of your own in nftables must also accept 4790/udp from the interface swarmbox0"
 #define MAY_BE_FILTERED \
-	"A firewall rule on one of both may drop the packets: see 'nft list ruleset', " \
+	"A firewall rule on either host may drop the packets: see 'nft list ruleset', " \
 	"'iptables -vnL'"
 #define DNS_MAY_BE_FILTERED \
 	"If that host has a firewall, allow port 53 from its interfaces sb-*. Otherwise see " \
@@ -42,8 +42,8 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		ONLY_IN_DOCTOR },
 	[PROBLEM_FOLDER] = { "folder", SEVERITY_WARNING, HITS_NOTHING,
 		"it cannot write to $1",
-		"Name other folders: --data-dir on a disk, --run-dir in a tmpfs. All else may "
-		"be read-only"
+		"Choose other folders: --data-dir on a disk, --run-dir in a tmpfs. Everything else "
+		"may be read-only"
 		ONLY_IN_DOCTOR },
 	[PROBLEM_FULL] = { "full", SEVERITY_WARNING, HITS_TASKS,
 		"it has only $1",
@@ -100,7 +100,8 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"Mount it without noexec. Only 'swarmbox upgrade' needs that"
 		ONLY_IN_DOCTOR },
 	[PROBLEM_RUN_ON_DISK] = { "run_on_disk", SEVERITY_WARNING, HITS_NOTHING,
-		"it refuses secrets and sent files, because $1 is on a disk",
+		"it refuses secrets and the files that are copied to nodes, because $1 is on a "
+		"disk",
 		"Mount a tmpfs there on the host, then restart the daemon. 'swarmbox logs' says "
 		"why it could not mount one itself"
 		ONLY_IN_DOCTOR },
@@ -139,7 +140,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		     "because the leader's clock is or was ahead.") },
 	[PROBLEM_OLDER_SWARM] = { "older_swarm", SEVERITY_WARNING, HITS_NOTHING,
 		"the swarm is too old for its swarmbox, so it only keeps its containers running",
-		"Install that version on all managers, and hold no level"
+		"Install this node's version on all managers, and do not use --hold-level"
 		WHEN("The swarm is [too old](nodes.md#a-node-that-is-too-old) for this node's "
 		     "version.") },
 	[PROBLEM_ENGINE] = { "engine", SEVERITY_WARNING, HITS_TASKS,
@@ -148,7 +149,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		ONLY_IN_DOCTOR },
 	[PROBLEM_ENGINE_WARNING] = { "engine_warning", SEVERITY_NOTICE, HITS_SERVICE,
 		"its engine warns about the containers of service $1: $2",
-		"They run all the same. Change that setting of the service, or the host"
+		"The containers still run. Change that setting of the service, or the host"
 		WHEN("The engine has warned about a setting of a service's containers.") },
 	[PROBLEM_HELPER] = { "helper", SEVERITY_WARNING, HITS_PROCESS,
 		"its process $1 keeps ending ($2)",
@@ -179,7 +180,8 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		     "system](mounts.md#fuse-and-mount-propagation) that copies and backups "
 		     "omit.") },
 	[PROBLEM_MOUNTED_DATA] = { "mount-unsaved", SEVERITY_WARNING, HITS_FOLDER,
-		"a service writes to $1, but copies and backups omit that mount as a container's",
+		"a service writes to $1, but copies and backups omit it, because a container has "
+		"mounted it",
 		GUEST_ADVICE ". Else add :ro, or name the target in swarmbox.backup.exclude"
 		WHEN("A service writes to a file system that a container has mounted, which "
 		     "copies and backups omit.") },
@@ -192,12 +194,12 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"Run 'swarmbox compose up -d' in the project's folder"
 		WHEN("A file has changed, but a task still reads an older copy of it.") },
 	[PROBLEM_UNSAVED] = { "assignments-unsaved", SEVERITY_WARNING, HITS_TASKS,
-		"it cannot update its stored assignments: $2",
+		"it cannot update the stored list of its tasks: $2",
 		"Repair its disk, or make room there. Until then it needs a manager after a boot"
 		WHEN("An autonomous node cannot store its tasks, so it needs a manager after a "
 		     "reboot.") },
 	[PROBLEM_UNRECALLED] = { "assignments-damaged", SEVERITY_CRITICAL, HITS_TASKS,
-		"it cannot read its stored assignments, and waits for a manager: $2",
+		"it cannot read the stored list of its tasks, and waits for a manager: $2",
 		"Connect it to a manager, and check its disk"
 		WHEN("An autonomous node cannot read its stored tasks, and waits for a "
 		     "manager.") },
@@ -222,12 +224,12 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_OOM] = { "oom", SEVERITY_WARNING, HITS_SERVICE,
 		"its kernel has killed a process of service $1 for lack of memory",
 		"Raise the service's limit (mem_limit, or --limit-memory), or free memory on the "
-		"host. This warning ends with another limit, or an hour after the last kill"
+		"host. This warning ends when the limit changes, or an hour after the last kill"
 		WHEN("The kernel has killed a task's process for lack of memory in the last "
 		     "hour (with Podman, only the main process counts).") },
 	[PROBLEM_RENAMED] = { "renamed", SEVERITY_WARNING, HITS_TASKS,
-		"its host's name has changed from $2 to $1, which the node takes at the daemon's "
-		"next start",
+		"its host's name has changed from $2 to $1, and the node gets the new name when "
+		"the daemon restarts",
 		"A constraint node.hostname==$2 then stops its tasks. Give the host its former "
 		"name, or change such constraints and restart swarmbox there"
 		WHEN("The host's name is no longer the node's name.") },
@@ -292,7 +294,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_PORT_ADDRESS] = { "port_address", SEVERITY_WARNING, HITS_ADDRESS,
 		"no running node has the address $1, so $2 is open nowhere",
 		"Start the VPN or the node with that address, or correct it. If a router or the "
-		"cloud translates it, name the host's own address"
+		"cloud translates it, use the host's own address"
 		WHEN("No running node has the address of a published port or a route.") },
 	[PROBLEM_SUBNET] = { "subnet", SEVERITY_WARNING, HITS_NETWORK,
 		"the subnet of network $1 overlaps its route to $2",
@@ -306,7 +308,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"to $1 lookup main priority 100' there"
 		WHEN("The host's routes send the tasks' packets elsewhere, usually into a VPN.") },
 	[PROBLEM_NETWORK_MTU] = { "network_mtu", SEVERITY_WARNING, HITS_NETWORK,
-		"the MTU of network $1 is too large for the way to other nodes ($2), so large "
+		"the MTU of network $1 is too large for the path to other nodes ($2), so large "
 		"packets get lost",
 		"A node creates a network again when no container uses it. Run 'swarmbox node "
 		"update --availability drain' for one such node at a time, and make it active when "
@@ -364,7 +366,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		WHEN("The kernel has neither WireGuard nor `/dev/net/tun`, so the node cannot "
 		     "encrypt.") },
 	[PROBLEM_TUNNEL_RIGHTS] = { "tunnel-rights", SEVERITY_CRITICAL, HITS_ENCRYPTED,
-		"it lacks a right for encrypted networks ($2)",
+		"it lacks a privilege for encrypted networks ($2)",
 		"Give swarmbox CAP_NET_ADMIN, and access to /dev/net/tun unless the kernel has "
 		"WireGuard. In a container: --cap-add NET_ADMIN --device /dev/net/tun"
 		WHEN("swarmbox lacks a capability or a device that encrypted networks need.") },
@@ -402,7 +404,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		HITS_CERTIFICATE,
 		"the certificate $1 cannot be loaded: $2",
 		"Give it the chain and its key in PEM, with 'swarmbox secret rotate'. Until then "
-		"lb shows the last good certificate, if it has had any"
+		"lb serves the last working certificate, if it had one"
 		WHEN("A route's certificate cannot be loaded.") },
 	[PROBLEM_CERTIFICATE_ENDING] = { "certificate_expiring", SEVERITY_WARNING, HITS_CERTIFICATE,
 		"the certificate $1 expires at $2",
@@ -466,8 +468,8 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		ONLY_IN_DOCTOR },
 	[PROBLEM_PORT_UNREACHED] = { "port_unreached", SEVERITY_WARNING, HITS_PORT,
 		"at $1 it cannot reach $2",
-		"A firewall may drop them there, on the way, or on a task's node: see 'nft list "
-		"ruleset', 'iptables -vnL'. If that is wanted, give the service the label "
+		"A firewall may drop the packets there, on the way, or on a task's node: see 'nft "
+		"list ruleset', 'iptables -vnL'. If that is intended, give the service the label "
 		"swarmbox.probes=off"
 		WHEN("The node cannot reach a published TCP port on another node, or a task "
 		     "behind that port.") },
@@ -493,7 +495,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		WHEN("`dns` on a node does not answer the tasks in a network.") },
 	[PROBLEM_NOT_LISTENING] = { "not_listening", SEVERITY_NOTICE, HITS_SERVICE,
 		"the tasks of service $1 refuse connections to their port $2",
-		"Publish or route the port at which the program listens, and let it listen at "
+		"Publish or route the port on which the program listens, and make it listen on "
 		"0.0.0.0"
 		WHEN("All tasks of a service refuse connections. This becomes a warning after "
 		     "`swarmbox.alert-after`.") },

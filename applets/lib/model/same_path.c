@@ -101,8 +101,8 @@ int same_path_explain(int err, const char *path, const char *option, struct errm
 				  path, option);
 	if (without_host_prefix(path) != path)
 		return errmsg_set(msg, err,
-				  "%s is another path to the engine than to swarmbox's container: "
-				  "run that container with '%s', and use %s",
+				  "%s means different paths to the engine and to swarmbox's "
+				  "container: run that container with '%s', and use %s",
 				  path, option, without_host_prefix(path));
 	return errmsg_set(
 		msg, err,

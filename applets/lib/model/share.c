@@ -117,7 +117,9 @@ int share_check(struct arena *a, const struct service_spec *spec, struct errmsg 
 
 		if ((s->kind == SHARE_PID || s->kind == SHARE_IPC) &&
 		    run_get(a, &c->labels, s->kind == SHARE_PID ? RUN_PID : RUN_IPC).count)
-			return errmsg_set(msg, ERR_INVALID, "label %s excludes the option --%s",
+			return errmsg_set(msg, ERR_INVALID,
+					  "label %s cannot be combined with the "
+					  "option --%s",
 					  share_labels[s->kind],
 					  s->kind == SHARE_PID ? "pid" : "ipc");
 		if (!name_is_valid(slice_of(s->owner)))

@@ -14,7 +14,7 @@ enum { SQLITE_FILE_HEAD_BYTES = 20 };
 
 /* The end of a message that begins with the file's path, or with "it". */
 #define SQLITE_FILE_HAS_WAL \
-	"is an SQLite database whose WAL lies outside the bind, so it cannot be saved " \
+	"is an SQLite database whose WAL is outside the bind, so it cannot be saved " \
 	"consistently: bind the database's folder instead"
 
 /* Returns true for a database in WAL mode. head: the beginning of the file, of any length. */

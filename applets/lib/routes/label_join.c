@@ -306,7 +306,8 @@ static int judge_own_route(const struct label_join *j, const char *prefix, const
 
 	if (j->has_closed_routers && may_replace_closed_router(j, text)) {
 		add_joined_note(j, arena_printf(j->arena,
-						"route %.*s is closed with Traefik's routers",
+						"route %.*s is closed, because lb refuses "
+						"Traefik's routers",
 						SLICE_ARGS(name)));
 		return 0;
 	}
@@ -316,14 +317,14 @@ static int judge_own_route(const struct label_join *j, const char *prefix, const
 	    strstr(text, "\npassthrough") || strstr(text, "\nexact-path=") ||
 	    strstr(text, "\nwhen=") || (path.len > 1 && !slice_is(path, "/*"))) {
 		add_joined_note(j, arena_printf(j->arena,
-						"route %.*s has the guards of Traefik's routers "
-						"only at their hosts and paths",
+						"route %.*s has the access rules of Traefik's "
+						"routers only at their hosts and paths",
 						SLICE_ARGS(name)));
 		return 1;
 	}
 	errmsg_set(&j->out->refusal, 0,
-		   "route %.*s would bypass the guards of Traefik's routers: "
-		   "give it a host, or protection",
+		   "route %.*s would bypass the access rules of Traefik's routers: give it a host, "
+		   "or an access rule of its own",
 		   SLICE_ARGS(name));
 	return 0;
 }
@@ -547,8 +548,8 @@ static int guard_own_route(const struct label_join *j, const char **text)
 		if (!j->out->shadowed && find_text_setting(*text, "host").data)
 			j->out->shadowed = arena_printf(
 				j->arena,
-				"route %.*s gets no request that the guards of %.*s may deny: "
-				"use one kind of labels for their host",
+				"route %.*s gets no request that the access rules of %.*s may "
+				"deny: use only one kind of labels for their host",
 				SLICE_ARGS(name), SLICE_ARGS(other));
 		if (is_passthrough_for_host(*text))
 			return 0;

@@ -220,7 +220,8 @@ static void convert_own_labels(struct conversion *c, const char *prefix)
 			continue;
 		key = l->key + strlen(prefix);
 		if (http_list_has(SLICE("backend,name,mode"), key))
-			errmsg_set(&c->why, 0, "%s: the service itself determines that", key);
+			errmsg_set(&c->why, 0, "%s: cannot be set, because it comes from the "
+				"service", key);
 		else
 			(void)route_add(&c->text, slice_of(key), slice_of(l->value), &c->why);
 	}

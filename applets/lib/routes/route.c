@@ -74,7 +74,7 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	ROW("check", check, STRING, "tcp|/path", NULL, "Check the backends") \
 	ROW("check-interval", check_interval, DURATION, NULL, "2s", "Time for each check") \
 	ROW("hold", hold, DURATION, NULL, "30s in a swarm, else 0", \
-	    "Time for which clients wait after the last backend is lost") \
+	    "How long clients wait after the last backend is lost") \
 	ROW("error-page", error_page, STRING, "file", NULL, \
 	    "HTML page for the errors that lb answers itself; in a swarm, a config") \
 	ROW("backend-limit", backend_limit, COUNT, NULL, NULL, \
@@ -108,7 +108,7 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	ROW("basic-auth-users", basic_auth_users, LIST, "user:hash", NULL, \
 	    "Ask for a password of these users") \
 	ROW("basic-auth-realm", basic_auth_realm, STRING, "text", "swarmbox", \
-	    "The name in the browser's question") \
+	    "The name in the browser's login prompt") \
 	ROW("basic-auth-header", basic_auth_header, STRING, "name", NULL, \
 	    "Tell backends the user in this header") \
 	ROW("basic-auth-remove", basic_auth_remove, FLAG, NULL, NULL, \
@@ -116,17 +116,17 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	ROW("forward-auth", forward_auth, STRING, "url", NULL, \
 	    "Ask this server about each request") \
 	ROW("forward-auth-request-header", forward_auth_request_header, LIST, "name", NULL, \
-	    "Send it only these of the client's headers") \
+	    "Send that server only these client headers") \
 	ROW("forward-auth-response-header", forward_auth_response_header, LIST, "name", NULL, \
-	    "Give backends these of its headers") \
+	    "Pass these headers of that server's answer to backends") \
 	ROW("forward-auth-response-regex", forward_auth_response_regex, STRING, "regex", NULL, \
-	    "Give backends its headers with such names") \
+	    "Pass that server's matching headers to backends") \
 	ROW("forward-auth-cookie", forward_auth_cookie, LIST, "name", NULL, \
-	    "Give clients these of its cookies") \
+	    "Pass these cookies of that server to clients") \
 	ROW("forward-auth-ca", forward_auth_ca, STRING, "file", NULL, \
-	    "Authorities of its certificate, in PEM") \
+	    "Authorities of that server's certificate, in PEM") \
 	ROW("forward-auth-verify", forward_auth_verify, FLAG, NULL, "true", \
-	    "Check its certificate") \
+	    "Check that server's certificate") \
 	ROW("rate-limit", rate_limit, LIST, "limit", NULL, \
 	    "N[/PERIOD] [burst=N] [by=host or by=header:NAME]") \
 	ROW("body-limit", body_limit, SIZE, "size", NULL, "Maximum size of a request's body") \
@@ -149,13 +149,13 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	ROW("cors-origin-regex", cors_origin_regex, LIST, "regex", NULL, \
 	    "Pages from such origins may read responses") \
 	ROW("cors-method", cors_method, LIST, "name", "GET,HEAD,POST", \
-	    "They may use this method") \
-	ROW("cors-header", cors_header, LIST, "name", NULL, "They may send this header") \
-	ROW("cors-expose", cors_expose, LIST, "name", NULL, "They may read this header") \
+	    "Those pages may use this method") \
+	ROW("cors-header", cors_header, LIST, "name", NULL, "Those pages may send this header") \
+	ROW("cors-expose", cors_expose, LIST, "name", NULL, "Those pages may read this header") \
 	ROW("cors-credentials", cors_credentials, FLAG, NULL, NULL, \
-	    "They may send cookies and passwords") \
+	    "Those pages may send cookies and passwords") \
 	ROW("cors-max-age", cors_max_age, COUNT, NULL, NULL, \
-	    "Seconds for which browsers remember that") \
+	    "Seconds for which browsers cache these permissions") \
 	ROW("strip-prefix", strip_prefix, LIST, "prefix", NULL, \
 	    "Remove this prefix from the path") \
 	ROW("replace-path", replace_path, LIST, "rule", NULL, \

@@ -70,7 +70,7 @@ static const char *take_rate_limit(struct lb_route *r, struct slice text)
 		if (parse_limit_option(r, word, &l) < 0)
 			return wanted;
 	if (l.interval_us > INT64_MAX / 2 / l.burst)
-		return "a limit whose burst is ever refilled: lower the burst";
+		return "a limit whose burst can be refilled: lower the burst";
 	rules->limits = arena_grow(&r->arena, rules->limits, rules->limit_count, sizeof(l));
 	rules->limits[rules->limit_count++] = l;
 	return NULL;

@@ -12,7 +12,7 @@ lab_begin 2
 compose_on() { x "$1" env -C "$PWD" "PWD=$PWD" "${theirs:?}" --progress quiet "${@:2}"; }
 rows_on() { d "$1" run --rm -v "$2:/data" lab/box cat /data/rows; }
 is_listed() { sb 1 volume inspect "$1" | grep -q '"Empty": false'; }
-needs_yes() { has "$1 needs a yes" "${@:2}" && exits 1 "${@:2}" && is "" sb 1 service ls -q; }
+needs_yes() { has "$1 needs confirmation" "${@:2}" && exits 1 "${@:2}" && is "" sb 1 service ls -q; }
 with_volume() { project "$1" data:/data && echo "volumes: {data: {}}" >>compose.yml; }
 swarm() { sb 1 init --advertise-addr "$(address 1)" && join 2 --token "$(token 1 worker)" "$(address 1)"; }
 

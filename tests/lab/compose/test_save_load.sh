@@ -86,7 +86,7 @@ check "a terminal gets no archive" has 'is a terminal' eval \
 
 before=$(container 1 staging)
 is_unchanged() { is old read_all 1 staging && is "$before" container 1 staging; }
-check "a script needs --yes" refuses 'needs a yes' compose 1 staging load -i "$TAR"
+check "a script needs --yes" refuses 'needs confirmation' compose 1 staging load -i "$TAR"
 check "the database's passwords are named" has 'staging_db would get the users and passwords' \
 	eval 'compose 1 staging --dry-run load --exclude dumps/db -i "$TAR" 2>&1'
 head -c -3000 "$TAR" >cut.tar
@@ -164,7 +164,7 @@ check "a project has data on two hosts, in two slots and outside" eval '(cd wide
 check "a copy does not take its outside folder" eval 'refuses "shared data" compose 2 twin load -y -i wide.tar &&
 	has "is shared with project wide" cat "$LAB_TMP/said"'
 check "the original goes" eval 'compose 2 wide down -v && sb 2 volume rm /srv/outside && x 2 rm -r /srv/outside'
-check "a path outside the project needs a yes" refuses 'needs a yes' compose 2 twin load -i wide.tar
+check "a path outside the project needs a yes" refuses 'needs confirmation' compose 2 twin load -i wide.tar
 check "then the copy is created" compose 2 twin load -y -i wide.tar
 check "each service has its data" is $'near\nnear\none\ntwo' eval 'inside 2 twin_near "cat /data/note /outside/note"
 	inside 2 twin_far.1 "cat /data/note"; inside 2 twin_far.2 "cat /data/note"'

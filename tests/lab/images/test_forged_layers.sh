@@ -62,7 +62,7 @@ else
 fi
 for kind in plain gzip zstd bomb; do
 	case $kind in
-	zstd) why="has zstd, and no manager or registry has given its digest" ;;
+	zstd) why="is compressed with zstd, and no manager or registry has given its digest" ;;
 	bomb) why="unpacks from 10 MB to at least 10240 MB" ;;
 	*) why="has the wrong digest" ;;
 	esac

@@ -10,7 +10,7 @@ lab_begin 2
 
 in_task() { sb 1 service exec "$1" sh -c "$2"; }
 journal() { python3 -c "import sqlite3; sqlite3.connect('app.db').executescript('pragma journal_mode=$1; create table if not exists t(a)')"; }
-WAL='is an SQLite database whose WAL lies outside the bind'
+WAL='is an SQLite database whose WAL is outside the bind'
 PG=/var/lib/postgresql/data
 
 mkdir -p "$LAB_TMP"/{notes,shop/disk} && cd "$LAB_TMP/notes" || exit

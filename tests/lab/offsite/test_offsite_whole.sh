@@ -130,7 +130,7 @@ must "a last backup" offsite run
 cd "$LAB_TMP" && rm -r shop
 must "both hosts are wiped" eval 'host_clean 2 && host_clean 1 && restic_image 1'
 must "  the new host has its own log" write_log second
-check "a recovery asks before it takes the destination over" has 'needs a yes' said recover
+check "a recovery asks before it takes the destination over" has 'needs confirmation' said recover
 must "  with --yes, it waits for the other host" has 'swarmbox join --token' recover --yes
 must "  which joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 must "the recovery ends" has '^The data is back' sb 1 offsite recover

@@ -40,7 +40,7 @@ bind=--mount=type=bind,src=/var/run/docker.sock,dst=/var/run/docker.sock
 check "a wrong value is refused" fails 'neither full nor' sb 1 service create $label=ro $bind lab/box
 check "  and the wrong place" fails 'belongs to a container' sb 1 service create --label swarmbox.socket=read-only $bind lab/box
 check "  and no socket" fails 'has no socket' sb 1 service create $label=read-only lab/box
-check "  and the sockets' folder" fails 'can write' sb 1 service create $label=read-only $bind \
+check "  and the sockets' folder" fails 'socket that allows changes' sb 1 service create $label=read-only $bind \
 	--mount type=bind,src=/var/run/,dst=/host lab/box
 check "the host's users have no access" is 700 x 1 stat -c %a /run/swarmbox/read-only
 check "docker reads" has '_web.1.*iB' x 1 docker -H "unix://$root/a.sock" stats --no-stream

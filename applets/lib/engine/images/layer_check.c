@@ -118,7 +118,7 @@ static int check_unpacked_bytes(struct layer_check *c, struct slice bytes, struc
 					  c->layer->blob.size >> 20, layer_check_unpacked(c) >> 20);
 	}
 	if (event < 0 || looks_compressed(c->tar_head) || c->tar.offset - c->gap_at > GAP_MAX)
-		return errmsg_set(msg, ERR_CORRUPT, "is no valid tar archive");
+		return errmsg_set(msg, ERR_CORRUPT, "is not a valid tar archive");
 	return 0;
 }
 
@@ -179,7 +179,8 @@ int layer_check_next(struct layer_check *c, struct slice *in, struct errmsg *msg
 		c->packing = image_offer_packing(*in);
 	if (c->packing == IMAGE_ZSTD && !c->layer->trusted_digest)
 		return errmsg_set(msg, ERR_UNSUPPORTED,
-				  "has zstd, and no manager or registry has given its digest");
+				  "is compressed with zstd, and no manager or registry has given "
+				  "its digest");
 	if (unpack_next_bytes(c, in, &unpacked) < 0)
 		return errmsg_set(msg, ERR_CORRUPT, "is damaged");
 	const int err = check_unpacked_bytes(c, unpacked, msg);

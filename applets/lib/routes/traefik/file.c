@@ -138,7 +138,7 @@ static int check_file_sections(struct file_reader *r, const struct yaml *root)
 		is_known |= top->key.len && http_list_has(SLICE("http,tls,tcp,udp"), top->key.data);
 	return is_known ? 0 :
 			  errmsg_set(r->msg, ERR_INVALID,
-				     "%s has no section http or tls: take Traefik's dynamic "
+				     "%s has no section http or tls: use Traefik's dynamic "
 				     "configuration, in YAML",
 				     r->name);
 }

@@ -81,8 +81,8 @@ TEST(the_advice_after_machine_env_is_env_swarm_also_beside_an_idle_daemon)
 TEST(the_advice_says_that_only_docker_follows_its_variable)
 {
 	expect_advice((struct reader){ CLI_HOST_DEFAULT, "ssh://h", NULL, 1 }, ERR_NOT_FOUND,
-		      ": only docker follows $DOCKER_HOST: name the manager with -H or "
-		      "$SWARMBOX_HOST");
+		      ": swarmbox does not use $DOCKER_HOST: give the manager's address "
+		      "with -H or $SWARMBOX_HOST");
 }
 
 TEST(the_advice_for_a_silent_port_is_about_its_host)

@@ -284,8 +284,9 @@ TEST(a_named_file_comes_before_dockers_and_a_passed_over_login_is_named_once)
 	lay_logins(RUNTIME, "a.io", "stale");
 	registry_auth_warn(&fake.cli, (struct strings){ images, 2 });
 	CHECK_STR(buf_str(&fake.err),
-		  "warning: --with-registry-auth sends Docker's login for a.io, and Podman has "
-		  "another: for that one, run 'docker logout a.io', and deploy again\n");
+		  "warning: --with-registry-auth sends Docker's login for a.io, but Podman has "
+		  "a different one: to send Podman's, run 'docker logout a.io', and deploy "
+		  "again\n");
 	lay_variable("REGISTRY_AUTH_FILE", RUNTIME);
 	CHECK_STR(user_for("a.io/x"), "stale");
 	cli_fake_done(&fake);

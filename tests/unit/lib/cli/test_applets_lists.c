@@ -510,7 +510,7 @@ TEST(a_running_update_is_waited_for)
 
 	run_service_words(&f, "create x", answers);
 	CHECK_STR(buf_str(&f.err), "overall progress: 1 out of 1 tasks\n"
-		"waiting: the manager watches whether the new tasks keep running, before it "
+		"waiting: the manager checks that the new tasks keep running before it "
 		"continues\n");
 	CHECK_INT(f.waits, 1);
 	CHECK_INT(f.status, 0);
@@ -779,7 +779,7 @@ TEST(without_a_leader_a_list_shows_what_the_manager_knows)
 
 	run_words(&f, service_commands, "ps web", answers);
 	CHECK_STR(buf_str(&f.err), "WARNING: The swarm does not have a leader. A is off\n"
-		"This is what the manager here knows. It may be old:\n");
+		"The following comes from this manager alone, and may be out of date:\n");
 	CHECK(strstr(buf_str(&f.out), "web.1"));
 	CHECK_INT(f.status, 0);
 	cli_fake_done(&f);

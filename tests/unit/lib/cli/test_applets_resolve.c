@@ -80,7 +80,7 @@ TEST(a_credential_helpers_answer_is_a_token_nothing_or_an_error)
 		{ 1, "{\"Secret\":\"s\"}",
 		  "/root/.docker/config.json: docker-credential-x: it has failed" },
 		{ 0, "s3cret",
-		  "/root/.docker/config.json: docker-credential-x: its answer is no login" },
+		  "/root/.docker/config.json: docker-credential-x: its answer contains no login" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

@@ -28,7 +28,8 @@
 #define OTHER	    SERVICE("blog", "other", NEEDS("n1"))
 #define LIST	    "GET /services?placement=1"
 #define LIFTED \
-	"warning: service shop_app has \"key: a?b\": check that this works on its next host\n"
+	"warning: service shop_app has \"key: a?b\", which depends on the host: check that it " \
+	"works on its next host\n"
 #define NODE_H2 \
 	ALWAYS("GET /nodes/n2/", "[]"), \
 		ALWAYS("GET /nodes/n2", "{'ID':'n2','Status':{'State':'ready'}}"), \

@@ -191,7 +191,7 @@ TEST(a_layer_that_an_engine_would_decompress_further_is_refused_despite_its_diff
 		const struct slice tar = plain_entry('0', starts[i], "");
 
 		CHECK_INT(check_blob(gzip_of(tar), tar), ERR_CORRUPT);
-		CHECK_STR(why.text, "is no valid tar archive");
+		CHECK_STR(why.text, "is not a valid tar archive");
 	}
 }
 
@@ -284,7 +284,7 @@ TEST(a_layer_of_endless_zeros_is_refused_early)
 	for (int i = 0; i < 70; i++)
 		blob = join_bytes(blob, member);
 	CHECK_INT(check_blob(blob, SLICE("")), ERR_CORRUPT);
-	CHECK_STR(why.text, "is no valid tar archive");
+	CHECK_STR(why.text, "is not a valid tar archive");
 	CHECK(unpacked < 65 * (uint64_t)MB);
 }
 

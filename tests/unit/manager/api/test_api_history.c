@@ -129,7 +129,7 @@ TEST(a_misspelt_label_gets_no_socket_that_writes)
 	begin_with_history();
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
 		CHECK_INT(deploy_member("a", "", wrong[i]), 400);
-		CHECK(strstr(fake.body, "the socket could write"));
+		CHECK(strstr(fake.body, "the socket would allow changes"));
 	}
 	CHECK_INT(deploy_member("a", ",\"swarmbox-socket\":\"read-only\"", SOCKET_WITH("")), 400);
 	CHECK_INT(deploy_member("a", "", SOCKET_WITH("\"swarmbox.socket\":\"read-only\"")), 201);
