@@ -58,7 +58,10 @@ static struct daemon_config *find_socket_places(struct cli *cli)
 
 	standby_set_places(c, o->data_dir, o->run_dir, is_default ? NULL : cli->host);
 	if (!slice_has_prefix(slice_of(cli->host), "unix:///"))
-		(void)cli_fail(cli, "%s: this changes files of a host: run it there", cli->host);
+		(void)cli_fail(cli,
+			       "%s: this command changes files on the host, so run it on that "
+			       "host",
+			       cli->host);
 	else if (c->data_dir[0] != '/' || c->run_dir[0] != '/')
 		(void)cli_fail(cli, "--data-dir and --run-dir must be absolute paths");
 	else if (geteuid() != 0)
@@ -252,8 +255,11 @@ const struct command docker_socket_commands[] = {
 	SOCKET_COMMAND("off", "Give " DAEMON_DOCKER_SOCKET " back to the engine", run_socket_off),
 	SOCKET_COMMAND("on", "Answer at " DAEMON_DOCKER_SOCKET ", so that docker sees the swarm",
 		       run_socket_on),
-	SOCKET_COMMAND("resume", "Take that socket before the daemon runs (for the boot)",
+	SOCKET_COMMAND("resume", "Take over Docker's socket at boot, before the daemon runs",
 		       run_socket_resume),
-	SOCKET_COMMAND("status", "Say which program answers there", run_socket_status),
+	SOCKET_COMMAND("status",
+		       "Show which program answers at Docker's "
+		       "socket",
+		       run_socket_status),
 	{ .name = NULL },
 };

@@ -203,7 +203,8 @@ static int end_all_helpers(struct cli *cli)
 	if (geteuid() != 0 && access(c->run_dir, W_OK) < 0)
 		return cli_fail(cli, "this needs root, as the daemon does");
 	if (has_daemon(cli, c))
-		return cli_fail(cli, "the daemon runs, and would start them again: stop it first");
+		return cli_fail(cli, "the daemon is running, and would start these processes "
+				     "again: stop it first");
 	helper_process_end(c->run_dir, "standby");
 	for (int i = 0; i < HELPER_APPLETS; i++)
 		helper_process_end(c->run_dir, helper_process_applets[i]);
@@ -241,7 +242,7 @@ static const struct option standby_run_options[] = {
 
 const struct command standby_commands[] = {
 	{ .name = "end",
-	  .summary = "End the processes that have outlived a stopped daemon",
+	  .summary = "Stop the helper processes that remain after the daemon has stopped",
 	  .arguments = "",
 	  .options = standby_place_options,
 	  .size = sizeof(struct standby_options),

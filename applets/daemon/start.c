@@ -170,7 +170,7 @@ static int run_detached(struct daemon_config *c)
 static void tell_silence(int signal)
 {
 	static const char text[] = "waiting up to 60 s until this node is ready; 'swarmbox info' "
-		"names managers that do not answer\n";
+		"lists the managers that do not answer\n";
 
 	(void)signal;
 	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
@@ -417,18 +417,18 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 		return errmsg_set(msg, ERR_DENIED, "%s: permission denied: run this as root",
 				  c->data_dir);
 	if (!is_served && node_file_exists(c->data_dir) && (!*manager || o->foreground > 0))
-		return errmsg_set(msg, ERR_EXISTS, "this node is already part of a swarm: run it "
+		return errmsg_set(msg, ERR_EXISTS, "this node is already part of a swarm: start it "
 				  "with 'swarmbox manager', or start its service. Then "
-				  "'swarmbox join' repairs it, or 'swarmbox leave' removes it with "
-				  "its containers");
+				  "repair it with 'swarmbox join', or remove it and its "
+				  "containers with 'swarmbox leave'");
 	if (is_served && (o->data_dir || *c->tls_files || o->foreground > 0))
-		return errmsg_set(msg, ERR_IN_USE, "a daemon runs already, and answers at %s: stop "
-				  "it first, or omit --data-dir, --tls... and --foreground",
+		return errmsg_set(msg, ERR_IN_USE, "a daemon is already running at %s: stop it "
+				  "first, or omit --data-dir, --tls... and --foreground",
 				  c->api_path);
 	if (is_served && !*manager && would_skip_encryption(c, o, a))
-		return errmsg_set(msg, ERR_UNSUPPORTED, "the running daemon is of an older "
-				  "version, which would not encrypt the swarm: restart it with "
-				  "this version, as by 'systemctl restart swarmbox'");
+		return errmsg_set(msg, ERR_UNSUPPORTED, "the running daemon is an older version, "
+				  "which would not encrypt the swarm: restart it with this "
+				  "version, for example with 'systemctl restart swarmbox'");
 	if (*manager && address_check_manager(a, *manager, msg) < 0)
 		return errmsg_set(msg, ERR_INVALID, "HOST %s", arena_str(a, slice_of(msg->text)));
 	if (*manager && !o->token)

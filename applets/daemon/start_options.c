@@ -101,7 +101,7 @@ static const char *const init_system_names[INIT_SYSTEMS + 1] = {
 #define INIT_SYSTEM \
 	{ .name = "init", .kind = OPTION_CHOICE, .choices = init_system_names, \
 	  .placeholder = "systemd|openrc|procd", \
-	  .help = "The init system, if not the running one", \
+	  .help = "The init system to use (default: the running one)", \
 	  .offset = offsetof(struct start_options, init_system) }
 
 const struct option start_options_install[] = { INIT_SYSTEM, WHERE, { 0 } };
@@ -129,7 +129,7 @@ const struct command manager_commands[] = {
 
 /* The same daemon: the role comes from the node's certificate, and may change. */
 const struct command worker_commands[] = {
-	{ .name = "", .summary = "Run this node, whatever its role: as 'swarmbox manager'",
+	{ .name = "", .summary = "Run this node in any role; the same as 'swarmbox manager'",
 	  .arguments = "", .options = manager_options, .size = sizeof(struct start_options) },
 	{ 0 },
 };

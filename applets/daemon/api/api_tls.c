@@ -35,7 +35,7 @@ static int read_tls_files(const char *const *paths, struct site_config *site, st
 	}
 	if (err == 0 && web_trust_add(&trust, buf_slice(&pem[TLS_FILE_CA])) == 0)
 		err = errmsg_set(msg, ERR_INVALID,
-				 "--tlscacert: no authority's certificate in PEM");
+				 "--tlscacert: the file contains no CA certificate in PEM format");
 	if (err == 0 && site_cert_new(buf_slice(&pem[TLS_FILE_CERT]), buf_slice(&pem[TLS_FILE_KEY]),
 				      &site->cert, msg) < 0)
 		err = errmsg_prefix(msg, ERR_INVALID, "--tlscert and --tlskey");

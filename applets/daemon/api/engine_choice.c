@@ -92,16 +92,16 @@ int engine_choice_check(struct engine_choice *e, struct slice target, const char
 
 	if (same_file(text, c->api_path))
 		return errmsg_set(msg, ERR_INVALID,
-				  "--engine unix://%s: this is swarmbox's own socket: name the "
-				  "engine's",
+				  "--engine unix://%s: this is swarmbox's own socket: give the "
+				  "container engine's socket",
 				  text);
 	/* Refuse another engine, because the daemon would use its own --engine again at its next
 	 * start. */
 	if (c->engine_origin == ORIGIN_OPTION && strcmp(text, c->engine_path) != 0 &&
 	    !same_file(text, c->engine_path))
 		return errmsg_set(msg, ERR_IN_USE,
-				  "a daemon runs already, with --engine unix://%s: stop it first, "
-				  "or omit --engine",
+				  "a daemon is already running with --engine unix://%s: stop it "
+				  "first, or omit --engine",
 				  c->engine_path);
 	*path = text;
 	return 0;

@@ -127,8 +127,9 @@ static int lacks_named_address(void *context)
 static void tell_clone(struct own_session *s)
 {
 	s->config->node.error = "this host is a clone: another host runs the same node, so this "
-		"one runs no task. To make it a new node, run 'swarmbox leave', then 'join'; to "
-		"replace a lost original, only 'join'";
+		"one runs no task. To make it a new node, run 'swarmbox leave', "
+		"then 'swarmbox join'. If the original host is lost, run only "
+		"'swarmbox join'";
 	log_printf(LOG_ERROR, "%s", s->config->node.error);
 	daemon_tell(s->process, s->config->node.error);
 }

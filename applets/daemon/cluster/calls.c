@@ -158,10 +158,10 @@ int calls_check_restored(const struct daemon_config *c, struct errmsg *msg)
 	if (err == 0 && 2 * census.managers > all.count)
 		err = errmsg_set(
 			msg, ERR_IN_USE,
-			"the swarm of this backup still runs, as %u of its %u managers "
-			"answer, and a copy would take over its workers in their next "
-			"outage: stop those managers first, or rehearse where they are out "
-			"of reach",
+			"the swarm of this backup still runs (%u of its %u managers answer), and a "
+			"restored copy would take over its workers in their next outage. Stop "
+			"those managers first, or test the restore on a host that cannot reach "
+			"them",
 			census.managers, all.count);
 	identity_done(&trust);
 	datadir_close(&n.dir);

@@ -168,7 +168,8 @@ int links_start(struct links *l, struct errmsg *msg)
 	if (err != ERR_IN_USE)
 		return err;
 	return errmsg_set(msg, err, "%s: address in use: if Docker's own swarm mode is on, see "
-			  "'swarmbox import-swarm --help'; else 'ss -tlnp' names the program",
+			  "'swarmbox import-swarm --help'; otherwise find the program "
+			  "with 'ss -tlnp'",
 			  l->config->node.listen_addr);
 }
 

@@ -155,8 +155,9 @@ static void check_life(struct node_renewal *r)
 	    r->config->node.error)
 		return;
 	r->config->node.error = "this node's certificate has expired, or its clock is wrong. If "
-		"the clock is right, run here what 'swarmbox swarm join-token' prints on a "
-		"manager: the node keeps its containers and volumes";
+		"the clock is right, run 'swarmbox swarm join-token' on a manager, "
+		"and run the printed command here. The node keeps its containers "
+		"and volumes";
 	log_printf(LOG_ERROR, "%s", r->config->node.error);
 	daemon_tell(r->process, r->config->node.error);
 }

@@ -265,7 +265,8 @@ static const struct option host_doctor_options[] = {
 };
 
 const struct command doctor_commands[] = {
-	{ .name = "", .summary = "Say what this host lacks, and what to do (exit status 2)",
+	{ .name = "", .summary = "Check this host for problems, and show how to fix them (exit "
+				 "status 2)",
 	  .arguments = "", .options = host_doctor_options, .size = sizeof(struct doctor_options),
 	  .run = doctor_run, .alone = 1 },
 	{ .name = NULL },

@@ -250,8 +250,8 @@ static int check_reachable(const char *option, const char *given, struct ip addr
 				  "an address of this host", option, given);
 	if (is_passing_address(address))
 		return errmsg_set(msg, ERR_INVALID, "%s %s: it is link-local, temporary or not "
-				  "ready: give a lasting address, as 'ip -6 address show scope "
-				  "global primary' lists them", option, given);
+				  "ready: choose a permanent address from 'ip -6 address "
+				  "show scope global primary'", option, given);
 	return 0;
 }
 

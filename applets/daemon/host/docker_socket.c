@@ -117,7 +117,9 @@ static int take_docker_socket(const struct daemon_config *c, struct errmsg *msg)
 		return fail_docker_socket(msg);
 	}
 	if (!S_ISSOCK(found.st_mode) && !S_ISLNK(found.st_mode))
-		return errmsg_set(msg, ERR_EXISTS, DAEMON_DOCKER_SOCKET " is no socket: remove it");
+		return errmsg_set(msg, ERR_EXISTS,
+				  DAEMON_DOCKER_SOCKET " is not a socket: remove "
+						       "it");
 	if ((found.st_mode & 0777) == 0)
 		return 0; /* dockerd is about to set the group and the mode */
 	(void)unlink(DOCKER_SOCKET_NEXT); /* left by an interrupted attempt */

@@ -113,7 +113,8 @@ const char *tunnel_needs_obstacle(enum tunnel_lack lack)
 		return "it has no WireGuard, and may not open /dev/net/tun: run 'modprobe "
 		       "wireguard' there, or start its container with --device /dev/net/tun";
 	case TUNNEL_LACKS_PORT:
-		return "another program has its UDP port 2377: stop it ('ss -lnpu' names it)";
+		return "another program uses its UDP port 2377: find the program with 'ss -lnpu', "
+		       "and stop it";
 	}
 	return NULL;
 }

@@ -101,7 +101,9 @@ static int choose_init_system(struct installation *in, struct option_number name
 			"a container has no services: run it with --restart unless-stopped");
 	if (host && *host && !slice_has_prefix(slice_of(host), "unix://"))
 		return errmsg_set(&in->msg, ERR_INVALID,
-				  "%s: this changes files of a host: run it there", host);
+				  "%s: this command changes files on the host, so run it on that "
+				  "host",
+				  host);
 	if (geteuid() != 0)
 		return errmsg_set(&in->msg, ERR_DENIED, "this needs root, as the daemon does");
 	if (!named.given && booted == INIT_SYSTEMS)
@@ -219,7 +221,9 @@ static int write_host_file(struct installation *in, const char *path, struct sli
 
 	if (file_mkdirs(folder, 0755, &why) < 0 ||
 	    file_write(path, content, mode, FILE_DURABLE, &why) < 0)
-		return errmsg_set(&in->msg, ERR_IO, "%s: make that place writable, and repeat this",
+		return errmsg_set(&in->msg, ERR_IO,
+				  "%s: make that folder writable, and run this "
+				  "command again",
 				  why.text);
 	return 0;
 }
@@ -246,8 +250,8 @@ static int find_installed_binary(struct installation *in, struct slice own)
 	if (in->folder || !differing)
 		return in->folder ? 0 : ERR_NOT_FOUND;
 	return errmsg_set(&in->msg, ERR_EXISTS,
-			  "%s is another binary: run this command with it, or remove it; 'swarmbox "
-			  "upgrade' changes a node's version",
+			  "%s is a different binary: run this command with that binary, or remove "
+			  "it. To change a node's version, use 'swarmbox upgrade'",
 			  differing);
 }
 
@@ -356,7 +360,9 @@ static int start_own_service(struct cli *cli, struct installation *in)
 	/* The unit of `docker-socket on` names the binary that has written it. */
 	if (in->has_copied && docker_socket_is_wanted(&in->config))
 		cli_printf(cli, CLI_OUT,
-			   "Run '%s/swarmbox docker-socket on' again, for the boot.\n", in->folder);
+			   "Run '%s/swarmbox docker-socket on' again, so that this binary is used "
+			   "at boot.\n",
+			   in->folder);
 	return 0;
 }
 
@@ -432,7 +438,7 @@ const struct command daemon_commands[] = {
 	  .run = run_daemon_install,
 	  .alone = 1 },
 	{ .name = "uninstall",
-	  .summary = "Stop, disable and remove that service; containers keep running",
+	  .summary = "Stop, disable and remove the swarmbox service; containers keep running",
 	  .arguments = "",
 	  .options = start_options_uninstall,
 	  .size = sizeof(struct start_options),

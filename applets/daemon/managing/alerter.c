@@ -122,7 +122,7 @@ void alerter_follow(struct alerter *a, const struct settings *set, const char *a
 void alerter_try(struct alerter *a, uint64_t id)
 {
 	if (a->trial)
-		daemon_refuse(a->server, id, 409, "another trial alert is on its way: try again");
+		daemon_refuse(a->server, id, 409, "another test alert is being sent: try again");
 	else if (order_alerter(a, ALERTS_TRIAL))
 		a->trial = id;
 	else

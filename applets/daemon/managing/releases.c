@@ -196,8 +196,8 @@ static void take_registry_answer(struct release *r, const struct release_reply *
 	else
 		answer_release(r, 409,
 			       arena_printf(reply->arena,
-					    "the registry does not give %s (push it, or force the "
-					    "change if the nodes have it): %s",
+					    "cannot get %s from the registry (push it, or force "
+					    "the change if the nodes have it): %s",
 					    *r->images.items, reply->error));
 }
 

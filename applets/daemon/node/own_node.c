@@ -58,9 +58,10 @@ int own_node_load(struct own_node *n, struct errmsg *msg)
 		return err;
 	if (c->node.raft_id == 0)
 		return errmsg_set(msg, ERR_INVALID,
-				  "%s: restored from a backup: run 'swarmbox "
-				  "init --force-new-cluster' to make it the swarm's only manager; "
-				  "if others still run, move the folder away and join them instead",
+				  "%s: restored from a backup: run 'swarmbox init "
+				  "--force-new-cluster' to make this node the swarm's only "
+				  "manager. If other managers still run, move the folder away and "
+				  "join them instead",
 				  c->data_dir);
 	if (n->founder && c->node.begin == RAFT_JOIN)
 		c->node.begin = RAFT_FOUND;

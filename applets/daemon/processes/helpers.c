@@ -153,7 +153,7 @@ int helpers_docker_socket(struct helpers *h, bool is_wanted, struct errmsg *msg)
 				  "this needs a daemon on the host itself, not in a container");
 	if (docker_socket_is_wanted(h->config) != is_wanted)
 		return errmsg_set(msg, ERR_INVALID,
-				  "the daemon has another folder: add --data-dir %s",
+				  "the daemon uses another data folder: add --data-dir %s",
 				  h->config->data_dir);
 	return keep_api_socket(h, msg);
 }

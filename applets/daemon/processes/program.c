@@ -191,7 +191,8 @@ int program_check_data(const struct program *p, struct errmsg *msg)
 	if (!p->told.is_trial_boot || !p->node->is_manager || level >= LEVEL_OLDEST)
 		return 0;
 	return errmsg_set(msg, ERR_UNSUPPORTED, "the swarm has level %u, and this version needs "
-			  "level %u: 'swarmbox health' says what keeps the level down", level,
+			  "level %u: run 'swarmbox health' to see what keeps the "
+			  "level down", level,
 			  LEVEL_OLDEST);
 }
 
@@ -362,7 +363,7 @@ static int judge_trial(const struct program *p)
 
 	if (!fault)
 		return PASSED_STATUS;
-	log_printf(LOG_ERROR, "this version fails its trial: %s", fault);
+	log_printf(LOG_ERROR, "this version failed its test run: %s", fault);
 	daemon_tell(p->process, fault);
 	return 1;
 }

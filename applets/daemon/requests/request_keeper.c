@@ -155,7 +155,7 @@ void request_keeper_review(struct request_keeper *k)
 	/* The next review tries the spool again. */
 	k->is_spool_due = k->job.takes_spool;
 	k->job.sweeps = false;
-	(void)errmsg_set(&k->job.read_error, ERR_LIMIT, "the system gives the daemon no thread");
+	(void)errmsg_set(&k->job.read_error, ERR_LIMIT, "the daemon cannot start a thread");
 	tell_job_results(k);
 }
 

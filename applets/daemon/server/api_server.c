@@ -399,7 +399,8 @@ static enum taken route_head(struct server_connection *c, struct http_head *head
 		return SOMETHING;
 	}
 	if (is_over_ration(c)) {
-		errmsg_set(&msg, ERR_LIMIT, "this client has too many open requests: end some");
+		errmsg_set(&msg, ERR_LIMIT, "this client has too many open requests: close some of "
+			"them");
 		refuse_head(c, 503, &msg);
 		return SOMETHING;
 	}

@@ -21,7 +21,7 @@ write_without_first() {
 check "a config" create 1 saved
 check "a backup" save
 check "a rehearsal on another host" sb 4 restore --key-file "$KEY" "$FILE"
-check "  does not start beside the swarm" fails "still runs, as 3 of its 3 managers answer" \
+check "  does not start beside the swarm" fails "still runs .3 of its 3 managers answer" \
 	sb 4 init --force-new-cluster --advertise-addr "$("$LAB" ip 4):2377"
 check "  and stays a restored folder" fails "force-new-cluster" sb 4 manager --foreground=false
 check "  but starts out of its reach" eval '"$LAB" cut 4 && sb 4 init --force-new-cluster --advertise-addr "$("$LAB" ip 4):2377"'

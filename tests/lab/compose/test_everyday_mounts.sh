@@ -99,7 +99,7 @@ check "  which mounts them" is 'set set set' eval 'visit_forgotten | xargs'
 check "  and all is well" eventually 20 health
 check "a log folder with files goes" eval 'ours newlog stop && x 1 mv /var/log/shop /var/log/away'
 ours newlog start >/dev/null 2>&1
-check "  and health says so" eventually 30 has '/var/log/shop has had files' health
+check "  and health says so" eventually 30 has '/var/log/shop had files, but is now missing' health
 check "  and it is not created" x 1 test ! -e /var/log/shop
 check "  and returns" eval 'x 1 mv /var/log/away /var/log/shop && ours newlog up -d --wait'
 
@@ -158,7 +158,7 @@ check "a restore names the mount" has 'not restored.*a container has mounted /sr
 check "another project writes into a container's mount" alone db 'volumes: ["/srv/library/in ram/db:/db"]'
 check "  and health warns" eventually 30 has 'warning.*a service writes to /srv/library/in ram' health
 check "  and a backup fails" exits 1 offsite run
-check "  with that reason" has 'its data may lie in /srv/library/in ram' health
+check "  with that reason" has 'its data may be in /srv/library/in ram' health
 check "  until it declines backups" alone db 'labels: {swarmbox.backup: "off"}, volumes: ["/srv/library/in ram/db:/db"]'
 check "  which ends the warning" eventually 30 is 3 notices
 lab_end

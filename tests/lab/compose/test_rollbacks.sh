@@ -103,7 +103,7 @@ check "the first tag is deleted" d 1 rmi 127.0.0.1:9/app:1
 if d 1 version | grep -qi podman; then
 	check "  Podman cannot ask the registry" sb 1 stack rollback -d s
 else
-	check "  and no registry has it" fails 'does not give 127.0.0.1:9/app:1' sb 1 stack rollback s
+	check "  and no registry has it" fails 'cannot get 127.0.0.1:9/app:1.* from the registry' sb 1 stack rollback s
 	check "  so nothing has changed" is '1 2' column s Revision
 fi
 lab_end

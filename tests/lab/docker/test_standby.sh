@@ -107,7 +107,7 @@ x 1 sh -c "echo $("$LAB" ip 1) alias.test >>/etc/hosts"
 x 1 sh -c "echo $("$LAB" ip 2) h1.other.test >>/etc/hosts"
 for host in unix:///run/none.sock tcp://127.0.0.1:1 tcp://localhost tcp://H1:2376 ssh://root@h1 \
 	tcp://alias.test:2376/ ssh://root@h1:22/run/swarmbox/docker.sock; do
-	check "  also with -H $host" fails "the daemon runs" sb 1 standby end -H $host
+	check "  also with -H $host" fails "the daemon is running" sb 1 standby end -H $host
 done
 
 # ask_slowly SECONDS: a request that takes so long is under way. Its answer goes to $LAB_TMP/slow.
@@ -162,7 +162,7 @@ mv "$LAB_TMP/away" "$SWARMBOX"
 x 1 sh -c 'cd /run/swarmbox && rm daemon.alive && mkdir daemon.alive'
 check "with a new socket, and no place for its mark" start 1
 check "  the task is replaced" eventually 20 is_replaced
-check "  standby end still sees the daemon" fails "the daemon runs" sb 1 standby end
+check "  standby end still sees the daemon" fails "the daemon is running" sb 1 standby end
 check "leave" sb 1 leave --force
 check "  ends all helpers" eventually 10 not x 1 pgrep -f '^swarmbox (lb|dns|tunnel|standby) '
 lab_end

@@ -9,7 +9,7 @@
 restic_find
 lab_begin 0
 hosts_of classic || lab_end
-REFUSAL="the node's disk is almost full: the image needs [0-9]+ MB and may take [0-9]+ MB; make room on the disk of"
+REFUSAL="the node's disk is almost full: the image needs [0-9]+ MB, but only [0-9]+ MB are available; make room on the disk of"
 
 recover() { sb 1 offsite recover -y --key-file ../recovery.key --nodes 1 "$DESTINATION"; }
 

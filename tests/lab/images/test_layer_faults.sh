@@ -81,7 +81,7 @@ check "  runs, and is whole" eval 'serves 6 && is_whole 2'
 
 # ---- room ----
 
-lacks_room() { said "the $1's disk is almost full: the .* needs [0-9]+ MB and may take [0-9]+ MB; make room on the disk of $2"; }
+lacks_room() { said "the $1's disk is almost full: the .* needs [0-9]+ MB, but only [0-9]+ MB are available; make room on the disk of $2"; }
 
 head -c 8000000 /dev/urandom >vendor
 check "the manager's engine has little room" shrink 1

@@ -91,9 +91,9 @@ check "  and serves" eventually 10 serves second
 check "other options are refused" fails "needs other options \($options\)" \
 	x 1 "$copy" daemon install --data-dir /srv/other
 put /bin/true /usr/local/bin/swarmbox
-check "so is another binary in its place" fails "is another binary" x 1 "$copy" daemon install
+check "so is another binary in its place" fails "is a different binary" x 1 "$copy" daemon install
 run rm /usr/local/bin/swarmbox
-check "a read-only root is named" fails "Read-only file system: make that place writable" \
+check "a read-only root is named" fails "Read-only file system: make that folder writable" \
 	x 1 unshare -m sh -c 'mount -o remount,bind,ro / && "$0" daemon install' "$copy"
 check "daemon install takes over under requests" under_requests has "has taken over" x 1 "$copy" daemon install
 check "  and makes the links" has "Usage" run swarmbox-machine --help

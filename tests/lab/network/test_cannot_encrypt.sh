@@ -63,7 +63,7 @@ open("/run/squatter", "w").write(str(os.getpid()))
 time.sleep(600)' >/dev/null 2>&1
 check "another program has the tunnel's port" eventually 5 x 2 test -s /run/squatter
 check "  doctor names it" eventually 5 has 'UDP port 2377 is in use' sb 2 doctor
-refused "  the join is refused" "another program has its UDP port 2377.*$way_out" sb 2 "${joins[@]}"
+refused "  the join is refused" "another program uses its UDP port 2377.*$way_out" sb 2 "${joins[@]}"
 x 2 xargs -a /run/squatter kill
 
 old=${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox

@@ -44,7 +44,7 @@ rest_checks() {
 	check "a private image needs a login" fails "cannot be pulled: .*'docker login'" \
 		offsite_enable --image "$registry/restic"
 	check "  which the host gets" login host
-	check "then the server's authority is unknown" fails "unknown authority; add its authority" \
+	check "then the server's authority is unknown" fails "unknown authority; add its CA certificate" \
 		offsite_enable --image "$registry/restic"
 	check "  and restic has come through the daemon's proxy" has '^nas.test:8000$' cat proxy.log
 	cat nas.test >>trusted

@@ -60,7 +60,7 @@ check "  but not in the other stack" runs one other_web
 check "  has the token's name" is "2 ci succeeded" newest '{{.Revision}} {{.By}} {{.Outcome}}'
 check "  and a digest" has "shop:2@" ci stack history shop
 check "the same again" has 'already' ci stack set-image shop "$image:2"
-check "an unknown tag" fails 'does not give' ci stack set-image shop "$image:9"
+check "an unknown tag" fails 'cannot get .* from the registry' ci stack set-image shop "$image:9"
 check "another repository" fails 'only an image.s tag' ci stack set-image shop web=lab/box:latest
 check "another stack" fails 'can only' ci stack set-image other "$image:2"
 check "  and its service" fails 'no service other_web' ci stack set-image shop "other_web=$image:2"
@@ -95,7 +95,7 @@ check "  the leader dies" sb_kill 1
 check "  and curl gets its answer" wait $client
 check "  which is true" eval 'has succeeded cat "$T/answer" && runs three'
 mv "$T/images" "$T/away"
-check "no rollback to an image that is gone" fails 'does not give' post rollback
+check "no rollback to an image that is gone" fails 'cannot get .* from the registry' post rollback
 mv "$T/away" "$T/images"
 check "a rollback by our command" eval 'ci stack rollback shop && runs four'
 check "a deploy names the release that it undoes" has "warning: shop_web no longer runs $image:stable@.*which ci has released" \

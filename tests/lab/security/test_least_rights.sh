@@ -73,7 +73,7 @@ check "  a digest can be forced" ci set-image -d --force blog "app=127.0.0.1:9/b
 if get /version | grep -qi podman; then
 	check "  Podman asks no registry" has 'no registry gave' ci set-image -d blog 127.0.0.1:9/box:2
 else
-	check "  the next tag needs the registry" fails 'does not give' ci set-image -d blog 127.0.0.1:9/box:2
+	check "  the next tag needs the registry" fails 'cannot get .* from the registry' ci set-image -d blog 127.0.0.1:9/box:2
 fi
 ca='' check "an unknown authority is refused" fails 'certificate' ci history blog
 secret='' check "  and no token" fails 'needs .SWARMBOX_TOKEN' ci history blog

@@ -130,7 +130,7 @@ check "1,000 idle connections do not block others" idle
 check "after all this the state is the same" clean
 check "and the daemon runs" has '1/1' sb 1 service ls
 check "leave" sb 1 leave --force
-check "another data folder needs another daemon" fails "a daemon runs already.*stop it first" \
+check "another data folder needs another daemon" fails "a daemon is already running.*stop it first" \
 	sb 1 init --data-dir /run/small
 check "it is stopped" sb_kill 1 TERM
 

@@ -105,7 +105,7 @@ former=$(x 2 sh -c "ls -t $CONF.before-*" | head -1)
 check "its old data is imported" patiently volume import -q --from "$former" "$CONF"
 check "  without the edit" is first inside 'cat /etc/proxy.conf'
 must "  which is imported again" eval "x 1 tar -C $SHOP -c proxy.conf | patiently volume import -q $CONF"
-check "an archive with several files is refused" refuses "must have exactly one file" \
+check "an archive with several files is refused" refuses "must contain exactly one file" \
 	eval "x 1 tar -C $SHOP -c . | patiently volume import -q $CONF"
 
 must "a drain moves the project back" patiently node update --availability drain --move-volumes h2

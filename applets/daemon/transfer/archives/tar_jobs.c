@@ -50,7 +50,10 @@ static void limit_stalls(struct peer_connection *peer)
 static _Noreturn void lose_client(void)
 {
 	if (errno == EAGAIN)
-		job_fail(ERR_TIMEOUT, "the archive has not moved for %d minutes", STALLED_S / 60);
+		job_fail(ERR_TIMEOUT,
+			 "the transfer of the archive has stalled for %d "
+			 "minutes",
+			 STALLED_S / 60);
 	job_fail(ERR_IO, "the connection broke");
 }
 

@@ -249,7 +249,7 @@ static int imply_folders(struct tar_tree *t, struct slice key, struct errmsg *ms
 	}
 	if (found && !S_ISDIR(found->mode))
 		return refuse_tar_name(t->reader.entry.path,
-				       "it lies below a link or a file, not in a folder", msg);
+				       "its parent is a link or a file, not a folder", msg);
 	for (size_t end = found ? above.len + 1 : 0; end < key.len && err == 0; end++) {
 		if (key.data[end] == '/')
 			err = imply_folder(t, (struct slice){ key.data, end }, msg);
@@ -477,8 +477,8 @@ int tar_tree_finish(struct tar_tree *t, struct errmsg *msg)
 
 	if (!file && t->config.kind == TAR_TREE_FILE)
 		return errmsg_set(msg, ERR_INVALID,
-				  "%.200s is a single file, so the archive must have exactly one "
-				  "file, in no folder",
+				  "%.200s is a single file, so the archive must contain exactly "
+				  "one file, outside of any folder",
 				  t->config.volume);
 	if (file)
 		t->single_file = file->key;

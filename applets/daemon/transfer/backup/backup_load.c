@@ -105,7 +105,8 @@ static void watch_room(int signal)
 	(void)signal;
 	if (!room_left(loading_job, watched_fd))
 		job_fail(ERR_FULL,
-			 "the database's disk is almost full: make room for its data twice");
+			 "the database's disk is almost full: free enough space for two copies of "
+			 "its data");
 	alarm(1);
 }
 

@@ -116,7 +116,7 @@ static int visit_original(void *context, const struct dir_entry *e)
 	job_check_entry(e);
 	c->bytes += (uint64_t)e->st.st_size + COPY_ENTRY_BYTES;
 	if (c->bytes > COPY_BYTES_MAX || e->depth == COPY_DEPTH_MAX)
-		job_fail(ERR_LIMIT, "%s is too large to copy for a trial", c->source);
+		job_fail(ERR_LIMIT, "%s is too large to copy for a test start", c->source);
 	c->has_socket |= S_ISSOCK(mode);
 	if (!c->is_dry && (S_ISREG(mode) || S_ISDIR(mode) || S_ISLNK(mode)))
 		copy_entry(c, e);

@@ -54,7 +54,7 @@ static void thaw_same_writers(struct capture *capture)
 	for (uint32_t i = 0; i < job->order.writer_count; i++) {
 		if (!capture_is_writer(&frozen, job->order.writers[i].pid))
 			job_fail(ERR_STALE,
-				 "a container has started during the capture: try again");
+				 "a container started while the snapshot was taken: try again");
 	}
 }
 
@@ -380,7 +380,7 @@ static void note_unread_volume(struct job_volumes *volumes, const struct transfe
 		report->doubts =
 			labels_with(a, &report->doubts, part->name,
 				    arena_printf(a,
-						 "its data may lie in %s, which counts as a "
+						 "its data may be in %s, which is treated as a "
 						 "container's mount: see 'swarmbox health'",
 						 g->path));
 }
@@ -411,7 +411,7 @@ static struct labels read_parts(struct capture *capture, struct transfer *x, con
 			continue;
 		}
 		if (is_captured && access(stamp_of_capture(job, part), F_OK) < 0)
-			job_fail(ERR_STALE, "the capture of %s is gone: try again", part->name);
+			job_fail(ERR_STALE, "the snapshot of %s is gone: try again", part->name);
 		if (part->kind == RESTIC_VOLUME)
 			note_unread_volume(capture->volumes, x, part, report);
 		if (part->kind != RESTIC_VOLUME && !is_captured &&
@@ -535,7 +535,7 @@ struct restic_report backup_save(struct capture *capture, struct restic_client *
 		arena_printf(a, "backup --json --tag " BACKUP_ORIGIN_RUN_TAG "%s", began), words,
 		mounts);
 	if (report.snapshots.count != 1)
-		job_fail(ERR_IO, "restic has named no snapshot: use version 0.18 or later");
+		job_fail(ERR_IO, "restic did not report a snapshot: use version 0.18 or later");
 	if (order->is_captured)
 		remove_captures(job, &order->parts);
 	report.empty = read.empty;

@@ -74,7 +74,7 @@ static _Noreturn void fail_stuck_run(struct restic_client *repository)
 	const char *error = *o->last.text ? o->last.text : o->first.text;
 
 	if (!advice)
-		advice = "check its address, credentials and room";
+		advice = "check its address, credentials and free space";
 	job_fail(ERR_TIMEOUT, "the destination %s%s; %s",
 		 *o->first.text ? "keeps failing: " : "does not answer", error, advice);
 }
@@ -98,8 +98,8 @@ static void take_restic_line(void *context, enum logmux_stream stream, struct sl
 	if (restic_is_restore(repository->job->order.what->backup->verb) && !repository->beside &&
 	    !room_left(repository->job, repository->own_folder_fd))
 		job_fail(ERR_FULL,
-			 "the node's disk is almost full: make room for the data twice "
-			 "in %s",
+			 "the node's disk is almost full: free enough space for two copies of the "
+			 "data in %s",
 			 repository->job->folder);
 	if (restic_output_is_stuck(&repository->output, now_ms))
 		fail_stuck_run(repository);
@@ -281,13 +281,15 @@ static _Noreturn void explain_restic_status(struct restic_client *repository, in
 			 order->repository, order->destination);
 	if (status == EXIT_LOCKED)
 		fail_with_output(repository, ERR_LOCKED,
-				 "another restic uses the repository, or has within 30 minutes");
+				 "another restic is using the repository, or used it within the "
+				 "last 30 minutes");
 	if (status == EXIT_INCOMPLETE && order->verb == RESTIC_PRUNE)
 		restic_client_fail_undeleted();
 	if (status == EXIT_INCOMPLETE && order->verb == RESTIC_SAVE)
 		fail_with_output(repository, ERR_IO, "restic cannot read all files");
 	if (status == EXIT_CANCELLED)
-		job_fail(ERR_IO, "restic was stopped by a signal, as when its engine stops");
+		job_fail(ERR_IO, "restic was stopped by a signal, for example because its engine "
+				 "stopped");
 	if (status == EXIT_KILLED)
 		job_fail(ERR_LIMIT, "restic was killed: the host may lack memory");
 	fail_with_output(

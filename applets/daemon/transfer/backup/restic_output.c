@@ -206,7 +206,8 @@ static int count_url_folders(const char *url)
 const char *restic_output_advice(const struct restic_output *o, const char *destination)
 {
 	if (has_restic_error(o, "x509: certificate signed by unknown authority"))
-		return "add its authority to the hosts' trust stores, or in PEM to the credentials";
+		return "add its CA certificate to the hosts' trust stores, or to the credentials "
+		       "in PEM format";
 	if (slice_has_prefix(slice_of(destination), "rest:") && has_restic_error(o, "(404)") &&
 	    count_url_folders(destination) > 1)
 		return "rest-server allows two levels of folders, and swarmbox adds one: name at "

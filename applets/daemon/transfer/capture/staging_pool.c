@@ -38,7 +38,7 @@ static void require_staging_room(struct capture *capture, int fd)
 	alarm(0);
 	for (uint32_t i = 0; i < capture->staging_count; i++)
 		job_remove_tree(capture->stagings[i].folder);
-	job_fail(ERR_FULL, "the node's disk is too full for the files of one moment: make room, or "
+	job_fail(ERR_FULL, "the node's disk is too full for a consistent snapshot: make room, or "
 			   "give the service the label swarmbox.backup=live");
 }
 

@@ -136,8 +136,8 @@ static void require_store_room(struct job *job, struct engine_store_disk disk, u
 
 	if (bytes > left)
 		job_fail(ERR_FULL,
-			 "the %s disk is almost full: the image needs %ju MB and may take %ju MB; "
-			 "make room on the disk of %s",
+			 "the %s disk is almost full: the image needs %ju MB, but only %ju MB are "
+			 "available; make room on the disk of %s",
 			 room_name_owner(job), (bytes + ENGINE_STORE_MB - 1) / ENGINE_STORE_MB,
 			 left / ENGINE_STORE_MB, disk.path);
 }

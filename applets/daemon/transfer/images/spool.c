@@ -139,8 +139,8 @@ void spool_fill(struct spool *s)
 
 		if (n <= 0)
 			job_fail(ERR_IO,
-				 "the engine has sent only a part of the image: see its log, "
-				 "and the room on its disk");
+				 "the engine has sent only a part of the image: check its log, and "
+				 "the free space on its disk");
 		in = (struct slice){ bytes, (size_t)n };
 	}
 	while (fd >= 0 && read(fd, bytes, sizeof(bytes)) > 0)

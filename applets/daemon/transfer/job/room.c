@@ -85,12 +85,12 @@ void room_refuse(struct job *job, uint64_t needed_bytes, uint64_t left_bytes)
 {
 	if (!needed_bytes)
 		job_fail(ERR_FULL,
-			 "the %s disk is almost full: the copy needs more than the %ju MB that "
-			 "it may take; make room on the disk of %s",
+			 "the %s disk is almost full: the copy needs more than the %ju MB that are "
+			 "available; make room on the disk of %s",
 			 room_name_owner(job), left_bytes / MB, job->folder);
 	job_fail(ERR_FULL,
-		 "the %s disk is almost full: the copy needs %ju MB and may take %ju MB; make "
-		 "room on the disk of %s",
+		 "the %s disk is almost full: the copy needs %ju MB, but only %ju MB are "
+		 "available; make room on the disk of %s",
 		 room_name_owner(job), (needed_bytes + MB - 1) / MB, left_bytes / MB, job->folder);
 }
 

@@ -124,11 +124,10 @@ static void stage_all_bytes(struct release_job *r)
 			needed += is_stored ? 2 * x->e.size : x->e.size;
 	}
 	if (needed > left)
-		job_fail(
-			ERR_FULL,
-			"the disk is almost full: the files need %ju MB, and may take %ju MB: make "
-			"room on the disk of %s",
-			(needed + MB - 1) / MB, left / MB, r->folder);
+		job_fail(ERR_FULL,
+			 "the disk is almost full: the files need %ju MB, but only %ju MB are "
+			 "available: make room on the disk of %s",
+			 (needed + MB - 1) / MB, left / MB, r->folder);
 	for (const struct item *x = r->items; x < r->items + r->head.count; x++) {
 		if (x->e.has_bytes)
 			stage_bytes(r, x);
@@ -188,8 +187,9 @@ static _Noreturn void refuse_conflicts(struct release_job *r)
 			more++;
 	}
 	job_fail(ERR_EXISTS,
-		 "conflict: %s%s changed both in the checkout and on this host: "
-		 "--keep-host-files keeps the host's, and --replace-host-files sets it aside",
+		 "conflict: %s%s changed both in the checkout and on this host: use "
+		 "--keep-host-files to keep the host's version, or --replace-host-files to move it "
+		 "aside",
 		 names, more ? arena_printf(a, " and %u more", more) : "");
 }
 
@@ -367,7 +367,7 @@ static void set_aside(struct release_job *r, const struct item *x)
 	const struct release_entry root = { .name = x->e.name };
 
 	if (strcmp(path, x->e.path) != 0 && strlen(path) <= strlen(x->e.top))
-		job_fail(ERR_EXISTS, "%s/%s is no folder: move it away on this host", r->folder,
+		job_fail(ERR_EXISTS, "%s/%s is not a folder: move it away on this host", r->folder,
 			 path);
 	const char *aside = arena_printf(&r->job->arena, "%s" RELEASE_ASIDE "%ju%s", x->e.top,
 					 r->head.stamp, path + strlen(x->e.top));

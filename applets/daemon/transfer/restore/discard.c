@@ -49,11 +49,11 @@ static void refuse_users_work(struct job_volumes *volumes, const char *name, con
 	const char *why = NULL;
 
 	if (exists_at(arena_printf(&volumes->job->arena, "%s/.git", name)))
-		why = "is a checkout of git";
+		why = "is a git checkout";
 	else if (volumes->items->is_file)
-		why = "is a single file, which may be a checkout's";
+		why = "is a single file, which may belong to a checkout";
 	else if (!dir_birth(place))
-		why = "lies on a filesystem that does not tell its age";
+		why = "is on a file system that does not record creation times";
 	else if (measure_is_newer(name, marks_written_at(volumes, place)))
 		why = "has changed since the swarm last copied it";
 	if (why)
@@ -146,7 +146,7 @@ static void delete_displaced(struct job_volumes *volumes, const char *place, con
 	marks_forget_history(volumes, place, path);
 	job_remove_tree(path);
 	if (lstat(path, &(struct stat){}) == 0)
-		job_fail(ERR_IO, "%s cannot be deleted whole: look at it on that host", path);
+		job_fail(ERR_IO, "%s cannot be deleted completely: check it on that host", path);
 }
 
 struct strings discard_run(struct job_volumes *volumes)

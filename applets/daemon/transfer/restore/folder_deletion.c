@@ -64,8 +64,7 @@ void folder_deletion_run(struct job_volumes *volumes, const char *name)
 	struct job *job = volumes->job;
 
 	if (!projects_owns_data(name))
-		job_fail(ERR_INVALID, "%s is not in a project's own folder: delete it yourself",
-			 name);
+		job_fail(ERR_INVALID, "%s is not in a project's folder: delete it yourself", name);
 	refuse_links(job, name);
 	job_refuse_unseen(folders_find(volumes, name).unseen);
 	const char *place = folders_place(volumes, name);

@@ -278,8 +278,7 @@ void folders_require_path(struct job_volumes *volumes, const char *name)
 	if ((uint32_t)disk.f_type != TMPFS_MAGIC ||
 	    read_noted_disk(volumes, name) != disks_identify(volumes->job, path))
 		job_fail(ERR_NOT_FOUND,
-			 "%s has had files, and is missing: bring it back, or create it empty",
-			 path);
+			 "%s had files, but is now missing: restore it, or create it empty", path);
 }
 
 /* Returns the order's volumes, and those that arrive with them. */
@@ -462,7 +461,8 @@ const char *folders_find_fixture(struct job_volumes *volumes, const char *path)
 				    above, above);
 	if (stat(own, &st) == 0 && S_ISREG(st.st_mode) &&
 	    (fixed_folder_is_at_top(volumes->job, own) || disks_is_mount_point(volumes->job, own)))
-		return "it is a single file that is mounted, or lies directly in /: bind a folder";
+		return "it is a single file that is a mount point or directly in /: bind a folder "
+		       "instead";
 	return NULL;
 }
 

@@ -99,7 +99,8 @@ static const char *find_tie_obstacle(struct job_volumes *volumes, const char *na
 		return NULL;
 	if (err == ERR_NOT_FOUND)
 		return arena_printf(&volumes->job->arena,
-				    "its tasks use %s, which the target lacks: copy it there",
+				    "its tasks use %s, which does not exist on the target: copy it "
+				    "there",
 				    path);
 	if (err == 0 && needs_files && folders_find_files(volumes, name) >= TIE_BARE)
 		return arena_printf(&volumes->job->arena,

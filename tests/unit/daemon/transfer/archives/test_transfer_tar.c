@@ -286,7 +286,7 @@ TEST(nothing_lies_below_a_symbolic_link_in_either_order)
 	begin_tar_test();
 	add_to_tar(TAR_SYMLINK, "l", "/etc");
 	add_to_tar(TAR_FILE, "l/d/passwd", "x");
-	CHECK_SAYS(imported_tree(), "below a link");
+	CHECK_SAYS(imported_tree(), "its parent is a link");
 	begin_tar_test();
 	add_to_tar(TAR_FILE, "l/passwd", "x");
 	add_to_tar(TAR_SYMLINK, "l", "/etc");
