@@ -60,8 +60,8 @@ static void judge_omitted_part(const struct volume_rules *rules, const struct co
 	else if (coverage_services(a, rules->turn->state, c->repository).count)
 		rules->found(rules->context, severity, RULE_BACKUP_COVER,
 			     arena_printf(a,
-					  "%s is not in the backups: %s; or give it up with "
-					  "'swarmbox volume rm %s'",
+					  "%s is not in the backups: %s. If you do not need it, "
+					  "run 'swarmbox volume rm %s'",
 					  title, coverage_reasons[c->omission],
 					  volume_argument(a, c->part.name)));
 }
@@ -108,10 +108,11 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 		add_cause(a, unsaved, title, (struct shared_cause){ c->part.name, .title = title },
 			  user);
 	else if (c->part.kind == RESTIC_DUMP && !data_writers_settings(c->service).backup_load)
-		rules->found(
-			rules->context, SEVERITY_NOTICE, RULE_BACKUP,
-			arena_printf(a, "%s returns only by hand: add the label " BACKUP_LOAD_LABEL,
-				     title));
+		rules->found(rules->context, SEVERITY_NOTICE, RULE_BACKUP,
+			     arena_printf(a,
+					  "%s can only be restored by hand. To automate that, add "
+					  "the label " BACKUP_LOAD_LABEL,
+					  title));
 }
 
 static void judge_backup_parts(const struct volume_rules *rules, const struct offsite_plan *plan,
@@ -172,9 +173,9 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 	struct arena *a = rules->turn->arena;
 
 	if (r->plan && plan->recovery)
-		rules->found(
-			rules->context, SEVERITY_WARNING, RULE_RECOVERY,
-			"the swarm is returning from its backup: see 'swarmbox offsite status'");
+		rules->found(rules->context, SEVERITY_WARNING, RULE_RECOVERY,
+			     "the swarm is being recovered from its backup: see 'swarmbox offsite "
+			     "status'");
 	if (r->plan && ownership_judge(r) == OWNERSHIP_DRILL)
 		rules->found(rules->context, SEVERITY_NOTICE, RULE_BACKUP_DRILL,
 			     ownership_drill_text);
@@ -247,7 +248,8 @@ void backup_rules_judge(const struct volume_rules *rules, const char **object)
 static void write_verification_metrics(const struct offsite_plan *plan, struct metrics *out)
 {
 	static const char *const families[] = {
-		"swarm_backup_verified_timestamp_seconds gauge Of the last that passed; 0: none.",
+		"swarm_backup_verified_timestamp_seconds gauge Time of the last successful "
+		"verification, or 0.",
 		"swarm_backup_verification_failed gauge 1: the last verification has failed.",
 	};
 
@@ -268,7 +270,7 @@ void backup_rules_metrics(const struct state *s, struct metrics *out)
 	enum { COVERED, SAVED, FAILED, FAMILIES };
 	static const char *const families[FAMILIES] = {
 		"swarm_backup_covered gauge 0: the backups omit this data.",
-		"swarm_backup_timestamp_seconds gauge Of the last whole backup; 0: none.",
+		"swarm_backup_timestamp_seconds gauge Time of the last complete backup, or 0.",
 		"swarm_backup_failed gauge 1: the last backup or its check has failed.",
 	};
 	struct arena a;

@@ -128,8 +128,10 @@ static const char *blame_stack_revision(struct call *c, const struct service *s,
 
 	if (!release || !began_with_release(s, r, release->meta.created_at))
 		return "";
-	const char *blame =
-		arena_printf(a, ". That began with revision %ju of %s", release->number, stack);
+	const char *blame = arena_printf(a,
+					 ". The errors began with revision %ju of "
+					 "%s",
+					 release->number, stack);
 	const struct revision *newest = revisions_newest(state, stack);
 
 	if (newest->restores)
@@ -137,7 +139,7 @@ static const char *blame_stack_revision(struct call *c, const struct service *s,
 	if (release != newest && !has_task_of_errors(state, r))
 		return blame; /* the later release has yet to show whether it fails, too */
 	if (release != newest)
-		return arena_printf(a, "%s. For a way back, see '%s'", blame,
+		return arena_printf(a, "%s. To choose a revision to roll back to, see '%s'", blame,
 				    word_stack_command(a, s, "history"));
 	if (!rollback_plan_exists(c->api, c->turn, stack))
 		return blame;
@@ -155,9 +157,10 @@ static const char *blame_service_update(struct arena *a, const struct service *s
 		return "";
 	if (!began_with_release(s, r, u->started_at))
 		return "";
-	return arena_printf(
-		a, ". That began with its last update. To undo it: swarmbox service rollback %s",
-		s->spec.name);
+	return arena_printf(a,
+			    ". The errors began with its last update. To undo it: swarmbox service "
+			    "rollback %s",
+			    s->spec.name);
 }
 
 /* ---- the words ---- */

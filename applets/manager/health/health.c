@@ -269,8 +269,8 @@ static void judge_binary(struct findings *f, const struct node *n)
 			    missed);
 	if (too_old && !node_is_older(n))	/* judge_node names that */
 		add_problem(f, SEVERITY_WARNING, RULE_VERSION,
-			    "manager %s takes no part: %s. Install a newer version there, or "
-			    "demote it", monitor_node_name(n), too_old);
+			    "manager %s is excluded from managing the swarm: %s. Install a newer "
+			    "version there, or demote it", monitor_node_name(n), too_old);
 	if (m && n->description.installed_level &&
 	    n->description.installed_level < STORED_COMMAND_LEVEL &&
 	    n->description.installed_level < state_level(f->turn->state))
@@ -289,8 +289,9 @@ static void judge_node_settings(struct findings *f, const struct node *n)
 	judge_labels(f, &n->spec.labels, SETTING_OF_NODE, name);
 	if (left_out)
 		add_problem(f, SEVERITY_NOTICE, RULE_MOVABLE,
-			    "without a manager, node %s starts only a part of a stack: to start "
-			    "%s, too, add the constraint node.hostname==%s", name, left_out, name);
+			    "without a manager, node %s starts only some of the services that "
+			    "belong together: to start %s, too, add the constraint "
+			    "node.hostname==%s", name, left_out, name);
 }
 
 static void judge_node(struct findings *f, const struct node *n)
@@ -381,8 +382,9 @@ static void judge_stopped(struct findings *f, const struct monitor *m, const str
 	const struct cluster_spec *swarm = &state_cluster(state)->spec;
 	const char *advice = t->may_restart_alone &&
 			     !node_stores_assignments(n, swarm, f->turn->manager_count) ?
-		arena_printf(f->turn->arena, ". For the next time, run 'swarmbox node update "
-			     "--autonomous %s'", monitor_node_name(n)) : "";
+		arena_printf(f->turn->arena, ". To let it restart without a leader in future, run "
+			     "'swarmbox node update --autonomous "
+			     "%s'", monitor_node_name(n)) : "";
 
 	add_problem(f, SEVERITY_CRITICAL, RULE_STOPPED,
 		    "service %s is stopped on %s, and waits for a leader: start more managers%s",

@@ -50,8 +50,8 @@ const char *identity_rules_absence(const struct api_context *turn, const struct 
 		return word_node_message(turn->arena, n);
 	}
 	return arena_printf(turn->arena,
-			    ": %s. On that host, run what 'swarmbox swarm join-token %s' prints: "
-			    "the node keeps its containers and volumes",
+			    ": %s. On that host, run the command that 'swarmbox swarm join-token "
+			    "%s' prints. The node keeps its containers and volumes",
 			    cause, role_names[n->spec.role]);
 }
 
@@ -62,7 +62,8 @@ static struct node_finding word_clone(struct arena *a, const struct node *n,
 	const char *text = arena_printf(
 		a,
 		"host %s at %s is a clone of node %s at %s, and is refused. On the clone, run "
-		"'swarmbox leave', then 'join'; to replace a lost original, only 'join'",
+		"'swarmbox leave', then 'swarmbox join'. If the clone replaces a lost original, "
+		"run only 'swarmbox join'",
 		duplicate->hostname, address, monitor_node_name(n),
 		n->status.addr ? n->status.addr : "another address");
 
@@ -74,8 +75,9 @@ static struct node_finding word_clone(struct arena *a, const struct node *n,
 static struct node_finding word_namesake(struct arena *a, const struct node *old)
 {
 	const char *text = arena_printf(a,
-					"constraints on the name %s mean an older node, which is "
-					"down. If its host has joined again: 'swarmbox node rm %s'",
+					"constraints on the name %s refer to an older node, which "
+					"is down. If its host has joined again, run 'swarmbox node "
+					"rm %s'",
 					monitor_node_name(old), old->meta.id);
 
 	return (struct node_finding){ SEVERITY_NOTICE,

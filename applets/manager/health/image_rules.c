@@ -70,9 +70,9 @@ static void judge_former_image(struct image_search *x, const struct service *s,
 	if (lost)
 		x->out->found(x->out->context, SEVERITY_NOTICE, RULE_IMAGE,
 			      arena_printf(a,
-					   "service %s cannot return to %s: %s. Only prunes at "
-					   "swarmbox's socket spare such images. To return there, "
-					   "build and deploy that version again",
+					   "service %s cannot return to %s: %s. A prune keeps such "
+					   "images only if it goes through swarmbox's socket. To "
+					   "roll back, build and deploy that version again",
 					   s->spec.name,
 					   r ? arena_printf(a, "revision %ju", r->number) :
 					       "an earlier version",

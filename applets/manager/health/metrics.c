@@ -9,8 +9,8 @@
 #include "applets/lib/model/container_state.h"
 
 /* kind: nodes or tasks. */
-static void write_states(const struct state *state, enum object_kind kind,
-			 const char *const *names, struct metrics *out)
+static void write_states(const struct state *state, enum object_kind kind, const char *const *names,
+			 struct metrics *out)
 {
 	int64_t counts[TASK_ORPHANED + 1] = { 0 };
 
@@ -42,7 +42,8 @@ static struct service_samples read_service_samples(const struct monitor *m,
 	const struct service_counts n = service_count(state, s);
 
 	return (struct service_samples){
-		s->spec.name, monitor_stack(&s->spec.labels),
+		s->spec.name,
+		monitor_stack(&s->spec.labels),
 		update ? update_state_names[update] : "none",
 		/* Unlike in Docker's status, a job that has ended wants no tasks. */
 		{ [FAMILY_DESIRED] = replicated ? *replicated->replicas : n.active,
@@ -61,8 +62,8 @@ static void write_service_metrics(const struct monitor *m, const struct state *s
 		"swarm_service_replicas_desired gauge Tasks that should run.",
 		"swarm_service_replicas_running gauge Tasks that run and are healthy.",
 		"swarm_service_replicas_completed gauge Tasks of the last run that have succeeded.",
-		"swarm_task_restarts_total counter Tasks that ended without an order.",
-		"swarm_service_update_state gauge State of the last roll-out.",
+		"swarm_task_restarts_total counter Tasks that ended without being told to.",
+		"swarm_service_update_state gauge State of the last rollout.",
 	};
 	struct service_samples *all = mem_new(state->objects[OBJECT_SERVICE].count * sizeof(*all));
 	struct service_samples *end = all;
@@ -100,8 +101,8 @@ static void write_exit_metrics(const struct state *state, struct metrics *out)
 		if (!last)
 			continue;
 		if (!count++)
-			metrics_family(out, "swarm_service_last_exit_code gauge Of the last end of "
-				       "a kept container.");
+			metrics_family(out, "swarm_service_last_exit_code gauge Last exit code of "
+					    "a container that is restarted in place.");
 		metrics_sample(out, container_state_last_exit(last), "service stack", s->spec.name,
 			       monitor_stack(&s->spec.labels));
 	}
@@ -123,11 +124,13 @@ static void write_copy_metrics(const struct state *state, int64_t ahead_ns, stru
 		if (!copy)
 			continue;
 		if (!count++)
-			metrics_family(out, "swarm_volume_copy_timestamp_seconds gauge Of the last "
-				       "whole copy; 0: none.");
+			metrics_family(out, "swarm_volume_copy_timestamp_seconds gauge Time of the "
+					    "last complete copy, or 0.");
 		snprintf(slot, sizeof(slot), "%ju", t->slot);
-		metrics_sample(out, copy->copied_at > 0 && copy->copied_at > ahead_ns ?
-				       (copy->copied_at - ahead_ns) / 1000 : 0,
+		metrics_sample(out,
+			       copy->copied_at > 0 && copy->copied_at > ahead_ns ?
+				       (copy->copied_at - ahead_ns) / 1000 :
+				       0,
 			       "service slot", t->service_name, slot);
 	}
 	arena_done(&scratch);
@@ -193,8 +196,9 @@ enum api_outcome monitor_targets(struct call *c)
 		json_printf(&b.w, "'targets':[%s]", address);
 		json_put_object(&b.w, "labels");
 		json_printf(&b.w, "'instance':%s,'__metrics_path__':%s", monitor_node_name(n),
-			    strcmp(n->meta.id, c->api->config->node_id) == 0 ? "/metrics" :
-			    arena_printf(c->turn->arena, "/nodes/%s/metrics", n->meta.id));
+			    strcmp(n->meta.id, c->api->config->node_id) == 0 ?
+				    "/metrics" :
+				    arena_printf(c->turn->arena, "/nodes/%s/metrics", n->meta.id));
 		if (is_shard)
 			json_put_str(&b.w, "via", c->api->config->hostname);
 		json_close_object(&b.w);

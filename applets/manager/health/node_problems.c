@@ -253,7 +253,8 @@ static struct node_finding word_finding(const struct node_problems *p,
 			a, "%s%s. %s%s", reporters,
 			problem_fill(a, words->cause, subject, problem->detail),
 			may_be_away ?
-				"First check if that node is offline: its heartbeat is long. " :
+				"First check if that node is offline: its heartbeat interval is "
+				"long. " :
 				"",
 			problem_fill(a, words->remedy, subject, problem->detail)),
 	};
@@ -389,8 +390,9 @@ void node_problems_metrics(const struct node_problems *p, const struct state *st
 				continue;
 			if (!count++)
 				metrics_family(out,
-					       "swarm_node_problem gauge A present fault of a "
-					       "node; 'swarmbox health' has cause and remedy.");
+					       "swarm_node_problem gauge A current problem of a "
+					       "node; 'swarmbox health' shows its cause and "
+					       "remedy.");
 			metrics_sample(
 				out, 1, "node rule subject severity",
 				monitor_node_name(state_node(state, list->key.data)), problem->kind,

@@ -134,7 +134,7 @@ enum api_outcome project_copy_read(struct call *c)
 	struct body b;
 
 	if (!data || !data->is_copied)
-		return fail(c, 404, "project %.80s has no copy as a whole", c->ref);
+		return fail(c, 404, "project %.80s is not copied as a whole", c->ref);
 	const struct copy_answer answer = { has_data_to_copy(view, data), list_parts(c, data),
 					    list_gaps(c, data) };
 

@@ -300,7 +300,7 @@ static const char *offer_forget(const struct wording *w, const struct volume_cop
 		node_query_name(w->state, copy->peer), word_age(w, copy->copied_at),
 		uncopied.count ? arena_printf(a, " and lacks %s", join_names(a, &uncopied)) : "",
 		copy->obstacle ?
-			arena_printf(a, " correct what keeps it from being unpacked (%.300s), and",
+			arena_printf(a, " fix the error that prevents unpacking it (%.300s), and",
 				     copy->obstacle) :
 			"",
 		command, redeploy);
@@ -367,7 +367,10 @@ static const char *describe_lost_data(const struct wording *w, const char *headl
 					 lost.delay ? ", and " : "", lost.delay ? lost.delay : "");
 
 	if (repository_is_any_advancing(w->state))
-		return arena_printf(w->arena, "%s The swarm is returning from its backup.", cause);
+		return arena_printf(w->arena,
+				    "%s The swarm is being recovered from its "
+				    "backup.",
+				    cause);
 	if (lost.fails_over && copy)
 		return arena_printf(w->arena, "%s The project fails over to its copy on %s.", cause,
 				    node_query_name(w->state, copy->peer));
@@ -390,7 +393,9 @@ static const char *word_need(const struct wording *w)
 		struct affinity_report report;
 
 		if (affinity_report(placement_view(w->call), s, &report) && report.host_need)
-			return arena_printf(w->arena, "service %s stays on %s for \"%s\"",
+			return arena_printf(w->arena,
+					    "service %s must stay on %s because of "
+					    "\"%s\"",
 					    s->spec.name, w->host, report.host_need);
 	}
 	return arena_printf(w->arena, "its home is %s", w->host);
@@ -480,9 +485,11 @@ static const char *offer_way_back(const struct wording *w)
 			"%s To move the project back with its present data, run 'swarmbox "
 			"compose -p %s move %s', which keeps the old data.",
 			text, w->trouble->project, w->host);
-	return arena_printf(
-		w->arena, "%s To return to the old data, without the writes since then, run %s.",
-		text, word_forget(w, arena_printf(w->arena, "--keep %s%s", w->host, force)));
+	return arena_printf(w->arena,
+			    "%s To return to the old data and lose the writes made since then, run "
+			    "%s.",
+			    text,
+			    word_forget(w, arena_printf(w->arena, "--keep %s%s", w->host, force)));
 }
 
 static const char *describe_set_back(const struct wording *w)

@@ -71,11 +71,11 @@ static void judge_held_port(const struct volume_rules *r, const struct service *
 			 RULE_ROUTE_PORT,
 			 arena_printf(
 				 r->turn->arena,
-				 "service %s publishes port %ju on %s%s, "
-				 "so lb serves no route at that port there. Publish another port",
+				 "service %s publishes port %ju on %s%s, so routes on that port do "
+				 "not work there. Publish another port",
 				 s->spec.name, p->published_port,
 				 monitor_node_name(state_node(state, nodes.items[0])),
-				 nodes.count > 1 ? " and further nodes" : ""));
+				 nodes.count > 1 ? " and other nodes" : ""));
 }
 
 /* Reports the access restrictions that a service deployed by 0.8 lacks until its next deploy. */

@@ -351,7 +351,7 @@ static const char *describe_slow_start(const struct evidence *e)
 static void tell_stopped_rollout(const struct evidence *e, const struct update_status *u)
 {
 	struct arena *a = e->look.arena;
-	const char *text = arena_printf(a, "the roll-out of service %s has stopped", e->name);
+	const char *text = arena_printf(a, "the rollout of service %s has stopped", e->name);
 	const char *project = find_compose_project(e->service), *reason = u->message;
 
 	if (u->unprepared)
@@ -409,12 +409,15 @@ static void judge_update(struct evidence *e, const struct update_status *u)
 			     u->unprepared ? u->unprepared : "its update failed");
 	else if (awaited)
 		tell_finding(e, has_stalled ? SEVERITY_WARNING : SEVERITY_NOTICE, RULE_UPDATE,
-			     arena_printf(a, "the roll-out of service %s waits", e->name), awaited);
+			     arena_printf(a,
+					  "the rollout of service %s is "
+					  "waiting",
+					  e->name),
+			     awaited);
 	else if (has_stalled && !e->waiting_ns)
-		tell_finding(
-			e, SEVERITY_WARNING, RULE_UPDATE,
-			arena_printf(a, "the roll-out of service %s does not advance", e->name),
-			e->error_ns >= u->started_at ? e->error : describe_slow_start(e));
+		tell_finding(e, SEVERITY_WARNING, RULE_UPDATE,
+			     arena_printf(a, "the rollout of service %s does not advance", e->name),
+			     e->error_ns >= u->started_at ? e->error : describe_slow_start(e));
 }
 
 /* ---- the replicas ---- */
@@ -543,12 +546,12 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 		return 1;
 	}
 	time_format(t->leaves_at / SECOND_NS * SECOND_NS, at);
-	tell_finding(
-		e, SEVERITY_WARNING, RULE_LEAVING,
-		arena_printf(
-			a, "%s.%ju has no successor yet, and stops at %s unless it may stay on %s",
-			e->name, t->slot, at, monitor_node_name(n)),
-		has_failed ? condition_reason_of_task(a, c->failed) : describe_slow_start(e));
+	tell_finding(e, SEVERITY_WARNING, RULE_LEAVING,
+		     arena_printf(a,
+				  "%s.%ju has no replacement yet, and will be stopped at %s unless "
+				  "it is allowed to stay on %s",
+				  e->name, t->slot, at, monitor_node_name(n)),
+		     has_failed ? condition_reason_of_task(a, c->failed) : describe_slow_start(e));
 	return 1;
 }
 
@@ -559,12 +562,11 @@ static void tell_absence(const struct evidence *e)
 	const int is_late = rate_missing_replicas(e) != SEVERITY_NOTICE ||
 			    is_overdue_since(e, e->absent->meta.updated_at);
 
-	tell_with_step(e, is_late ? SEVERITY_WARNING : SEVERITY_NOTICE, RULE_ABSENT,
-		       arena_printf(e->look.arena,
-				    "service %s is out of reach on autonomous node %s", e->name,
-				    monitor_node_name(e->absent)),
-		       "if only the link has failed, the node runs the tasks that it has",
-		       HEALTH_CHECK_HOST);
+	tell_with_step(
+		e, is_late ? SEVERITY_WARNING : SEVERITY_NOTICE, RULE_ABSENT,
+		arena_printf(e->look.arena, "service %s is out of reach on autonomous node %s",
+			     e->name, monitor_node_name(e->absent)),
+		"if only the link has failed, the node keeps running its tasks", HEALTH_CHECK_HOST);
 }
 
 /* Returns 1 if another program has recently recreated t's container, the node has stopped that
@@ -595,7 +597,7 @@ static void judge_twins(const struct evidence *e)
 	tell_with_step(e, SEVERITY_WARNING, RULE_UPDATER,
 		       arena_printf(a, "a program on %s has replaced a container of service %s",
 				    n ? monitor_node_name(n) : "a removed node", e->name),
-		       "the node has stopped that copy, so the service is not updated",
+		       "the node has stopped the new container, so the service is not updated",
 		       arena_printf(a,
 				    "Turn off updaters such as Watchtower, and use 'swarmbox %s'",
 				    command));
@@ -631,7 +633,9 @@ static void judge_secrets(const struct evidence *e)
 		       arena_printf(e->look.arena,
 				    "service %s still has the former content of secret %s", e->name,
 				    name),
-		       NULL, "Deploy the service again, or rotate to content that it accepts");
+		       NULL,
+		       "Deploy the service again, or rotate the secret to content that the "
+		       "service accepts");
 }
 
 /* Reports containers that have exited without a request, and that only a user can start again. */
@@ -731,7 +735,7 @@ static void judge_schedule(const struct evidence *e)
 	time_format(due_ns, due);
 	tell_finding(e, is_skipped ? SEVERITY_NOTICE : SEVERITY_WARNING, RULE_SCHEDULE,
 		     arena_printf(e->look.arena, "job %s has missed its run of %s", e->name, due),
-		     e->n.active ? "the run before has not ended" : NULL);
+		     e->n.active ? "the previous run is still in progress" : NULL);
 }
 
 static void judge_settled(const struct evidence *e)

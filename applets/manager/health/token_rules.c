@@ -27,8 +27,8 @@ void logins_judge(const struct volume_rules *rules, const char **object)
 			rules->context, SEVERITY_NOTICE, RULE_TOKEN,
 			arena_printf(
 				a,
-				"the token %s is in use, and expires at %.19sZ: make another with "
-				"'swarmbox web token', then run 'swarmbox web rm %s'",
+				"the token %s is in use, and expires at %.19sZ: create a new one "
+				"with 'swarmbox web token', then run 'swarmbox web rm %s'",
 				l->name, time, *object));
 	}
 }

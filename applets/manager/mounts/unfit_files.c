@@ -90,14 +90,14 @@ struct unfit_files unfit_files_of_volume(struct arena *a, const struct state *s,
 	if (wanted_files_is_replaced(a, s, v))
 		found.changed = arena_printf(
 			a,
-			"project %s has had its data replaced, and differs from its release in %s: "
-			"'swarmbox compose up' brings the release's files",
+			"the data of project %s was replaced, and differs from its release in %s: "
+			"run 'swarmbox compose up' to restore the release's files",
 			project, names);
 	else
 		found.changed = arena_printf(
 			a,
-			"project %s keeps what has changed on its host, in place of its release's "
-			"%s: run 'swarmbox compose up' with --keep-host-files or "
+			"project %s keeps files that were changed on its host instead of its "
+			"release's %s: run 'swarmbox compose up' with --keep-host-files or "
 			"--replace-host-files",
 			project, names);
 	return found;

@@ -323,7 +323,8 @@ int allocate_subnet(const struct state *s, const struct cluster *cluster, struct
 	int err;
 
 	if (spec->ipam.config.count > count)
-		return errmsg_set(msg, ERR_INVALID, "a network has one subnet, and one of IPv6");
+		return errmsg_set(msg, ERR_INVALID, "a network can have only one IPv4 subnet and "
+			"one IPv6 subnet");
 	if (given6 && !spec->enable_ipv6)
 		return errmsg_set(msg, ERR_INVALID, "subnet %s: the network needs the option "
 				  "--ipv6", given6->subnet);

@@ -14,7 +14,7 @@ const char *fixed_address_must_wait(const struct pass *turn, const struct task *
 	for (const struct task *o = state_service_tasks(turn->state, t->service_id, &it); o;
 	     o = state_tasks_next(&it))
 		if (!task_has_ended(turn, o))
-			return "its fixed address is free when the previous task has ended";
+			return "its fixed address is in use until the previous task has ended";
 	return NULL;
 }
 

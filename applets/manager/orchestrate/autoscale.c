@@ -64,8 +64,8 @@ int autoscale_check(const struct service_spec *spec, struct errmsg *msg)
 				  "scaled");
 	if (range.target[METRIC_MEMORY] &&
 	    !(resources && resources->limits && resources->limits->memory_bytes))
-		return errmsg_set(msg, ERR_INVALID, "autoscale: a target for memory is in percent "
-				  "of the limit: the service needs one (--limit-memory)");
+		return errmsg_set(msg, ERR_INVALID, "autoscale: a memory target is a percentage of "
+				  "the memory limit, so set one with --limit-memory");
 	if (range.target[METRIC_REQUESTS] && !labelled_has_routes(spec))
 		return errmsg_set(msg, ERR_INVALID, "autoscale: only the HTTP balancer counts "
 				  "requests: the service needs a route (labels swarmbox.http.*)");
@@ -282,7 +282,7 @@ static void scale_service(struct autoscaler *a, struct pass *turn, const struct 
 	wanted = choose_replicas(a, turn, s);
 	if (wanted == *s->spec.mode.replicated->replicas || !group_tasks_scale(turn, s, wanted))
 		return;
-	effects_log(turn->fx, LOG_INFO, "autoscale: service %s has %llu replicas, and gets %llu",
+	effects_log(turn->fx, LOG_INFO, "autoscale: scaling service %s from %llu to %llu replicas",
 		    s->spec.name, (unsigned long long)*s->spec.mode.replicated->replicas,
 		    (unsigned long long)wanted);
 	mode.replicas = &wanted;

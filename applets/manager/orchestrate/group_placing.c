@@ -337,7 +337,10 @@ static struct group_choice join_other_task(const struct joining *j)
 		return (struct group_choice){ 1, where, 0, anchor };
 	if (is_clear && has_better_node(j, anchor, data_node))
 		return (struct group_choice){ 0,
-					      arena_printf(a, "its group moves away from %s", host),
+					      arena_printf(a,
+							   "its sidecar group is moving away "
+							   "from %s",
+							   host),
 					      CAUSE_GROUP_MOVES, NULL };
 	home = placing_find(all, data_node);
 	if ((j->is_apart && !is_clear) || (is_elsewhere && (!home || home->filter != FILTER_NONE)))
@@ -376,8 +379,10 @@ static struct group_choice begin_place(const struct joining *j)
 	    last->unfit == FILTER_NONE &&
 	    j->needs->unfit[last - all->nodes].filter == FILTER_NONE &&
 	    is_being_vacated(j, j->task->home))
-		return (struct group_choice){ 0, "the old tasks of its group are stopping", 0,
-					      NULL };
+		return (struct group_choice){ 0,
+					      "the old tasks of its sidecar group are "
+					      "stopping",
+					      0, NULL };
 	return (struct group_choice){ 1,
 				      name_other_members(all->turn->arena, &j->needs->view->group),
 				      0, NULL };

@@ -186,7 +186,7 @@ static struct candidate *choose_in_group(struct scheduler *p, struct task *t, co
 	struct candidate *c;
 
 	if (!p->members.view && share_has_any(t->spec.container_spec)) {
-		*why = "it needs an update of its service, or a higher level of the swarm";
+		*why = "it cannot run until its service is updated or the swarm is upgraded";
 		return NULL;
 	}
 	if (!p->members.view)

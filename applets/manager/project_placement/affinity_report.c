@@ -7,7 +7,7 @@
 static const char *hold_of_host(struct pass *turn, const struct project_service *r,
 				const char *node_id)
 {
-	return arena_printf(turn->arena, "it stays on %s for \"%.200s\"",
+	return arena_printf(turn->arena, "it stays on %s because of \"%.200s\"",
 			    node_query_name(turn->state, node_id), r->host_need->text);
 }
 
@@ -22,10 +22,10 @@ static const char *advise_lifting(struct pass *turn, const char *node_id)
 		return arena_printf(turn->arena, "drain %s with --move-volumes", host);
 	if (n && n->spec.role == ROLE_MANAGER)
 		return arena_printf(turn->arena,
-				    "give the node up with 'swarmbox node demote %s' and 'swarmbox "
+				    "remove the node with 'swarmbox node demote %s' and 'swarmbox "
 				    "node rm %s'",
 				    host, host);
-	return arena_printf(turn->arena, "give the node up with 'swarmbox node rm %s'", host);
+	return arena_printf(turn->arena, "remove the node with 'swarmbox node rm %s'", host);
 }
 
 static int can_project_move(struct pass *turn, const struct project_service *r)
@@ -53,7 +53,7 @@ static const char *way_out_of_host(struct pass *turn, const struct project_servi
 static const char *hold_of_neighbour(struct pass *turn, const struct project_service *r,
 				     const struct project_service *other)
 {
-	return arena_printf(turn->arena, "it stays with %s on %s for \"%.200s\"",
+	return arena_printf(turn->arena, "it stays with %s on %s because of \"%.200s\"",
 			    other->service->spec.name,
 			    node_query_name(turn->state, project_service_place(turn->state, other)),
 			    neighbours_reason(r, other)->text);
@@ -106,7 +106,7 @@ const char *affinity_report_left_behind(struct pass *turn, struct project_servic
 {
 	const struct neighbours *p = neighbours_find(turn, r);
 	const struct mounted *m = volumes->items;
-	const char *what = "its neighbour has left";
+	const char *what = "a service that must run beside it has left";
 
 	while (!m->is_followed)
 		m++;
@@ -167,7 +167,8 @@ static const char *describe_free(struct pass *turn, const struct project_service
 		return arena_printf(turn->arena,
 				    "it has \"%.200s\", and stays on the next host where it runs",
 				    r->host_need->text);
-	return "it needs nothing of its host, so it goes on elsewhere in a drain or an outage";
+	return "it does not depend on its host, so it moves to another node in a drain or an "
+	       "outage";
 }
 
 /* Fills in what decides the service's node, in the order of the rules in affinity.h. */
@@ -339,8 +340,8 @@ const char *affinity_report_split(struct pass *turn, const struct service *s, in
 	*is_notice = affinity_destination(turn, t, 0) && !in_place_never_repeats(&t->spec);
 	if (*is_notice)
 		return arena_printf(turn->arena,
-				    "%s runs on %s, apart from its project on %s. It returns as "
-				    "soon as it is well, and that host has room for it",
+				    "%s runs on %s, apart from its project on %s. It moves back as "
+				    "soon as it is healthy and that host has room for it",
 				    s->spec.name, node_query_name(turn->state, t->node_id),
 				    node_query_name(turn->state, home->node_id));
 	const struct project_service *other = neighbours_beside(turn, r);
@@ -353,17 +354,17 @@ const char *affinity_report_split(struct pass *turn, const struct service *s, in
 	if (other)
 		return arena_printf(
 			turn->arena,
-			"%s runs on %s, apart from its project on %s, because it shares "
-			"\"%.200s\" with %s. So the project fails with either host, until "
-			"you move it to %s",
+			"%s runs on %s, apart from its project on %s, because it shares \"%.200s\" "
+			"with %s. So the project fails if either host fails, until you move it to "
+			"%s",
 			s->spec.name, node_query_name(turn->state, t->node_id), host,
 			neighbours_reason(r, other)->text, other->service->spec.name,
 			node_query_name(turn->state, t->node_id));
 	return arena_printf(
 		turn->arena,
-		"%s runs on %s, apart from its project on %s, which so fails with either "
-		"host: 'swarmbox compose -p %s move %s' gathers it. To keep it there, give "
-		"it a constraint",
+		"%s runs on %s, apart from its project on %s, so the project fails if either host "
+		"fails. To bring it back, run 'swarmbox compose -p %s move %s'. To keep it apart, "
+		"give it a constraint",
 		s->spec.name, node_query_name(turn->state, t->node_id), host, r->project, host);
 }
 
@@ -389,7 +390,7 @@ const char *affinity_report_apart(struct pass *turn, const struct service *s)
 
 		return arena_printf(turn->arena,
 				    "%s runs on %s, apart from %s on %s, although they share "
-				    "\"%.200s\": to gather them, %s",
+				    "\"%.200s\": to bring them together, %s",
 				    s->spec.name, node_query_name(turn->state, t->node_id),
 				    other->service->spec.name, host,
 				    neighbours_reason(r, other)->text,

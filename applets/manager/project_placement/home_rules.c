@@ -233,7 +233,8 @@ static struct stored_home choose_by_leader(struct pass *turn, struct project_ser
 				arena_printf(turn->arena,
 					     watcher ? "%s has the engine's socket there, "
 						       "and shares a network with %s" :
-						       "%s is there, and is a neighbour of %s",
+						       "%s is there, and must run on the same host "
+						       "as %s",
 					     o->service->spec.name, r->service->spec.name),
 				.follows = 1,
 			};
@@ -407,7 +408,8 @@ static struct stored_home apply_rules(struct pass *turn, struct project_service 
 		return home;
 	if (running_id)
 		return (struct stored_home){ running_id,
-					     "the project runs there, and needs nothing of a host",
+					     "the project runs there, and does not depend on a "
+					     "host",
 					     .follows = home.follows };
 	return choose_by_load(turn, first);
 }

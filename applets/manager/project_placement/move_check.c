@@ -115,7 +115,7 @@ const char *move_check_find_obstacle(struct pass *turn, const struct project_dat
 
 	if (data->is_too_large)
 		return arena_printf(turn->arena,
-				    "it has more than %d volumes and folders: move them singly",
+				    "it has more than %d volumes and folders: move them one by one",
 				    SESSION_STORED_VOLUMES_MAX);
 	for (uint32_t i = 0; i < data->service_count && !why; i++) {
 		struct project_service *r = project_service_find(turn, data->services[i]);
@@ -138,8 +138,8 @@ const char *move_check_find_obstacle(struct pass *turn, const struct project_dat
 		if (t && move_check_takes_part(turn, &data->parts[i], to))
 			why = arena_printf(
 				turn->arena,
-				"%s of 'compose run' uses volume %s: wait for its end, or "
-				"stop it",
+				"%s of 'compose run' uses volume %s: wait until it exits, or stop "
+				"it",
 				t->service_name, v->name);
 	}
 	return why;
@@ -298,11 +298,10 @@ static struct gap describe_part(struct arena *a, const struct project_part *part
 			arena_printf(a, "the label " COPY_EXCLUDE_LABEL " omits %s", name), NULL, 1
 		};
 	case PART_OUTSIDE:
-		return (struct gap){
-			arena_printf(a, "%s of %s lies outside the project, and has no copy", name,
-				     user),
-			label_it, 1
-		};
+		return (struct gap){ arena_printf(
+					     a, "%s of %s is outside the project, and has no copy",
+					     name, user),
+				     label_it, 1 };
 	case PART_FIXED:
 		return (struct gap){
 			arena_printf(a, "%s of %s %s, and has no copy", name, user,
@@ -429,7 +428,7 @@ const char *move_check_find_drain_obstacle(struct pass *turn, const struct proje
 		return NULL;
 	return arena_printf(
 		turn->arena,
-		"project %s runs on, because it cannot follow its copy whole: %s. Drain "
+		"project %s keeps running, because not all of it can move to its copy: %s. Drain "
 		"%s with --move-volumes, or stop the project",
 		data->names.items[0], why, node_query_name(turn->state, d->from));
 }

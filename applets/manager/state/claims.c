@@ -473,8 +473,8 @@ static void spare_named_hosts(struct settling *x, const struct claim *c)
 			add_claim_finding(
 				x, c, owner, CLAIMS_WARNING,
 				arena_printf(x->arena,
-					     "gets no requests for %s: to get that host's guards, "
-					     "name it in the route, and share it",
+					     "gets no requests for %s: to inherit that host's "
+					     "access rules, name it in the route, and share it",
 					     describe_owner(x, owner)));
 		if (is_weaker || (hosts && !are_sharing(c, owner) && judge_intruder(x, c, owner)))
 			replace_route(c->route, arena_printf(x->arena, "%swhen=!%s\n",
@@ -512,8 +512,9 @@ static void adapt_to_owner(struct settling *x, const struct claim *c, const stru
 			replace_route(&c->by->parsed[i], NULL);
 		add_claim_finding(x, c, owner, CLAIMS_WARNING,
 				  arena_printf(x->arena,
-					       "gets no requests, as its protection or TLS "
-					       "differs at %s: give both the same",
+					       "gets no requests, because its protection or TLS "
+					       "settings differ at %s: give both routes the same "
+					       "settings",
 					       describe_owner(x, owner)));
 		return;
 	}

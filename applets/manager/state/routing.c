@@ -181,7 +181,7 @@ const char *routing_advise_following(struct arena *a, const struct state *s,
 		return NULL;
 	return arena_printf(a,
 			    "lb does not serve the Traefik labels of service %s: unless your own "
-			    "Traefik is to serve them, run 'swarmbox swarm update --traefik-labels "
+			    "Traefik serves them, run 'swarmbox swarm update --traefik-labels "
 			    "follow'. The passwords and allow lists of Traefik's entry points do "
 			    "not apply then",
 			    spec->name);

@@ -28,8 +28,8 @@ static int check_exclusions(struct arena *a, const struct service_spec *spec, st
 							  m->mount->source);
 		}
 		if (!is_known)
-			return errmsg_set(msg, ERR_INVALID, "label " COPY_EXCLUDE_LABEL
-					  ": \"%.100s\" is no volume or writable folder of the "
+			return errmsg_set(msg, ERR_INVALID, "label " COPY_EXCLUDE_LABEL ": "
+					  "\"%.100s\" is not a volume or writable folder of the "
 					  "service: give its path in the container", word);
 	}
 	return 0;

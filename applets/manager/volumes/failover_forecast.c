@@ -269,7 +269,9 @@ static struct failover_forecast judge_outlook(const struct failover_site *site,
 		return give_verdict(FORECAST_CANNOT_RUN, to, r->fault);
 	if (!to)
 		return give_verdict(FORECAST_NOT_YET, nullptr,
-				    copy && copy->err ? copy->err : "it has no peer yet");
+				    copy && copy->err ? copy->err :
+							"no node has been chosen for "
+							"its copy yet");
 	if (r->outlook.obstacle && !r->outlook.awaits_copy)
 		return give_verdict(FORECAST_CANNOT_RUN, to, r->outlook.obstacle);
 	if (copy->obstacle)
@@ -282,7 +284,7 @@ static struct failover_forecast judge_outlook(const struct failover_site *site,
 	if (quorum)
 		return give_verdict(FORECAST_NO_QUORUM, to, quorum);
 	if (!r->outlook.copy)
-		return give_verdict(FORECAST_NOT_YET, to, "its first copy is not whole yet");
+		return give_verdict(FORECAST_NOT_YET, to, "its first copy is not complete yet");
 	const char *delay = r->outlook.obstacle ? r->outlook.obstacle : starts.delay;
 
 	return give_verdict(delay ? FORECAST_NOT_YET : FORECAST_FAILS_OVER, to, delay);

@@ -67,7 +67,7 @@ static struct fate foresee_replacement(struct pass *turn, const struct task *t)
 		return (struct fate){ .kind = FATE_ELSEWHERE };
 	return stop_for(
 		runs_on_other_node(turn->state, t) ?
-			"no other node can take its replica, but its other replicas run on" :
+			"no other node can take its replica, but its other replicas keep running" :
 			"no other node can take it");
 }
 
@@ -82,7 +82,7 @@ static struct fate foresee_without_copy(struct pass *turn, const struct task *t,
 		(mounted_may_leave(turn->state) && !persistent_has_folders(t->spec.container_spec));
 
 	if (may_leave && foresee_replacement(turn, t).kind == FATE_ELSEWHERE)
-		return (struct fate){ FATE_ELSEWHERE, .why = "it begins without its data" };
+		return (struct fate){ FATE_ELSEWHERE, .why = "it starts without its data" };
 	return stop_for(arena_printf(turn->arena, "volume %s has no copy", v->name));
 }
 
@@ -190,7 +190,9 @@ static const char *find_lasting_failure(struct pass *turn, const struct project_
 	}
 	if (!why && d->is_prepared && !has_begun)
 		why = "its data cannot begin to move; see 'swarmbox health'";
-	return why ? arena_printf(turn->arena, "project %s runs on until it can go to %s: %s",
+	return why ? arena_printf(turn->arena,
+				  "project %s keeps running until it can move to %s: "
+				  "%s",
 				  data->names.items[0], node_query_name(turn->state, d->to), why) :
 		     NULL;
 }
@@ -250,7 +252,10 @@ static const char *find_outage_obstacle(const struct failover_site *site, const 
 		why = arena_printf(site->turn->arena, "no other node has the image %s",
 				   spec->image);
 	if (why && runs_on_other_node(s, t))
-		return arena_printf(site->turn->arena, "its other replicas run on, but %s", why);
+		return arena_printf(site->turn->arena,
+				    "its other replicas keep running, but "
+				    "%s",
+				    why);
 	return why;
 }
 

@@ -34,8 +34,8 @@ check "it goes on" d 1 unpause "$container"
 check "  which ends the alert" eventually 15 grep -q '^discord: resolved: web.1 on h1' "$LAB_TMP/chats"
 check "  in the same container" is "$container" d 1 ps -qf name=web.1
 check "a new task stays starting" sb 1 service update -d --health-cmd false --health-start-period 1h web
-check "  health names the roll-out" health 10 '^warning +the roll-out of service web does not advance'
-check "  and the job's missed run" health 130 '^warning +job nightly has missed its run .* has not ended'
+check "  health names the roll-out" health 10 '^warning +the rollout of service web does not advance'
+check "  and the job's missed run" health 130 '^warning +job nightly has missed its run .* is still in progress'
 check "both are removed" sb 1 service rm web nightly
 
 cat >"$LAB_TMP/shop.yml" <<'END'

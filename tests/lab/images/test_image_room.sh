@@ -35,7 +35,7 @@ check "a blank host with room" eval 'grow 1 && host_clean 1 && restic_image 1'
 recover >../recovered 2>&1 &
 while kill -0 $! 2>/dev/null; do sb 1 health; lab_pause; done >../health 2>&1
 check "  recovers" wait $!
-check "  as health has said" has 'returning from its backup' cat ../health
+check "  as health has said" has 'being recovered from its backup' cat ../health
 check "  without advice to build, or to give data up" not grep -E 'build and deploy|volume forget' ../health
 check "  with the image" eventually 60 is 1 versions shop_web 1
 lab_end

@@ -180,7 +180,7 @@ const parts = {
 			"--restart-condition", "none", "lab/box", "sh", "-c", 'echo "log $0"; exit 1', text);
 		await go(`odd${width}`);
 		await see(`note=${shown}`);
-		await see(/it stays on h\d for "key: <img src=x onerror=alert\(1\)>"/);
+		await see(/it stays on h\d because of "key: <img src=x onerror=alert\(1\)>"/);
 		await see(/if it can run elsewhere, /);
 		await see(/odd\d+ needs that host for "key: /);
 		for (const log of [logs(), role("log", "Last lines")]) await log.getByText(`log ${markup}\\u202e!`).waitFor();

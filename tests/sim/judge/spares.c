@@ -267,7 +267,7 @@ static int is_under_way(struct judge *j)
 {
 	return judge_health_says(j, NULL, "its volume is being ") ||
 	       (j->restored_us &&
-		judge_health_says(j, NULL, "has yet to say which volumes it holds"));
+		judge_health_says(j, NULL, "has not reported its volumes yet"));
 }
 
 /* Returns 1 if the volume's services have ended for good, so that no task waits for it. */

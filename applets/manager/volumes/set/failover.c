@@ -115,8 +115,8 @@ static const char *judge_copy_age(const struct set_step *x, const struct volume_
 		return nullptr;
 	return policy->age_max_ns ?
 		       "the copy could be older than " COPY_AGE_LABEL " when the managers find the "
-		       "host down: see that copies succeed, or raise that limit" :
-		       "the copy could be too old when the managers find the host down: see that "
+		       "host down: check that copies succeed, or raise that limit" :
+		       "the copy could be too old when the managers find the host down: check that "
 		       "copies succeed, or set " COPY_AGE_LABEL;
 }
 

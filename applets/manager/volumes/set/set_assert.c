@@ -18,9 +18,8 @@ void set_assert_fail(struct set_step *x, const char *file, int line)
 		__assert_fail("SET_ASSERT", file, (uint16_t)line, "volume_set_step");
 	x->result.fault = arena_printf(
 		x->arena,
-		"volume %s is left as it is, because swarmbox has failed its own check at "
-		"%s:%d: undo the last change of the volume or its services, and report "
-		"this bug",
+		"volume %s is left as it is, because of an internal error at %s:%d: undo the last "
+		"change of the volume or its services, and report this bug",
 		x->event->volume, file, line);
 	longjmp(x->discard, 1);
 }

@@ -28,8 +28,8 @@ static const char *refuse_source(const struct set_step *x, const struct volume *
 		return question;
 	if (!from)
 		return arena_printf(a,
-				    "%s has no single host whose data counts: choose one with "
-				    "'swarmbox volume forget %s --keep HOST'",
+				    "it is not known which host has the valid data of %s: choose "
+				    "one with 'swarmbox volume forget %s --keep HOST'",
 				    v->name, volume_argument(a, v->name));
 	if (holder_is_lost(x->state, from))
 		return wait_reason_explain_lost(x, v, from, nullptr);
@@ -129,7 +129,7 @@ static const char *cancel_move(struct set_step *x, const struct volume *v)
 static const char *want_copy(struct set_step *x, struct volume *v)
 {
 	if (!x->set->copy || !node_query_is_up(x->state, x->set->copy->peer))
-		return "no node takes its copy";
+		return "no node is available for its copy";
 	if (members_are_lost(x) || x->set->operation.kind != OPERATION_NONE)
 		return "it is lost, moving or getting new content";
 	if (members_writer(x) && !members_runner(x))

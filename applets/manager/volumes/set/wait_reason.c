@@ -65,8 +65,8 @@ static const char *advise_forget(const struct set_step *x, const struct volume *
 	if (f->copy->obstacle)
 		return arena_printf(
 			a,
-			"correct what keeps the copy on %s from being unpacked (%.300s), "
-			"and then go back to the copy on %s with " FORGET,
+			"fix the error that prevents unpacking the copy on %s (%.300s), and then "
+			"go back to the copy on %s with " FORGET,
 			peer, f->copy->obstacle, peer, names);
 	return arena_printf(a, "go back to the copy on %s with " FORGET, peer, names);
 }
@@ -275,11 +275,12 @@ static const char *explain_inventory(const struct set_step *x, const struct node
 
 	if (n->counted_era == ERA_UNLISTED)
 		return arena_printf(x->arena,
-				    "%s may have data of its volume, and has yet to say so: start "
-				    "this version of swarmbox there, or run 'swarmbox node rm %s'",
+				    "%s may have data of its volume, but has not reported it yet: "
+				    "start this version of swarmbox there, or run 'swarmbox node "
+				    "rm %s'",
 				    host, n->meta.id);
 	if (n->status.state != NODE_DOWN)
-		return arena_printf(x->arena, "%s has yet to say which volumes it holds", host);
+		return arena_printf(x->arena, "%s has not reported its volumes yet", host);
 	return arena_printf(x->arena,
 			    "the managers were restored, and %s, which is down, may have newer "
 			    "data of its volume: start it, or run 'swarmbox node rm %s'",

@@ -375,8 +375,9 @@ TEST(a_removed_services_successor_waits_for_all_nodes_and_gets_the_newest_data)
 			  &msg),
 		  0);
 	world_pass(w, 86400);
-	CHECK_STR(find_place(), "n3 may have data of its volume, and has yet to say so: start this "
-				"version of swarmbox there, or run 'swarmbox node rm n3'");
+	CHECK_STR(find_place(), "n3 may have data of its volume, but has not reported it yet: "
+				"start this version of swarmbox there, or run "
+				"'swarmbox node rm n3'");
 	upgrade_node("n3", 50);
 	world_pass(w, 60);
 	CHECK_STR(find_place(), "n3");

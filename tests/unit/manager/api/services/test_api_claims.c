@@ -357,7 +357,7 @@ TEST(a_guest_with_other_protection_or_tls_is_not_served)
 	deploy_claiming("prod", STRICT OWN("certificate", "site") SHARE("b"));
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
 		CHECK(strstr(deploy_claiming("b", JSON(HOST("a") "%s", others[i])),
-			     "protection or TLS differs"));
+			     "protection or TLS settings differ"));
 		CHECK_STR(list_takers("a", "/x"), "prod");
 		CHECK_INT((int)lb.router.members.count, 1);
 	}
@@ -373,7 +373,7 @@ TEST(a_route_for_all_hosts_takes_none_whose_guards_it_lacks)
 	for (int shares = 0; shares < 2; shares++) {
 		CHECK(strstr(deploy_claiming("all", JSON(RULE("PathPrefix(`/`)") FIRST "%s",
 							 shares ? SHARE("*") : "")),
-			     "that host's guards"));
+			     "that host's access rules"));
 		CHECK_STR(list_takers("a", "/"), "prod");
 		CHECK_STR(list_takers("b", "/"), "all");
 	}
