@@ -617,10 +617,11 @@ static int refuse_certificate(const struct web_trust *trust, unsigned err, struc
 	const char *why = explain_certificate(err), *advice = "";
 
 	if (trust && trust->is_system && err == CHAIN_ERR_SELF_SIGNED)
-		advice = ": to trust it, name a file with it in $SSL_CERT_FILE";
+		advice = ": to trust it, set $SSL_CERT_FILE to a file that contains it";
 	if (trust && trust->is_system && err == BR_ERR_X509_NOT_TRUSTED)
-		advice = ": name a private authority's file in $SSL_CERT_FILE; else the server may "
-			"omit an intermediate certificate, or ca-certificates is old";
+		advice = ": for a private authority, set $SSL_CERT_FILE to its certificate file; "
+			"otherwise the server may omit an intermediate certificate, or "
+			"ca-certificates is old";
 	return errmsg_set(msg, ERR_DENIED, "the server's certificate %s%s",
 		why ? why : "is damaged", advice);
 }
@@ -663,8 +664,8 @@ int web_explain_alert(int alert, int has_certificate, struct errmsg *msg)
 	case 70:
 		return errmsg_set(msg, ERR_UNSUPPORTED, "the server refuses TLS 1.2%s",
 			channel_has_openssl() ? " and 1.3: allow one of them there" :
-			", the only version that this binary has: allow it there, or take the "
-			"binary with OpenSSL ('swarmbox upgrade --build openssl')");
+			", the only version that this binary supports: allow it there, or install "
+			"the binary with OpenSSL ('swarmbox upgrade --build openssl')");
 	case 40:
 	case 71:
 		return errmsg_set(msg, ERR_UNSUPPORTED, "the server refuses the handshake: it has "

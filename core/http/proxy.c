@@ -141,8 +141,8 @@ static int parse_proxy(struct arena *a, const char *name, const char *text, stru
 	    !slice_is_nocase((struct slice){ text, (size_t)(scheme_end - text) }, "http"))
 		return errmsg_set(
 			msg, ERR_UNSUPPORTED,
-			"$%s: only a proxy that begins with http:// can be used: name such a one, "
-			"or add the server to $NO_PROXY",
+			"$%s: only an http:// proxy is supported: set such a proxy, or add the "
+			"server to $NO_PROXY",
 			name);
 	text = scheme_end ? scheme_end + 3 : text;
 	at = strrchr(text, '@');

@@ -284,8 +284,9 @@ static void find_acme_account(struct acme *a)
 			binding = bind_external_account(a, url);
 		else
 			errmsg_set(&a->why, 0,
-				   "this authority needs an external account: store its "
-				   "KEY_ID:HMAC_KEY, and name that secret or file in acme-eab");
+				   "this authority needs an external account: store "
+				   "KEY_ID:HMAC_KEY in a secret or file, and set acme-eab to its "
+				   "name");
 	}
 	if (a->email)
 		contact = arena_printf(a->arena, ",\"contact\":[\"mailto:%s\"]", a->email);

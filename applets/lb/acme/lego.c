@@ -291,8 +291,8 @@ void lego_explain(const struct lego *lego, int status, struct errmsg *msg)
 		errmsg_set(msg, 0, "the authority asks to wait: %s", lego->said.text);
 	else if (*lego->alias.text)
 		errmsg_set(msg, 0,
-			   "lego has followed a CNAME to %s, which the secret's line "
-			   "LEGO_DISABLE_CNAME_SUPPORT=true prevents, and has failed: %s",
+			   "lego failed after following a CNAME to %s, which "
+			   "LEGO_DISABLE_CNAME_SUPPORT=true in the secret prevents: %s",
 			   lego->alias.text, lego->said.text);
 	else
 		errmsg_set(msg, 0, "lego has failed with status %d: %s", status, lego->said.text);

@@ -84,7 +84,7 @@ static _Noreturn void run_lego_job(const struct runner *runner, struct lego *leg
 	if (printed.failed ||
 	    site_cert_new(buf_slice(&printed), buf_slice(&printed), &cert, NULL) < 0 ||
 	    !site_cert_covers(cert, slice_of(name)))
-		job_fail(ERR_IO, "lego gives no usable certificate: check LEGO_OPTIONS");
+		job_fail(ERR_IO, "lego returned no usable certificate: check LEGO_OPTIONS");
 	if (write(STDOUT_FILENO, printed.data, printed.len) != (ssize_t)printed.len)
 		_exit(SPAWN_FAILED); /* a partial key must not be mistaken for an error message */
 	_exit(0);

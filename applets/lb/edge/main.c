@@ -576,8 +576,9 @@ static int run_lb_export(struct cli *cli)
 		const struct lb_settings *s = &p->route->set;
 
 		if (p->guard && !foreign_is_faithful(p->route))
-			return cli_fail(cli, "route %s has protection, and conditions that cannot "
-					"be exported: others would get its requests", s->name);
+			return cli_fail(cli, "route %s has access rules, and conditions that "
+					"cannot be exported: other routes would get its "
+					"requests", s->name);
 		if (s->passthrough > 0)
 			buf_printf(&app->out, "# %s: \"passthrough\" is not exported\n", s->name);
 	}

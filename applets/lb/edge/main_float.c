@@ -30,11 +30,12 @@ enum { INTERFACES_MAX = 256, CONNECT_MS = 100 };
 			offsetof(struct lb_float_options, name), NULL \
 	}
 const struct option lb_float_options[] = {
-	ROW(priority, COUNT, NULL, "100", "The host with the highest has the address; 1 to 254"),
+	ROW(priority, COUNT, NULL, "100", "The host with the highest priority gets the address; 1 "
+					  "to 254"),
 	ROW(port, COUNT, NULL, "80", "Give up the address while this port is closed"),
 	ROW(peer, STRING, "address", NULL, "The other host, in a network without multicast"),
-	ROW(id, COUNT, NULL, "the address's last number", "Of the virtual router; 1 to 255"),
-	ROW(interval, DURATION, NULL, "250ms", "Between two advertisements"),
+	ROW(id, COUNT, NULL, "the address's last number", "Virtual router ID; 1 to 255"),
+	ROW(interval, DURATION, NULL, "250ms", "Time between two advertisements"),
 	{ .name = NULL },
 };
 

@@ -17,7 +17,7 @@ int access_check(const struct lb_pool *p, const struct lb_passwords *passwords, 
 
 	if (p->rival)
 		return errmsg_set(msg, ERR_INVALID,
-				  "route %s has the same conditions, but another protection",
+				  "route %s has the same conditions, but different access rules",
 				  p->rival->route->set.name);
 	const char *host =
 		route && p->guard->gate_kind == GATE_MISSING ? route->rules.forward.host : NULL;

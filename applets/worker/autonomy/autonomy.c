@@ -161,7 +161,7 @@ static void log_damaged_store(const struct autonomy *a)
 
 	if (p)
 		effects_log(a->step->fx, LOG_ERROR,
-			    "cannot read the stored assignments, so waiting for a manager: %s",
+			    "cannot read the stored tasks, so waiting for a manager: %s",
 			    p->detail);
 }
 
@@ -213,7 +213,7 @@ struct list autonomy_recall(struct autonomy *a)
 	} else {
 		a->session->is_recalled = 1;
 		effects_log(a->step->fx, LOG_WARNING,
-			    "no manager answers: following the stored assignments");
+			    "no manager answers: starting the tasks stored on this node");
 	}
 	buf_wipe(&a->unread);
 	for (uint32_t i = 0; i < orders.count; i++)

@@ -314,8 +314,8 @@ static void ask_addresses(struct attach_requests *attach, struct attach_request 
 			target->address = r->kept.address;
 		if (*json_text(a, json_get(end, "IPAMConfig"), "IPv6Address")) {
 			refuse_attach(attach, r, 400,
-				      "in a network of the swarm, a container's IPv6 "
-				      "address follows from its IPv4 address: choose that");
+				      "in a swarm network, a container's IPv6 address is derived "
+				      "from its IPv4 address: set the IPv4 address instead");
 			return;
 		}
 		for (const struct json *n = json_first(json_get(end, "Aliases")); n;

@@ -129,11 +129,12 @@ static const struct {
 	const char *without_managers; /* the error message if no manager answers */
 } kinds[] = {
 	[PRUNE_OF_VOLUMES] = { node_volume_prune_begin, node_volume_prune_reply,
-			       "the managers have not said yet which volumes services need: try "
-			       "again later, or name the volumes with 'docker volume rm'" },
+			       "the managers have not yet reported which volumes services need: "
+			       "try again later, or remove volumes by name with 'docker volume "
+			       "rm'" },
 	[PRUNE_OF_IMAGES] = { image_prune_begin, image_prune_reply,
-			      "no manager says which images services need: try again later, or "
-			      "name the images with 'docker image rm'" },
+			      "no manager has reported which images services need: try again "
+			      "later, or remove images by name with 'docker image rm'" },
 	[PRUNE_OF_CONTAINERS] = { container_prune_begin, container_prune_reply, NULL },
 };
 

@@ -24,7 +24,7 @@ static const char *explain_image_step(struct lifecycle *life, const struct worke
 	case IMAGE_STEP_PULL:
 		return arena_printf(a, "the engine is pulling %s", image);
 	case IMAGE_STEP_FETCH:
-		return arena_printf(a, "%s is awaited from other nodes", image);
+		return arena_printf(a, "waiting for %s from other nodes", image);
 	case IMAGE_STEP_LOOK:
 	case IMAGE_STEP_COMPARE:
 	case IMAGE_STEP_DONE:
@@ -92,7 +92,7 @@ static const char *explain_phase(struct lifecycle *life, const struct worker_tas
 	case PHASE_EARLY_CHECK:
 	case PHASE_RUNNING:
 	case PHASE_ATTACHED:
-		return "the engine has not told the state of its container";
+		return "the engine has not reported the state of its container";
 	case PHASE_START:
 		return "the engine is starting its container";
 	case PHASE_STOP:

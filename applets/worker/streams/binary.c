@@ -23,7 +23,7 @@ static const char *refuse_binary(struct slice binary, const struct session_upgra
 		return "these two versions cannot talk to each other: NEWS says how to upgrade";
 	if (version_level(v) < order->level)
 		return "that version is too old for this node: the swarm's level has risen. See "
-		       "\"Levels\" in the manual for the way back";
+		       "\"Levels\" in the manual for how to downgrade";
 	return NULL;
 }
 

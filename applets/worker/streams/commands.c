@@ -120,7 +120,7 @@ static void continue_archive(struct task_commands *commands, struct task_command
 	if (c->stage == RUNNING && !c->pieces &&
 	    archives_has_new_writer(commands->tasks, c->archive))
 		close_command(commands, c, NULL,
-			      "a task has started during the capture: try again");
+			      "a task started while the volume was being read: try again");
 	else if (c->stage == RUNNING)
 		steer_command(commands, c);
 	else if (c->stage == ENDED && !c->job)

@@ -49,7 +49,7 @@ void start_checks_begin(struct duties *duties, struct transfer_assignment *d, st
 static void retry_files(struct duties *duties, struct transfer_assignment *d, struct slice why)
 {
 	if (!d->failures)
-		effects_log(duties->step->fx, LOG_WARNING, "cannot bring a release's files: %.*s",
+		effects_log(duties->step->fx, LOG_WARNING, "cannot copy the release files: %.*s",
 			    SLICE_ARGS(why));
 	d->due_ms = duties->step->now_ms +
 		    worker_backoff(duties->step, ++d->failures, CHECK_FIRST_MS, FILES_AGAIN_MAX_MS);

@@ -553,7 +553,7 @@ TEST(a_task_that_starts_ends_an_export_only_during_the_capture)
 	CHECK(id && !r->output.end);
 	rig_add_task(r, "side", "a");
 	rig_assign(r);
-	CHECK_STR(r->output.err, "a task has started during the capture: try again");
+	CHECK_STR(r->output.err, "a task started while the volume was being read: try again");
 	CHECK_INT(r->cancelled_job, id);
 	send_rig_output(r, order_rig_archive(r, ARCHIVE_ID, TRANSFER_EXPORT));
 	rig_add_task(r, "late", "a");
