@@ -179,9 +179,10 @@ static int read_folder(struct cli *cli, struct datadir *dir, struct sink *to, st
 	int err = 0;
 
 	if (!slice_has_prefix(host, "unix://") && !slice_has_prefix(host, "tcp://127."))
-		return errmsg_set(msg, ERR_INVALID, "%s: a backup reads this host's %.300s, whose "
-				  "manager is stopped or locked: run it on that host with ssh, or "
-				  "without that address", cli->host, dir->folder.path);
+		return errmsg_set(msg, ERR_INVALID, "%s: the manager in this host's %.300s is "
+				  "stopped or locked, so it cannot be backed up through that "
+				  "address: run the command on its host with ssh, or without "
+				  "that address", cli->host, dir->folder.path);
 	if (dir->locked) {
 		err = backup_read_key(cli, NULL, "This manager is locked. Please enter the swarm's "
 				      "unlock key: ", &unlock, msg);
@@ -243,8 +244,8 @@ static int check_node(struct cli *cli, const struct datadir *dir, const char *no
 	int founder, err = node_file_load(cli->arena, dir->folder.path, &node, &founder, msg);
 
 	if (err == 0 && strcmp(node.node_id, node_id) != 0)
-		err = errmsg_set(msg, ERR_INVALID, "%s: the node that answers there is not the one "
-				 "of %.300s: give its socket with --host",
+		err = errmsg_set(msg, ERR_INVALID, "%s: the node at this address does not use "
+				 "%.300s: give the right node's socket with --host",
 				 cli->host, dir->folder.path);
 	return err;
 }
@@ -386,7 +387,8 @@ static int is_offsite_verb(const char *name)
 
 static void tell_of_twin(struct cli *cli)
 {
-	cli_printf(cli, CLI_ERR, "This backup has no volumes: 'swarmbox offsite' saves those.\n");
+	cli_printf(cli, CLI_ERR, "This backup does not include volumes: use 'swarmbox offsite' to "
+				 "save them.\n");
 	if (is_offsite_verb(cli->args[0]))
 		cli->warning = arena_printf(cli->arena, "this has made a backup in the file ./%s: "
 			"did you mean 'swarmbox offsite %s'", cli->args[0], cli->args[0]);
@@ -436,8 +438,8 @@ static int save_backup(struct cli *cli)
 		tell_saved(cli, &seen, &key, is_stdout ? CLI_ERR : CLI_OUT);
 	mem_wipe(&key, sizeof(key));
 	if (cli->has_lost_output && !o->key_file)
-		return cli_fail(cli, "the key could not be printed, so nothing opens %s: repeat "
-				"the command with --force", cli->args[0]);
+		return cli_fail(cli, "the key could not be printed, so %s cannot be decrypted: "
+				"repeat the command with --force", cli->args[0]);
 	if (err == ERR_EXISTS && is_offsite_verb(cli->args[0]))
 		return cli_fail(cli, "the file ./%s already exists: did you mean 'swarmbox offsite "
 				"%s'", cli->args[0], cli->args[0]);
@@ -462,8 +464,9 @@ static int check_backup(struct cli *cli, enum rows_form form)
 	cli_write(cli, CLI_OUT, &out);
 	buf_done(&out);
 	if (b.seen.is_locked)
-		cli_printf(cli, CLI_ERR, "swarmbox: backup: the file is whole, but its content is "
-			   "locked with the swarm's unlock key, and was not checked\n");
+		cli_printf(cli, CLI_ERR, "swarmbox: backup: the file is intact, but its content is "
+			   "locked with the swarm's unlock key, and was not "
+			   "checked\n");
 	return err < 0 ? cli_failed(cli, &msg) : 0;
 }
 

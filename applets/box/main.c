@@ -307,8 +307,8 @@ static int follow_context(const struct box_options *o, char **words)
 	}
 	if (is_for_this_host(words)) {
 		output_printf(OUTPUT_ERR,
-			      "swarmbox: %s: it works on this host, and takes no --context: "
-			      "for another host, run it with ssh\n",
+			      "swarmbox: %s: this command works only on the local host, so "
+			      "--context does not apply. For another host, run it with ssh\n",
 			      words[0]);
 		return USAGE;
 	}

@@ -231,8 +231,8 @@ static int judge_empty_account(struct machine *m, struct errmsg *msg)
 
 	if (*driver_text(m, SECRET_MARK))
 		return errmsg_set(msg, ERR_AMBIGUOUS,
-				  "this account has neither its %s nor its SSH key, and another "
-				  "secret has created them",
+				  "this account has neither its %s nor its SSH key, and they were "
+				  "created with another secret",
 				  noun);
 	if (!*address)
 		return 0;

@@ -7,7 +7,7 @@
 #define END { .name = NULL }
 
 static const struct option adopt_options[] = {
-	{ "context", 0, OPTION_FLAG, NULL, NULL, "Also make a context of docker's",
+	{ "context", 0, OPTION_FLAG, NULL, NULL, "Also create a Docker context",
 	  offsetof(struct create_options, context), NULL },
 	{ "tls-certs", 0, OPTION_STRING, NULL, NULL,
 	  "Folder with ca.pem, cert.pem and key.pem for the engine",
@@ -57,7 +57,7 @@ static const struct option remove_options[] = {
 
 static const struct option renew_options[] = {
 	OPTION(0, "client-certs", OPTION_FLAG, client_certs,
-		"Also replace the client's certificate, and the authority if it ends soon"),
+		"Also replace the client's certificate, and the authority if it expires soon"),
 	OPTION('f', "force", OPTION_FLAG, force, "Do not ask for confirmation"), END,
 };
 
@@ -94,7 +94,8 @@ const struct command machine_commands[] = {
 		env_options, show_env, 0, 1),
 	COMMAND("export", "Write a machine with its keys to an encrypted file", "NAME FILE", NULL,
 		share_export, 2, 2),
-	COMMAND("import", "Read a machine from such a file", "FILE", NULL, share_import, 1, 1),
+	COMMAND("import", "Import a machine from a file of "
+			  "'export'", "FILE", NULL, share_import, 1, 1),
 	COMMAND("inspect", "Print a machine's configuration", "[NAME]", inspect_options,
 		show_inspect, 0, 1),
 	COMMAND("ip", "Print the IP address of machines", "[NAME...]", NULL, show_ip, 0, -1),

@@ -14,7 +14,7 @@ static const char *const roles[] = { "worker", "manager", NULL };
 
 const struct option create_options[] = {
 	ROW("context", 0, OPTION_FLAG, context,
-	    "Also make a context of docker's: docker --context NAME"),
+	    "Also create a Docker context: docker --context NAME"),
 	ROW("driver", 'd', OPTION_STRING, driver, "Where to create the machine [$MACHINE_DRIVER]"),
 	ROW("keep", 0, OPTION_FLAG, keep, "Keep everything that was created if the command fails"),
 	ROW("resume", 0, OPTION_FLAG, resume, "Continue a create that failed"),
@@ -327,7 +327,7 @@ int create_flags_check_fixed(struct cli *cli, struct machine *m)
 
 		if (stored)
 			return cli_fail(cli,
-					"%s: it was begun with --%s \"%s\", which --resume "
+					"%s: its creation began with --%s \"%s\", which --resume "
 					"cannot change",
 					m->name, s->flag, stored);
 	}

@@ -86,7 +86,8 @@ static const char *write_settings(struct cli *cli, struct place *places, int cou
 	buf_done(&text);
 	if (err == 0 && owner)
 		return path;
-	cli_fail(cli, "%s", err < 0 ? msg.text : "none of the places names a machine (NAME:PATH)");
+	cli_fail(cli, "%s", err < 0 ? msg.text : "neither path is on a machine: write one as "
+		"NAME:PATH");
 	return NULL;
 }
 

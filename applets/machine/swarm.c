@@ -451,8 +451,9 @@ static int ask_manager(struct machine *m, struct machine *manager, const char *r
 		needs_second ? "second\n" : "", further), report, msg);
 
 	if (err == 0 && *report->outside)
-		err = errmsg_set(msg, ERR_STALE, "it has left the swarm, so it gives no token: run "
-			"'%s join --swarm %s %s', or remove it", m->world->program,
+		err = errmsg_set(msg, ERR_STALE, "it has left the swarm, so it has no join token: "
+			"run '%s join --swarm %s %s', or remove "
+			"it", m->world->program,
 			swarm_name(manager), manager->name);
 	if (err == 0 && !*report->token)
 		err = errmsg_set(msg, ERR_CORRUPT, "it gives no join token");

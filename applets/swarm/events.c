@@ -119,7 +119,7 @@ static int run_events(struct cli *cli)
 
 static const struct option events_options[] = {
 	ROWS_FILTER, ROWS_FORMAT,
-	{ "since", 0, OPTION_STRING, "TIME", NULL, "Begin at this time, or so long ago (10m)",
+	{ "since", 0, OPTION_STRING, "TIME", NULL, "Begin at this time, or this long ago (10m)",
 	  offsetof(struct events_options, times[0]), NULL },
 	{ "until", 0, OPTION_STRING, "TIME", NULL, "End at this time (0s: now)",
 	  offsetof(struct events_options, times[1]), NULL },

@@ -94,7 +94,8 @@ static int read_binaries(struct upgrade *u)
 				  "without 'upgrade'", cli->args[0]);
 	if (u->level < LEVEL_OLDEST)
 		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s is too old to run beside this "
-				  "version: only a backup from that time leads back", u->version);
+				  "version: to downgrade, restore a backup from that "
+				  "time", u->version);
 	return 0;
 }
 
@@ -260,8 +261,9 @@ static int plan_level(struct upgrade *u)
 	}
 	if (manager && u->level < level)
 		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s is too old for manager %s: it has "
-				  "level %u, and the swarm's data level %u. Only a backup from "
-				  "before the upgrade leads back", u->version, manager->name,
+				  "level %u, but the swarm's data has level %u. To "
+				  "downgrade, restore a backup from before the "
+				  "upgrade", u->version, manager->name,
 				  u->level, level);
 	if (holds && u->level <= level)
 		cli_printf(u->cli, CLI_ERR, "The swarm has level %u already: --hold-level has "

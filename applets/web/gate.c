@@ -235,9 +235,10 @@ static void limit_deployer(struct arena *a, struct slice path, struct slice quer
 static void refuse_route(struct gate_verdict *v)
 {
 	if (v->login->stacks.count)
-		REFUSE(v, 403, "not offered at this port, or not to a login for some stacks");
+		REFUSE(v, 403, "not available at this port, or not for a login that is limited to "
+			       "some stacks");
 	else
-		REFUSE(v, 403, "not offered at this port, or not to this role");
+		REFUSE(v, 403, "not available at this port, or not for this role");
 }
 
 static void judge_request(struct arena *a, const struct gate_request *r, struct gate_verdict *v)

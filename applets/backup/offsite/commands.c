@@ -103,8 +103,8 @@ static int run_offsite_enable(struct cli *cli)
 	outside_folders_tell(cli, NULL, &(struct strings){ 0 });
 	if (set.takes_over && o->rows.quiet != OPTION_YES)
 		cli_printf(cli, CLI_OUT,
-			   "This swarm has taken the destination over. In any other that saves "
-			   "there, run 'swarmbox offsite disable'.\n");
+			   "This swarm has taken the destination over. Run 'swarmbox offsite "
+			   "disable' in any other swarm that saves there.\n");
 	return print_offsite_key(cli, OFFSITE_STATE, o->rows.quiet == OPTION_YES ? "" : done);
 }
 
@@ -144,8 +144,8 @@ static int run_offsite_unseal(struct cli *cli)
 		return 0;
 	}
 	cli_printf(cli, CLI_ERR,
-		   "warning: without the seal, all services start and all schedules fire. They "
-		   "have the original's secrets, and can reach its servers and storage\n");
+		   "warning: without the seal, all services start and all schedules run. They have "
+		   "the original swarm's secrets, and can reach its servers and storage\n");
 	if (cli_require_consent(cli, "lifting the seal", o->agrees == OPTION_YES, &msg) < 0 ||
 	    cli_send(cli, "POST", "/swarm/offsite/unseal", SLICE(""), &msg) < 0)
 		return cli_failed(cli, &msg);
@@ -191,8 +191,8 @@ static int run_offsite_forget(struct cli *cli)
 			 SLICE("")))
 		return CLI_FAILED;
 	cli_printf(cli, CLI_OUT,
-		   "The backups of %s are given up. The next run deletes them, unless the "
-		   "destination is append-only.\n",
+		   "The backups of %s are no longer kept. The next backup run deletes them, unless "
+		   "the destination is append-only.\n",
 		   cli->args[0]);
 	return 0;
 }
@@ -294,13 +294,14 @@ static int resume_recovery(struct cli *cli, const struct offsite_status *s, int6
 	if (!has_come_from_backup(&s->plan))
 		return refuse_other_swarm(cli);
 	if (s->plan.run_at > at_ns || has_missed_drill)
-		return cli_fail(cli, "this swarm has returned without that --at or --drill: use a "
-				     "blank host, or 'swarmbox offsite restore --at' or 'disable'");
+		return cli_fail(cli, "this swarm was already recovered without that --at or "
+				     "--drill: use a blank host, or run 'swarmbox offsite restore "
+				     "--at' or 'swarmbox offsite disable'");
 	if (o->writer)
-		return cli_fail(cli, "this swarm has returned already: omit --writer to see its "
+		return cli_fail(cli, "this swarm was already recovered: omit --writer to see its "
 				     "progress, or use a blank host");
 	if (o->from)
-		return cli_fail(cli, "this swarm has returned already: omit --from to see its "
+		return cli_fail(cli, "this swarm was already recovered: omit --from to see its "
 				     "progress, or use 'swarmbox offsite restore --from'");
 	/* This request also makes the managers repeat failed steps at once. */
 	if (recovery) {
@@ -347,33 +348,39 @@ static int run_offsite_recover(struct cli *cli)
 #define FLAG(name, letter, member, help) OPTION(name, letter, FLAG, member, NULL, NULL, help)
 #define AT \
 	TEXT("at", at, "TIME", NULL, \
-	     "Use the last backup up to then: 2026-01-02T13:23:37Z, or 36h ago")
+	     "Use the last backup up to this time: 2026-01-02T13:23:37Z, or 36h ago")
 #define CREDENTIALS \
 	TEXT("credentials", credentials, "FILE", NULL, \
 	     "Lines NAME=VALUE for restic, or a key and known hosts for SSH")
 #define FROM \
-	TEXT("from", from, "volumes|dump|either", NULL, "What a database with a dump returns from")
+	TEXT("from", from, "volumes|dump|either", NULL, \
+	     "What to restore a database from, if it " \
+	     "has a dump")
 #define IMAGE  TEXT("image", settings.image, "IMAGE", RESTIC_IMAGE, "Image with restic")
 #define RUN    OPTION("run", 0, COUNT, run, "N", NULL, "Use that run's backup: see 'offsite ls'")
 #define DETACH FLAG("detach", 'd', detach, "Do not wait for the end")
 #define QUIET  FLAG("quiet", 'q', rows.quiet, "Do not show the progress")
 
 static const struct option enable_options[] = {
-	FLAG("append-only", 0, append_only, "Delete nothing: the destination forbids it"),
+	FLAG("append-only", 0, append_only,
+	     "Never delete backups, for a destination that forbids "
+	     "it"),
 	CREDENTIALS,
 	OPTION("deadline", 0, DURATION, deadline, NULL, "12h", "How long each step may take"),
 	IMAGE,
-	TEXT("keep", settings.keep, "RULES", OFFSITE_KEEP, "Which backups stay"),
+	TEXT("keep", settings.keep, "RULES", OFFSITE_KEEP, "Which backups to keep"),
 	FLAG("new-key", 0, new_key, "Give a new destination a new recovery key"),
 	FLAG("quiet", 'q', rows.quiet, "Only print the key"),
 	TEXT("read-share", settings.read_share, "PERCENT", NULL,
 	     "How much data each run reads back (default: all within 30 days)"),
-	TEXT("schedule", settings.schedule, "CRON", OFFSITE_SCHEDULE, "When, as in crontab(5)"),
+	TEXT("schedule", settings.schedule, "CRON", OFFSITE_SCHEDULE,
+	     "When to back up, as in "
+	     "crontab(5)"),
 	TEXT("schedule-zone", settings.zone, "TZ", "UTC", "The time zone, such as Europe/Paris"),
 	TEXT("secret", settings.secret, "NAME", NULL, "Take the credentials from this secret"),
 	FLAG("take-over", 0, take_over, "Own the destination, although another swarm has used it"),
 	OPTION("upload-rate", 0, SIZE, upload_rate, "BYTES", NULL,
-	       "Upload at most so much a second from each node, such as 500k; 0: no limit"),
+	       "Limit each node's upload in bytes per second, such as 500k; 0: no limit"),
 	TEXT("verify-schedule", settings.verify_schedule, "CRON", NULL,
 	     "When to run 'offsite verify', or never"),
 	{ .name = NULL },
@@ -392,7 +399,7 @@ static const struct option recover_options[] = {
 	TEXT("key-file", key_file, "FILE", NULL, "Read the recovery key instead of asking for it"),
 	FLAG("list", 0, list, "Only print the times of the backups"),
 	OPTION("nodes", 0, COUNT, nodes, "N", NULL,
-	       "Wait for so many hosts, instead of as many as before"),
+	       "Wait for this many hosts, instead of as many as before"),
 	QUIET,
 	TEXT("run-dir", run_dir, "DIR", NULL, "As for 'swarmbox init'"),
 	TEXT("writer", writer, "NAME", NULL, "Use only the backups of this swarm: see --list"),
@@ -404,16 +411,16 @@ static const struct option restore_options[] = {
 	TEXT("as", as, "NEW", NULL, "Restore into this new volume, or this other service or stack"),
 	AT,
 	DETACH,
-	FLAG("dry-run", 0, is_dry, "Only say what would return"),
+	FLAG("dry-run", 0, is_dry, "Only print what would be restored"),
 	FLAG("force", 0, force, "Restore a stack although a service has swapped a volume since"),
 	FROM,
 	FLAG("no-services", 0, no_services, "Bring back only the data of a removed stack"),
 	QUIET,
 	RUN,
 	FLAG("skip-shared", 0, skips_shared,
-	     "Leave outside folders, and volumes that others share, as they are"),
+	     "Do not restore shared volumes, or folders outside the project"),
 	TEXT("stack", stack, "STACK", NULL, "Restore all data of this stack or project"),
-	FLAG("yes", 'y', agrees, "Do not ask before setting shared data back, or loading a dump"),
+	FLAG("yes", 'y', agrees, "Do not ask before overwriting shared data, or loading a dump"),
 	{ .name = NULL },
 };
 
@@ -450,14 +457,16 @@ static const struct option list_options[] = { ROWS_FORMAT, { .name = NULL } };
 
 const struct command offsite_commands[] = {
 	{ COMMAND("cancel", "", NULL, run_offsite_cancel),
-	  .summary = "End the present backup, restores, verification or recovery" },
+	  .summary = "Cancel the running backup, restores, verification or recovery" },
 	{ COMMAND("disable", "", NULL, run_offsite_disable),
 	  .summary = "Make no more backups; the key and the existing ones stay" },
 	{ COMMAND("enable", "[DESTINATION]", enable_options, run_offsite_enable),
 	  .summary = "Turn backups on or change their settings, and print the recovery key",
 	  .example = "--credentials s3.env s3:s3.example.org/backups" },
 	{ COMMAND("forget", "STACK", NULL, run_offsite_forget),
-	  .summary = "Give up all backups of a removed stack or service", .example = "preview-42" },
+	  .summary = "Stop keeping the backups of a removed project, stack or "
+		     "service",
+	  .example = "preview-42" },
 	{ .name = "get",
 	  .arguments = "[NAME[:/PATH]] TO",
 	  .args_min = 1,
@@ -465,17 +474,17 @@ const struct command offsite_commands[] = {
 	  .options = get_options,
 	  .size = sizeof(struct offsite_options),
 	  .run = offsite_restore_get,
-	  .summary = "Bring a file, a folder or a dump from the backups to this computer",
+	  .summary = "Download a file, a folder or a dump from the backups",
 	  .example = "shop_uploads:/2026/logo.png ." },
 	{ COMMAND("key", "[REPOSITORY]", NULL, run_offsite_key),
 	  .summary = "Print the recovery key, or a repository's password for restic" },
 	{ COMMAND("ls", "[NAME]", list_options, offsite_status_list), .shows = 1,
 	  .summary = "List the backups: all, or those of a volume, dump or stack" },
 	{ COMMAND("recover", "[DESTINATION]", recover_options, run_offsite_recover),
-	  .summary = "Bring the whole swarm back, with this blank host as its first manager",
+	  .summary = "Recover the whole swarm, with this blank host as its first manager",
 	  .example = "--credentials s3.env s3:s3.example.org/backups" },
 	{ COMMAND("restore", "[NAME]", restore_options, offsite_restore_run),
-	  .summary = "Bring back a volume, a folder, a service's dump or a whole stack",
+	  .summary = "Restore a volume, a folder, a service's dump, or a whole project or stack",
 	  .example = "--stack shop --at 36h" },
 	{ COMMAND("run", "", run_options, run_offsite_run), .summary = "Make a backup now" },
 	{ COMMAND("status", "", list_options, offsite_status_show), .shows = 1,

@@ -210,8 +210,8 @@ int download_sources(struct cli *cli, const struct offsite_stack *stack, const c
 	if (!json_first(files))
 		return errmsg_set(
 			msg, ERR_NOT_FOUND,
-			"that backup has no files of the stack: only 'swarmbox compose up' "
-			"of 0.5 or later stores them, unless a label excludes them");
+			"that backup has no compose files for this name: only 'swarmbox compose "
+			"up' of 0.5 or later stores them, unless a label excludes them");
 	for (const struct json *f = json_first(files); f; f = json_next(f)) {
 		if (edge->look(path_clean(a, to, json_key(f))) != PATH_FREE)
 			return errmsg_set(msg, ERR_EXISTS, "%s exists: choose another folder",
@@ -234,9 +234,9 @@ int download_sources(struct cli *cli, const struct offsite_stack *stack, const c
 			"undone: correct them before the next 'up', or it repeats that release\n");
 	if (err == 0 && stack->secrets.count + stack->configs.count + stack->project->files.count) {
 		cli_printf(cli, CLI_ERR,
-			   "warning: the files of secrets, configs and binds are not among these. "
-			   "'up' names those that it needs; 'swarmbox compose cp' copies them "
-			   "from the running tasks\n");
+			   "warning: the files of secrets, configs and binds are not included. "
+			   "'up' lists the ones that it needs, and 'swarmbox compose cp' copies "
+			   "them from the running tasks\n");
 		if (edge->look(path_clean(a, to, SLICE(OFFSITE_FETCHED_FILE))) == PATH_FREE)
 			err = write_fetched_file(cli, stack->project, msg);
 	}

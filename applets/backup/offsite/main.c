@@ -84,8 +84,8 @@ static int choose_saved_state(struct returning *r, int64_t at_ns, struct errmsg 
 	if (is_age_misleading(r, &all.origins))
 		return errmsg_set(
 			msg, ERR_INVALID,
-			"some backups are from this clock's future, so their age is unknown: "
-			"choose a time with --list and --at");
+			"some backups are dated in the future, so their age is unknown: choose a "
+			"time with --list and --at");
 	if (r->options->list == OPTION_YES)
 		return saved_states_print(r->cli, &query, msg);
 	err = saved_states_choose(&query, &index, msg);
@@ -265,7 +265,8 @@ static int recover_this_host(struct cli *cli, const struct offsite_settings *set
 		if (!node.raft_id && !node.contacts.count) /* an earlier attempt wrote this node */
 			return start_recovered_node(&r, msg);
 		return errmsg_set(msg, ERR_EXISTS,
-				  "%.300s has a node: start it, or move that folder away",
+				  "%.300s already contains a node: start it, or move that folder "
+				  "away",
 				  r.data_dir);
 	}
 	int err = backup_read_key(cli, o->key_file, "Please enter the recovery key: ", &r.key, msg);

@@ -99,7 +99,7 @@ static int require_consent(struct cli *cli, const struct offsite_restore_answer 
 		return cli_require_consent(cli, "such a restore", 0, msg);
 	struct errmsg refusal;
 
-	if (cli_require_consent(cli, "setting that data back", 0, &refusal) == 0)
+	if (cli_require_consent(cli, "overwriting that data", 0, &refusal) == 0)
 		return 0;
 	return errmsg_set(msg, ERR_DENIED, "%s; --skip-shared restores only the rest",
 			  refusal.text);
@@ -119,7 +119,7 @@ static int undelete_stack(struct cli *cli, const char *query, struct offsite_res
 	if (err == 0)
 		err = undelete_prepare(cli, &saved, &plan, msg);
 	if (err < 0)
-		return errmsg_prefix(msg, err, "the services of %s cannot return", o->stack);
+		return errmsg_prefix(msg, err, "the services of %s cannot be restored", o->stack);
 	err = ask_for_restore(cli, "POST", query, answer, msg);
 	if (err == 0)
 		err = undelete_run(cli, o->stack, &saved, &plan, msg);

@@ -288,8 +288,8 @@ int offsite_status_follow(struct cli *cli, enum offsite_goal goal, const char *r
 
 	map_done(&x.told);
 	if (result == 0)
-		return cli_fail(cli, "the swarm goes on with it: see 'swarmbox offsite status', or "
-				     "'cancel'");
+		return cli_fail(cli, "the work continues in the swarm: follow it with 'swarmbox "
+				     "offsite status', or stop it with 'swarmbox offsite cancel'");
 	return result < 0 ? cli_failed(cli, &msg) : x.status;
 }
 

@@ -51,7 +51,7 @@ static void print_test_result(struct cli *cli, const struct offsite_test_result 
 		cli_printf(cli, CLI_OUT, "%s: the backup of %.19sZ has passed%s\n", v->repository,
 			   time, v->untried.count ? ", as far as it could be tried" : "");
 	else
-		cli_printf(cli, CLI_OUT, "%s: its images are whole\n", v->repository);
+		cli_printf(cli, CLI_OUT, "%s: its images are intact\n", v->repository);
 }
 
 enum { REPOSITORY, SERVICE, OUTCOME, REASON, COLUMNS };

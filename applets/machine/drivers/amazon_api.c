@@ -39,7 +39,10 @@ static int parse_amazon_answer(struct machine *m, struct call *c, struct slice b
 	if (c->answer &&
 	    strcmp(c->answer->key, arena_printf(m->arena, "%.*sResponse", SLICE_ARGS(action))) == 0)
 		return 0;
-	return errmsg_set(msg, ERR_CORRUPT, "its answer is not that to %.*s", SLICE_ARGS(action));
+	return errmsg_set(msg, ERR_CORRUPT,
+			  "the response is not an answer to "
+			  "%.*s",
+			  SLICE_ARGS(action));
 }
 
 static int explain_amazon_error(struct machine *m, struct call *c, struct slice body,

@@ -62,7 +62,7 @@ int amazon_choice_sold_out(struct machine *m, struct errmsg *msg)
 	const char *why = arena_printf(m->arena, "%.240s", msg ? msg->text : "");
 	int is_pinned = *driver_text(m, "Zone") || *driver_text(m, "SubnetId");
 
-	(void)driver_refuse(m, "InstanceType", msg, "not to be had in %s now: %s%s",
+	(void)driver_refuse(m, "InstanceType", msg, "not available in %s now: %s%s",
 			    is_pinned ? "the zone of --amazonec2-zone or --amazonec2-subnet-id" :
 					"any zone",
 			    why, name_similar_types(m));

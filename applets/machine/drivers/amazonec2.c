@@ -47,7 +47,7 @@ static const struct setting settings[] = {
 	{ "amazonec2-region", "AWS_REGION AWS_DEFAULT_REGION", "Region", SETTING_TEXT,
 	  SETTING_FIXED, NULL, "AWS region (default: that of $AWS_PROFILE, or us-east-1)" },
 	{ "amazonec2-request-spot-instance", NULL, "RequestSpotInstance", SETTING_FLAG, 0, NULL,
-	  "Create a spot instance, which Amazon may end at any time" },
+	  "Create a spot instance, which Amazon may terminate at any time" },
 	{ "amazonec2-retries", NULL, "RetryCount", SETTING_NUMBER, SETTING_SIGNED, "5",
 	  "How often to repeat a request that failed; -1: never" },
 	{ "amazonec2-root-size", "AWS_ROOT_SIZE", "RootSize", SETTING_NUMBER, 0, NULL,
@@ -451,7 +451,7 @@ static int look_at_new_instance(struct machine *m, enum machine_state *state, st
 	int err = read_instance(m, state, &end, msg);
 
 	return err < 0 || !end ? err :
-		errmsg_set(msg, ERR_INVALID, "Amazon has ended the instance: %s", end);
+		errmsg_set(msg, ERR_INVALID, "Amazon has terminated the instance: %s", end);
 }
 
 /* ---- the driver -------------------------------------------------------------------------- */

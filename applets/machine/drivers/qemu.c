@@ -31,7 +31,7 @@ static const struct setting settings[] = {
 	{ "qemu-program", "QEMU_PROGRAM", "Program", SETTING_TEXT, 0, "qemu-system-x86_64",
 	  "QEMU's program" },
 	{ "qemu-publish", NULL, "Publish", SETTING_LIST, 0, NULL,
-	  "Port of 127.0.0.1 that leads to one of the machine, 8080:80; may be repeated" },
+	  "Forward a port of 127.0.0.1 to the machine, such as 8080:80; may be repeated" },
 	{ .flag = NULL },
 };
 

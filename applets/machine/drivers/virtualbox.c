@@ -41,7 +41,8 @@ static const struct setting settings[] = {
 	{ "virtualbox-hostonly-nictype", "VIRTUALBOX_HOSTONLY_NIC_TYPE", "HostOnlyNicType",
 	  SETTING_TEXT, 0, "82540EM", "Type of the host-only interface, such as virtio" },
 	{ "virtualbox-hostonly-no-dhcp", "VIRTUALBOX_HOSTONLY_NO_DHCP", "HostOnlyNoDHCP",
-	  SETTING_FLAG, 0, NULL, "Always so: the address is static, and no DHCP server is made" },
+	  SETTING_FLAG, 0, NULL, "No effect: the address is always static, and no DHCP server is "
+				 "created" },
 	{ "virtualbox-image", "VIRTUALBOX_IMAGE", "Image", SETTING_TEXT, 0, NULL,
 	  "Raw disk image with cloud-init, such as debian-13-generic-amd64.raw; is copied" },
 	{ "virtualbox-import-boot2docker-vm", NULL, "Boot2DockerImportVM", SETTING_TEXT, 0, NULL,
@@ -51,11 +52,11 @@ static const struct setting settings[] = {
 	{ "virtualbox-nat-nictype", "VIRTUALBOX_NAT_NICTYPE", "NatNicType", SETTING_TEXT, 0,
 	  "82540EM", "Type of the NAT interface, such as virtio" },
 	{ "virtualbox-no-dns-proxy", "VIRTUALBOX_NO_DNS_PROXY", "NoDNSProxy", SETTING_FLAG, 0, NULL,
-	  "Always so: VirtualBox's DNS proxy is not switched on" },
+	  "No effect: VirtualBox's DNS proxy is always off" },
 	{ "virtualbox-no-share", "VIRTUALBOX_NO_SHARE", "NoShare", SETTING_FLAG, 0, NULL,
 	  "Share no folder, even with --virtualbox-share-folder" },
 	{ "virtualbox-no-vtx-check", "VIRTUALBOX_NO_VTX_CHECK", "NoVTXCheck", SETTING_FLAG, 0, NULL,
-	  "Always so: VirtualBox itself reports a processor without virtualization" },
+	  "No effect: VirtualBox itself reports a processor without virtualization" },
 	{ "virtualbox-share-folder", "VIRTUALBOX_SHARE_FOLDER", "ShareFolder", SETTING_TEXT, 0,
 	  NULL, "FOLDER:NAME: mount a folder of this computer at /NAME in the machine" },
 	{ "virtualbox-ui-type", "VIRTUALBOX_UI_TYPE", "UIType", SETTING_TEXT, 0, "headless",
@@ -349,7 +350,8 @@ static int count_processors(struct machine *m, struct errmsg *msg)
 		return err;
 	if (slice_to_u64(slice_of(find_value(m, info, "Processor online count:")), UINT32_MAX,
 			 &count) < 0)
-		return driver_refuse(m, "CPU", msg, "VBoxManage tells no number: give one");
+		return driver_refuse(m, "CPU", msg, "VBoxManage does not report the number of "
+			"processors: give a number");
 	driver_set_number(m, "CPU", count < PROCESSORS_MAX ? (int64_t)count : PROCESSORS_MAX);
 	return 0;
 }

@@ -398,7 +398,7 @@ static int try_alert(struct cli *cli, int is_for_swarm)
 	arena_done(&none.arena);
 	if (err < 0)
 		return cli_failed(cli, &msg);
-	cli_printf(cli, CLI_OUT, "The web hook has accepted a trial alert.\n");
+	cli_printf(cli, CLI_OUT, "The web hook has accepted a test alert.\n");
 	return 0;
 }
 
@@ -434,12 +434,12 @@ static const struct option health_options[] = {
 	{ "notify", 0, OPTION_STRING, "URL", NULL,
 	  "Keep running, and post changes to this web hook",
 	  offsetof(struct health_options, notify), NULL },
-	{ "notify-format", 0, OPTION_CHOICE, NULL, "auto", "The body that this web hook wants",
+	{ "notify-format", 0, OPTION_CHOICE, NULL, "auto", "The message format for this web hook",
 	  offsetof(struct health_options, notify_format), settings_notify_formats },
 	{ "routes", 0, OPTION_FLAG, NULL, NULL, "Also list routes, and when certificates expire",
 	  offsetof(struct health_options, routes), NULL },
 	{ "test-alert", 0, OPTION_FLAG, NULL, NULL,
-	  "Post a trial alert to the swarm's web hook, or to that of --notify",
+	  "Post a test alert to the swarm's web hook, or to the URL of --notify",
 	  offsetof(struct health_options, is_trial), NULL },
 	{ .name = NULL },
 };

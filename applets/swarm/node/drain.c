@@ -113,8 +113,7 @@ static void advise_moving(struct cli *cli, struct list forecast)
 		is_any_held |= s->drain.is_held != 0;
 	if (is_any_held)
 		cli_printf(cli, CLI_ERR,
-			   "With --move-volumes, a drain takes the data and the pinned services "
-			   "along.\n");
+			   "Add --move-volumes to also move the data and the pinned services.\n");
 }
 
 static bool is_uneventful(struct list forecast)

@@ -320,7 +320,7 @@ static int change_one_node(struct cli *cli, const char *name, const struct updat
 
 static int refuse_evacuation(struct cli *cli, const char *outcome)
 {
-	(void)cli_fail(cli, "the node is not drained%s, because something on it cannot move: mend "
+	(void)cli_fail(cli, "the node is not drained%s, because something on it cannot move: fix "
 		       "that, or omit --move-volumes", outcome);
 	return MOVES_DATA_STAYS;
 }
@@ -483,7 +483,7 @@ static const struct option update_options[] = {
 	ROW("format", OPTION_STRING, format,
 	    "With --dry-run: table, json (one object in each line), or a Go template", NULL),
 	ROW("heartbeat", OPTION_STRING, heartbeat,
-	    "How often the idle node speaks: 5s to 1h, or default", NULL),
+	    "How often the idle node sends a heartbeat: 5s to 1h, or default", NULL),
 	ROW("label-add", OPTION_LIST, label_add, "Add a label (key=value)", NULL),
 	ROW("label-rm", OPTION_LIST, label_rm, "Remove a label by its key", NULL),
 	ROW("move-volumes", OPTION_FLAG, moves_volumes,
@@ -498,7 +498,7 @@ static const struct option update_options[] = {
 	  .example = "h2 h3", \
 	  .arguments = "NODE [NODE...]", .run = promote_nodes, .args_min = 1, .args_max = -1 }
 #define DEMOTE(name_) \
-	{ .name = name_, .summary = "Make managers workers", \
+	{ .name = name_, .summary = "Demote managers to workers", \
 	  .example = "h3", \
 	  .arguments = "NODE [NODE...]", .run = demote_nodes, .args_min = 1, .args_max = -1 }
 

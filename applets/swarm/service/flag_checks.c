@@ -12,8 +12,8 @@ static int check_isolation(const char *isolation, struct errmsg *msg)
 	if (!slice_of(isolation).len || !key_class_restricts(&class, slice_of(isolation)))
 		return 0;
 	return errmsg_set(msg, ERR_UNSUPPORTED,
-			  "--isolation restricts, but only Windows has it: use --runtime, or "
-			  "remove it");
+			  "--isolation is a restriction that only Windows supports: use --runtime, "
+			  "or remove it");
 }
 
 static int check_swap(const struct service_flags *f, const struct resources *r, struct errmsg *msg)
@@ -23,8 +23,7 @@ static int check_swap(const struct service_flags *f, const struct resources *r, 
 	if (r->limits && r->limits->memory_bytes)
 		return 0;
 	return errmsg_set(msg, ERR_UNSUPPORTED,
-			  "--memory-swap restricts, but would be dropped without a memory limit: "
-			  "add --limit-memory");
+			  "--memory-swap has no effect without a memory limit: add --limit-memory");
 }
 
 /* Checks a network's driver options. A local network accepts all, because they are passed to its

@@ -38,7 +38,7 @@ static const char *const service_modes[] = {
 	ROW("cap-drop", 0, OPTION_LIST, cap_drop, NULL, \
 	    "Drop a Linux capability", NULL), \
 	ROW("copy-every", 0, OPTION_STRING, copy_every, NULL, \
-	    "Copy the tasks' volumes to another node so often (30s); \"\" = never", NULL), \
+	    "Copy the tasks' volumes to another node at this interval (30s); \"\" = never", NULL), \
 	ROW("detach", 'd', OPTION_FLAG, detach, NULL, \
 	    "Do not wait until the service runs", NULL), \
 	ROW("endpoint-mode", 0, OPTION_CHOICE, endpoint_mode, "vip", \
@@ -90,7 +90,7 @@ static const char *const service_modes[] = {
 	ROW("read-only", 0, OPTION_FLAG, read_only, NULL, \
 	    "Mount the container's root file system read-only", NULL), \
 	ROW("rebalance", 0, OPTION_STRING, rebalance, NULL, \
-	    "Move up to so many tasks a minute to emptier nodes; \"\" = none", NULL), \
+	    "Move up to this many tasks a minute to emptier nodes; \"\" = none", NULL), \
 	ROW("replicas", 0, OPTION_COUNT, replicas, NULL, \
 	    "Number of tasks; of a job: how many have to complete", NULL), \
 	ROW("replicas-max-per-node", 0, OPTION_COUNT, replicas_max_per_node, "0 = no limit", \
@@ -136,7 +136,7 @@ static const char *const service_modes[] = {
 	ROW("tty", 't', OPTION_FLAG, tty, NULL, \
 	    "Give the containers a terminal", NULL), \
 	ROW("update-deadline", 0, OPTION_STRING, deadline, NULL, \
-	    "A roll-out fails after so long without progress (10m); \"\" = never", NULL), \
+	    "A rollout fails after this long without progress (10m); \"\" = never", NULL), \
 	ROW("update-delay", 0, OPTION_DURATION, update.delay, "0s", \
 	    "Time between two tasks", NULL), \
 	ROW("update-failure-action", 0, OPTION_CHOICE, update.failure_action, "pause", \

@@ -46,7 +46,8 @@ static int write_plan(struct cli *cli, const struct json *array, enum rows_form 
 static void advise_move(struct cli *cli, const struct rebalance_move *move)
 {
 	cli_printf(cli, CLI_ERR,
-		   "%s stays, because %s. For an even spread: swarmbox compose -p %s move %s\n",
+		   "%s is not moved, because %s. To move it anyway, run: swarmbox compose -p %s "
+		   "move %s\n",
 		   move->project, move->hold, move->project, move->host);
 }
 

@@ -441,8 +441,8 @@ static int apply_scale(struct cli *cli, void *context, struct service_spec *spec
 		return errmsg_set(msg, ERR_INVALID,
 			"%s: only a replicated service can be scaled", spec->name);
 	if (settings_of_service(spec).autoscale.max)
-		return errmsg_set(msg, ERR_INVALID, "%s scales by itself; to end "
-			"that: 'swarmbox service update --autoscale \"\" %s'", spec->name,
+		return errmsg_set(msg, ERR_INVALID, "%s uses autoscaling. To turn that off, run "
+			"'swarmbox service update --autoscale \"\" %s'", spec->name,
 			spec->name);
 	r->replicas = context;
 	spec->mode.replicated = r;
@@ -662,7 +662,7 @@ const struct command service_commands[] = {
 	  .size = sizeof(struct rows_options), .run = list_service_tasks, .shows = 1, .args_min = 1,
 		  .args_max = -1 },
 	{ .name = "rebalance",
-	  .summary = "Spread the projects without data evenly, or the replicas of services",
+	  .summary = "Spread the replicas of services evenly, or else all projects without data",
 	  .example = "web",
 	  .arguments = "[SERVICE...]", .options = rebalance_rows,
 	  .size = sizeof(struct rebalance_options), .run = rebalance_command, .args_max = -1 },

@@ -214,8 +214,8 @@ int swarm_run_ca(struct cli *cli)
 	if (o->rotate == OPTION_YES)
 		return rotate_swarm_root(cli);
 	if (o->cert_expiry.given)
-		return cli_usage(cli, "--cert-expiry needs --rotate here; alone it is an option of "
-			"'swarmbox swarm update'");
+		return cli_usage(cli, "--cert-expiry needs --rotate. To change only the lifetime, "
+			"run 'swarmbox swarm update --cert-expiry'");
 	if (cli_get(cli, cli->arena, CLI_SWARM, &swarm, &msg) < 0)
 		return cli_failed(cli, &msg);
 	return print_root(cli, swarm);

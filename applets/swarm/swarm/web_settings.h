@@ -30,10 +30,10 @@ extern const char *const web_settings_traefik_labels[];
 	  "Encrypt all traffic between the nodes; on in a new swarm", \
 	  offsetof(type, web.encrypts), NULL }, \
 	{ "exclusive-hosts", 0, OPTION_FLAG, NULL, NULL, \
-	  "A stack gets no requests for another stack's host; on in a new swarm", \
+	  "Reserve each routed host name for one project or stack; on in a new swarm", \
 	  offsetof(type, web.has_exclusive_hosts), NULL }, \
 	{ "follow-manager", 0, OPTION_FLAG, NULL, NULL, \
-	  "A worker without a manager listens for the leader's call; on in a new swarm", \
+	  "Let the leader contact a worker that has lost its managers; on in a new swarm", \
 	  offsetof(type, web.follows_manager), NULL }, \
 	{ "ipv6", 0, OPTION_FLAG, NULL, NULL, \
 	  "Ports answer at the nodes' IPv6 addresses, too; on in a new swarm", \
@@ -43,7 +43,7 @@ extern const char *const web_settings_traefik_labels[];
 	  offsetof(type, web.limits_logs), NULL }, \
 	{ "notify", 0, OPTION_STRING, "URL", NULL, "Post alerts to this web hook", \
 	  offsetof(type, web.texts[0]), NULL }, \
-	{ "notify-format", 0, OPTION_CHOICE, NULL, "auto", "The body that the web hook wants", \
+	{ "notify-format", 0, OPTION_CHOICE, NULL, "auto", "The message format for the web hook", \
 	  offsetof(type, web.notify_format), settings_notify_formats }, \
 	{ "open-ingress", 0, OPTION_FLAG, NULL, NULL, \
 	  "Tasks reach each other in the ingress network, at any port", \

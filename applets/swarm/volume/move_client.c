@@ -96,7 +96,7 @@ static void tell_arrival(const struct move_client *r)
 
 	if (r->answer.volumes.count && *from && strcmp(from, host) != 0)
 		cli_printf(r->cli, CLI_ERR,
-			   "%s: is on %s. Old data remains on %s, and edits there do not count: "
+			   "%s: is on %s. Old data remains on %s, and edits there have no effect: "
 			   "see 'swarmbox volume prune'\n",
 			   r->project, host, from);
 	else
@@ -154,7 +154,7 @@ int move_client_follow(const struct move_client *r, struct errmsg *msg)
 		return errmsg_set(
 			msg, ERR_UNAVAILABLE,
 			"interrupted (the managers continue: 'swarmbox compose -p %s move "
-			"--cancel' ends that)",
+			"--cancel' cancels the move)",
 			r->project);
 	if (result > 0 && is_unchanged && !r->is_quiet)
 		tell_unchanged(r);

@@ -18,19 +18,19 @@
 
 static const struct option forget_options[] = {
 	CHANGE("force", 'f', OPTION_FLAG, force, NULL,
-	       "Also if a task runs on that data: it is stopped"),
+	       "Proceed even if a task uses the data, and stop that task"),
 	CHANGE("keep", 0, OPTION_STRING, keep, "HOST", "Give up the data of all other hosts"),
 	CHANGE("node", 0, OPTION_STRING, node, "HOST", "Give up only this host's data"),
 	CHANGE("stack", 0, OPTION_STRING, stack, "NAME",
 	       "For all volumes and folders of this project or stack"),
 	CHANGE("warnings", 0, OPTION_FLAG, warnings, NULL,
-	       "Give up no data: end the warnings about a loss or a failed move"),
+	       "Only clear the warnings about a loss or a failed move"),
 	{ .name = NULL },
 };
 
 static const struct option move_options[] = {
 	CHANGE("cancel", 0, OPTION_FLAG, cancel, NULL,
-	       "End the move: the volume stays where it is"),
+	       "Cancel the move: the volume stays where it is"),
 	CHANGE("detach", 'd', OPTION_FLAG, detach, NULL, "Do not wait until the data has arrived"),
 	CHANGE("quiet", 'q', OPTION_FLAG, quiet, NULL, "Do not show the progress"),
 	{ .name = NULL },
@@ -44,7 +44,7 @@ static const struct option remove_options[] = {
 	CHANGE("old-data", 0, OPTION_FLAG, former, NULL,
 	       "Keep the volume, and delete the old data beside it; with --node, all on that host"),
 	CHANGE("yes", 'y', OPTION_FLAG, yes, NULL,
-	       "Do not ask before deleting the files of a project's own folder"),
+	       "Do not ask before deleting the files in a project's folder on the hosts"),
 	{ .name = NULL },
 };
 

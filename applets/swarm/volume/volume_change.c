@@ -150,7 +150,7 @@ static void tell_moved(struct cli *cli, const char *stored, const char *to, cons
 	else if (strchr(stored, '/') && !projects_owns_data(stored))
 		cli_printf(
 			cli, CLI_ERR,
-			"%s: is on %s. Old data remains on %s, and edits there do not count: "
+			"%s: is on %s. Old data remains on %s, and edits there have no effect: "
 			"'swarmbox volume prune' deletes it, unless it is edited or a checkout\n",
 			name, to, from);
 	else

@@ -321,7 +321,7 @@ static void explain_old_data(struct cli *cli, const struct list *volumes, struct
 	cli_write(cli, CLI_OUT, table);
 	if (has_some)
 		cli_printf(cli, CLI_ERR,
-			   "'swarmbox volume prune' deletes old data, and names what it spares\n");
+			   "'swarmbox volume prune' deletes old data, and lists what it keeps\n");
 }
 
 static unsigned count_columns(const struct list *volumes, enum rows_form form)

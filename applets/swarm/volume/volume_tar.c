@@ -47,7 +47,7 @@ const struct option volume_tar_import_options[] = {
 	ROW(0, "node", OPTION_STRING, node, "HOST", "The host for a volume that has none yet"),
 	ROW('q', "quiet", OPTION_FLAG, quiet, NULL, "Do not show progress"),
 	ROW(0, "strip-components", OPTION_COUNT, strip, NULL,
-	    "Remove so many folders from the start of each name"),
+	    "Remove this many folders from the start of each name"),
 	{ .name = NULL },
 };
 
@@ -364,7 +364,7 @@ static int import_staged(struct archive_run *x, struct errmsg *msg)
 		return err;
 	tell_stage(x, x->is_copy || x->exchange ?
 			      "unpacking" :
-			      "the archive is whole: stopping the tasks, and unpacking");
+			      "the archive is complete: stopping the tasks, and unpacking");
 	return await_import(x, msg);
 }
 

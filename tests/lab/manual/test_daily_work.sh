@@ -118,7 +118,7 @@ check "  a mistake" sb 1 compose exec -T db rm /data/orders
 check "  the restore" from_help Bring
 check "  has the data" is tea sb 1 compose exec -T db cat /data/orders
 check "'backup ls' says what it has made" has "file ./ls.*'swarmbox offsite ls'" typed backup ls
-check "  and what that lacks" shown 'has no volumes'
+check "  and what that lacks" shown 'does not include volumes'
 check "the page" sb 1 swarm update --web
 check "  'web token ls' says what it has made" eventually 5 has "token named ls.*'swarmbox web ls'" sb 1 web token ls
 

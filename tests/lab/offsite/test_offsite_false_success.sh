@@ -59,5 +59,5 @@ check "a recovery does not pass over a damaged backup" fails "1 of 2 backups can
 rm single
 check "  unless it is given a time" recover --at 0s
 check "  and then the task runs" eventually 30 sb 1 service exec db test -s /single
-check "another time comes too late" fails "has returned without that --at" recover --at 2020-01-01
+check "another time comes too late" fails "was already recovered without that --at" recover --at 2020-01-01
 lab_end

@@ -155,7 +155,7 @@ TEST(the_zone_has_the_type_and_capacity)
 					       "--amazonec2-ami ami-ubuntu-noble"),
 			  1);
 		expect_part(provider_err(amazon),
-			    "--amazonec2-instance-type t3.micro: not to be had");
+			    "--amazonec2-instance-type t3.micro: not available");
 	}
 }
 

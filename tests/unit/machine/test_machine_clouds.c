@@ -261,7 +261,7 @@ TEST(a_server_that_cannot_start_is_deleted_with_the_providers_reason)
 {
 	static const char *const reasons[] = { "after 10 minutes it is still Starting",
 					       "create_server has failed: no disk",
-					       "has ended the instance: Server.InternalError" };
+					       "terminated the instance: Server.InternalError" };
 
 	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver, (struct provider_weather){ .doomed_percent = 100 });
@@ -437,7 +437,7 @@ TEST(resume_cannot_move_a_machine_and_needs_no_type_on_sale)
 	provider_set(cloud, "AWS_REGION=");
 	provider_set(cloud, "AWS_DEFAULT_REGION=eu-west-3");
 	CHECK_INT(create_with("m --resume"), 1);
-	expect_in(provider_err(cloud), "begun with --amazonec2-region \"us-east-1\"");
+	expect_in(provider_err(cloud), "began with --amazonec2-region \"us-east-1\"");
 	begin_cloud("hetzner", CALM);
 	CHECK_INT(create_with("m"), 0);
 	cloud->weather.sold_out = "cx23";

@@ -174,7 +174,7 @@ TEST(flags_add_replace_and_remove_options)
 		{ "--uts=", "!run.uts" },
 		{ "--shm-size 1g", "privileged':'true','swarmbox.run.shm-size':'1g'" },
 		{ "--shm-size big", "--shm-size: 'big' is not a size" },
-		{ "--memory-swap 1k", "would be dropped without a memory limit" },
+		{ "--memory-swap 1k", "has no effect without a memory limit" },
 		{ "--limit-memory 16m --memory-swap 1k --memory-swappiness 0",
 		  "'SwapBytes':1024,'MemorySwappiness':0" },
 		{ "--memory-swappiness 101", "must be 0 to 100" },
