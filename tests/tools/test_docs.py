@@ -76,7 +76,7 @@ class Scratch(unittest.TestCase):
                       self.read("docs/reference/labels.md"))
         self.assertRegex(self.read("docs/reference/compose-files.md"),
                          r"`ports\[\]` \|[^|]*\|[^|]*\| `aa`, `ab`, ")
-        self.assertIn("| `ports[]` | `aa`, `ab` | its host | "
+        self.assertIn("| `ports[]` | `aa`, `ab` | yes | "
                       "Like `json-file`, `k8s-file`, `local`, `none`. |",
                       self.read("docs/reference/placement.md"))
         self.assertIn("| `redirect` | `true` or `false` | maybe |",

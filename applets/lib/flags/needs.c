@@ -500,65 +500,64 @@ struct needs_row {
 /* If a key has no rows for its own mapping, its class applies to everything below it. */
 static const struct needs_row needs_rows[] = {
 	NEEDS_ROW("", "network_mode networks", BY_VALUE, judge_networks,
-		  "With `host` or a local bridge of the manager, all replicas stay on the host. "
-		  "`service:NAME` makes the service a sidecar; if it or its main container depends "
-		  "on the host, both do."),
+		  "`host`, or a local bridge of the manager, pins all replicas. With "
+		  "`service:NAME`, a service and its sidecars are pinned together."),
 	NEEDS_ROW("networks.*", "ipv4_address ipv6_address", BY_VALUE, NULL,
-		  "The service must run on the same host as the services with `network_mode: "
-		  "host`, of each project that uses this network."),
-	NEEDS_ROW("", "ports", BY_VALUE, judge_ports, "`mode: host` depends on the host."),
+		  "The service runs on the same host as the services with `network_mode: host` "
+		  "of each project that uses this network."),
+	NEEDS_ROW("", "ports", BY_VALUE, judge_ports, "`mode: host` pins the service."),
 	NEEDS_ROW("ports", "mode", BY_VALUE, NULL, ""),
 	NEEDS_ROW("", "extra_hosts", BY_VALUE, judge_extra_hosts,
-		  "An *address of the host* depends on the host: a link-local address, the gateway "
-		  "of one of the project's networks or of an engine's bridge, such as "
-		  "`172.18.0.1`, {DEFAULT_GATEWAYS}, {NAMES_OF_HOST}. The loopback address counts "
-		  "only for logs and volumes, which the engine connects."),
-	NEEDS_ROW("", "dns", BY_VALUE, judge_dns, "An address of the host depends on the host."),
+		  "An *address of the host* pins the service. That is a link-local address, or "
+		  "the gateway of a project's network or of an engine's bridge, such as "
+		  "`172.18.0.1`, {DEFAULT_GATEWAYS}, {NAMES_OF_HOST}. A loopback address pins "
+		  "it only in the options of logging and volumes."),
+	NEEDS_ROW("", "dns", BY_VALUE, judge_dns, "An address of the host pins the service."),
 	NEEDS_ROW("", "command entrypoint env_file environment", BY_VALUE, judge_program,
-		  "{DEFAULT_GATEWAYS} depend on the host, except as a subnet. Other addresses of "
-		  "the host count only if they are numeric and have a port."),
+		  "{DEFAULT_GATEWAYS} pin the service, except as a subnet. Other addresses of "
+		  "the host pin it if they are numeric and have a port."),
 	NEEDS_ROW("", "logging", BY_VALUE, judge_logging,
-		  "The drivers {LOCAL_LOGS} work on any host. Other drivers depend on the host, "
-		  "unless one of {REMOTE_LOGS} points to another machine and no option points to a "
+		  "The drivers {LOCAL_LOGS} do not pin the service. Other drivers do, unless "
+		  "one of {REMOTE_LOGS} points to another machine and no option refers to a "
 		  "file."),
 	NEEDS_ROW("logging", "driver options", BY_VALUE, NULL, ""),
 	NEEDS_ROW("", "volumes", BY_VALUE, judge_mounts,
-		  "A named volume, and a folder that the swarm keeps, are data. Any other bind "
-		  "depends on the host. Services that bind the same path, or nested paths, must "
-		  "run on the same host, except for a read-only `/` and {UNSHARED_PATHS}. "
-		  "`/dev/shm` counts as `ipc: host`."),
+		  "Named volumes and folders that the swarm manages are data. Any other bind "
+		  "pins the service. Services that bind the same path, or nested paths, run on "
+		  "one host, except for a read-only `/` and {UNSHARED_PATHS}. `/dev/shm` is "
+		  "treated like `ipc: host`."),
 	NEEDS_ROW("volumes", "read_only source type", BY_VALUE, NULL,
-		  "A tmpfs, files that are copied to the nodes, and {HARMLESS_PATHS} work on any "
-		  "host. An engine's socket and {ENGINE_PATHS} move only with their project. With "
-		  "`swarmbox.volume.keep=false`, other mounts do not depend on the host."),
+		  "These mounts do not pin the service: a tmpfs, files that are copied to the "
+		  "nodes, and {HARMLESS_PATHS}. A service that binds an engine's socket or one "
+		  "of {ENGINE_PATHS} moves only with its project. With "
+		  "`swarmbox.volume.keep=false`, no other mount pins the service."),
 	NEEDS_ROW("/volumes", "driver driver_opts", BY_VALUE, NULL,
-		  "Plugins and the types {REMOTE_TYPES} work on any host, unless they use an "
-		  "address of the host. A path as `device` or `mountpoint` counts as a bind. "
-		  "Services that share a volume of another type must run on the same host, and "
-		  "depend on that host unless the type is `tmpfs`. The same applies to a plugin "
-		  "whose name contains one of {LOCAL_PLUGINS}."),
+		  "Plugins and the types {REMOTE_TYPES} pin the service only if they use an "
+		  "address of the host. A path in `device` or `mountpoint` is treated as a "
+		  "bind. Services that share a volume of another type run on one host, and are "
+		  "pinned unless the type is `tmpfs`. The same applies to a plugin whose name "
+		  "contains one of {LOCAL_PLUGINS}."),
 	NEEDS_ROW("", "security_opt", BY_VALUE, judge_options,
-		  "An AppArmor profile of your own depends on the host."),
+		  "An AppArmor profile of your own pins the service."),
 	NEEDS_ROW("", "labels label_file", BY_VALUE, judge_options,
-		  "A label `swarmbox.run.*` counts as its key."),
+		  "A label `swarmbox.run.*` is treated like the key that it sets."),
 	NEEDS_ROW("", "post_start pre_start pre_stop", BY_VALUE, judge_hooks,
-		  "`privileged` depends on the host. The keys of a `pre_start` step count like the "
-		  "service's."),
+		  "`privileged` pins the service. The keys of a `pre_start` step are treated "
+		  "like the service's own."),
 	NEEDS_ROW(
 		"",
 		"cgroup cgroup_parent cpu_rt_period cpu_rt_runtime cpuset device_cgroup_rules pid "
 		"privileged storage_opt userns_mode uts",
 		HOST, judge_options,
-		"Except for `false`, `private`, and a value that makes the "
-		"service a sidecar."),
+		"The values `false`, `private` and `service:NAME` do not pin it."),
 	NEEDS_ROW(
 		"blkio_config",
 		"device_read_bps device_read_iops device_write_bps device_write_iops weight_device",
-		HOST, judge_options, "They name a disk."),
+		HOST, judge_options, "They refer to a disk of the host."),
 	NEEDS_ROW("swarmbox.run", "cpuset_mems", HOST, judge_options, ""),
 	NEEDS_ROW("", "ipc volumes_from", NEIGHBOURS, judge_options,
-		  "All services with `ipc: host` must run on the same host. A service's name makes "
-		  "this service its sidecar."),
+		  "All services with `ipc: host` run on one host. If the value is another "
+		  "service, this service becomes its sidecar."),
 	NEEDS_ROW("", "devices gpus platform runtime", NOTHING, NULL,
 		  "The service runs only on nodes that have them."),
 	NEEDS_ROW("",

@@ -1,5 +1,8 @@
 /* archive_index.h - the first file of a project's archive, which lists all that follows. Pure.
  *
+ * `Origin` has the project's name, the time, and digests of its secrets and variables. `Released`
+ * has the digest that each writable single file had in its release. The parts are grouped by host.
+ *
  * docs/reference/archives.md describes the format.
  */
 #ifndef SB_APPLETS_LIB_MODEL_ARCHIVE_INDEX_H

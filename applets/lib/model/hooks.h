@@ -4,6 +4,10 @@
  * HOOKS_LABEL has them as JSON, for tasks that restart in place. As in Compose, no hook runs when
  * the node restarts a container by itself.
  *
+ * A hook's output is not stored. A client that follows the container gets up to 32 KiB from
+ * post_start and pre_stop. Of a failed pre_start step, it gets only the last line and the last
+ * error.
+ *
  * docs/reference/projects.md has the rules that users see.
  */
 #ifndef SB_MODEL_HOOKS_H

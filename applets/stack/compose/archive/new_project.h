@@ -4,6 +4,10 @@
  * as a checkout on another computer. So the project's files are stored under
  * /var/lib/swarmbox-projects. Each function that returns an int returns 0, or an error with
  * x->up.msg, unless it says otherwise.
+ *
+ * A built image whose name begins with the old project's name is renamed for the new project, and
+ * an image whose name is in use becomes PROJECT-SERVICE. The file has no constraints on a node's
+ * id, and no subnets for networks without fixed addresses.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_ARCHIVE_NEW_PROJECT_H
 #define SB_APPLETS_STACK_COMPOSE_ARCHIVE_NEW_PROJECT_H

@@ -1,5 +1,11 @@
 /* missing_sources.h - decides whether a bind's missing source is created, refused, or left to
- * the engine of its node. Pure. Errors are as in project/project.h. */
+ * the engine of its node. Pure. Errors are as in project/project.h.
+ *
+ * A system path that existed before is created again only after `down`. A name like a socket's is
+ * never created, because a folder would block the program that creates the socket. From another
+ * computer, a new system path is created only below /var/log and /dev/shm, for a service with one
+ * replica.
+ */
 #ifndef SB_APPLETS_STACK_COMPOSE_DATA_MISSING_SOURCES_H
 #define SB_APPLETS_STACK_COMPOSE_DATA_MISSING_SOURCES_H
 #include "applets/stack/compose/data/release_plan.h"

@@ -8,6 +8,10 @@
  * files that earlier releases have delivered. A path below any writable bind is treated as
  * writable. Everything else is data.
  *
+ * Writable files get the modes 644 and 755, but a private file stays private, and a world-writable
+ * path stays world-writable. If the compose file itself has such a mode, the user's umask is taken
+ * to be the cause, and the usual modes apply.
+ *
  * A list of files maps each path of the project to its digest (model/release.h). Errors are as in
  * project/project.h.
  */

@@ -1,5 +1,9 @@
 /* hostnames.h - keeps the default host names of containers that have data. Pure.
  *
+ * A generated host name stays the same through moves, updates and `down`. A replica with a writable
+ * mount that was taken over from Compose or a stack keeps its old host name until `down`. A replica
+ * that mounts docker.sock uses its container's id.
+ *
  * Errors are as in project/project.h. docs/reference/projects.md has the rules that users see.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_HOSTNAMES_H
