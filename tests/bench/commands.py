@@ -160,7 +160,8 @@ class Project:
         job = {"image": "lab/box", "stdin_open": True, "command": ["head", "-n", "1"]}
         attach = [
             both("", "up -d job"),
-            # Compose leaves at the end of its input, so only the job's end shows that it arrived.
+            # Compose detaches at the end of its input, so only the job's exit shows that the input
+            # has arrived.
             replace(
                 both("`attach`", "attach job", stdin=line),
                 until=leaves(running=self.count, exited=1),
@@ -199,7 +200,7 @@ class Project:
             Cycle([
                 both(f"{amount} into `exec`", f"exec -T s1 {swallow}", counted, source),
             ], before=make),
-            # The second row's check also holds for the first.
+            # The first row has no check: the second row reads the file back, and so verifies it.
             Cycle([
                 both(f"`cp` of {amount} in", f"cp {source} s1:/tmp/big"),
                 both(f"{amount} out of `exec`", "exec -T s1 cat /tmp/big", whole),
@@ -269,7 +270,7 @@ class Project:
             expect("layers", len(image["RootFS"]["Layers"]), len(base["RootFS"]["Layers"]) + 1)
 
         remove = Row("", f"docker rmi {REGISTRY}/ours", f"docker rmi {REGISTRY}/theirs")
-        # The pull's check also holds for the push.
+        # The push has no check: the pull fetches the image, and so verifies it.
         rows = [
             both("`build` of one layer", "build --no-cache built", has_image),
             both("`push`", "push built"),
@@ -357,7 +358,7 @@ class Project:
             Cycle([both("`restart` of all", "restart", starts(count, count))], is_daily=False),
             Cycle([plain("stop", leaves(exited=count)), plain("start", starts(count, count))]),
             Cycle([down, up]),
-            # This leaves the containers of former tasks, so a `down` must come next.
+            # This cycle leaves the containers of former tasks behind, so a `down` must come next.
             Cycle([
                 update,
                 Row("`rollback`, beside `up`", "compose rollback", "compose up -d", update.check),

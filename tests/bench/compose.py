@@ -27,7 +27,7 @@ WORKER_ITSELF = replace(
 BEGIN = time.monotonic()
 
 Figures = tuple[float, float]
-# Each title's two figures, or None after a failure.
+# Maps each row's title to its two figures, or to None after a failure.
 Column = dict[str, Figures | None]
 
 

@@ -7,7 +7,8 @@ from pathlib import Path
 
 TREE = Path(__file__).resolve().parents[2]
 PEERS = ("haproxy", "nginx")
-# What lb prefers. Like lb, the peers then send one session ticket instead of two.
+# The TLS settings that lb prefers. With them, the other proxies send one session ticket instead of
+# two, like lb.
 OPENSSL_SETTINGS = """openssl_conf = all
 [all]
 ssl_conf = ssl

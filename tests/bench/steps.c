@@ -52,7 +52,8 @@ void __wrap_check_derived_step(struct host *host, bool has_committed);
 
 void __wrap_manager_step(struct manager *m, const struct event *ev, struct effects *fx)
 {
-	/* The simulator's lists have tiny pieces. Its hosts own their configs. */
+	/* The simulator splits lists into tiny pieces; use the default size instead. The cast is
+	 * safe, because the simulated hosts own their configs. */
 	((struct manager_config *)m->config)->list_piece_bytes = 0;
 	const double begin_ms = read_cpu_ms();
 
@@ -63,7 +64,8 @@ void __wrap_manager_step(struct manager *m, const struct event *ev, struct effec
 		note_bench_step(took_ms);
 }
 
-/* This check reads all services at each step, which would take hours here. */
+/* Turns off the simulator's check of derived state. It reads all services at each step, which would
+ * take hours here. */
 void __wrap_check_derived_step(struct host *, bool)
 {
 }
@@ -103,7 +105,7 @@ static void measure_command(struct scenario *s, const char *what, const char *co
 	print_bench_row(s, what);
 }
 
-/* The daemon asks the manager for these outside its steps, but in the same thread. */
+/* The daemon asks the manager for the metrics outside its steps, but in the same thread. */
 static void measure_metrics(struct scenario *s)
 {
 	struct buf text;
@@ -141,7 +143,7 @@ static void write_bench_service(struct buf *file, unsigned project, unsigned i, 
 			   i, project);
 }
 
-/* Enters the project's folder. version: of its second service. */
+/* Enters the project's folder and writes its file. version applies to the second service. */
 static void write_bench_project(struct scenario *s, unsigned project, unsigned services,
 				const char *version)
 {
@@ -240,7 +242,7 @@ static void write_data_service(struct buf *file, unsigned i, unsigned volumes, c
 	}
 }
 
-/* version: of each second service. */
+/* Writes the project for `steps data`. version applies to every second service. */
 static void write_data_project(struct scenario *s, unsigned volumes, const char *version)
 {
 	struct buf file;

@@ -11,7 +11,7 @@ import sys
 import threading
 import uuid
 
-# A socket's host name and engine id. Podman has a new id in each answer.
+# Maps each socket to its host name and engine id. Podman reports a new id in each answer.
 HOSTS = {"swarm": ("h1", "a"), "engine": ("h1", "a"), "laptop": ("pc", "b"), "clone": ("h2", "a"),
          "namesake": ("h1", "c"), "podman": ("h3", None), "podman-swarm": ("h3", None)}
 LINE = b"2026-01-01T00:00:00Z k=v \033[1ma\033]0;b\007\n"

@@ -1,5 +1,6 @@
-/* The ACME client gets the input as a stored renewal, and its lines as an authority's answers:
- * "STATUS|HEADER|HEADER|BODY". It must end, and what it leaves must be storable. */
+/* Gives the input to the ACME client as a stored renewal, and its lines as the answers of a
+ * certificate authority: "STATUS|HEADER|HEADER|BODY". The client must terminate, and the resulting
+ * renewal must be storable. */
 #include <string.h>
 #include "applets/lb/acme/lego.h"
 #include "applets/lb/acme/acme_renewal.h"
@@ -41,7 +42,7 @@ static void fill_with_ones(void *out, size_t n)
 	memset(out, 1, n);
 }
 
-/* The input is the secret, and also the log. */
+/* Uses the input both as the DNS provider's secret and as lego's log. */
 static void fuzz_lego(struct acme acme, struct slice input)
 {
 	struct lego lego = { .hidden = { &(struct label){ "T", "a/b %41 token" }, 1 } };

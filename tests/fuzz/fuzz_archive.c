@@ -1,4 +1,5 @@
-/* The input is a project's archive. All that the reader packs for a node is a whole tar archive. */
+/* The input is a project's archive. Everything that the reader packs for a node must be a complete
+ * tar archive. */
 #include <stdint.h>
 
 #include "applets/stack/compose/archive/archive_reader.h"

@@ -1,5 +1,5 @@
-/* The input is the certificates that a server sends, in DER. Nothing is trusted, so no chain may
- * pass. With the input as the trust store, too, the search gets further. */
+/* The input is the certificates that a server sends, in DER. With an empty trust store, no chain
+ * may pass. A second check also uses the input as the trust store, to reach more of the code. */
 #include <stdint.h>
 #include "crypt/web.h"
 #include "crypt/x509.h"
@@ -7,7 +7,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-enum { NOW_S = 1800000000, TEXT_MAX = 1 << 20 }; /* the seeds are valid then */
+enum { NOW_S = 1800000000, TEXT_MAX = 1 << 20 }; /* the seeds' certificates are valid at NOW_S */
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

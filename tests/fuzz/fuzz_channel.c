@@ -1,5 +1,6 @@
-/* A server's channel gets any bytes, split anywhere: as a handshake, or after a handshake with our
- * own client. It must give no text, for the input has no keys, and stay within its memory. */
+/* Feeds arbitrary bytes, split anywhere, to a server's TLS channel: as a handshake, or after a
+ * handshake with our own client. The channel must yield no plaintext, because the input was made
+ * without the keys, and it must stay within its memory limit. */
 #include <stdint.h>
 #include <string.h>
 #include "base/mem.h"

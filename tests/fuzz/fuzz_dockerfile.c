@@ -1,5 +1,5 @@
-/* A Dockerfile, whose verdict must not change with the declared arguments; and an entry of
- * binfmt_misc. */
+/* Parses the input as a Dockerfile, whose result must not depend on the declared arguments, and as
+ * an entry of binfmt_misc. */
 #include <stdlib.h>
 #include "applets/lib/engine/dockerfile.h"
 #include "applets/lib/engine/processor.h"

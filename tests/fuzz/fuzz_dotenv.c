@@ -1,4 +1,5 @@
-/* Any text is an env file or gets a message of one line. A value survives single quotes. */
+/* Any input must either parse as an env file or give a one-line error. A value must stay the same
+ * when it is written in single quotes and parsed again. */
 #include <stdint.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
-/* The input is the firewalls' output, and the kernel's list of rules. Only a firewall that the text
- * names can close a port, and what ufw closes for nodes it closes for clients. */
+/* Uses the input as the firewalls' output and as the kernel's list of rules. Only a firewall that
+ * appears in the text can close a port. A port that ufw closes for nodes must also be closed for
+ * clients. */
 #include <stdint.h>
 #include <string.h>
 #include "fuzz.h"

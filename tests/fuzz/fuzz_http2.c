@@ -8,7 +8,7 @@
 
 enum { OWNERS = 4 };
 
-/* A stream, and what it has given so far as HTTP/1. */
+/* An HTTP/2 stream, and its output so far, converted to HTTP/1. */
 struct owner {
 	struct http_stream *stream;
 	struct buf text;
@@ -89,7 +89,7 @@ static void own_fuzzed_stream(struct owner *o, struct http_stream *s, int is_res
 	s->owner = o;
 }
 
-/* A request, or a response, whose body and trailers are a copy of its fields. */
+/* Writes a request or a response. Its body and trailers are copies of its header fields. */
 static void write_fuzzed_message(struct http_stream *s, int status)
 {
 	struct http_message m;

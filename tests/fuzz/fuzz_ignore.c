@@ -1,5 +1,5 @@
-/* The first line is a path, the rest a .dockerignore. Without exceptions, all that lies in an
- * ignored folder is ignored. */
+/* The first line of the input is a path, and the rest is a .dockerignore. If the file has no
+ * exceptions, everything inside an ignored folder must be ignored. */
 #include <stdint.h>
 
 #include "applets/stack/compose/images/dockerignore.h"

@@ -1,5 +1,5 @@
-/* Whatever the parser accepts, it reads again from the printer's form; and it agrees with the C
- * library about addresses without brackets. */
+/* Each address that the parser accepts must parse again after it is printed. The parser must also
+ * agree with the C library about addresses without brackets. */
 #include <arpa/inet.h>
 #include <stdint.h>
 #include <stdio.h>

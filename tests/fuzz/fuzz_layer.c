@@ -1,4 +1,4 @@
-/* A layer from a worker. None may pass with a false diff id. */
+/* The input is an image layer from a worker. No layer may pass the check with a wrong diff id. */
 #include <stdlib.h>
 #include "applets/lib/engine/images/layer_check.h"
 

@@ -1,5 +1,6 @@
-/* An engine's log: the lines do not depend on how its frames are split, and no text is held at the
- * end. The first byte chooses the client's options, the second the size of the pieces. */
+/* The input is an engine's log stream. The lines must not depend on how the stream is split, and no
+ * text may remain buffered at the end. The first byte chooses the client's options, and the second
+ * the size of the pieces. */
 #include <stdint.h>
 #include "applets/manager/api/streams/log_lines.h"
 #include "fuzz.h"

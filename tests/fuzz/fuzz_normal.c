@@ -1,4 +1,5 @@
-/* The normal form of a path. A backend that gets it must read what lb's conditions have read. */
+/* Normalizes the input as a path. A backend that receives the normal form must read the same path
+ * that lb's conditions have matched. */
 #include "applets/lb/routing/normal_path.h"
 #include "applets/lb/exchange/rewrite.h"
 #include "fuzz.h"

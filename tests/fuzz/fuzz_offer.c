@@ -1,5 +1,5 @@
-/* The offers of a move: what a target accepts becomes a valid manifest. The input is read twice,
- * the second time against its own result. */
+/* The input is the offers of a volume move. Whatever the target accepts must become a valid
+ * manifest. The input is read twice, the second time with the first result as its base. */
 #include "applets/daemon/transfer/copies/move_offer.h"
 #include "fuzz.h"
 
@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		*r = (struct move_offer_reader){ .base = &bases[i], .has_blocks = has_even_blocks };
 		move_offer_init(r, 1, MOVE_OFFER_MAX);
 		(void)move_offer_take(r,
-				      (struct slice){ (const char *)data, size }); /* also a part */
+				      (struct slice){ (const char *)data, size }); /* may fail */
 		fuzz_require(r->wanted.len <= r->answer.len * SHA256_LEN);
 		fuzz_require(r->manifest.failed ||
 			     manifest_index_init(&bases[i + 1], buf_slice(&r->manifest)) == 0);

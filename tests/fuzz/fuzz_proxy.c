@@ -1,5 +1,5 @@
-/* The input has three lines: a URL, a proxy's address and its exceptions. Nothing that goes into a
- * request may end a line. */
+/* The input has three lines: a URL, a proxy's address and its exceptions (NO_PROXY). No value that
+ * goes into a request may contain a line break. */
 #include <stdint.h>
 #include <string.h>
 #include "fuzz.h"

@@ -1,5 +1,5 @@
-/* A spool, and a node's entries: a valid line names a plain file, and what the commands print of
- * any line is one line without control characters. */
+/* Uses the input as a spool of the request log, and as a node's entries. A valid line must name a
+ * plain file. For any line, the commands must print one line without control characters. */
 #include <stdint.h>
 #include "applets/lib/cli/request_printer.h"
 #include "applets/lib/routes/latency.h"

@@ -18,7 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	buf_reset(&engine);
 	resolv_conf_of_engine(input, input, &engine);
 	resolv_conf_merge(SLICE("nameserver 10.0.1.1\n"), buf_slice(&engine), input, &merged);
-	/* No other server may come into a task's file. */
+	/* No other name server may appear in a task's resolv.conf. */
 	if (!slice_has_prefix(buf_slice(&merged), "nameserver 10.0.1.1\nsearch ") &&
 	    !slice_has_prefix(buf_slice(&merged), "nameserver 10.0.1.1\noptions") && !merged.failed)
 		abort();

@@ -1,5 +1,5 @@
-/* The input as a destination's credentials, a retention, and restic's output. A variable's name
- * goes into a shell's script without quotes. */
+/* Uses the input as a destination's credentials, as a retention policy, and as restic's output. A
+ * variable's name must be safe without quotes, because it goes into a shell script. */
 #include "applets/manager/backups/retention.h"
 #include "applets/daemon/transfer/backup/restic_output.h"
 #include "base/id.h"
@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	buf_init(&text, JSON_TEXT_MAX);
 	base64_encode(rest, &text);
 	(void)restic_read_credentials(&a, arena_str(&a, rest), NULL, &c, NULL); /* any result */
-	(void)restic_read_credentials(&a, "/backups", buf_str(&text), &c, NULL); /* likewise */
+	(void)restic_read_credentials(&a, "/backups", buf_str(&text), &c, NULL); /* any result */
 	for (uint32_t i = 0; i < c.variables.count; i++) {
 		const char *name = c.variables.items[i].key;
 

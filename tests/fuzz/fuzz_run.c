@@ -1,5 +1,6 @@
-/* The first line is an option's name, the rest its label. Any label gives the engine valid JSON,
- * and its values are the same after they are written again. */
+/* The first line of the input is an option's name, and the rest is its label's value. Any value
+ * must give valid JSON for the engine, and must stay the same when it is parsed and written
+ * again. */
 #include <stdint.h>
 
 #include "applets/manager/placement/requirements.h"

@@ -1,4 +1,5 @@
-/* The input is both labels of model/projected.h, and the name of a file. No path leaves the tree.
+/* Uses the input as both labels of model/projected.h, and as a file name. No path may lead out of
+ * the tree.
  */
 #include <stdint.h>
 #include <string.h>

@@ -1,5 +1,6 @@
-/* The parser of the kernel's tables of sockets takes any line. Whatever it accepts, it reads again
- * from the kernel's form, but not as a connection's line. */
+/* Gives any line to the parser of the kernel's socket tables. Each socket that it accepts must
+ * parse again when it is printed in the kernel's format, unless its state says that it is a
+ * connection. */
 #include <linux/in.h>
 #include <stdio.h>
 #include <string.h>

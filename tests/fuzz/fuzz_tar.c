@@ -1,6 +1,6 @@
-/* An archive for `volume import`: no call to the sink breaks its rules, and what is accepted has an
- * export that is accepted and exports as the same bytes. The first byte chooses `strip` and the
- * pieces' size. */
+/* The input is an archive for `volume import`. No call to the sink may break the sink's rules. If
+ * the archive is accepted, its export must be accepted too, and must export as the same bytes. The
+ * first byte chooses `strip` and the size of the pieces. */
 #include <stdio.h>
 #include "applets/daemon/transfer/archives/tar_tree.h"
 #include "applets/daemon/transfer/archives/tar_walk.h"
@@ -24,7 +24,8 @@ static int keeps_all(const char *attribute)
 	return attribute[0] != '\0';
 }
 
-/* Else hardly a changed header would get past its checksum. */
+/* Corrects the checksums in the tar headers. Otherwise almost no mutated header would be
+ * accepted. */
 static void mend_checksums(struct buf *archive)
 {
 	for (size_t at = 0; at + TAR_BLOCK <= archive->len; at += TAR_BLOCK) {

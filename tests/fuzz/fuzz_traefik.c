@@ -1,6 +1,6 @@
-/* Traefik's rules and labels. The input is a rule, a file of Traefik, and also a label in each
- * line, where a leading '+' means the container, and a leading '.' swarmbox's own label. Every
- * route that comes out must be valid. */
+/* Fuzzes Traefik's rules and labels. The input is used as a rule, as a configuration file of
+ * Traefik, and as one label on each line. A leading '+' makes a container label, and a leading '.'
+ * one of swarmbox's own labels. Every resulting route must be valid. */
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/routes/route.h"
 #include "applets/lib/routes/traefik/file.h"
@@ -20,7 +20,7 @@ static void fuzz_traefik_rule(struct arena *a, const char *text)
 	}
 	fuzz_require(rule.count > 0 && rule.count <= TRAEFIK_RULE_ROUTES_MAX);
 	fuzz_require(traefik_rule_may_overlap(&rule, &rule));
-	for (uint32_t i = 0; i < rule.count; i++) /* it becomes a line without a further check */
+	for (uint32_t i = 0; i < rule.count; i++) /* the path goes into a route's text unchecked */
 		fuzz_require(!strpbrk(rule.items[i].path, " \r\n"));
 }
 

@@ -1,5 +1,5 @@
-/* Any input may be a zone's file, or a zone's text. A zone that is accepted gives a daily schedule
- * a next time. */
+/* Uses the input as a time zone's file, and as a zone's text. In each accepted zone, a daily
+ * schedule must have a next time. */
 #include <stdint.h>
 
 #include "base/cron.h"

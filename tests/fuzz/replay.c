@@ -1,6 +1,6 @@
-/* replay FILE...: gives each file tests/fuzz/seeds/NAME/... to the fuzzer NAME, once. It links the
- * sanitized objects, so CI needs no build for libFuzzer. The Makefile renames the entry of each
- * fuzzer to replay_fuzz_NAME. A fault ends the program after the line that names its file. */
+/* replay FILE...: runs the fuzzer NAME once on each file tests/fuzz/seeds/NAME/.... It links the
+ * sanitized objects, so CI needs no build for libFuzzer. The Makefile renames each fuzzer's entry
+ * point to replay_fuzz_NAME. If a fuzzer fails, the last line before the crash names the file. */
 #include <dlfcn.h>
 #include <libgen.h>
 #include <stdint.h>
@@ -21,7 +21,8 @@ static fuzzer_entry *fuzzer_of(const char *path)
 	return (fuzzer_entry *)dlsym(RTLD_DEFAULT, name);
 }
 
-/* The buffer has the input's exact size, so that a read beyond it shows. */
+/* Runs the file's fuzzer on it. The buffer has the input's exact size, so that the sanitizer
+ * detects a read beyond it. */
 static int is_replayed(const char *path)
 {
 	fuzzer_entry *fuzzer = fuzzer_of(path);

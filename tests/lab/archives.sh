@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # Shared by the tests of `volume export` and `volume import`. Sourced after lib.sh.
 
-# volume_folder I VOLUME: its folder on host I, as seen from here.
+# volume_folder I VOLUME: prints the path at which the test reaches the volume's folder on host I.
 volume_folder() { echo "/proc/$("$LAB" pid "$1")/root$(d "$1" volume inspect -f '{{.Mountpoint}}' "$2")"; }
 
 # staged I: the folders of archives on host I.
 staged() { x "$1" find /var/lib/swarmbox -maxdepth 2 -name 'archive.*' -o -name 'spent.*'; }
 
-# inside SERVICE SCRIPT: runs in the task's volume.
+# inside SERVICE SCRIPT: runs the script in the service's task, in the folder of its volume.
 inside() { sb 1 service exec "$1" sh -c "cd /data; $2"; }
 
 # counter_service NAME VOLUME [OPTION...]: its task appends a byte to NAME.a and then to NAME.z, forever.
@@ -17,7 +17,8 @@ counter_service() {
 		while :; do printf x >>$1.a; printf x >>$1.z; usleep 300; done"
 }
 
-# exports_one_moment I VOLUME: in host I's export, each pair of these files differs by at most a byte.
+# exports_one_moment I VOLUME: checks that host I's export is a consistent snapshot. The sizes of
+# NAME.a and NAME.z (see counter_service) differ by at most a byte.
 exports_one_moment() {
 	local folder a ahead
 	folder=$(mktemp -d -p "$LAB_TMP")

@@ -49,7 +49,8 @@ clear_text_network() {
 		sb 1 service create -q --name "$1_client" --network "$1" --constraint node.hostname==h3 lab/box
 }
 
-# task_of I SERVICE: its container on host I. in_task I SERVICE CMD...: runs in that container.
+# task_of I SERVICE: prints the service's container on host I. in_task I SERVICE CMD...: runs CMD in
+# that container.
 task_of() { "$LAB" d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2"; }
 in_task() { "$LAB" d "$1" exec "$(task_of "$1" "$2")" "${@:3}"; }
 

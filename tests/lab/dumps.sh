@@ -3,13 +3,14 @@
 # shellcheck source=tests/lab/postgres.sh
 . "$LAB_TREE/tests/lab/postgres.sh"
 
-# manual_labels postgres|mariadb: the manual's two lines, indented for a service's `labels`.
+# manual_labels postgres|mariadb: prints the manual's two labels for dumps, indented for a service's
+# `labels`.
 manual_labels() {
 	sed -n "/^      $1:/,/backup.load/s/^ *swarmbox/      swarmbox/p" "$LAB_TREE/docs/reference/backups.md"
 }
 
-# pack_programs PROGRAM...: makes $LAB_TMP/root, with busybox's commands, these, and their libraries.
-# The linker's cache finds those that lie outside the usual folders.
+# pack_programs PROGRAM...: fills $LAB_TMP/root with busybox's commands, the programs and their
+# libraries. The linker's cache locates libraries outside the usual folders.
 pack_programs() {
 	local root=$LAB_TMP/root libraries
 	rm -rf "$root" && mkdir -p "$root"/{bin,etc,usr/local/bin} && install -d -m 1777 "$root/tmp" &&
@@ -19,7 +20,8 @@ pack_programs() {
 		cp "$(command -v busybox)" "$root/bin" && chroot "$root" /bin/busybox --install -s /bin
 }
 
-# import_root NAME I...: gives these hosts that folder as the image lab/NAME. Its program is on stdin.
+# import_root NAME I...: imports $LAB_TMP/root on these hosts as the image lab/NAME. Reads the
+# image's start script from stdin.
 import_root() {
 	local i
 	install -m 755 /dev/stdin "$LAB_TMP/root/start" || return

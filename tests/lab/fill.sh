@@ -37,7 +37,8 @@ fill_payloads() {
 		echo -n '{{.Service.Name}}' | sb 1 config create -l owner=shop --template-driver golang site -
 }
 
-# A server on each node: at the published port 8080, as `web` in its network, and behind lb as host x.
+# Creates a server on each node. It answers at the published port 8080, as `web` in its network, and
+# behind lb as host x.
 fill_web() {
 	sb 1 service create --name web --mode global --network name=shop,alias=www -p 8080:80 \
 		--secret password --config source=site,target=/site,uid=1,gid=2,mode=0440 \
@@ -103,7 +104,7 @@ fill_options() {
 			"NoNewPrivileges":true}}}}'
 }
 
-# fill_project: what 0.3 has added. Host 1 gets the file /root/project/compose.yaml.
+# fill_project: uses the features that 0.3 added. Writes /root/project/compose.yaml on host 1.
 fill_project() {
 	x 1 sh -c 'mkdir -p /root/project/site && cd /root/project && echo ok >site/index.html &&
 		cat >compose.yaml' <<-'YAML' && sb 1 compose -f /root/project/compose.yaml up -d --wait
@@ -156,7 +157,7 @@ notes_starts() { sb 1 service exec notes_app sh -c "xargs <${1:-}/starts"; }
 # notes_crash STARTS: the container ends, and restarts in place.
 notes_crash() { d 1 exec "$(d 1 ps -qf name=notes)" touch /crash && eventually 20 is "$1" notes_starts; }
 
-# fill_level_3 HOST: what 0.4 has added, as checks. That host becomes autonomous.
+# fill_level_3 HOST: uses and checks the features that 0.4 added. HOST becomes autonomous.
 fill_level_3() {
 	check "an autonomous node" sb 1 node update --autonomous --heartbeat 10s "h$1"
 	check "  stores its assignments" eventually 10 x "$1" test -s /var/lib/swarmbox/assignments
@@ -168,8 +169,9 @@ fill_level_3() {
 	check "  and a deploy token" sb 1 web token --stack notes ci
 }
 
-# fill_blog RELEASE: commits and deploys the project `blog`, which has its own folder in the swarm. The
-# link keeps ./pages from travelling as secrets, so each release stores a version of it.
+# fill_blog RELEASE: commits and deploys the project `blog`, whose folder is under
+# /var/lib/swarmbox-projects. Because ./pages contains a link, it is not sent as secrets, so each
+# release stores a version of it.
 fill_blog() {
 	x 1 sh -c "mkdir -p /root/blog/pages /root/blog/uploads && cd /root/blog && cat >compose.yaml &&
 		echo $1 >pages/index.html && ln -sf index.html pages/home &&
@@ -200,7 +202,8 @@ fill_blog() {
 blog_up() { SWARMBOX_USER=ann sb 1 compose -f /root/blog/compose.yaml up -d --wait --folders=swarm "$@"; }
 blog_files() { sb 1 service exec blog_app sh -c 'cat /pages/index.html /uploads/logo /uploads/photo | xargs'; }
 
-# fill_level_4: what 0.5 has added, as checks. Each step also leaves entries in the audit log.
+# fill_level_4: uses and checks the features that 0.5 added. Each step also leaves entries in the
+# audit log.
 fill_level_4() {
 	check "a project with its own folder" fill_blog one
 	check "  to which a task writes" sb 1 service exec blog_app sh -c 'echo photo >/uploads/photo'
@@ -243,7 +246,7 @@ fill_wiki() {
 wiki_up() { sb 1 compose -f /root/wiki/compose.yaml up -d --wait --folders=swarm; }
 wiki_files() { sb 1 service exec wiki_web sh -c 'cat /skin/style /settings /pages/home | xargs'; }
 
-# fill_level_5: what 0.6 has added, as checks.
+# fill_level_5: uses and checks the features that 0.6 added.
 fill_level_5() {
 	local skin=/var/lib/swarmbox-projects/wiki/project/skin
 	check "a project with replicas, and files that it can change" fill_wiki one
@@ -255,8 +258,9 @@ fill_level_5() {
 	check "  with its file and the data" is "two edited home" wiki_files
 }
 
-# fill_album RELEASE: deploys the project `album`, whose file chooses no host. One service needs its host,
-# one reads a path there, one needs nothing, and only `compose run` writes to the volume.
+# fill_album RELEASE: deploys the project `album`, whose file chooses no host. One service has a
+# setting that depends on the host, one reads a host path, and one can run anywhere. Only `compose
+# run` writes to the volume.
 fill_album() {
 	x 1 sh -c 'mkdir -p /root/album /srv/photos && echo photo >/srv/photos/first &&
 		cat >/root/album/compose.yaml' <<-YAML && album_compose up -d --wait
@@ -276,7 +280,8 @@ fill_album() {
 album_compose() { sb 1 compose -f /root/album/compose.yaml "$@"; }
 album_tool() { album_compose run --rm -T tool sh -c "$1"; }
 
-# fill_level_6: what 0.7 has added, as checks. The stores of tracked files come with fill_level_5.
+# fill_level_6: uses and checks the features that 0.7 added. fill_level_5 already creates the stores
+# of tracked files.
 fill_level_6() {
 	check "a project with needs" fill_album one
 	check "  its tool writes" album_tool 'echo key >/keys/first'
@@ -307,7 +312,8 @@ fill_radio() {
 radio_compose() { sb 1 compose -f /root/radio/compose.yaml "$@"; }
 radio_host() { sb 1 service ps -f desired-state=running --format '{{.Node}}' radio_player; }
 
-# fill_level_7 HOST: what 0.8 has added, as checks. `radio` ends on that host. Such a swarm also encrypts.
+# fill_level_7 HOST: uses and checks the features that 0.8 added. `radio` ends up on HOST. A swarm
+# of 0.8 also encrypts its traffic.
 fill_level_7() {
 	check "a format for alerts" sb 1 swarm update --notify-format gotify
 	check "a project that is one set" eval "sb 1 node update --availability pause h$1 && fill_radio &&
@@ -318,7 +324,8 @@ fill_level_7() {
 	check "  and its services stop and start at once" eval 'radio_compose stop && radio_compose start'
 }
 
-# fill_swarm HOST PEER: all of these, as checks. The hosts are for fill_copied.
+# fill_swarm HOST PEER: fills the swarm with the functions above, each as a check. HOST and PEER go
+# to fill_copied.
 fill_swarm() {
 	local part
 	check "keys" fill_keys shop

@@ -1,16 +1,18 @@
 # shellcheck shell=bash
 # Sourced after lab_begin: a stack whose guards stand in labels of both kinds and both places.
 
-# status HOST/PATH ARGS...: of a request from outside, through host 1.
+# status HOST/PATH ARGS...: prints the status of a request from outside, through host 1.
 status() { x 0 curl -sS -o /dev/null -w '%{http_code}' -m $((10 + PATIENCE_S)) --path-as-is --connect-to "::$("$LAB" ip 1):" "$@"; }
 health() { sb 1 health || true; }
 deploy() { sb 1 stack deploy -c "$LAB_TMP/shop.yml" shop >"$LAB_TMP/deployed" 2>&1 || { cat "$LAB_TMP/deployed"; false; }; }
-# readable UID: the run files with a credential that this user can read.
+# readable UID: prints the files in /run/swarmbox that contain a credential and that this user can
+# read.
 readable() {
 	x 1 setpriv --reuid "$1" --regid "$1" --clear-groups grep -Rls -D skip -e "$HASH" -e k3y-value /run/swarmbox
 	[ $? -le 2 ]
 }
-# A service outside the stack that has the short name of its server, and admits everybody.
+# Creates a service outside the stack that has the short name of the stack's authentication server,
+# and admits everybody.
 create_stranger() {
 	sb 1 service create -q --no-resolve-image --name auth -p 8081:80 lab/box \
 		sh -c 'mkdir /w && echo >/w/verify && exec httpd -f -h /w'

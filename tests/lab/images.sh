@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # For the tests of images, after lib.sh.
 
-# hosts_of STORE...: a lab with a host for each word, classic or containerd. The engine is the lab's.
+# hosts_of STORE...: starts a lab with one host for each image store, classic or containerd. The
+# hosts use the lab's engine.
 hosts_of() {
 	local host=0 store
 	LAB_STORE=$1 check "hosts: $*" lab_new $# --insecure-registry 0.0.0.0/0 || return
@@ -45,7 +46,7 @@ build() {
 
 tasks_on() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2"; }
 
-# versions SERVICE I...: what its tasks on these hosts have in /version.
+# versions SERVICE I...: prints /version of the service's tasks on these hosts.
 versions() {
 	local host id all=()
 	for host in "${@:2}"; do
@@ -54,7 +55,7 @@ versions() {
 	echo "${all[*]}"
 }
 
-# crash_task I SERVICE: kills the service's task there, and waits for its successor.
+# crash_task I SERVICE: kills the service's task on host I, and waits for the replacement task.
 crash_task() {
 	local old
 	old=$(tasks_on "$1" "$2")
@@ -63,8 +64,9 @@ crash_task() {
 
 has_other_task() { tasks_on "$1" "$2" | grep -qv "$3"; }
 
-# shrink I: a disk of 6 MB takes the place of a folder in which the engine needs room. For containerd's
-# store, the host seems to have the system's containerd, with a root of its own.
+# shrink I: mounts a disk of 6 MB over a folder in which host I's engine needs room. With
+# containerd's store, the host pretends to use the system's containerd, with a root folder of its
+# own.
 shrink() {
 	case $(engine_words "$1") in
 	*podman*) SMALL=/var/tmp ;;

@@ -26,7 +26,8 @@ devices:
 Y
 }
 
-# get_cdi_engine: puts Docker 26 into $CDI_ENGINE. Older engines lack CDI. It does not see the hook.
+# get_cdi_engine: puts Docker 26 into $CDI_ENGINE, because older engines lack CDI. This engine does
+# not see NVIDIA's hook.
 get_cdi_engine() {
 	CDI_ENGINE=${ENGINES_DIR:-${BUILD:-$LAB_TREE/build}/engines}/26
 	"$LAB_TREE/tools/engines" get 26 "$CDI_ENGINE" || { unavailable "Docker 26" "cannot be downloaded"; lab_end; }

@@ -56,7 +56,8 @@ for kind, target in SOURCES.items():
         if kind == "tasks" and not item.get("NodeID"):  # from level 2 on, it holds no address
             item.pop("NetworksAttachments", None)
         if len(attached := item.get("NetworksAttachments") or []) > 1:
-            # From 0.6 on, the socket hides this one. The published port shows that it remains.
+            # From 0.6 on, the socket hides the ingress attachment. The published port shows that it
+            # remains.
             attached[:] = [a for a in attached if a["Network"]["Spec"]["Name"] != "ingress"]
         if kind == "tasks" and item["Status"]["State"] == "shutdown":
             # Compose removes a replaced container, and its node may later report none.

@@ -111,7 +111,7 @@ kiosk_write() {
 	is stored kiosk_ask 8080 "$row" && echo "$row" >>"$LAB_TMP/acknowledged"
 }
 
-# kiosk_lacks FILE: prints the acknowledged rows that web does not find there.
+# kiosk_lacks FILE: prints the acknowledged rows that are missing from web's FILE.
 kiosk_lacks() { kiosk_ask 8080 "$1" >"$LAB_TMP/rows" && { grep -avxFf "$LAB_TMP/rows" "$LAB_TMP/acknowledged" || true; }; }
 kiosk_has_rows() { is "" kiosk_lacks /volume/rows && is "" kiosk_lacks /site/rows; }
 

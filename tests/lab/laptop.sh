@@ -21,5 +21,5 @@ laptop_sshd() {
 # laptop I ARG...: `swarmbox compose` on that host, in the working directory.
 laptop() { SWARMBOX_HOST=ssh://root@$(bare_address 1) sb "$1" compose "${@:2}"; }
 
-# wire_bytes I tx|rx: all that the host has sent or received.
+# wire_bytes I tx|rx: prints the number of bytes that host I has sent or received.
 wire_bytes() { x "$1" cat "/sys/class/net/eth0/statistics/$2_bytes"; }

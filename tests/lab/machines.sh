@@ -34,7 +34,7 @@ vms() { "$LAB_TREE/tools/vms" "$@"; }
 on() { vms x "$1" "timeout 600 $(printf '%q ' "${@:2}")"; }
 put() { on "$1" tee "$3" <"$2" >/dev/null; }
 
-# Asking more often would keep the machines from their work.
+# Polls slowly, because more frequent requests would slow the emulated machines down.
 soon() { eventually 300 paced "$@"; }
 paced() { "$@" || ! sleep 3; }
 

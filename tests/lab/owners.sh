@@ -11,7 +11,7 @@ deploy() { x 1 env "STACK=$1" "$SWARMBOX" stack deploy -c "$LAB_TMP/shop.yml" "$
 up() { x 1 env "STACK=$1" "$SWARMBOX" compose -f "$LAB_TMP/shop.yml" -p "$1" up -d 2>&1; }
 # label SERVICE KEY=VALUE
 label() { sb 1 service update --detach --label-add "$2" "$1" 2>&1; }
-# create_other OPTIONS...: a service without routes, which answers "other" at its port 80.
+# create_other OPTIONS...: creates a service without routes, which answers "other" at its port 80.
 create_other() {
 	sb 1 service create -q --no-resolve-image --name other --stop-signal KILL "$@" lab/box \
 		sh -c 'echo other >/index.html && exec httpd -f -h /' 2>&1

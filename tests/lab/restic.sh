@@ -25,7 +25,8 @@ restic_image() {
 	done
 }
 
-# restic_image_for_upgrade I...: the same, also under the name that 0.8 and earlier ask for.
+# restic_image_for_upgrade I...: like restic_image, but also tags the image with the name that 0.8
+# and earlier use.
 restic_image_for_upgrade() {
 	local i
 	restic_image "$@" || return
@@ -73,8 +74,9 @@ folder_start() {
 	mkdir -p "$DESTINATION"
 }
 
-# On host 1: a command of `offsite`; backups to the last destination; whether their run has ended, there
-# or on the given host.
+# `offsite` runs that command on host 1. offsite_enable turns on backups to the destination that was
+# started last. offsite_is_idle [I] succeeds if the backup run has ended, according to host 1 or
+# host I.
 offsite() { sb 1 offsite "$1" -q "${@:2}"; }
 offsite_enable() { offsite enable ${CREDENTIALS:+--credentials "$CREDENTIALS"} "$@" "$DESTINATION"; }
 offsite_is_idle() {

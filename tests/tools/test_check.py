@@ -10,7 +10,8 @@ import unittest
 from pathlib import Path
 
 TREE = Path(__file__).resolve().parents[2]
-# Notes its call, and passes unless a variable has a pattern for the call.
+# A fake program that records its call, and succeeds unless a variable has a pattern that matches
+# the call.
 FAKE = """#!/bin/bash
 call="${0#"$TOP"/} $*"
 case $call in

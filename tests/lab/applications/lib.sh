@@ -35,7 +35,8 @@ applications_images() {
 	for host; do d "$host" load -q -i "$tar" || return; done
 }
 
-# build_image I NAME CACHE: a recipe with a file "packages" gets a Debian with these as system.tar.
+# build_image I NAME CACHE: builds an image on host I. If its folder has a file "packages", the
+# context also receives system.tar, a Debian with those packages.
 build_image() {
 	local context=$LAB_TMP/image system
 	cp -r "$APPLICATIONS/images/$2" "$context" && chmod -R a+rX "$context" || return
@@ -56,7 +57,8 @@ in_project() {
 	(cd "$LAB_TMP/$1" && x "$MANAGER" timeout $((START_S + PATIENCE_S)) "$SWARMBOX" compose "${@:2}")
 }
 
-# must NAME CMD...: a check after whose failure the later ones would only wait.
+# must NAME CMD...: a check that ends the test if it fails, because the later checks would only time
+# out.
 must() {
 	local app
 	check "$@" && return
@@ -67,7 +69,7 @@ must() {
 	lab_end
 }
 
-# Asks once a second, to leave the processors to the applications.
+# Polls only once a second, to leave the processors to the applications.
 awaits() { eventually "$START_S" or_pause "$@"; }
 or_pause() { "$@" || ! sleep 1; }
 
@@ -140,7 +142,7 @@ rabbit_prepare() {
 	END
 }
 
-# Each node sees all three run.
+# Succeeds if each RabbitMQ node reports all three as running.
 queue_is_ready() {
 	local node
 	for node in 1 2 3; do
@@ -179,8 +181,9 @@ broker_has_data() { rabbit_has_data 4; }
 
 # ---- shop ----
 
-# What the web servers should print: their release, and of each order the item, the release of the
-# worker that shipped it, and the columns of later migrations. A test that changes these updates it.
+# The page that the web servers should serve. It shows their release and, for each order, the item,
+# the release of the worker that shipped it, and the columns of later migrations. A test that
+# changes any of these updates the variable.
 SHOP_PAGE='release 1: apples 1'
 
 shop() { in_project shop "$@"; }

@@ -28,7 +28,7 @@ c() { "$compose" "$@"; }
 in_service() { c exec -T "$1" sh -c "$2" </dev/null; }
 containers() { ours ps -q "$@" | sort | xargs; }
 
-# The protocol's header, the length of the key, and the key.
+# Sends a Zabbix request: the protocol's header, the length of the key, and the key.
 ask_agent() {
 	in_service "$1" 'printf "ZBXD\1\16\0\0\0\0\0\0\0agent.hostname" | socat -t3 - TCP:agent:10050,connect-timeout=3 |
 		tr -cd "[:print:]"'
@@ -65,7 +65,7 @@ all_works() {
 count_replicas() {
 	in_service mirror "for i in 1 2 3 4 5 6 7 8 9; do busybox wget -qO- $1/address; done" | sort -u | wc -l
 }
-# A connection that app opens now, and that sends a line whenever the file /go appears.
+# Opens a connection from app, which sends a line whenever the file /go appears.
 open_connection() {
 	c exec -d app sh -c '(while :; do [ ! -e /go ] || { cat /go; rm /go; }; sleep 0.1; done) |
 		socat - TCP4:mirror:7001 >/echoed'
@@ -73,7 +73,7 @@ open_connection() {
 connection_echoes() {
 	in_service app "echo $1 >/next && mv /next /go" && eventually 10 has "$1" in_service app 'cat /echoed'
 }
-# The mirror answers a datagram of app's port 5000, and goes on sending there.
+# app sends a datagram from its port 5000. The mirror then keeps sending datagrams to that port.
 begin_flow() {
 	in_service app 'echo hello | socat -u - UDP4:mirror:5001,sourceport=5000,reuseaddr' &&
 		c exec -d mirror sh -c 'while :; do echo tick; sleep 0.2; done |
@@ -144,7 +144,7 @@ check "no server was replaced" is "${servers:?}" containers agent db proxy mirro
 check "the nft program reads the rules that it prints" x 2 sh -c 'nft list table ip swarmbox >/tmp/rules &&
 	nft list table ip6 swarmbox >>/tmp/rules && grep -q "snat to" /tmp/rules && unshare -n nft -f /tmp/rules'
 
-# A table that another process owns makes the kernel refuse all our rules.
+# If another process owns our nftables table, the kernel refuses all our rules.
 exec {owner}> >(x 1 nft -i >/dev/null)
 echo 'delete table ip swarmbox; add table ip swarmbox { flags owner; }' >&$owner
 check "a node without rules gets app's own address" eventually 20 not is "$vip" resolve ahostsv4 app

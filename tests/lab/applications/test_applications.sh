@@ -1,7 +1,7 @@
 #!/bin/bash
-# Real applications under `compose up` on three hosts, judged by their own data (applications/lib.sh).
-# APPS="blog shop": only these. A case is a function that ends with all_is_kept; the file's end lists
-# the cases.
+# Runs real applications with `compose up` on three hosts, and checks their own data
+# (applications/lib.sh). APPS="blog shop" selects applications. Each case is a function that ends
+# with all_is_kept; the cases are listed at the end of this file.
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/applications/lib.sh"
 command -v mmdebstrap >/dev/null || { unavailable "real applications" "no mmdebstrap"; lab_end; }

@@ -49,7 +49,8 @@ last_good_runs() {
 		not grep -v '^release [0-9]*: apples' "$LAB_TMP/answers"
 }
 
-# begin_up OPTION...: returns when the managers have the deploy of a client in the background.
+# begin_up OPTION...: starts `up` in the background, and returns when the managers have stored its
+# revision.
 begin_up() {
 	local before
 	before=$(newest '{{.Revision}}')

@@ -31,7 +31,8 @@ now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
 hosts() { sb "$manager" stack ps -f desired-state=running --format '{{.Node}}' shop | sort -u | xargs; }
 copies() { sb "$manager" volume ls --format '{{.Copy}}' | cut -d, -f1 | sort -u | xargs; }
 
-# At most four orders are under way. Each answer adds "TIME ID" to the file `acknowledged`.
+# Places an order; at most four run at once. Each success appends "TIME ID" to the file
+# `acknowledged`.
 order() {
 	[ "$(x 0 curl -sf --connect-timeout 1 -m 10 "http://$("$LAB" ip 1):8080/cgi-bin/order?$1")" != ok ] || echo "$(now_ms) $1" >>acknowledged
 }

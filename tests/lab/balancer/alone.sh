@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced after lib.sh by the labs that run this folder's tests.
 
-# The slow ones need these clients of npm.
+# The slow tests need these clients from npm.
 [ -n "${SHORT:-}" ] || { ws=$("$LAB_TREE/tools/pinned" ws) && export NODE_PATH=${ws%/ws}; }
 [ -n "${SHORT:-}" ] || { grpc=$("$LAB_TREE/tools/pinned" grpc-js) && NODE_PATH+=:${grpc%/@grpc/grpc-js}; }
 

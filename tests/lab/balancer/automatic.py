@@ -82,7 +82,8 @@ class Automatic(Stage):
         self.restart("--host shop.test --acme-profile shortlived")
         eventually(lambda: "new certificate" in sh("cat log") and record()["attempts"] == 1)
         eventually(lambda: self.authority.times("window"))
-        # A certificate that is due at once counts as a failure, and has its wait.
+        # A certificate that is due for renewal at once is counted as a failure, so lb waits before
+        # the next order.
         write(str(RECORD), json.dumps({**record(), "next": 0, "order": ""}))
         self.restart("--host shop.test --acme-profile shortlived")
         eventually(lambda: len(self.authority.issued) == 2)

@@ -31,8 +31,8 @@ MIDDLEWARES = {
     "both": {"chain.middlewares": "away,login"},
 }
 OWN = {"port": "8000", "response-timeout": "10m", "access-log": "json", "body-limit": "1m"}
-# The last host also has a route from swarmbox's labels. Its first router has all paths but for its
-# guards, so whatever Traefik does not serve there, it denies.
+# The last host also has a route from swarmbox's labels. Its first router matches all requests
+# except those in GUARDS, so each request that Traefik does not serve there is a denied one.
 SHARED = HOSTS[-1]
 OWN_ROUTE = {"path": "/admin", "allow": "127.0.0.0/9", "priority": "99999999", "method": "GET"}
 GUARDS = ["!PathPrefix(`/admin`)", "ClientIP(`192.0.2.0/24`)", "Query(`a`,`/pub`)", "Method(`PUT`)"]
@@ -139,7 +139,7 @@ def main():
             request = host, target, rng.choice(["right", "wrong", "wrong"])
             theirs, ours = lasting_status(TRAEFIK, *request), lasting_status(LB, *request)
             counts[theirs] += 1
-            # lb answers 400 where a server might take a path for a protected one.
+            # lb answers 400 to a path that a server might read as a protected path.
             is_lost = target in PATHS and theirs == 200 and ours not in (200, 400)
             if (ours == 200 and theirs != 200) or (is_lost and host != SHARED):  # guards add up
                 faults.append(f"{request}: Traefik {theirs}, lb {ours}")

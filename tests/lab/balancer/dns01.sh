@@ -8,7 +8,7 @@ LEGO_IMAGE=$(sed -n 's/^#define LEGO_IMAGE "\(.*\)"/\1/p' "$LAB_TREE/applets/lib
 
 is_lego_5() { "$1" --help | grep -q -e --log.format; }
 
-# dns01_begin HOSTS: begins the lab, in $LAB_TMP.
+# dns01_begin HOSTS: starts a lab with that many hosts, and enters $LAB_TMP.
 dns01_begin() {
 	local program
 	[ -n "${LEGO:-}" ] || pinned_find LEGO lego
@@ -40,7 +40,7 @@ load_lego() {
 	for i; do import_lego "$i" "$LEGO_IMAGE" || return; done
 }
 
-# start_servers SECONDS: the life of Pebble's certificates.
+# start_servers SECONDS: starts the DNS server and Pebble, whose certificates are valid for SECONDS.
 start_servers() {
 	printf '%s\n' '@ 1 SOA ns admin 1 60 60 60 1' '@ 1 NS ns' "ns 1 A $ip" '*.dyn 1 CNAME me.dyndns.example.' >test.zone
 	cat >knot.conf <<-END
@@ -87,7 +87,8 @@ router() {
 		"${options[@]/#/--label=traefik.http.routers.$1.}" lab/box
 }
 health() { sb "${AT:-1}" health --routes || true; }
-# serial HOST [AUTHORITY]: of the valid certificate that lb shows.
+# serial HOST [AUTHORITY]: prints the serial number of lb's certificate for HOST. Fails if the
+# certificate is not valid.
 serial() (
 	set -o pipefail
 	x 0 openssl s_client -connect "$("$LAB" ip "${AT:-1}"):${PORT:-443}" -servername "$1" -verify_hostname "$1" \

@@ -157,7 +157,8 @@ class Holding(Stage):
         print(f"held {held} with {grown_kb} kB; answered after {time.monotonic() - begin:.1f} s")
         self.assertEqual(errors().get("no_backend", 0) + errors().get("hold_limit", 0), CROWD)
         self.assertEqual(held, errors()["no_backend"])
-        # With fewer descriptors or less memory, lb holds fewer, and answers the others at once.
+        # With fewer descriptors or less memory, lb holds fewer requests, and answers the others at
+        # once.
         is_large = files >= ENOUGH_FILES and os.sysconf("SC_PHYS_PAGES") >= ENOUGH_PAGES
         self.assertGreaterEqual(held, CROWD if is_large else CROWD // 20)
         self.assertLessEqual(grown_kb, held * HELD_KB)

@@ -43,7 +43,8 @@ project() {
 	[ "$2" != up ] || verb=(up -d --wait)
 	x 1 env PORT="$PORT" "$SWARMBOX" compose -p "$1" -f "$LAB_TMP/$1.yaml" "${verb[@]}" 2>&1
 }
-# status HOST ADDRESS ARGS...: 000 without an answer.
+# status HOST ADDRESS ARGS...: prints the status of a request from HOST, or 000 if there is no
+# answer.
 status() {
 	x "$1" curl -s -o /dev/null -w '%{http_code}\n' -m 1 -H 'Host: wiki.test' "$2/cgi-bin/who" "${@:3}" || true
 }

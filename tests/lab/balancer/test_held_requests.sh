@@ -1,5 +1,6 @@
 #!/bin/bash
-# lb without a swarm holds every kind of request, and 10,000 at once within its memory; error pages.
+# Without a swarm: lb holds every kind of request, and 10,000 at once within its memory limit. Also
+# tests the error pages.
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A host name belongs to the stack that had it first. The swarm's defaults for routes, a header from a
-# secret, and the ports at which routes step aside.
+# A host name belongs to the stack that used it first. Also tests the swarm's defaults for routes, a
+# header from a secret, and the ports that routes leave to others.
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
-# A route's protection holds: with labels of both kinds and places, other spellings of a path, and
-# a stranger with the name of its server. Those who only watch see no credential.
+# A route stays protected with labels of both kinds and in both places, with other spellings of a
+# path, and beside an unrelated service that has the name of its authentication server. Users with
+# read-only access see no credential.
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"

@@ -10,11 +10,11 @@ cd "$LAB_TMP" || exit 1
 
 shop() { sb 1 compose -p shop -f "$LAB_TMP/compose.yaml" "$@"; }
 release() { VERSION=$1 shop up -d "${@:2}"; }
-# ask I ARG...: a held request would take longer than curl waits.
+# ask I ARG...: sends a request through host I. If lb held the request, curl would time out.
 ask() { x 0 curl -sSi -m 20 -H 'Host: shop.test' "http://$("$LAB" ip "$1")" "${@:2}"; }
 stored_posts() { shop exec -T web cat /data/posts | sort; }
 
-# unnoticed NAME VERSION CMD...
+# unnoticed NAME VERSION CMD...: no request fails during CMD, and the site then serves VERSION.
 unnoticed() {
 	check "$1" visited 1,2 '1 2' "${@:3}"
 	check "  fails no request" has '^[1-9][0-9]+ 0 ' cat visits

@@ -21,8 +21,8 @@ write_slow_site() {
 # site_version I: what the site answers through host I.
 site_version() { x 0 curl -sS -m $((35 + PATIENCE_S)) -H 'Host: shop.test' "http://$("$LAB" ip "$1")"; }
 
-# visited VERSIONS 'HOST...' CMD...: runs CMD under the visitors of these hosts (visitors.js), until the site
-# answers again. Leaves their report in $LAB_TMP/visits.
+# visited VERSIONS 'HOST...' CMD...: runs CMD while visitors.js sends requests to these hosts. The
+# requests continue until the site answers again. Writes the visitors' report to $LAB_TMP/visits.
 visited() {
 	local origins=() i visitors status=0
 	for i in $2; do origins+=("http://$("$LAB" ip "$i")"); done

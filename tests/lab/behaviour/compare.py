@@ -93,7 +93,8 @@ class Comparison:
         self.take(UP)
         self.history = []
         self.whole = states(self.unchanged)
-        # Two sides that are broken alike would agree in everything.
+        # Check that the project works at all: two sides that are broken alike would agree in
+        # everything.
         for kind in ("name", "port"):
             answers = {value for key, value in self.unchanged.items() if key[0] == kind}
             if not answers >= {"web", "plain"}:

@@ -35,8 +35,8 @@ def predict(step, theirs, unchanged, without=None):
 # ---- the list ----
 
 
-# A longer outage would have moved it to another host: its length must not decide whether it runs.
-# Only `once` has an explicit restart: "no".
+# After a longer outage the container would have moved to another host, and the length of an outage
+# must not decide whether it runs. Only `once` has an explicit restart: "no".
 @difference("a container that ended with its engine or host starts again", "restart-engine|reboot")
 def _(facts, unchanged):
     for (replica, aspect), state in list(facts.items()):
@@ -55,7 +55,7 @@ def _(facts, unchanged):
     facts["web-1", "/root"] = "empty"
 
 
-# The volume ties its replica to a host. Only `down -v`, `rm -v` and `up -V` give data up.
+# The volume binds its replica to a host. Only `down -v`, `rm -v` and `up -V` delete data.
 @difference(
     "a replica finds its anonymous volume again",
     "(?:compose|print|docker-start) (?!.*--renew-anon-volumes).*",

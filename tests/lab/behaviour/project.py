@@ -43,7 +43,7 @@ SERVICES = {
     "worker": server("worker", restart="on-failure"),
     "plain": server("plain", healthcheck=CHECK, ports=["8082:80"]),
 }
-# Steps can add these.
+# Services that a step can add to the project.
 OPTIONAL = {
     "built": server("built", image="$REGISTRY/built:$SIDE", build="context"),
     "gone": {"image": "$REGISTRY/gone"},

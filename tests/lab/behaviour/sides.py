@@ -279,7 +279,7 @@ class Side:
 class Compose(Side):
     def do_compose(self, *words):
         super().do_compose(*words)
-        # It takes the end of the engine's answer for an error.
+        # Compose reports the end of the engine's answer as an error.
         if words[0] == "events" and self.command.stderr.strip() == "EOF":
             self.command.returncode = 0
 

@@ -22,8 +22,8 @@ import re
 
 SERVICE = "{db,web,worker,plain}"
 
-# Every seed plays each scene, which begins with one running replica of each service. So a
-# difference that a scene shows with any choice of words is met by every seed.
+# Every seed plays each scene, which begins with one running replica of each service. So if a scene
+# shows a difference for every choice of words, every seed finds it.
 SCENES = [
     "compose up {-d,--wait}",
     f"change {SERVICE}; compose up -d --no-recreate; compose up -d",
@@ -75,7 +75,8 @@ RUN = (
     " [--build] [--pull {missing,never}] [--quiet-pull] [--quiet-build] [--remove-orphans]"
 )
 
-# The everyday commands. Every seed plays each with all its options, and walks take them with some.
+# The everyday commands. Every seed runs each command with all its options; random walks use only
+# some of the options.
 COMMANDS = [
     f"print run --rm {RUN} {SERVICE} sh -c PROBE",
     f"print run --rm [--no-deps] --entrypoint cat {SERVICE}",
@@ -113,7 +114,7 @@ COMMANDS = [
     "compose {stop,start,restart,kill,pause,rm -f,create,pull,push,run,wait} unknown",
 ]
 
-# A walk takes these in any order, in whatever state the project is.
+# A random walk takes these steps in any order, whatever the project's state is.
 MOVES = [
     *COMMANDS,
     "compose up {-d,--wait}",

@@ -17,7 +17,7 @@ make_secrets() {
 			-addext subjectAltName=DNS:till.test -keyout - | sb 1 secret create cert -
 }
 get() { "$LAB" x 2 curl -sSk -m 5 --resolve "till.test:443:$("$LAB" ip 2)" "$@"; }
-# Host 1 has a task of the till, too, which must get no request while it is out of reach.
+# Host 1 also runs a task of `till`. That task must receive no request while host 1 is unreachable.
 pages() { for _ in 1 2 3 4; do get "$1" 2>&1; done | sort -u; }
 services() { d 2 ps --format '{{.Label "com.docker.swarm.service.name"}}' | sort | xargs; }
 container() { d 2 ps -q --filter "name=^$1"; }

@@ -22,7 +22,8 @@ for name in six sixty; do
 	check "an unchanged up of $name takes few round trips" takes_at_most 11 $name up -d
 	echo "# $(wc -l <"$LAB_TMP/turns") round trips"
 done
-# A local image with a user's name may be a private one of Docker Hub, so each up asks for it.
+# A local image whose name has a user part may be a private image on Docker Hub, so each `up` asks
+# about it.
 IMAGE=lab/box project doubted 20 1
 check "services with such an image run" compose 1 doubted up -d
 check "... and ask for it once" takes_at_most 13 doubted up -d
@@ -37,7 +38,7 @@ compose 1 sixty down >/dev/null 2>&1
 join 2 --token "$(token 1 manager)" "$(address 1)" >/dev/null
 join 3 --token "$(token 1 worker)" "$(address 1)" >/dev/null
 "$LAB" delay 1 80
-# least_ping_ms I: from the wire.
+# least_ping_ms I: prints the shortest ping time from the lab's bridge to host I.
 least_ping_ms() { x 0 busybox ping -c 2 -i 0.2 "$(bare_address "$1")" | sed -n 's,.*max = \([0-9]*\).*,\1,p'; }
 check "the lab delays a link" test "$(least_ping_ms 1)" -ge 80
 check "a follower lists the project" has '^six-s6-1' compose 2 six ps
@@ -61,7 +62,8 @@ check "cp carries a file both ways" has "^$sum" copied_sum 2
 check "a bad archive is refused while it is sent" fails 'tar.*the volume is unchanged' \
 	sb 2 volume import -q far "$LAB_TMP/tree/big"
 
-# The leader once gave credit for what it had received, and not for what the follower had passed on.
+# The leader must give flow-control credit for what the follower has passed on, not for what the
+# leader has received.
 "$LAB" delay 1 80 200
 sb 1 service create -q --name near --constraint node.hostname==h1 lab/box >/dev/null
 zeros_from() { sb 2 service exec "$1" head -c 100000000 /dev/zero | wc -c; }

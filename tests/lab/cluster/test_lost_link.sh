@@ -6,7 +6,8 @@
 create() { sb 1 service create -q --stop-grace-period 1s --name "$@" lab/box sleep 9999; }
 on() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2" | wc -l; }
 replicas() { sb 1 service ls --format '{{.Name}} {{.Replicas}}' | sort | xargs; }
-# kept: all containers that host 2 has had for the services that cannot move, with their starts.
+# kept: prints the id, state and start time of each container on host 2 of the services that cannot
+# move.
 kept() {
 	local id
 	for id in $(d 2 ps -aq --filter label=kept | sort); do

@@ -15,7 +15,7 @@ OWN=/var/lib/swarmbox-projects/kiosk
 VOLUME=/var/lib/docker/volumes/kiosk_rows/_data
 TAGS=/var/lib/docker/image/overlay2/repositories.json
 
-# As after `git pull`, nothing syncs the files.
+# Copies a release to the machine. As after `git pull`, nothing syncs the files.
 check_out() { kiosk_release "$1" && tar -C "$LAB_TMP" -cf - kiosk | on 1 tar -C /srv --no-same-owner -xf -; }
 up_there() { vms x 1 "cd /srv/kiosk && timeout 600 swarmbox compose up -d $*"; }
 release() { check_out "$1" && up_there --wait && soon is "$1" kiosk_runs; }
@@ -23,7 +23,7 @@ release() { check_out "$1" && up_there --wait && soon is "$1" kiosk_runs; }
 # ---- memory ----
 
 memory() { echo "kB    $1: $(on 1 grep -E '^(MemTotal|MemAvailable|SwapTotal):' /proc/meminfo | xargs)"; }
-# All that must outlast a lack of memory.
+# Prints the ids of the processes that must survive a lack of memory.
 processes() { on 1 pidof swarmbox dockerd containerd httpd | xargs -n 1 | sort | xargs; }
 
 # hog NAME SETTINGS: a project with one service.
@@ -46,14 +46,16 @@ exhaust() {
 
 # ---- power ----
 
-# seen CONDITION: returns as soon as it holds on the machine. It starts no process, which would take long.
+# seen CONDITION: returns as soon as the condition holds on the machine. The loop starts no process,
+# which would be slow there.
 seen() { on 1 bash -c "exec 3<> <(:); until $1; do read -t 0.03 -u 3; done 2>/dev/null; true"; }
 said() { eventually 300 grep -q "$1" "$LAB_TMP/said"; }
 answers() { soon has "^$2$" kiosk_ask "$1" release; }
 
 write_until_off() { until [ -e "$LAB_TMP/is_off" ]; do kiosk_write || true; sleep 3; done; }
 
-# cut_when MOMENT... -- CMD...: runs CMD beside $CLIENT, and cuts the power at that moment.
+# cut_when MOMENT... -- CMD...: runs CMD while $CLIENT runs, and cuts the power when the command
+# MOMENT returns.
 cut_when() {
 	local moment=() client status
 	while [ "$1" != -- ]; do moment+=("$1") && shift; done
@@ -72,7 +74,8 @@ cut_when() {
 is_settled() { not has deploying on 1 swarmbox stack history kiosk; }
 runs_one_of() { has "^($1)$" kiosk_runs && is_settled && has "^($1)$" kiosk_runs; }
 
-# survives WHEN RELEASES MOMENT... -- CMD...: afterwards one of the releases runs, as in '2|3'.
+# survives WHEN RELEASES MOMENT... -- CMD...: after a power cut during CMD, one of RELEASES (such as
+# '2|3') runs, and no row is lost.
 survives() {
 	needed "$1: the power fails, and returns" cut_when "${@:3}"
 	needed "$1: one whole release runs, $2" soon runs_one_of "$2"
@@ -80,7 +83,7 @@ survives() {
 	check "$1: it stores a further row" kiosk_write
 }
 
-# The volume as it is, with two large files more.
+# Exports the volume, and adds two large files to the archive.
 make_archive() {
 	laptop volume export kiosk_rows "$LAB_TMP/rows.tar" && yes new | head -c 4000000 | tee "$LAB_TMP/first" >"$LAB_TMP/last" &&
 		tar -C "$LAB_TMP" -rf "$LAB_TMP/rows.tar" first last

@@ -26,7 +26,8 @@ all_answer() {
 	local i
 	for i in $(seq "$HOSTS"); do x 0 curl -sSf -m 5 "http://$("$LAB" ip "$i"):8080/cgi-bin/who" || return; done
 }
-# flap I: away for 2 to 12 s, so that the manager notices only some outages; then back for 10 to 25 s.
+# flap I: repeatedly cuts host I off for 2 to 12 s, so that the manager notices only some outages,
+# and reconnects it for 10 to 25 s.
 flap() {
 	RANDOM=$((${FLAP_SEED:-1} * 100 + $1))
 	while [ -e "$LAB_TMP/flapping" ]; do

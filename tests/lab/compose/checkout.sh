@@ -5,7 +5,7 @@ OWN=/var/lib/swarmbox-projects
 
 git() { command git -c user.name=user -c user.email=user@example.org -c init.defaultBranch=main "$@"; }
 commit() { git add "$@" && git commit -qm change; }
-# The same folder is a checkout on another computer, or on the manager.
+# `far` uses the current folder as a checkout on another computer, and `near` as one on the manager.
 far() { timeout 200 "$SWARMBOX" compose -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" --progress quiet "$@"; }
 near() { x 1 env -C "$PWD" "PWD=$PWD" timeout 200 "$SWARMBOX" compose --progress quiet "$@"; }
 up() { far up -d --wait "$@"; }

@@ -38,7 +38,8 @@ def env_file(rng):
         lines += rng.choice([[], [], [""], ["# a comment"]]) + [entry]
     end = rng.choice(["\n", "\n", "\n", "\r\n", "\r\n", "\r"])
     text = "".join(line + "\n" for line in lines).replace("\n", end)
-    # Compose gives a last name without a line end to a variable without a name.
+    # If the last line is a bare name without a line end, Compose makes it the value of a variable
+    # without a name.
     return rng.choice(["", "", "\ufeff"]) + text + ("LAST=1" if end == "\r" else
                                                     rng.choice(["", "LAST=1"]))
 

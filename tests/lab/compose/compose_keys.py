@@ -195,7 +195,7 @@ VALUES = {
     "volumes_from": [["base"], ["base:ro"]],
     "working_dir": ["/tmp"],
 }
-# What a key needs beside it.
+# The other settings that a key needs.
 BESIDE = {
     "memswap_limit": {"mem_limit": "64m"},
     "build": {"image": None},
@@ -325,10 +325,12 @@ def settings_of(container, service):
     found["VolumesFrom"] = [name.endswith(":ro") for name in host["VolumesFrom"] or []]
     for network in container["NetworkSettings"]["Networks"].values():
         address = (network["IPAMConfig"] or {}).get("IPv4Address")
-        # The swarm names the MAC address that the engine would derive from the address.
+        # The swarm explicitly sets the MAC address that the engine would derive from the IP
+        # address.
         if address and config.get("MacAddress") == "02:42:" + socket.inet_aton(address).hex(":"):
             del found["MacAddress"]
-        # It also names the line of /etc/hosts that the engine writes without an ingress network.
+        # The swarm also sets the line of /etc/hosts that the engine writes without an ingress
+        # network.
         own = f"{config['Hostname']}:{address}"
         found["ExtraHosts"] = [line for line in found["ExtraHosts"] or [] if line != own]
     found["Isolation"] = host["Isolation"].replace("default", "")

@@ -23,7 +23,7 @@ make_image() {
 
 record() { "visit_$1" >"$LAB_TMP/$1.got" && [ -s "$LAB_TMP/$1.got" ]; }
 is_as_recorded() { eventually 15 is "$(sed "s/^v1$/$VERSION/" "$LAB_TMP/$1.got")" "visit_$1"; }
-# each CMD ARG...: for all projects at once.
+# each CMD ARG...: runs `CMD PROJECT ARG...` for all projects in parallel.
 each() {
 	local example jobs=() job status=0
 	for example in "${PROJECTS[@]}"; do

@@ -28,7 +28,7 @@ make_images() {
 		d 1 rm "$box" && d 1 save -o "$LAB_TMP/images.tar" lab/server lab/store
 }
 
-# prepare_host I: no host sees another's /srv.
+# prepare_host I: gives host I its own /srv, which no other host sees, and restic's image.
 prepare_host() {
 	local srv
 	srv=$("$LAB" dir "$1")/srv
@@ -105,7 +105,8 @@ check_out() (
 	git add -u && git add "${tracked[@]}" && git commit -q --allow-empty -m "release $1"
 )
 
-# Nothing sends a checkout's large read-only folder, so the operator keeps it on the other hosts.
+# swarmbox does not send a checkout's large read-only folder, so the operator copies it to the other
+# hosts.
 copy_media() {
 	local i to
 	[ "$PLACE $operator_copies_media" = "checkout 1" ] && [ -d "$(checkout)/media" ] || return 0

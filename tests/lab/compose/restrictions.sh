@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Probes of what a project leaves open, for swarmbox and for Docker's Compose. Sourced after lib.sh.
 
-# write_box HOST: two kinds of service for that host: a server of HTTP, and a server of UDP at port 81.
+# write_box HOST: prints two YAML templates for services on that host: an HTTP server, and a UDP
+# server at port 81.
 write_box() {
 	cat <<Y
 x-box: &box {image: lab/box, stop_grace_period: 0s, deploy: {placement: {constraints: [node.hostname==h$1]}}}
@@ -38,7 +39,8 @@ verdict() {
 	if [ $status = 0 ]; then echo open; elif [[ $status =~ ^($1)$ ]]; then echo closed; else echo "status $status"; fi
 }
 
-# tcp FROM ADDRESS PORT, udp FROM ADDRESS PORT. FROM: a host, or 0 for a client on the wire.
+# tcp FROM ADDRESS PORT, udp FROM ADDRESS PORT: probe the port. FROM is a host's number, or 0 for a
+# client outside the hosts.
 tcp() { verdict '7|28' x "$1" curl -gsf -m 2 "http://$2:$3/cgi-bin/who"; }
 udp() {
 	verdict 7 x "$1" python3 -c 'import socket, sys
@@ -62,8 +64,9 @@ resolve() {
 # gateways HOST SERVICE: the first address of each of its subnets.
 gateways() { inside "$1" "$2" ip -4 route | sed -n 's,^\([0-9.]*\)\.0/.*,\1.1,p'; }
 
-# agree WANTED NAME PROBE...: the probe's result at each host of HOSTS, whose number stands for "@".
-# The last host runs Docker's Compose. An open probe may need time, and a closed one gets no second try.
+# agree WANTED NAME PROBE...: checks that the probe prints WANTED for each host of HOSTS. "@" stands
+# for the host's number. The last host runs Docker's Compose. A probe that should be open is
+# retried; a probe that should be closed is not.
 agree() {
 	local i side
 	for i in $HOSTS; do
@@ -95,7 +98,7 @@ ours() { timeout $((200 + PATIENCE_S)) "$SWARMBOX" compose -H "unix:///proc/$("$
 deploy() { ours up -d --wait >said 2>&1 || ! cat said; }
 theirs() { timeout $((200 + PATIENCE_S)) "$COMPOSE" -H "unix:///proc/$("$LAB" pid "$THEIRS")/root/run/docker.sock" --progress quiet "$@"; }
 
-# A swarm of hosts 1 and 2. Arguments: for `init`.
+# swarm_begin OPTION...: makes a swarm of hosts 1 and 2. The options go to `init`.
 swarm_begin() {
 	sb 1 init --advertise-addr "$(v4 1):2377" "$@" &&
 		sb 2 join --advertise-addr "$(v4 2):2377" --token "$(token 1 worker)" "$(v4 1):2377"

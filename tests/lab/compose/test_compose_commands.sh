@@ -31,12 +31,13 @@ echo old >secret
 
 c() { x 1 timeout $((30 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
 r() { c run -q --rm "$@"; }
-# order: the starts and stops since the last call.
+# order: prints the starts and stops since the last call.
 order() { xargs -a log/order && : >log/order; }
 ids() { d 1 ps -aq | sort; }
 state() { d 1 ps -a --filter "name=$1" --format '{{.State}}' | xargs; }
 one_offs() { { sb 1 service ls; sb 1 secret ls; d 1 ps -a; } | sed -n /-run-/p; }
-# signalled SIGNAL REGEX WORD...: the command gets the signal when it has printed that.
+# signalled SIGNAL REGEX WORD...: runs the compose command, and sends it the signal when its output
+# matches REGEX.
 signalled() {
 	: >said
 	env --default-signal=INT "$SWARMBOX" compose -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" \

@@ -70,7 +70,8 @@ for state in new stopped; do
 	check "  and nothing runs" is "" c -p r ps -q --status running
 done
 check "it does not limit a service that runs" exits 7 c -p r up --wait-timeout 1 --exit-code-from brief brief
-# ends_by SERVICE STATE COMMAND: up in the foreground returns when the command has ended the service.
+# ends_by SERVICE STATE COMMAND: checks that `up` in the foreground returns when COMMAND has stopped
+# the service.
 ends_by() {
 	c -p r up "$1" &
 	eventually 10 has '^[0-9a-f]{12,}$' c -p r ps -q --status "$2" "$1" && c -p r "$3" "$1" && wait $!

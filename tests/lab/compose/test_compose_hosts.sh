@@ -5,7 +5,7 @@ theirs=$("$LAB_TREE/tools/pinned" docker-compose 2>&1) || { unavailable Compose 
 lab_begin 3
 
 c() { sb 1 compose "$@"; }
-# The test's own computer. Its docker has the engine of host 3.
+# Runs compose on the test's own computer, whose docker uses the engine of host 3.
 away() {
 	DOCKER_HOST=unix:///proc/$("$LAB" pid 3)/root/run/docker.sock DOCKER_BUILDKIT=0 "$SWARMBOX" compose \
 		-H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" "$@"

@@ -12,7 +12,7 @@ services() { sb 1 service ls --format '{{.Name}}' | sort | xargs; }
 stdout_of() { "$@" 2>/dev/null; }
 stderr_of() { { "$@" >/dev/null; } 2>&1; }
 next_run() { compose ps -a --format '{{.NextRunAt}}' "$1"; }
-# due ZONE: the next 15 February, 03:00 in that zone, by the C library.
+# due ZONE: prints the next 15 February, 03:00 in that zone, as the C library computes it.
 due() {
 	local year
 	year=$(date +%Y)

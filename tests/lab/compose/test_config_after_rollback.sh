@@ -38,7 +38,7 @@ check "  brings the original" reads three
 echo four >conf
 check "  and its edits" reads four
 
-# regain: rolls an edit back, and gives the file its former content.
+# regain: deploys an edit, rolls it back, and restores the file's former content.
 regain() { up && echo five >conf && up && c rollback && echo four >conf; }
 warns() { has '^warning: web may read a copy of .*/conf: after an edit' cat said; }
 check "another rollback" regain

@@ -40,7 +40,8 @@ check "Compose stops" compose stop
 
 sed -i 's|image: lab/box|build: app|' compose.yaml
 check "release 1" release 1
-# The host name from the takeover ends here, which is a change of its own.
+# After this `down`, the container loses the host name that it kept from the takeover, which is a
+# change in itself.
 check "  goes down" c down
 check "release 2" release 2
 check "a dry run finds no change" has 'No service, network or volume would change' c --dry-run up -d

@@ -122,7 +122,7 @@ offers() { DOCKER_CONFIG=$LAB_TMP/$1 output x 1 docker __complete compose -f oth
 touch none
 ln -s "$BUILDX" ../ours/cli-plugins
 project 'network: none' 'FROM lab/box' 'RUN echo asleep && sleep 999'
-# As a terminal does, it signals the command's process group.
+# Sends SIGINT to the build's process group, as a terminal does.
 interrupted() {
 	DOCKER_CONFIG=$LAB_TMP/$1 x 1 python3 -c 'import os, signal, subprocess, sys
 signal.signal(signal.SIGINT, signal.SIG_DFL)

@@ -17,7 +17,8 @@ container() { d 1 ps -q --filter "label=com.docker.compose.project=$1" --filter 
 
 # ---- what clients get ----
 
-# Traefik takes any address that it sees, so the visit also lists them.
+# Traefik uses any address of the container that it sees, so this also prints the container's
+# networks and ports.
 visit_traefik() {
 	get -H 'Host: exposed.test' "$IP" && get -H 'Host: published.test' "$IP" &&
 		$SOCKET 1 inspect -f '{{range $name, $_ := .NetworkSettings.Networks}}{{$name}} {{end}}{{.HostConfig.NetworkMode}}

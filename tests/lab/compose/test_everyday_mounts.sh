@@ -51,7 +51,7 @@ visit_submount() { ask 8142 | xargs | grep 'book guest volume'; }
 visit_newlog() { ask 8143 | grep directory; }
 visit_forgotten() { ask 8144 && ask 8145 && ask 8146; }
 
-# The list makes the nodes look.
+# `volume ls` makes the nodes examine their volumes first.
 health() { sb 1 volume ls >/dev/null 2>&1; sb 1 health; }
 starts() { for id in $(d 1 ps -q | sort); do d 1 inspect -f '{{.Name}} {{.State.StartedAt}}' "$id"; done; }
 looked_starts() { health >/dev/null; starts; }

@@ -50,7 +50,8 @@ with open("/srv/" + sys.argv[1], "ab", 0) as file:
 # ---- what clients get ----
 
 ask() { get "$IP:$1/cgi-bin/a?${2:-}"; }
-# passes WRITER READER: gives a new word to one port, and prints the other's answer with "new" for it.
+# passes WRITER READER: sends a new word to the port WRITER, and succeeds if the port READER answers
+# with it. Prints that answer, with "new" in place of the word.
 passes() {
 	local word=word$SRANDOM answer
 	ask "$1" "$word" >/dev/null && answer=$(ask "$2") && echo "${answer/$word/new}" && [[ $answer == *$word* ]]
@@ -87,7 +88,8 @@ visit_jukebox() { ask 8128 | grep song; }
 visit_processes() { answers 8129; }
 visit_traefik() { get -H 'Host: exposed.test' "$IP" && get -H 'Host: blog.test' "$IP"; }
 
-# all theirs|ours ARG...: the blog comes after the network that it joins, and goes before it.
+# all theirs|ours ARG...: runs the command for all projects. The blog starts last and is removed
+# first, because it joins Traefik's network.
 all() {
 	if is_chosen traefik && [ "$2" = down ]; then "$1" blog "${@:2}" || return; fi
 	each "$@" || return
@@ -102,7 +104,8 @@ judge() {
 	check "  each project runs on one host" eventually 15 is '' split_projects
 	check "  all is well" eventually 30 sb 1 health
 }
-# While h1 is drained, a example that needs it or its files may wait. It must not run elsewhere.
+# Prints the given projects that run on h2. While h1 is drained, a project that depends on h1 or its
+# files may wait, but must not run elsewhere.
 strays() {
 	local example
 	for example in "$@"; do ! is_chosen "$example" || [[ $(hosts_of_project "$example") != *h2* ]] || echo "$example"; done
@@ -148,7 +151,8 @@ if is_chosen nested; then
 	check "an inner folder moves, or stays with the outer one" exits '0|1' sb 1 volume move -q /srv/media/tv h2
 	check "  and the player sees new files" is_as_recorded nested
 fi
-# This lifts the needs of a host, so only the other projects remain.
+# --move-volumes overrides settings that depend on the host, so remove the projects that have such
+# settings.
 for example in $OF_HOST; do ! is_chosen "$example" || check "$example goes" ours "$example" down; done
 read -ra PROJECTS < <(printf '%s\n' "${PROJECTS[@]}" | grep -xF "${MOVABLE// /$'\n'}" | xargs)
 # What the first attempt leaves on h2 must not mislead the second.

@@ -12,7 +12,7 @@ manager=1
 
 # ask PORT [ROW]: appends the row, or prints all.
 ask() { x 0 curl -sSf -m 2 "http://$("$LAB" ip $manager):$1/cgi-bin/rows?${2:-}"; }
-# Writes each file before its row.
+# Writes rows until the file "stop" exists. Each row's file is written before the row.
 write_on() {
 	local row=0
 	until [ -e stop ]; do

@@ -14,7 +14,8 @@ cd "$LAB_TMP" && chmod 755 . || exit 1
 manager=$("$LAB" ip 1) home="$LAB_TMP/Ann Lee" work=$LAB_TMP/checkouts/shop
 sed -n '/^```sh$/,/^```$/{/^```/!p}' "$LAB_TREE/docs/guides/laptops.md" >function
 
-# The lab reaches no registry and no archive, so this Debian brings the packages as files.
+# The lab reaches no registry and no Debian mirror, so this base image includes the packages as
+# files.
 make_base() (
 	bare_system bare-client trixie apt "$(grep -oP '^\t\Kca-certificates[^&]*' "$LAB_TREE/tools/client/Dockerfile")" &&
 		tar -C "$LAB_ROOT" -c . | d 2 import - lab/bare &&

@@ -13,7 +13,7 @@ build_tool() { printf 'FROM lab/box\nRUN echo %s >/version\n' "$1" | d 1 build -
 waiting() { x 1 sh -c 'cd /var/lib/swarmbox/copies && ls -d archive.* spent.* 2>/dev/null; :'; }
 refuses() { ! "$@" 2>"$LAB_TMP/said" && has truncated cat "$LAB_TMP/said"; }
 whole_parts() { x 1 sh -c 'ls /var/lib/swarmbox/copies/archive.*/manifest 2>/dev/null'; }
-# stall PROJECT: begins a load that gets all but the archive's end.
+# stall PROJECT: starts a load, and sends it the whole archive except its end.
 stall() {
 	rm -f stalled pid && mkfifo stalled && exec {stalled}<>stalled || return
 	x 1 sh -c "echo \$\$ >$PWD/pid; exec $SWARMBOX compose -p $1 load -y -i $PWD/stalled" {stalled}>&- &

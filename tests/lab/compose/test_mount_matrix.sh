@@ -29,7 +29,7 @@ serial=1                                        # for new releases, rows and fol
 
 row_file() { if [ "$2" = empty ]; then echo "$1"; else echo "$1/rows"; fi; }
 
-# expected SERVICE
+# expected SERVICE: prints the lines that the service should answer, according to the model.
 expected() {
 	local name files rules row release
 	while read -r name _ _ _ files rules; do
@@ -61,7 +61,7 @@ must() {
 	lab_end
 }
 
-# judge [SERVICE]: all services but that one.
+# judge [SERVICE]: checks the mounts of all services except SERVICE.
 judge() {
 	local service
 	for service in "${SERVICES[@]}"; do
@@ -70,7 +70,7 @@ judge() {
 	done
 }
 
-# After a rollback, a checkout has the files of another release, and only that is a warning.
+# After a rollback, a checkout has the files of another release. No other warning is allowed.
 is_well() {
 	[ "$PLACE" = checkout ] && [ "$revision" != "$left" ] || { sb 1 health; return; }
 	sb 1 health >"$LAB_TMP/health"
@@ -90,14 +90,16 @@ write_row() {
 
 # ---- the operations ----
 
-# deploy RELEASE. A folder that has left its checkout gets no files from there.
+# deploy RELEASE: deploys it, and updates the model. A folder that has moved away from its checkout
+# receives no files from there.
 deploy() {
 	check_out "$1" && compose up -d --wait || return
 	revision=$1 left=$1 delivered[files]=$1 way_back=''
 	refusal release || delivered[site]=$1
 }
 
-# deploy_new RELEASE [FOLDER]: the same, with a way back.
+# deploy_new RELEASE [FOLDER]: like deploy, but also records in way_back how a rollback resets the
+# model.
 deploy_new() {
 	local before
 	before="target=$(compose history --format '{{.Revision}}' | tail -1) revision=$revision added=(${added[*]})"
@@ -113,7 +115,7 @@ do_release() {
 		check_out "$left"
 }
 
-# First takes the service away from the checkout and from the other folders.
+# Adds a folder. First moves the service away from the checkout and from the other folders.
 do_add() {
 	local host=2 folder=folder$((++serial))
 	[ "$(host_of site)" != 2 ] || host=3
@@ -142,7 +144,7 @@ do_scale() {
 
 do_copies() { is_copied=$((!is_copied)) && do_up; }
 
-# forget_warnings REGEX: ends those about volumes that begin so.
+# forget_warnings REGEX: clears the warnings about volumes whose text begins with REGEX.
 forget_warnings() {
 	local volume
 	for volume in $(sb 1 health | grep -oP "volume \K\S+(?=: $1)"); do
@@ -169,7 +171,7 @@ do_drain() {
 		sb 1 node update --availability active "h$host"
 }
 
-# Ends with the host cut off, so that the judge sees the copies; after_failover brings it back.
+# Leaves the host cut off, so that `judge` checks the copies. after_failover reconnects it.
 do_failover() {
 	local host
 	[ "$is_copied" = 1 ] || do_copies || return
@@ -181,7 +183,7 @@ do_failover() {
 	[ -z "$absent" ] || eventually 30 has "$message" sb "$manager" health
 }
 
-# Gives up the diverged data, as `health` advises.
+# Reconnects the lost host and discards its diverged data, as `health` advises.
 after_failover() {
 	"$LAB" heal "$lost" && manager=1 && eventually 60 not has 'Down|Unreachable|Unknown' sb 1 node ls || return
 	copy_media && forget_warnings "h$lost was lost" || return
@@ -209,7 +211,8 @@ do_recover() {
 		"$DESTINATION" && join_others && d 1 load -i "$LAB_TMP/images.tar" && eventually 120 offsite_is_idle ||
 		return
 	way_back=''
-	# The next deploy takes the restored ./media for the swarm's folder, which goes along like the others.
+	# The next deploy treats the restored ./media as a folder of the swarm, which moves with the
+	# project like the others.
 	[ "$PLACE" != checkout ] || { judge && operator_copies_media=0 && do_release; }
 }
 

@@ -11,7 +11,7 @@ mkdir -p "$LAB_TMP/p/uploads" && cd "$LAB_TMP/p" || exit 1
 c() { far -p p "$@"; }
 write() { c exec -T db sh -c "for d in /named /data /uploads; do echo $1 >\$d/row; done"; }
 rows() { c exec -T db cat /named/row /data/row /uploads/row | xargs; }
-# follow PATTERN: runs the command of health's entry that matches.
+# follow PATTERN: runs the command that `health` advises and that matches the pattern.
 follow() {
 	local words
 	read -ra words < <(sb 1 health | grep -oP "'swarmbox \K[^']*$1[^']*") && sb 1 "${words[@]}"

@@ -79,7 +79,8 @@ most_down() {
 	done | sort -n | awk '{ down += $2 == "die" ? 1 : -1; if (down > most) most = down } END { print most + 0 }'
 }
 
-# is_healthy_early I: the service has its health, which host I's engine has yet to check.
+# is_healthy_early I: succeeds if the swarm shows the service as healthy before host I's engine has
+# checked it.
 is_healthy_early() {
 	has '\(healthy\)' c -p seldom ps db && is starting d "$1" inspect -f '{{.State.Health.Status}}' "$(c -p seldom ps -q db)"
 }

@@ -163,7 +163,7 @@ for i in 1 2 3 4 5 6 7; do
 	sed -i "s/sleep [0-9]*/sleep 999$i/" compose.yml
 	check "  release $i without them" up
 done
-# As a deploy that failed five minutes ago would have left it.
+# Restore the first version's folder, as a deploy that failed five minutes ago would have left it.
 x 1 sh -c "rm -rf $first && mv $OWN/first $first && find $first -exec touch -h -d '-5 min' {} +"
 echo one >site/page
 check "a return to the first files keeps them" eval 'up && is one inside "cat /site/page"'

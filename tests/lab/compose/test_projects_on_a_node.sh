@@ -33,7 +33,7 @@ compose_on() { x "$1" env DOCKER_HOST=unix:///run/docker.sock "$theirs" "${@:2}"
 health() { sb 1 health || true; }
 names() { "$@" --format '{{.Names}}' | sort | xargs; }
 id_of() { d "$1" ps -q --no-trunc -f "label=com.docker.compose.service=$2"; }
-# asked_by_cron DOCKER... PATH: a request from inside the container cron.
+# asked_by_cron DOCKER... PATH: sends a request to Docker's socket from inside the container cron.
 asked_by_cron() { "${@:1:$#-1}" exec shop-cron-1 /usr/bin/curl -s --unix-socket /var/run/docker.sock "http://x${!#}"; }
 restarts_in_events() {
 	local since

@@ -25,7 +25,8 @@ c() { sb 1 compose -p "$1" -f "$LAB_TMP/$1.yaml" "${@:2}"; }
 get() { x 0 curl -fsS -m 60 -H "Host: $1.test" "$IP/${2:-}"; }
 containers() { d 1 ps -q --filter "label=com.docker.compose.project=$1"; }
 
-# release NAME ARG...: `up` in the background, with a visitor. `ended NAME` gives its status.
+# release NAME ARG...: runs `up` in the background while a visitor sends requests. `ended NAME`
+# returns its status.
 declare -A releases
 release() {
 	(

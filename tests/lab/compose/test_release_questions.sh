@@ -6,7 +6,7 @@ lab_begin 1
 IP=$("$LAB" ip 1)
 SHOP=(compose -p shop -f "$LAB_TMP/shop.yaml")
 
-# typed TEXT ARG...: a command on a terminal that stays open.
+# typed TEXT ARG...: runs a command on a terminal that stays open, and types TEXT there.
 typed() {
 	x 1 python3 -c 'import os, pty, sys
 typed, keys = os.pipe()

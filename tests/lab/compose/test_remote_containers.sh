@@ -156,7 +156,7 @@ check "  with options" is "5 /tmp b" e -u 5 -w /tmp -e A=b db sh -c 'echo $(id -
 check "  with a terminal" python3 "$LAB_TREE/tests/lab/terminal.py" "$SWARMBOX" compose -H "$socket" exec db sh
 check "  detached" eval 'e -d db touch /detached && eventually 5 e db test -e /detached'
 check "  of a wrong replica" fails 'service "web" is not running container #3' e --index 3 web true
-# 3 x 50 silent streams are more than a node allows at once.
+# Abandons 3 x 50 silent streams, which is more than a node allows at once.
 abandon_streams() {
 	local pids status
 	for _ in 1 2 3; do
@@ -195,7 +195,7 @@ check "  a greedy client stops no other" beside_greedy_client "$SWARMBOX" compos
 check "logs of a wrong replica" fails 'no container #3' c logs --index 3 web
 check "a container_name does not scale" fails container_name c scale db=2
 
-# Ctrl-C and the end of a CI job reach the whole process group, and so ssh.
+# Ctrl-C and the end of a CI job signal the whole process group, which includes ssh.
 start_sshd() {
 	ssh-keygen -qt ed25519 -N '' -f key && echo "$(bare_address 2) $(<key.pub)" >known && mkdir bin || return
 	printf '#!/bin/sh\nexec %s -F none -i key -o UserKnownHostsFile=known "$@"\n' "$(command -v ssh)" >bin/ssh

@@ -20,7 +20,7 @@ from() {
 }
 up() { from "$1" compose --progress quiet up -d --wait --builder manager "${@:2}"; }
 git() { command git -c user.name=user -c user.email=user@example.org -c init.defaultBranch=main "$@"; }
-# edit FOLDER FILE TEXT: commits and pushes that.
+# edit FOLDER FILE TEXT: writes the text to the file, commits it and pushes it.
 edit() { git -C "$1" pull -q && echo "$3" >"$1/$2" && git -C "$1" add "$2" && git -C "$1" commit -qm "$2" && git -C "$1" push -q; }
 clone() { git clone -q origin.git "$1/site"; }
 served() { x 0 curl -sSf "http://$("$LAB" ip 1):8080/$1"; }
@@ -104,7 +104,7 @@ check "  serves all" eventually 10 is_whole three "job 3"
 
 # ---- what must not work ----
 
-# refuses WHAT REGEX: up says so in one line, and nothing changes.
+# refuses WHAT REGEX: checks that `up` fails with one line that matches, and that nothing changes.
 refuses() {
 	web=$(containers site_web)
 	check "$1 gives one line" fails "$2" up laptop/site

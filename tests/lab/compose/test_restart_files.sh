@@ -50,7 +50,7 @@ done
 check "up finds nothing to replace" deploy
 check "  so the container stays" is "three three three kept" read_all ours
 
-# A guest is still starting with its owner when its own restart arrives.
+# The sidecar is still starting with its main container when its own restart arrives.
 check "a guest" ours --profile guest up -d --wait
 write four
 check "  restarts" ours --profile guest restart
@@ -62,7 +62,7 @@ check "a rotation" sb 1 secret rotate -q shop_pw "$LAB_TMP/shop/new"
 check "  outlasts down" eval 'ours down && deploy'
 check "  and up" is rotated ours exec -T app cat /run/secrets/pw
 
-# One tag gets a new image, which notes its start in the data.
+# The same tag is built again. Each image records its start in the volume.
 starts() { d 2 run --rm -v shop_data:/data:ro lab/box uniq /data/starts | xargs; }
 build_version() { printf 'FROM lab/box\nRUN echo %s >/version\n' "$1" | d 1 build -q -t lab/app -; }
 state() { sb 1 service inspect --format '{{.UpdateStatus.State}}' shop_app; }

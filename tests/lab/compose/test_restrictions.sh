@@ -120,7 +120,7 @@ check "  says what it closes" has 'p_both: this deploy closes port 8001/tcp for 
 check "  and closes it" eventually 10 is closed tcp 0 "$(v6 1)" 8001
 check "  keeps IPv4" eventually 10 is open tcp 0 "$(v4 1)" 8001
 check "  and opens what the file opens" eventually 10 is open tcp 0 "$(v6 1)" 8002
-# A table that another process owns makes the kernel refuse all our rules.
+# If another process owns our nftables table, the kernel refuses all our rules.
 exec {owner}> >(x 2 nft -i >/dev/null)
 echo 'delete table ip swarmbox; add table ip swarmbox { flags owner; }' >&$owner
 check "a node loses its rules" eventually 20 has nftables sb 1 health

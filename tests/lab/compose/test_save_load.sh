@@ -14,7 +14,7 @@ write_all() { inside "$1" "$2_web" "echo $3 | tee /rows/note /uploads/note /scra
 read_all() { inside "$1" "$2_web" 'cat /rows/note /uploads/note /scratch/note /note /other-note | uniq'; }
 release_of() { inside "$1" "$2_web" 'cat /etc/web.conf /etc/parts/a /large/link /c /built; echo "$TEXT"'; }
 container() { d "$1" ps -q --filter "name=^$2.web"; }
-# refuses REGEX CMD...: as `fails`, for a command that prints its plan first.
+# refuses REGEX CMD...: like `fails`, for a command that prints its plan first.
 refuses() { ! "${@:2}" >"$LAB_TMP/said" 2>&1 && has "^swarmbox: .*$1" cat "$LAB_TMP/said"; }
 clone() { compose 1 shop save | compose 1 "$@"; }
 RELEASE_TEXT=$'conf\npart\nlinked\nconfig\nbuilt\n$HOME {{x}}'

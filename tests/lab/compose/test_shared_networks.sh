@@ -27,7 +27,7 @@ reaches() { eventually 15 is "$3" "$TOOL" "$1" exec -T "$2" wget -qO- "http://$4
 quietly() { "$@" 2>/dev/null; }
 foreign='a network with name proxy exists but was not created'
 
-# share_network: the same steps for $TOOL and $SOCKET.
+# share_network: runs the same steps for either Compose or swarmbox, as $TOOL and $SOCKET select.
 share_network() {
 	local id
 	project edge front 'ipam: {config: [{subnet: 10.93.0.0/24}]}'

@@ -24,7 +24,7 @@ index_of() {
 		"http://$SHOP_REGISTRY/v2/$1/manifests/1"
 }
 
-# judge I VERSION: what clients of host I find.
+# judge I VERSION: checks the version and the data that clients of host I receive.
 judge() {
 	must "  the shop answers at h$1" shop_await "$1"
 	check "  with version $2" is "$2" shop_answers "$1" version

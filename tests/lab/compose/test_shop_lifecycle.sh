@@ -25,7 +25,7 @@ add_to_shop() {
 			-c 'CMD ["redis-server", "--dir", "/data", "--appendonly", "yes"]' - lab/redis || return
 	shop_edit "$checkout" "$MARK-image"
 	echo "$MARK-secret" >"$checkout/key"
-	# A folder that is too large to travel as a config.
+	# A folder that is too large to be sent as a config.
 	mkdir "$checkout/static" && { echo "$MARK-release"; head -c 2M /dev/urandom; } >"$checkout/static/video"
 	cat >"$checkout/compose.override.yaml" <<-'END'
 		services:
@@ -42,7 +42,7 @@ add_to_shop() {
 	END
 }
 
-# As a real application does, it stores the upload before the row that names it.
+# Places an order. Like a real application, it stores the upload before the row that refers to it.
 order() {
 	is stored shop_route 1 "put?uploads/$1.jpg" --data-binary "$MARK-upload-$1" &&
 		is stored shop_route 1 "put?media/$1.jpg" --data-binary "$MARK-upload-$1" &&
@@ -71,7 +71,8 @@ clone() { (set -o pipefail && sb 1 compose -p shop save | sb 1 compose -p stagin
 # found_on I: the files on that host's disk that have the shop's content.
 found_on() { find "$("$LAB" dir "$1")" -type f ! -path '*/rootfs/*' ! -path '*/merged/*' -exec grep -lsF "$MARK" {} +; }
 kinds_on() { found_on "$1" | xargs -rd'\n' grep -ohaE "$MARK-[a-z]+" | sed "s/$MARK-//" | sort -u | xargs; }
-# left_on I: also lists what a search could not read. restic's cache is encrypted, and may stay.
+# left_on I: prints what remains of the shop on host I, including objects that found_on cannot
+# search. restic's cache is encrypted, and may stay.
 left_on() {
 	found_on "$1"
 	x "$1" find /var/lib/swarmbox-projects /var/lib/swarmbox/copies -mindepth 1 -maxdepth 3 ! -name '.*' \

@@ -16,7 +16,7 @@ web_needs() {
 		  web: {image: lab/box, stop_signal: KILL, depends_on: {db: {condition: service_$2}}}
 	Y
 }
-# ends_with REGEX CMD...: CMD fails, and prints that.
+# ends_with REGEX CMD...: CMD exits with status 1, and its output matches.
 ends_with() { has "$1.*=1\$" echo "$({ "${@:2}" 2>&1; echo "=$?"; } | tr -d '\n')"; }
 mends() { up_with true && c exec -T web true; }
 

@@ -21,7 +21,7 @@ other_engine() {
 s = socket.socket(socket.AF_UNIX); s.bind(sys.argv[1]); s.listen()
 while True: s.accept()[0].close()' "$1" >/dev/null 2>&1 && eventually 20 x 1 test -S "$1"
 }
-# It answers each request as Docker's snap answers /info.
+# A mock engine that answers every request as Docker's snap answers /info.
 snap_engine() {
 	x 1 setsid -f python3 -Sc 'import socket, sys
 s = socket.socket(socket.AF_UNIX); s.bind(sys.argv[1]); s.listen()

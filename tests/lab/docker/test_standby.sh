@@ -40,7 +40,7 @@ check "  the next daemon starts" start 1
 check "  and answers a client that has waited" wait $! || cat "$LAB_TMP/waited"
 check "  with the same helpers" is "$before" pids lb dns standby
 
-# fails_to_start: at a step after it has taken the API's socket.
+# fails_to_start: starts a daemon that fails after it has taken over the API's socket.
 fails_to_start() {
 	x 1 python3 - "$SWARMBOX" <<-'END'
 		import socket, subprocess, sys
@@ -63,7 +63,8 @@ check "  keeps lb" route
 check "  and the others" eval 'start 1 && is "$before" pids lb dns standby'
 
 before=$(pids dns standby)
-# As Traefik does: the services, the version, and then the tasks of each. The engine is slow.
+# Sends Traefik's requests while the daemon stops: the services, the version, and then each
+# service's tasks. The engine is slow.
 ask_through_stop() {
 	x 1 python3 - "$(daemon 1)" "$(x 1 pgrep -ox dockerd)" <<-END
 		import http.client, os, signal, socket, sys, threading
@@ -110,7 +111,7 @@ for host in unix:///run/none.sock tcp://127.0.0.1:1 tcp://localhost tcp://H1:237
 	check "  also with -H $host" fails "the daemon is running" sb 1 standby end -H $host
 done
 
-# ask_slowly SECONDS: a request that takes so long is under way. Its answer goes to $LAB_TMP/slow.
+# ask_slowly SECONDS: starts a request that takes that long. Its answer goes to $LAB_TMP/slow.
 ask_slowly() {
 	tool sh -c "rm -f /tmp/asked; cd /www/cgi-bin
 		echo '#!/bin/sh' >slow; echo 'touch /tmp/asked; sleep $1; echo; echo done' >>slow; chmod +x slow"

@@ -49,7 +49,7 @@ always 1 not has secret false
 PATIENCE_S=0 eventually 0 not has secret false
 END
 
-# Of a lab that is off, so that a broken guard ends nothing.
+# These run against a lab that is not up, so that they kill nothing if the safeguard is broken.
 for line in 'sb_kill 0' 'sb_signal 0 TERM .' 'daemon 0' "$LAB stop 0" "$LAB kill 0"; do
 	LAB_NAME=off$$ check "the wire's processes are not searched: ${line##*/}" \
 		fails 'no processes of its own|count from 1' eval "$line"
@@ -92,7 +92,7 @@ done
 check "a killed test leaves no host" not has "^$LAB_NAME" ls /run/netns
 check "its cost includes containers and daemons" is 2 awk '$1 > 2.8e6 { n++ } END { print n }' "$LAB_TMP/cpu"
 
-# wrong REGEX: no test has such a line.
+# wrong REGEX: succeeds if no test has a matching line.
 wrong() { not grep -nE --exclude=test_helpers.sh -- "$1" "$here"/*/test_*.sh; }
 check "no test negates a pipeline to grep" wrong '(^|[[:space:]'\''"])(!|not) [^|;&]*\| *grep'
 check "none hides the failure of a command that should print nothing" \

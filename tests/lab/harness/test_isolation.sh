@@ -7,7 +7,7 @@
 . "$LAB_TREE/tests/lab/install/daemon_service.sh"
 LAB_INIT=systemd lab_begin 1
 NOBODY=(setpriv --reuid 65534 --regid 65534 --groups docker)
-# A filter of system calls, as in a container, would do the same.
+# Makes `unshare` fail, as a container's system call filter would.
 NO_NAMESPACES=(env PATH=/src/refusing:/usr/sbin:/usr/bin)
 
 login() {
@@ -25,7 +25,7 @@ run 'rm /etc/lab && mkdir -p /src/build /src/refusing /srv/home/.docker && echo 
 	ln -s /bin/false /src/refusing/unshare'
 tar -cC "$LAB_TREE" README.md Makefile applets core docs include tests tools | x 1 tar -xoC /src
 put_binary /src/build/swarmbox
-# Prints a word for each thing of the node that it finds.
+# This script prints a word for each part of the host's node that it can see.
 put /dev/stdin /src/look <<'END'
 #!/bin/sh
 [ ! -e /run/swarmbox/docker.sock ] || echo socket

@@ -25,7 +25,8 @@ pause_one() {
 	PAUSED=${PAUSED%/*}
 	[ -d "$PAUSED" ]
 }
-# ends_all COMMAND...: this command of the lab says nothing, waits for no deadline of the lab, and ends the container.
+# ends_all COMMAND...: checks that this command of the lab prints nothing, does not wait for one of
+# the lab's timeouts, and kills the paused container.
 ends_all() { is "" timeout 100 "$LAB" "$@" && [ -n "$PAUSED" ] && [ ! -e "$PAUSED" ]; }
 
 # writes_take SECONDS: with 2 writes a second, 10 writes to host 1's disk take at least that long.

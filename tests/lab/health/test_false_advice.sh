@@ -32,7 +32,7 @@ check "it returns" "$LAB" heal 2
 check "  and no firewall is blamed" always 45 blames_no_firewall
 check "  all is well" eventually 30 is_well
 
-# Like Tailscale with an exit node. Only the wire's own subnet is spared.
+# Imitates Tailscale with an exit node. Only the lab's own subnet bypasses the VPN.
 check "a VPN takes the traffic of host 2" x 2 sh -ec "ip link add vpn type veth peer name vpn-end
 	ip addr add 100.64.0.2/32 dev vpn; ip link set vpn up; ip link set vpn-end up
 	ip route add default dev vpn table 52; ip route add throw $("$LAB" ip 1 | sed 's/[0-9]*$/0/')/24 table 52

@@ -1,6 +1,6 @@
 #!/bin/bash
-# "All is well" needs evidence: of the web hook, of containers, of schedules and roll-outs, and of
-# the nodes after a power cut.
+# `health` says "All is well" only with evidence about the web hook, containers, schedules and
+# rollouts, and about the nodes after a power cut.
 . "$(dirname "$0")/../lib.sh"
 lab_begin 2
 discord=http://127.0.0.1:8099/api/webhooks/1/sesame

@@ -25,7 +25,8 @@ vip=$(sb 1 service inspect -f '{{(index .Endpoint.VirtualIPs 0).Addr}}' web | cu
 declare -a pid
 for i in 1 2; do pid[i]=$(d "$i" inspect -f '{{.State.Pid}}' "$(d "$i" ps -q)"); done
 
-# within I CMD...: in the network of host I's task. both CMD... ADDRESS: two tasks answer there.
+# within I CMD...: runs CMD in the network of host I's task. both CMD... ADDRESS: succeeds if two
+# tasks answer at the address.
 within() { x "$1" nsenter -t "${pid[$1]}" -n "${@:2}"; }
 answering() { "${@:1:$#-1}" curl -sf -m 3 "http://${!#}/cgi-bin/who?[1-2]" | cut -d' ' -f1 | sort -u | wc -l; }
 both() { is 2 answering "$@" || { echo "from $*" && false; }; }
@@ -35,14 +36,15 @@ works() {
 		is 600000 within 1 sh -c "curl -sf -m 5 'http://$vip/files/big?[1-2]' | wc -c" &&
 		within 2 curl -sf -m 5 -o /dev/null "http://$wire:8000/big"
 }
-# after LINE [CMD...]: the line runs on host 2, and then all works again, and CMD succeeds.
+# after LINE [CMD...]: runs the line on host 2. Then waits until all paths work again and CMD
+# succeeds.
 after() {
 	x 2 sh -ec "$1" && eventually 15 works && { [ $# = 1 ] || eventually 15 "${@:2}"; }
 }
 health() { sb 1 health || :; }
 check "all paths work" eventually 20 works
 
-# A neighbour that routes through host 1, whose FORWARD policy is ACCEPT.
+# Another computer on the network routes through host 1, whose FORWARD policy is ACCEPT.
 task=$(ingress_address 1 web)
 x 0 ip route add "$task" via "$one"
 check "a neighbour cannot route into a network" exits 28 x 0 curl -s -m 1 "http://$task/"

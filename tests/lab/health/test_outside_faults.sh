@@ -9,7 +9,7 @@ lab_begin 3
 
 h1=$("$LAB" ip 1)
 task() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2" | head -1; }
-# each_task_answers CMD...: its six requests are answered, by three different tasks.
+# each_task_answers CMD...: succeeds if three different tasks answer CMD's six requests.
 each_task_answers() {
 	local names
 	names=$("$@") && [ "$(cut -d' ' -f1 <<<"$names" | sort -u | wc -l)" = 3 ]
@@ -28,12 +28,13 @@ traffic_works() {
 	done
 }
 is_well() { has '^All is well' sb 1 health; }
-# health_says REGEX: a warning that matches, and an exit status that says so.
+# health_says REGEX: `health` prints a matching warning, and exits with 1 or 2.
 health_says() { has "^(warning|critical) +$1" sb 1 health && exits '1|2' sb 1 health; }
 on() { x "$1" sh -ec "$2"; }
 helper() { sb_signal "$1" "$2" "swarmbox $3 "; }
 
-# named WHAT REGEX HOST BREAK MEND: `health` names what the shell line does, until the other undoes it.
+# named WHAT REGEX HOST BREAK MEND: runs the shell line BREAK on the host, and checks that `health`
+# reports the problem until the line MEND fixes it.
 named() {
 	check "$1" on "$3" "$4"
 	check "  health names it" eventually 30 health_says "$2"
@@ -42,13 +43,13 @@ named() {
 	check "  the finding ends" eventually 30 is_well
 	check "  traffic works" eventually 10 traffic_works
 }
-# mended WHAT CMD...: swarmbox undoes what the command does.
+# mended WHAT CMD...: checks that traffic and health recover after the command.
 mended() {
 	check "$1" "${@:2}"
 	check "  traffic recovers" eventually 30 traffic_works
 	check "  all is well" eventually 30 is_well
 }
-# filter HOOK RULE: a shell line that adds a firewall of another program.
+# filter HOOK RULE: prints a shell line that adds a firewall rule, as another program would.
 filter() { echo "nft 'add table ip other; add chain ip other c { type filter hook $1 priority -150; }; add rule ip other c $2'"; }
 unfilter='nft delete table ip other'
 

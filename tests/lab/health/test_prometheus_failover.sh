@@ -14,7 +14,8 @@ hosts() {
 	x 4 promtool query instant http://127.0.0.1:9090 "$1" | sed -n 's/.*instance="\([^"]*\)".*/\1/p' | sort | xargs
 }
 lost() { hosts "$(sed -n 's/^    \(max by (instance).*\)/\1/p' "$page")"; }
-# are_scraped HOST...: exactly these have one series with a sample from after `since`, and one target that is up.
+# are_scraped HOST...: exactly these hosts have one series with a sample from after `since`, and one
+# target that is up.
 are_scraped() { is "$*" hosts "timestamp(node_load1) > $since" && is "$*" hosts 'up == 1'; }
 all_but() { printf 'h%s\n' 1 2 3 4 | grep -vx "h$1" | xargs; }
 leader() { sb "$1" node ls | sed -n 's/.* h\([1-3]\) .* Leader .*/\1/p'; }

@@ -21,7 +21,7 @@ browse() {
 	done
 }
 
-# release STATUS: its page has this status.
+# release STATUS: deploys a site whose page has this HTTP status.
 release() {
 	cat >compose.yml <<-END
 		services:

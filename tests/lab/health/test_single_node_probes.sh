@@ -6,7 +6,7 @@ lab_begin 1
 
 is_well() { has '^All is well' sb 1 health; }
 filter() { x 1 nft "add table inet other; add chain inet other c { type filter hook $1 priority 0; }; add rule inet other c $2"; }
-# named WHAT HOOK RULE REGEX
+# named WHAT HOOK RULE REGEX: checks that `health` reports the firewall rule until it is removed.
 named() {
 	check "$1" filter "$2" "$3"
 	check "  health names it" eventually 20 has "^warning +node h1: $4" sb 1 health

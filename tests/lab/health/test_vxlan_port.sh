@@ -13,7 +13,8 @@ mend() {
 	check "  the finding ends" eventually 30 is_well
 }
 
-# Ingress was made for the tunnel, so the nodes have the same MAC addresses on both paths.
+# The ingress network is created while encryption is on, so the nodes have the same MAC addresses
+# with and without the tunnel.
 check "init" sb 1 init --advertise-addr "$(address 1)"
 check "encryption is turned off" sb 1 swarm update --encryption=false
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"

@@ -9,7 +9,8 @@ is_unfit() { has '"SwarmboxUnfitDisk": true' sb 1 node inspect h2; }
 nodes_of() { sb 1 service ps --format '{{.Node}}' "$1" | sort | xargs; }
 writes() { awk '{print $5, $16}' "/sys/dev/block/$(x 2 mountpoint -d $DISK)/stat"; }
 log_of() { d 1 inspect -f '{{.HostConfig.LogConfig}}' "$(d 1 ps -q --filter "name=^$1")"; }
-# avoided SERVICE TEXT
+# avoided SERVICE TEXT: checks that `health` reports h2's disk with TEXT, and that a new service
+# avoids h2.
 avoided() {
 	check "  health says so" eventually 10 has "critical +node h2: its disk with $DISK $2" sb 1 health
 	check "  the managers know it" eventually 5 is_unfit

@@ -11,7 +11,7 @@ LIMIT = {"code": "TOOMANYREQUESTS", "message": "You have reached your pull rate 
 
 
 class Limited(http.server.BaseHTTPRequestHandler):
-    # By this status line in answer to TLS, containerd knows that it must use plain HTTP.
+    # containerd falls back to plain HTTP when it receives this status line in answer to TLS.
     default_request_version = "HTTP/1.0"
 
     def do_GET(self):

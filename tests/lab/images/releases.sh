@@ -38,7 +38,8 @@ serves() { is "$1 ${2:-$1}" versions shop_web 1 2; }
 last_fetch() { sb "${1:-2}" logs | grep fetched | tail -1; }
 running_image() { d "$1" inspect -f '{{.Image}}' "$(tasks_on "$1" shop_web)"; }
 
-# is_whole I: the export of the image that runs there has each layer of its configuration.
+# is_whole I: checks that the export of host I's running image contains each layer that its
+# configuration lists.
 is_whole() {
 	d "$1" save "$(running_image "$1")" >../saved.tar && python3 -c 'import gzip, hashlib, json, sys, tarfile
 files = tarfile.open(sys.argv[1])

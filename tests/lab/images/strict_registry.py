@@ -13,7 +13,7 @@ JSON = [("Content-Type", "application/json")]
 
 
 class Strict(http.server.BaseHTTPRequestHandler):
-    # By this status line in answer to TLS, containerd knows that it must use plain HTTP.
+    # containerd falls back to plain HTTP when it receives this status line in answer to TLS.
     default_request_version = "HTTP/1.0"
 
     def answer(self, status, headers, body):

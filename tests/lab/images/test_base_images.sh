@@ -23,7 +23,8 @@ in_host_build() {
 }
 c() { x 1 timeout $((60 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
 
-# rolls_back HOW NAME: two releases of an image that is built or loaded, and is a base; then the first again.
+# rolls_back HOW NAME: deploys two releases of a base image that is built or loaded, and then rolls
+# back to the first.
 rolls_back() {
 	mkdir -p "$LAB_TMP/$1" && cd "$LAB_TMP/$1" || return
 	echo "services: {web: {image: '$2', restart: always, network_mode: none,

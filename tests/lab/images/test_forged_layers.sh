@@ -17,7 +17,7 @@ move() {
 	sb 1 service update --force --update-monitor 1s --constraint-rm "node.hostname==h$((3 - $2))" \
 		--constraint-add "node.hostname==h$2" "$1"
 }
-# create SERVICE IMAGE: on the worker.
+# create SERVICE IMAGE: creates the service on the worker.
 create() { sb 1 service create -q --name "$1" --update-monitor 1s --with-registry-auth --constraint node.hostname==h2 "$2"; }
 # stored: the manager's images, and the files in which its engine keeps blobs and archives.
 stored() {
@@ -26,14 +26,14 @@ stored() {
 }
 # note_stored: sets $before, unless a refused task's next try is just writing to the engine.
 note_stored() { before=$(stored) && not grep -E '/ingest/|/docker/tmp/' <<<"$before"; }
-# refuses SERVICE WHY: the manager cannot run it, for that reason.
+# refuses SERVICE WHY: checks that a move of the service to the manager fails with the reason WHY.
 refuses() {
 	exits 1 move "$1" 1 >"$LAB_TMP/said" 2>&1 && has "from $(address 2): $2" cat "$LAB_TMP/said" && return
 	cat "$LAB_TMP/said"
 	return 1
 }
 blames_worker() { refuses "$1" "layer [0-9]+ from the worker $worker $2"; }
-# lose NAME: the manager loses that image with all its tags.
+# lose NAME: deletes the image, with all its tags, from the manager's engine.
 lose() { d 1 rmi -f "$(d 1 image inspect -f '{{.Id}}' "$1")"; }
 # to_zstd HOST NAME
 to_zstd() { d "$1" save "$2" | python3 "$false_engine" zstd "$2" >"$LAB_TMP/zstd.tar" && d "$1" rmi "$2" && d "$1" load <"$LAB_TMP/zstd.tar"; }

@@ -94,8 +94,8 @@ check "  by its digest" is_pinned public_app 6 "$strict/base"
 
 own=$(dpkg --print-architecture)
 if [ "$own" = arm64 ]; then foreign=amd64 narrow=arm machine=3e; else foreign=arm64 narrow=386 machine=b7; fi
-# publish_for PROCESSOR: one OCI manifest that names it, with programs that run here. The tag PROCESSOR-index
-# is an index that lists it for the host's processor.
+# publish_for PROCESSOR: pushes one OCI manifest that declares this processor, although its programs
+# run here. The tag PROCESSOR-index is an index that lists the manifest for the host's processor.
 publish_for() {
 	x 0 env "PYTHONPATH=$LAB_TREE/tests/lab/shop" python3 -Bc 'from publish import *
 folder, repository = Path(os.environ["SHOP_IMAGES"], "base"), sys.argv[1]

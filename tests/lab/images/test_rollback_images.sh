@@ -20,7 +20,7 @@ echo "{version: 0.1, storage: {filesystem: {rootdirectory: '$LAB_TMP/images'}},
   http: {addr: '$registry'}}" >registry.yml
 host_enter 0 docker-registry serve registry.yml >/dev/null 2>&1 &
 server=$!
-# Only once: soon afterwards, a process of another lab may have that id.
+# Kills the registry only once: soon afterwards, a process of another lab may have its id.
 end_registry() { [ -z "$server" ] || kill -KILL "$server"; server=; }
 trap 'end_registry; lab_leave' EXIT
 mkdir p && cd p || exit 1
@@ -119,15 +119,17 @@ fi
 prune_engine() { d "$1" container prune -f && d "$1" network prune -f && d "$1" image prune -af; }
 for host in 1 2; do prune_engine $host >/dev/null & pruning[host]=$!; done
 check "both engines prune" wait "${pruning[@]}"
-# The worker may know a built image by another id than its builder, and the prune may take our tag.
+# The worker may store a built image under another id than the builder does, and the prune may
+# remove our tag.
 check "  a new task gets the old one's built image" sb 1 service update -q --force built31_web
 check "  which runs" is 31 edition built31_web
-# With containerd's store, Docker 26 sends no event for that, so the node's next list must show it.
+# With containerd's store, Docker 26 sends no event for the prune, so the node must notice it when
+# it next lists the images.
 check "  health names the lost release" \
 	eventually 40 has '^notice +service p_web cannot return to revision 2: no running node has the image p-web' sb 1 health
 check "  the service's rollback is refused" fails 'no running node has the previous image' sb 1 service rollback p_web
 check "  and the service runs on" is 21 edition p_web
-# That prune leaves an image in use only one of its names, which may be our tag.
+# Docker 26's prune keeps only one name of an image that is in use, and that name may be our tag.
 after_prune() { check_known_on 'docker26 containerd' engine-prunes-used-image "$@"; }
 after_prune "a pulled image still serves a new task" sb 1 service update -q --force far
 after_prune "  also on another node" \

@@ -9,7 +9,7 @@ container() { d 1 inspect -f '{{.Id}} {{.State.StartedAt}}' "$(d 1 ps -q --filte
 get() { x 0 curl -sf -m $((5 + PATIENCE_S)) -H 'Host: shop.test' "http://$("$LAB" ip 1):$1/orders"; }
 serves() { is "$1" get 8080 && is "$1" get 80; }
 
-# shop_up WORD...: deploys the project with this command for swarmbox.
+# shop_up WORD...: deploys the project. The words are the command that starts swarmbox.
 shop_up() {
 	x 1 sh -c 'mkdir -p /srv/shop/data && touch /srv/shop/data/orders && cat >/srv/shop/compose.yml' <<-'END'
 		services:

@@ -13,8 +13,9 @@ bare() {
 			git clone -q file:///origin /src; mkdir -p /src/build/deps' &&
 		(cd "$LAB_TREE" && tar -C "${DEPS:-build/deps}" -c src) | x 1 tar -C /src/build/deps -x
 }
-# As in a new login: without the variables of the make that runs this test, and in the host's cgroup
-# namespace. Otherwise a daemon there would not find the cgroups of its containers.
+# Runs a command as in a new login: without the variables of the make that runs this test, and in
+# the host's cgroup namespace. Otherwise a daemon there would not find the cgroups of its
+# containers.
 as_root() {
 	x 1 nsenter -t 1 -C env -i -C /src HOME=/root PATH="$GCC:/usr/local/bin:/usr/sbin:/usr/bin" "$@"
 }

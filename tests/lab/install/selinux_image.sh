@@ -5,7 +5,8 @@ set -e
 sed -i 's/^SELINUX=.*/SELINUX=enforcing/' "$1/etc/selinux/config"
 # Each machine starts only its own engine.
 chroot "$1" systemctl -q disable docker.service docker.socket containerd.service
-# What docs/reference/install.md asks for on Debian. Without the last three, Podman runs no container.
+# The rules that docs/reference/install.md asks for on Debian. Without the last three, Podman runs
+# no container.
 cat >"$1/tmp/shared.cil" <<'END'
 (defaultrange (file dir lnk_file sock_file fifo_file) target low)
 (allow podman_t kernel_t (system (module_request)))

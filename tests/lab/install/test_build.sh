@@ -18,7 +18,8 @@ as_user() {
 }
 build() { as_user make -s -j"$(nproc)" WERROR=1 BUILD="$1" DEPS="$1/deps" "${@:2}"; }
 cli() { "$LAB_TREE/tests/cli/run" "$tree/$1/swarmbox"; }
-# Its daemon seals files, makes keys and speaks TLS; its helpers run behind their filters.
+# Runs a lab with that build. There the daemon encrypts files, generates keys and uses TLS, and the
+# helpers run with their system call filters.
 swarm() { SWARMBOX=$tree/$1/swarmbox LAB_NAME=${LAB_NAME:-labtest}-b bash "$LAB_TREE/tests/lab/services/test_stack.sh"; }
 producers() { readelf --debug-dump=info "$tree/$1/swarmbox.debug" | sed -n 's/.*DW_AT_producer.*: //p' | sort -u; }
 

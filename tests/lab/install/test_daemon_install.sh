@@ -12,14 +12,16 @@ sb() { x 1 /usr/local/bin/swarmbox "${@:2}"; }
 unit() { x 1 systemctl show -p "$1" --value swarmbox; }
 in_unit() { is "$(unit MainPID)" daemon 1 && is 0 unit NRestarts; }
 strays() { run 'for p in $(pidof swarmbox); do grep -L swarmbox.service /proc/$p/cgroup; done; true'; }
-# Enters no host that is shutting down: systemd would stop that process, too.
+# Succeeds once host 1 has rebooted. It does not enter a host that is shutting down, because systemd
+# would stop the entering process too.
 has_rebooted() { host_pid 1 && [ "$REPLY" != "$1" ] && run systemctl is-active swarmbox; }
 make_it() {
 	make -s -C "$LAB_TREE" BUILD="$(dirname "$SWARMBOX")" -o "$(dirname "$SWARMBOX")/swarmbox" \
 		DESTDIR="/proc/$("$LAB" pid 1)/root" "$1"
 }
 
-# lives_on ORDERS: the steps after the takeover. The project's file has this text.
+# lives_on ORDERS: runs the checks after systemd has taken over the daemon. ORDERS is the expected
+# text of the project's file.
 lives_on() {
 	local init
 	init=$("$LAB" pid 1)

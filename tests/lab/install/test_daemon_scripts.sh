@@ -59,7 +59,8 @@ run 'echo default >/run/openrc/softlevel'
 check "OpenRC refuses another runtime folder" fails "omit --run-dir" x 1 $copy daemon install --run-dir /run/other
 takes_over OpenRC /usr/local/bin "$enabled"
 
-# The script's own answer to a stop, while Debian's init is in this runlevel.
+# stop_note RUNLEVEL: prints what the init script records at a stop, while Debian's init is in this
+# runlevel.
 stop_note() {
 	run "rm -f /run/swarmbox/stopping; yesno() { false; }; runlevel() { echo 2 $1; }
 		. /etc/init.d/swarmbox; stop_pre; cat /run/swarmbox/stopping 2>/dev/null || true"

@@ -24,7 +24,8 @@ evidence() {
 
 nodes() { box node ls --format '{{.Hostname}} {{.Status}}' | sort | xargs; }
 replicas() { box service ls --format '{{.Name}} {{.Replicas}}' | sort | xargs; }
-# A page names its task's machine, and the client that the task sees. Both functions print the distinct ones.
+# Each page shows its task's machine, and the client address that the task sees. Both functions
+# print the distinct answers.
 from_outside() { vms x 0 "for n in 1 2 3 4 5 6 7 8; do curl -sS -m 20 $*; done" | sort -u | xargs; }
 from_task() {
 	in_web "$1" sh -c "for n in 1 2 3 4 5 6 7 8; do timeout 20 wget -qO- 'http://$2'; done" | cut -d ' ' -f 1 |
@@ -37,7 +38,7 @@ users() { on "$1" ps -eo uid=,args= | awk '$2 == "swarmbox" && $3 ~ /^(dns|lb|tu
 history() { box service exec shop_db cat /data/hosts | uniq | xargs; }
 kv() { on 1 curl -sSf --unix-socket /run/swarmbox/docker.sock "${@:2}" "http://swarm/v1/kv/$1"; }
 
-# serves WHEN: all that the stack's clients and tasks rely on.
+# serves WHEN: checks everything that the stack's clients and tasks rely on.
 serves() {
 	local i client
 	client=$(vms ip 1)
@@ -102,7 +103,7 @@ install_package() {
 	put "$1" "$LAB_TMP/release/swarmbox-linux-amd64.deb" /tmp/swarmbox.deb &&
 		on "$1" apt install -y /tmp/swarmbox.deb
 }
-# The command that the manager prints for new workers.
+# Joins h2 with the command that the manager prints for new workers.
 join_as_told() { vms x 2 "$(box swarm join-token worker | grep -o 'swarmbox .*join .*--token.*')"; }
 deploy() {
 	on 1 docker import - lab/box <"$LAB_TMP/box.tar" && printf %s "$SECRET" | box secret create key - &&
@@ -118,7 +119,7 @@ for i in 1 2; do
 		on $i sh -c '{ cat /etc/debian_version; stat -fc %T /sys/fs/cgroup; } | xargs'
 done
 needed "h2 offers Podman's socket" on 2 systemctl enable --now podman.socket
-# So h1's kernel encrypts, and h2's swarmbox.
+# So the kernel encrypts on h1, and swarmbox itself on h2.
 needed "h2's kernel gets no WireGuard" on 2 sh -c 'echo install wireguard /bin/false >/etc/modprobe.d/lab.conf'
 needed "h1 installs the package" install_package 1
 needed "init, without flags" box init

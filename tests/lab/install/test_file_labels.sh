@@ -9,7 +9,7 @@
 lab_begin 1
 
 type_of() { x 1 python3 -ISc 'import os, sys; print(os.getxattr(sys.argv[1], "security.selinux").decode().split(":")[2])' "$1"; }
-# This iptables notes if its output is a file, which SELinux would deny.
+# The mock iptables records whether its output is a file, which SELinux would deny.
 start_as_initrc() {
 	install -D /dev/stdin "$LAB_TMP/bin/iptables" <<-END
 		#!/bin/sh
@@ -34,8 +34,9 @@ while True:
 		c.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(body) + body)
 ' "$1" &>/dev/null && eventually 20 x 1 curl -sf --unix-socket /run/selinux.sock http://engine/info
 }
-# doctor ENFORCES ALLOWED [LEVEL]: with a policy that allows this hexadecimal set of permissions, and gives
-# new files that level. Each question takes one answer of 511 bytes from a pipe.
+# doctor ENFORCES ALLOWED [LEVEL]: runs `doctor` under a mock SELinux policy. The policy allows the
+# hexadecimal set of permissions ALLOWED, and gives new files LEVEL. Each query reads one answer of
+# 511 bytes from a pipe.
 doctor() {
 	x 1 unshare -m sh -ec 'mount -t tmpfs policy /sys/fs; mkdir -p /sys/fs/selinux/class/file/perms; cd /sys/fs/selinux
 		printf $1 >enforce; printf 6 >class/file/index; mkfifo access create; exec 3<>access 4<>create

@@ -24,7 +24,7 @@ load_image() {
 	x "$1" sh -c 'mkdir -p /root/tools /root/build && cat >/root/build/swarmbox && chmod +x /root/build/*' <"$SWARMBOX" &&
 		x "$1" sh -c 'cat >/root/tools/image && BUILD=build sh /root/tools/image' <"$LAB_TREE/tools/image"
 }
-# before_engine I COMMAND: from host I's next boot on, runs it before the engine starts.
+# before_engine I COMMAND: from its next boot on, host I runs COMMAND before the engine starts.
 before_engine() {
 	x "$1" sh -c 'cd /etc/systemd/system && mkdir -p docker.service.d &&
 		printf "[Service]\nExecStartPre=%s\n" "$0" >>docker.service.d/before.conf' "$2"
@@ -33,8 +33,8 @@ before_engine() {
 share_mounts() { x "$1" mount --make-rshared / && before_engine "$1" 'mount --make-rshared /'; }
 # A reboot takes only seconds here. So that a check cannot miss it, the next boot waits for `rm /root/hold`.
 hold_boot() { x "$1" touch /root/hold && before_engine "$1" 'sh -c "while test -e /root/hold; do sleep 0.1; done"'; }
-# project FOLDER MOUNTS: on host 1. In an overlay, as here, a folder has an identity only if it is younger
-# than its mount point.
+# project FOLDER MOUNTS: writes a project on host 1. On an overlay file system, as here, swarmbox
+# can identify a folder only if it is younger than its mount point.
 project() {
 	x 1 sh -ec 'mkdir $0; cd $0; sleep 0.1; mkdir data; echo old >data/f; echo conf >app.conf; cat >compose.yml' "$1" <<-END
 		services:
@@ -44,7 +44,7 @@ project() {
 # node_again I COMMAND: replaces the node's container, and keeps its volume.
 node_again() { d "$1" rm -f swarmbox && x "$1" sh -c "$2" && eventually 20 has "h$1 .*Ready" sb 1 node ls; }
 turn_on() { sb 1 offsite enable -q --schedule @yearly "$1" >/dev/null; }
-# Its status tells only that it has warnings.
+# Ignores the exit status of `health`, which only says that there are warnings.
 health() { sb 1 health | grep .; }
 is_well() { has '^All is well' sb 1 health; }
 WIKI="container with '-v /opt/wiki:/opt/wiki'"

@@ -9,7 +9,8 @@ lab_begin 0
 . "$LAB_TREE/tests/lab/install/fresh_clone.sh"
 quick() { as_root make quickstart; }
 cli() { PATH=${CLI%/*}:$PATH api 1 "$@"; }
-# The distinct answers to twenty requests, with their number: "3 Version 1" are three tasks with that page.
+# Prints the distinct answers to twenty requests, with their counts. "3 Version 1" means that three
+# tasks serve that page.
 answers() {
 	x 1 sh -c 'for n in $(seq 20); do curl -sS -m 10 http://localhost:8080/; done' |
 		sort -u | cut -d , -f 1 | uniq -c | xargs
@@ -23,7 +24,8 @@ make_check() {
 	return "$status"
 }
 
-# newcomer NAME RELEASE PACKAGE...: the README's first command, a service's life, and the second command.
+# newcomer NAME RELEASE PACKAGE...: on a bare Debian, runs the README's first command, uses a
+# service, and runs the second command.
 newcomer() {
 	check "$1: a bare system" bare "${@:2}" || return
 	check "$1: without a compiler or an engine" is none as_root sh -c 'command -v gcc || command -v dockerd || echo none'

@@ -11,7 +11,7 @@ compose() { x 1 env -C "$LAB_TMP/shop" "$SWARMBOX" compose "$@"; }
 task() { d "$1" exec "$(d "$1" ps -q -f "name=$2")" "${@:3}"; }
 # script FILE TEXT: a program that prints the text, and then runs its arguments.
 script() { printf '#!/bin/sh\necho %s\nexec "$@"\n' "$2" >"$1" && chmod 755 "$1"; }
-# runs_release HOST TEXT: the project's programs print it there.
+# runs_release HOST TEXT: checks that the project's programs on HOST print TEXT.
 runs_release() { is "$2" task "$1" shop /start.sh && is "$2" task "$1" shop /tools/check; }
 release() { script start.sh "$1" && script tools/check "$1" && compose up -d --wait; }
 in_memory() { is "" holders "$1" -F hush-hush /var/lib/docker && is tmpfs x "$1" stat -f -c %T /run/swarmbox/tasks; }

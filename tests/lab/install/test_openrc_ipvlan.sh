@@ -161,7 +161,8 @@ reached_on 2
 
 # ---- a reboot ----
 
-# Prints what the console has said of these two services since it had so many lines.
+# order_on_console LINE: prints the starts and stops of swarmbox and Docker that h2's console shows
+# from that line on.
 order_on_console() {
 	tail -n +"$1" "$(vms dir 2)/console" | grep -aoE '(Start|Stopp)ing (swarmbox|Docker)' | xargs
 }

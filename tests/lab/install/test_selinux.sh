@@ -13,13 +13,14 @@ machines_begin "machines with SELinux" 0
 export VMS_ARGS=security=selinux VMS_PREPARE=$LAB_TREE/tests/lab/install/selinux_image.sh
 ENGINES=('' docker 'docker -H unix:///run/podman/podman.sock')
 CONFINED='^system_u:system_r:container_t:s0:c[0-9]+,c[0-9]+'
-# The lab's three tries; and what Podman, systemd and semodule are denied also without swarmbox. Only Podman runs nft.
+# Filters out the expected denials: the three that the lab provokes, and those that Podman, systemd
+# and semodule also cause without swarmbox. Only Podman runs nft.
 EXPECTED='/entrypoint.*docker-init/d; /:c1\.c3 /d; /relabelfrom.*name="data"/d; /podman_t.*etc_runtime_t/d; /scontext=[^ ]*:systemd_/d; /comm="(nft|semodule)"/d'
 
 box() { on 1 swarmbox "$@"; }
 engine() { vms x "$1" "${ENGINES[$1]} $(printf '%q ' "${@:2}")"; }
 compose() { on 1 env -C "/srv/$1" swarmbox compose --progress quiet "${@:2}"; }
-# in_tasks I SERVICE COMMAND: runs it in each of the service's tasks on machine I.
+# in_tasks I SERVICE COMMAND: runs COMMAND in each of the service's tasks on machine I.
 in_tasks() {
 	vms x "$1" "set -e; for c in \$(${ENGINES[$1]} ps -q -f name=$2); do
 		${ENGINES[$1]} exec \$c sh -c '$3'; done" | xargs
@@ -107,7 +108,7 @@ read_private() {
 
 needed "two checkouts" write_projects
 for i in 1 2; do check "h$i's containers cannot read another's folder" fails "t open .* Permission denied" read_private $i; done
-# Debian's engines change only labels that are for containers already.
+# Debian's engines relabel only files that already have a label for containers.
 check "the engine must not apply :z" has "lsetxattr.*permission denied" compose shop up -d --wait
 check "the doctor names the remedy" has "chcon -R -t container_file_t -l s0 /srv/shop/data" box doctor
 needed "which applies" on 1 chcon -R -t container_file_t -l s0 /srv/shop/data

@@ -14,13 +14,14 @@ setting() { x 1 systemctl show --value -p "$1" swarmbox; }
 # open_files PID COLUMN: 4 is the soft limit, and 5 the hard one.
 open_files() { x 1 awk "/^Max open files/ { print \$$2 }" "/proc/$1/limits"; }
 at_most() { echo $(($1 < $2 ? $1 : $2)); }
-# The job of an export waits while its client does not read.
+# Starts an export job that stays alive, because its client does not read.
 begin_job() {
 	run 'setsid -f sh -c "swarmbox volume export -q /srv/shop/data | sleep 1000" >/root/export.log 2>&1' &&
 		eventually 10 job || ! run cat /root/export.log
 }
 job() { run 'for p in $(pgrep swarmbox); do ! grep -qx 1000 /proc/$p/oom_score_adj || echo $p; done' | grep -m 1 .; }
-# systemd stops the unit at a kill in its group, unless its policy is to continue.
+# systemd stops the unit when the OOM killer kills a process in its cgroup, unless OOMPolicy is
+# `continue`.
 survives_kill() {
 	local groups
 	groups=$(x 1 cat "/proc/$(job)/cgroup") || return

@@ -15,7 +15,7 @@ pack() {
 	KEY=key SOURCE_DATE_EPOCH=1700000000 "$LAB_TREE/tools/release/pack" release 1.2.3 \
 		"amd64=$small" "amd64-openssl=$with_openssl"
 }
-# The script sees the folder as /usr/local, and no init system.
+# install_to FOLDER: runs install.sh, which sees the folder as /usr/local and finds no init system.
 install_to() {
 	mkdir -p "$1" && unshare -m sh -c 'mount --bind "$0" /usr/local &&
 		for d in /run /usr/sbin /usr/share/doc /etc/systemd /var/lib; do mount -t tmpfs none $d || exit; done

@@ -24,7 +24,8 @@ chmod +x "$LAB_TMP/bin/VBoxManage"
 ln -s VBoxManage "$LAB_TMP/bin/qemu-img"
 ln -s VBoxManage "$LAB_TMP/bin/qemu-system-x86_64"
 
-# seed DRIVER NAME: that machine's seed, in a new copy of the system.
+# seed DRIVER NAME: creates that machine's cloud-init seed, and puts it into a new copy of the
+# system.
 seed() {
 	local name=$2
 	own=$LAB_TMP/$1

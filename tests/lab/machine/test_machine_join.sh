@@ -9,7 +9,8 @@ key=$(dirname "$("$LAB" dir 1)")/key
 mkdir "$LAB_TMP/bin" && "$SWARMBOX" --install -s "$LAB_TMP/bin" && ln -s "$SWARMBOX" "$LAB_TMP/bin/swarmbox"
 export MACHINE_STORAGE_PATH=$LAB_TMP/store
 
-# laptop COMMANDS: on the wire, with an empty /run, so without an engine and a node.
+# laptop COMMANDS: runs them outside the hosts, with an empty /run, so that they find no engine and
+# no node.
 laptop() {
 	x 0 env PATH="$LAB_TMP/bin:$PATH" SHELL=/bin/sh unshare -m sh -c "mount -t tmpfs none /run && $*"
 }

@@ -13,7 +13,7 @@ export MACHINE_STORAGE_PATH=$LAB_TMP/store AWS_EC2_METADATA_DISABLED=true AWS_EN
 export AWS_ACCESS_KEY_ID=lab AWS_SECRET_ACCESS_KEY=lab AWS_DEFAULT_REGION=us-east-1
 
 machine() { x 0 "$SWARMBOX" machine "$@"; }
-# ec2 PYTHON: runs that with boto3's client, and the list of all instances.
+# ec2 PYTHON: runs the code with boto3's client in `ec2`, and all instances in `instances`.
 ec2() {
 	x 0 "${MOTO%/*}/python" -c "import boto3
 ec2 = boto3.client('ec2', endpoint_url='$AWS_ENDPOINT')

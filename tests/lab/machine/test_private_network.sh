@@ -17,7 +17,7 @@ mapfile -t addresses < <(for i in $("$LAB" hosts); do "$LAB" ip "$i"; done)
 provider=$!
 trap 'kill $provider; lab_leave' EXIT
 
-# The hosts 1 to 3 share a VPC. That of host 4 leads nowhere.
+# Hosts 1 to 3 share a VPC. Host 4's VPC interface leads nowhere.
 for i in 1 2 3; do x $i ip address add "10.128.0.1$i/16" dev eth0; done
 x 4 sh -c 'ip link add eth1 type veth peer name vpc && ip link set vpc up && ip link set eth1 up &&
 	ip address add 10.128.0.14/16 dev eth1'

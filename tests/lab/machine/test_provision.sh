@@ -22,7 +22,8 @@ create() {
 		--generic-ip-address "${ips[2]}" --generic-ssh-user root,me,me "$@" a b c
 }
 kept() { "$@" >"$LAB_TMP/said" 2>&1 || { cat "$LAB_TMP/said"; return 1; }; }
-# in_swarm PROGRAM ARG...: after the hint that `create` has printed for the first machine.
+# in_swarm PROGRAM ARG...: runs the program after the hint that `create` has printed for the first
+# machine.
 in_swarm() { shell "$(sed -n 's/^(a) To connect docker to it: //p' "$LAB_TMP/said"); \"\$@\"" - "$@"; }
 make_image() {
 	mkdir -p "$LAB_TMP/image/bin" && cp "$(command -v busybox)" "$LAB_TMP/image/bin" &&

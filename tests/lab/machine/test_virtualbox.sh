@@ -59,7 +59,7 @@ check "the guest has the seed's name and address, and the shared folder" \
 	is "v $(m ip v)/24 hello" m ssh v 'echo $(hostname) $(ip -o -4 address show eth1 | cut -d " " -f 7) $(cat /src/file)'
 check "its other interface has an address of the NAT" is v through_nat
 check "start refuses" fails 'already running' m start v
-# Where the machine trusts another authority, start waits for SSH and does not provision.
+# If the machine trusts another certificate authority, `start` waits for SSH and does not provision.
 echo another >"$folder/ca.pem"
 
 VBoxManage controlvm v pause
@@ -67,7 +67,7 @@ check "a paused machine" is Paused m status v
 check "continues" start_patiently
 VBoxManage controlvm v savestate >/dev/null 2>&1
 check "a saved machine" is Saved m status v
-# The interface with the stand-in's tunnel sends nothing after a restore.
+# After a restore, the interface with the mock network's tunnel sends nothing.
 check "continues" start_briefly
 
 VBoxManage controlvm v pause

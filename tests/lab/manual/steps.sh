@@ -2,7 +2,8 @@
 # Takes the steps of a page of the manual (pages.py). Sourced after lib.sh, in the folder LAB_TMP. The
 # test defines `filled STEP`, which prints a step without its first line, and with the lab's values.
 
-# run_on I SCRIPT: in a shell that has the folder and the variables of that host's earlier commands.
+# run_on I SCRIPT: runs the script on host I, with the working folder and the variables that its
+# earlier commands have left.
 run_on() {
 	local home=/root
 	[ "$1" != 0 ] || home=$LAB_TMP/laptop
@@ -22,14 +23,15 @@ masked() {
 		s/\bh[1-3]\b/hN/g; s/Leader|Reachable/MANAGER/; s/\s+/ /g; s/ $//' "$@"
 }
 
-# is_shown PRINTED SHOWN: each shown line was printed. A line that ends with "..." is only the beginning.
+# is_shown PRINTED SHOWN: checks that the command has printed each line that the page shows. A line
+# that ends with "..." matches as a prefix.
 is_shown() {
 	awk 'FILENAME == ARGV[1] { all = all "\n" $0; next }
 		!index(all "\n", "\n" (sub(/ \.\.\.$/, "") ? $0 : $0 "\n")) { print; missing = 1 }
 		END { exit missing }' <(masked "$1") <(masked "$2")
 }
 
-# run STEP: status 1 if the output differs, and 2 if the command fails.
+# run STEP: runs the step's command. Returns 1 if the output differs, and 2 if the command fails.
 run() {
 	local host command wanted status init=''
 	host=$(sed -n '1{s/^h//; s/laptop/0/; p}' "$1") command=$(filled "$1")
@@ -40,7 +42,8 @@ run() {
 	fi
 	run_on "$host" "$command" >printed 2>&1
 	status=$?
-	# At its end, systemd stops all processes. nsenter would then stop itself, too, and never go on.
+	# Wait for the shutdown to finish. At its end systemd stops all processes, and an nsenter
+	# would then stop itself too, and never continue.
 	[ -z "$init" ] || eventually 90 not test -e "/proc/$init/ns/mnt" || return 2
 	cat printed
 	[ "$status" = "${wanted:-0}" ] || { echo "status $status"; return 2; }
@@ -55,7 +58,8 @@ change() {
 		run_on 1 "cat >$(head -n 1 "$1")" <changed
 }
 
-# take STEP: fails if the rest of the page cannot work. A wrong output fails only its check.
+# take STEP: performs a step. Fails if the rest of the page cannot work; a wrong output fails only
+# the step's check.
 take() {
 	local name
 	case $1 in
@@ -67,7 +71,8 @@ take() {
 		case $1/$name in
 		# The commands of this page wait for the database.
 		restore.md/*) check "  $name" run "$1" ;;
-		# These only look, at a state that the nodes may reach a moment after the last command.
+		# These commands only read, and the nodes may need a moment after the last command.
+		# So retry them.
 		*.run/curl* | *" ls" | *" ps" | *" history" | *" health"* | *'"select '*) check "  $name" eventually 30 run "$1" ;;
 		*) check "  $name" run "$1" ;;
 		esac

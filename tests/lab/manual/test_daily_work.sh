@@ -18,7 +18,7 @@ typed() {
 }
 shown() { has "$1" cat ../screen; }
 untimed() { sed -E 's/ +[0-9]+\.[0-9]s$//' ../screen; }
-# from_help PURPOSE: the command that the help has for it.
+# from_help PURPOSE: runs the command that the help lists for this purpose.
 from_help() {
 	local words
 	read -ra words < <(typed --help | sed -n "s|DESTINATION|$DESTINATION|; s/^  swarmbox \(.*\)  $1.*/\1/p") && typed "${words[@]}"
@@ -122,7 +122,8 @@ check "  and what that lacks" shown 'does not include volumes'
 check "the page" sb 1 swarm update --web
 check "  'web token ls' says what it has made" eventually 5 has "token named ls.*'swarmbox web ls'" sb 1 web token ls
 
-# A mount inside a bind makes it a copy, even on this host. An empty folder does not travel.
+# A bind that has another mount inside becomes a copy, even on this host. An empty folder is not
+# copied to the nodes.
 mkdir conf empty && echo 1 >conf/a
 echo 'services: {app: {image: lab/box, stop_signal: KILL, volumes: ["./conf:/conf:ro", "v:/conf/v", "./empty:/e:ro"]}}
 volumes: {v: {}}' >blog.yaml

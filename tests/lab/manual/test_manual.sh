@@ -29,7 +29,7 @@ pages=(docs/start.md docs/guides/remote.md docs/guides/password.md docs/guides/r
 	docs/guides/retiring.md docs/guides/team.md docs/guides/recover.md docs/guides/from-docker-swarm.md)
 join_token='' recovery_key='' cookie=''
 
-# These hosts have their own files.
+# These hosts do not share the test's files, so use the binary that is installed there.
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
 put() { x "$1" install -D -m 755 /dev/stdin "$2"; }
 
@@ -57,7 +57,7 @@ install_laptop() {
 	done
 }
 
-# For the pages' own comments.
+# The comments in the pages call these functions.
 has_rebooted() { eventually 90 x "$1" sh -c '[ ! -e /run/before-reboot ] && systemctl -q is-active swarmbox'; }
 lose_swarm() { sb 1 offsite run && recovery_key=$(sb 1 offsite key) && replace_hosts 1; }
 # Bob uses the leader, where a change of logins applies at once. The followers learn of it a heartbeat later.
@@ -97,7 +97,7 @@ start_dockers_swarm() {
 	eventually 30 has 2/2 d 1 service ls
 }
 
-# Puts the lab's values in the place of the pages'.
+# Replaces the pages' placeholders with the lab's values.
 filled() {
 	sed "s|SWMTKN-1-\.\.\.|$join_token|; s|SWMKEY-1-\.\.\.|$recovery_key|; s|s3:s3.example.org/backups|$DESTINATION|
 		s/YOUR_KEY_ID/lab/; s/YOUR_SECRET_KEY/s3-s3same/; 1d" "$1"
@@ -110,7 +110,8 @@ check "a laptop" install_laptop
 check "a bucket" s3_start 0
 take_page "${pages[0]}" || lab_end
 run_on 1 'cp -r /srv/shop ~/start'
-# Each guide begins with the project as the start has left it, except the last, which has its own hosts.
+# Each guide begins with the project as the first page has left it. The last guide is an exception:
+# it has its own hosts.
 for page in "${pages[@]:1}"; do
 	[[ -z ${GUIDES:-} || " $GUIDES " == *" $(basename "$page" .md) "* ]] || continue
 	[ "$page" = "${pages[-1]}" ] ||

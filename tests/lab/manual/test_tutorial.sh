@@ -49,7 +49,8 @@ check "the page has commands" eval 'split_page && test -s steps/20'
 for step in steps/??; do
 	name=$(head -n 1 "$step")
 	case $name in
-	# These only look, at a state that other nodes may reach a moment after the last command.
+	# These commands only read, and other nodes may need a moment after the last command. So
+	# retry them.
 	curl* | *" node ls" | *" health" | *" nslookup "*) check "$name" eventually 5 run "$step" ;;
 	*) check "$name" run "$step" ;;
 	esac || break

@@ -344,7 +344,7 @@ def check_paths(swarm):
     lab("x", 0, "ip", "-batch", "-", stdin="".join(routes))
     paths = [*port_paths(swarm, tasks), *network_paths(swarm, tasks)]
     for place, address, port, serving in paths:
-        # Where lb relays, it and the kernel of the next node each take their turns.
+        # Where lb relays the connection, both lb and the next node's kernel rotate among the tasks.
         is_relayed = ":" in address and port != 80
         answers = [who_answers(place, address, port) for _ in serving * (4 if is_relayed else 1)]
         seen = sorted(set(answers) if is_relayed else answers)

@@ -9,7 +9,8 @@ create() { api 2 create --stop-signal KILL --name "$@" lab/box; }
 address_of() { api 2 inspect -f '{{.NetworkSettings.Networks.n.IPAddress}}' "$1"; }
 reaches() { api "$1" exec "peer$1" timeout 3 wget -qO- "$2/cgi-bin/who"; }
 mac_of() { api 2 exec "$1" sh -c 'cat /sys/class/net/eth*/address'; }
-# works NAME [ADDRESS]: both hosts reach it, and it has no MAC address of another address.
+# works NAME [ADDRESS]: checks that both hosts reach the container, and that its MAC address does
+# not belong to another IP address.
 works() {
 	local address mac
 	address=$(address_of "$1") && mac=$(api 2 inspect -f '{{.NetworkSettings.Networks.n.MacAddress}}' "$1") || return
@@ -48,7 +49,8 @@ check "  and gets another alias, once stopped" eval 'api 2 stop own && api 2 net
 check "  and works" eval 'works own && eventually 10 reaches 1 yours'
 check "  with that MAC address" is 02:11:11:11:11:11 mac_of own
 check "  it stops" api 2 stop own
-# These engines take a MAC address only with a new container, and keep it with the endpoint.
+# These engines accept a MAC address only when a container is created, and store it with the
+# endpoint.
 if [[ $(engine_words 2) =~ docker2[5-8] ]]; then
 	check "  and gets no other address" fails 'would lose its own MAC address' api 2 network connect --ip 10.99.0.79 n own
 	check "  but still works" eval 'api 2 start own && works own && eventually 10 reaches 1 yours'
@@ -68,7 +70,7 @@ check "  and works" eval 'api 2 start box && works box 10.99.0.78 && eventually 
 check "the engine restarts" eval '"$LAB" stop 2 && "$LAB" start 2 && api 2 start peer2 box'
 check "  and it works" works box 10.99.0.78
 
-# So 0.7 has created each container on such an engine.
+# On such an engine, 0.7 created each container with a fixed MAC address, like this.
 if [[ $(engine_words 2) =~ docker2[0-4] ]]; then
 	body='{"Image":"lab/box","MacAddress":"02:42:0a:63:00:5a","HostConfig":{"NetworkMode":"n"}}'
 	check "a container has the MAC address of 10.99.0.90 for good" \

@@ -14,10 +14,10 @@ one=$("$LAB" ip6 1) two=$("$LAB" ip6 2)
 
 task() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2" | head -1; }
 in_task() { d "$1" exec "$(task "$1" "$2")" "${@:3}"; }
-# inside I SERVICE CMD...: a program of this machine in the task's network.
+# inside I SERVICE CMD...: runs a program of this machine in the task's network namespace.
 inside() { x "$1" nsenter -t "$(d "$1" inspect -f '{{.State.Pid}}' "$(task "$1" "$2")")" -n "${@:3}"; }
 get() { x 0 curl -sSg -m 3 --interface "$CLIENT" "$@"; }
-# names CMD...: the tasks that answer four of its requests.
+# names CMD...: runs the request four times, and prints the tasks that answer.
 names() { for _ in 1 2 3 4; do "$@" || return; done | cut -d' ' -f1 | sort -u | xargs; }
 both() { printf '%s\n' "$(in_task 1 "$1" hostname)" "$(in_task 2 "$1" hostname)" | sort | xargs; }
 create() { sb 1 service create -q --mode global --constraint node.hostname!=h3 "$@"; }

@@ -1,5 +1,6 @@
 #!/bin/bash
-# A computer with only IPv6 orders instances with only IPv6 at the Amazon of clouds.py, and makes them a swarm.
+# A computer with only IPv6 creates instances with only IPv6 at the Amazon mock of clouds.py, and
+# makes them a swarm.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
 export LAB_INIT=systemd LAB_IP=6
@@ -20,7 +21,7 @@ trap 'kill $provider; lab_leave' EXIT
 machine() { x 0 "$SWARMBOX" machine "$@"; }
 create() { machine create -d amazonec2 --amazonec2-vpc-id vpc-6 "$@"; }
 swarm() { machine ssh shop-1 swarmbox "$@"; }
-# Servers, keys and wrong requests at the provider.
+# Prints the numbers of servers, keys and wrong requests that remain at the provider.
 left() { x 0 curl -sk "https://$AWS_ENDPOINT/left"; }
 ready_nodes() {
 	local settings

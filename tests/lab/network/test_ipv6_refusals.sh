@@ -1,11 +1,11 @@
 #!/bin/bash
-# For a while, a host refuses the node's IPv6: its table, ip6tables, and its ports. `health` names
-# each, and the node recovers without a restart.
+# For a while, a host refuses the node's IPv6 table, its ip6tables rules and its IPv6 ports.
+# `health` reports each problem, and the node recovers without a restart.
 . "$(dirname "$0")/../lib.sh"
 lab_begin 1
 
 health() { sb 1 health || true; }
-# A table that another process owns makes the kernel refuse ours.
+# If another process owns our nftables table, the kernel refuses our rules.
 exec {owner}> >(x 1 nft -i >/dev/null)
 echo 'add table ip6 swarmbox { flags owner; }' >&$owner
 exec {holder}> >(

@@ -64,7 +64,7 @@ check "  and needs no rules" is "0 2" eval 'echo $(chains 1) $(chains 2)'
 check "a narrow path to the client" x 1 ip route add "$(bare_address 0)" dev eth0 mtu lock 1000
 check "  carries a large answer" is 1000000 size 1 8080 large
 
-# The task's chains after each transaction that has changed them.
+# Prints the number of the task's chains after each nftables transaction that has changed them.
 chains_seen() {
 	awk '/^(add|delete) chain ip swarmbox (to|from)-/ { n += $1 == "add" ? 1 : -1; changed = 1 }
 		/new generation/ && changed { print 2 + n; changed = 0 }' changes | sort -u | xargs

@@ -13,12 +13,12 @@ is_podman() { [[ ${LAB_ENGINE:-} == *podman* ]]; }
 # spawn I NAME ARG...: runs name_server.py on host I until `end I NAME`, or the test's end.
 spawn() { x "$1" sh -c '"$@" >/dev/null 2>&1 & echo $! >"$0"' "$LAB_TMP/$2.pid" python3 "$SERVER" "${@:3}"; }
 end() { x "$1" kill "$(cat "$LAB_TMP/$2.pid")"; }
-# The end of the lab does not end the programs on its wire.
+# Taking the lab down does not stop programs that run outside its hosts.
 trap 'cat "$LAB_TMP"/wire*.pid | xargs -r kill; lab_leave' EXIT
 on() { sb 1 service create -d -q --no-resolve-image --name "$2" --constraint "node.hostname==h$1" "${@:3}" >/dev/null; }
 task() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2" | grep -m1 .; }
 in_task() { local id; id=$(task "$1" "$2") && d "$1" exec "$id" "${@:3}"; }
-# ask I SERVICE PROTOCOL SERVER NAME: from the task's network namespace.
+# ask I SERVICE PROTOCOL SERVER NAME: sends a DNS query from the task's network namespace.
 ask() {
 	local id
 	id=$(task "$1" "$2") &&
@@ -99,7 +99,8 @@ check "all.tasks lists the tasks that are not healthy yet" eventually 10 is 2 co
 check "  and tasks does not" is 0 count tasks.peer
 check "  and their host names resolve on other nodes" has '^10[.]9[.]1[.]' ask 1 web udp 10.9.1.1 peer2
 
-# An imitation: this kernel need not run SELinux to keep its labels.
+# Prints the SELinux types of the task's files. The kernel stores these labels even if it does not
+# run SELinux.
 labels() {
 	x 1 sh -c 'find /run/swarmbox/tasks/"$1"* -type f' - "$(sb 1 service ps -q labelled)" |
 		x 1 python3 -c 'import os; print(*(os.getxattr(f.strip(), "security.selinux").split(b":")[2].decode() for f in open(0)))'

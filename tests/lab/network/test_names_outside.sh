@@ -1,6 +1,7 @@
 #!/bin/bash
-# An office's dnsmasq stands before a public one in resolv.conf. Only the first knows office.test, and gets
-# branch.test from a server that is slow or fails on demand. Both know both.test, with different addresses.
+# resolv.conf lists an office's dnsmasq before a public one. Only the office's server resolves
+# office.test. It forwards branch.test to a server that is slow or fails on demand. Both resolve
+# both.test, to different addresses.
 . "$(dirname "$0")/../lib.sh"
 command -v dnsmasq >/dev/null || { unavailable "the order of outside DNS servers" "needs dnsmasq"; lab_end; }
 lab_begin 1

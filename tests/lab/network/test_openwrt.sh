@@ -1,5 +1,6 @@
 #!/bin/bash
-# A node under a table with the shape of OpenWrt's fw4, with its wire in the zone lan or wan.
+# A node under a firewall table like that of OpenWrt's fw4, with its interface in the zone lan or
+# wan.
 . "$(dirname "$0")/../lib.sh"
 lab_begin 2
 

@@ -85,7 +85,8 @@ done
 
 # ---- the MTU ----
 
-# nested CMD...: runs in a network with Ethernet's MTU behind web, as in Docker-in-Docker. It has a server, too.
+# nested CMD...: runs CMD in a network behind web that has Ethernet's MTU, as in Docker-in-Docker.
+# That network also has an HTTP server.
 nested() {
 	x 1 unshare -n sh -ec 'ip link add nest type veth peer name "nest$$" netns "$0"
 		nsenter -n -t "$0" sh -ec "ip address add 172.30.0.1/24 dev nest$$; ip link set nest$$ up"
@@ -95,7 +96,7 @@ nested() {
 		"$@"' "$(pid_of web)" "$@"
 }
 download() { nested curl -sSf -m 10 "http://$CLIENT:8000/large" | wc -c; }
-# upload HOST: meanwhile, web leads its port to the nested server.
+# upload HOST: uploads through HOST, while web forwards its port to the nested server.
 upload() {
 	local count
 	count="http://$(bare_address "$1"):8080/cgi-bin/count"

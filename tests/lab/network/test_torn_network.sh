@@ -8,8 +8,9 @@ store=/var/lib/docker/network/files/local-kv.db
 
 in_web() { sb 1 compose exec -T web sh -c "$1"; }
 serves() { is kept x 1 curl -sSf -m 2 http://127.0.0.1:8080/data/file; }
-# tear ID: has Docker delete the network's own record at its start, and leave the bridge driver's, as
-# that crash does. Only a value changes, at the same length: an edited key would damage the store's tree.
+# tear ID: imitates a crash during the creation of a network. At its next start, Docker deletes the
+# network's own record, and keeps the bridge driver's. This changes only a value and keeps its
+# length, because an edited key would damage the store's tree.
 tear() { x 1 python3 -c '
 import pathlib, re, sys
 store = pathlib.Path(sys.argv[1])

@@ -11,7 +11,7 @@ programs=(/usr/lib/postgresql/*/bin)
 PG=${programs[-1]}
 LAB_INIT=systemd lab_begin 3
 
-# These hosts have their own files.
+# These hosts do not share the test's files, so use the binary that is installed there.
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
 put() { x "$1" sh -c 'cat >$0 && chmod +x $0' "$3" <"$2"; }
 helpers() { x "$1" pgrep -f "^swarmbox (${2:-lb|dns|tunnel|standby}) "; }
@@ -69,7 +69,8 @@ check "clients of the database and the web servers" sb 1 service create -q --nam
 answers() { d "$1" logs "$(d "$1" ps -q -f name=app)"; }
 count_good() { answers "$1" 2>&1 | grep -c good; }
 has_more_good() { [ "$(count_good "$1")" -gt "$2" ]; }
-# tasks_work I...: the clients on these hosts go on, and none of their requests has failed.
+# tasks_work I...: checks that the clients on these hosts keep receiving answers, and that no
+# request has failed.
 tasks_work() {
 	local i
 	for i; do
@@ -162,7 +163,7 @@ check "  it returns" eventually 60 eval 'has "h3 .*Ready" sb 1 node ls && is_wel
 check "  tasks work" tasks_work 1 2
 load_end
 
-# As docs/reference/backups.md says it, but the folder is restored before the service starts.
+# Follows docs/reference/backups.md, except that the folder is restored before the service starts.
 container=$(d 1 ps -q -f name=traefik)
 check "a backup" x 1 sh -c 'swarmbox backup -q /root/outlive.backup >/root/key'
 "$LAB" cut 1 # init refuses while the backup's other managers answer

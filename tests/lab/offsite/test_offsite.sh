@@ -1,6 +1,6 @@
 #!/bin/bash
-# A swarm returns from a bucket and its key on one blank host: a project's volumes, folder, secret and
-# built image. It has lost two hosts. Then come a dump, and the restores in a running swarm.
+# One blank host recovers a swarm of two lost hosts from a bucket and its key: a project's volumes,
+# folder, secret and built image. The test then checks a dump, and restores into a running swarm.
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/restic.sh"
 restic_find

@@ -25,7 +25,7 @@ is_barred() {
 		has "^notice .*service $1 is not started: .*$2" sb 1 health &&
 		has "$2" sb 1 service ps --no-trunc "$1" && is "" d 1 ps -aq --filter "name=^$1"
 }
-# bars REASON OPTION...
+# bars REASON OPTION...: checks that a service with these options is refused for that reason.
 bars() {
 	create barred -d "${@:2}" lab/box sleep 999 &&
 		eventually 10 has "$1" sb 1 service ps --no-trunc barred && sb 1 service rm barred
@@ -39,7 +39,8 @@ bars_hook() {
 }
 runs_acme() { x 1 ps -eo args | grep -E '^[^ ]+ (lb )?acme'; }
 mailer_runs() { sb 1 service inspect --format '{{.JobStatus.JobIteration.Index}}' mailer; }
-# questions_of SERVICE: looks up an outside name, and prints how often the wire has been asked for it.
+# questions_of SERVICE: looks up an outside name, and prints how often the lab's name server was
+# asked for it.
 questions_of() {
 	in_task "$1" "timeout 3 nslookup -type=a ${1/_/-}.example.org" >/dev/null 2>&1
 	grep -ci "${1/_/-}" "$LAB_TMP/questions.log" || :
@@ -50,7 +51,7 @@ is_forwarded() {
 	in_task "$1" 'timeout 3 nslookup -type=a a.example.org'
 	false
 }
-# The wire is each host's name server.
+# Starts the name server that each host uses, outside the hosts.
 serve_names() {
 	(host_enter 0 setpriv --pdeathsig KILL python3 -u -c 'import socket, sys
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)

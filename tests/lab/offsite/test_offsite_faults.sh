@@ -25,7 +25,8 @@ intact() {
 }
 locks() { x 0 find "$STORE/service-db/locks" -type f; }
 throttle() { x 2 tc qdisc add dev eth0 root tbf rate 1mbit burst 16k latency 50ms; }
-# begin ARG...: runs that command in the background. ends REGEX: it fails like this.
+# begin ARG...: runs that `offsite` command in the background. ends REGEX: checks that it fails with
+# a matching error.
 begin() { offsite "$@" >said 2>&1 & CLIENT=$!; }
 ends() { exits 1 wait "$CLIENT" && has "$1" cat said; }
 restore_fails() { begin restore data && ends "$1"; }
@@ -107,7 +108,8 @@ node_faults() {
 uploads() { x 2 ss -Htn state established dport = :8000 | awk '$2 > 0' | wc -l; }
 reset_uploads() { eventually 20 is 2 uploads && has :8000 x 2 ss -HKtn state established dport = :8000; }
 
-# After the resets, the packs travel for a minute, in which restic shows no progress.
+# After the connections are reset, the upload of the packs takes a minute, in which restic shows no
+# progress.
 line_faults() {
 	local i
 	check "content for a slow line" rewrite

@@ -1,6 +1,6 @@
 #!/bin/bash
-# What a node saves and brings back: each kind of destination and of file, one moment, reflinks, live
-# files and dumps.
+# What a node backs up and restores: each kind of destination and of file, consistent snapshots,
+# reflinks, live files and dumps.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../archives.sh"
 . "$(dirname "$0")/../restic.sh"
@@ -8,7 +8,7 @@ restic_find
 lab_begin 1
 cd "$LAB_TMP" || exit 1
 
-# describe FOLDER: all that a backup keeps.
+# describe FOLDER: prints a checksum of everything that a backup must preserve.
 describe() { tar -C "$1" --sort=name --xattrs --xattrs-include='*' --pax-option=delete=atime,delete=ctime -cf - odd | md5sum; }
 label() { sb 1 service update -d --label-add "swarmbox.backup$1" db; }
 free_mb() { x 1 sync -f "$VOLUMES" && x 1 df -m --output=avail "$VOLUMES" | tail -n1; }

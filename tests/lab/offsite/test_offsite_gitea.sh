@@ -58,7 +58,8 @@ listed() {
 		page=$((page + 1))
 	done
 }
-# is_whole NAME: Gitea is as during the pushes of that name.
+# is_whole NAME: checks that Gitea has a consistent state from the time of the pushes with that
+# name.
 is_whole() {
 	local names name
 	eventually 60 x 0 curl -fsS -o /dev/null "$(url api/v1/user)" && names=$(listed) &&

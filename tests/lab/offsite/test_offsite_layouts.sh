@@ -54,7 +54,8 @@ must "two servers" sb 1 compose up --wait
 for db in moved wal; do
 	must "  $db has a row" eventually 60 sql $db 'create table orders as select 1 id; grant select on orders to app'
 done
-# The socket leads to the temporary server, too, so this command cannot show that the real one runs.
+# The socket also leads to the temporary server, so this command's success does not prove that the
+# real server runs.
 must "  one dumps through its socket" sb 1 service update -q --label-add 'swarmbox.backup.dump=pg_dump -U shop -Fc' pg_moved
 echo saved >exports/list
 must "backups are on" offsite_enable --schedule @yearly

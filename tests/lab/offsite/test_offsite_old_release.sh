@@ -35,7 +35,8 @@ saves() {
 	must "  without a warning" eventually 30 sb 1 health
 }
 
-# has_rows RUN: the database has the data of that run. From 0.6 on, its volume returns instead of its dump.
+# has_rows RUN: the database has the data of that backup run. From 0.6 on, its volume is restored
+# instead of its dump.
 has_rows() {
 	case $written_by in
 	04788534) is rows in_task db 'cat /db/loaded' ;;
@@ -45,7 +46,7 @@ has_rows() {
 	esac
 }
 
-# Each release has saved more than the one before.
+# Recovers an old release's backups. Each release has saved more than the one before.
 returns() {
 	install -m 600 "$golden.key" "$LAB_TMP/key"
 	must "restic's image" restic_image_for_upgrade 1

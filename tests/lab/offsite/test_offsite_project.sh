@@ -111,7 +111,7 @@ check "the live data is untouched" is 'live live live' read_data
 check "  and so are its containers" is "$before" containers
 check "  no trial is left" is "notes_db notes_named" eval 'd 1 volume ls -q | xargs'
 
-# meddle_in_load CMD...: runs it while a dump is loaded.
+# meddle_in_load CMD...: runs CMD while a restore loads a dump.
 meddle_in_load() {
 	local restorer
 	sb 1 offsite restore --yes --stack notes >restoring 2>&1 &
@@ -131,7 +131,7 @@ has_one_time() { has '^(live live live|saved saved saved)$' read_data; }
 is_settled() {
 	x 1 curl -sf --unix-socket /run/swarmbox/docker.sock http://swarm/swarm/offsite >status && not grep '"Restoring":[1-9]' status
 }
-# cut_power_at TEXT: starts a restore, and cuts the power when it says so.
+# cut_power_at TEXT SECONDS: starts a restore, and cuts the power SECONDS after it has printed TEXT.
 cut_power_at() {
 	grep -qm1 "$1" <(sb 1 offsite restore --yes --stack notes 2>&1) && sleep "$2" && "$LAB" crash 1 && "$LAB" boot 1 && start 1
 }

@@ -59,14 +59,14 @@ rest_checks() {
 	check "  no lock stays" is "" find offsite/rest -path '*/locks/*'
 }
 
-# s3 PYTHON: runs that with boto3's client.
+# s3 PYTHON: runs the code with boto3's client in `s3`.
 s3() {
 	x 0 "${MOTO%/*}/python" -c "import boto3, json
 s3 = boto3.client('s3', 'us-east-1', endpoint_url='http://127.0.0.1:9000', aws_access_key_id='lab',
 	aws_secret_access_key='lab')
 $1"
 }
-# bucket NAME PATH...: a new bucket whose policy denies deleting these.
+# bucket NAME PATH...: creates a bucket whose policy denies deleting these paths.
 bucket() {
 	s3 "s3.create_bucket(Bucket='$1')
 s3.put_bucket_policy(Bucket='$1', Policy=json.dumps({'Version': '2012-10-17', 'Statement': [{

@@ -13,7 +13,8 @@ must() {
 	lab_end
 }
 sql() { sb 1 service exec shop_db psql -h 127.0.0.1 -U "${2:-shop}" -d shop -Atqc "$1"; }
-# returns COMMAND...: it succeeds, says that it takes the volumes, and all is as it was saved.
+# returns COMMAND...: checks that the restore succeeds, reports that it uses the volumes, and brings
+# back everything that was saved.
 returns() {
 	"$@" >"$LAB_TMP/said" 2>&1
 	must "${*:3:2} succeeds" eval "cat '$LAB_TMP/said'; [ $? = 0 ]"

@@ -1,5 +1,5 @@
-/* Bugs for test_safe_mode.sh, which the linker puts in front of the product's functions (--wrap).
- * Each strikes for an object with a certain name or label. */
+/* Bugs for test_safe_mode.sh. The linker puts them in front of the product's functions (--wrap).
+ * Each bug is triggered by an object with a certain name or label. */
 #include <stdlib.h>
 #include "applets/manager/dispatch/netmap.h"
 #include "applets/manager/pass/service_pass.h"
@@ -40,7 +40,8 @@ void planted_netmap(struct netmap_feed *f, const struct state *s)
 	real_netmap(has_bug_label(s, "netmap") ? NULL : f, s);
 }
 
-/* Each of these breaks a rule that the product checks after the step. */
+/* Corrupts the volume "victim", and so breaks an invariant that the product checks after the
+ * step. */
 static void spoil_volume(const struct set_step *x, struct volume *v, const char *bug)
 {
 	if (strcmp(v->name, "victim") == 0 && has_bug_label(x->state, bug))

@@ -9,7 +9,8 @@ import sys
 CAPABILITIES = {0: "chown", 1: "dac_override", 3: "fowner", 4: "fsetid", 10: "net_bind_service",
                 12: "net_admin", 18: "sys_chroot", 31: "setfcap"}
 PEM_KEY = re.compile(rb"-----BEGIN[A-Z ]+KEY-----\n([A-Za-z0-9+/=\n]+)-----END[A-Z ]+-----")
-# struct tls_identity with 64 bits: one or two certificates, their number, and the key.
+# Matches struct tls_identity in a 64-bit process: one or two certificates, their number, and the
+# key.
 IDENTITY = re.compile(rb"[\1-\4]\0{6}.{16}\0{32}[\1\2]\0\0\0(?=(.{32}))", re.DOTALL)
 
 

@@ -19,7 +19,8 @@ run_unit() {
 		x "$1" sh -c 'cat >/etc/systemd/system/swarmbox.service; systemctl -q start swarmbox'
 	eventually 20 has inactive sb "$1" info
 }
-# change_to I BINARY: the daemon becomes that program while the helpers of the other one run.
+# change_to I BINARY: the daemon executes that binary, while the helpers of the former binary keep
+# running.
 change_to() { install_on "$1" "$2" && x "$1" systemctl reload swarmbox; }
 # look I APPLET WHAT [ARG]: see look.py.
 look() { x "$1" /usr/bin/python3 - "${@:2}" <"$LAB_TREE/tests/lab/sandbox/look.py"; }
@@ -64,7 +65,7 @@ check "a task on the worker, with the manager's image" sb 1 service create -q --
 	'cd /data; hostname >>hosts; mkdir -p d; ln hosts d/$$.$RANDOM; chown 70:70 . hosts; exec sleep 1000'
 check "may move" sb 1 service update -q --constraint-rm node.hostname==h2 db
 check "its volume is copied" eventually 30 has "^on h1" copy
-# move_to I: moves the task there, and leaves the other host free to be its peer.
+# move_to I: moves the task to host I, and leaves the other host free to hold its copy.
 move_to() {
 	sb 1 service update -q --constraint-add "node.hostname==h$1" db &&
 		sb 1 service update -q --constraint-rm "node.hostname==h$1" db
@@ -130,7 +131,8 @@ examine() {
 SLOT=/var/lib/swarmbox/copies/ OUTPUT="pipe pipe pipe"
 # hold I: locks the slot's folder, so that a receiver waits after its handshake.
 hold() { x "$1" sh -c 'systemd-run -q --unit hold flock /var/lib/swarmbox/copies/?* sleep 1000'; }
-# block I: a job waits when it opens the volume's mark.
+# block I: replaces the volume's generation file with a FIFO, so that a job waits when it opens the
+# file.
 mark() { echo "$(d "$1" volume inspect -f '{{.Mountpoint}}' db.1).generation"; }
 block() {
 	local mark
@@ -150,7 +152,7 @@ unblock 1
 
 block 2
 sb 1 service update -d --constraint-add node.hostname==h2 db >/dev/null
-# It locks the folder that has the volume's mark.
+# The job locks the folder that contains the volume's generation file.
 examine 2 "a restore may give files their owners" "0 chown dac_override fowner fsetid setfcap filtered" \
 	"/var/lib/docker/volumes/db.1 $SLOT $OUTPUT"
 unblock 2
@@ -165,8 +167,8 @@ check "the service ends" sb 1 service rm db
 for i in 1 2; do check "host $i has no transfer left" eventually 20 is 0 x $i sh -c 'pgrep -cf "^swarmbox [t]ransfer"; true'; done
 
 d 1 tag lab/box lab/next
-# The engine waits when it saves the image's one layer. A stopped engine would soon count as down, and
-# then be no source.
+# Makes the engine block when it saves the image's one layer. Stopping the engine would not work: it
+# would soon be considered down, and no longer be a source.
 parts=$(x 1 sh -c 'ls /var/lib/docker/image/*/layerdb/sha256/*/tar-split.json.gz')
 check "the manager's engine is held up" x 1 sh -c \
 	"mv $parts $parts.kept && mkfifo $parts && ln $parts $parts.fifo"

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Each way into the swarm names its author in the audit log, and a person's access can be ended.
+# The audit log records the author for each way of accessing the swarm, and a person's access can be
+# revoked.
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"

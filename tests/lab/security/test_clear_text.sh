@@ -19,7 +19,7 @@ check "all traffic arrives" eventually 10 readable_words
 check "  and the wire shows nothing of it" is nothing readable_words
 check "health is content" has "^All is well" sb 1 health
 
-# A host's firewall or a crash must not open another way.
+# A host's firewall or a crash must not make traffic fall back to an unencrypted path.
 without_tunnel() {
 	x 0 python3 "$here/../wire_spy.py" ByPort,ByIpv6 "$(bare_address 2),$(bare_address 3)" bash -c \
 		"! curl -sg --noproxy '*' -m 3 'http://$(bare_address 3):8080/?ByPort' &&

@@ -10,7 +10,8 @@ ours() { x 1 timeout $((60 + PATIENCE_S)) "$SWARMBOX" compose -p ours "$@"; }
 compose() { x 1 env DOCKER_HOST=unix:///run/docker.sock "$theirs" -p theirs "$@"; }
 # probe BY SERVICE COMMAND: prints whether the command succeeds there.
 probe() { "$1" exec -T "$2" sh -c "exec 2>/dev/null; if ($3) >/dev/null; then echo open; else echo closed; fi" </dev/null; }
-# closes KEY SERVICE COMMAND: the command succeeds without the key, and fails with it on both sides.
+# closes KEY SERVICE COMMAND: the command succeeds without the key, and fails with it under both
+# Compose and swarmbox.
 closes() {
 	check "$1: open without it" is open probe ours plain "$3"
 	check "  closed under Compose" is closed probe compose "$2" "$3"

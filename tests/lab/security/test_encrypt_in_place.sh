@@ -51,7 +51,8 @@ check "  as info says" has "Encryption: off" sb 1 info
 
 # ---- under load ----
 
-# load_begin: new connections to a port and a route, and three that stay open.
+# load_begin: starts clients that keep opening connections to a port and a route, and three
+# connections that stay open.
 load_begin() {
 	local curl=(curl -sSf --noproxy '*' -y $((5 + PATIENCE_S)) -Y 1)
 	rm -f "$LAB_TMP"/{stop,by_*}

@@ -1,5 +1,6 @@
 #!/bin/bash
-# The shipped binary's protections take effect: in a running process, and in code with its flags.
+# The shipped binary's hardening takes effect, in a running process and in test code that is
+# compiled with the same flags.
 . "$(dirname "$0")/../lib.sh"
 lab_begin 0
 T=$LAB_TMP

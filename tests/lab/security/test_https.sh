@@ -14,7 +14,8 @@ for key in root other upper lower leaf; do
 	openssl genpkey -quiet -algorithm ec -pkeyopt ec_paramgen_curve:P-256 -out $key.key
 	openssl pkey -in $key.key -pubout -out $key.pub
 done
-# sign NAME KEY SIGNER EXTENSION...: NAME.crt for KEY.key, whose subject is KEY. SIGNER NAME: by itself.
+# sign NAME KEY SIGNER EXTENSION...: writes NAME.crt for KEY.key, with the subject KEY. If SIGNER is
+# NAME, the certificate is self-signed.
 sign() {
 	local by=(-CA "$3.crt" -CAkey "${3%%-*}.key")
 	[ "$3" != "$1" ] || by=(-key "$2.key")
@@ -22,7 +23,8 @@ sign() {
 		-extfile <(printf '%s\n' "${@:4}") -out "$1.crt"
 }
 authority() { sign "$1" "${1%%-*}" "$2" basicConstraints=critical,CA:TRUE "${@:3}"; }
-# server NAME SIGNER 'SENT...' EXTENSION...: NAME.test sends its certificate, and then these.
+# server NAME SIGNER 'SENT...' EXTENSION...: the server NAME.test sends its own certificate,
+# followed by the certificates SENT.
 server() {
 	local sent
 	sign "$1" leaf "$2" "subjectAltName=DNS:$1.test${MORE:-}" "${@:4}"
@@ -131,7 +133,8 @@ mkdir keys && cp root.crt keys/ca.pem && cp leaf.key keys/key.pem && sign keys/c
 mv keys/cert.crt keys/cert.pem
 check "an engine accepts our certificate" has "version 27" "$SWARMBOX" machine adopt --tls-certs keys f tcp://good.test:447
 
-# only_at FILE: a host that has nothing else in its /etc and /var/lib but empty usual places.
+# only_at FILE: sends a request with the root certificate only in FILE. The other usual places in
+# /etc and /var/lib are empty.
 only_at() {
 	unshare -m sh -c 'mount -t tmpfs none /etc && mount -t tmpfs none /var/lib && cp hosts /etc &&
 		mkdir -p /etc/ssl/certs "${1%/*}" && : >/etc/ssl/certs/ca-certificates.crt &&

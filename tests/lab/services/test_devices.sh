@@ -25,7 +25,8 @@ check "a service with a device" create stick --device /dev/net/stick:/dev/stick:
 check "one with a GPU" create gpu --gpus device=GPU-1234
 check "one with two" create gpus --gpus 2
 check "one with a runtime" create other --runtime other --pid host
-# Some machines may not start it. The container of the next task then waits.
+# Some machines cannot start a privileged container. The next task's container then waits, and can
+# be inspected.
 check "a privileged one" create root --privileged --restart-delay 1h --constraint node.role==worker
 check "the task says what it lacks" eventually 5 has 'missing device /dev/net/stick on 2 nodes' tasks stick
 check "  as does health" eventually 5 has 'stick.*missing device /dev/net/stick' sb 1 health

@@ -7,7 +7,7 @@ lab_begin 2
 c() { sb 1 compose "$@"; }
 project() { mkdir -p "$LAB_TMP/$1" && cd "$LAB_TMP/$1" && cat >compose.yaml; }
 inside() { c exec -T "$1" sh -c "$2"; }
-# same KIND A B: both services run, in one namespace.
+# same KIND A B: checks that both services run, and share the namespace of this kind.
 same() {
 	local a
 	a=$(inside "$2" "readlink /proc/self/ns/$1") && is "$a" inside "$3" "readlink /proc/self/ns/$1"

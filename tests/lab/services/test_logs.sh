@@ -33,7 +33,7 @@ has_printed_all() { for c in $(containers big); do d 3 logs --tail 1 "$c"; done 
 by_replica() { LC_ALL=C sort -s -k 1,1 | md5sum; }
 engine_sum() { for c in $(containers big); do d 3 logs "$@" "$c"; done | by_replica; }
 sum_of() { (set -o pipefail && "$@" | by_replica); }
-# memory_kb I FIELD: that field of host I's daemon.
+# memory_kb I FIELD: prints that field of /proc/PID/status for host I's daemon.
 memory_kb() { x "$1" awk "/^$2:/ { print \$2 }" "/proc/$(daemon "$1")/status"; }
 has_grown_little() {
 	local grown=$(($(memory_kb "$1" VmHWM) - before[$1]))
@@ -90,7 +90,8 @@ for i in 1 2 3; do
 done
 check "no connection has ended" is 0 ended_connections
 
-# Two streams have no order between them. The commands end the last line.
+# stdout and stderr have no order between them, so sort the lines. The commands add a line end to
+# the last line.
 lines_sum() { (set -o pipefail && "$@" 2>&1 | awk 1 | LC_ALL=C sort | md5sum); }
 streams_sum() { "$@" >"$LAB_TMP/1" 2>"$LAB_TMP/2" && cat "$LAB_TMP/2" "$LAB_TMP/1" | lines_sum cat; }
 counted() { (set -o pipefail && "$@" 2>&1 | wc -l); }

@@ -1,5 +1,6 @@
 #!/bin/bash
-# A node is down: the logs of its tasks must not look empty, nor the others' complete.
+# While a node is down, the logs of its tasks must not look empty, and the other logs must not look
+# complete.
 . "$(dirname "$0")/../lib.sh"
 lab_begin 2
 

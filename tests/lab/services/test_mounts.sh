@@ -1,6 +1,6 @@
 #!/bin/bash
-# A task gets the mounts and the check that its file asks for, or the deploy names the difference.
-# The same checks hold for Docker and, with LAB_ENGINE, for Podman.
+# A task gets the mounts and the health check that its file asks for, or the deploy reports the
+# difference. The same checks hold for Docker and, with LAB_ENGINE, for Podman.
 . "$(dirname "$0")/../lib.sh"
 lab_begin 2
 FILE=$LAB_TMP/compose.yml

@@ -7,7 +7,8 @@
 SHOP_NGINX=/usr/sbin/nginx
 SHOP_PATH=PATH=/usr/local/bin:$PG_BIN:/usr/sbin:/usr/bin:/bin
 
-# shop_pack NAME [ARCHIVE]: an image of that archive, or of pack_programs' folder. Its settings are on stdin.
+# shop_pack NAME [ARCHIVE]: makes an image from the archive, or from pack_programs' folder. Reads
+# its settings from stdin.
 shop_pack() {
 	local archive=${2:-$LAB_TMP/root.tar}
 	[ $# = 2 ] || tar -C "$LAB_TMP/root" --numeric-owner -cf "$archive" . || return
@@ -67,7 +68,8 @@ shop_recipe() {
 	echo "$SHOP_MB"
 }
 
-# shop_make_images: sets SHOP_IMAGES to a folder with all of them. Labs with the same recipe share it.
+# shop_make_images: sets SHOP_IMAGES to a folder with all the shop's images. Labs with the same
+# recipe share the folder.
 shop_make_images() {
 	SHOP_IMAGES=$(realpath -m "${BUILD:-$LAB_TREE/build}")/shop/$(shop_recipe | sha256sum | cut -c-16)
 	mkdir -p "${SHOP_IMAGES%/*}" && (

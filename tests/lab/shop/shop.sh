@@ -87,7 +87,8 @@ shop_install() { shop_mount $("$LAB" hosts) && shop_checkout "$(shop_folder "$1"
 # shop_compose I ARG...: `swarmbox compose` in that checkout.
 shop_compose() { x "$1" sh -c 'cd /srv/shop && exec "$@"' - "$SWARMBOX" compose "${@:2}"; }
 
-# shop_up I [OPTION...]: on Podman, buildx would need BuildKit's image from the internet.
+# shop_up I [OPTION...]: deploys the shop. On Podman the manager builds, because buildx would need
+# BuildKit's image from the internet.
 shop_up() {
 	! shop_is_on_podman || set -- "$@" --builder manager
 	shop_compose "$1" up -d --wait "${@:2}"

@@ -43,7 +43,7 @@ const tasksOf = (name) =>
 	docker.listTasks({ filters: { service: [name], "desired-state": ["running"] } });
 const templateOf = async (name) => (await docker.getService(name).inspect()).Spec.TaskTemplate;
 
-// The server gets the folders with Node.js and this script in place of an image of its own.
+// Instead of an image of its own, the server receives bind mounts with Node.js and this script.
 async function install(address, ...folders) {
 	assert(parseInt((await docker.version()).Version) > 17);
 	assert((await docker.info()).MemTotal);

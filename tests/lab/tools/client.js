@@ -1,5 +1,5 @@
-// What the imitations of the tools share. They run in containers, and use dockerode as Dokploy and
-// CapRover do. NODE_PATH leads to it.
+// Shared code of the tool imitations. They run in containers and use dockerode, as Dokploy and
+// CapRover do. NODE_PATH locates dockerode.
 const { execFileSync } = require("child_process");
 const fs = require("fs");
 const Docker = require("dockerode");

@@ -31,7 +31,8 @@ async function deploy(app, version) {
 	await service.update({ version: old.Version.Index, ...spec });
 }
 
-// After a change of its settings, Dokploy replaces Traefik's container. The network is no NetworkMode here.
+// After a change of its settings, Dokploy replaces Traefik's container. It does not pass the
+// network as NetworkMode here.
 async function removeTraefik() {
 	const { Config, HostConfig: { Binds, PortBindings } } = await docker.getContainer(TRAEFIK).inspect();
 	await docker.getContainer(TRAEFIK).remove({ force: true });

@@ -5,14 +5,14 @@ FAST=(--stop-grace-period 10ms --update-monitor 1ms --update-parallelism 0 --res
 SERVE=(lab/box sh -c 'echo ok >/www/index.html; seq 50000 >/www/long; exec httpd -f -h /www')
 
 task() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2"; }
-# inside I SERVICE COMMAND: by the engine, so it needs no session.
+# inside I SERVICE COMMAND: runs it through the engine, so the node needs no session with a manager.
 inside() { d "$1" exec "$(task "$1" "$2" | head -n 1)" sh -c "$3"; }
 # project NAME: host 1 gets that project's file from standard input.
 project() { x 1 sh -c "mkdir -p /root/$1 && cat >/root/$1/compose.yaml"; }
 compose() { sb 1 compose -f "/root/$1/compose.yaml" "${@:2}"; }
 hosts_of() { sb 1 service ps -f desired-state=running --format '{{.Node}}' "$@" | sort -u | xargs; }
 
-# only_on I CMD...: meanwhile, no other host gets a task.
+# only_on I CMD...: runs CMD while all hosts but I are paused, so that they receive no task.
 only_on() {
 	local i
 	for i in $(seq 5 | grep -vx "$1"); do sb 1 node update --availability pause "h$i" || return; done
@@ -79,7 +79,7 @@ fill_stack() {
 	YAML
 }
 
-# has_copy NAME WORD: host 3 has a whole copy of that service's volume, in which the word stands.
+# has_copy NAME WORD: host 3 has a complete copy of the service's volume, which contains WORD.
 has_copy() {
 	x 3 grep -rqs "$2" /var/lib/swarmbox/copies && has "on h3, " sb 1 service ps "$1"
 }
@@ -123,7 +123,8 @@ check_unguarded() {
 	check "  these stacks end" sb 1 stack rm guarded staging
 }
 
-# 0.5 spread replicas that share a volume, and took a route whose port refuses for a success.
+# 0.5 spread replicas that share a volume over hosts, and reported success for a route whose port
+# refuses connections.
 fill_split() {
 	sb 1 node update --label-add pair=yes h2 && sb 1 node update --label-add pair=yes h4 || return
 	project pair <<-'YAML' && compose pair up -d --wait && is "h2 h4" hosts_of pair_split &&
@@ -151,7 +152,7 @@ check_split() {
 	check "  that project ends" eval 'compose pair down && eventually 20 sb 1 volume rm --force pair_split'
 }
 
-# 0.6 spread a project's neighbours.
+# 0.6 spread services that must run on the same host over several hosts.
 fill_parted() {
 	project cams <<-'YAML' && only_on 2 compose cams up -d --wait camera && only_on 4 compose cams up -d --wait &&
 		x-box: &box {image: lab/box, stop_signal: SIGKILL, restart: always}
@@ -194,7 +195,7 @@ fill_backups() {
 	check "  have saved that project" eventually 120 offsite_is_idle
 }
 
-# All of it, as checks.
+# Runs the functions above that the release supports, each as a check.
 fill_old_swarm() {
 	# The backup comes early, since restic takes seconds for each stack.
 	! since 4 || { check "the page" sb 1 swarm update --web; fill_level_3 5; fill_backups; }

@@ -1,5 +1,6 @@
 #!/bin/bash
-# An upgrade keeps each node's build, also by the command of the last release, and --build changes it.
+# An upgrade keeps each node's kind of build, even if the last release's command runs it. --build
+# changes the kind.
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"

@@ -22,7 +22,7 @@ restart_contained() {
 	sb_kill 1 && x 1 setsid -f unshare -m -p -f --mount-proc --propagation "$1" "$SWARMBOX" manager \
 		>>"$LAB_TMP/log" 2>&1 && eventually 10 sb 1 node ls
 }
-# on_disk CMD...: runs it in the runtime folder, as it is without the mounts in it.
+# on_disk CMD...: runs CMD in the runtime folder, without the mounts below that folder.
 on_disk() { x 1 unshare -m sh -ec "mount --bind $RUN /mnt; cd /mnt; $*"; }
 # sources PROJECT: owner, mode and content of the files that the engine mounts at the next start.
 sources() {

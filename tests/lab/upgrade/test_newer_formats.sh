@@ -14,10 +14,12 @@ later() {
 }
 # A header's tag covers the number. With the old tag, another number counts as damage.
 header() { echo "substr(\$_, 8, 1) = chr 99; substr(\$_, $1, 1) ^= chr 1"; }
-# The lock has the pid of the last daemon.
+# Prints the files' checksums, except for the name in $1, such as the lock, which contains the last
+# daemon's pid.
 files() { (cd "$work" && find . -type f ! -name "${1:-none}" -exec sha256sum {} + | sort); }
 
-# refuses WHAT IGNORED COMMAND...: it names a newer version and the remedy, and changes no other file.
+# refuses WHAT IGNORED COMMAND...: checks that the command reports a newer version and the remedy,
+# and changes no file but IGNORED.
 refuses() {
 	local before
 	before=$(files "$2")

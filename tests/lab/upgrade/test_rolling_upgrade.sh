@@ -1,7 +1,8 @@
 #!/bin/bash
-# The way from the last release to this version. Three managers and a worker run under that release's
-# unit, with every kind of object and under HTTP load. They are upgraded node by node while the level is
-# held, go back, and are upgraded again. Then the level rises. No request fails, and no container is replaced.
+# Tests the upgrade from the last release to this version. Three managers and a worker run under
+# that release's unit, with every kind of object and under HTTP load. They are upgraded node by node
+# while the level is held, downgraded, and upgraded again. Then the level rises. No request fails,
+# and no container is replaced.
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
@@ -16,11 +17,12 @@ OLD=${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox
 NEW=$(version_new new)
 data=/var/lib/swarmbox
 
-# These hosts have their own files. sb is the installed release, which follows each upgrade of its node.
+# These hosts do not share the test's files. sb runs the installed release, which follows each
+# upgrade of its node.
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
 old() { x "$1" /root/old "${@:2}"; }
 new() { x "$1" /root/new "${@:2}"; }
-# as_release CMD...: in it, sb is the release.
+# as_release CMD...: runs CMD with sb redefined to run the last release.
 as_release() (
 	sb() { old "$@"; }
 	"$@"
@@ -49,7 +51,8 @@ works() {
 copies() {
 	sb 1 service exec db sh -c "echo written-$1 >/data/last" && eventually 30 x 3 grep -rqs "written-$1" "$data/copies"
 }
-# Each manager answers from its own state. Newer versions may add members.
+# Prints the values that these managers have lost. Each answers from its own state. Newer versions
+# may add members.
 has_all() { for i in "$@"; do inventory "$i" | LC_ALL=C comm -23 "$LAB_TMP/inventory" -; done; }
 is_whole() {
 	check "  the swarm works" works "$1"
@@ -58,7 +61,8 @@ is_whole() {
 	check "  copies continue" copies "$1"
 }
 
-# handover I: host I's daemon gives a binary on trial what the release gives. This binary notes that, and ends.
+# handover I: checks that host I's daemon passes the same to a new binary's test run as the release
+# does. The test binary records what it receives, and exits.
 handover() {
 	gcc -x c -include unistd.h -o "$LAB_TMP/probe" - <<<'int main(int n, char **argv) {
 		return execv("/usr/local/bin/handover", argv); }' &&

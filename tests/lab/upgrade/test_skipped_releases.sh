@@ -23,7 +23,7 @@ LAB_INIT=systemd lab_begin 5
 OLD=${BUILD:-$LAB_TREE/build}/$COMMIT/build/swarmbox
 [ -x "$OLD" ] || check "0.$MINOR builds" "$here/../previous" "$COMMIT" || lab_end
 
-# These hosts have their own files. sb is the installed command.
+# These hosts do not share the test's files. sb runs the installed command.
 sb() { x "$1" nsenter -t 1 -C /usr/local/bin/swarmbox "${@:2}"; }
 put() { x "$1" sh -c "cat >$3.tmp && chmod 755 $3.tmp && mv $3.tmp $3" <"$2"; }
 put_unit() {
@@ -42,7 +42,8 @@ stop() {
 }
 put_new() { put "$1" "$SWARMBOX" /usr/local/bin/swarmbox && put_unit "$1" <"$LAB_TREE/tools/units/swarmbox.service"; }
 install_by_hand() { stop "$1" && put_new "$1" && x "$1" systemctl start --no-block swarmbox; }
-# A package lets the running daemon change to the new file, which 0.1 cannot. 0.2 reads only 4 MiB of it.
+# A package makes the running daemon execute the new file. 0.1 cannot do that, and 0.2 reads only 4
+# MiB of the file.
 install_package() { if since 3; then put_new "$1" && x "$1" systemctl reload swarmbox; else install_by_hand "$1"; fi; }
 
 journal() { x "$1" journalctl -t swarmbox -o cat; }
@@ -86,7 +87,8 @@ inventory() {
 	python3 "$here/../inventory.py" "/proc/$("$LAB" pid "$1")/root/run/swarmbox/docker.sock" $((MINOR - 1)) \
 		>"$LAB_TMP/values" && grep -vE '^\S+ \S+ \.(Version\.Index|UpdatedAt) ' "$LAB_TMP/values"
 }
-# lost I REGEX: the values that this manager has lost, but for those that may change.
+# lost I REGEX: prints the values that this manager has lost, except those that match REGEX and so
+# may change.
 lost() { inventory "$1" | LC_ALL=C comm -23 "$LAB_TMP/inventory" - | sed -E "/^($2)/d"; }
 # with_token TOKEN PATH [OPTION...]: at the page's port.
 with_token() { x 1 curl -sSk --fail-with-body -m 60 -H "Authorization: Bearer $1" "https://127.0.0.1:2378$2" "${@:3}"; }

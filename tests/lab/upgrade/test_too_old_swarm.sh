@@ -14,7 +14,7 @@ for commit in "$OLDER" "$RELEASE"; do
 done
 older() { x "$1" "$(binary_of "$OLDER")" "${@:2}"; }
 last() { x "$1" "$(binary_of "$RELEASE")" "${@:2}"; }
-# becomes I COMMAND: host I restarts with the binary of older, last or sb.
+# becomes I COMMAND: restarts host I's daemon with the binary that COMMAND (older, last or sb) runs.
 becomes() { sb_kill "$1" && "$2" "$1" manager --foreground=false; }
 containers() { d 2 ps -q | x 2 xargs docker inspect -f '{{.Id}} {{.State.StartedAt}}'; }
 new=$(version_new new)

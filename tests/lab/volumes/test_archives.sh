@@ -27,7 +27,8 @@ make_tree() (
 	setcap cap_net_bind_service=ep capable
 	touch -d '1969-12-31 12:00:00' nothing
 )
-# describe FOLDER [TIME [ATTRIBUTES]]: everything about its files. TIME: a format of find's.
+# describe FOLDER [TIME [ATTRIBUTES]]: prints everything about its files. TIME is a time format for
+# `find -printf`.
 describe() (
 	cd "$1" || exit 2
 	find . -printf "%p %y %m %U:%G %n %l ${2:-%T@}\n" | sed '/ d /s/ [0-9]*  /  /' | sort
@@ -36,7 +37,8 @@ describe() (
 )
 same_as_tree() { diff -a <(describe tree "${@:2}") <(describe "$1" "${@:2}"); }
 imports() { sb 1 volume import "$@" && same_as_tree "$(volume_folder 1 "$1")" "${TIME:-}" "${ATTRIBUTES:-}"; }
-# unpacks PROGRAM OPTION...: it makes the tree from our archive. bsdtar sets no time on ".".
+# unpacks PROGRAM OPTION...: checks that the program recreates the tree from our archive. bsdtar
+# sets no time on ".".
 unpacks() { mkdir "by-$1" && "$@" -C "by-$1" -xpf ours.tar && touch -r tree "by-$1" && same_as_tree "by-$1"; }
 piped() { "${@:2}" | imports "$1"; }
 
@@ -68,7 +70,7 @@ head -c 20000000 /dev/urandom >large && tar --remove-files -cf large.tar large
 before_mb=$(written_mb)
 check "an archive of 20 MB" sb 1 volume import -q large "$PWD/large.tar"
 check "  is written once" has '^2[01]$' echo $(($(written_mb) - before_mb))
-# No rename reaches another file system, so the import copies the unpacked files.
+# A rename cannot cross file systems, so the import copies the unpacked files.
 mkdir far && x 1 sh -c "mount -t tmpfs none $PWD/far && mkdir $PWD/far/folder && touch $PWD/far/file"
 far=/proc/$("$LAB" pid 1)/root$PWD/far
 check "a folder on another disk" sb 1 volume import -q "$PWD/far/folder" "$PWD/ours.tar"

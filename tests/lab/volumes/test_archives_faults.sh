@@ -35,7 +35,7 @@ begin() {
 	fi
 	CLIENT=$!
 }
-# ends STATUS REGEX: that command ends like this.
+# ends STATUS REGEX: checks the exit status and the error of the command that `begin` has started.
 ends() { exec 7>&- && exits "$1" wait "$CLIENT" && fails "$2" sh -c 'cat said; false'; }
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
@@ -73,7 +73,8 @@ check "a volume on a small disk" sb 2 volume import --node h3 small "$PWD/little
 check "has no room to unpack" fails "h3: .*disk.*unchanged" sb 2 volume import -q small "$PWD/other.tar"
 check "and keeps its content" is old cat "$(volume_folder 3 small)/f"
 check "and no archive" nothing_is_left
-# No rename reaches a mount point, so its files wait in the data folder, and the import copies them.
+# A rename cannot cross a mount point, so the files are staged in the data folder, and the import
+# copies them.
 x 3 sh -c "mkdir $PWD/mounted && mount -t tmpfs none $PWD/mounted"
 check "a full data folder" fails "h3: .*disk.*unchanged" sb 2 volume import -q --node h3 "$PWD/mounted" "$PWD/large.tar"
 check "changes nothing" nothing_is_left

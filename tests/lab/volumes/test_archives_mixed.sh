@@ -18,7 +18,8 @@ round_trips() {
 		sb 1 volume export -q data | tar -xO --wildcards '*big' | cmp - big &&
 		compose cp "$PWD/big" box:/tmp/big && compose cp box:/tmp/big - | tar -xO | cmp - big
 }
-# wire_percent: what host 2 sends for an export, beside the size of the archive.
+# wire_percent: prints the bytes that host 2 sends for an export, as a percentage of the archive's
+# size.
 wire_percent() {
 	local before
 	before=$(sent_bytes) && sb 1 volume export -q data >/dev/null && echo $((($(sent_bytes) - before) / 30000))

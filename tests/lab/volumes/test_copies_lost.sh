@@ -6,7 +6,7 @@ lab_begin 3
 
 folder_on() { d "$1" volume inspect -f '{{.Mountpoint}}' "$2"; }
 inside() { x "$1" sh -c "cd $(folder_on "$1" "$2") && $3"; }
-# As a damaged disk: the engine tells of nothing.
+# Deletes the data as a damaged disk would: the engine sends no event.
 wipe() { inside "$1" "$2" 'rm -f ./* ../_data.generation'; }
 row() { sb 1 volume ls --format "{{.Name}} {{.$2}}" | sed -n "s/^$1 //p"; }
 save() { (umask 077 && sb 1 backup -q "$LAB_TMP/backup" >"$LAB_TMP/key"); }

@@ -8,7 +8,7 @@ VOLUME=/var/lib/docker/volumes/data
 
 inside() { sb 1 service exec db sh -c "cd /data && $1"; }
 is_copied() { x 1 sh -c 'grep -qas "$0" /var/lib/swarmbox/copies/*/manifest' "$1"; }
-# The container can be entered only at its engine while it stops.
+# While the container stops, it can be entered only through its engine.
 write_on_home() { x 2 touch "$VOLUME/_data/$1"; }
 is_unpacking() { x 1 sh -c 'test -L /var/lib/swarmbox/copies/move.*/0'; }
 sums() { inside 'md5sum rows sparse && ls mark-*'; }

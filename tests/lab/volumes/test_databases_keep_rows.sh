@@ -53,7 +53,7 @@ waits() {
 }
 
 rows=0
-# kept CASE: both servers have all rows so far. Then each gets another.
+# kept CASE: checks that both servers have all rows so far, and then adds a row to each.
 kept() {
 	check "$1: PostgreSQL has its $rows rows" eventually 60 is $rows sql 'select count(*) from t'
 	check "$1: Redis has its $rows rows" eventually 60 is $rows redis llen rows

@@ -51,7 +51,8 @@ for habit in 'rm -r data' 'rm -r data && mkdir data'; do
 	check "  into the project's folder" is tuesday shell 'ls data'
 done
 
-# A disk that hides old files, and one above a link's target. The node sees the second go before `up`.
+# Two cases: a disk that hides old files, and a disk above a link's target. The node sees the second
+# one disappear before `up`.
 for mount in 'mount --bind disk/db data' 'mount --bind disk mnt && rm -rf data && ln -s mnt/db data'; do
 	check "down" shop compose down
 	check "  and the swarm forgets the folder" shop volume rm ./data

@@ -10,7 +10,8 @@ folder_on() { d "$1" volume inspect -f '{{.Mountpoint}}' "$2"; }
 steps() { x 3 sh -c "cat $COPIES/*/step" | cksum; }
 log_sum() { x 1 sh -c 'cat /var/lib/swarmbox/raft/wal-*' | cksum; }
 fresh_count() { sb 1 volume ls --format '{{.Copy}}' | grep -cE '^h3, (less than a|[1-3]) second'; }
-# For several intervals, no transfer stores a copy, the log stays as it is, and all copies stay fresh.
+# Succeeds if, for several intervals, no transfer stores a copy, the log does not change, and all
+# copies stay fresh.
 is_idle() {
 	local before
 	before="$(steps) $(log_sum)"
@@ -77,7 +78,7 @@ x 3 sh -c "rm -r \$(dirname \$(grep -rlF blog_data-1 $COPIES))"
 check "so is a lost copy" eventually 5 peer_has blog_data-1
 check "and they become idle" eventually 15 is_idle
 
-# Afterwards, the log's time of the project's copy is beyond its max-age.
+# After this wait, the time that the log has for the project's copy is older than its max-age.
 check "they stay idle" always 30 is_idle
 "$LAB" crash 2
 sb_kill 1

@@ -15,7 +15,8 @@ old() {
 		sed -n "s|^$1 ||p" | sort | paste -sd,
 }
 place() { d "$1" volume inspect -f '{{.Mountpoint}}' "$2"; }
-# engine_prune N: Docker's prunes at swarmbox's socket. API version 1.41 takes named volumes, too.
+# engine_prune N: runs Docker's prunes at swarmbox's socket. API version 1.41 also deletes named
+# volumes.
 engine_prune() {
 	d "$1" container prune -f && d "$1" volume create loose &&
 		has '"loose"' x "$1" curl -sS -X POST --unix-socket /run/swarmbox/docker.sock http://swarm/v1.41/volumes/prune

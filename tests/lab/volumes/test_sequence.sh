@@ -55,7 +55,7 @@ remove_containers() {
 	d 1 rm -f "${ids[@]}"
 }
 
-# One recovery covers all projects. It reaches the judge only when the small disk has grown.
+# One recovery covers all projects. The outcomes are checked only after the small disk has grown.
 recover_all() {
 	sb_kill 1 && sb_kill 2 && remove_containers && x 1 sh -c 'rm -rf /var/lib/swarmbox/*' || return
 	offsite recover --nodes 1 --key-file "$LAB_TMP/key" "$@" "$DESTINATION" >"$LAB_TMP/recovery.small" 2>&1
@@ -170,13 +170,13 @@ refused() {
 
 asks() { ended "$1" 1 && said "$1" 'is shared with project wiki' && is_untouched "$1" && put "$1" --yes && placed "$1"; }
 
-# Even --yes does not replace what another project uses.
+# Even --yes does not replace data that another project uses.
 spared() {
 	ended "$1" 1 && said "$1" 'is shared with project wiki' && is_untouched "$1" || return
 	put "$1" --exclude rows && ended "$1" 0 && is $'saved\n'"$(before "$1")" content "$1"
 }
 
-# The printed commands are run as they are.
+# Runs the printed commands verbatim.
 run_printed() {
 	local words
 	while read -ra words; do

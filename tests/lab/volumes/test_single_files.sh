@@ -28,7 +28,8 @@ check "init" sb 1 init --advertise-addr "$(address 1)"
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 
 # A commit writes its number to the journal, then in place to the file's first page, and then to its
-# last page. So in a state of one moment, these three descend, and differ by at most 1.
+# last page. So in a consistent snapshot these three numbers never rise in that order, and differ by
+# at most 1.
 x 1 install -D /dev/stdin "$SHOP/app.sh" <<'END'
 read_page() { dd if=/app.db bs=4096 skip="$1" count=1 2>/dev/null | tr -d '\0' | head -n 1; }
 write_page() { echo "$n" | dd of=/app.db bs=4096 seek="$1" conv=notrunc 2>/dev/null; }

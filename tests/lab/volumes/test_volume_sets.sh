@@ -13,7 +13,8 @@ set_availability() { for host in "${@:2}"; do sb 1 node update --availability "$
 new_project() { x 1 install -D /dev/stdin "$PROJECTS/$1/compose.yml"; }
 compose() { x 1 timeout $((20 + PATIENCE_S)) "$SWARMBOX" compose -f "$PROJECTS/$1/compose.yml" "${@:2}"; }
 
-# follow NODE TEXT: runs the commands on volumes and projects that TEXT names, each once, in their order.
+# follow NODE TEXT: runs the commands on volumes and projects that TEXT advises, each once and in
+# order.
 follow() {
 	local words named
 	named=$(grep -oP "'swarmbox \K(volume|compose -p \S+ move) [^']*" <<<"${2//NODE/$1}" | awk '!seen[$0]++')

@@ -78,7 +78,7 @@ const parts = {
 		const rows = page.getByRole("row", {name: /bob/});
 		await rows.filter({hasText: "stack rollback"}).first().waitFor();
 		await rows.filter({hasText: "restart"}).first().waitFor();
-		// The confirmation's own questions are no changes.
+		// The requests that fill the confirmation dialog must not be logged as changes.
 		assert.equal(await rows.filter({hasText: "stack rollback"}).count(), sb("stack", "history", "store").match(/bob/g).length);
 		assert.equal(await page.getByText("payroll").count(), 0);
 		await picture("audit");
@@ -221,7 +221,8 @@ const parts = {
 		sb("service", "rm", "store_deaf", "payroll_deaf");
 	},
 
-	// The follower is the only manager by now, since two are a problem.
+	// The follower is the only manager by now, because `health` reports two managers as a
+	// problem.
 	async stopped() {
 		await see("All is well");
 		compose("stop", "-t", "0");

@@ -81,7 +81,7 @@ const parts = {
 			await alert().waitFor({state: "hidden"});
 		}
 
-		// A request that hangs gives no error.
+		// A request that hangs causes no error, so the page must notice the silence.
 		await go("Volumes");
 		await see("shop_rows");
 		assert.equal(await green(), "#12b76a");

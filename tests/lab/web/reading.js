@@ -40,7 +40,7 @@ async function scrollUp() {
 	await until("the wheel has stopped", async () => before === (before = await logs().evaluate(log => log.scrollTop)));
 }
 
-// A browser without a screen hides no tab.
+// A headless browser never hides a tab, so fake it.
 const setHidden = isHidden =>
 	page.evaluate(value => {
 		Object.defineProperty(document, "hidden", {value, configurable: true});
@@ -87,7 +87,7 @@ const parts = {
 		sb("service", "rm", part);
 	},
 
-	// A held log has room for 10,000 new lines, and keeps the newest 1,000 beside them.
+	// A paused log has room for 10,000 new lines, and also keeps the newest 1,000.
 	async flood() {
 		await startQuietly();
 		print("seq 200");
@@ -154,7 +154,8 @@ const parts = {
 		sb("service", "rm", part);
 	},
 
-	// The log and the tasks come in two streams, so a new task's line may be the first.
+	// The log and the tasks come in two streams, so a new task's line may arrive before the
+	// task.
 	async names() {
 		await page.addInitScript(`{
 			const realFetch = fetch;

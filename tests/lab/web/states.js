@@ -1,5 +1,5 @@
-// states.js LAB SWARMBOX SCREENSHOTS PART: the parts of test_browser.sh in which the page must tell
-// a state truly. Each part removes what it has made.
+// states.js LAB SWARMBOX SCREENSHOTS PART: the parts of test_browser.sh that check that the page
+// shows the true state. Each part removes what it has created.
 const assert = require("assert");
 const {excuse, go, lab, look, openTab, part, role, run, sb, see, swarmbox, until} = require("./driver.js");
 const DESKTOP = {width: 1360, height: 860}, PHONE = {width: 375, height: 740};
@@ -55,7 +55,7 @@ const parts = {
 		sb("service", "rm", "hungry");
 	},
 
-	// The successor first waits for its health, and then crashes.
+	// The replacement task first waits to become healthy, and then crashes.
 	async successor() {
 		create("next", "-q", "--constraint", "node.hostname==h2", "--update-order", "start-first", "--restart-delay", "1h",
 			"--health-cmd", 'test -z "$BAD"', "--health-interval", "1s", "--health-retries", "1000",

@@ -15,14 +15,14 @@ lab_begin 3
 cd "$LAB_TMP" || exit 1
 
 DAY_S=86400
-# with_clock I CMD...: a daemon that it starts has host I's own clock.
+# with_clock I CMD...: runs CMD so that a daemon that it starts uses host I's own clock.
 with_clock() { CLOCK_STEP=$LAB_TMP/clock$1 "${@:2}"; }
 # at_ports TOKEN PATH: the status at each manager's port.
 at_ports() {
 	local i
 	for i in 1 2 3; do site=https://$("$LAB" ip "$i"):2378 status program "$1" "$2" -k && echo; done | xargs
 }
-# hours_left NAME: until the expiry that the list shows, rounded.
+# hours_left NAME: prints the hours until the expiry that the list shows, rounded.
 hours_left() {
 	local ends
 	ends=$(sb 2 web ls --format '{{.Name}} {{.Expires}}' | sed -n "s/^$1 //p")

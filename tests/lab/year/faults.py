@@ -98,9 +98,9 @@ def boot(host):
     start_daemon(host)
 
 
-# A fault with the targets STOPPED meets the server with data that the step stops.
-# is_violent: the fault itself may end containers, and fail any request.
-# fails_command: the command may fail, and the operator then repeats it.
+# A fault with the targets STOPPED hits the server with data that the step stops. is_violent: the
+# fault itself may kill containers, and fail any request. fails_command: the command may fail, and
+# the operator then repeats it.
 Fault = namedtuple("Fault", "meet targets is_violent fails_command")
 STOPPED = ("db", "files")
 ANYWHERE = ("db", "files", "web", "manager")

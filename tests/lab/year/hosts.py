@@ -16,7 +16,8 @@ HOSTS = (1, 2, 3)
 MANAGER = 1
 CHECKOUT = "/srv/shop"
 PATIENCE_S = int(os.environ.get("PATIENCE_S", "60"))
-# This program has the wire's view of the files. Hosts must boot from the test's own view.
+# This program runs in the mount namespace of the lab's network. Hosts must boot from the test's own
+# mount namespace.
 LAB = ("nsenter", "-t", os.environ.get("TEST_PID", ""), "-m", "-w", "--", os.environ.get("LAB", ""))
 
 Container = namedtuple("Container", "host id name service")

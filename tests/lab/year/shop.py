@@ -64,7 +64,8 @@ PRELUDE = """
 ANSWER="$NAME $EDITION $SETTING $MOUNT $LIFE"
 """
 DB = 'exec docker-entrypoint.sh postgres -c cluster_name="$ANSWER"'
-# A server that runs signs each store's journal. Two writers show as signatures that alternate.
+# Each running server appends its signature to each store's journal. Two writers at once show as
+# alternating signatures.
 FILES = """
 echo "$ANSWER" >/www/answer
 httpd -p 80 -h /www

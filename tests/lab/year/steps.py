@@ -251,7 +251,8 @@ def take_failed_visits(operator):
     return failures
 
 
-# A step stops the server that is its target. meets_faults: it lasts long enough for one.
+# A step stops the server that is its target. meets_faults: the step lasts long enough for a fault
+# to hit it.
 Step = namedtuple("Step", "take targets meets_faults", defaults=[True])
 STEPS = {
     "rename": Step(rename, ("db", "files", "web")),

@@ -1,4 +1,4 @@
-/* Searches and copies by words, beside the C library, for every length and place. */
+/* Compares the word-wise searches and copies with the C library, for every length and alignment. */
 #include "base/slice.h"
 #include "base/word.h"
 #include "unit.h"

@@ -1,9 +1,9 @@
-/* What reaches a terminal of a program's output. */
+/* Which parts of a program's output reach a terminal. */
 #include <string.h>
 #include "codec/escapes.h"
 #include "unit.h"
 
-/* Splits the text at every point. */
+/* Checks the filter's output, with the text split at every point. */
 static void expect_shown(const char *text, const char *shown)
 {
 	for (size_t at = 0; at <= strlen(text); at++) {

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include "unit.h"
 
-/* Returns the result for so many copies of an element, with `end` behind them. */
+/* Parses `count` copies of the element, followed by `end`, and returns the parser's result. */
 static int parse_long_list(const char *element, size_t count, const char *end, size_t *parsed)
 {
 	const struct json *root = nullptr;

@@ -12,7 +12,7 @@ enum { CLIENT, SERVER, BYTES_MAX = 1 << 20, NOW_S = 1800000000 };
 static struct pair {
 	struct site_cert *cert;
 	struct tls_channel *end[2];
-	struct buf flight[2], text[2]; /* to each end */
+	struct buf flight[2], text[2]; /* records and plaintext on the way to each end */
 	char name[64];
 } pair;
 
@@ -34,7 +34,7 @@ static void end_channel_pair(void)
 	memset(&pair, 0, sizeof(pair));
 }
 
-/* Gives an end its records, so many bytes at a time, in memory as lb arranges it. */
+/* Gives one end its records, `step` bytes at a time, with the memory layout that lb uses. */
 static void deliver_records(int to, size_t step)
 {
 	static char memory[CHANNEL_RECORD_MAX + BYTES_MAX];
@@ -63,7 +63,7 @@ static void begin_channel_pair(struct web_config client, int has_http2, size_t s
 	pem_write(&pem, "CERTIFICATE", who.chain[0]);
 	pem_write_key(&pem, who.key);
 	(void)site_cert_new(buf_slice(&pem), buf_slice(&pem), &pair.cert,
-			    NULL); /* or no handshake */
+			    NULL); /* a failure shows in the handshake */
 	buf_done(&pem);
 	for (int i = 0; i < 2; i++) {
 		buf_init(&pair.flight[i], BYTES_MAX);

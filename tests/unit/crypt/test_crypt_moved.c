@@ -22,7 +22,7 @@ static void exchange_records(struct tls *a, struct tls *b)
 	}
 }
 
-/* Another process has its code elsewhere: this removes a cipher's pointers to code. */
+/* Removes a cipher's pointers to code, because another process has its code at other addresses. */
 static void spoil_cipher(void *context, int is_gcm)
 {
 	br_sslrec_chapol_context *chapol = context;

@@ -1,4 +1,4 @@
-/* When a question reaches which outside server. */
+/* Which outside DNS server receives a query, and when. */
 #include <stdio.h>
 #include <string.h>
 #include "applets/dns/attempts.h"

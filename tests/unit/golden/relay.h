@@ -1,5 +1,4 @@
-/* relay.h - stands between a client and manager 0's cluster port (io_nodes.h), and notes the frames
- * that both send. I/O. */
+/* relay.h - relays and records the frames between a client and manager 0 (io_nodes.h). I/O. */
 #ifndef SB_UNIT_RELAY_H
 #define SB_UNIT_RELAY_H
 #include "io_nodes.h"
@@ -7,18 +6,18 @@
 struct relay_side {
 	struct channel channel;
 	int is_open, is_used;
-	struct buf said; /* read: the frames from this side, with their lengths */
-	size_t passed_bytes; /* of `said` */
+	struct buf said; /* the frames from this side, with their lengths; tests may read it */
+	size_t passed_bytes; /* the bytes of `said` that were passed on */
 };
 
 struct relay {
-	struct nodes *nodes; /* read */
-	char address[32]; /* read: the client dials it, once */
+	struct nodes *nodes; /* tests may read it */
+	char address[32]; /* the relay's address, which the client dials once; tests may read it */
 	int listener;
 	struct relay_side client, server;
 };
 
-/* Opens the nodes, too. */
+/* Opens the nodes, and a relay in front of manager 0's cluster port. */
 void relay_open(struct relay *r);
 void relay_close(struct relay *r);
 /* Passes frames on, and runs one turn of the loop without advancing the clock. */

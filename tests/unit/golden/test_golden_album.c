@@ -1,5 +1,6 @@
-/* What 0.7 has added to the state, and its store of tracked files, have the values that
- * fill_level_5 and fill_level_6 of tests/lab/fill.sh and tests/golden/record gave them. */
+/* Checks the fields that 0.7 added to the state, and its store of tracked files. They must have the
+ * values that tests/golden/record and fill_level_5 and fill_level_6 of tests/lab/fill.sh gave
+ * them. */
 #include <string.h>
 #include "applets/manager/state/state.h"
 #include "golden.h"

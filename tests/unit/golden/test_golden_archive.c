@@ -57,7 +57,8 @@ static int give_bytes(size_t max, struct slice *piece, struct errmsg *unused)
 	return 0;
 }
 
-/* names: with blanks between them. A folder ends with a slash, and a file contains its name. */
+/* `names` is separated by blanks. A folder's name ends with a slash, and a file contains its own
+ * name. */
 static int feed_source(struct archive_writer *w, uint32_t count, const char *names)
 {
 	struct buf tar;
@@ -106,7 +107,8 @@ static bool write_sample(const char *data)
 	return is_written;
 }
 
-/* Gives the contents of the files of the part with that index, and reads to the end. */
+/* Reads the archive to its end. `contents` receives the contents of the files in the part with that
+ * index. */
 static int read_sample(struct slice archive, uint32_t index, struct buf *contents)
 {
 	struct archive_reader r;

@@ -1,5 +1,6 @@
-/* An agent's connection and the transfers have their released bytes, and a released copy of a
- * volume is restored: tests/golden/README.md. Both ends are today's code, around a relay. */
+/* An agent's connection and the transfers must send the same bytes as the release, and a release's
+ * copy of a volume must restore (tests/golden/README.md). Both ends are today's code, with a relay
+ * between them. */
 #include <linux/magic.h>
 #include <signal.h>
 #include <stdio.h>
@@ -61,7 +62,7 @@ static struct {
 	struct arena arena;
 	struct transfer sending;
 	bool passes_stored; /* the sender captures nothing: its folder has the copy */
-	uint64_t step; /* of the receiver's copy */
+	uint64_t step; /* the step number of the receiver's copy */
 	pid_t engine, sender;
 } bench;
 
@@ -181,7 +182,7 @@ static void begin_bench(void)
 
 static struct job_run tested; /* in the process of a job */
 
-/* A capture would have the inodes and times of this machine. */
+/* Sends the stored copy. A new capture would have the inodes and times of this machine. */
 static _Noreturn void pass_stored_copy(void)
 {
 	seal_init();
@@ -193,7 +194,8 @@ static _Noreturn void pass_stored_copy(void)
 	_exit(0);
 }
 
-/* A sender gets the connection. The job's last words go to the file "said". */
+/* Starts a job in a new process. A sender receives the connection `c`. The job's final message goes
+ * to the file "said". */
 static pid_t fork_test_job(const struct transfer *x, const char *folder, struct channel *c)
 {
 	int fd = -1;
@@ -235,7 +237,8 @@ static void on_transfer_asked(void *context, struct channel *c, struct slice req
 	bench.sender = fork_test_job(&bench.sending, "sender", c);
 }
 
-/* Returns the receiver's result. name: of the golden frames, or NULL. */
+/* Runs the transfer, and returns the receiver's result. `name` is that of the golden frames, or
+ * NULL. */
 static int run_transfer(struct transfer x, const char *name)
 {
 	int status = -1;

@@ -8,7 +8,8 @@
 #include "raft/message.h"
 #include "unit.h"
 
-/* No two bytes of these numbers are equal, so a field of another size or place shows. */
+/* No two bytes of these numbers are equal, so the test detects a field with another size or
+ * position. */
 #define TERM	 UINT64_C(0x0102030405060708)
 #define INDEX	 UINT64_C(0x1112131415161718)
 #define LOG_TERM UINT64_C(0x00f2f3f4f5f6f7f8)
@@ -279,7 +280,7 @@ TEST(the_level_is_where_the_releases_read_it)
 	check_released_level("d94d3e7d/version", "d94d3e7d", 7);
 }
 
-/* The release takes no binary with other protocol numbers. */
+/* The release refuses a binary with other protocol numbers. */
 TEST(the_release_finds_the_version_in_this_binary)
 {
 	struct slice golden = golden_read("7f8de1ea/version");

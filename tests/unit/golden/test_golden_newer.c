@@ -1,5 +1,5 @@
-/* A saved state or a peer with too high a number is refused with a line that says what to do.
- * tests/lab/upgrade/test_newer_formats.sh has the formats whose number is not encrypted. */
+/* A saved state or a peer with too high a format number is refused with a line that says what to
+ * do. tests/lab/upgrade/test_newer_formats.sh tests the formats whose number is not encrypted. */
 #include <stdio.h>
 #include <string.h>
 #include "applets/backup/backup.h"

@@ -1,5 +1,5 @@
-/* What 0.5 has added to the state, and a project's own folder, have the values that fill_level_4 of
- * tests/lab/fill.sh and tests/golden/record gave them. */
+/* Checks the fields that 0.5 added to the state, and a project's folder on the host. They must have
+ * the values that tests/golden/record and fill_level_4 of tests/lab/fill.sh gave them. */
 #include "applets/manager/state/revisions.h"
 #include "golden.h"
 #include "applets/lib/model/offsite.h"

@@ -1,4 +1,5 @@
-/* What 0.8 has added to the state has the values that fill_level_7 of tests/lab/fill.sh gave it. */
+/* The fields that 0.8 added to the state must have the values that fill_level_7 of
+ * tests/lab/fill.sh gave them. */
 #include "applets/lib/model/encryption.h"
 #include "applets/lib/model/initial_labels.h"
 #include "applets/lib/model/offsite.h"

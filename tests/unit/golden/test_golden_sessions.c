@@ -18,7 +18,7 @@
 
 static struct arena arena;
 static struct state state;
-static const char *members_seen; /* of all golden messages so far: "|Assign||Node|" */
+static const char *members_seen; /* the members of all golden messages so far: "|Assign||Node|" */
 
 static void end_session_test(void)
 {

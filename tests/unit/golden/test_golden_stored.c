@@ -1,5 +1,5 @@
-/* What the releases have stored opens whole, and today's code writes the same:
- * tests/golden/README.md. test_golden_connections.c has the copy of a volume. */
+/* Everything that the releases have stored must open completely, and today's code must write the
+ * same bytes (tests/golden/README.md). test_golden_connections.c tests the copy of a volume. */
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
@@ -24,7 +24,7 @@
 #include "unit.h"
 
 enum {
-	SEALED_SALT_AT = 32, /* what comes before it has no random bytes */
+	SEALED_SALT_AT = 32, /* no byte before this offset is random */
 	SEGMENT_SALT_AT = 24,
 	RECORD_DURABLE_AT = 8,
 	IDENTITY_MAGIC_LEN = 8,
@@ -32,7 +32,7 @@ enum {
 
 static const struct folder_case {
 	const char *name; /* NAME.state has its whole state */
-	int is_locked; /* by NAME.key */
+	int is_locked; /* the folder is locked with NAME.key */
 	/* 44a9554 also wrote a transaction's zeros, and a founder's address pool in node.json. */
 	int writes_more;
 } folders[] = {
@@ -202,7 +202,8 @@ static struct slice read_snapshot(const struct folder *raft)
 
 	buf_reset(&written);
 	if (snapshot_open(&r, raft, &node.dir.key, 0, NULL) == 0)
-		(void)snapshot_read_at(&r, 0, GOLDEN_MAX, &written, NULL); /* or it differs */
+		/* an error shows in the comparison */
+		(void)snapshot_read_at(&r, 0, GOLDEN_MAX, &written, NULL);
 	snapshot_close(&r);
 	return arena_copy(&arena, buf_slice(&written));
 }
@@ -256,7 +257,8 @@ TEST(a_snapshot_is_written_as_the_releases_wrote_it)
 
 /* ---- the log ---- */
 
-/* What the logs have: a bit for each kind of object that is put, and for each command of keys. */
+/* The contents of the logs: a bit for each kind of object that is stored, and for each key-value
+ * command. */
 static unsigned kinds_put, verbs_seen;
 
 static void add_change(struct txn *t, const struct json *change)
@@ -552,7 +554,8 @@ TEST(each_record_of_a_netmap_is_written_as_the_release_wrote_it)
 static struct slice find_in_keyring(const char *name)
 {
 	buf_reset(&written);
-	(void)keyring_find(golden_read("7f8de1ea/keyring"), name, &written); /* or it is empty */
+	/* an error leaves it empty */
+	(void)keyring_find(golden_read("7f8de1ea/keyring"), name, &written);
 	return arena_copy(&arena, buf_slice(&written));
 }
 
@@ -659,7 +662,7 @@ static uint64_t number_in_text(struct slice file)
 	uint64_t number = 0;
 
 	(void)slice_to_u64(first_bytes(digits, strspn(digits.data, "0123456789")), UINT32_MAX,
-			   &number); /* or it is 0 */
+			   &number); /* an error leaves it 0 */
 	return number;
 }
 
@@ -669,7 +672,7 @@ static void check_has_file(const char *pattern, uint64_t (*number_of)(struct sli
 	glob_t found = { 0 };
 	int has = 0;
 
-	(void)glob(arena_printf(&arena, GOLDEN "*/%s", pattern), 0, NULL, &found); /* or none */
+	(void)glob(arena_printf(&arena, GOLDEN "*/%s", pattern), 0, NULL, &found); /* or no match */
 	for (size_t i = 0; i < found.gl_pathc; i++)
 		has |= number_of(golden_read_path(found.gl_pathv[i])) == number;
 	globfree(&found);

@@ -1,5 +1,6 @@
-/* What 0.4 has added to the state and to a node's folder has the values that tests/lab/fill.sh gave
- * it. Equal bytes alone would not show a field that today's code only carries along. */
+/* The fields that 0.4 added to the state and to a node's folder must have the values that
+ * tests/lab/fill.sh gave them. Comparing bytes alone would miss a field that today's code only
+ * passes through. */
 #include <string.h>
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/orders.h"
@@ -144,7 +145,7 @@ TEST(a_released_workers_assignments_have_its_task_network_and_secret)
 	check_assignments("d94d3e7d/worker");
 }
 
-/* Returns the level of the order by which h2 fetches its copy; 0: it has none. */
+/* Returns the level of the order by which h2 fetches its copy, or 0 if h2 has no such order. */
 static uint64_t level_of_copy(uint32_t worker_level)
 {
 	struct transfer_plan plan;

@@ -1,5 +1,5 @@
-/* What 0.6 has added to the state, and to a project's own folder, has the values that fill_level_5
- * of tests/lab/fill.sh and tests/golden/record gave it. */
+/* Checks the fields that 0.6 added to the state, and to a project's folder on the host. They must
+ * have the values that tests/golden/record and fill_level_5 of tests/lab/fill.sh gave them. */
 #include <string.h>
 #include "applets/manager/state/state.h"
 #include "golden.h"

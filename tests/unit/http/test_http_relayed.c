@@ -1,4 +1,4 @@
-/* What a client gets of another node's answer. */
+/* What a client receives when another node's answer is relayed to it. */
 #include "http/relayed.h"
 #include "unit.h"
 

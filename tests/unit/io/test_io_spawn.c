@@ -1,5 +1,5 @@
-/* Starts shells and copies, and asks them what they have inherited. A test that changes its own
- * signals, descriptors or limits runs in a copy. */
+/* Starts shells and forked copies of the test, and checks what they have inherited. A test that
+ * changes its own signals, descriptors or limits runs in a forked copy. */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -136,7 +136,7 @@ TEST(a_program_that_cannot_start_is_named_and_leaves_no_child)
 	p.path = "/dev/null";
 	CHECK_INT(spawn_start(&p, &msg), ERR_IO);
 	CHECK_STR(msg.text, "/dev/null: Permission denied");
-	p.path = "sh"; /* a path is not searched */
+	p.path = "sh"; /* `path` is not looked up in PATH */
 	CHECK_INT(spawn_start(&p, &msg), ERR_NOT_FOUND);
 	CHECK_STR(msg.text, "sh: No such file or directory");
 	CHECK(!is_open_fd(next_fd) && !is_open_fd(next_fd + 1));
@@ -203,7 +203,7 @@ static void adopt_abandoned(void)
 	int ends[2];
 
 	CHECK(pipe2(ends, O_CLOEXEC) == 0);
-	/* Emulators do not know this call. The kernel then gives the children to init. */
+	/* Emulators do not support this call. The kernel then gives the orphans to init. */
 	bool adopts = prctl(PR_SET_CHILD_SUBREAPER, 1) == 0;
 	for (int is_copy = 0; is_copy < 2; is_copy++) {
 		pid_t parent = spawn_fork(&plain_copy, NULL), child;

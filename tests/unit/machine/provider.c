@@ -20,7 +20,7 @@ struct provider_job {
 	const struct world_jobs *all;
 	pthread_t thread;
 	sem_t turn;
-	uint64_t wake_ms; /* UINT64_MAX: it has ended */
+	uint64_t wake_ms; /* when the job wakes, or UINT64_MAX if it has ended */
 };
 
 static struct provider *provider_of(struct world *w)
@@ -280,7 +280,7 @@ static int exchange_simulated(struct world *w, const struct remote_request *r, s
 		provider_answer(&c, 200, "{\"Version\":\"27\"}");
 		return 0;
 	}
-	if (r->is_direct) { /* only the metadata services are asked so */
+	if (r->is_direct) { /* only requests to the metadata services are direct */
 		provider_amazon_metadata(p, &c);
 		return 0;
 	}

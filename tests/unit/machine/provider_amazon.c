@@ -16,7 +16,7 @@ enum { TRANSITION_MS = 10000, KEY_TEXT_MAX = 4096, RULES_MAX = 8 };
 static const struct amazon_subnet {
 	const char *id, *vpc, *zone;
 	int is_default, is_public, lacks_ipv4;
-	const char *ipv6_state; /* of its IPv6 block; NULL: it never had one */
+	const char *ipv6_state; /* the state of its IPv6 block, or NULL if it never had one */
 } subnets[] = {
 	{ "subnet-e", "vpc-1", "us-east-1e", 1, 1, 0, NULL },
 	{ "subnet-b", "vpc-1", "us-east-1b", 1, 1, 0, NULL },
@@ -243,7 +243,7 @@ static void import_pair(struct provider *p, struct provider_call *c)
 	buf_done(&text);
 }
 
-/* It succeeds for a key pair that is not known, too. */
+/* Deletes a key pair. This also succeeds for an unknown pair. */
 static void delete_pair(struct provider *p, struct provider_call *c)
 {
 	struct provider_object *o = find_known_pair(p, c, "KeyName");
@@ -399,7 +399,8 @@ static int has_addresses_asked_for(struct provider_call *c, const struct amazon_
 	return !asks_for_ipv6(c) || (s->ipv6_state && strcmp(s->ipv6_state, "associated") == 0);
 }
 
-/* With a subnet, a client token holds only within its zone: in another, it starts an instance. */
+/* With a subnet, a client token is idempotent only within its zone. In another zone, the same token
+ * starts another instance. */
 static void run_instances(struct provider *p, struct provider_call *c)
 {
 	const char *token = provider_parameter(c, "ClientToken");
@@ -586,7 +587,7 @@ static int is_authentic(struct provider *p, struct provider_call *c)
 
 void provider_amazon(struct provider *p, struct provider_call *c, int trouble)
 {
-	/* The buckets: for questions, for changes, for launches. */
+	/* The token buckets for reads, for changes, and for launches. */
 	static const uint32_t sizes[] = { 100, 50, 5 }, gaps_ms[] = { 50, 200, 500 };
 	static const struct {
 		const char *action;

@@ -10,7 +10,7 @@ enum { REQUESTS_MAX = 3600, REFILL_MS = 1000, ACTION_MS = 5000 };
 static const struct {
 	const char *name, *processor;
 	int memory, disk, cents;
-	const char *deprecation; /* in each location; or NULL */
+	const char *deprecation; /* its deprecation in each location; or NULL */
 } server_types[] = {
 	{ "cpx22", "x86", 4, 80, 799, nullptr },
 	{ "cx23", "x86", 4, 40, 349, nullptr },

@@ -16,7 +16,7 @@ static void end_amazon(void)
 	amazon = NULL;
 }
 
-/* secret: for the environment, or NULL. */
+/* Starts a test. `secret` goes into the environment, unless it is NULL. */
 static void begin_amazon(const char *secret)
 {
 	end_amazon();

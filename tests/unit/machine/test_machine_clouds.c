@@ -362,7 +362,7 @@ TEST(force_does_not_take_a_failed_check_of_the_account_for_a_passed_one)
 	begin_cloud("amazonec2", CALM);
 	CHECK_INT(create_with("m --amazonec2-retries -1"), 0);
 	provider_use_secret(cloud, "other");
-	cloud->buckets[0].whole_ms = cloud->now_ms + 1000000; /* questions are refused */
+	cloud->buckets[0].whole_ms = cloud->now_ms + 1000000; /* reads are throttled */
 	CHECK_INT(provider_run(cloud, "rm -f m"), 1);
 	expect_in(provider_err(cloud), "its instance i-111 at 192.0.2.111 may still run");
 }
@@ -384,7 +384,8 @@ TEST(the_objects_of_another_owner_with_the_machines_name_stay)
 		create_with("own");
 		expect_one_line("already has");
 	}
-	/* Names are unique at these two, so the request shows an object that the list lacks. */
+	/* Names are unique at these two providers, so a creation request reveals an object that the
+	 * list lacks. */
 	for (const struct cloud_flags *c = clouds + 1; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver, CALM);
 		struct provider_object *key = provider_named(cloud, PROVIDER_KEY, "own");

@@ -196,7 +196,7 @@ TEST(ctrl_c_at_any_step_leaves_no_server_of_a_swarm_that_is_not_set_up)
 	     step++) {
 		begin_hetzner((struct provider_weather){ .fsn1_refusals = 1 });
 		hetzner->interrupt_at = step;
-		(void)order_machines("--swarm shop a b"); /* the servers count */
+		(void)order_machines("--swarm shop a b"); /* only the servers matter */
 		if (!strstr(provider_out(hetzner), "Docker is up"))
 			CHECK_STR(list_servers(), "");
 	}

@@ -25,7 +25,7 @@ static void begin_join_test(void)
 	CHECK_INT(fake.cli.status, 0);
 }
 
-/* said: what every script on a host prints. */
+/* Runs the command. Every script on a host prints `said`. */
 static void run_with_hosts(const char *words, const char *said)
 {
 	answers[0].body = said;

@@ -15,7 +15,7 @@ static struct machine_fake fake;
 static struct fake_answer answers[4];
 static struct errmsg msg;
 
-/* own: what the newcomer's host reports first. survey: what the manager reports. */
+/* Starts a test. The new machine first reports `own`, and the manager reports `survey`. */
 static void begin_with_reports(const char *own, const char *survey)
 {
 	machine_fake_init(&fake, answers);
@@ -26,7 +26,7 @@ static void begin_with_reports(const char *own, const char *survey)
 	answers[2] = (struct fake_answer){ "RUN ssh", 0, "@token T\n@role manager\n", 0, 0 };
 }
 
-/* vpc = NULL: the config has no private address. */
+/* Returns machine N. If `vpc` is NULL, its config has no private address. */
 static struct machine *make_machine(int number, const char *driver, const char *vpc)
 {
 	struct arena *a = &fake.cli.arena;

@@ -1,4 +1,4 @@
-/* `machine rm` at the three clouds: only the provider's own word means that a server is gone. */
+/* `machine rm` at the three clouds: a server is considered gone only if the provider says so. */
 #include <string.h>
 
 #include "machine_fake.h"
@@ -8,7 +8,7 @@
 
 static const struct cloud {
 	const char *driver, *settings, *pending, *variable, *named;
-	const char *key; /* the request for the machine's SSH key; NULL: there is none */
+	const char *key; /* the request for the machine's SSH key, or NULL if there is no key */
 	int gone_status;
 	const char *gone;
 } clouds[] = {

@@ -36,7 +36,7 @@ struct life {
 	struct provider *provider;
 	struct rng rng;
 	const char *names;
-	const char *fault; /* what the checks have found; NULL: nothing */
+	const char *fault; /* the problem that the checks have found, or NULL */
 	int is_shown;
 };
 
@@ -156,7 +156,8 @@ static void live_whole_life(struct life *l)
 		live_command(l, "rm -y", l->names);
 }
 
-/* Returns what went wrong, or NULL. *steps: the step that kills; afterwards, the steps taken. */
+/* Returns what went wrong, or NULL. On entry *steps is the step at which the command is killed; on
+ * return it is the number of steps taken. */
 static const char *live_seed(const struct cloud_words *cloud, uint64_t seed,
 			     enum provider_fault fault, uint32_t *steps)
 {
@@ -189,7 +190,7 @@ static const char *live_seed(const struct cloud_words *cloud, uint64_t seed,
 	return l.fault;
 }
 
-/* If the life ends before the step that kills, it is lived again with an earlier step. */
+/* If the run ends before the step that kills, repeats the run with an earlier step. */
 static const char *kill_in_seed(const struct cloud_words *cloud, uint64_t seed,
 				enum provider_fault fault)
 {

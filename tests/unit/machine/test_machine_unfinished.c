@@ -1,4 +1,4 @@
-/* The commands that meet a provider's server whose `create` was killed. */
+/* How the commands handle a provider's server whose `create` was killed. */
 #include <string.h>
 
 #include "machine_fake.h"

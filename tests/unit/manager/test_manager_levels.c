@@ -73,7 +73,8 @@ static int keep_saved(void *context, struct slice piece)
 	return 0;
 }
 
-/* Applies a transaction with one object. limited: as a leader of this version writes it. */
+/* Applies a transaction with one object. If `limited` is set, it is written as a leader of this
+ * version writes it. */
 static int commit_object(struct state *s, enum object_kind kind, const void *object, int limited)
 {
 	struct slice entry;
@@ -182,7 +183,8 @@ TEST(a_state_that_a_migration_has_begun_to_change_is_closed_to_its_old_release)
 
 struct lone {
 	struct manager *manager;
-	struct manager *next; /* NULL, or it recovers the records that this one writes */
+	/* a manager that recovers the records that this one writes; or NULL */
+	struct manager *next;
 	struct effects fx;
 	struct buf answer;
 	uint64_t now_ms, appended;
@@ -284,7 +286,8 @@ TEST(a_binary_without_the_levels_mark_has_the_first_level)
 	struct version old = version_own;
 
 	CHECK_INT(version_level(&version_own), LEVEL_OWN);
-	CHECK_INT(offsetof(struct version, level_mark), 65); /* where the first release's ends */
+	/* the end of the first release's struct */
+	CHECK_INT(offsetof(struct version, level_mark), 65);
 	memset(old.level_mark, 7, sizeof(old.level_mark));
 	CHECK_INT(version_level(&old), LEVEL_FIRST);
 }

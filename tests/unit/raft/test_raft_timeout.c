@@ -4,7 +4,7 @@
 
 static struct cluster slow;
 
-/* To the others, a process that stands still is a member whose messages do not arrive. */
+/* Stalls a member. To the others, a stalled process is a member whose messages do not arrive. */
 static void stall_member(uint64_t id, uint64_t ms)
 {
 	for (int on = 1; on >= 0; on--) {

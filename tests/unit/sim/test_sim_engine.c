@@ -4,7 +4,8 @@
 
 enum { STOPS = 20, FIRST_CALL = 1000 }; /* the engine drops half of the abandoned calls */
 
-/* Starts a container that is to run, and sends stops for it whose caller no longer waits. */
+/* Starts a container that should run, and sends stop requests for it whose caller no longer
+ * waits. */
 static struct container *abandon_stops(struct scenario *s)
 {
 	struct host *host = &s->sim->hosts[0];

@@ -31,7 +31,8 @@ static void ignore_applied_change(void *, const struct change *)
 {
 }
 
-/* Applies a transaction with one object. is_limited: as a leader of this version writes it. */
+/* Applies a transaction with one object. With is_limited, it is written as a leader of this version
+ * writes it. */
 static int commit_one_object(enum object_kind kind, const void *object, bool is_limited)
 {
 	struct slice entry = {};

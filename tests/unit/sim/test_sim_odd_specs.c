@@ -58,7 +58,7 @@ static void add_setting(struct grammar *g, const struct label_setting *s)
 		grammar_add_one_of(g, by_type[by_type[s->type] ? s->type : SETTING_TEXT]);
 }
 
-/* usual: labels that real services often have. */
+/* Adds random labels. `usual` has labels that real services often have. */
 static void add_labels_of(struct grammar *g, enum setting_place place, const char *usual)
 {
 	uint64_t count = 0;
@@ -183,7 +183,8 @@ static const char *play_step(struct odd_swarm *w, const char *step)
 	return happened;
 }
 
-/* Loops that undo each other's changes fill the log as fast as the disk allows. */
+/* Also checks the log's growth: control loops that undo each other's changes would fill the log as
+ * fast as the disk allows. */
 static void let_time_pass(struct odd_swarm *w, int seconds)
 {
 	const struct state *state = &w->s->sim->checks.shadow;
@@ -270,7 +271,7 @@ static void do_daily_work(struct odd_swarm *w)
 	play_step(w, arena_printf(a, "host1$ swarmbox %s", of_swarm[second]));
 }
 
-/* A new leader meets all objects at once. Then an operator cleans up, and works on. */
+/* A new leader sees all objects at once. Then an operator cleans up, and continues to work. */
 static void check_survival(struct odd_swarm *w)
 {
 	play_step(w, "host1 is restarted");
@@ -292,7 +293,8 @@ static void check_survival(struct odd_swarm *w)
 
 static void play_odd_swarm(struct odd_swarm *w)
 {
-	/* The judge knows neither kept folders nor replicas that each have a volume of one name. */
+	/* Turn off the simulator's judge: it supports neither kept folders nor replicas that
+	 * each have a volume of one name. */
 	witness_dismiss(w->s->sim);
 	play_step(w, "a swarm of 1 manager and 1 worker");
 	play_step(w, "host1$ swarmbox network create -d overlay n");

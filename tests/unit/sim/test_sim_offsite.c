@@ -393,7 +393,8 @@ TEST(a_recovery_takes_all_parts_of_a_project_from_one_run)
 	scenario_free(s);
 }
 
-/* from: decides whether the node finds the data at the fetch of a volume, or of the dump. */
+/* `from` decides whether the node finds the data when it fetches a volume, or when it fetches the
+ * dump. */
 static void check_kept_database(enum offsite_from from)
 {
 	struct scenario *s = new_saved_swarm();

@@ -20,7 +20,7 @@ struct years {
 	struct arena scratch;
 	struct rng rng;
 	int64_t wall_ns, ahead_ns;
-	const struct service *fleeting; /* a pattern */
+	const struct service *fleeting; /* the template of the short-lived services */
 	int is_deployed;
 };
 

@@ -1,5 +1,5 @@
-/* A destination's owner: drills, recoveries, and the backup that a recovery chooses. The scenario
- * offsite_owner has the swarm that finds a rival. */
+/* Which swarm owns a destination: drills, recoveries, and the backup that a recovery chooses. The
+ * scenario offsite_owner tests a swarm that finds another swarm writing there. */
 #include "applets/manager/backups/ownership.h"
 #include "applets/manager/backups/private.h"
 #include "applets/manager/backups/recovery.h"
@@ -12,7 +12,7 @@
 #define OFFSITE "host1$ swarmbox offsite "
 #define BUCKET	"the bucket shows its snapshots"
 
-/* Returns a swarm with one backup, whose manager has come from a file. */
+/* Returns a swarm with one backup, whose manager was restored from a file. */
 static struct scenario *new_returned_swarm(void)
 {
 	struct scenario *s = scenario_new(0);

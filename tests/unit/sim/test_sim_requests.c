@@ -1,5 +1,5 @@
-/* What the daily commands cost their link: no more with many services than with few, and no more
- * beside other projects than alone. */
+/* The network cost of the daily commands. It must be no higher with many services than with few,
+ * and no higher beside other projects than alone. */
 #include <stdio.h>
 #include <string.h>
 #include "tests/sim/scenario.h"
@@ -16,8 +16,9 @@ static struct scenario *begin_counted_swarm(const char *nodes)
 	return s;
 }
 
-/* Writes a project with a volume, and enters its folder. Only the first services get a task. The
- * keys have its name, since `up` also reads other services with mounts and the same key. */
+/* Writes a project with a volume, and enters its folder. Only the first `running` services get a
+ * task. The services' keys contain the project's name, because `up` also reads other services with
+ * mounts and the same key. */
 static void write_counted_project(struct scenario *s, const char *name, int services, int running)
 {
 	struct buf step;
@@ -84,7 +85,8 @@ static uint32_t count_in_text(const char *text, const char *part)
 	return n;
 }
 
-/* How often a command looks at the tasks depends on the time that they take. */
+/* Counts the requests except the polls of the tasks, whose number depends on how long the tasks
+ * take. */
 static uint64_t count_other_requests(struct cost cost)
 {
 	return cost.tally.requests - count_in_text(cost.trips, "GET /tasks;");
@@ -205,7 +207,7 @@ static void count_move_and_down(int services, uint64_t *move, uint64_t *down)
 	scenario_free(s);
 }
 
-/* The number of looks depends a little on the time that the tasks take. */
+/* The number of polls depends a little on how long the tasks take. */
 TEST(move_and_down_need_about_as_many_round_trips_for_many_services_and_secrets_as_for_few)
 {
 	uint64_t few_move = 0, few_down = 0, many_move = 0, many_down = 0;

@@ -1,5 +1,5 @@
-/* Several staged parts take their places together or not at all (swarm/volume/sequence.h), also in
- * a swarm without backups. The archives' way to the node is not simulated. */
+/* Several staged parts are put in place together or not at all (swarm/volume/sequence.h), even in a
+ * swarm without backups. The transfer of the archives to the node is not simulated. */
 #include <string.h>
 #include "tests/sim/contents.h"
 #include "tests/sim/scenario.h"

@@ -1,5 +1,6 @@
-/* A manager's work grows at most like a project, and not with the other projects. The scratch
- * memory of its steps measures the work: each study of a service or a route allocates some. */
+/* A manager's work grows at most linearly with a project, and not with the other projects. The
+ * scratch memory of its steps measures the work, because each examination of a service or a route
+ * allocates some. */
 #include <stdio.h>
 #include <string.h>
 #include "tests/sim/check_derived.h"
@@ -9,7 +10,8 @@
 
 enum { FEW = 30, MANY = 300, GROWTH_MAX = 12, OTHERS = 10 };
 
-/* The judge's work grows with the cube of a project. */
+/* Returns a swarm without the simulator's judge, whose work grows with the cube of a
+ * project's size. */
 static struct scenario *begin_swarm_of(const char *nodes)
 {
 	struct scenario *s = scenario_new(0);

@@ -1,4 +1,4 @@
-/* What swarmbox makes of git's answers. */
+/* How swarmbox interprets git's answers. */
 #include "applets/stack/deploy/checkout.h"
 #include "cli_fake.h"
 #include "unit.h"

@@ -1,13 +1,14 @@
-/* What restricts is applied, or the file is refused. tools/docs checks that each row of the loader
- * that is dropped has a class; here, each key of the specifications has such a row. */
+/* A key that restricts something is applied, or the file is refused. tools/docs checks that each
+ * dropped key in the loader's table has a class. This file checks that each key of the
+ * specifications has a row in that table. */
 #include <string.h>
 
 #include "applets/stack/load/private.h"
 #include "stack_render.h"
 #include "unit.h"
 
-/* The keys of the Compose Specification and of version 3.13, by their mapping. It lacks those below
- * a key that is dropped or refused as a whole, such as `develop`. */
+/* The keys of the Compose Specification and of version 3.13, by their mapping. The list omits the
+ * keys below a key that is dropped or refused as a whole, such as `develop`. */
 static const struct {
 	const char *mapping, *keys;
 } specified[] = {

@@ -10,7 +10,7 @@
 #define WEB(keys)  "services: {db: {image: d}, web: {image: i, " keys "}}\n"
 #define OVER(keys) "=\nservices: {web: {" keys "}}\n"
 
-/* A text that begins with ! must be absent. NULL: not checked. */
+/* A text that begins with ! must be absent. A NULL text is not checked. */
 static const struct {
 	const char *files, *compose, *stack;
 } meanings[] = {

@@ -14,8 +14,8 @@
 #define SUBNET(keys) "networks: {default: {ipam: {config: [{" keys "}]}}}\n"
 #define CHAIN	     "services: {b: {extends: a, dns: [b]}, a: {image: i, dns: [a]}}"
 
-/* files: each as |PATH=TEXT, in /p. A result that begins with ! must be absent. A result that
- * begins with ? is a part of the error. */
+/* `files` has each file as |PATH=TEXT, in /p. A result that begins with ! must be absent. A result
+ * that begins with ? is a part of the error. */
 struct project_case {
 	const char *files, *result;
 };

@@ -1,4 +1,4 @@
-/* Each key of a service has a class. tools/docs checks the same for the mappings within those. */
+/* Each key of a service has a class. tools/docs checks the same for the keys of nested mappings. */
 #include "applets/lib/flags/needs.h"
 #include "applets/lib/flags/run_keys.h"
 #include "applets/stack/load/private.h"

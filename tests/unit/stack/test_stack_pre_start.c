@@ -1,5 +1,5 @@
-/* A pre_start step is a full container: each key of the loader's table reaches the engine in the
- * same way, whether a service has it, a step inherits it, or a step has it. */
+/* A pre_start step is a full container. Each key of the loader's table reaches the engine in the
+ * same way, whether a service sets it, a step inherits it, or a step sets it. */
 #include <string.h>
 
 #include "applets/lib/cli/words.h"
@@ -73,8 +73,8 @@ static const char *const samples[] = {
 	"uts: host",
 	"working_dir: /a",
 };
-/* These come with the task or its container, or the request lacks them. The lab compose_hooks and
- * the scenario pre_start_steps test them. */
+/* These keys are applied through the task or its container, or do not appear in the request. The
+ * lab compose_hooks and the scenario pre_start_steps test them. */
 #define ELSEWHERE \
 	"configs isolation mac_address networks platform pull_policy secrets volumes volumes_from"
 

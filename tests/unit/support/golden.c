@@ -160,7 +160,8 @@ void golden_copy(const char *name, const char *to)
 		struct slice bytes;
 
 		if (is_folder_path(path)) {
-			(void)mkdir(scratch_file(to, rest), 0700); /* or its files fail */
+			/* a failure shows when its files are written */
+			(void)mkdir(scratch_file(to, rest), 0700);
 			continue;
 		}
 		bytes = golden_read_path(path);

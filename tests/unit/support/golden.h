@@ -1,7 +1,8 @@
 /* golden.h - the files that released versions have written: tests/golden/README.md. I/O.
  *
- * A name is a path below tests/golden. Returned bytes end with a zero that does not count, and are
- * valid until the test ends. A missing file fails the test, and is returned as empty.
+ * A name is a path below tests/golden. Returned bytes are followed by a zero byte, which their
+ * length excludes, and are valid until the test ends. A missing file fails the test, and is
+ * returned as empty.
  */
 #ifndef SB_UNIT_GOLDEN_H
 #define SB_UNIT_GOLDEN_H
@@ -12,21 +13,24 @@
 enum { GOLDEN_MAX = 1 << 20 }; /* bytes of a file */
 
 struct slice golden_read(const char *name);
-/* The same for any path. */
+/* Like golden_read, for any path. */
 struct slice golden_read_path(const char *path);
-/* The same, but with $GOLDEN_NEW a missing file is first created with these bytes. */
+/* Like golden_read, but with $GOLDEN_NEW a missing file is first created with these bytes. */
 struct slice golden_keep(const char *name, struct slice bytes);
-/* Fails, and says what to do, unless today's bytes equal the golden ones. what: for the message. */
+/* Fails the test, and says what to do, unless today's bytes equal the golden ones. `what` names the
+ * bytes in the message. */
 void golden_compare(const char *what, struct slice golden, struct slice today);
-/* Returns the text with each `old` replaced by `now`, in a: for a member that today's code only
- * reads. */
+/* Returns the text with each `old` replaced by `now`, allocated in `a`. It is for a member that
+ * today's code reads but does not write. */
 struct slice golden_replace(struct arena *a, struct slice text, const char *old, const char *now);
-/* As golden_compare, for an autonomous node's orders. Those of a release have two more members. */
+/* Like golden_compare, for an autonomous node's orders. A release's orders have two more
+ * members. */
 void golden_compare_assignments(struct arena *a, struct slice golden, struct slice today);
-/* Compares the bytes with the result of golden_keep, and returns that. */
+/* Compares the bytes with the result of golden_keep, and returns that result. */
 struct slice golden_check(const char *name, struct slice bytes);
 
-/* Name a message's file by the number of its protocol. Valid until the next call. */
+/* Return the name of a message's file, which includes the number of its protocol. The name is valid
+ * until the next call. */
 const char *golden_of_managers(const char *message);
 const char *golden_of_agents(const char *message);
 

@@ -10,11 +10,11 @@
 
 struct grammar;
 
-/* What a test knows of a field. Lists of values are JSON with ' for ", separated by |. */
+/* A test's rule for one field. Lists of values are JSON with ' for ", separated by |. */
 struct grammar_rule {
-	const char *field; /* "Name", or "Table.Name"; the first rule that matches counts */
-	uint64_t percent; /* of the objects that have the field; 0: grammar.percent */
-	const char *values; /* NULL: those of the field's kind */
+	const char *field; /* "Name", or "Table.Name"; the first matching rule is used */
+	uint64_t percent; /* the share of objects that have the field, or 0 for grammar.percent */
+	const char *values; /* the values to choose from, or NULL for those of the field's kind */
 	void (*add)(struct grammar *g); /* writes the value instead; may be NULL */
 };
 
@@ -24,7 +24,7 @@ struct grammar {
 	const struct grammar_rule *rules; /* ends with field = NULL */
 	uint64_t percent;
 	uint64_t more_in_five; /* the chance that a list gets another element */
-	uint64_t one_wrong_in; /* values; 0: all have their field's type */
+	uint64_t one_wrong_in; /* one value in this many has a wrong type; 0 for none */
 };
 
 /* Both append to g->text. */

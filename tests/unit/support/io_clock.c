@@ -7,7 +7,7 @@
 #include "unit.h"
 
 struct shared_clock {
-	_Atomic uint64_t stopped_us; /* 0: the clock runs */
+	_Atomic uint64_t stopped_us; /* the time at which it stopped, or 0 while the clock runs */
 	_Atomic uint64_t behind_us; /* the system's clock minus this one, modulo 2^64 */
 };
 

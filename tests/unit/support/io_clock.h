@@ -1,7 +1,7 @@
 /* io_clock.h - the unit tests' io/clock.h, which a test can stop. I/O.
  *
- * While it is stopped, a busy machine makes a test slower, but ends no timeout early. Child
- * processes share the clock. */
+ * While the clock is stopped, a busy machine makes a test slower, but makes no timeout expire
+ * early. Child processes share the clock. */
 #ifndef SB_UNIT_IO_CLOCK_H
 #define SB_UNIT_IO_CLOCK_H
 #include "io/clock.h"

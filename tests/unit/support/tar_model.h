@@ -1,6 +1,7 @@
-/* tar_model.h - a sink of tar_tree.h that keeps the files in memory, and describes them by a
- * manifest. It aborts at each call that the sink's rules forbid. For a unit test and a fuzzer.
- * Pure.
+/* tar_model.h - a sink of tar_tree.h that keeps the files in memory. Pure.
+ *
+ * It describes the files by a manifest, and aborts at each call that the sink's rules forbid. A
+ * unit test and a fuzzer use it.
  */
 #ifndef SB_TESTS_UNIT_SUPPORT_TAR_MODEL_H
 #define SB_TESTS_UNIT_SUPPORT_TAR_MODEL_H
@@ -23,7 +24,7 @@ struct tar_model {
 	uint64_t write_count;
 	struct map names; /* path, with a NUL for each slash -> struct tar_model_file */
 	struct tar_model_file *open;
-	char *hashes; /* of the open file; zeros stand for a hole */
+	char *hashes; /* the open file's block hashes; zeros stand for a hole */
 };
 
 static struct slice tar_model_key(struct tar_model *m, struct slice path)
@@ -118,7 +119,8 @@ static const struct tar_tree_sink tar_model_sink = { tar_model_create, tar_model
 						     tar_model_finish, tar_model_link,
 						     tar_model_remove };
 
-/* After tar_tree_finish: appends the manifest. The inodes count in the order of the names. */
+/* Appends the manifest; call it after tar_tree_finish. The inodes are numbered in the order of the
+ * names. */
 static void tar_model_describe(struct tar_model *m, const struct tar_tree *t, struct buf *manifest)
 {
 	const struct tar_model_file *single =

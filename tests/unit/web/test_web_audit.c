@@ -178,14 +178,14 @@ static const struct visit visits[] = {
 	  "service restart: two" },
 };
 
-/* The other routes that are no GET. */
+/* The routes other than GET that leave no entry in the audit log. */
 static const char *const unrecorded[] = {
 	/* They concern one host, work without a leader, and go to that host's log. */
 	"/swarm/init", "/swarm/join", "/swarm/leave", "/swarm/unlock",
 	/* They change nothing in the swarm. */
 	"/_ping", "/secrets/compare", "/configs/compare", "/swarm/enrol/{}",
 	"/containers/create", "/networks/{}/connect", "/networks/{}/disconnect",
-	/* They continue what has an entry. */
+	/* They continue an operation that already has an entry. */
 	"/swarm/exec/{}", "/nodes/{}/engine", "/swarm/logins/{}/used", "/swarm/volumes/{}/copy",
 };
 /* clang-format on */
@@ -225,7 +225,7 @@ static const char *fill_in(const struct visit *v, const char *text)
 		       text;
 }
 
-/* Sends a request through a follower. kill_us: when the leader dies afterwards; 0: never. Returns
+/* Sends a request through a follower. The leader dies kill_us later, or never if that is 0. Returns
  * what has happened meanwhile. */
 static const char *send_as_ann(const char *method, const char *path, const char *body,
 			       uint64_t kill_us)
@@ -272,7 +272,7 @@ static void walk_routes(int kills_leaders)
 			send_as_ann(v->method, fill_in(v, v->path), fill_in(v, v->body),
 				    kills_leaders ? 1 + i % 8 * 700 : 0);
 
-		/* The node may have yet to reach the new leader. Then clients try again. */
+		/* The node may not have reached the new leader yet. Clients then try again. */
 		if (strstr(answer, "503") && strstr(answer, "is not connected"))
 			answer = send_as_ann(v->method, v->path, v->body, 0);
 		const char *added = list_entries("") + known;

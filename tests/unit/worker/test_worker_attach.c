@@ -4,7 +4,8 @@
 
 static struct fake f;
 
-/* Else the managers could refuse it before that assignment, and the client would never hear why. */
+/* Otherwise the managers could refuse the address before that assignment, and the client would
+ * never learn why. */
 TEST(a_node_asks_for_an_address_only_after_its_first_assignment)
 {
 	const struct event_request create = {

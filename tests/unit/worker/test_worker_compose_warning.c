@@ -51,7 +51,7 @@ TEST(the_warning_for_dockers_compose_keeps_the_clients_version_of_the_api)
 	struct rig *r = rig_new_of("{'ApiVersion':'1.41','MinAPIVersion':'1.12'}");
 
 	(void)create_is_warned(r, "/v1.30", OF_COMPOSE("shop")); /* only the call matters */
-	(void)create_is_warned(r, "/v1.47", OF_COMPOSE("blog")); /* likewise */
+	(void)create_is_warned(r, "/v1.47", OF_COMPOSE("blog")); /* only the call matters */
 	CHECK(strstr(buf_str(&r->calls), "POST /v1.30/containers/create?name=1\n"));
 	CHECK(strstr(buf_str(&r->calls), "POST /v1.41/containers/create?name=1\n"));
 	rig_free(r);

@@ -34,8 +34,8 @@ static struct worker_task *new_slot_task(struct arena *a, struct slot_task given
 	return t;
 }
 
-/* Returns the engine's target for a request at a worker with an older and a newer task; "" if the
- * request is no task's. */
+/* Returns the target that the engine receives for a request at a worker with an older and a newer
+ * task, or "" if the request concerns no task. */
 static const char *reach_at_worker(struct slot_task older, struct slot_task newer, const char *path)
 {
 	static char target[64];

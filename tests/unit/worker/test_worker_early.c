@@ -59,7 +59,8 @@ static void run_early_node(void)
 	fake_run(&f, 30000);
 }
 
-/* Returns 1 if both old tasks have ended without blame, and the early network is gone. */
+/* Returns 1 if both old tasks have ended without being blamed for it, and the early network is
+ * gone. */
 static int is_vacated(void)
 {
 	int is_well = !f.has_early_network;

@@ -1,4 +1,5 @@
-/* Tells a program's own end from an end with its engine or host, by the engine's answer. */
+/* Uses the engine's answer to distinguish a program's own exit from a stop of its engine or
+ * host. */
 #include "applets/worker/lifecycle/restarts.h"
 #include "base/timefmt.h"
 #include "unit.h"
@@ -78,7 +79,7 @@ TEST(a_stop_by_hand_holds_only_for_a_task_that_restarts_in_place)
 	CHECK_INT(judge_end(seen, AFTER, 137, ""), END_OWN);
 }
 
-/* Returns the wait for the next start, if the node learns of a crash so long after it. */
+/* Returns the wait until the next start, if the node learns of a crash late_ms after it. */
 static uint64_t wait_after_crash(int64_t late_ms, uint64_t last_pause_ms, int64_t delay_ms)
 {
 	static struct worker_engine engine;

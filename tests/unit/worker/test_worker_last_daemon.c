@@ -1,4 +1,4 @@
-/* What the last daemon had begun, and could not report. */
+/* Work that the previous daemon had begun, and could not report. */
 #include <signal.h>
 #include <string.h>
 #include "unit.h"

@@ -1,4 +1,4 @@
-/* A node names a memory limit that its engine discards. */
+/* A node reports a memory limit that its engine discards. */
 #include <string.h>
 #include "unit.h"
 #include "worker_fake.h"

@@ -59,7 +59,7 @@ TEST(a_transfer_shows_a_swarm_of_level_6)
 	fake_done(&f);
 }
 
-/* That is how 0.8 orders a volume whose copy has no peer. */
+/* 0.8 sends this order for a volume whose copy has no node. */
 TEST(an_order_to_keep_a_copy_says_nothing_about_the_level)
 {
 	begin_second_session();
@@ -72,7 +72,7 @@ TEST(an_order_to_keep_a_copy_says_nothing_about_the_level)
 	fake_done(&f);
 }
 
-/* Its first orders follow the level that it has stored for the node. */
+/* The leader's first orders follow the level that it has stored for the node. */
 TEST(a_leader_that_learns_of_the_nodes_upgrade_is_asked_again_without_a_warning)
 {
 	begin_second_session();

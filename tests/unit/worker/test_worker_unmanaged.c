@@ -8,11 +8,12 @@
 #define DISPLACED BESIDE "displaced shop_db\tshop\n"
 
 struct unmanaged_case {
-	const char *project; /* of Compose's container */
+	const char *project; /* the project of Compose's container */
 	enum activity activity;
 	int desired;
 	const struct desired_container *wish;
-	int is_removed, has_replacement; /* the task's container; the task */
+	/* the task's container is removed; the task has a replacement */
+	int is_removed, has_replacement;
 };
 
 /* Returns the problems of a node with a task of shop_db. */

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Takes the waiting jobs, and books them a moment later. At a stop it finishes those in hand, for which it
-# needs the database.
+# Takes the waiting jobs, and books them a moment later. After SIGTERM it finishes the jobs that it
+# has taken, for which it needs the database.
 trap 'is_stopping=1' TERM
 while [ -z "${is_stopping:-}" ]; do
 	jobs=$(redis-cli -h redis lpop jobs 1000 | grep -x '[0-9][0-9]*' | paste -sd,)

@@ -1,4 +1,4 @@
-/* Which update follows a client's failed question for a digest. */
+/* Tests how an update is matched with a client's failed lookup of a digest. */
 #include "applets/daemon/api/lookups.h"
 #include "unit.h"
 

@@ -87,7 +87,8 @@ TEST(an_event_has_the_name_that_its_labels_give)
 		  "www" },
 		{ OF_TASK("shop_web.1.t") ",'" PROJECT_ONE_OFF_LABEL "':'True'", "shop_web.1.t",
 		  "shop_web" },
-		/* An image has passed the labels on: after a build, and after a commit. */
+		/* These containers have inherited the labels from an image: after a build, and
+		 * after a commit. */
 		{ OF_TASK("shop_web.1.t"), "shop_web.1.t", "shop_web.1.t" },
 		{ OF_PROJECT("shop_web.1.t"), "copy", "copy" },
 		{ OF_PROJECT("s"), "s", "s" },

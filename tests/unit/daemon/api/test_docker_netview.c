@@ -135,7 +135,8 @@ TEST(the_last_event_of_a_network_has_the_swarms_id)
 TEST(a_change_gets_the_facts_of_the_local_engine)
 {
 	static const char create[] = "{'Name':'e','Driver':'overlay'}";
-	/* The method, target and body; the engine's answer; what the target gains. */
+	/* Each row: the method, target and body; the engine's answer; the text that is appended to
+	 * the target. */
 	static const char *const cases[][5] = {
 		{ "POST", "/networks/create", create, "{'Name':'e'}", "?localName=1" },
 		{ "POST", "/networks/create", create, "{'Name':'own','Id':'e2'}", "" },

@@ -23,7 +23,8 @@ static void set_kernel_setting(const char *interface, const char *name, const ch
 	scratch_write(scratch_file(path, name), value, strlen(value));
 }
 
-/* A plain file gets a new value after its old one. */
+/* Returns the last value that was written. In a plain file, a new value is appended to the old
+ * one. */
 static int read_accept_ra(const char *interface)
 {
 	char name[64], *text;

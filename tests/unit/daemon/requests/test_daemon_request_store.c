@@ -12,7 +12,7 @@
 #include "unit.h"
 
 #define WEB	   "aaaaaaaaaaaaaaaaaaaaaaaaa"
-#define API	   "aaaaaaaaaaaaaaabbbbbbbbbb" /* in the same space */
+#define API	   "aaaaaaaaaaaaaaabbbbbbbbbb" /* in the same space of the store as WEB */
 #define BLOG	   "ccccccccccccccccccccccccc"
 #define FIRST_FILE WEB ".0.0000000000"
 
@@ -118,7 +118,7 @@ static uint64_t bytes_of_files(const char *prefix)
 	uint64_t bytes = 0;
 	struct stat st;
 
-	(void)dir_list(&arena, store.folder, &names, nullptr); /* else none */
+	(void)dir_list(&arena, store.folder, &names, nullptr); /* an error leaves the list empty */
 	for (uint32_t i = 0; i < names.count; i++) {
 		if (slice_has_prefix(slice_of(names.items[i]), prefix) &&
 		    stat(scratch_file(store.folder, names.items[i]), &st) == 0)

@@ -1,4 +1,5 @@
-/* The notes of pulls. tests/lab/cluster/test_small_machine.sh cuts the power of a machine. */
+/* The records that a node keeps of image pulls. tests/lab/cluster/test_small_machine.sh cuts the
+ * power of a machine. */
 #include <stdlib.h>
 #include "applets/daemon/working/flush.h"
 #include "applets/daemon/transfer/job/job.h"

@@ -13,7 +13,8 @@
 
 static struct errmsg result;
 
-/* Returns what remains of the log, or without one the image and the command; or the error. */
+/* Returns the filtered log, or the error. Without a log, returns the image and the command
+ * instead. */
 static const char *try_lego(const char *secret, const char *log)
 {
 	const struct lego_order order = { "*.a", "acme-dns:s", slice_of(secret) };

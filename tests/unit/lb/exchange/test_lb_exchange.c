@@ -7,11 +7,11 @@
 
 enum { BACKENDS_MAX = 4, HOUR_MS = 3600 * 1000 };
 
-/* What the exchange writes appears in `got` as HTTP/1. */
+/* A stream in memory. Whatever the exchange writes to it appears in `got` as HTTP/1. */
 struct fake_stream {
 	struct http_stream stream;
 	struct http_piece next;
-	int next_result; /* of the next read; 0: nothing waits */
+	int next_result; /* the result of the next read, or 0 if nothing waits */
 	unsigned state;
 	int ends; /* 1 + enum stream_end */
 	struct buf got;
@@ -27,7 +27,7 @@ static struct {
 	struct http1_scratch scratch;
 	struct fake_stream client, backends[BACKENDS_MAX];
 	int connects;
-	unsigned backend_state; /* of each new stream */
+	unsigned backend_state; /* the initial state of each new backend stream */
 	size_t held;
 	enum lb_reason reason;
 	struct lb_access access;
@@ -132,7 +132,7 @@ static void run_for(uint64_t ms)
 
 #define TWO_BACKENDS "backend=10.0.0.1:80\nbackend=10.0.0.2:80\n"
 
-/* texts: a '|' separates the routes. */
+/* Adds the routes in `texts`, which are separated by '|'. */
 static void add_exchange_routes(const char *texts)
 {
 	for (struct slice rest = slice_of(texts); rest.len;) {
@@ -420,7 +420,8 @@ TEST(a_blocked_side_stops_the_reading_of_the_other)
 	CHECK(t.client.next_result && t.backends[0].next_result);
 }
 
-/* Asks /allowed of the route's own pool, as forward authentication asks another one. */
+/* Requests /allowed from the route's own pool, in the way that forward authentication asks another
+ * pool. */
 static void ask_first(struct lb_exchange *x)
 {
 	struct http_message question;
@@ -570,7 +571,7 @@ TEST(a_slow_client_holds_no_backend_of_a_route_that_buffers)
 
 #define HOLDING "backend=10.0.0.1:80\nhold=30s\n"
 
-/* state: of the stream when it breaks. */
+/* Breaks the newest backend stream, which has this state at that moment. */
 static void break_last_backend(unsigned state)
 {
 	t.backends[t.connects - 1].state = state;

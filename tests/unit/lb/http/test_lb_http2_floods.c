@@ -1,5 +1,6 @@
-/* A server of HTTP/2 ends each flood of frames by its own budget, whatever limits nghttp2 has, and
- * lets busy clients go on. The clock stands still, so only responses and data refill the budget. */
+/* An HTTP/2 server stops each flood of frames with its own budget, whatever limits nghttp2 has, and
+ * lets busy clients continue. The clock stands still, so only responses and data refill the
+ * budget. */
 #include "applets/lb/http/http2.h"
 #include "base/err.h"
 #include "unit.h"
@@ -20,7 +21,7 @@ enum frame_type {
 };
 enum { END_STREAM = 1, END_HEADERS = 4, PADDED = 8 };
 enum {
-	OPEN_STREAM = 1, /* has an upload that goes on */
+	OPEN_STREAM = 1, /* a stream with an unfinished upload */
 	CLOSED_STREAM = 3,
 	FIRST_NEW_STREAM = 5,
 	ROUNDS_MAX = 2 * HTTP2_BUDGET,
@@ -74,7 +75,7 @@ static int feed_flood_frames(size_t piece)
 static size_t read_flood_answers(void)
 {
 	buf_reset(&flood.out);
-	(void)http2_produce(flood.server, &flood.out, SIZE_MAX); /* the bytes matter */
+	(void)http2_produce(flood.server, &flood.out, SIZE_MAX); /* only the output matters */
 	return flood.out.len;
 }
 
@@ -108,7 +109,7 @@ static void begin_flood_test(void)
 	CHECK(read_flood_answers() > 0);
 }
 
-/* One frame of a flood. The stream NEW is another in each round. */
+/* One frame of a flood. The stream NEW stands for a new stream in each round. */
 #define NEW UINT32_MAX
 struct flood_frame {
 	enum frame_type type;
@@ -132,7 +133,8 @@ static void add_flood_frames(const struct flood_frame *f, uint32_t round)
 				f->payload);
 }
 
-/* Returns "" if the flood ends in time, and with few answers waiting; else its name. */
+/* Returns "" if the server stops the flood in time and with few answers waiting, or else the
+ * flood's name. */
 static const char *run_flood(const struct flood_kind *kind, bool is_reading, size_t piece)
 {
 	int err = 0;

@@ -30,7 +30,7 @@ static void wake_no_checker(void *context)
 	(void)context;
 }
 
-/* texts: the routes a, b and so on, with '|' between them. */
+/* Starts a test with the routes in `texts`, which are separated by '|' and named a, b and so on. */
 static void begin_protection_test(const char *texts)
 {
 	char name = 'a';

@@ -23,7 +23,7 @@ static struct {
 	uint64_t now_ms;
 } queues;
 
-/* What a service's record says. */
+/* The contents of a service's netmap record. */
 struct told {
 	const char *id, *route, *stack, *defaults;
 	uint32_t tasks;

@@ -28,7 +28,8 @@ static const char *find_readers_variable(struct cli *cli, const char *name)
 	return strcmp(name, "DOCKER_MACHINE_NAME") == 0 ? reader.machine : NULL;
 }
 
-/* status: the API's, or an error of the connection. wanted: the end of the message. */
+/* Checks the advice. `status` is the API's status, or a connection error. `wanted` is the end of
+ * the message. */
 static void expect_advice(struct reader who, int status, const char *wanted)
 {
 	const struct fake_answer answers[] = {

@@ -58,7 +58,8 @@ static void lay_variable(const char *name, const char *value)
 	variables = labels_with(&fake.arena, &variables, name, value);
 }
 
-/* keys: separated by blanks. Each login's user is `user`, or else its key without colons. */
+/* Writes a file with a login for each of the blank-separated keys. Each login's user is `user`, or
+ * else its key without colons. */
 static void lay_logins(const char *path, const char *keys, const char *user)
 {
 	struct buf text;
@@ -145,7 +146,8 @@ TEST(the_first_file_with_a_login_for_the_registry_counts)
 
 TEST(a_variable_replaces_the_default_files)
 {
-	/* The variable, its value, its file, and a file that no longer counts. */
+	/* Each row: the variable, its value, the file that it selects, and a file that is then
+	 * ignored. */
 	static const char *const cases[][4] = {
 		{ "REGISTRY_AUTH_FILE", "/f", "/f", RUNTIME },
 		{ "REGISTRY_AUTH_FILE", "/f", "/f", SYSTEM },
@@ -205,7 +207,7 @@ TEST(two_namespaces_of_a_registry_keep_their_logins_within_a_command)
 	begin_as_user();
 	lay_logins(RUNTIME, "docker.io/t docker.io/u", nullptr);
 	CHECK_STR(user_for("t/x"), "docker.io/t");
-	lay_file(RUNTIME, ""); /* as a pipe would be by now */
+	lay_file(RUNTIME, ""); /* empty, as a pipe would be after the first read */
 	CHECK_STR(user_for("u/x"), "docker.io/u");
 	CHECK_STR(login_member("u/x", "serveraddress"), "https://index.docker.io/v1/");
 	cli_fake_done(&fake);

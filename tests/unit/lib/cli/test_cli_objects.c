@@ -99,7 +99,7 @@ static struct objects decode_nodes(struct arena *a, const char *text)
 {
 	const struct json *array = NULL;
 
-	(void)json_parse(a, slice_of(quotes(a, text)), &array, NULL); /* else no nodes */
+	(void)json_parse(a, slice_of(quotes(a, text)), &array, NULL); /* an error gives no nodes */
 	return objects_of(a, &node_table, array);
 }
 

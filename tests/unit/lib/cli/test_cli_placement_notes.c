@@ -66,7 +66,7 @@ static void run_fake(const struct command *commands, const char *words,
 	cli_fake_run(&f, commands, words);
 }
 
-/* out NULL: any output. */
+/* Checks the command's status and output. If `out` is NULL, any standard output is accepted. */
 static void expect_end(int status, const char *out, const char *err)
 {
 	CHECK_STR(buf_str(&f.err), err);

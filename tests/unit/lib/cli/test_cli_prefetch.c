@@ -1,4 +1,4 @@
-/* Which announced reads travel together, and who gets their answers. */
+/* Which prefetched reads are sent together, and which request receives each answer. */
 #include "applets/lib/cli/prefetch.h"
 #include "unit.h"
 
@@ -20,7 +20,7 @@ static void end_announcing(void)
 	arena_done(&arena);
 }
 
-/* Returns the targets that follow the path. Each is answered with itself. */
+/* Returns the targets that are sent together with the path. Each is answered with its own text. */
 static const char *depart_with(const char *path)
 {
 	struct http_followers *all = prefetch_next_batch(&ahead, path).followers;

@@ -1,4 +1,5 @@
-/* What a command may send to a swarm below LEVEL_OLDEST, and what the question costs. */
+/* What a command may send to a swarm below LEVEL_OLDEST, and how many round trips the query for the
+ * level costs. */
 #include <string.h>
 #include "applets/lib/cli/prefetch.h"
 #include "applets/lib/cli/swarm_level.h"
@@ -13,7 +14,7 @@ static struct prefetch ahead;
 static struct command command;
 static struct cli cli;
 static struct swarm_level known;
-static const char *swarm; /* the manager's answer; NULL: it is outside a swarm */
+static const char *swarm; /* the manager's answer, or NULL if the node is not in a swarm */
 static const char *trips; /* the first request of each round trip */
 
 static struct cli_answer answer_for(const char *path)
@@ -66,7 +67,7 @@ static void end_command(void)
 	arena_done(&arena);
 }
 
-/* Returns the error's text. method: NULL for GET. */
+/* Sends the request, and returns the error's text. A NULL method means GET. */
 static const char *send_request(const char *method, const char *path)
 {
 	struct errmsg msg = { "" };

@@ -1,4 +1,4 @@
-/* The pauses between a command's looks. */
+/* The pauses between a command's polls. */
 #include "applets/lib/cli/waiting.h"
 #include "cli_fake.h"
 #include "unit.h"

@@ -13,8 +13,8 @@ static const char first_alone[] = "[" FIRST "]";
 static const char both_running[] = "[" FIRST "," TASK("b", "running", "running") "]";
 static const char second_failed[] = "[" FIRST "," TASK("b", "shutdown", "failed") "]";
 
-/* Returns the exit status if these answers stay. update: a member of the service, or "".
- * availability: of the second node. */
+/* Returns the command's exit status if these answers never change. `update` is a member of the
+ * service's JSON, or "". `availability` is that of the second node. */
 static int wait_for_global(const char *update, const char *availability, const char *newest,
 			   const char *all)
 {

@@ -1,4 +1,4 @@
-/* What a command reports when it looks between a task's failure and the manager's reaction. */
+/* What a command reports when it polls between a task's failure and the manager's reaction. */
 #include <string.h>
 
 #include "applets/lib/cli/progress.h"
@@ -20,7 +20,7 @@
 
 static const char put_off[] = "[" FAILED "," SUCCESSOR "]", given_up[] = "[" FAILED "]";
 
-/* The first look finds the update under way, and later looks find that service. */
+/* The first poll finds the update in progress, and later polls find the service `later`. */
 static void check_outcome(const char *tasks, const char *later, const char *said)
 {
 	struct fake_answer answers[] = {
@@ -66,7 +66,7 @@ TEST(an_unhealthy_container_is_reported_with_the_output_of_its_check)
 	check_outcome(sick, SERVICE("paused"), "is paused: the health check says: disk full (");
 }
 
-/* The second look gets that HTTP status or error, once or for good. */
+/* The second poll receives that HTTP status or error, once or permanently. */
 static void check_interruption(int status, int once, const char *said, int exit_status)
 {
 	struct fake_answer answers[] = {

@@ -55,7 +55,7 @@ TEST(on_docker_29_only_the_registry_makes_an_image_pulled)
 {
 	static const struct {
 		const char *name, *identity;
-		int status; /* of the registry, if it is asked and can be reached */
+		int status; /* the registry's status, if it is asked and can be reached */
 		enum image_origin shown, settled;
 	} cases[] = {
 		{ "10.85.0.1:5000/app", PULL_OF("10.85.0.1/app"), 200, IMAGE_UNSURE, IMAGE_PULLED },
@@ -63,13 +63,14 @@ TEST(on_docker_29_only_the_registry_makes_an_image_pulled)
 		  IMAGE_PULLED },
 		{ "[fd77::1]:5000/app", NULL, 200, IMAGE_UNSURE, IMAGE_PULLED },
 		{ "nginx", PULL_OF("docker.io/library/nginx"), 200, IMAGE_UNSURE, IMAGE_PULLED },
-		/* Built; then also a base. */
+		/* An image that was built; in the second row it was then also used as a base. */
 		{ "shop", BUILD, 401, IMAGE_FIXED, IMAGE_FIXED },
 		{ "shop", PULL_OF("docker.io/library/shop") "," BUILD, 401, IMAGE_UNSURE,
 		  IMAGE_FIXED },
-		/* By `docker build --push`. */
+		/* An image from `docker build --push`. */
 		{ "10.85.0.1:5000/app", BUILD, 200, IMAGE_UNSURE, IMAGE_PULLED },
-		/* Loaded, or built by the classic builder; then also a base. */
+		/* An image that was loaded, or built by the classic builder; in the later rows it
+		 * was then also used as a base. */
 		{ "lab/box", NULL, 401, IMAGE_FIXED, IMAGE_FIXED },
 		{ "lab/box", PULL_OF("docker.io/lab/box"), 401, IMAGE_UNSURE, IMAGE_FIXED },
 		{ "10.85.0.1:5000/app", PULL_OF("10.85.0.1/app"), 404, IMAGE_UNSURE, IMAGE_FIXED },

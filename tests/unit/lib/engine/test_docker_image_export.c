@@ -20,7 +20,8 @@ static void add_exported(const char *name, struct slice content)
 	tar_write_padding(&reading.tar, content.len);
 }
 
-/* The first layer has so many zeros, and repeats. The second one ends like gzip of 258 bytes. */
+/* Writes an export. The first layer has `first_bytes` zeros, and occurs twice. The second layer
+ * ends like the gzip of 258 bytes. */
 static void write_export(size_t first_bytes, const char *second_name)
 {
 	arena_init(&reading.arena);

@@ -57,13 +57,14 @@ static struct slice head_of_file(const char *name, uint64_t size)
 	return keep_and_free(&b);
 }
 
-/* size: a multiple of TAR_BLOCK. */
+/* Returns a tar archive with one file of zeros. `size` is a multiple of TAR_BLOCK. */
 static struct slice archive_of(const char *name, size_t size)
 {
 	return join_bytes(head_of_file(name, size), zeros_of(size + 2 * (size_t)TAR_BLOCK));
 }
 
-/* Returns a header block, and the content in whole blocks. size: as it stands in the header. */
+/* Returns a header block, and the content in whole blocks. `size` is the header's size field,
+ * verbatim. */
 static struct slice raw_entry(char type, const char *name, struct slice size, const char *content)
 {
 	char *block = arena_new(&arena, TAR_BLOCK);

@@ -1,4 +1,5 @@
-/* The requests that Podman gets. tests/lab/services/test_mounts.sh shows what it makes of them. */
+/* The requests that Podman receives. tests/lab/services/test_mounts.sh shows how Podman handles
+ * them. */
 #include <string.h>
 #include "applets/lib/engine/container.h"
 #include "applets/lib/engine/podman.h"

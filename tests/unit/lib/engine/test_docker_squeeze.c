@@ -1,4 +1,4 @@
-/* Compresses between nodes only where that pays, and bounds what a worker's piece unpacks to. */
+/* Nodes compress only where that saves time, and limit the unpacked size of a worker's piece. */
 #include "base/err.h"
 #include "codec/gzip.h"
 #include "applets/lib/engine/images/adaptive_gzip.h"
@@ -13,7 +13,8 @@ struct trip {
 	int squeezed;
 };
 
-/* Sends pieces that compression halves, through a socket's buffer. The rates are bytes a µs. */
+/* Simulates sending pieces that compression halves through a socket's buffer. The rates are in
+ * bytes per µs. */
 static struct trip send_over_link(uint64_t link_rate, uint64_t zlib_rate)
 {
 	uint64_t now_us = 0, drained_us = 0;

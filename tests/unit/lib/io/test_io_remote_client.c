@@ -66,7 +66,7 @@ static _Noreturn void echo_request(int listener, const char *end)
 	_exit(0);
 }
 
-/* host: gets the server's address and port. */
+/* Sends the request to an echo server. `host` receives the server's address and port. */
 static struct asked ask_echo(struct remote_request r, const char *target, char host[32])
 {
 	int listener = sock_listen_tcp(ip_of_v4(INADDR_LOOPBACK), 0, NULL);
@@ -155,8 +155,8 @@ TEST(a_trust_store_that_is_missing_or_empty_is_named)
 	CHECK(strstr(useless.msg.text, "/ca.pem has no certificate"));
 }
 
-/* Asks through a proxy that sends this text after the request, and closes. NULL: no proxy listens.
- * The server's name is never resolved. */
+/* Sends a request through a proxy that answers with this text and closes. If `text` is NULL, no
+ * proxy listens. The server's name is never resolved. */
 static struct asked ask_through_proxy(const char *text)
 {
 	const struct remote_trust trust = { .authority = "" };

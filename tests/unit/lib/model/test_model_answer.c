@@ -24,7 +24,8 @@ static const struct json *parse_answer(const char *text)
 {
 	const struct json *root = nullptr;
 
-	(void)json_parse(&arena, slice_of(with_quotes(text)), &root, nullptr); /* the checks fail */
+	/* or a check fails */
+	(void)json_parse(&arena, slice_of(with_quotes(text)), &root, nullptr);
 	return root;
 }
 
@@ -96,7 +97,7 @@ TEST(a_volume_of_a_newer_manager_keeps_its_words_and_its_other_members)
 
 TEST(an_answer_keeps_a_list_that_is_too_long_for_a_request)
 {
-	/* With the second, the decoder passes over a wrong value. */
+	/* The second text adds a wrong value, which the decoder skips. */
 	static const char *const further[] = { "", ",'Measuring':7" };
 
 	for (size_t i = 0; i < sizeof(further) / sizeof(*further); i++) {

@@ -1,4 +1,4 @@
-/* Causes as codes. */
+/* The codes that describe the cause of a task's state. */
 #include "applets/lib/model/session.h"
 #include "unit.h"
 

@@ -7,7 +7,7 @@ static int64_t long_delay_ns = 600 * SECOND_NS;
 static struct restart_policy delayed = { .condition = RESTART_ANY, .delay = &long_delay_ns };
 static struct restart_policy once = { .condition = RESTART_NONE };
 
-/* at: when it was created; it was given up a moment later. */
+/* Returns a task that was created at the time `at`, and last updated a moment later. */
 static struct task make_task(int64_t at, int desired, int state, const char *err)
 {
 	return (struct task){ .meta = { .created_at = at, .updated_at = at + 1 },

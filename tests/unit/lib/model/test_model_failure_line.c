@@ -2,7 +2,7 @@
 #include "applets/lib/model/failure_line.h"
 #include "unit.h"
 
-/* log: lines that each end with a newline. */
+/* Checks the summary of `log`, whose lines each end with a newline. */
 static void check_summary(const char *log, const char *expected)
 {
 	struct slice rest = slice_of(log);

@@ -1,4 +1,4 @@
-/* The order of marks. */
+/* How the version counters (marks) of a volume's data are ordered. */
 #include "applets/lib/model/lineage.h"
 #include "unit.h"
 

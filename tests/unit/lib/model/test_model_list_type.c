@@ -1,4 +1,5 @@
-/* Tests the assertion in LIST_AT. Each access runs in a child process, which a wrong type ends. */
+/* Tests the assertion in LIST_AT. Each access runs in a child process, which aborts at a wrong
+ * type. */
 #include "applets/lib/model/table.h"
 #ifdef SB_CHECK_TYPES
 #include <signal.h>
@@ -47,7 +48,8 @@ static void exit_as_asserted(int)
 	_exit(EXIT_ASSERTED);
 }
 
-/* Checks that the function fails an assertion with this text; "": that it returns. */
+/* Checks that the function fails an assertion with this text, or that it returns if the text is
+ * "". */
 static void expect_assertion(void (*access)(struct arena *a), const char *expected)
 {
 	char text[1024] = "";

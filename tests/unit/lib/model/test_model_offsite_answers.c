@@ -4,7 +4,7 @@
 
 static struct arena arena;
 
-/* The text has ' in the place of each quotation mark, like the next function's result. */
+/* Parses a text that has ' in place of each ", like the result of encode_answer. */
 static const struct json *parse_answer(const char *text)
 {
 	const struct json *root = nullptr;
@@ -15,7 +15,7 @@ static const struct json *parse_answer(const char *text)
 
 	for (char *c = copy; *c; c++)
 		*c = *c == '\'' ? '"' : *c;
-	(void)json_parse(&arena, slice_of(copy), &root, nullptr); /* the checks fail without it */
+	(void)json_parse(&arena, slice_of(copy), &root, nullptr); /* or a check fails */
 	return root;
 }
 

@@ -1,4 +1,4 @@
-/* A node's list of problems, and the words of each kind. */
+/* A node's list of problems, and the text of each kind of problem. */
 #include "applets/lib/model/health_rules.h"
 #include "applets/lib/model/problem.h"
 #include "unit.h"

@@ -44,7 +44,7 @@ static const char *request_for(struct container_spec *spec)
 	return arena_str(&a, r.body);
 }
 
-/* With ' in place of ". Without a request, the value is refused. */
+/* The texts have ' in place of ". A NULL request means that the value is refused. */
 static const struct {
 	const char *option, *value, *request;
 } run_values[] = {

@@ -1,5 +1,5 @@
-/* The schema: every field, enum value, object kind and label has a line in tests/golden/schema.txt,
- * which begins with its level. The code does not tell the levels up to LEVEL_OLDEST apart. */
+/* Every field, enum value, object kind and label has a line in tests/golden/schema.txt, which
+ * begins with its level. The code treats all levels up to LEVEL_OLDEST as one. */
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/state/state.h"
@@ -32,9 +32,10 @@ struct schema {
 	struct arena arena;
 	struct strings lines;
 	const struct table *tables[TABLES_MAX];
-	uint8_t levels[TABLES_MAX]; /* the lowest from which each table is reached */
+	uint8_t levels[TABLES_MAX]; /* for each table, the lowest level that reaches it */
 	uint32_t table_count;
-	uint32_t stored_count; /* the first tables; the others are only sent */
+	/* the number of leading tables that are stored; the others are only sent */
+	uint32_t stored_count;
 };
 
 static void list_line(struct schema *s, uint32_t level, const char *text)
@@ -73,7 +74,7 @@ static const char *word_of_bit(unsigned bits, unsigned bit, const char *word)
 	return bits & bit ? word : "";
 }
 
-/* level: the table's. */
+/* Lists the lines of one field. `level` is the level of its table. */
 static void list_field(struct schema *s, const struct table *table, const struct field *f,
 		       uint32_t level)
 {
@@ -98,7 +99,7 @@ static void list_field(struct schema *s, const struct table *table, const struct
 		list_line(s, higher_level(level, level_of_value(f, i)),
 			  arena_printf(&s->arena, "value %s \"%s\"%s", name, f->names[i],
 				       i ? "" : " default"));
-	/* Otherwise an older manager would drop it. */
+	/* Without the table's `extra`, an older manager would drop the field. */
 	CHECK(!(f->flags & FIELD_CARRIED) || table->extra != TABLE_NO_EXTRA);
 }
 
@@ -190,8 +191,8 @@ static bool is_of_message(const struct schema *s, struct slice line)
 	return true;
 }
 
-/* Returns the file's lines as the code would list them. A message may have lost what only releases
- * below LEVEL_OLDEST needed; stored data loses nothing. */
+/* Returns the file's lines as the code would list them. A message may drop fields that only
+ * releases below LEVEL_OLDEST needed; stored data may drop nothing. */
 static struct strings expect_lines(struct schema *s, const struct strings *file)
 {
 	struct strings lines = { 0 };

@@ -1,4 +1,4 @@
-/* The labels "swarmbox.*": values, defaults, and what is said about wrong ones. */
+/* The labels "swarmbox.*": values, defaults, and the errors for wrong values. */
 #include "applets/lib/model/node.h"
 #include "applets/lib/model/service.h"
 #include "applets/lib/model/settings.h"
@@ -35,7 +35,7 @@ TEST(parsed_settings_count_until_a_copy_gets_other_labels)
 	settings_parse_service(&a, &spec);
 	struct service_spec shallow = spec;
 
-	/* Only this test changes a label in its place, to show which call parses again. */
+	/* Only this test changes a label in place, to show which call parses the labels again. */
 	spec.labels.items[0].value = "2m";
 	container.labels.items[0].value = "false";
 	CHECK_INT(settings_of_service(&shallow).copy_every_ns, 60 * SECOND_NS);

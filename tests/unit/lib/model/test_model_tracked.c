@@ -9,7 +9,8 @@
 struct test_disk {
 	struct arena arena;
 	struct labels folder, store;
-	int changes_left; /* then the job is dead, and changes nothing; negative: no limit */
+	/* the changes until the job dies and changes nothing more; negative for no limit */
+	int changes_left;
 };
 
 static struct label first_files[] = { { "./c/both", "f1" }, { "./c/old", "f1" } };
@@ -86,7 +87,7 @@ static int has_files(struct test_disk *d, struct labels files)
 		      tracked_version(&d->arena, ".", &files)) == 0;
 }
 
-/* Returns 1 if the folder has exactly these files afterwards, and none is named. */
+/* Returns 1 if the folder has exactly these files afterwards, and no file is reported. */
 static int fit_to(struct test_disk *d, struct labels files)
 {
 	const char *version = tracked_version(&d->arena, "./c", &files);
@@ -97,7 +98,8 @@ static int fit_to(struct test_disk *d, struct labels files)
 	return has_files(d, files) && !t.state.left.count;
 }
 
-/* Sends the differences, and keeps only `last` beside `next`. is_listed 0: as 0.6 does. */
+/* Sends the differences between the releases, and keeps only `last` beside `next`. With is_listed
+ * 0, it behaves as 0.6 does. */
 static void deliver_files(struct test_disk *d, struct labels last, struct labels next,
 			  int is_listed)
 {
@@ -175,7 +177,8 @@ TEST(tracked_files_of_an_older_client_are_whole_after_a_rollback)
 	arena_done(&d.arena);
 }
 
-/* It sends nothing then. The store knows the new version only if an earlier release had it. */
+/* The older client sends no files then. The store has the new version only if an earlier release
+ * had it. */
 TEST(tracked_files_that_an_older_client_turns_into_data_stay)
 {
 	for (int is_known = 0; is_known <= 1; is_known++) {

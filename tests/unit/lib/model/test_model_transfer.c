@@ -1,4 +1,4 @@
-/* A transfer and its message say the same (model/transfer.h). */
+/* A transfer and its message have the same content (model/transfer.h). */
 #include "applets/lib/model/transfer.h"
 #include "unit.h"
 
@@ -6,7 +6,7 @@ static const char *texts[] = { "a", "b", "c", "d" };
 static struct transfer_member member = { .name = "data" };
 static struct label label = { "team", "shop" };
 
-/* Has each member that only some actions use, but `image`. */
+/* Returns a message with each member that only some actions use, except `image`. */
 static struct transfer_message make_full_message(enum transfer_action action)
 {
 	return (struct transfer_message){

@@ -1,4 +1,5 @@
-/* The window on links of several speeds, and which messages count as mere data. */
+/* The flow-control window on links of several speeds, and which messages are treated as plain
+ * data. */
 #include "applets/lib/model/session.h"
 #include "applets/lib/model/window.h"
 #include "codec/json.h"

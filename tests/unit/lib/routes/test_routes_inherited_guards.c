@@ -48,7 +48,8 @@ static void load_own_routes(int is_deployed)
 	router_settle(&t.router);
 }
 
-/* labels: with blanks between them, and without "swarmbox.http."; '~' stands for a blank. */
+/* Deploys a service with these labels. They are separated by blanks, and lack the prefix
+ * "swarmbox.http."; '~' stands for a blank. */
 static void deploy_own_routes(const char *labels)
 {
 	static struct port_config port = { .target_port = 8 };
@@ -69,7 +70,8 @@ static void deploy_own_routes(const char *labels)
 			arena_printf(&t.arena, "%s%.*s", prefix, SLICE_ARGS(key)), text);
 	}
 	t.refusal = (struct errmsg){ "" };
-	(void)labelled_routes(&t.arena, spec, &(struct strings){ 0 }, &t.refusal); /* sets it */
+	/* sets t.refusal */
+	(void)labelled_routes(&t.arena, spec, &(struct strings){ 0 }, &t.refusal);
 	load_own_routes(1);
 }
 

@@ -37,7 +37,8 @@ static void begin_joined_test(void)
 	unit_after_test(end_joined_test);
 }
 
-/* labels: one in each line; a leading '+' puts it on the container. One port is published. */
+/* Serves a service with one published port and these labels, one in each line. A leading '+' makes
+ * a container label. */
 static void serve_joined_labels(int when, const char *labels)
 {
 	struct port_config port = { .target_port = 8 };
@@ -210,7 +211,8 @@ TEST(a_route_with_its_own_host_or_path_stays_beside_routers)
 
 TEST(no_own_route_opens_what_a_router_denies_on_its_host)
 {
-	/* Labels, and what a route must have to serve /admin/x; NULL: none may. */
+	/* Each row: the labels, and the setting that a route must have to serve /admin/x, or NULL
+	 * if no route may serve it. */
 	static const char *const routers[][2] = {
 		{ OPEN LOGIN, "\nbasic-auth=u\n" },
 		{ OPEN LOCK, "\nallow=::1\n" },

@@ -1,4 +1,4 @@
-/* A tag keeps its digest if the client has asked a registry in vain. */
+/* A tag keeps its digest if the client's lookup at the registry has failed. */
 #include <stdio.h>
 #include <string.h>
 #include "api_fake.h"

@@ -1,5 +1,5 @@
-/* No silent drop: each field that a client can send changes the engine's request, is refused, is
- * named in a warning, or belongs to the managers and has a test of its effect. */
+/* No field is silently dropped. Each field that a client can send changes the engine's request, is
+ * refused, is named in a warning, or belongs to the managers and has a test of its effect. */
 #include <stdio.h>
 #include <string.h>
 #include "api_fake.h"
@@ -18,7 +18,7 @@
 
 enum { DEPTH_MAX = 8, SOURCE_MAX = 1 << 20 };
 
-/* A row applies to the paths that end with its first text; the first such row counts. */
+/* A row applies to the paths that end with its first text. The first matching row is used. */
 typedef const char *const row[3];
 
 /* Values that differ from the default, where the kind's usual sample is invalid. */
@@ -101,7 +101,8 @@ static row refusals[] = {
 	{ "secret.Driver.Name" },
 };
 
-/* The fields that no request to the engine shows: a test of the effect, and a word in it. */
+/* The fields that appear in no request to the engine. Each row names a test of the field's effect,
+ * and a word that this test must contain. */
 static row tested_elsewhere[] = {
 	{ "service.Labels", SCENARIO("misspelt"), "--label" },
 	{ "File.UID", COMPARISON, "uid=" },
@@ -169,10 +170,10 @@ static row tested_elsewhere[] = {
 
 struct walk {
 	struct arena arena;
-	const char *target; /* of the request, without ?version= */
+	const char *target; /* the request's target, without ?version= */
 	enum object_kind kind;
 	const struct field *fields[DEPTH_MAX];
-	const char *paths[DEPTH_MAX + 1]; /* of the request, and of each field */
+	const char *paths[DEPTH_MAX + 1]; /* the path of the request, and of each field */
 	uint32_t checked, silent;
 };
 
@@ -228,7 +229,8 @@ static const char *sample_value(struct arena *a, const struct field *f, const ch
 	}
 }
 
-/* Returns a request that has this value for the field at `depth`; NULL: it lacks that field. */
+/* Returns a request that has this value for the field at `depth`. With a NULL value, the request
+ * lacks that field. */
 static const char *request_with(struct walk *w, int depth, const char *value)
 {
 	for (int at = depth; at >= 0; at--) {

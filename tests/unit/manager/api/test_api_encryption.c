@@ -1,4 +1,4 @@
-/* The swarm's encryption, as other clients than ours meet it. */
+/* The swarm's encryption, as clients other than ours see it. */
 #include <string.h>
 #include "api_fake.h"
 #include "applets/lib/model/encryption.h"

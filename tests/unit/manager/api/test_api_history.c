@@ -21,7 +21,8 @@ static const struct service *stack_member(const char *name)
 	return state_find_name(&fake.state, OBJECT_SERVICE, name);
 }
 
-/* Creates or updates a service of the stack "s". labels, container: members, each after a comma. */
+/* Creates or updates a service of the stack "s". `labels` and `container` are JSON members, each
+ * after a comma. */
 static int deploy_member(const char *name, const char *labels, const char *container)
 {
 	const struct service *s = stack_member(name);

@@ -55,7 +55,7 @@ static void begin_with_two_stacks(void)
 	create_config("blog_conf", "blog");
 }
 
-/* names: with blanks between them. */
+/* Checks that the list has exactly these names, which are separated by blanks. */
 static void check_listed(const char *target, const char *names)
 {
 	size_t count = 0;

@@ -24,7 +24,8 @@ static void check_stated(const char *text)
 		CHECK_STR("not in docs/reference/limits.md", text);
 }
 
-/* Returns how many streams the manager accepts. asker: "GROUP.PROCESS"; "": not known. */
+/* Returns how many streams the manager accepts. `asker` is "GROUP.PROCESS", or "" for an unknown
+ * client. */
 static int count_event_streams(const char *asker)
 {
 	int count = 0;

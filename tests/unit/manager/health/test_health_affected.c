@@ -1,4 +1,4 @@
-/* Which services a problem names, and what a login for one of two stacks learns of it. */
+/* Which services a problem names, and what a login for one of two stacks sees of the problem. */
 #include <string.h>
 #include "applets/manager/health/monitor.h"
 #include "applets/manager/private.h"
@@ -45,7 +45,8 @@ static void report_from(const char *host, struct problem *problems, uint32_t cou
 			   &(struct session_problems){ .items = { problems, count } });
 }
 
-/* Returns the services of the rule's problem, each before a blank; "-" without that problem. */
+/* Returns the services of the rule's problem, each followed by a blank, or "-" if there is no such
+ * problem. */
 static const char *services_in(const char *health, const char *rule)
 {
 	const struct json *root = NULL, *p;

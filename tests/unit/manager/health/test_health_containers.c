@@ -1,4 +1,4 @@
-/* What traffic, `health` and the metrics make of containers that restart in place. */
+/* How traffic, `health` and the metrics handle containers that restart in place. */
 #include "api_fake.h"
 #include "applets/manager/dispatch/netmap.h"
 #include "applets/manager/health/crashes.h"
@@ -133,8 +133,8 @@ TEST(the_default_host_name_of_a_slot_never_changes)
 	api_fake_done(&f);
 }
 
-/* Returns 1 if a program that has ended so often, each time after life_s, is in a loop later_s
- * after its last start. */
+/* Returns 1 if a program is considered to be in a crash loop later_s after its last start. It has
+ * exited `ends` times, each time after life_s. */
 static int is_loop_after(int ends, int64_t life_s, int64_t later_s)
 {
 	struct task_run run = { .started_at = SECOND_NS }, was;

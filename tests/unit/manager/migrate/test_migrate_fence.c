@@ -49,7 +49,7 @@ TEST(the_order_that_lifts_a_fence_is_repeated_until_the_node_has_answered)
 	older_nodes_hold(&older, "node", address_here(1));
 	CHECK(gets_assignment(&whole) && !must_restart);
 
-	/* That session ends. In the next one, the task is in a report's second part. */
+	/* That session ends. In the next session, the task is in the second part of a report. */
 	older_nodes_hold(&older, "node", address_here(2));
 	CHECK(!gets_assignment(&(struct session_report){ .description = &description }));
 	CHECK(gets_assignment(&(struct session_report){ .statuses = { &running, 1 } }));

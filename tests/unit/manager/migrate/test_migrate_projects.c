@@ -1,4 +1,5 @@
-/* Projects of 0.3 to 0.6 get their records and needs, and no task notices that. */
+/* Projects of 0.3 to 0.6 get their records and their host-dependent settings, without affecting any
+ * task. */
 #include <string.h>
 #include "applets/manager/history/history.h"
 #include "applets/manager/migrate/old_projects.h"
@@ -240,8 +241,8 @@ TEST(an_older_revision_is_still_another_release)
 
 struct tie_case {
 	const char *mode, *task;
-	const char *file; /* in the record; NULL: it has none */
-	const char *needs; /* stored; NULL: none */
+	const char *file; /* the file in the record, or NULL if it has no file */
+	const char *needs; /* the stored needs, or NULL */
 	bool keeps_tie;
 };
 
@@ -339,8 +340,8 @@ TEST(a_tie_stays_if_it_keeps_a_service_with_its_data)
 	check_tie(&(struct tie_case){ JOB, UNKEPT_BIND, .keeps_tie = true });
 }
 
-/* Returns true if a service with a constraint, a need of its host and one of its neighbours keeps
- * the last. */
+/* Returns true if a service keeps its need to share a host with other services, when it also has a
+ * constraint and a setting that depends on the host. */
 static bool keeps_neighbours(const char *second_host)
 {
 	const char *const hosts[] = { "h1", second_host };

@@ -21,7 +21,7 @@ static void end_old_swarm(void)
 	arena_done(&arena);
 }
 
-/* text: stored JSON, with ' for ". */
+/* Stores an object. `text` is its stored JSON, with ' for ". */
 static void put_old_object(enum object_kind kind, const char *text)
 {
 	void *object = arena_new(&arena, object_table(kind)->size);
@@ -130,7 +130,7 @@ TEST(a_service_of_level_1_keeps_exactly_its_routers)
 		  "name=old.r.traefik\nhost=a\npath=/b\nport=8\n;" },
 		{ ROUTER("r", "Host(`a`)") ",'traefik.http.routers.r.tls.certresolver':'x'",
 		  "name=old.r.traefik\nhost=a\ncertificate=acme\nport=8\n;" },
-		/* Today's reading would open a port for this router. */
+		/* Today's reading of the labels would open a port for this router. */
 		{ ROUTER("r", "Host(`a`)") ",'traefik.tcp.routers.t.rule':'HostSNI(`*`)'",
 		  "name=old.r.traefik\nhost=a\nport=8\n;" },
 		{ ROUTER("r", "Host(`a`)") ",'swarmbox.http.allow':'::1','swarmbox.http.port':'8'",

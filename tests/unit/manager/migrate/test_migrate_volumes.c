@@ -94,7 +94,8 @@ static void lead_migrated(void)
 	world_settle(w);
 }
 
-/* The node runs this version now, and has data.1 with that mark. 0: it has no volume. */
+/* Upgrades the node to this version. It has data.1 with the generation `mark`, or no volume if
+ * `mark` is 0. */
 static void upgrade_node(const char *name, uint64_t mark)
 {
 	struct session_holding h = { .name = "data.1", .generation = mark };

@@ -1,4 +1,5 @@
-/* Tasks that restart in place: wishes, updates, the start order, and restarts without a manager. */
+/* Tasks that restart in place: desired states, updates, the start order, and restarts without a
+ * manager. */
 #include "control_fixture.h"
 #include "control_specs.h"
 #include "unit.h"

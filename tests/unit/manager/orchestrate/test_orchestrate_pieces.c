@@ -188,7 +188,8 @@ TEST(a_node_hears_nothing_until_all_pieces_of_the_netmap_are_ready)
 	world_free(w);
 }
 
-/* The owners' ids come first, so no guest would advance if each piece took them up again. */
+/* The main services' ids come first, so no sidecar would be reached if each piece of the work began
+ * with the main services again. */
 TEST(the_netmap_of_many_guests_comes_to_its_end)
 {
 	struct world *w = begin_crowded_world(0, false);

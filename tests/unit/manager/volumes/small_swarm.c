@@ -1,4 +1,4 @@
-/* Implements small_swarm.h, but for the hash. */
+/* Implements small_swarm.h, except for the hash. */
 #include "small_swarm.h"
 #include <assert.h>
 #include <string.h>
@@ -18,7 +18,7 @@ const char *const small_volume_names[] = { "a", "b" };
 
 static struct {
 	struct state state;
-	struct small_swarm shown; /* has the objects of that state */
+	struct small_swarm shown; /* the swarm whose objects `state` has */
 	struct volume_control control;
 	struct work_queue queue;
 	struct effects fx;
@@ -107,7 +107,7 @@ static void put_node(struct play *p, int h)
 	host->node = host->is_removed ? NULL : object_copy(p->arena, OBJECT_NODE, &n);
 }
 
-/* host: SMALL_NOWHERE for a task that waits. */
+/* Puts the task on the host, or makes it wait if `host` is SMALL_NOWHERE. */
 static void put_task(struct play *p, int host)
 {
 	assert(p->w->service);
@@ -565,7 +565,8 @@ static void permit_failovers(struct small_swarm *w)
 	}
 }
 
-/* Restored managers cannot miss writes that no host reports. */
+/* Excuses the loss of writes that no host reports, because restored managers cannot know about
+ * them. */
 static void excuse_unknown_writes(struct small_swarm *w)
 {
 	for (int v = 0; v < SMALL_VOLUMES; v++) {
@@ -579,7 +580,7 @@ static void excuse_unknown_writes(struct small_swarm *w)
 	}
 }
 
-/* The API refuses the rest, without or even with --force. */
+/* Returns 1 if the API would accept the command. It refuses the others, some even with --force. */
 static int may_submit(const struct small_swarm *w, struct small_move m)
 {
 	const struct volume *v = small_swarm_record(w, m.volume);
@@ -611,7 +612,7 @@ static int may_submit(const struct small_swarm *w, struct small_move m)
 	}
 }
 
-/* All disks are blank, and the volumes' homes are no nodes. */
+/* Recovers the swarm: all disks are blank, and the volumes' homes are no longer nodes. */
 static void recover_swarm(struct play *p)
 {
 	put_task(p, SMALL_NOWHERE);

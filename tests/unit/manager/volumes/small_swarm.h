@@ -1,10 +1,11 @@
 /* small_swarm.h - three hosts, two volumes and a service, as a value that a search can copy. Pure.
  *
- * The leader is the product's: volume_set_step, with its translation and the scheduler's pinning.
- * After each move of the search it runs until nothing changes. Hosts carry out its orders only when
- * the search lets them, so each other move can come between any two steps of an operation.
+ * The leader is the product's own code: volume_set_step, with its translation and the scheduler's
+ * pinning. After each move of the search, the leader runs until nothing changes. Hosts carry out
+ * its orders only when the search lets them, so any other move can come between two steps of an
+ * operation.
  *
- * A volume's content is the set of its writes, one bit for each.
+ * A volume's content is the set of its writes, with one bit for each write.
  */
 #ifndef SB_UNIT_MANAGER_VOLUMES_SMALL_SWARM_H
 #define SB_UNIT_MANAGER_VOLUMES_SMALL_SWARM_H
@@ -21,10 +22,10 @@ struct small_disk {
 };
 
 struct small_copy {
-	const char *folder; /* NULL: this place is free */
+	const char *folder; /* the copy's folder, or NULL if this entry is free */
 	uint64_t generation, step;
 	struct small_disk volumes[SMALL_VOLUMES];
-	int is_kept; /* an order names it */
+	int is_kept; /* an order refers to the copy */
 };
 
 struct small_host {
@@ -40,24 +41,25 @@ struct small_swarm {
 	uint64_t era, index, next_write;
 	struct small_host hosts[SMALL_HOSTS];
 	struct object *records[SMALL_VOLUMES], *backup[SMALL_VOLUMES], *service, *task;
-	int is_copied, is_stopped,
-		mounts; /* of the service; it mounts the first `mounts` volumes */
+	int is_copied, is_stopped, mounts; /* the service mounts the first `mounts` volumes */
 	int runs_on; /* index of the task's host, or SMALL_NOWHERE */
 	const char *wait; /* why the task waits, or NULL */
 	/* What the operator knows: */
-	uint64_t newest[SMALL_VOLUMES]; /* all acknowledged writes that count */
-	int has_consent[SMALL_VOLUMES]; /* a command has given these up */
-	int may_fail_over[SMALL_VOLUMES]; /* they have been out of reach for the label's time */
-	int is_warned[SMALL_VOLUMES]; /* `health` has named a loss since the last start */
-	const char *violation; /* NULL: there is none */
+	uint64_t newest[SMALL_VOLUMES]; /* all acknowledged writes that must survive */
+	int has_consent[SMALL_VOLUMES]; /* a command has allowed losing those writes */
+	int may_fail_over[SMALL_VOLUMES]; /* the writes were unreachable for the label's wait */
+	int is_warned[SMALL_VOLUMES]; /* `health` has reported a loss since the last start */
+	const char *violation; /* the broken invariant, or NULL */
 };
 
 enum small_action {
 	SMALL_COMMAND, /* the operator submits `command` */
 	SMALL_WORK, /* the host carries out its orders */
-	SMALL_FAIL, /* they fail */
-	SMALL_WAIT, /* longer than any label asks; hosts delete the copies that no order names */
-	SMALL_POWER, /* this and the next three: on or off */
+	SMALL_FAIL, /* the host's orders fail */
+	/* more time passes than any label asks for; hosts delete the copies that no order refers
+	 * to */
+	SMALL_WAIT,
+	SMALL_POWER, /* this action and the next three switch something on or off */
 	SMALL_DRAIN,
 	SMALL_MOUNT,
 	SMALL_SCALE,
@@ -73,14 +75,15 @@ struct small_move {
 	int host, volume; /* host: may be SMALL_NOWHERE for a command */
 };
 
-/* The leader's state, which follows whichever swarm is played. */
+/* Create and free the leader's state, which follows the swarm that is being played. */
 void small_swarm_begin(void);
 void small_swarm_end(void);
-/* Returns a swarm without a task. It lives in a, like all that its moves add. */
+/* Returns a swarm without a task. Its objects, and all that its moves add, are allocated in `a`. */
 struct small_swarm small_swarm_new(struct arena *a, int is_copied, int mounts);
-/* Returns 0 if the move is not possible now, or refused; then w must not be used. */
+/* Plays a move. Returns 0 if the move is impossible now or is refused; `w` must then not be
+ * used. */
 [[nodiscard]] int small_swarm_play(struct small_swarm *w, struct arena *a, struct small_move move);
-/* Must come before the arena of the last move is reset; w is an earlier swarm. */
+/* Returns the leader to the earlier swarm `w`. Call it before the last move's arena is reset. */
 void small_swarm_return(const struct small_swarm *w);
 /* Returns a number that is equal for swarms which differ only in times, generations and names. */
 uint64_t small_swarm_hash(const struct small_swarm *w);

@@ -1,4 +1,4 @@
-/* Implements small_swarm_hash. Each generation, step, content and folder counts only by how it
+/* Implements small_swarm_hash. Each generation, step, content and folder is hashed only by how it
  * compares with the others of its kind, and each time only by its age. */
 #include "small_swarm.h"
 

@@ -1,4 +1,4 @@
-/* Single steps of a set, for orders of events that a scenario cannot arrange. */
+/* Single steps of volume_set_step, for orders of events that a scenario cannot arrange. */
 #include "applets/manager/state/object.h"
 #include "applets/manager/volumes/set/volume_set.h"
 #include "unit.h"
@@ -29,7 +29,8 @@ TEST(a_holder_gets_the_name_that_its_host_has_told_together_with_its_volumes)
 	arena_done(&a);
 }
 
-/* Gives the set's copy after its peer's report. Only its numbers are valid. */
+/* Sets *copy to the set's copy after the report of the node that holds it. Only the copy's numbers
+ * are valid. */
 static void check_with_report(const struct node *home, const struct volume_set *set,
 			      const struct job_report *r, struct volume_copy *copy)
 {

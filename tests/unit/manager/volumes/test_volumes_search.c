@@ -1,6 +1,7 @@
-/* Tries every sequence of moves in a small swarm, from several beginnings, up to a depth. In each
- * state: no task has started on outdated data without consent, no volume has lost its last copy,
- * and if the task waits, a way out that its message names makes it run.
+/* Tries every sequence of moves in a small swarm, from several initial states, up to a depth. It
+ * checks in each state that no task has started on outdated data without consent, and that no
+ * volume has lost its last copy. If the task waits, a remedy that its message advises must make it
+ * run.
  *
  * SEARCH_DEPTH in the environment sets another depth, and prints the numbers. */
 #include <stdio.h>
@@ -102,8 +103,8 @@ static int is_shown(const struct volume *v, int h, const struct small_copy *c)
 		strcmp(v->former->folder, c->folder) == 0);
 }
 
-/* Returns 1 if another host than the home keeps such a copy, and the newest data descends from
- * it. */
+/* Returns 1 if a host other than the home keeps a copy that `volume inspect` shows, and the newest
+ * data descends from that copy. */
 static int has_copy(const struct small_swarm *w, int v)
 {
 	for (int h = 0; h < SMALL_HOSTS; h++) {
@@ -171,7 +172,7 @@ static int has_words(struct arena *a, const char *text, const char *format, cons
 	return strstr(text, arena_printf(a, format, first, second)) != NULL;
 }
 
-/* Returns 1 if the waiting task's message names that move. */
+/* Returns 1 if the waiting task's message advises that move. */
 static int is_named(struct arena *a, const struct small_swarm *w, struct small_move m)
 {
 	const char *text = w->wait, *v = small_volume_names[m.volume];
@@ -207,7 +208,7 @@ static int is_named(struct arena *a, const struct small_swarm *w, struct small_m
 		 !strcmp(host, source->node_id)));
 }
 
-/* Returns 1 if the task comes to run by at most that many named moves. Else *stuck gets a
+/* Returns 1 if at most `left` advised moves make the task run. Otherwise *stuck receives a
  * message. */
 /* NOLINTNEXTLINE(misc-no-recursion): `left` limits it */
 static int has_way_out(struct search *s, struct small_swarm w, struct arena *a, int left,
@@ -356,7 +357,8 @@ TEST(data_is_safe_during_an_import)
 	SEARCH(1, 2, RUN(SET_IMPORT, 0, 1));
 }
 
-/* The returning volume names both as its set then, and the other volume only itself. */
+/* The returning volume then lists both volumes as its set, and the other volume lists only
+ * itself. */
 TEST(leader_rests_when_a_service_stops_while_a_lost_volume_returns_to_a_drained_home)
 {
 	static const struct small_move moves[] = { ACT(SMALL_SCALE, 0, 0),

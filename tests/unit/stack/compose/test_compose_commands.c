@@ -1,4 +1,4 @@
-/* The order in which commands send their wishes, and what they refuse. */
+/* The order in which commands send the containers' desired states, and what the commands refuse. */
 #include <string.h>
 
 #include "applets/stack/compose/compose.h"

@@ -19,7 +19,7 @@
 #define LINE  "2026-01-01T00:00:00Z com.docker.swarm.service.id=web,com.docker.swarm.task.id=t hi\n"
 
 static struct cli_fake fake;
-static int is_failing, has_steps; /* of the docker that runs; it cannot make an SBOM */
+static int is_failing, has_steps; /* of the fake docker program, which cannot make an SBOM */
 
 static int look_at_case_path(struct arena *a, const char *path, int follows, struct tar_entry *out,
 			     struct errmsg *msg)

@@ -1,4 +1,4 @@
-/* What `up` stores of a service's needs, and prints about a project's home. */
+/* What `up` stores of a service's host-dependent settings, and prints about a project's home. */
 #include <string.h>
 
 #include "applets/stack/compose/data/binds.h"
@@ -65,7 +65,7 @@ static struct objects list_ready_nodes(struct arena *a)
 	return objects_of(a, &node_table, nodes);
 }
 
-/* Loads the project "p" for the manager "n1". volumes: the swarm's. */
+/* Loads the project "p" for the manager "n1". `volumes` lists the swarm's volumes. */
 static void begin_deploying(struct deploying *d, const char *file, const char *volumes)
 {
 	static const struct compose_edge edge = { .look = look_at_full_paths,
@@ -92,7 +92,7 @@ static void begin_deploying(struct deploying *d, const char *file, const char *v
 	d->answers[3] = (struct fake_answer){ "GET /swarm/projects/", 404, .body = "{}" };
 	d->f.cli.command = &up;
 	*p = (struct project){ &d->f.cli, &edge, "p", .folder = "/shop" };
-	(void)stack_load(a, "p", &source, &p->stack, &d->msg); /* the message tells */
+	(void)stack_load(a, "p", &source, &p->stack, &d->msg); /* an error shows in d->msg */
 	CHECK_STR(d->msg.text, "");
 	p->count = p->stack.details.count;
 	p->declared = arena_array(a, p->count + 1, sizeof(*p->declared));
@@ -147,7 +147,7 @@ static const char *tie_of_first(const struct deploying *d)
 #define SUBNET		     "networks: {n: {ipam: {config: [{subnet: 10.7.0.0/24}]}}}"
 #define OF_HOST		     "network\t\tnetwork_mode: host"
 
-/* The label of the service "a"; NULL: it needs nothing. */
+/* Each file with the label that its service "a" gets, or NULL if no setting depends on the host. */
 static const struct {
 	const char *file, *label;
 } shapes[] = {
@@ -393,8 +393,8 @@ TEST(replicas_stay_with_a_volume_that_they_only_read)
 
 TEST(a_new_folder_begins_beside_the_data_that_it_belongs_to)
 {
-	/* The file, the swarm's volumes, and where the folder begins ("": a constraint ties it),
-	 * and the managers' answer if they name another home than n1. */
+	/* Each row: the file; the swarm's volumes; the node on which the folder begins, or "" if a
+	 * constraint decides that; and the managers' answer if they name another home than n1. */
 	static const char *const cases[][4] = {
 		{ BIND("/media/tv:/tv"), ON_N2("/media", ""), "n2" },
 		{ BIND("/media:/m:ro"), ON_N2("/media/tv", ""), "n2" },

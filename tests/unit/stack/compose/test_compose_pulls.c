@@ -11,7 +11,8 @@
 #define FLUSH  "POST " IMAGE_FLUSH_PATH " "
 #define PULL   "POST /images/create "
 
-/* image: the engine's description of web:2, or NULL. changes: the requests but GET. */
+/* `image` is the engine's description of web:2, or NULL. `changes` lists the expected requests
+ * other than GET. */
 static void check_pull_case(const char *image, const char *torn, int pull_status,
 			    const char *changes)
 {

@@ -1,4 +1,5 @@
-/* Which reservations keep `up` from taking a project over from Compose. Two nodes have 10 bytes. */
+/* Which reservations keep `up` from taking a project over from Compose. Each of two nodes has 10
+ * bytes of memory. */
 #include <string.h>
 
 #include "applets/stack/compose/up/one_host.h"

@@ -1,4 +1,4 @@
-/* Shared networks where the simulator has none: in a manager's engine, and in a backup. */
+/* Shared networks in places that the simulator does not cover: a manager's engine, and a backup. */
 #include <assert.h>
 #include <string.h>
 
@@ -64,7 +64,8 @@ TEST(projects_share_a_network_of_the_engine_by_the_same_rules)
 	cli_fake_done(&fake);
 }
 
-/* Restores shop, which had created the network. Returns 1 if it joins it, 0, or an error. */
+/* Restores the project shop, which had created the network. Returns 1 if shop joins the network, 0
+ * if not, or an error. */
 static int returns_as_joined(const char *networks)
 {
 	struct fake_answer answers[] = {

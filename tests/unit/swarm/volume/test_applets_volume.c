@@ -54,7 +54,8 @@ static void run_fake(const struct command *commands, const char *words,
 	cli_fake_run(&f, commands, words);
 }
 
-/* err: a part of stderr; "": it is empty. */
+/* Checks the command's status and output. `err` is a part of stderr, or "" if stderr must be
+ * empty. */
 static void expect_end(int status, const char *out, const char *err)
 {
 	if (!*err || !strstr(buf_str(&f.err), err))

@@ -31,7 +31,7 @@ static void begin_rounds(uint32_t own, uint32_t nodes)
 	buf_done(&text);
 }
 
-/* more: members of the record, each with a comma in front. */
+/* Publishes a port. `more` has members of the record, each with a comma in front. */
 static void publish_tried_port(unsigned port, const char *more)
 {
 	char text[1024];
@@ -287,7 +287,8 @@ TEST(a_node_that_is_silent_in_the_tunnel_is_named_instead_of_its_ports)
 	",\"networks\":[{\"id\":\"IN\",\"name\":\"ingress\",\"subnet\":\"10.0.0.0/24\"," \
 	"\"gateway\":\"10.0.0.1\",\"ingress\":true,\"switched\":true,\"services\":[]}]"
 
-/* Ingress was made for the tunnel, and has left it. Another network may still use the tunnel. */
+/* The ingress network was created for the tunnel, and no longer uses it. Another network may still
+ * use the tunnel. */
 TEST(a_silent_path_is_named_whatever_its_networks_were_made_for)
 {
 	for (int is_encrypted = 0; is_encrypted <= 1; is_encrypted++) {
@@ -407,11 +408,11 @@ TEST(a_lasting_fault_is_tried_rarely_and_stays_a_problem_meanwhile)
 	end_rounds();
 }
 
-static uint16_t answered_port; /* the asker's, in the peer's last answer */
+static uint16_t answered_port; /* the client's port in the peer's last answer */
 static unsigned own_questions;
 
-/* Plays conntrack on a busy host, where each answer comes before the next question is sent. The
- * peer's task is dead, so that each round repeats the peer's visit before this node's. */
+/* Imitates conntrack on a busy host, where each answer arrives before the next query is sent. The
+ * peer's task is dead, so each round repeats the peer's probe before this node's. */
 static enum probe_outcome answer_as_busy_host(const struct connectivity_probe *t)
 {
 	if (t->kind != PROBE_NAME)

@@ -41,7 +41,7 @@ static void begin_family_test(const char *own, const char *nodes)
 	list_family_nodes(own, nodes, "\"open_ipv6\":true,");
 }
 
-/* family: whose settings the kernel lists for the interface. */
+/* Reports a link. The kernel lists the interface's settings for `family`. */
 static void report_family_link(int index, const char *name, unsigned family)
 {
 	const struct ifinfomsg info = { .ifi_index = index };

@@ -37,7 +37,8 @@ static void begin_named_task(void)
 	map_set(&named_plane.named_tasks, SLICE("T"), named);
 }
 
-/* prefix: the first three words of an IPv6 address, or "". state: as the kernel prints it. */
+/* Adds a line to the socket table. `prefix` is the first three words of an IPv6 address, or "".
+ * `state` is as the kernel prints it. */
 static void add_table_socket(const char *prefix, uint32_t address, unsigned port, const char *state)
 {
 	const size_t at = strlen(socket_table);

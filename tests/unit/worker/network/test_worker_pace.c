@@ -1,4 +1,4 @@
-/* When a node asks its peers' gateways, and when it takes one for silent. */
+/* When a node probes its peers' gateways, and when it considers a gateway silent. */
 #include "applets/worker/network/pace.h"
 #include "unit.h"
 

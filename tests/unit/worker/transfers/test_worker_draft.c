@@ -1,4 +1,5 @@
-/* A move's target reports its draft as ready, and the leader then stops the tasks. */
+/* A move's target reports its preliminary copy (the draft) as ready, and the leader then stops the
+ * tasks. */
 #include "unit.h"
 #include "worker_rig.h"
 

@@ -22,19 +22,19 @@ struct rig {
 	uint64_t now_ms, timer_ms, session, events_call;
 	struct event queue[RIG_MAX]; /* the engine's answers */
 	int queued;
-	/* the engine: a container is named like its task, by one digit */
+	/* The engine's state. A container is named like its task, by one digit. */
 	const char *version, *unused, *other_unused;
 	const char *states[10];
-	const char *containers; /* their list; NULL: it is empty */
+	const char *containers; /* the list of containers, or NULL for an empty list */
 	int is_down;
 	struct buf calls;
-	/* the driver: */
+	/* The driver's state. */
 	struct rig_job jobs[RIG_MAX];
 	int job_count;
 	uint64_t cancelled_job;
 	int status;
 	const char *answer;
-	/* the leader: */
+	/* The leader's state. */
 	struct task tasks[10];
 	struct transfer_message transfers[RIG_MAX];
 	uint32_t task_count, transfer_count;
@@ -43,9 +43,9 @@ struct rig {
 	int pieces, gave_up;
 	uint64_t asks_images; /* the last such question */
 	const char *copy_err;
-	int drafts; /* reported as ready */
-	struct restic_report backup; /* the last one */
-	struct session_output output; /* the last one */
+	int drafts; /* the number of drafts reported as ready */
+	struct restic_report backup; /* the last backup report */
+	struct session_output output; /* the last output */
 };
 
 const char *rig_quote(struct rig *r, const char *text);
@@ -59,12 +59,13 @@ struct rig *rig_new(void);
 void rig_free(struct rig *r);
 /* Returns the newest job of that action that has not ended, or NULL. */
 struct rig_job *rig_open_job(struct rig *r, int action, int measures);
-/* Returns 0 if there is no job. text: the items of a list, or why it has failed. */
+/* Ends the job, or returns 0 if there is no job. `text` is the items of a list, or the reason for a
+ * failure. */
 [[nodiscard]] int rig_end_job(struct rig *r, struct rig_job *job, int err, const char *text);
 [[nodiscard]] int rig_end_list(struct rig *r, const char *items);
 [[nodiscard]] int rig_end_transfer(struct rig *r, int action, int err);
 struct task *rig_add_task(struct rig *r, const char *service, const char *volume);
-/* task_id: NULL for a transfer of the volume itself. */
+/* Adds a transfer. `task_id` is NULL for a transfer of the volume itself. */
 struct transfer_message *rig_add_transfer(struct rig *r, int action, const char *task_id,
 					  const char *volume);
 void rig_tell_volume_event(struct rig *r, const char *name);

@@ -18,7 +18,8 @@ static const char *read_secret_text(struct arena *a, const char *destination, co
 
 	buf_init(&encoded, JSON_TEXT_MAX);
 	base64_encode(slice_of(text), &encoded);
-	(void)restic_read_credentials(a, destination, buf_str(&encoded), c, &why); /* in why */
+	/* an error shows in `why` */
+	(void)restic_read_credentials(a, destination, buf_str(&encoded), c, &why);
 	buf_done(&encoded);
 	return arena_str(a, slice_of(why.text));
 }

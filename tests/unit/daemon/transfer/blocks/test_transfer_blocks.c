@@ -1,4 +1,5 @@
-/* A folder of copies: packs, generations, and what a failure leaves. Each job is a process. */
+/* A folder of copies: packs, generations, and what a failure leaves behind. Each job runs as a
+ * process. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -86,7 +87,7 @@ static int run_on_blocks(void (*job)(void), int first, int end)
 	int status = -1;
 	int fd;
 
-	if (pid != 0) /* the tests' random bytes repeat in each child, and name the packs */
+	if (pid != 0) /* else each child would draw the same random bytes, which name the packs */
 		entropy_fill(drawn, sizeof(drawn));
 	if (pid != 0)
 		return waitpid(pid, &status, 0) > 0 && WIFEXITED(status) ? -WEXITSTATUS(status) : 1;
@@ -109,7 +110,7 @@ static void remove_block_folder(void)
 	scratch_remove(folder);
 }
 
-/* The clock stands still, because time would end a pack. */
+/* Also stops the clock, because a pack is closed after some time. */
 static void make_block_folder(void)
 {
 	order = (struct transfer){ .action = TRANSFER_SEND, .slot = "slot", .generation = 7 };
@@ -119,7 +120,8 @@ static void make_block_folder(void)
 	unit_after_test(remove_block_folder);
 }
 
-/* Returns the number of files with this ending. path: gets one of them, unless it is NULL. */
+/* Returns the number of files with this ending. Unless `path` is NULL, it receives one of their
+ * paths. */
 static int count_by_ending(const char *ending, char path[2 * SCRATCH_PATH])
 {
 	DIR *names = opendir(folder);
@@ -214,7 +216,7 @@ TEST(a_manifest_has_its_golden_bytes)
 	CHECK_INT(run_on_blocks(job_reads_manifest, 0, MANY), 0);
 }
 
-/* As a capture does for files that have not changed. */
+/* Keeps blocks of the last copy, as a capture does for files that have not changed. */
 static void job_keeps_old_blocks(void)
 {
 	struct buf out;

@@ -1,7 +1,9 @@
-/* A copy is the volume at the moment of the last freeze, however a file was written. The hooks of
- * capture.h make the writes at exact moments, and describe the folder itself for the comparison.
+/* A copy must equal the volume at the moment of the last freeze, however a file was written. The
+ * hooks of capture.h make the writes at exact moments, and describe the folder itself for the
+ * comparison.
  *
- * Each case is a process, like a job. They run together, as each waits until its files settle. */
+ * Each case is a process, like a job. The cases run in parallel, because each waits until its files
+ * settle. */
 #include <fcntl.h>
 #include <ftw.h>
 #include <linux/aio_abi.h>
@@ -35,8 +37,8 @@ enum { PAGE = 4096, FILE_BYTES = 2 * PAGE, EXCHANGE = 2, CROWD = 150, CASES_MAX 
 
 enum moment {
 	BETWEEN_JOBS,
-	BEFORE_FREEZE, /* and the short freeze does not expect it */
-	EXPECTED, /* before a freeze that does */
+	BEFORE_FREEZE, /* before a short freeze that does not expect the write */
+	EXPECTED, /* before a freeze that expects the write */
 	AFTER_THAW,
 };
 
@@ -50,7 +52,7 @@ static struct {
 	const struct way *way;
 	enum moment moment;
 	int fd; /* IDLE, open since before the first copy */
-	char *mapped; /* likewise, and its first page was dirty */
+	char *mapped; /* IDLE, mapped with a dirty first page since before the first copy */
 	int freezes;
 	const char *frozen; /* the folder at the last freeze */
 	struct strings lines;
@@ -98,7 +100,8 @@ static void by_truncation(void)
 
 static void by_punched_hole(void)
 {
-	(void)fallocate(now.fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, PAGE); /* optional */
+	/* may be unsupported */
+	(void)fallocate(now.fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, PAGE);
 }
 
 static void by_dirty_page(void)
@@ -315,8 +318,8 @@ static int is_on_tmpfs(const char *path)
 	return statfs(path, &disk) == 0 && disk.f_type == TMPFS_MAGIC;
 }
 
-/* For s390x, fstat of qemu-user 7.2 drops the nanoseconds that its fstatat has. No stamp matches
- * there, so copies need more freezes; they must still be right. */
+/* For s390x, the fstat of qemu-user 7.2 drops the nanoseconds that its fstatat reports. No file
+ * stamp matches there, so copies need more freezes. They must still be correct. */
 static int has_exact_stamps(void)
 {
 	int folder = open(".", O_PATH);
@@ -463,7 +466,7 @@ static void copy_amid_surprises(void)
 		REQUIRE(now.freezes == (is_on_tmpfs(".") ? 1 : 3));
 }
 
-/* So many files share one sync of their file system. */
+/* With this many mapped files, the capture syncs their file system once for all of them. */
 static void copy_many_mappings(void)
 {
 	char *pages[CROWD];
@@ -585,7 +588,7 @@ static bool try_random_change(void)
 	case 0:
 	case 1:
 	case 2:
-		page[0]++; /* it was dirty when the last capture began */
+		page[0]++; /* this page was dirty when the last capture began */
 		return true;
 	case 3:
 		page[PAGE]++;
@@ -617,7 +620,8 @@ static bool try_random_change(void)
 	}
 }
 
-/* As the daemons: only a round that finds a change makes a copy. Returns true if it found none. */
+/* Runs a round as the daemons do: it makes a copy only if it finds a change. Returns true if it
+ * found no change. */
 static bool run_round(void)
 {
 	const bool is_idle = unchanged_since(&tested.job, (const char *[]){ "./v" }, idle.manifest);
@@ -633,7 +637,7 @@ static bool run_round(void)
 static void make_mapped_files(void)
 {
 	REQUIRE(mkdir("v/m", 0755) == 0 && mkdir("v/m/n", 0755) == 0);
-	REQUIRE(mknod("v/m/socket", S_IFSOCK | 0600, 0) == 0); /* no copy has it */
+	REQUIRE(mknod("v/m/socket", S_IFSOCK | 0600, 0) == 0); /* copies omit sockets */
 	for (int i = 0; i < NAMES; i++) {
 		const int fd =
 			open(arena_printf(&tested.job.arena, "v/m/%d", i), O_RDWR | O_CREAT, 0644);

@@ -1,4 +1,4 @@
-/* What the target of a move makes of offers. */
+/* How the target of a move handles offers. */
 #include <sys/stat.h>
 #include "applets/daemon/transfer/copies/move_offer.h"
 #include "base/err.h"

@@ -1,5 +1,5 @@
-/* What the jobs make of a container's mount on its bind, and of a path that is missing.
- * Each case is a process with mounts of its own, so only root runs it. */
+/* How the jobs handle a container's mount on its bind, and a missing path. Each case is a process
+ * with its own mounts, so it runs only for root. */
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
@@ -26,7 +26,7 @@
 
 #define REQUIRE(expr) ((expr) ? (void)0 : job_fail(ERR_INVALID, "line %d: " #expr, __LINE__))
 
-enum { SETTLED_MS = 3100 }; /* after which a replacement counts as finished */
+enum { SETTLED_MS = 3100 }; /* the time after which a replacement is considered finished */
 
 static struct job_run tested; /* in the process of a job */
 static struct transfer order = { .action = TRANSFER_SEND, .generation = 7 };
@@ -53,7 +53,8 @@ static int run_mount_case(void (*run)(void))
 		tested.job = (struct job){ .order.what = &order, .frozen_link = "frozen" };
 		job_run_init(&tested);
 		tested.job.folder = arena_printf(&tested.job.arena, "%s/copies", folder);
-		/* A path below /tmp counts as emptied by each boot. */
+		/* Work in /mnt, because the jobs assume that each boot empties a path below
+		 * /tmp. */
 		REQUIRE(mount(folder, "/mnt", "", MS_BIND, NULL) == 0);
 		REQUIRE(chdir("/mnt") == 0 && mkdir("v", 0755) == 0);
 		bound = file_resolve(&tested.job.arena, "v");
@@ -175,10 +176,10 @@ TEST(a_copy_omits_a_containers_mount_and_keeps_what_that_hides)
 	CHECK_INT(run_mount_case(copy_around_mounts), 0);
 }
 
-/* Stands for an engine with these containers, for one request. */
+/* Starts a mock engine that answers one request with these containers. */
 static void start_listing_engine(const char *containers)
 {
-	(void)unlink("/mnt/engine"); /* of an earlier call */
+	(void)unlink("/mnt/engine"); /* the socket of an earlier call */
 	const int listener = sock_listen_unix("/mnt/engine", 0600, NULL);
 	char request[4096];
 
@@ -195,7 +196,8 @@ static void start_listing_engine(const char *containers)
 	_exit(0);
 }
 
-/* Returns whether a task with that bind has data in the only mount. labels: members of JSON. */
+/* Returns whether a task with that bind has data in the only mount. `labels` has the members of a
+ * JSON object. */
 static int has_data_with(const char *source, const char *is_writable, const char *labels)
 {
 	const struct list all = container_mounts_list(&tested.job);
@@ -278,7 +280,8 @@ static void lose_tied_disk(void)
 	REQUIRE(mkdir("v/log", 0755) == 0);
 	scratch_write("v/log/lines", "1", 1);
 	REQUIRE(folders_find_files(&tested.volumes, tie) == TIE_FILLED && umount("v") == 0);
-	close(STDOUT_FILENO); /* a job's error has no line end, and would spoil the tests' sum */
+	/* a job's error has no line end, and would garble the tests' summary */
+	close(STDOUT_FILENO);
 	folders_require_path(&tested.volumes, tie);
 }
 

@@ -1,4 +1,4 @@
-/* A folder that counts as unchanged may be deleted. */
+/* A folder that is considered unchanged may be deleted, so any doubt must count as a change. */
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>

@@ -1,5 +1,5 @@
-/* A folder follows its volume from manifest to manifest, also if jobs are killed. Each case is a
- * process in a folder that has the volume "v", its blocks, and the result. */
+/* A mirror folder follows its volume from manifest to manifest, even if jobs are killed. Each case
+ * is a process in a folder that has the volume "v", its blocks, and the result. */
 #include <fcntl.h>
 #include <ftw.h>
 #include <signal.h>
@@ -129,7 +129,8 @@ static struct slice capture_after(struct slice old)
 			  capture_with(&tested.capture, old, &(struct capture_pause){ 0 }));
 }
 
-/* Returns the job's error code. In memory, the many syncs cost nothing. */
+/* Runs the case in a process, and returns the job's error code. Its folder is in memory, where the
+ * many syncs cost nothing. */
 static int run_tree_case(void (*run)(struct slice none))
 {
 	static struct job_volume volume = { .root = "./v" };
@@ -178,7 +179,7 @@ TEST(a_tree_follows_random_changes)
 	}
 }
 
-/* The marks in the tree would go if it were written again. */
+/* The marker bytes in the tree would be lost if the restore rewrote unchanged blocks. */
 static void change_one_block(struct slice none)
 {
 	char byte = 0;
@@ -202,7 +203,8 @@ TEST(only_changed_blocks_are_written)
 	CHECK_INT(run_tree_case(change_one_block), 0);
 }
 
-/* Returns 0 if the job has ended before so many system calls. */
+/* Restores the manifest, and kills the job after `calls` system calls. Returns 0 if the job has
+ * finished before that. */
 static int restore_until_killed(struct slice manifest, int calls)
 {
 	pid_t pid = fork();
@@ -259,7 +261,7 @@ TEST(a_move_that_is_killed_at_any_call_leaves_the_old_or_the_new_content)
 	CHECK_INT(run_tree_case(kill_at_each_call), 0);
 }
 
-/* The manifest of 160 GB, which 0.3 has refused, is a mapped file. */
+/* A file of 160 GB needs a manifest so large that it is kept in a mapped file. 0.3 refused it. */
 static void copy_huge_hole(struct slice none)
 {
 	const uint64_t size = UINT64_C(160) << 30;

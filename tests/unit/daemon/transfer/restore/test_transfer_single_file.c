@@ -68,7 +68,7 @@ static struct slice capture_both(struct slice old)
 			  capture_with(&tested.capture, old, &(struct capture_pause){ 0 }));
 }
 
-/* Leaves a host that has the copy, but neither the file nor its record. */
+/* Turns the host into a target: it has the copy, but neither the file nor its record. */
 static void become_target(void)
 {
 	order = (struct transfer){ TRANSFER_RESTORE, .slot = "slot", .volumes = { names, 1 },
@@ -103,7 +103,8 @@ static _Noreturn void play_case(const char *folder, void (*run)(void))
 	_exit(0);
 }
 
-/* Returns the job's error code. In memory, the many syncs cost nothing. */
+/* Runs the case in a process, and returns the job's error code. Its folder is in memory, where the
+ * many syncs cost nothing. */
 static int run_file_case(void (*run)(void))
 {
 	char folder[SCRATCH_PATH] = "/dev/shm/swarmbox-file-XXXXXX";
@@ -117,7 +118,7 @@ static int run_file_case(void (*run)(void))
 		play_case(folder, run);
 	(void)waitpid(pid, &status, 0);
 	if (status != 0)
-		(void)putchar('\n'); /* a job's reason has no line's end */
+		(void)putchar('\n'); /* a job's error has no line end */
 	scratch_remove(folder);
 	return WIFEXITED(status) ? -WEXITSTATUS(status) : 1;
 }
@@ -139,7 +140,8 @@ static void unpack_copy(const char *place)
 	single_file_replace(&tested.volumes, place, &e);
 }
 
-/* Asks as a peer does, which only notes an obstacle. */
+/* Checks the path as the node that holds the copy does: that node only records an obstacle, and
+ * does not fail. */
 static int has_obstacle(void)
 {
 	tested.volumes.obstacle = NULL;
@@ -268,7 +270,8 @@ TEST(what_tasks_have_left_is_no_obstacle_but_an_edit_after_the_last_copy_is)
 	CHECK_INT(run_file_case(return_to_former_home), 0);
 }
 
-/* Returns 0 if the job has ended before so many system calls. */
+/* Unpacks the copy, and kills the job after `calls` system calls. Returns 0 if the job has finished
+ * before that. */
 static int unpack_until_killed(const char *place, int calls)
 {
 	const pid_t pid = fork();

@@ -79,7 +79,8 @@ static int swap_back_after_write(const char *place)
 	return swap_back(place) || access("/data/later", F_OK) < 0;
 }
 
-/* New content counts only with its mark, and with the old content beside it. */
+/* Returns HAS_OLD, HAS_NEW or HAS_MIX. New content is valid only with its generation mark, and with
+ * the old content beside it. */
 static int judge_folder(const char *place)
 {
 	if (settle_swap(place))
@@ -107,7 +108,7 @@ static _Noreturn void be_job(const char *root, int (*step)(const char *place), b
 	tested.job = (struct job){ .order.what = &x, .folder = "/state/copies" };
 	job_run_init(&tested);
 	umask(0);
-	if (geteuid() != 0) /* that gives the right to chroot */
+	if (geteuid() != 0) /* a user namespace gives the right to chroot */
 		job_check(unshare(CLONE_NEWUSER), "unshare");
 	job_check(chroot(root) | chdir("/"), root);
 	if (access(name, F_OK) < 0)
@@ -120,7 +121,8 @@ static _Noreturn void be_job(const char *root, int (*step)(const char *place), b
 	_exit(step(place));
 }
 
-/* Returns the step's result, or KILLED if it has begun more than so many system calls. */
+/* Runs the step in a job and returns its result, or KILLED if it has begun more than `calls` system
+ * calls. */
 static int run_step(const char *root, int (*step)(const char *place), int calls)
 {
 	const pid_t job = fork();
@@ -148,7 +150,7 @@ TEST(a_swap_that_is_killed_at_any_system_call_leaves_the_old_or_the_new_content)
 		scratch_make(root);
 		CHECK_INT(run_step(root, prepare_swap, NEVER), 0);
 		result = run_step(root, swap_contents, calls);
-		/* The next job is killed, too, somewhere on its way back. */
+		/* The next job is killed too, somewhere while it undoes the swap. */
 		CHECK(run_step(root, settle_swap, calls * 7 % 150) <= 0);
 		const int outcome = run_step(root, judge_folder, NEVER);
 

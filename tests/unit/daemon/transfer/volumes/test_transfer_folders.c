@@ -1,4 +1,4 @@
-/* What the jobs make of a user's folder. Each case is a process in an empty folder. */
+/* How the jobs handle a user's folder. Each case is a process in an empty folder. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,7 +20,8 @@
 static struct job_run tested; /* in the process of a job */
 static struct transfer order = { .action = TRANSFER_REMOVE, .generation = 7 };
 
-/* Returns the job's error code. run: gets a link to the folder "v". */
+/* Runs the case in a process, and returns the job's error code. `run` receives a link to the folder
+ * "v". */
 static int run_folder_case(void (*run)(const char *place))
 {
 	char folder[SCRATCH_PATH];

@@ -18,8 +18,8 @@
 static const char *usual_certificate;
 static const char *dynamic_file; /* for the next conversion only */
 
-/* Returns the routes, the notes and the refusal, with ';' between lines. labels: one in each line;
- * a leading '+' puts it on the container. */
+/* Returns the routes, the notes and the refusal, with ';' between lines. `labels` has one label in
+ * each line; a leading '+' makes a container label. */
 static const char *convert_labels(const char *labels)
 {
 	static char result[1 << 16];
@@ -39,7 +39,7 @@ static const char *convert_labels(const char *labels)
 		*to = labels_with(&a, to, arena_str(&a, slice_skip(key, *key.data == '+')),
 				  arena_str(&a, value));
 	}
-	if (dynamic_file) /* an error is in the fault */
+	if (dynamic_file) /* an error goes to shared.fault */
 		(void)traefik_file_share(&a, "f", slice_of(dynamic_file), &shared, &all,
 					 &shared.fault);
 	dynamic_file = NULL;
@@ -58,7 +58,8 @@ static const char *convert_labels(const char *labels)
 	return result;
 }
 
-/* Each returns `part` if the result has it, and else the result, which a failed check prints. */
+/* These functions return `part` if the result contains it. Otherwise they return the whole result,
+ * which the failed check then prints. */
 static const char *served_with(const char *labels, const char *part)
 {
 	const char *result = convert_labels(labels);

@@ -1,5 +1,5 @@
-/* Which stack gets a host's requests, and which service a port: what deploys and health say, and
- * what lb makes of the records. */
+/* Which stack receives a host's requests, and which service a port: what deploys and `health`
+ * report, and how lb reads the records. */
 #include "api_fake.h"
 #include "applets/lb/routing/auth_servers.h"
 #include "applets/lb/routing/lb.h"
@@ -76,7 +76,8 @@ static void check_acceptance(void)
 	CHECK_STR(fake.status < 300 ? "" : fake.body, "");
 }
 
-/* The name's start is its stack. Every other request is a batch. Returns the answer. */
+/* Deploys a service, whose stack is the start of its name. Every other request is a batch. Returns
+ * the answer. */
 static const char *deploy_with_ports(const char *name, const char *labels, const char *image,
 				     const char *ports)
 {
@@ -145,7 +146,7 @@ static const struct lb_pool *find_claimed_pool(const char *host, const char *pat
 	return router_find(&lb.router, &q);
 }
 
-/* Returns the services that get a request, with blanks. */
+/* Returns the services that receive a request, separated by blanks. */
 static const char *list_takers(const char *host, const char *path)
 {
 	const struct lb_pool *p = find_claimed_pool(host, path);
@@ -224,7 +225,7 @@ TEST(a_route_without_a_host_owns_its_port)
 	CHECK_INT((int)lb.router.members.count, 3);
 }
 
-/* The model: a deploy gets a host unless a service of another stack has it. */
+/* The model: a deploy gets a host name unless a service of another stack has that name. */
 TEST(a_host_changes_its_stack_only_by_a_deploy_while_it_is_free)
 {
 	enum { SERVICES = 4, HOSTS = 2 };

@@ -18,8 +18,8 @@
 static struct {
 	struct api_fake api;
 	struct lb lb;
-	const char *record; /* of the service web */
-	const char *keyring; /* of a worker without the keys */
+	const char *record; /* the netmap record of the service web */
+	const char *keyring; /* the keyring of a worker without the keys */
 } told;
 
 #define TEXT(...) arena_printf(&told.api.arena, __VA_ARGS__)
@@ -131,7 +131,7 @@ TEST(only_an_operators_lasting_stop_ends_the_holding)
 	}
 }
 
-/* run: "crashed" or "stopped by hand". */
+/* Stores a replica's task. `run` is "crashed" or "stopped by hand". */
 static void put_told_replica(int slot, const char *run)
 {
 	struct arena *a = &told.api.arena;

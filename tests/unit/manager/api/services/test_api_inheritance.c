@@ -1,6 +1,6 @@
-/* No route lets a request pass that the route before it has restricted, whichever service or stack
- * has either of them. Each test goes through the product's table of restrictions, deploys by the
- * API, and asks lb's router which settings apply to a request. */
+/* A route that takes over another route's requests must keep that route's restrictions, whichever
+ * services or stacks own the two routes. Each test goes through the product's table of
+ * restrictions, deploys through the API, and asks lb's router which settings apply to a request. */
 #include "api_fake.h"
 #include "applets/lb/routing/lb.h"
 #include "applets/lib/routes/restrictions.h"
@@ -212,7 +212,7 @@ static const char *write_restriction(const struct restriction *r)
 	return TEXT("%s=%s;", r->settings[0].name, r->example);
 }
 
-/* Who has the more specific route. */
+/* The services that own the more specific route, one in each run. */
 static const char *const takers[] = { OWNER, "shop_api", "other_api", "plain" };
 
 /* Deploys a site and a further route, in either order. */
@@ -531,7 +531,7 @@ TEST(a_swarm_of_level_7_deploys_nothing_that_0_8_would_leave_open)
 	CHECK(strstr(refuse_heir(OWNER, EMPTY), "is empty"));
 	deploy_heir("shop_api", API "api.allow=::1");
 	CHECK(!find_heirs_service("shop_api")->inherits_guards);
-	/* What runs already can be deployed again. */
+	/* A service that already runs can be deployed again. */
 	store_as_0_8(OWNER, "swarmbox.http.basic-auth", "users");
 	deploy_heir("shop_api", API "api.allow=::2");
 	deploy_heir("plain", "port=8;host=b.test;allow=::1;x.port=8;x.host=b.test;x.path=/x");

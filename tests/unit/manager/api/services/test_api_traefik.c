@@ -1,5 +1,5 @@
-/* Routes from Traefik's labels in a swarm: the mark of a deploy, its warnings, and what the nodes
- * get when another service or the swarm's setting changes. */
+/* Routes from Traefik's labels in a swarm: the flags that a deploy sets, its warnings, and what the
+ * nodes receive when another service or the swarm's setting changes. */
 #include "api_fake.h"
 #include "applets/manager/migrate/steps.h"
 #include "applets/lib/routes/traefik/acme.h"
@@ -349,7 +349,7 @@ TEST(an_upgraded_swarm_follows_only_if_lb_has_served_routers_and_no_traefik_exis
 		{ FOLLOW, ROUTER(""), PROXY_WITH(LOOPBACK), false, "follow" },
 		{ FOLLOW, ROUTER(""), OTHER("'traefik'", ""), false, "follow" },
 		{ FOLLOW, ROUTER(""), PROXY_WITH(PORT_80), false,
-		  "ignore" }, /* 0.7 has led again */
+		  "ignore" }, /* a 0.7 manager has led again */
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
@@ -508,7 +508,8 @@ TEST(no_traefik_route_is_served_while_a_named_config_is_missing)
 	end_routing_swarm();
 }
 
-/* A service in the network of that name, with an alias there. stack: "" for none. */
+/* Deploys a service in the network of that name, with an alias there. `stack` is "" for a service
+ * outside stacks. */
 static void deploy_in_network(const char *name, const char *stack, const char *network,
 			      const char *alias, const char *labels)
 {

@@ -17,7 +17,8 @@ static void end_archive_test(void)
 	api_fake_done(&f);
 }
 
-/* node4 is not connected. holders NULL: the swarm does not know the volume. */
+/* Starts a test in which node4 is not connected. If `holders` is NULL, the swarm has no record of
+ * the volume. */
 static void begin_with_holders(const char *holders, const char *more)
 {
 	volume_fake_init(&f);

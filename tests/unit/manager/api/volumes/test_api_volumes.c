@@ -43,7 +43,7 @@ static const struct volume *the_data(void)
 	return state_volume(&f.state, "data");
 }
 
-/* Returns "home left": the holders' standings. */
+/* Returns the standing of each host that has the volume's data, such as "home left". */
 static const char *standings_of_data(void)
 {
 	const char *text = "";
