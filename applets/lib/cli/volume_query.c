@@ -1,5 +1,6 @@
 /* Implements volume_query.h. */
 #include "applets/lib/cli/volume_query.h"
+#include <string.h>
 #include "applets/lib/cli/objects.h"
 #include "applets/lib/cli/volume_ref.h"
 #include "applets/lib/cli/waiting.h"
@@ -101,4 +102,35 @@ int volume_query_measure(struct cli *cli, const char *path, uint64_t limit_ms, s
 	const int result = waiting_run(&loop, msg ? msg : &(struct errmsg){ "" });
 
 	return result < 0 ? result : 0;
+}
+
+struct deletion {
+	struct cli *cli;
+	const char *name, *node_id, *path;
+};
+
+static int look_at_deletion(void *context, struct arena *a, struct errmsg *msg)
+{
+	const struct deletion *d = context;
+	struct volume_answer v;
+	const int err = volume_query_named(d->cli, a, d->name, &v, msg);
+
+	if (err < 0)
+		return err;
+	OBJECTS_EACH(old_data_answer, old, &v.old_data) {
+		const bool is_deleted = d->path ? strcmp(old->path, d->path) == 0 : *old->path != 0;
+
+		if (is_deleted && strcmp(old->node_id, d->node_id) == 0)
+			return 0;
+	}
+	return 1;
+}
+
+void volume_query_await_deletion(struct cli *cli, const char *name, const char *node_id,
+				 const char *path, uint64_t limit_ms)
+{
+	struct deletion deletion = { cli, name, node_id, path };
+	const struct waiting_loop loop = { cli, look_at_deletion, &deletion, .limit_ms = limit_ms };
+
+	(void)waiting_run(&loop, &(struct errmsg){ "" }); /* see the header */
 }

@@ -405,9 +405,10 @@ static int collect_output(void *context, struct slice bytes, struct errmsg *msg)
 }
 
 /* with_folder: also deletes the folder that was left behind. Returns an exit status. */
-static int discard_on_host(struct cli *cli, const char *path, const struct holder_answer *h,
+static int discard_on_host(struct cli *cli, const char *name, const struct holder_answer *h,
 			   int with_folder)
 {
+	const char *path = volume_ref_path(cli, cli->arena, name);
 	struct errmsg msg = { "" };
 	struct buf deleted;
 	struct volume_tar_exchange x = {
@@ -429,7 +430,10 @@ static int discard_on_host(struct cli *cli, const char *path, const struct holde
 		cli_printf(cli, CLI_ERR, "  %.*s\n", SLICE_ARGS(line));
 	}
 	buf_done(&deleted);
-	return err < 0 ? cli_failed(cli, &msg) : 0;
+	if (err < 0)
+		return cli_failed(cli, &msg);
+	volume_query_await_deletion(cli, name, h->node_id, nullptr, VOLUME_QUERY_MEASURE_MS);
+	return 0;
 }
 
 /* Unlike is_addressed, this does not match a host whose id merely begins with the given name. */
@@ -462,7 +466,7 @@ static int remove_former(struct cli *cli, const char *name)
 			continue;
 		hosts++;
 		if ((h->displaced.count || with_folder) &&
-		    discard_on_host(cli, path, h, with_folder) != 0)
+		    discard_on_host(cli, name, h, with_folder) != 0)
 			status = CLI_FAILED;
 		else if (with_folder) /* clears a warning, unless the node already has */
 			(void)cli_send(cli, "DELETE",

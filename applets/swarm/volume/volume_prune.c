@@ -190,34 +190,22 @@ static int discard_part(struct cli *cli, const struct part *x, struct errmsg *ms
 	return err;
 }
 
-struct removal {
-	struct cli *cli;
-	const struct part *part;
-};
-
-static int look_at_removal(void *context, struct arena *a, struct errmsg *msg)
-{
-	const struct removal *r = context;
-	struct volume_answer v;
-	const int err = volume_query_named(r->cli, a, r->part->volume, &v, msg);
-	const struct holder_answer *h =
-		err == 0 ? volume_answer_holder(&v, r->part->node_id) : NULL;
-
-	return !h || h->standing != HOLDER_DOOMED;
-}
-
-/* The data is gone, so it is no failure if the managers or the engine keep the empty volume. */
-static void remove_empty_volume(struct cli *cli, const struct part *x)
+/* Returns true if the managers now remove the volume. The data is gone, so it is no failure if they
+ * or the engine keep the empty volume. */
+static bool remove_empty_volume(struct cli *cli, const struct part *x)
 {
 	const char *path = cli_path(cli->arena, VOLUME_QUERY_ALL "/%s?node=%s&prune=1",
 				    volume_ref_of(cli, cli->arena, x->volume), x->node_id);
-	struct removal removal = { cli, x };
-	const struct waiting_loop loop = { cli, look_at_removal, &removal,
-					   .limit_ms = WAITING_STALL_MS };
-	struct errmsg ignored = { "" };
 
-	if (cli_send(cli, "DELETE", path, SLICE(""), &ignored) == 0)
-		(void)waiting_run(&loop, &ignored);
+	return cli_send(cli, "DELETE", path, SLICE(""), &(struct errmsg){ "" }) == 0;
+}
+
+static void finish_deletion(struct cli *cli, const struct part *x)
+{
+	const bool is_removing = !*x->path && remove_empty_volume(cli, x);
+
+	volume_query_await_deletion(cli, x->volume, x->node_id, x->path,
+				    is_removing ? WAITING_STALL_MS : VOLUME_QUERY_MEASURE_MS);
 }
 
 /* Returns the exit status. After Ctrl-C, nothing further is deleted. */
@@ -235,8 +223,8 @@ static int delete_parts(struct prune_run *p)
 			return cli_fail(cli, "interrupted");
 		const int err = discard_part(cli, x, &msg);
 
-		if (err == 0 && !*x->path)
-			remove_empty_volume(cli, x);
+		if (err == 0)
+			finish_deletion(cli, x);
 		x->outcome = err < 0 ? OUTCOME_FAILED : OUTCOME_DELETED;
 		if (err == 0)
 			continue;

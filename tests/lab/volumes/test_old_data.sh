@@ -50,7 +50,8 @@ check "  which a prune spares" eventually 10 has "in /.*before.*may have writes.
 check "  although the move's data beside it goes" eventually 10 is "h1 beside spared" old data
 check "  it is whole" is 3 eval 'x 1 sh -c "cat $(place 1 data).before-*/rows" | wc -l'
 check "  the emptied volume takes the data again" eval 'move data h1 && is 6 eval "x 1 cat $(place 1 data)/rows | wc -l"'
-check "  the named command deletes it" eval 'sb 1 volume rm data --node h1 --old-data && eventually 10 is "h2 own safe" old data'
+check "  the named command deletes it" eval 'sb 1 volume rm data --node h1 --old-data &&
+	not has "[.]before-" sb 1 volume inspect data && eventually 10 is "h2 own safe" old data'
 x 2 sh -c "echo work >>$(place 2 data)/rows"
 check "later writes are spared" eventually 10 has "data on h2.*has changed since its move" sb 1 volume prune -f
 check "  also by Docker's prune" eval 'engine_prune 2 && has work x 2 cat $(place 2 data)/rows'
