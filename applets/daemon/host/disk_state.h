@@ -1,6 +1,7 @@
 /* disk_state.h - finds out whether a disk takes writes, without writing to it. I/O.
  *
- * docs/reference/monitoring.md has the rules that users see.
+ * Inodes are nearly out at 3 % and fewer than 100,000. An unfit disk recovers with twice the space
+ * or inodes. docs/reference/monitoring.md has the rules that users see.
  */
 #ifndef SB_APPLETS_DAEMON_HOST_DISK_STATE_H
 #define SB_APPLETS_DAEMON_HOST_DISK_STATE_H

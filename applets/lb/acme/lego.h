@@ -3,7 +3,9 @@
  * lego keeps nothing between two runs. It gets the account that acme.h has registered, and prints
  * the chain and a new key.
  *
- * docs/reference/load-balancer.md says where and for how long it runs.
+ * It runs on the leader, in the host's network, for one name at a time and for at most 90 minutes.
+ * Each attempt is a new order, and an interrupted one may leave its TXT record. Errors show the
+ * variables' names in place of their values.
  */
 #ifndef SB_APPLETS_LB_ACME_LEGO_H
 #define SB_APPLETS_LB_ACME_LEGO_H

@@ -4,7 +4,10 @@
  * each chunk's size from what the reader has understood. So the receiver cannot find another end of
  * the message than the reader did (request smuggling, RFC 9112 11.2).
  *
- * docs/reference/load-balancer.md lists the unusual messages that lb passes, repairs or refuses.
+ * A request with folded lines, bare LF, blanks before a colon, or both a length and chunks is
+ * refused, because a proxy in front of lb could find another end of it. In a response, the reader
+ * repairs folded lines, bare LF, control bytes in a value, a line without a colon, surplus blanks,
+ * both a length and chunks, chunks in HTTP/1.0, repeated framing headers and the coding "identity".
  */
 #ifndef SB_APPLETS_LB_HTTP_HTTP1_H
 #define SB_APPLETS_LB_HTTP_HTTP1_H

@@ -10,7 +10,8 @@
  * A client has a budget for frames that cost us work and bring no response, such as resets, pings,
  * ignored frames and oversized heads. Responses, data and time refill it.
  *
- * docs/reference/load-balancer.md has that budget, and the limits of streams and heads.
+ * The budget allows about 400 early resets or 5,000 other such frames at once, and then a tenth of
+ * that each second. A client that exceeds it, or sends a head above 128 KiB, loses its connection.
  */
 #ifndef SB_APPLETS_LB_HTTP_HTTP2_H
 #define SB_APPLETS_LB_HTTP_HTTP2_H

@@ -2,7 +2,12 @@
  *
  * Beyond RFC 3986, 6.2.2, it has no empty segment. ".." stays: lb refuses such a path.
  *
- * docs/reference/middlewares.md says when backends get that form, and which paths are ambiguous.
+ * Backends receive the client's spelling, except in two cases: only the normal form matches a
+ * condition, or the route has forward-auth, whose rules lb does not know.
+ *
+ * A path is refused as ambiguous if a backend could read it as a path with more protection or with
+ * a rate limit, if encoding hides a folder from redirect-regex or replace-path, or if Traefik would
+ * choose another router for it.
  */
 #ifndef SB_APPLETS_LB_ROUTING_NORMAL_PATH_H
 #define SB_APPLETS_LB_ROUTING_NORMAL_PATH_H

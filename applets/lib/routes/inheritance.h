@@ -11,6 +11,9 @@
  * Routes of one stack with the same conditions share a pool in lb. They are *mates*: each gets the
  * others' restrictions as its own, because lb applies the settings of only one.
  *
+ * If two owners would pass on different protection of one kind, the heir answers 403 until it sets
+ * or drops that protection. An heir with `passthrough` is not served until it drops the protection.
+ *
  * docs/reference/load-balancer.md has the rules that users see.
  */
 #ifndef SB_APPLETS_LIB_ROUTES_INHERITANCE_H

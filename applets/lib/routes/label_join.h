@@ -11,7 +11,12 @@
  * route.
  *
  * A group with a condition, `listen`, `priority` or `passthrough` is a route of its own, which must
- * expose nothing that the service's routers deny. docs/reference/traefik.md has the cases.
+ * expose nothing that the service's routers deny:
+ * - A route within a router's hosts and path prefixes also receives that router's guards.
+ * - Otherwise, a router with a guard that the route lacks takes the request. If each lacks a guard
+ *   of the other, or a router's rule turns the request away, the answer is 404.
+ * - A route with `passthrough` for a guarded host is not served.
+ * - If only the route has protection, a router wins only by a longer path.
  */
 #ifndef SB_APPLETS_LIB_ROUTES_LABEL_JOIN_H
 #define SB_APPLETS_LIB_ROUTES_LABEL_JOIN_H

@@ -4,7 +4,15 @@
  * refused, and so is every middleware and option that this module does not know.
  * Source: doc.traefik.io/traefik/reference/routing-configuration/http/middlewares/overview/
  *
- * docs/reference/traefik.md lists the refused chains, and middlewares.md the order.
+ * A chain is refused if it:
+ * - changes the credentials before a check;
+ * - changes the path before forwardAuth, or a header that its server receives;
+ * - limits the rate by a header that an earlier middleware sets;
+ * - strips a prefix after another change of the path;
+ * - has two different middlewares of the kind basicAuth, forwardAuth, ipAllowList, buffering,
+ *   stripPrefix, addPrefix or CORS.
+ *
+ * docs/reference/middlewares.md has lb's order.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_CHAIN_H
 #define SB_APPLETS_ROUTES_TRAEFIK_CHAIN_H
