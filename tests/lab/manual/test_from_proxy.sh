@@ -13,7 +13,7 @@ export LAB_INIT=systemd LAB_NET=192.0.2
 lab_begin 1
 . "$LAB_TREE/tests/lab/manual/steps.sh"
 cd "$LAB_TMP" || exit 1
-ip=$("$LAB" ip 1) visitor=''
+ip=$("$LAB" ip 1) visitor='' renewals=0
 authority=https://$ip:14000/dir
 trust_store=/etc/ssl/certs/ca-certificates.crt
 
@@ -101,12 +101,15 @@ start_traefik() {
 serial() { x 1 openssl s_client -connect "$1.example.org:443" </dev/null | openssl x509 -noout -serial; }
 is_renewed() { not is "$2" serial "$1" && is_from_pebble "$1"; }
 # renews SITE: when the imported certificate is due, lb replaces it with one from the authority.
+# lb reads the dates once an hour and when the routes change, so the test changes a default.
 renews() {
 	local before
 	before=$(serial "$1") || return
 	openssl req -x509 -new -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=due -keyout due.key \
 		-addext "subjectAltName=DNS:$1.example.org" | openssl x509 -key due.key -days 0 | cat - due.key |
-		run_on 1 "swarmbox secret rotate acme-$1.example.org -" && eventually 60 is_renewed "$1" "$before"
+		run_on 1 "swarmbox secret rotate acme-$1.example.org -" &&
+		run_on 1 "swarmbox swarm update --route-defaults slow-request=$((++renewals + 1))s" &&
+		eventually 60 is_renewed "$1" "$before"
 }
 
 # A router with a secret beside "acme" still orders from the swarm's authority, without a warning.
