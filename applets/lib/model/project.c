@@ -12,6 +12,8 @@ static const struct field move_fields[] = {
 	ROW(project_move, at, "At", FIELD_TIME, 0),
 	ROW_ENUM(project_move, state, "State", move_state_names, 0),
 	ROW(project_move, err, "Err", FIELD_STRING, OMIT),
+	ROW(project_move, earlier_to, "EarlierTo", FIELD_STRING, SINCE(8) | FIELD_INTERNAL),
+	ROW(project_move, earlier_at, "EarlierAt", FIELD_TIME, SINCE(8) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table project_move_table = { "ProjectMove", sizeof(struct project_move),

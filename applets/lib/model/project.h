@@ -42,6 +42,9 @@ struct project_move {
 	int64_t at; /* Unix ns of the choice */
 	int state; /* enum project_move_state */
 	const char *err; /* why it has not moved; else NULL */
+	/* internal: `to` and `at` of the last successful move before this one, or NULL and 0 */
+	const char *earlier_to;
+	int64_t earlier_at;
 };
 
 enum {

@@ -308,16 +308,13 @@ static int is_of_failed_move(const struct project_move *move, const struct task 
 
 /* After an operator's move, makes the target the needed host, even for a stopped service. `told` is
  * the task that showed the needed host, or NULL. */
-static void follow_move(struct pass *turn, struct project_service *r, const struct task *told)
+static void follow_move(struct pass *turn, struct project_service *r, const struct task *told,
+			const char *to, int64_t at)
 {
-	const struct project_move *move = r->move;
-
-	if (!r->needed_id || !move || move->state == PROJECT_NOT_MOVED)
+	if (!r->needed_id || (told && told->meta.created_at >= at))
 		return;
-	if (told && told->meta.created_at >= move->at)
-		return;
-	if (project_service_fits(turn, r, move->to) && !project_data_is_placed(turn, r->service))
-		r->needed_id = move->to;
+	if (project_service_fits(turn, r, to) && !project_data_is_placed(turn, r->service))
+		r->needed_id = to;
 }
 
 static void study_tasks(struct pass *turn, struct project_service *r)
@@ -343,7 +340,10 @@ static void study_tasks(struct pass *turn, struct project_service *r)
 	if (told && r->host_need && !told->needed_host &&
 	    (!told->follows_home || draws_replicas(r, told)))
 		r->needed_id = told->node_id;
-	follow_move(turn, r, told);
+	if (r->move && r->move->earlier_to)
+		follow_move(turn, r, told, r->move->earlier_to, r->move->earlier_at);
+	if (r->move && r->move->state != PROJECT_NOT_MOVED)
+		follow_move(turn, r, told, r->move->to, r->move->at);
 	r->site_id = placed ? placed->node_id : NULL;
 }
 

@@ -57,6 +57,12 @@ static int has_foreign_neighbour(struct pass *turn, const struct project_data *d
 	return i < p->count;
 }
 
+/* Returns the target of the project's last successful move, or NULL. */
+static const char *find_reached_target(const struct project_move *move)
+{
+	return move->state == PROJECT_MOVED ? move->to : move->earlier_to;
+}
+
 static enum mobility judge_mobility(struct pass *turn, const struct project_data *data,
 				    struct project_service *r, const char *home_id)
 {
@@ -66,7 +72,7 @@ static enum mobility judge_mobility(struct pass *turn, const struct project_data
 	if (r->volumes.count || r->has_loose_data || project_service_pin(turn->state, r))
 		return MOBILITY_HELD;
 	if (is_same_node(home_rules_find_preferred(turn, r), home_id) ||
-	    (r->move && r->move->state == PROJECT_MOVED && is_same_node(r->move->to, home_id)))
+	    (r->move && is_same_node(find_reached_target(r->move), home_id)))
 		return MOBILITY_PREFERS_HOME;
 	return MOBILITY_FREE;
 }

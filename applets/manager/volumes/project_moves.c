@@ -7,6 +7,8 @@
 #include "applets/manager/volumes/private.h"
 #include "applets/manager/placement/node_query.h"
 
+enum { EARLIER_MOVE_LEVEL = 8 };
+
 static void store_move(struct pass *turn, const char *name, struct project_move move)
 {
 	const struct project_record *stored = state_project(turn->state, name);
@@ -17,6 +19,12 @@ static void store_move(struct pass *turn, const char *name, struct project_move 
 		stored ? *stored : (struct project_record){ .meta.id = id, .name = name };
 	struct stored_home home = { move.to, PROJECT_HOME_CHOSEN, .at = turn->wall_ns };
 
+	if (r.move && state_level(turn->state) >= EARLIER_MOVE_LEVEL) {
+		const bool has_succeeded = r.move->state == PROJECT_MOVED;
+
+		move.earlier_to = has_succeeded ? r.move->to : r.move->earlier_to;
+		move.earlier_at = has_succeeded ? r.move->at : r.move->earlier_at;
+	}
 	r.move = &move;
 	if (move.state == PROJECT_MOVED && project_home_can_be_stored(turn->state))
 		r.home = &home;
@@ -40,7 +48,7 @@ static void submit_to_part(struct pass *turn, const struct volume *v, struct set
 void project_moves_begin(struct pass *turn, const char *name, const struct project_data *data,
 			 const char *to)
 {
-	struct project_move move = { to, turn->wall_ns, PROJECT_MOVED, NULL };
+	struct project_move move = { to, turn->wall_ns, .state = PROJECT_MOVED };
 
 	if (!data) {
 		store_move(turn, name, move);
@@ -58,7 +66,8 @@ void project_moves_begin(struct pass *turn, const char *name, const struct proje
 void project_moves_undo(struct pass *turn, const struct project_data *data, const char *err)
 {
 	store_moves(turn, data,
-		    (struct project_move){ data->move->to, turn->wall_ns, PROJECT_NOT_MOVED, err });
+		    (struct project_move){ data->move->to, turn->wall_ns, PROJECT_NOT_MOVED,
+					   .err = err });
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		if (data->parts[i].volume->move)
 			submit_to_part(turn, data->parts[i].volume,
@@ -147,7 +156,7 @@ static void end_move(struct project_moves *m, struct pass *turn, const struct pr
 		project_moves_undo(turn, data, failure);
 	} else if (d->phase == LIVE_MIGRATION_ARRIVED) {
 		store_moves(turn, data,
-			    (struct project_move){ d->to, data->move->at, PROJECT_MOVED, NULL });
+			    (struct project_move){ d->to, data->move->at, .state = PROJECT_MOVED });
 	}
 }
 
@@ -191,7 +200,7 @@ static void tend_record(struct project_moves *m, struct volume_control *c, struc
 	else if (txn_has_room(turn->txn, 1))
 		store_move(turn, r->name,
 			   (struct project_move){ r->move->to, turn->wall_ns, PROJECT_NOT_MOVED,
-						  "the project was removed" });
+						  .err = "the project was removed" });
 }
 
 /* Queues the projects that have had a move. Nothing else tells a service without data that its
