@@ -46,6 +46,7 @@ struct container {
 	int was_fenced; /* its worker has kept a fence for it */
 	char listens[TEXT]; /* its variable LISTEN, see container_steps.h */
 	bool runs_check; /* the last command is its health check */
+	uint64_t check_began_us; /* when that command was started */
 	int runs_cat; /* the last command that a user ran in it */
 	struct program *program; /* compose/programs.h; NULL in a run without files */
 };

@@ -724,6 +724,8 @@ void engine_started(struct host *host, struct container *c)
 		sim_at_host(host, 1, 3 * SECOND, gets_ill, NULL)->id = c->serial;
 		return;
 	}
+	if (programs_is_relapsing(c))
+		return;
 	sim_at_host(host, 1,
 		    programs_is_seldom_checked(c) ? 30 * SECOND :
 		    programs_is_slow(c) ? 20 * SECOND : sim_between(sim, 50 * MS, 4 * SECOND),

@@ -350,6 +350,24 @@ static void put_engine_time(struct json_writer *w, const char *key, uint64_t ns)
 	json_put_str(w, key, ns ? text : "0001-01-01T00:00:00Z");
 }
 
+/* The engine keeps the log of checks across a restart. */
+static void put_check_log(struct answer *r, struct json_writer *w, const struct container *c)
+{
+	const bool has_relapsed =
+		programs_is_relapsing(c) && r->sim->now_us >= c->started_us + 30 * SECOND;
+
+	json_write_key(w, "Log");
+	json_open_array(w);
+	if (c->health == UNHEALTHY) {
+		json_write_raw(w, SLICE("{\"Output\":\"no\\nanswer\\n\"}"));
+	} else if (programs_is_seldom_checked(c) && c->starts > 1) {
+		json_open_object(w);
+		put_engine_time(w, "Start", has_relapsed ? c->started_ns + 1 : c->started_ns - 1);
+		json_close_object(w);
+	}
+	json_close_array(w);
+}
+
 static int container_inspect(struct answer *r, struct container *c)
 {
 	struct json_writer w;
@@ -372,9 +390,7 @@ static int container_inspect(struct answer *r, struct container *c)
 		json_open_object(&w);
 		json_put_str(&w, "Status", healths[c->is_paused ? UNHEALTHY : c->health]);
 		json_put_i64(&w, "FailingStreak", c->health == UNHEALTHY ? 3 : 0);
-		json_write_key(&w, "Log");
-		json_write_raw(&w, slice_of(c->health == UNHEALTHY ?
-					    "[{\"Output\":\"no\\nanswer\\n\"}]" : "[]"));
+		put_check_log(r, &w, c);
 		json_close_object(&w);
 	}
 	json_close_object(&w);
@@ -390,7 +406,7 @@ static int container_inspect(struct answer *r, struct container *c)
 	}
 	if (programs_is_seldom_checked(c)) {
 		json_write_key(&w, "Healthcheck");
-		json_write_raw(&w, SLICE("{\"Test\":[\"CMD\",\"check\"]}"));
+		json_write_raw(&w, SLICE("{\"Test\":[\"CMD\",\"check\"],\"Timeout\":2000000000}"));
 	}
 	put_engine_labels(&w, r->host, c);
 	json_close_object(&w);
@@ -530,8 +546,10 @@ static int exec_create(struct answer *r, struct container *c)
 
 static int exec_start(struct answer *r, struct container *c)
 {
-	if (c->runs_check)
+	if (c->runs_check) {
+		c->check_began_us = r->sim->now_us;
 		return 200;
+	}
 	scenario_event(r->sim, "%s starts a command", r->host->name);
 	if (!json_is_true(json_get(r->body, "Tty")))
 		buf_add(r->out, "\1\0\0\0\0\0\0\6", 8);
@@ -543,6 +561,11 @@ static int exec_inspect(struct answer *r, struct container *c)
 {
 	const bool is_too_early = c->runs_check && r->sim->now_us < c->started_us + SECOND;
 
+	if (c->runs_check && programs_is_check_tardy(c) &&
+	    r->sim->now_us < c->check_began_us + 3 * SECOND) {
+		buf_add_str(r->out, "{\"Running\":true,\"ExitCode\":null}");
+		return 200;
+	}
 	buf_printf(r->out, "{\"Running\":false,\"ExitCode\":%d}", c->runs_cat ? 7 : is_too_early);
 	return 200;
 }

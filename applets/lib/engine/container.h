@@ -112,6 +112,7 @@ struct container {
 	/* the fields below are only set from an inspect answer */
 	enum container_health health;	/* HEALTH_NONE: the container has no health check */
 	struct strings check_command;	/* that check's words, while it is HEALTH_STARTING */
+	int64_t check_timeout_ns;	/* that check's timeout, likewise; 0: the default */
 	struct slice checked;		/* when its last check began; empty: never */
 	struct slice check_output;	/* of that check */
 	int64_t failed_checks;		/* in a row */

@@ -211,8 +211,13 @@ int container_parse(struct arena *a, struct slice body, struct container *out,
 	};
 	read_networks(a, json_get(net, "Networks"), out);
 	read_volume_paths(a, root, out);
-	if (out->health == HEALTH_STARTING)
-		out->check_command = read_check_command(a, json_get(root, "Config"));
+	if (out->health == HEALTH_STARTING) {
+		const struct json *config = json_get(root, "Config");
+
+		out->check_command = read_check_command(a, config);
+		json_to_i64(json_get(json_get(config, "Healthcheck"), "Timeout"),
+			    &out->check_timeout_ns);
+	}
 	out->resolv_path = json_text(a, root, "ResolvConfPath");
 	host = json_get(root, "HostConfig");
 	out->network_mode = json_text(a, host, "NetworkMode");

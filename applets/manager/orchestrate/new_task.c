@@ -7,7 +7,9 @@
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/project_placement/live_migration.h"
+#include "applets/manager/state/mounted.h"
 #include "applets/manager/volumes/pinning.h"
+#include "applets/lib/model/persistent.h"
 
 enum { WAS_HEALTHY_LEVEL = 8 };
 
@@ -92,6 +94,22 @@ static uint64_t count_used_attempts(const struct slot *slot, const struct task *
 	return n;
 }
 
+/* Returns true if the service's task would find an empty volume on another host. */
+static bool leaves_data_behind(struct service_pass *sc, const struct task *t)
+{
+	const struct state *state = sc->turn->state;
+	const struct list volumes = mounted_by_task(sc->turn->arena, t);
+
+	for (uint32_t i = 0; i < volumes.count; i++) {
+		const struct mounted *m = LIST_AT(&volumes, struct mounted, i);
+
+		if (!mounted_is_pinned(state, &sc->service->spec, m) &&
+		    !volume_is_shared(state_find(state, OBJECT_VOLUME, m->id)))
+			return true;
+	}
+	return t->spec.container_spec && persistent_is_declined(t->spec.container_spec);
+}
+
 /* Returns true if t only continues a task that has been healthy, with its data, on another host. */
 static bool moves_healthy_task(struct service_pass *sc, const struct slot *slot,
 			       const struct task *t)
@@ -100,7 +118,8 @@ static bool moves_healthy_task(struct service_pass *sc, const struct slot *slot,
 	       slot->tasks[0]->spec_version == t->spec_version &&
 	       state_level(sc->turn->state) >= WAS_HEALTHY_LEVEL &&
 	       live_migration_takes(live_migration_of_service(sc->turn, sc->service),
-				    slot->tasks[0]);
+				    slot->tasks[0]) &&
+	       !leaves_data_behind(sc, t);
 }
 
 /* Returns a new task for the slot, in the pass's arena. For a staged task, `old` is the task that

@@ -2,13 +2,17 @@
  *
  * An engine waits a whole interval for the first check, by default 30 seconds, and that would be a
  * part of each restart's and move's outage. So the node runs the check's command itself, at growing
- * pauses. A success makes the container healthy until the engine has a verdict. A failure means
- * nothing.
+ * pauses. A success within the check's timeout makes the container healthy until the engine's first
+ * check. A failure means nothing. The engine sends no event if its first check fails, so the node
+ * inspects the container until then.
  *
  * Easy to get wrong: a first start must wait for the engine. The images of PostgreSQL and MySQL
- * fill an empty volume through a temporary server, which passes the usual checks. */
+ * fill an empty volume through a temporary server, which passes the usual checks. A tmpfs is empty
+ * at each start. */
 #include <stdio.h>
+#include "applets/lib/model/run.h"
 #include "applets/worker/lifecycle/lifecycle.h"
+#include "base/timefmt.h"
 
 enum {
 	ANSWER_MS = 30000,
@@ -18,12 +22,36 @@ enum {
 	CHECK_PAUSE_MS = 100, /* the minimum pause before the next check command */
 	/* the minimum pause before asking again whether the command has ended */
 	LOOK_PAUSE_MS = 20,
+	INSPECT_PAUSE_MS = 5000, /* the minimum pause before looking for the engine's first check */
+	DEFAULT_TIMEOUT_MS = 30000, /* the engines' timeout for a check that sets none */
 	GIVE_UP_MS = 60000, /* by then, the pauses are as long as a usual interval */
 };
 
 static bool has_been_healthy(const struct worker_task *t)
 {
 	return t->restart.is_in_place && (t->state == TASK_RUNNING || t->spec->was_healthy);
+}
+
+static bool mounts_tmpfs(struct arena *a, const struct container_spec *spec)
+{
+	for (uint32_t i = 0; i < spec->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&spec->mounts, struct mount, i);
+		const struct volume_options *o = m->volume_options;
+		const char *type =
+			o && o->driver ? labels_get(&o->driver->options, "type") : m->type;
+
+		if (!m->read_only && slice_is(slice_of(type), "tmpfs"))
+			return true;
+	}
+	return run_get(a, &spec->labels, RUN_TMPFS).count > 0;
+}
+
+bool early_check_precedes_engine(const struct container *c)
+{
+	int64_t checked_at = 0;
+
+	/* The engine's log still has the checks from before a restart. */
+	return time_parse(c->checked, &checked_at) < 0 || checked_at < c->started_at;
 }
 
 static void pause_early_check(const struct lifecycle *life, struct early_check *k, uint64_t min_ms)
@@ -40,17 +68,25 @@ void early_check_review(struct lifecycle *life, struct worker_task *t, const str
 	struct early_check *k = &t->restart.early;
 
 	k->request = nullptr;
-	if (t->restart.run.health != HEALTH_STATUS_STARTING || c->is_paused ||
-	    !c->check_command.count)
-		return;
-	if (!has_been_healthy(t))
+	k->awaits_engine = false;
+	if (c->health != HEALTH_STARTING || c->is_paused || !early_check_precedes_engine(c))
 		return;
 	if (!k->began_ms) {
 		k->began_ms = life->step->now_ms;
 		pause_early_check(life, k, CHECK_PAUSE_MS);
 	}
+	k->awaits_engine = t->restart.run.health == HEALTH_STATUS_HEALTHY;
+	if (k->awaits_engine) {
+		pause_early_check(life, k, INSPECT_PAUSE_MS);
+		return;
+	}
+	if (!c->check_command.count || !t->spec || !has_been_healthy(t) ||
+	    mounts_tmpfs(life->step->arena, t->spec->spec.container_spec))
+		return;
 	if (k->due_ms > k->began_ms + GIVE_UP_MS)
 		return;
+	k->timeout_ms = c->check_timeout_ns > 0 ? (uint64_t)(c->check_timeout_ns / MS_NS) :
+						  DEFAULT_TIMEOUT_MS;
 	struct json_writer w;
 	struct buf body;
 
@@ -66,10 +102,11 @@ void early_check_review(struct lifecycle *life, struct worker_task *t, const str
 bool early_check_is_due(struct lifecycle *life, const struct worker_task *t)
 {
 	const struct early_check *k = &t->restart.early;
+	const bool has_next_step = k->request || k->awaits_engine;
 
-	if (k->request && life->step->now_ms < k->due_ms)
+	if (has_next_step && life->step->now_ms < k->due_ms)
 		worker_retry_at(life->step, k->due_ms);
-	return k->request && life->step->now_ms >= k->due_ms;
+	return has_next_step && life->step->now_ms >= k->due_ms;
 }
 
 /* The command runs detached, so a hanging check holds up neither the task nor its stop. */
@@ -115,7 +152,8 @@ void early_check_reply(struct lifecycle *life, struct worker_task *t,
 		k->step = EARLY_CHECK_LOOK;
 		pause_early_check(life, k, LOOK_PAUSE_MS);
 	} else {
-		k->has_passed = is_accepted && code == 0;
+		k->has_passed = is_accepted && code == 0 &&
+				life->step->now_ms - k->asked_ms <= k->timeout_ms;
 		k->step = EARLY_CHECK_CREATE;
 		pause_early_check(life, k, CHECK_PAUSE_MS);
 	}

@@ -526,7 +526,8 @@ static void running_go(struct lifecycle *life, struct worker_task *t)
 		    !hook_calls_begin(life, t, HOOK_PRE_STOP))
 			task_to(life->tasks, t, PHASE_STOP);
 	} else if (early_check_is_due(life, t)) {
-		task_to(life->tasks, t, PHASE_EARLY_CHECK);
+		task_to(life->tasks, t,
+			t->restart.early.awaits_engine ? PHASE_INSPECT : PHASE_EARLY_CHECK);
 	} else if (t->check_ms && life->step->now_ms >= t->check_ms) {
 		task_to(life->tasks, t, PHASE_INSPECT);
 	} else if (t->check_ms) {

@@ -135,7 +135,10 @@ void hook_calls_review(struct lifecycle *life, struct worker_task *t);
 
 /* Decides after each inspection of a running container whether early checks go on. */
 void early_check_review(struct lifecycle *life, struct worker_task *t, const struct container *c);
-/* Returns true if the task should enter PHASE_EARLY_CHECK now. Otherwise sets the timer for it. */
+/* Returns true if the engine has completed no check since the container's last start. */
+bool early_check_precedes_engine(const struct container *c);
+/* Returns true if the task should now enter PHASE_EARLY_CHECK, or PHASE_INSPECT if it awaits the
+ * engine's first check. Otherwise sets the timer for that. */
 bool early_check_is_due(struct lifecycle *life, const struct worker_task *t);
 void early_check_go(struct lifecycle *life, struct worker_task *t);
 void early_check_reply(struct lifecycle *life, struct worker_task *t,

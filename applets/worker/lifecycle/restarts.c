@@ -139,7 +139,7 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 			     statuses[c->health];
 
 	/* An early check has passed, perhaps under the last daemon. */
-	if (c->health == HEALTH_STARTING &&
+	if (c->health == HEALTH_STARTING && early_check_precedes_engine(c) &&
 	    (k->early.has_passed || k->run.health == HEALTH_STATUS_HEALTHY))
 		health = HEALTH_STATUS_HEALTHY;
 	k->is_watched = 1;

@@ -62,7 +62,9 @@ struct early_check {
 	char exec[65]; /* the engine's id of the command */
 	uint64_t began_ms, asked_ms; /* when the container, and the command, were started */
 	uint64_t due_ms; /* the time of the next step */
+	uint64_t timeout_ms; /* a command that takes longer has failed */
 	bool has_passed;
+	bool awaits_engine; /* the container counts as healthy, but the engine has not checked it */
 };
 
 struct restart_state {

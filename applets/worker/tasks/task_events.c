@@ -25,7 +25,8 @@ void task_retry(struct worker_tasks *tasks)
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if ((t->check_ms || t->restart.early.request) && t->phase == PHASE_RUNNING)
+		if ((t->check_ms || t->restart.early.request || t->restart.early.awaits_engine) &&
+		    t->phase == PHASE_RUNNING)
 			task_run(tasks, t);
 		if (t->restart.is_report_owed)
 			restartable_report(tasks, t);

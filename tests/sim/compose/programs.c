@@ -177,6 +177,16 @@ bool programs_is_seldom_checked(const struct container *c)
 	return c->program && is_program_told(c->program, "SELDOM");
 }
 
+bool programs_is_check_tardy(const struct container *c)
+{
+	return c->program && is_program_told(c->program, "TARDY");
+}
+
+bool programs_is_relapsing(const struct container *c)
+{
+	return c->program && c->starts > 1 && is_program_told(c->program, "RELAPSING");
+}
+
 bool programs_is_slow(const struct container *c)
 {
 	return c->program && is_program_told(c->program, "SLUGGISH");

@@ -35,6 +35,11 @@ int programs_is_buggy(const struct container *c);
 bool programs_is_slow(const struct container *c);
 /* Returns true if the program is well long before the engine checks that. */
 bool programs_is_seldom_checked(const struct container *c);
+/* Returns true if that check takes 3 s, although its timeout is 2 s: the word TARDY. */
+bool programs_is_check_tardy(const struct container *c);
+/* Returns true if, after a restart, that check fails from the 10th second on, within a long
+ * start_period: the word RELAPSING. */
+bool programs_is_relapsing(const struct container *c);
 /* Starts the container's program. Returns 1 if its health check will fail. */
 int programs_start(struct host *host, struct container *c);
 /* Appends what the container's command has printed, as the engine's stream. */
