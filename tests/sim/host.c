@@ -661,7 +661,8 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 		snprintf(host->confirmations, sizeof(host->confirmations), "%.*s",
 			 SLICE_ARGS(x->transfers.confirmations));
 		if (x->transfers.saves_confirmations)
-			strcpy(host->saved_confirmations, host->confirmations);
+			snprintf(host->saved_confirmations, sizeof(host->saved_confirmations), "%s",
+				 host->confirmations);
 		check_engine_fences(host);
 		break;
 	case EFFECT_RESOLVER:

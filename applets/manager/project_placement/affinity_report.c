@@ -295,8 +295,8 @@ static const char *advise_gathering(struct pass *turn, const struct project_serv
 			    r->service->spec.name);
 }
 
-/* A service that returns by itself, or that cannot run on the home, needs no advice. */
-/* For a task whose project's home takes no tasks. Returns NULL if most of the project is with it. */
+/* Describes a task that runs apart from its project while the project's home accepts no tasks.
+ * Returns NULL if most of the project runs on the task's node. */
 static const char *describe_split_in_exile(struct pass *turn, struct project_service *r,
 					   const struct task *t)
 {
@@ -316,6 +316,7 @@ static const char *describe_split_in_exile(struct pass *turn, struct project_ser
 			    node_query_name(s, project_home_find(turn, r)->node_id));
 }
 
+/* A service that returns by itself, or that cannot run on the home, needs no advice. */
 const char *affinity_report_split(struct pass *turn, const struct service *s, int *is_notice)
 {
 	struct project_service *r = project_service_find(turn, s);

@@ -430,8 +430,9 @@ static const char *refuse_files(struct call *c, const struct volume *v,
 	const struct state *s = c->turn->state;
 
 	if (!projects_owns_data(v->name))
-		return arena_printf(a, "%s is not in a folder that swarmbox manages: delete it yourself",
-				    v->name);
+		return arena_printf(
+			a, "%s is not in a folder that swarmbox manages: delete it yourself",
+			v->name);
 	if (state_level(s) < FOLDER_DELETION_LEVEL)
 		return "the swarm deletes folders only after its upgrade: see 'swarmbox health'";
 	for (uint32_t i = 0; i < v->holders.count; i++) {
