@@ -5,7 +5,8 @@
  * posts the change (router/stack_images.h), and polls the history until the revision has ended. It
  * stores nothing: if the client disconnects, the managers continue the change.
  *
- * docs/reference/revisions.md says where a rollback looks for its images.
+ * A rollback looks for a pulled image in this manager's engine, and then in the registry. Podman
+ * cannot query a registry. An automatic rollback checks only built images.
  */
 #ifndef SB_APPLETS_DAEMON_MANAGING_RELEASES_H
 #define SB_APPLETS_DAEMON_MANAGING_RELEASES_H

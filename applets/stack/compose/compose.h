@@ -16,7 +16,7 @@
  *	images/		chooses, pulls, builds and pushes images
  *	deployed/	the project as the swarm has it, for commands without a checkout
  *
- * docs/reference/projects.md says where the commands differ from Compose's, and why.
+ * docs/reference/projects.md says where the commands differ from Compose's.
  */
 #ifndef SB_COMPOSE_COMPOSE_H
 #define SB_COMPOSE_COMPOSE_H

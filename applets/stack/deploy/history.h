@@ -7,7 +7,7 @@
  * the history, and follow a failed revision into its rollback. So they may end at any time.
  *
  * The functions that return an int print their messages, and that int is an exit status.
- * docs/reference/revisions.md has the columns and a rollback's target, and audit.md the authors.
+ * docs/reference/revisions.md describes the history and rollbacks, and audit.md the authors.
  */
 #ifndef SB_STACK_HISTORY_H
 #define SB_STACK_HISTORY_H

@@ -6,7 +6,8 @@
  *	kept_dependencies.c	says which deployed dependencies differ from their files
  *	one_off_task.c		connects the user with its task
  *
- * The task gets the checkout's present files, but no deployed service changes.
+ * The task gets the checkout's present settings, but no deployed service changes. So in the
+ * project's folder on the hosts, it sees the files of the last `up`.
  * docs/reference/projects.md has the rules.
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_RUN_ONE_OFF_H
