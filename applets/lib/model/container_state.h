@@ -1,6 +1,6 @@
 /* container_state.h - what a task's container does now, for traffic and for users. Pure.
  *
- * docs/reference/networks.md has the rules that users see.
+ * docs/explanations/traffic.md says which tasks receive traffic.
  */
 #ifndef SB_APPLETS_LIB_MODEL_CONTAINER_STATE_H
 #define SB_APPLETS_LIB_MODEL_CONTAINER_STATE_H

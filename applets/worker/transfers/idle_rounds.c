@@ -13,7 +13,8 @@
  *	leader   notes in its memory that these copies were current at that time, and tells the peer
  *
  * Each copy that the answer does not name gets a transfer at once, and so do all copies if no
- * answer comes. So a failure of a round costs time, and loses no change.
+ * answer comes. So a failure of a round costs time, and loses no change. Once a minute, the peer
+ * also verifies 1 MB of each copy, and that it has the room to unpack the copy.
  *
  * The managers may lose their memory together with the home. So the peer keeps the answers, and
  * repeats them in each new session (confirmations.c).

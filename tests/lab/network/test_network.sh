@@ -231,7 +231,7 @@ check "and by its alias" has "^$three" asks 1 c1 box
 check "a task does so, too" has "^$three" in_task 1 site timeout 4 wget -q -O - http://c3/cgi-bin/who
 check "a container reaches a service" eventually 5 has "^$(in_task 1 site hostname)" asks 3 c3 site
 if d 2 version -f '{{.Server.Version}}' | grep -q '^28'; then
-	skip "and the container that was connected later" "Docker 28 ignores its MAC address (docs/reference/networks.md)"
+	skip "and the container that was connected later" "Docker 28 ignores its MAC address"
 else
 	check "and the container that was connected later" eventually 5 has "^$(d 2 exec c2 hostname)" asks 3 c3 c2
 fi
