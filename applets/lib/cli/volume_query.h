@@ -28,9 +28,9 @@ const char *volume_query_resolve(struct cli *cli, const char *typed);
 [[nodiscard]] int volume_query_measure(struct cli *cli, const char *path, uint64_t limit_ms,
 				       struct errmsg *msg);
 /* Waits until the managers no longer list old data that a node has deleted, so that the next
- * command does not show it. The node reports its volumes only after it has answered the deletion.
- * `path` is a renamed content, "" for the volume itself, or nullptr for all renamed contents. The
- * data is gone already, so neither the limit nor an error is a failure. */
+ * command does not show it. The node reports its volumes only after it has answered the
+ * deletion. `path` is a renamed content, "" for the volume itself, or nullptr for all renamed
+ * contents. The data is gone already, so neither the limit nor an error is a failure. */
 void volume_query_await_deletion(struct cli *cli, const char *name, const char *node_id,
 				 const char *path, uint64_t limit_ms);
 #endif
