@@ -239,18 +239,18 @@ uint32_t levels_lacking(const struct manager *m)
 
 /* ---- the leader ---- */
 
-void levels_raise(struct step *s, const struct api_context *view)
+void levels_raise(struct step *s, const struct api_context *context)
 {
-	const struct cluster *stored = state_cluster(view->state);
-	uint32_t next = state_level(view->state) + 1;
+	const struct cluster *stored = state_cluster(context->state);
+	uint32_t next = state_level(context->state) + 1;
 	struct cluster raised;
 
 	if (!stored || next > manager_level(s->m->config) || cluster_holds_level(&stored->spec) ||
-	    txn_touches(view->txn, OBJECT_CLUSTER, stored->meta.id) ||
-	    !txn_has_room(view->txn, 1) || level_rise_obstacle(view, next))
+	    txn_touches(context->txn, OBJECT_CLUSTER, stored->meta.id) ||
+	    !txn_has_room(context->txn, 1) || level_rise_obstacle(context, next))
 		return;
 	raised = *stored;
 	raised.level = next;
-	txn_put(view->txn, OBJECT_CLUSTER, &raised);
+	txn_put(context->txn, OBJECT_CLUSTER, &raised);
 	effects_log(s->fx, LOG_INFO, "all managers have level %u: the swarm rises to it", next);
 }

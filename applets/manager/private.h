@@ -437,7 +437,7 @@ bool levels_hears(struct step *s, enum peer_kind kind);
 /* Handles PEER_LEVEL. */
 void levels_told(struct step *s, const struct peer_message *message);
 /* At the leader, at the end of a pass: raises the swarm's level in view->txn if it may. */
-void levels_raise(struct step *s, const struct api_context *view);
+void levels_raise(struct step *s, const struct api_context *context);
 
 /* ---- outdated.c ---- */
 

@@ -26,21 +26,21 @@ void health_of_committed(struct sim *sim, struct buf *out)
 	struct arena a;
 
 	arena_init(&a);
-	struct api_context turn = { .state = &sim->checks.shadow,
-				    .managers = &leader,
-				    .arena = &a,
-				    .wall_ns = sim->checks.shadow.time_ns,
-				    .ready = 1 };
+	struct api_context context = { .state = &sim->checks.shadow,
+				       .managers = &leader,
+				       .arena = &a,
+				       .wall_ns = sim->checks.shadow.time_ns,
+				       .ready = 1 };
 	struct api *api = arena_new(&a, sizeof(*api));
 
 	api_init(api, &sim->hosts[0].config);
-	write_whole_health(&(struct call){ .api = api, .turn = &turn }, out);
+	write_whole_health(&(struct call){ .api = api, .turn = &context }, out);
 	api_done(api);
 	arena_done(&a);
 }
 
 /* Returns the leader's manager, and fills `turn` as for a request; NULL if no leader answers. */
-static struct manager *begin_leaders_turn(struct sim *sim, struct api_context *turn)
+static struct manager *begin_leaders_turn(struct sim *sim, struct api_context *context)
 {
 	struct host *leader = seen_leader(sim);
 
@@ -52,7 +52,7 @@ static struct manager *begin_leaders_turn(struct sim *sim, struct api_context *t
 				   .wall_ns = m->time_ns +
 					      (int64_t)(host_now_ms(leader) - m->time_ms) * MS_NS };
 
-	step_api_turn(&(struct step){ .m = m, .ev = &now }, turn, NULL);
+	step_api_turn(&(struct step){ .m = m, .ev = &now }, context, NULL);
 	return m;
 }
 
@@ -95,18 +95,18 @@ static void write_flat_health(struct sim *sim, struct arena *a, struct slice tex
 
 int health_of_leader(struct sim *sim, struct buf *out)
 {
-	struct api_context turn;
-	struct manager *m = begin_leaders_turn(sim, &turn);
+	struct api_context context;
+	struct manager *m = begin_leaders_turn(sim, &context);
 	struct arena a;
 
 	if (!m)
 		return 0;
 	arena_init(&a);
-	turn.arena = &a;
+	context.arena = &a;
 	struct buf whole;
 
 	buf_init(&whole, 1 << 24);
-	write_whole_health(&(struct call){ .api = &m->api, .turn = &turn }, &whole);
+	write_whole_health(&(struct call){ .api = &m->api, .turn = &context }, &whole);
 	write_flat_health(sim, &a, buf_slice(&whole), out);
 	buf_done(&whole);
 	arena_done(&a);
@@ -115,17 +115,17 @@ int health_of_leader(struct sim *sim, struct buf *out)
 
 int health_predicts_failover(struct sim *sim, const char *volume)
 {
-	struct api_context turn;
-	struct manager *m = begin_leaders_turn(sim, &turn);
-	const struct volume *v = m ? state_volume(turn.state, volume) : NULL;
+	struct api_context context;
+	struct manager *m = begin_leaders_turn(sim, &context);
+	const struct volume *v = m ? state_volume(context.state, volume) : NULL;
 	struct arena a;
 
 	if (!volume_home(v))
 		return 0;
 	arena_init(&a);
-	turn.arena = &a;
-	struct call c = { .api = &m->api, .turn = &turn };
-	const struct failover_site site = placement_site(&turn, placement_view(&c));
+	context.arena = &a;
+	struct call c = { .api = &m->api, .turn = &context };
+	const struct failover_site site = placement_site(&context, placement_view(&c));
 	const int is_predicted =
 		failover_forecast_find(&site, v, NULL).verdict == FORECAST_FAILS_OVER;
 

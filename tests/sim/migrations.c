@@ -234,7 +234,7 @@ bool migrations_find_nothing(const struct sim *sim)
 	struct rng rng = sim->rng;
 	struct effects fx;
 	struct txn txn;
-	struct pass turn = {
+	struct pass pass = {
 		.state = &sim->checks.shadow,
 		.rng = &rng,
 		.arena = &txn.arena,
@@ -244,8 +244,8 @@ bool migrations_find_nothing(const struct sim *sim)
 	};
 
 	effects_init(&fx);
-	txn_init(&txn, turn.wall_ns);
-	const bool is_done = migrate_run(&(struct migration){ 0 }, &turn);
+	txn_init(&txn, pass.wall_ns);
+	const bool is_done = migrate_run(&(struct migration){ 0 }, &pass);
 
 	txn_done(&txn);
 	effects_done(&fx);

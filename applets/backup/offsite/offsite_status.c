@@ -407,13 +407,13 @@ int offsite_status_show(struct cli *cli)
 
 /* json: the snapshot n as JSON. The kind is read from there, because a newer manager may send a
  * kind that the enum lacks. */
-static const char *name_snapshot_kind(struct arena *a, const struct offsite_snapshot *n,
+static const char *name_snapshot_kind(struct arena *a, const struct offsite_snapshot *snapshot,
 				      const struct json *json)
 {
-	if (n->is_partial)
+	if (snapshot->is_partial)
 		return "state (a part failed)";
-	return n->only ? arena_printf(a, "state (with %s only)", n->only) :
-			 json_text(a, json, "Kind");
+	return snapshot->only ? arena_printf(a, "state (with %s only)", snapshot->only) :
+				json_text(a, json, "Kind");
 }
 
 /* titles: a cache of earlier results, because many snapshots have the same volume. */
@@ -452,27 +452,27 @@ static int write_backup_list(struct cli *cli, const struct json *array, enum row
 				slice_is(slice_of(r.name), arena_printf(a, "stack-%s", name));
 
 		for (uint32_t i = 0; json && i < r.snapshots.count; i++, json = json_next(json)) {
-			const struct offsite_snapshot *n =
+			const struct offsite_snapshot *snapshot =
 				LIST_AT(&r.snapshots, struct offsite_snapshot, i);
 
-			if (!is_listed && !strings_have(&n->names, name))
+			if (!is_listed && !strings_have(&snapshot->names, name))
 				continue;
 			const char **row = rows_add(&rows);
 
-			time_format(n->run_at, time);
-			row[ID] = rows_id(a, n->id, 0);
+			time_format(snapshot->run_at, time);
+			row[ID] = rows_id(a, snapshot->id, 0);
 			row[TIME] = arena_printf(a, "%.19sZ", time);
 			row[REPOSITORY] = r.name;
-			row[KIND] = name_snapshot_kind(a, n, json);
-			for (uint32_t k = 0; k < n->names.count; k++)
+			row[KIND] = name_snapshot_kind(a, snapshot, json);
+			for (uint32_t k = 0; k < snapshot->names.count; k++)
 				row[NAMES] = arena_printf(
 					a, "%s%s%s", row[NAMES], k ? ", " : "",
 					form == ROWS_TABLE ?
-						find_title(cli, &titles, n->names.items[k]) :
-						n->names.items[k]);
-			row[SIZE] = volume_show_size(a, n->bytes);
-			row[ADDED] = volume_show_size(a, n->added_bytes);
-			row[RUN] = n->serial ? arena_printf(a, "%ju", n->serial) : "";
+						find_title(cli, &titles, snapshot->names.items[k]) :
+						snapshot->names.items[k]);
+			row[SIZE] = volume_show_size(a, snapshot->bytes);
+			row[ADDED] = volume_show_size(a, snapshot->added_bytes);
+			row[RUN] = snapshot->serial ? arena_printf(a, "%ju", snapshot->serial) : "";
 		}
 	}
 	rows_write(&rows, form, out);

@@ -10,7 +10,8 @@
 				     const char *repository);
 /* Prints to stderr what failed or was not tested, with the tests' last log lines. word: the prefix
  * of each line about something untested. */
-void verify_report_explain(struct cli *cli, const struct offsite_test_result *v, const char *word);
+void verify_report_explain(struct cli *cli, const struct offsite_test_result *result,
+			   const char *word);
 /* Returns a text, in cli's arena, that says when the repository last passed and what has happened
  * since. */
 const char *verify_report_age(struct cli *cli, const struct offsite_plan *plan,

@@ -63,7 +63,7 @@ int managing_adds_engine(struct arena *a, struct slice method, struct slice targ
 			 struct slice *asked);
 /* As api_request, for a node that is locked or in no swarm. */
 [[nodiscard]] enum api_outcome managing_request(const struct manager_config *node,
-						struct api_context *turn,
+						struct api_context *context,
 						const struct event_request *ev);
 /* Adds a reply with this HTTP status and an error text. */
 void managing_error(struct effects *fx, uint64_t id, int status, const char *why);

@@ -15,13 +15,13 @@ int managing_adds_engine(struct arena *a, struct slice method, struct slice targ
 	return api_adds_engine(a, method, target, asked);
 }
 
-enum api_outcome managing_request(const struct manager_config *node, struct api_context *turn,
+enum api_outcome managing_request(const struct manager_config *node, struct api_context *context,
 				  const struct event_request *ev)
 {
 	struct api api;
 
 	api_init(&api, node);
-	enum api_outcome outcome = api_request(&api, turn, ev);
+	enum api_outcome outcome = api_request(&api, context, ev);
 
 	api_done(&api);
 	return outcome;

@@ -36,20 +36,20 @@ static uint16_t sum_header_words(const uint8_t *header, size_t size, uint32_t su
 }
 
 /* Returns the frame's size. */
-static size_t build_probe_frame(const struct connectivity_probe *t,
+static size_t build_probe_frame(const struct connectivity_probe *probe,
 				uint8_t frame[QUESTION_FRAME_BYTES])
 {
-	const size_t size = t->kind == PROBE_SYN ? SYN_FRAME_BYTES : QUESTION_FRAME_BYTES;
+	const size_t size = probe->kind == PROBE_SYN ? SYN_FRAME_BYTES : QUESTION_FRAME_BYTES;
 	struct ether_header ethernet = { .ether_type = htons(ETH_P_IP) };
 	struct iphdr ip = { .version = IPVERSION,
 			    .ihl = sizeof(ip) / 4,
 			    .tot_len = htons((uint16_t)(size - AT_IP)),
 			    .ttl = IPDEFTTL,
-			    .protocol = t->kind == PROBE_SYN ? IPPROTO_TCP : IPPROTO_UDP,
-			    .saddr = htonl(t->from),
-			    .daddr = htonl(ip_v4(t->address)) };
-	const struct udphdr udp = { .source = htons(t->from_port),
-				    .dest = htons(t->port),
+			    .protocol = probe->kind == PROBE_SYN ? IPPROTO_TCP : IPPROTO_UDP,
+			    .saddr = htonl(probe->from),
+			    .daddr = htonl(ip_v4(probe->address)) };
+	const struct udphdr udp = { .source = htons(probe->from_port),
+				    .dest = htons(probe->port),
 				    .len = htons(QUESTION_FRAME_BYTES - AT_PORTS) };
 	struct tcphdr tcp = { .source = udp.source,
 			      .dest = udp.dest,
@@ -58,13 +58,13 @@ static size_t build_probe_frame(const struct connectivity_probe *t,
 			      .syn = 1,
 			      .window = UINT16_MAX };
 
-	memcpy(ethernet.ether_dhost, t->to_mac.bytes, ETH_ALEN);
-	memcpy(ethernet.ether_shost, t->from_mac.bytes, ETH_ALEN);
+	memcpy(ethernet.ether_dhost, probe->to_mac.bytes, ETH_ALEN);
+	memcpy(ethernet.ether_shost, probe->from_mac.bytes, ETH_ALEN);
 	memcpy(frame, &ethernet, ETH_HLEN);
 	memcpy(frame + AT_IP, &ip, sizeof(ip));
 	ip.check = sum_header_words(frame + AT_IP, sizeof(ip), 0);
 	memcpy(frame + AT_IP, &ip, sizeof(ip));
-	if (t->kind == PROBE_SYN) {
+	if (probe->kind == PROBE_SYN) {
 		memcpy(frame + AT_PORTS, &tcp, sizeof(tcp));
 		tcp.check = sum_header_words(frame + AT_ADDRESSES, size - AT_ADDRESSES,
 					     IPPROTO_TCP + sizeof(tcp));
@@ -78,19 +78,22 @@ static size_t build_probe_frame(const struct connectivity_probe *t,
 
 /* Attaches a filter that accepts only the probe's frame and its answer. The answer to a SYN must be
  * addressed to the task, and a DNS answer must come from the probed node. */
-static int filter_probe_frames(int fd, const struct connectivity_probe *t)
+static int filter_probe_frames(int fd, const struct connectivity_probe *probe)
 {
-	const uint8_t *mac = t->to_mac.bytes;
+	const uint8_t *mac = probe->to_mac.bytes;
 	uint32_t mac_end =
 		(uint32_t)mac[2] << 24 | (uint32_t)mac[3] << 16 | (uint32_t)mac[4] << 8 | mac[5];
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, AT_PORTS),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)t->from_port << 16 | t->port, 0, 1),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)probe->from_port << 16 | probe->port,
+			 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, SEEN_FRAME),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)t->port << 16 | t->from_port, 0, 3),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)probe->port << 16 | probe->from_port,
+			 0, 3),
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
-			 t->kind == PROBE_SYN ? AT_ADDRESSES + 4 : ETH_ALEN + 2),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, t->kind == PROBE_SYN ? t->from : mac_end, 0, 1),
+			 probe->kind == PROBE_SYN ? AT_ADDRESSES + 4 : ETH_ALEN + 2),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K,
+			 probe->kind == PROBE_SYN ? probe->from : mac_end, 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, SEEN_ANSWER),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};
@@ -101,11 +104,12 @@ static int filter_probe_frames(int fd, const struct connectivity_probe *t)
 
 /* Injects the frame through this node's own VXLAN device (RFC 7348). Without the right to enter a
  * container, that device is the only way into a bridge. */
-static bool send_to_own_vxlan(const struct connectivity_probe *t, const uint8_t *frame, size_t size)
+static bool send_to_own_vxlan(const struct connectivity_probe *probe, const uint8_t *frame,
+			      size_t size)
 {
 	const union sock_address from = sock_address_of(ip_of_v4(INADDR_LOOPBACK), OWN_VXLAN_PORT);
-	const union sock_address to = sock_address_of(ip_of_v4(INADDR_LOOPBACK), t->vxlan_port);
-	const uint32_t header[] = { htonl(0x08000000), htonl(t->vxlan_id << 8) };
+	const union sock_address to = sock_address_of(ip_of_v4(INADDR_LOOPBACK), probe->vxlan_port);
+	const uint32_t header[] = { htonl(0x08000000), htonl(probe->vxlan_id << 8) };
 	uint8_t packet[sizeof(header) + QUESTION_FRAME_BYTES];
 	const int fd = sock_open(IP_V4, SOCK_DGRAM);
 	bool is_sent;
@@ -120,22 +124,23 @@ static bool send_to_own_vxlan(const struct connectivity_probe *t, const uint8_t 
 	return is_sent;
 }
 
-int frame_probe_send(const struct connectivity_probe *t)
+int frame_probe_send(const struct connectivity_probe *probe)
 {
 	/* The bridge takes the device's frames before sockets of a single protocol see them. An
 	 * answer within this node may pass only the task's interface. */
 	const struct sockaddr_ll device = { .sll_family = AF_PACKET,
 					    .sll_protocol = htons(ETH_P_ALL),
-					    .sll_ifindex = t->vxlan_id ? 0 : t->link };
+					    .sll_ifindex = probe->vxlan_id ? 0 : probe->link };
 	int fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	uint8_t frame[QUESTION_FRAME_BYTES] = { 0 };
-	const size_t size = build_probe_frame(t, frame);
+	const size_t size = build_probe_frame(probe, frame);
 
 	if (fd < 0)
 		return -1;
-	if (filter_probe_frames(fd, t) == 0 &&
+	if (filter_probe_frames(fd, probe) == 0 &&
 	    bind(fd, (const struct sockaddr *)&device, sizeof(device)) == 0 &&
-	    (t->vxlan_id ? send_to_own_vxlan(t, frame, size) : send(fd, frame, size, 0) > 0))
+	    (probe->vxlan_id ? send_to_own_vxlan(probe, frame, size) :
+			       send(fd, frame, size, 0) > 0))
 		return fd;
 	close(fd);
 	return -1;

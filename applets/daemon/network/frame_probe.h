@@ -16,7 +16,7 @@ struct frame_sockets {
 
 /* Sends the frame of a PROBE_NAME or PROBE_SYN. Returns a socket, which the caller passes to
  * frame_probe_close; or -1. */
-[[nodiscard]] int frame_probe_send(const struct connectivity_probe *t);
+[[nodiscard]] int frame_probe_send(const struct connectivity_probe *probe);
 /* Reads the socket from frame_probe_send when it is readable. Returns PROBE_UNANSWERED if the
  * socket has seen only the probe's own frame. */
 enum probe_outcome frame_probe_read(int fd);

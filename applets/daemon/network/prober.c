@@ -136,24 +136,24 @@ static void end_open_probes(struct prober *t)
 
 void prober_next_round(struct prober *t, struct loop *l, const struct data_plane *d)
 {
-	struct connectivity_probes *r = &t->probes;
+	struct connectivity_probes *probes = &t->probes;
 
 	t->loop = l;
 	end_open_probes(t);
-	connectivity_probes_judge(r);
+	connectivity_probes_judge(probes);
 	if (d->nodes.node_count > 1 && data_plane_is_needed(d))
 		(void)probe_listen(t->probe, l, NULL); /* on failure, only invitations are lost */
-	r->pace.is_invited |= t->probe->is_invited;
+	probes->pace.is_invited |= t->probe->is_invited;
 	t->probe->is_invited = false;
-	connectivity_probes_plan(r, d);
-	if (r->probe_count)
-		t->open = mem_new(r->probe_count * sizeof(*t->open));
-	for (uint32_t i = 0; i < r->probe_count; i++) {
+	connectivity_probes_plan(probes, d);
+	if (probes->probe_count)
+		t->open = mem_new(probes->probe_count * sizeof(*t->open));
+	for (uint32_t i = 0; i < probes->probe_count; i++) {
 		struct open_probe *o = &t->open[i];
 
 		*o = (struct open_probe){ { .call = on_probe_answered, .context = o },
 					  t,
-					  &r->probes[i] };
+					  &probes->probes[i] };
 		if (o->probe->kind == PROBE_INVITE)
 			probe_invite(t->probe, o->probe->link, o->probe->to_mac);
 		else if (o->probe->kind >= PROBE_NAME)

@@ -87,11 +87,11 @@ static void refuse_without_daemon(void *context, uint64_t id, const struct http_
 {
 	static const char text[] = "{\"message\":\"swarmbox's daemon does not run on this host: "
 				   "start the service swarmbox\"}\n";
-	struct standby *k = context;
+	struct standby *standby = context;
 
 	(void)head;
 	(void)body;
-	api_server_reply(&k->server, id,
+	api_server_reply(&standby->server, id,
 			 &(struct http_reply){ .status = 503,
 					       .content_type = SLICE("application/json"),
 					       .body = slice_of(text) });
@@ -103,66 +103,70 @@ static void ignore_client_news(void *context, uint64_t id)
 	(void)id;
 }
 
-static void follow_docker_socket(struct standby *k)
+static void follow_docker_socket(struct standby *standby)
 {
 	struct errmsg msg = { "" };
 
-	if (docker_socket_apply(k->config, &msg) < 0)
+	if (docker_socket_apply(standby->config, &msg) < 0)
 		log_printf(LOG_ERROR, "standby: %s", msg.text);
 }
 
-static void serve_without_daemon(struct standby *k)
+static void serve_without_daemon(struct standby *standby)
 {
-	struct daemon_config *c = k->config;
+	struct daemon_config *c = standby->config;
 
 	(void)unlink(c->api_path); /* the daemon may have done that */
 	if (c->engine_origin != ORIGIN_OPTION)
 		c->engine_origin = ORIGIN_NONE;
 	(void)engine_socket_choose(c, NULL); /* on failure, keep the last engine */
-	follow_docker_socket(k);
+	follow_docker_socket(standby);
 	/* Each connection ends after its answer, so its client finds the next daemon. */
-	api_server_stop(&k->server);
-	k->is_serving = api_server_adopt(&k->server, SERVER_UNIX,
-					 fcntl(k->listener, F_DUPFD_CLOEXEC, 0), NULL) == 0;
-	(void)api_server_adopt(&k->server, SERVER_READING, fcntl(k->reading, F_DUPFD_CLOEXEC, 0),
+	api_server_stop(&standby->server);
+	standby->is_serving =
+		api_server_adopt(&standby->server, SERVER_UNIX,
+				 fcntl(standby->listener, F_DUPFD_CLOEXEC, 0), NULL) == 0;
+	(void)api_server_adopt(&standby->server, SERVER_READING,
+			       fcntl(standby->reading, F_DUPFD_CLOEXEC, 0),
 			       NULL); /* there may be none */
 }
 
 /* ---- the daemon comes and goes ---- */
 
-static void forget_helpers(struct standby *k)
+static void forget_helpers(struct standby *standby)
 {
 	for (int i = 0; i < HELPER_APPLETS; i++) {
-		if (k->helpers[i] >= 0)
-			close(k->helpers[i]);
-		k->helpers[i] = -1;
+		if (standby->helpers[i] >= 0)
+			close(standby->helpers[i]);
+		standby->helpers[i] = -1;
 	}
 }
 
-static void lose_daemon(struct standby *k)
+static void lose_daemon(struct standby *standby)
 {
-	loop_close(&k->loop, &k->daemon_end);
-	k->daemon = 0;
-	if (!k->has_start_failed)
-		k->alone_ms = clock_now_ms();
-	else if (k->had_served)
-		serve_without_daemon(k);
+	loop_close(&standby->loop, &standby->daemon_end);
+	standby->daemon = 0;
+	if (!standby->has_start_failed)
+		standby->alone_ms = clock_now_ms();
+	else if (standby->had_served)
+		serve_without_daemon(standby);
 	for (int i = 0; i < HELPER_APPLETS; i++) {
-		pid_t pid = helper_process_find(k->config->run_dir, helper_process_applets[i]);
+		pid_t pid =
+			helper_process_find(standby->config->run_dir, helper_process_applets[i]);
 
-		k->helpers[i] = pid > 0 ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
+		standby->helpers[i] = pid > 0 ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
 	}
-	loop_timer_set(&k->loop, &k->tick, k->alone_ms);
+	loop_timer_set(&standby->loop, &standby->tick, standby->alone_ms);
 }
 
 /* Checks now whether the daemon has exited. A new daemon may connect before the event loop has
  * reported the exit of the previous one. */
-static void look_at_daemon(struct standby *k)
+static void look_at_daemon(struct standby *standby)
 {
-	struct pollfd end = { .fd = k->daemon_end.fd, .events = POLLIN };
+	struct pollfd end = { .fd = standby->daemon_end.fd, .events = POLLIN };
 
-	if (k->daemon && (k->daemon_end.events ? poll(&end, 1, 0) == 1 : kill(k->daemon, 0) < 0))
-		lose_daemon(k);
+	if (standby->daemon &&
+	    (standby->daemon_end.events ? poll(&end, 1, 0) == 1 : kill(standby->daemon, 0) < 0))
+		lose_daemon(standby);
 }
 
 static void on_daemon_end(struct loop_watch *w, uint32_t events)
@@ -171,24 +175,24 @@ static void on_daemon_end(struct loop_watch *w, uint32_t events)
 	look_at_daemon(w->context);
 }
 
-static void follow_daemon(struct standby *k, pid_t daemon)
+static void follow_daemon(struct standby *standby, pid_t daemon)
 {
 	int fd = (int)syscall(SYS_pidfd_open, daemon, 0);
 
-	api_server_stop(&k->server);
-	k->had_served = k->is_serving;
-	k->is_serving = k->has_start_failed = false;
-	k->daemon = daemon;
-	k->missing_ticks = 0;
-	service_manager_unit_of(daemon, k->unit);
-	forget_helpers(k);
-	if (fd >= 0 && loop_watch(&k->loop, &k->daemon_end, fd, EPOLLIN) < 0)
+	api_server_stop(&standby->server);
+	standby->had_served = standby->is_serving;
+	standby->is_serving = standby->has_start_failed = false;
+	standby->daemon = daemon;
+	standby->missing_ticks = 0;
+	service_manager_unit_of(daemon, standby->unit);
+	forget_helpers(standby);
+	if (fd >= 0 && loop_watch(&standby->loop, &standby->daemon_end, fd, EPOLLIN) < 0)
 		close(fd);
 }
 
 static void on_standby_asked(struct loop_watch *w, uint32_t events)
 {
-	struct standby *k = w->context;
+	struct standby *standby = w->context;
 	struct ucred peer = { 0 };
 	socklen_t size = sizeof(peer);
 	int fd = sock_accept(w->fd);
@@ -198,18 +202,18 @@ static void on_standby_asked(struct loop_watch *w, uint32_t events)
 		return;
 	enum standby_word request = standby_receive(fd, NULL);
 
-	look_at_daemon(k);
-	if (request == STANDBY_TAKE && !k->daemon &&
+	look_at_daemon(standby);
+	if (request == STANDBY_TAKE && !standby->daemon &&
 	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid > 0) {
-		follow_daemon(k, peer.pid);
-		standby_send(fd, STANDBY_TAKE, k->listener);
+		follow_daemon(standby, peer.pid);
+		standby_send(fd, STANDBY_TAKE, standby->listener);
 	} else if (request == STANDBY_GIVE_BACK) {
-		k->has_start_failed = true;
+		standby->has_start_failed = true;
 		standby_send(fd, STANDBY_GIVE_BACK, -1);
 	} else if (request == STANDBY_READING) {
-		standby_send(fd, STANDBY_READING, k->reading);
+		standby_send(fd, STANDBY_READING, standby->reading);
 	} else {
-		standby_send(fd, k->daemon ? STANDBY_HAS_DAEMON : STANDBY_IS_ALONE, -1);
+		standby_send(fd, standby->daemon ? STANDBY_HAS_DAEMON : STANDBY_IS_ALONE, -1);
 	}
 	close(fd);
 }
@@ -218,35 +222,36 @@ static void on_standby_asked(struct loop_watch *w, uint32_t events)
 
 /* Stops the helpers and the standby. It prefers pidfds, because the helpers' lock files may be gone
  * along with the runtime folder. */
-static void end_with_helpers(struct standby *k)
+static void end_with_helpers(struct standby *standby)
 {
 	for (int i = 0; i < HELPER_APPLETS; i++) {
-		if (k->helpers[i] >= 0)
-			(void)syscall(SYS_pidfd_send_signal, k->helpers[i], SIGTERM, NULL, 0);
+		if (standby->helpers[i] >= 0)
+			(void)syscall(SYS_pidfd_send_signal, standby->helpers[i], SIGTERM, NULL, 0);
 		else
-			helper_process_end(k->config->run_dir, helper_process_applets[i]);
+			helper_process_end(standby->config->run_dir, helper_process_applets[i]);
 	}
-	loop_stop(&k->loop);
+	loop_stop(&standby->loop);
 }
 
 /* Returns true if the standby ends. */
-static bool end_if_needless(struct standby *k)
+static bool end_if_needless(struct standby *standby)
 {
-	struct daemon_config *c = k->config;
+	struct daemon_config *c = standby->config;
 	char hard_link[STANDBY_PATH_MAX];
 
 	standby_path(c->api_path, STANDBY_HARD_LINK, hard_link);
-	k->missing_ticks = access(program_installed_path(), F_OK) < 0 ? k->missing_ticks + 1 : 0;
+	standby->missing_ticks =
+		access(program_installed_path(), F_OK) < 0 ? standby->missing_ticks + 1 : 0;
 	if (access(c->api_path, F_OK) == 0 && !same_file(c->api_path, hard_link)) {
 		/* That daemon is of a version without a standby, and takes the helpers over. */
-		loop_stop(&k->loop);
+		loop_stop(&standby->loop);
 	} else if (access(hard_link, F_OK) < 0) {
-		end_with_helpers(k);
-	} else if (k->missing_ticks >= MISSING_TICKS) {
+		end_with_helpers(standby);
+	} else if (standby->missing_ticks >= MISSING_TICKS) {
 		log_printf(LOG_INFO, "standby: swarmbox is uninstalled: its processes end");
 		docker_socket_forget(c);
 		(void)unlink(c->api_path);
-		end_with_helpers(k);
+		end_with_helpers(standby);
 	} else {
 		return false;
 	}
@@ -257,33 +262,33 @@ static bool end_if_needless(struct standby *k)
 
 /* Stops lb and acme if the unit was stopped while it waited for a restart. No daemon was running
  * then to stop them. */
-static void end_lb_of_stopped_unit(struct standby *k)
+static void end_lb_of_stopped_unit(struct standby *standby)
 {
-	if (!k->unit[0] || !helper_process_find(k->config->run_dir, "lb") ||
-	    service_manager_wants(k->unit))
+	if (!standby->unit[0] || !helper_process_find(standby->config->run_dir, "lb") ||
+	    service_manager_wants(standby->unit))
 		return;
-	k->unit[0] = '\0';
-	helper_process_end(k->config->run_dir, "lb");
-	helper_process_end(k->config->run_dir, "acme");
+	standby->unit[0] = '\0';
+	helper_process_end(standby->config->run_dir, "lb");
+	helper_process_end(standby->config->run_dir, "acme");
 }
 
 static void on_standby_tick(struct loop_timer *t)
 {
-	struct standby *k = t->context;
+	struct standby *standby = t->context;
 
-	look_at_daemon(k);
-	if (k->daemon && k->daemon_end.events)
+	look_at_daemon(standby);
+	if (standby->daemon && standby->daemon_end.events)
 		return;
-	loop_timer_set(&k->loop, t, clock_now_ms() + STANDBY_TICK_MS);
-	if (k->daemon || end_if_needless(k))
+	loop_timer_set(&standby->loop, t, clock_now_ms() + STANDBY_TICK_MS);
+	if (standby->daemon || end_if_needless(standby))
 		return;
-	bool is_late = clock_now_ms() - k->alone_ms >= STANDBY_WAIT_MS;
-	bool is_stopped = access(k->config->api_path, F_OK) < 0;
+	bool is_late = clock_now_ms() - standby->alone_ms >= STANDBY_WAIT_MS;
+	bool is_stopped = access(standby->config->api_path, F_OK) < 0;
 
-	if (!k->is_serving && (is_late || is_stopped))
-		serve_without_daemon(k);
+	if (!standby->is_serving && (is_late || is_stopped))
+		serve_without_daemon(standby);
 	if (is_late)
-		end_lb_of_stopped_unit(k);
+		end_lb_of_stopped_unit(standby);
 }
 
 /* ---- start ---- */
@@ -298,75 +303,76 @@ static void on_sockets_folder(struct loop_watch *w, uint32_t events)
 	follow_docker_socket(w->context);
 }
 
-static void watch_docker_socket(struct standby *k)
+static void watch_docker_socket(struct standby *standby)
 {
 	int fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
 
-	k->folder = (struct loop_watch){ .call = on_sockets_folder, .context = k };
+	standby->folder = (struct loop_watch){ .call = on_sockets_folder, .context = standby };
 	if ((fd < 0 ||
 	     inotify_add_watch(fd, DOCKER_SOCKET_FOLDER, IN_CREATE | IN_ATTRIB | IN_MOVED_TO) < 0 ||
-	     loop_watch(&k->loop, &k->folder, fd, EPOLLIN) < 0) &&
-	    docker_socket_is_wanted(k->config))
+	     loop_watch(&standby->loop, &standby->folder, fd, EPOLLIN) < 0) &&
+	    docker_socket_is_wanted(standby->config))
 		log_printf(LOG_ERROR,
 			   "standby: cannot watch " DOCKER_SOCKET_FOLDER ", so a restart of "
 			   "the engine takes its socket back: raise the limits fs.inotify");
-	follow_docker_socket(k);
+	follow_docker_socket(standby);
 }
 
-static int start_standby(struct standby *k, struct errmsg *msg)
+static int start_standby(struct standby *standby, struct errmsg *msg)
 {
 	char path[STANDBY_PATH_MAX];
-	int err = loop_init(&k->loop, msg);
+	int err = loop_init(&standby->loop, msg);
 
-	helper_process_netmap(k->config->run_dir, path);
+	helper_process_netmap(standby->config->run_dir, path);
 	if (err == 0)
 		err = helper_take_over(path, "standby", msg); /* the lock stays until the end */
 	if (err < 0)
 		return err;
-	k->handler = (struct api_server_handler){ k,
-						  standby_needs_daemon,
-						  refuse_without_daemon,
-						  ignore_client_news,
-						  ignore_client_news,
-						  NULL,
-						  NULL };
-	api_server_init(&k->server, &k->loop, &k->handler, SLICE(""), k->config->engine_path);
-	(void)engine_socket_choose(k->config, NULL); /* the daemon reports errors */
-	watch_docker_socket(k);
-	standby_path(k->config->api_path, STANDBY_CONTROL, path);
+	standby->handler = (struct api_server_handler){ standby,
+							standby_needs_daemon,
+							refuse_without_daemon,
+							ignore_client_news,
+							ignore_client_news,
+							NULL,
+							NULL };
+	api_server_init(&standby->server, &standby->loop, &standby->handler, SLICE(""),
+			standby->config->engine_path);
+	(void)engine_socket_choose(standby->config, NULL); /* the daemon reports errors */
+	watch_docker_socket(standby);
+	standby_path(standby->config->api_path, STANDBY_CONTROL, path);
 	(void)unlink(path); /* the predecessor may release its lock before its socket */
 	int fd = sock_listen_unix(path, 0600, msg);
 
-	k->control = (struct loop_watch){ .call = on_standby_asked, .context = k };
-	return fd < 0 ? fd : loop_watch(&k->loop, &k->control, fd, EPOLLIN);
+	standby->control = (struct loop_watch){ .call = on_standby_asked, .context = standby };
+	return fd < 0 ? fd : loop_watch(&standby->loop, &standby->control, fd, EPOLLIN);
 }
 
 int standby_run(struct daemon_config *c, pid_t daemon, int listener)
 {
-	static struct standby k;
+	static struct standby standby;
 	struct errmsg msg = { "" };
 	int listens = 0;
 
 	daemon_hide(); /* clients' requests pass through it */
-	k.config = c;
-	k.listener = listener;
+	standby.config = c;
+	standby.listener = listener;
 	(void)getsockopt(STDOUT_FILENO, SOL_SOCKET, SO_ACCEPTCONN, &listens,
 			 &(socklen_t){ sizeof(listens) }); /* else it is no socket */
-	k.reading = listens ? STDOUT_FILENO : -1;
-	k.alone_ms = clock_now_ms();
-	k.tick = (struct loop_timer){ .call = on_standby_tick, .context = &k };
-	k.daemon_end = (struct loop_watch){ .call = on_daemon_end, .context = &k };
-	memset(k.helpers, -1, sizeof(k.helpers));
+	standby.reading = listens ? STDOUT_FILENO : -1;
+	standby.alone_ms = clock_now_ms();
+	standby.tick = (struct loop_timer){ .call = on_standby_tick, .context = &standby };
+	standby.daemon_end = (struct loop_watch){ .call = on_daemon_end, .context = &standby };
+	memset(standby.helpers, -1, sizeof(standby.helpers));
 	/* Keep SIGTERM's default action, so that the standby answers no request after it. */
 	(void)signal(SIGPIPE, SIG_IGN);
 	(void)program_installed_path(); /* resolve the path while the file exists */
-	int err = start_standby(&k, &msg);
+	int err = start_standby(&standby, &msg);
 
 	if (err >= 0) {
 		if (daemon)
-			follow_daemon(&k, daemon);
-		loop_timer_set(&k.loop, &k.tick, k.alone_ms);
-		err = loop_run(&k.loop, &msg);
+			follow_daemon(&standby, daemon);
+		loop_timer_set(&standby.loop, &standby.tick, standby.alone_ms);
+		err = loop_run(&standby.loop, &msg);
 	}
 	if (err < 0)
 		log_printf(LOG_ERROR, "standby: %s", msg.text);

@@ -238,14 +238,14 @@ static void add_container_mounts(struct job_volumes *volumes, struct problems *f
 	const struct list all = container_mounts_list(job);
 
 	for (uint32_t i = 0; i < all.count && !job->order.measures; i++) {
-		const struct container_mount *g = LIST_AT(&all, struct container_mount, i);
+		const struct container_mount *m = LIST_AT(&all, struct container_mount, i);
 		enum problem_kind kind = PROBLEM_CONTAINER_MOUNT;
 
-		if (user_path_look_within(MOUNT_LOOK_MS, is_mount_dead, g->path))
+		if (user_path_look_within(MOUNT_LOOK_MS, is_mount_dead, m->path))
 			kind = PROBLEM_DEAD_MOUNT;
-		else if (volume_users_write_to_mount(volumes->job, g))
+		else if (volume_users_write_to_mount(volumes->job, m))
 			kind = PROBLEM_MOUNTED_DATA;
-		problems_set(found, kind, g->path, g->bind);
+		problems_set(found, kind, m->path, m->bind);
 	}
 }
 

@@ -21,21 +21,21 @@ static void free_user_file(struct user_file *f)
 	mem_free(f);
 }
 
-void passwords_forget_files(struct lb_passwords *l)
+void passwords_forget_files(struct lb_passwords *passwords)
 {
-	for (struct map_entry *e = map_first(&l->files); e; e = map_next(e))
+	for (struct map_entry *e = map_first(&passwords->files); e; e = map_next(e))
 		free_user_file(e->value);
-	map_done(&l->files);
+	map_done(&passwords->files);
 }
 
-void passwords_done(struct lb_passwords *l)
+void passwords_done(struct lb_passwords *passwords)
 {
-	passwords_forget_files(l);
-	mem_free(l->known);
-	l->known = NULL;
+	passwords_forget_files(passwords);
+	mem_free(passwords->known);
+	passwords->known = NULL;
 }
 
-int passwords_add_file(struct lb_passwords *l, const char *name, struct slice text,
+int passwords_add_file(struct lb_passwords *passwords, const char *name, struct slice text,
 		       struct errmsg *msg)
 {
 	struct user_file *f = mem_new(sizeof(*f));
@@ -59,14 +59,16 @@ int passwords_add_file(struct lb_passwords *l, const char *name, struct slice te
 	}
 	if (!f->hashes.count && err == 0)
 		err = errmsg_set(msg, ERR_INVALID, "%s: has no line " HTPASSWD_WANTED, name);
-	free_user_file(map_set(&l->files, slice_of(name), f));
+	free_user_file(map_set(&passwords->files, slice_of(name), f));
 	return err;
 }
 
-const char *passwords_find_missing(const struct lb_passwords *l, const struct lb_settings *s)
+const char *passwords_find_missing(const struct lb_passwords *passwords,
+				   const struct lb_settings *s)
 {
 	for (uint32_t i = 0; i < s->basic_auth.count; i++) {
-		const struct user_file *f = map_get(&l->files, slice_of(s->basic_auth.items[i]));
+		const struct user_file *f =
+			map_get(&passwords->files, slice_of(s->basic_auth.items[i]));
 
 		if (!f || !f->hashes.count)
 			return s->basic_auth.items[i];
@@ -76,7 +78,7 @@ const char *passwords_find_missing(const struct lb_passwords *l, const struct lb
 
 /* Returns 1 and the user's hash. For an unknown user, returns 0 and another user's hash, if the
  * route has any. */
-static int find_user_hash(const struct lb_passwords *l, const struct lb_settings *s,
+static int find_user_hash(const struct lb_passwords *passwords, const struct lb_settings *s,
 			  struct slice name, struct slice *hash)
 {
 	for (uint32_t i = 0; i < s->basic_auth_users.count; i++) {
@@ -89,7 +91,8 @@ static int find_user_hash(const struct lb_passwords *l, const struct lb_settings
 			return 1;
 	}
 	for (uint32_t i = 0; i < s->basic_auth.count; i++) {
-		const struct user_file *f = map_get(&l->files, slice_of(s->basic_auth.items[i]));
+		const struct user_file *f =
+			map_get(&passwords->files, slice_of(s->basic_auth.items[i]));
 		const struct map_entry *e = f ? map_find(&f->hashes, name) : NULL;
 
 		if (f && f->hashes.count)
@@ -100,33 +103,34 @@ static int find_user_hash(const struct lb_passwords *l, const struct lb_settings
 	return 0;
 }
 
-static uint8_t *place_of_digest(struct lb_passwords *l, const uint8_t *digest)
+static uint8_t *place_of_digest(struct lb_passwords *passwords, const uint8_t *digest)
 {
-	if (!l->known)
-		l->known = mem_new(PASSWORDS_KNOWN * sizeof(*l->known));
-	return l->known[bytes_get_u32(digest) % PASSWORDS_KNOWN];
+	if (!passwords->known)
+		passwords->known = mem_new(PASSWORDS_KNOWN * sizeof(*passwords->known));
+	return passwords->known[bytes_get_u32(digest) % PASSWORDS_KNOWN];
 }
 
-void passwords_prepare(struct lb_passwords *l, const struct lb_settings *s,
+void passwords_prepare(struct lb_passwords *passwords, const struct lb_settings *s,
 		       struct slice credentials, struct lb_login *login)
 {
 	struct slice password = credentials, name = slice_cut(&password, ':'), hash = { 0 };
 	uint8_t key[SHA256_LEN];
 
 	*login = (struct lb_login){ .state = LOGIN_WRONG };
-	login->is_decoy = !find_user_hash(l, s, name, &hash);
+	login->is_decoy = !find_user_hash(passwords, s, name, &hash);
 	if (!password.data || password.len > PASSWORD_MAX || !hash.len ||
 	    hash.len > PASSWORD_HASH_MAX || slice_find(password, '\0') < password.len)
 		return;
 	memcpy(login->password, password.data, password.len);
 	memcpy(login->hash, hash.data, hash.len);
-	sha256_hmac((struct slice){ (const char *)l->key, sizeof(l->key) }, hash, key);
+	sha256_hmac((struct slice){ (const char *)passwords->key, sizeof(passwords->key) }, hash,
+		    key);
 	key[0] ^= (uint8_t)login->is_decoy;
 	sha256_hmac((struct slice){ (const char *)key, sizeof(key) }, credentials, login->digest);
-	login->state =
-		mem_equal_secret(place_of_digest(l, login->digest), login->digest, SHA256_LEN) ?
-			LOGIN_RIGHT :
-			LOGIN_NEW;
+	login->state = mem_equal_secret(place_of_digest(passwords, login->digest), login->digest,
+					SHA256_LEN) ?
+			       LOGIN_RIGHT :
+			       LOGIN_NEW;
 }
 
 int passwords_are_equal(const struct lb_login *a, const struct lb_login *b)
@@ -134,13 +138,13 @@ int passwords_are_equal(const struct lb_login *a, const struct lb_login *b)
 	return mem_equal_secret(a->digest, b->digest, SHA256_LEN);
 }
 
-int passwords_add(struct lb_passwords *l, struct lb_login *login)
+int passwords_add(struct lb_passwords *passwords, struct lb_login *login)
 {
-	struct lb_login **at = &l->first;
+	struct lb_login **at = &passwords->first;
 	uint32_t all = 0, own = 0;
 
-	login->turn = l->turn;
-	for (const struct lb_login *other = l->first; other; other = other->next, all++)
+	login->turn = passwords->turn;
+	for (const struct lb_login *other = passwords->first; other; other = other->next, all++)
 		if (other->source == login->source) {
 			login->turn = other->turn + 1;
 			own++;
@@ -157,13 +161,13 @@ int passwords_add(struct lb_passwords *l, struct lb_login *login)
 	login->next = *at;
 	login->state = LOGIN_WAITS;
 	*at = login;
-	l->wake(l->context);
+	passwords->wake(passwords->context);
 	return 0;
 }
 
-void passwords_cancel(struct lb_passwords *l, struct lb_login *login)
+void passwords_cancel(struct lb_passwords *passwords, struct lb_login *login)
 {
-	struct lb_login **at = &l->first;
+	struct lb_login **at = &passwords->first;
 
 	if (login->state != LOGIN_WAITS)
 		return;
@@ -173,22 +177,22 @@ void passwords_cancel(struct lb_passwords *l, struct lb_login *login)
 	login->state = LOGIN_NEW;
 }
 
-int passwords_next(struct lb_passwords *l, struct lb_login *copy)
+int passwords_next(struct lb_passwords *passwords, struct lb_login *copy)
 {
-	if (!l->first)
+	if (!passwords->first)
 		return 0;
-	*copy = *l->first;
-	l->turn = copy->turn;
+	*copy = *passwords->first;
+	passwords->turn = copy->turn;
 	return 1;
 }
 
-void passwords_finish(struct lb_passwords *l, const struct lb_login *copy, int is_match)
+void passwords_finish(struct lb_passwords *passwords, const struct lb_login *copy, int is_match)
 {
 	int is_right = is_match && !copy->is_decoy;
 
 	if (is_right)
-		memcpy(place_of_digest(l, copy->digest), copy->digest, SHA256_LEN);
-	for (struct lb_login **at = &l->first; *at;) {
+		memcpy(place_of_digest(passwords, copy->digest), copy->digest, SHA256_LEN);
+	for (struct lb_login **at = &passwords->first; *at;) {
 		struct lb_login *login = *at;
 
 		if (!passwords_are_equal(login, copy)) {

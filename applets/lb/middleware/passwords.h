@@ -46,27 +46,28 @@ struct lb_passwords {
 	uint8_t (*known)[SHA256_LEN];
 };
 
-void passwords_done(struct lb_passwords *l);
+void passwords_done(struct lb_passwords *passwords);
 /* Forgets all files. */
-void passwords_forget_files(struct lb_passwords *l);
+void passwords_forget_files(struct lb_passwords *passwords);
 /* Stores the users of an htpasswd file or secret. Returns ERR_INVALID with msg if the text has no
  * user or a malformed line; the valid lines are still used. */
-[[nodiscard]] int passwords_add_file(struct lb_passwords *l, const char *name, struct slice text,
-				     struct errmsg *msg);
+[[nodiscard]] int passwords_add_file(struct lb_passwords *passwords, const char *name,
+				     struct slice text, struct errmsg *msg);
 /* Returns the first of the route's files that is missing or has no user, or NULL. */
-const char *passwords_find_missing(const struct lb_passwords *l, const struct lb_settings *s);
+const char *passwords_find_missing(const struct lb_passwords *passwords,
+				   const struct lb_settings *s);
 
 /* Fills in a login for "USER:PASSWORD". Its state is LOGIN_NEW unless the result is known. */
-void passwords_prepare(struct lb_passwords *l, const struct lb_settings *s,
+void passwords_prepare(struct lb_passwords *passwords, const struct lb_settings *s,
 		       struct slice credentials, struct lb_login *login);
 /* Returns 1 if both are for the same user, password and hash. */
 int passwords_are_equal(const struct lb_login *a, const struct lb_login *b);
 /* Queues a login, and borrows it until its state changes or passwords_cancel. ERR_DENIED: its
  * client has too many waiting. ERR_LIMIT: the queue is full. */
-[[nodiscard]] int passwords_add(struct lb_passwords *l, struct lb_login *login);
-void passwords_cancel(struct lb_passwords *l, struct lb_login *login);
+[[nodiscard]] int passwords_add(struct lb_passwords *passwords, struct lb_login *login);
+void passwords_cancel(struct lb_passwords *passwords, struct lb_login *login);
 /* Copies the login whose turn it is. Returns 0 if the queue is empty. */
-int passwords_next(struct lb_passwords *l, struct lb_login *copy);
+int passwords_next(struct lb_passwords *passwords, struct lb_login *copy);
 /* Gives the result of password_matches to all logins that equal the copy. */
-void passwords_finish(struct lb_passwords *l, const struct lb_login *copy, int is_match);
+void passwords_finish(struct lb_passwords *passwords, const struct lb_login *copy, int is_match);
 #endif

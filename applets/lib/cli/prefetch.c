@@ -12,20 +12,20 @@ struct prefetch_read {
 	uint32_t uses; /* how many requests its answer may still serve */
 };
 
-void prefetch_init(struct prefetch *h)
+void prefetch_init(struct prefetch *prefetch)
 {
-	*h = (struct prefetch){};
-	buf_init(&h->announced, CLI_TEXT_MAX);
-	arena_init(&h->arena);
+	*prefetch = (struct prefetch){};
+	buf_init(&prefetch->announced, CLI_TEXT_MAX);
+	arena_init(&prefetch->arena);
 }
 
-void prefetch_forget(struct prefetch *h)
+void prefetch_forget(struct prefetch *prefetch)
 {
-	if (!h)
+	if (!prefetch)
 		return;
-	buf_done(&h->announced);
-	arena_done(&h->arena);
-	prefetch_init(h);
+	buf_done(&prefetch->announced);
+	arena_done(&prefetch->arena);
+	prefetch_init(prefetch);
 }
 
 void prefetch_announce(struct cli *cli, const char *path)
@@ -35,17 +35,18 @@ void prefetch_announce(struct cli *cli, const char *path)
 }
 
 /* Removes one announcement of the path, if there is one. */
-static void drop_announcement(struct prefetch *h, const char *path)
+static void drop_announcement(struct prefetch *prefetch, const char *path)
 {
 	const size_t len = strlen(path) + 1;
 
-	for (size_t at = 0; at < h->announced.len; at += strlen(h->announced.data + at) + 1) {
-		char *next = h->announced.data + at;
+	for (size_t at = 0; at < prefetch->announced.len;
+	     at += strlen(prefetch->announced.data + at) + 1) {
+		char *next = prefetch->announced.data + at;
 
 		if (strcmp(next, path) != 0)
 			continue;
-		h->announced.len -= len;
-		memmove(next, next + len, h->announced.len - at);
+		prefetch->announced.len -= len;
+		memmove(next, next + len, prefetch->announced.len - at);
 		return;
 	}
 }
@@ -56,20 +57,21 @@ static bool is_plain_read(const struct cli_request *r)
 	       !r->registry_auth;
 }
 
-bool prefetch_take(struct prefetch *h, const struct cli_request *r, struct arena *a,
+bool prefetch_take(struct prefetch *prefetch, const struct cli_request *r, struct arena *a,
 		   struct cli_answer *answer)
 {
-	if (!h || !is_plain_read(r)) {
-		prefetch_forget(h);
+	if (!prefetch || !is_plain_read(r)) {
+		prefetch_forget(prefetch);
 		return false;
 	}
-	drop_announcement(h, r->path);
-	for (uint32_t i = 0; i < h->sent.answered; i++) {
-		const struct http_follower *one = &h->sent.items[i];
+	drop_announcement(prefetch, r->path);
+	for (uint32_t i = 0; i < prefetch->sent.answered; i++) {
+		const struct http_follower *one = &prefetch->sent.items[i];
 
-		if (!one->status || !h->reads[i].uses || strcmp(h->reads[i].path, r->path) != 0)
+		if (!one->status || !prefetch->reads[i].uses ||
+		    strcmp(prefetch->reads[i].path, r->path) != 0)
 			continue;
-		h->reads[i].uses--;
+		prefetch->reads[i].uses--;
 		answer->status = one->status;
 		answer->body = arena_copy(a, one->body);
 		return true;
@@ -101,58 +103,61 @@ static int is_read_of_state(const char *path)
 	return is_read && !strstr(path, "stale");
 }
 
-static void add_follower(struct prefetch *h, const char *path, int is_confirmed)
+static void add_follower(struct prefetch *prefetch, const char *path, int is_confirmed)
 {
-	struct http_followers *all = &h->sent;
+	struct http_followers *all = &prefetch->sent;
 	const char *target = path;
 
 	if (is_confirmed)
-		target = arena_printf(&h->arena, "%s%cconfirmed", path,
+		target = arena_printf(&prefetch->arena, "%s%cconfirmed", path,
 				      strchr(path, '?') ? '&' : '?');
-	h->reads = arena_grow(&h->arena, h->reads, all->count, sizeof(*h->reads));
-	h->reads[all->count] = (struct prefetch_read){ path, 1 };
-	all->items = arena_grow(&h->arena, all->items, all->count, sizeof(*all->items));
+	prefetch->reads =
+		arena_grow(&prefetch->arena, prefetch->reads, all->count, sizeof(*prefetch->reads));
+	prefetch->reads[all->count] = (struct prefetch_read){ path, 1 };
+	all->items = arena_grow(&prefetch->arena, all->items, all->count, sizeof(*all->items));
 	all->items[all->count++] = (struct http_follower){ .target = slice_of(target) };
 }
 
-static struct prefetch_read *find_sent_read(const struct prefetch *h, const char *path)
+static struct prefetch_read *find_sent_read(const struct prefetch *prefetch, const char *path)
 {
-	for (uint32_t i = 0; i < h->sent.count; i++)
-		if (strcmp(h->reads[i].path, path) == 0)
-			return &h->reads[i];
+	for (uint32_t i = 0; i < prefetch->sent.count; i++)
+		if (strcmp(prefetch->reads[i].path, path) == 0)
+			return &prefetch->reads[i];
 	return nullptr;
 }
 
-static bool is_company_full(const struct prefetch *h, bool is_parallel, size_t bytes)
+static bool is_company_full(const struct prefetch *prefetch, bool is_parallel, size_t bytes)
 {
-	return is_parallel ? h->sent.count == PREFETCH_PARALLEL_MAX : bytes >= PREFETCH_BYTES_MAX;
+	return is_parallel ? prefetch->sent.count == PREFETCH_PARALLEL_MAX :
+			     bytes >= PREFETCH_BYTES_MAX;
 }
 
-struct prefetch_batch prefetch_next_batch(struct prefetch *h, const char *path)
+struct prefetch_batch prefetch_next_batch(struct prefetch *prefetch, const char *path)
 {
 	const bool is_parallel = is_read_of_node(path);
-	struct slice rest = h ? buf_slice(&h->announced) : SLICE("");
+	struct slice rest = prefetch ? buf_slice(&prefetch->announced) : SLICE("");
 
 	if (!rest.len || is_read_of_node(rest.data) != is_parallel)
 		return (struct prefetch_batch){};
-	h->has_read &= h->sent.count && h->sent.answered == h->sent.count;
-	h->has_read |= is_read_of_state(path);
-	arena_reset(&h->arena);
-	h->reads = nullptr;
-	h->sent = (struct http_followers){ .arena = &h->arena };
+	prefetch->has_read &=
+		prefetch->sent.count && prefetch->sent.answered == prefetch->sent.count;
+	prefetch->has_read |= is_read_of_state(path);
+	arena_reset(&prefetch->arena);
+	prefetch->reads = nullptr;
+	prefetch->sent = (struct http_followers){ .arena = &prefetch->arena };
 	for (size_t bytes = 0; rest.len && is_read_of_node(rest.data) == is_parallel &&
-			       !is_company_full(h, is_parallel, bytes);) {
-		const char *next = arena_str(&h->arena, slice_cut(&rest, '\0'));
-		struct prefetch_read *same = find_sent_read(h, next);
+			       !is_company_full(prefetch, is_parallel, bytes);) {
+		const char *next = arena_str(&prefetch->arena, slice_cut(&rest, '\0'));
+		struct prefetch_read *same = find_sent_read(prefetch, next);
 
 		if (same) {
 			same->uses++;
 			continue;
 		}
-		add_follower(h, next, h->has_read && is_read_of_state(next));
-		h->has_read |= is_read_of_state(next);
+		add_follower(prefetch, next, prefetch->has_read && is_read_of_state(next));
+		prefetch->has_read |= is_read_of_state(next);
 		bytes += strlen(next) + REQUEST_BYTES;
 	}
-	buf_consume(&h->announced, h->announced.len - rest.len);
-	return (struct prefetch_batch){ &h->sent, is_parallel };
+	buf_consume(&prefetch->announced, prefetch->announced.len - rest.len);
+	return (struct prefetch_batch){ &prefetch->sent, is_parallel };
 }

@@ -300,11 +300,11 @@ int offsite_parse_from(const char *text, enum offsite_from *out, struct errmsg *
 	return errmsg_set(msg, ERR_INVALID, "--from: must be volumes, dump or either");
 }
 
-enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *v)
+enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *result)
 {
-	if (v->err)
+	if (result->err)
 		return OFFSITE_FAILED;
-	return v->succeeded_at == v->ended_at ? OFFSITE_PASSED : OFFSITE_UNTRIED;
+	return result->succeeded_at == result->ended_at ? OFFSITE_PASSED : OFFSITE_UNTRIED;
 }
 
 struct offsite_span offsite_last_swarm_run(const struct offsite_plan *plan)
@@ -313,9 +313,9 @@ struct offsite_span offsite_last_swarm_run(const struct offsite_plan *plan)
 			    (struct offsite_span){ plan->run_at, plan->ended_at };
 }
 
-const char *offsite_target(const struct restore_request *w)
+const char *offsite_target(const struct restore_request *request)
 {
-	return w->part.target ? w->part.target : w->part.name;
+	return request->part.target ? request->part.target : request->part.name;
 }
 
 int offsite_is_restore_test(const char *name)

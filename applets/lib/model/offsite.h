@@ -339,11 +339,11 @@ extern const char *const offsite_outcome_names[];
  * msg. */
 [[nodiscard]] int offsite_parse_from(const char *text, enum offsite_from *out, struct errmsg *msg);
 /* Returns OFFSITE_UNTRIED if nothing has failed, but no service has started on its data. */
-enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *v);
+enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *result);
 /* Returns the times of the last run of the whole swarm. */
 struct offsite_span offsite_last_swarm_run(const struct offsite_plan *plan);
 /* Returns the volume or the service that a request is for. */
-const char *offsite_target(const struct restore_request *w);
+const char *offsite_target(const struct restore_request *request);
 /* Returns 1 for the name of RESTORE_TEST_SERVICE, of one of its volumes, or of its repository. */
 int offsite_is_restore_test(const char *name);
 /* Returns a repository's password, in a. The state's repository uses the recovery key itself. The

@@ -229,12 +229,13 @@ struct adaptation {
 };
 
 /* Returns true if the owner's setting of that family takes the place of the guest's. */
-static bool is_imposed(const struct adaptation *d, const char *family)
+static bool is_imposed(const struct adaptation *adaptation, const char *family)
 {
-	if (!is_owners_setting(family, &d->owners, d->with_tls))
+	if (!is_owners_setting(family, &adaptation->owners, adaptation->with_tls))
 		return false;
 	/* A guest may be stricter than the owner. */
-	return !restrictions_is_lower(slice_of(family), &d->guest->set, &d->owner->set);
+	return !restrictions_is_lower(slice_of(family), &adaptation->guest->set,
+				      &adaptation->owner->set);
 }
 
 enum guest_line {
@@ -243,32 +244,35 @@ enum guest_line {
 	GUEST_LINE_YIELDS, /* the owner's lines replace it */
 };
 
-static enum guest_line classify_guest_line(const struct adaptation *d, const struct label *l)
+static enum guest_line classify_guest_line(const struct adaptation *adaptation,
+					   const struct label *l)
 {
-	if (is_imposed(d, l->key))
+	if (is_imposed(adaptation, l->key))
 		return GUEST_LINE_YIELDS;
 	/* Such lines add up, so a line that both routes have must not count twice. */
-	if (is_family_of(l->key, RESTRICTION_ADDS_UP) && has_route_line(&d->owners, l->value))
+	if (is_family_of(l->key, RESTRICTION_ADDS_UP) &&
+	    has_route_line(&adaptation->owners, l->value))
 		return GUEST_LINE_YIELDS;
-	if (d->is_pooled && !http_list_has(SLICE(OWN_IN_POOL), l->key))
+	if (adaptation->is_pooled && !http_list_has(SLICE(OWN_IN_POOL), l->key))
 		return GUEST_LINE_IS_IDLE;
 	return GUEST_LINE_APPLIES;
 }
 
 /* Appends the guest's lines that stay, and names the settings without an effect in *lost. Returns
  * false if the guest would lose its protection. */
-static bool write_guests_lines(struct arena *a, const struct adaptation *d, struct buf *text,
-			       struct strings *lost)
+static bool write_guests_lines(struct arena *a, const struct adaptation *adaptation,
+			       struct buf *text, struct strings *lost)
 {
 	bool is_protected = true;
 
-	for (const struct label *l = d->own.items; l < d->own.items + d->own.count; l++) {
-		const enum guest_line fate = classify_guest_line(d, l);
+	for (const struct label *l = adaptation->own.items;
+	     l < adaptation->own.items + adaptation->own.count; l++) {
+		const enum guest_line fate = classify_guest_line(adaptation, l);
 
 		if (fate != GUEST_LINE_YIELDS)
 			buf_printf(text, "%s\n", l->value);
 		/* A line that the owner has, too, is not lost. */
-		if (fate == GUEST_LINE_APPLIES || has_route_line(&d->owners, l->value))
+		if (fate == GUEST_LINE_APPLIES || has_route_line(&adaptation->owners, l->value))
 			continue;
 		if (is_family_of(l->key, RESTRICTION_PROTECTS))
 			is_protected = false;
@@ -278,25 +282,28 @@ static bool write_guests_lines(struct arena *a, const struct adaptation *d, stru
 	return is_protected;
 }
 
-static bool is_lent_to_guest(const struct adaptation *d, const char *family)
+static bool is_lent_to_guest(const struct adaptation *adaptation, const char *family)
 {
-	if (is_imposed(d, family) || is_family_of(family, RESTRICTION_ADDS_UP))
+	if (is_imposed(adaptation, family) || is_family_of(family, RESTRICTION_ADDS_UP))
 		return true;
 	/* The owner's certificate comes with its port, unless the guest names one. */
-	return d->with_tls && strcmp(family, "listen-tls") == 0 && !has_route_line(&d->own, family);
+	return adaptation->with_tls && strcmp(family, "listen-tls") == 0 &&
+	       !has_route_line(&adaptation->own, family);
 }
 
 /* Appends the owner's lines that the guest gets. Returns false if the guest has a protection of the
  * same family, which the owner's lines would widen. */
-static bool write_owners_lines(const struct adaptation *d, struct buf *text)
+static bool write_owners_lines(const struct adaptation *adaptation, struct buf *text)
 {
 	bool is_protected = true;
 
-	for (const struct label *l = d->owners.items; l < d->owners.items + d->owners.count; l++) {
-		if (is_family_of(l->key, RESTRICTION_PROTECTS) && has_route_line(&d->own, l->key) &&
-		    !has_route_line(&d->own, l->value))
+	for (const struct label *l = adaptation->owners.items;
+	     l < adaptation->owners.items + adaptation->owners.count; l++) {
+		if (is_family_of(l->key, RESTRICTION_PROTECTS) &&
+		    has_route_line(&adaptation->own, l->key) &&
+		    !has_route_line(&adaptation->own, l->value))
 			is_protected = false;
-		if (is_lent_to_guest(d, l->key))
+		if (is_lent_to_guest(adaptation, l->key))
 			buf_printf(text, "%s\n", l->value);
 	}
 	return is_protected;
@@ -305,20 +312,21 @@ static bool write_owners_lines(const struct adaptation *d, struct buf *text)
 const char *guest_route_adapt(struct arena *a, const struct lb_route *guest,
 			      const struct lb_route *owner, struct strings *lost)
 {
-	struct adaptation d = { .guest = guest, .owner = owner };
+	struct adaptation adaptation = { .guest = guest, .owner = owner };
 	bool fits = (guest->set.passthrough > 0) == (owner->set.passthrough > 0) &&
 		    guest->set.mode.value == owner->set.mode.value;
 	struct buf text;
 
-	d.own = list_route_lines(a, guest);
-	d.owners = list_route_lines(a, owner);
-	d.is_pooled = strcmp(guest->match, owner->match) == 0;
-	d.with_tls = !d.is_pooled && needs_owners_certificate(&guest->set, &owner->set);
+	adaptation.own = list_route_lines(a, guest);
+	adaptation.owners = list_route_lines(a, owner);
+	adaptation.is_pooled = strcmp(guest->match, owner->match) == 0;
+	adaptation.with_tls =
+		!adaptation.is_pooled && needs_owners_certificate(&guest->set, &owner->set);
 	buf_init(&text, ROUTE_TEXT_MAX);
 	remove_owners_headers(&owner->set.request_header, &text);
 	remove_owners_headers(&owner->set.request_header_secret, &text);
-	fits &= write_guests_lines(a, &d, &text, lost);
-	fits &= write_owners_lines(&d, &text);
+	fits &= write_guests_lines(a, &adaptation, &text, lost);
+	fits &= write_owners_lines(&adaptation, &text);
 	const char *result = fits && !text.failed ? arena_str(a, buf_slice(&text)) : NULL;
 
 	buf_done(&text);
@@ -337,40 +345,42 @@ struct inheritance {
 	struct buf before, after; /* lines to put around the heir's text; a later line overrides */
 };
 
-static bool is_wanted_family(const struct inheritance *b, const char *family)
+static bool is_wanted_family(const struct inheritance *inheritance, const char *family)
 {
-	if (b->heir->only && !is_family_of(family, b->heir->only))
+	if (inheritance->heir->only && !is_family_of(family, inheritance->heir->only))
 		return false;
-	return !http_list_has(slice_of(b->heir->dropped), family);
+	return !http_list_has(slice_of(inheritance->heir->dropped), family);
 }
 
-static int takes_owners_tls(const struct inheritance *b)
+static int takes_owners_tls(const struct inheritance *inheritance)
 {
-	const struct lb_route *route = b->heir->route;
+	const struct lb_route *route = inheritance->heir->route;
 
-	if (!b->owner->set.certificate.count || route->set.certificate.count)
+	if (!inheritance->owner->set.certificate.count || route->set.certificate.count)
 		return 0;
-	if (!is_wanted_family(b, "certificate"))
+	if (!is_wanted_family(inheritance, "certificate"))
 		return 0;
-	return guest_route_shares_port(route, b->owner) || !has_route_line(&b->own, "listen");
+	return guest_route_shares_port(route, inheritance->owner) ||
+	       !has_route_line(&inheritance->own, "listen");
 }
 
-static int is_inherited_family(const struct inheritance *b, const char *family)
+static int is_inherited_family(const struct inheritance *inheritance, const char *family)
 {
-	if (!is_wanted_family(b, family))
+	if (!is_wanted_family(inheritance, family))
 		return 0;
 	/* A passthrough route can apply no restriction. Only protection is inherited, because only
 	 * its lack must stop the route. */
-	if (b->heir->own->set.passthrough > 0)
+	if (inheritance->heir->own->set.passthrough > 0)
 		return is_family_of(family, RESTRICTION_PROTECTS);
 	if (strcmp(family, "response-header") == 0)
 		return 1;
-	if (has_route_line(&b->own, family))
+	if (has_route_line(&inheritance->own, family))
 		return 0;
 	if (http_list_has(SLICE("certificate,acme,listen-tls,redirect"), family))
-		return b->with_tls;
+		return inheritance->with_tls;
 	if (is_family_of(family, RESTRICTION_OF_PORT) || strcmp(family, "redirect-scheme") == 0)
-		return b->with_tls || guest_route_shares_port(b->heir->route, b->owner);
+		return inheritance->with_tls ||
+		       guest_route_shares_port(inheritance->heir->route, inheritance->owner);
 	return is_for_each_request(family);
 }
 
@@ -382,30 +392,32 @@ static int has_whole_family(const struct labels *lines, const struct labels *of,
 	return 1;
 }
 
-static void note_inherited_family(const struct inheritance *b, const char *family)
+static void note_inherited_family(const struct inheritance *inheritance, const char *family)
 {
-	if (!strings_have(&b->heir->inherited, family))
-		b->heir->inherited = strings_with(b->arena, &b->heir->inherited, family);
+	if (!strings_have(&inheritance->heir->inherited, family))
+		inheritance->heir->inherited =
+			strings_with(inheritance->arena, &inheritance->heir->inherited, family);
 }
 
 /* Adds one of the owner's lines to the heir. Returns 0 if the heir has inherited different
  * protection of that family from another owner. */
-static int inherit_line(struct inheritance *b, const struct label *l)
+static int inherit_line(struct inheritance *inheritance, const struct label *l)
 {
-	const int has_family = has_route_line(&b->has, l->key);
+	const int has_family = has_route_line(&inheritance->has, l->key);
 
 	if (has_family && is_family_of(l->key, RESTRICTION_PROTECTS))
-		return has_whole_family(&b->has, &b->owners, l->key) &&
-		       has_whole_family(&b->owners, &b->has, l->key);
-	if (has_route_line(&b->has, l->value))
+		return has_whole_family(&inheritance->has, &inheritance->owners, l->key) &&
+		       has_whole_family(&inheritance->owners, &inheritance->has, l->key);
+	if (has_route_line(&inheritance->has, l->value))
 		return 1;
-	if (restrictions_is_lower(slice_of(l->key), &b->owner->set, &b->heir->route->set))
-		buf_printf(&b->after, "%s\n", l->value);
+	if (restrictions_is_lower(slice_of(l->key), &inheritance->owner->set,
+				  &inheritance->heir->route->set))
+		buf_printf(&inheritance->after, "%s\n", l->value);
 	else if (!has_family || is_family_of(l->key, RESTRICTION_ADDS_UP))
-		buf_printf(&b->before, "%s\n", l->value);
+		buf_printf(&inheritance->before, "%s\n", l->value);
 	else
 		return 1;
-	note_inherited_family(b, l->key);
+	note_inherited_family(inheritance, l->key);
 	return 1;
 }
 
@@ -419,44 +431,46 @@ static int has_header_line(const struct strings *lines, const char *line)
 	return 0;
 }
 
-static void inherit_header_removals(struct inheritance *b, const struct strings *lines)
+static void inherit_header_removals(struct inheritance *inheritance, const struct strings *lines)
 {
-	const struct lb_settings *set = &b->heir->route->set;
-	const size_t len = b->before.len;
+	const struct lb_settings *set = &inheritance->heir->route->set;
+	const size_t len = inheritance->before.len;
 
-	if (set->passthrough > 0 || !is_wanted_family(b, "request-header"))
+	if (set->passthrough > 0 || !is_wanted_family(inheritance, "request-header"))
 		return;
 	for (uint32_t i = 0; i < lines->count; i++)
 		if (!has_header_line(&set->request_header, lines->items[i]) &&
 		    !has_header_line(&set->request_header_secret, lines->items[i]))
-			remove_owners_headers(&(struct strings){ &lines->items[i], 1 }, &b->before);
-	if (b->before.len > len)
-		note_inherited_family(b, "request-header");
+			remove_owners_headers(&(struct strings){ &lines->items[i], 1 },
+					      &inheritance->before);
+	if (inheritance->before.len > len)
+		note_inherited_family(inheritance, "request-header");
 }
 
 const char *guest_route_inherit(struct arena *a, struct inheriting_route *heir,
 				const struct lb_route *owner)
 {
-	struct inheritance b = { .arena = a, .heir = heir, .owner = owner };
+	struct inheritance inheritance = { .arena = a, .heir = heir, .owner = owner };
 	const char *text = NULL;
 	int fits = 1;
 
-	b.own = list_route_lines(a, heir->own);
-	b.has = list_route_lines(a, heir->route);
-	b.owners = list_route_lines(a, owner);
-	b.with_tls = takes_owners_tls(&b);
-	buf_init(&b.before, ROUTE_TEXT_MAX);
-	buf_init(&b.after, ROUTE_TEXT_MAX);
-	for (const struct label *l = b.owners.items; l < b.owners.items + b.owners.count; l++)
-		if (is_inherited_family(&b, l->key))
-			fits &= inherit_line(&b, l);
-	inherit_header_removals(&b, &owner->set.request_header);
-	inherit_header_removals(&b, &owner->set.request_header_secret);
-	if (fits && !b.before.failed && !b.after.failed)
-		text = arena_printf(a, "%s%s%s", buf_str(&b.before), heir->route->text,
-				    buf_str(&b.after));
-	buf_done(&b.before);
-	buf_done(&b.after);
+	inheritance.own = list_route_lines(a, heir->own);
+	inheritance.has = list_route_lines(a, heir->route);
+	inheritance.owners = list_route_lines(a, owner);
+	inheritance.with_tls = takes_owners_tls(&inheritance);
+	buf_init(&inheritance.before, ROUTE_TEXT_MAX);
+	buf_init(&inheritance.after, ROUTE_TEXT_MAX);
+	for (const struct label *l = inheritance.owners.items;
+	     l < inheritance.owners.items + inheritance.owners.count; l++)
+		if (is_inherited_family(&inheritance, l->key))
+			fits &= inherit_line(&inheritance, l);
+	inherit_header_removals(&inheritance, &owner->set.request_header);
+	inherit_header_removals(&inheritance, &owner->set.request_header_secret);
+	if (fits && !inheritance.before.failed && !inheritance.after.failed)
+		text = arena_printf(a, "%s%s%s", buf_str(&inheritance.before), heir->route->text,
+				    buf_str(&inheritance.after));
+	buf_done(&inheritance.before);
+	buf_done(&inheritance.after);
 	return text;
 }
 

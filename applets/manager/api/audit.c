@@ -95,35 +95,35 @@ void audit_mention(struct call *c, const char *result)
 }
 
 /* A node outside a swarm has no audit log. */
-static int has_audit_log(const struct api_context *turn)
+static int has_audit_log(const struct api_context *context)
 {
-	return turn->state != NULL;
+	return context->state != NULL;
 }
 
 void audit_change(struct call *c)
 {
-	struct api_context *turn = c->turn;
-	const int goes_on =
-		turn->reply_status == 202 || audit_outcomes_follow(c->deed.action, c->deed.detail);
-	const int is_done = !goes_on && has_audit_log(turn);
+	struct api_context *context = c->turn;
+	const int goes_on = context->reply_status == 202 ||
+			    audit_outcomes_follow(c->deed.action, c->deed.detail);
+	const int is_done = !goes_on && has_audit_log(context);
 	const struct audit_entry *entry = make_entry(c, is_done ? "done" : "accepted");
 
-	if (has_audit_log(turn))
-		txn_add_audit(turn->txn, entry);
+	if (has_audit_log(context))
+		txn_add_audit(context->txn, entry);
 	else
-		audit_print(turn->fx, turn->arena, entry);
+		audit_print(context->fx, context->arena, entry);
 }
 
 int audit_admit(struct call *c, const char *result)
 {
-	struct api_context *turn = c->turn;
+	struct api_context *context = c->turn;
 
-	if (turn->recording == RECORDING_DONE)
+	if (context->recording == RECORDING_DONE)
 		return 1;
-	turn->audit = make_entry(c, result);
-	if (turn->recording == RECORDING_DUE && has_audit_log(turn))
+	context->audit = make_entry(c, result);
+	if (context->recording == RECORDING_DUE && has_audit_log(context))
 		return 0;
-	audit_print(turn->fx, turn->arena, turn->audit);
+	audit_print(context->fx, context->arena, context->audit);
 	return 1;
 }
 

@@ -61,15 +61,15 @@ static bool is_outcome_entry(const struct audit_entry *e)
 }
 
 /* Returns the service for which the request can still have an outcome, or NULL. */
-static const struct service *find_requested_service(const struct pass *turn, uint64_t number)
+static const struct service *find_requested_service(const struct pass *pass, uint64_t number)
 {
-	if (number < audit_log_first(&turn->state->audit))
+	if (number < audit_log_first(&pass->state->audit))
 		return NULL;
-	const struct audit_entry e = audit_log_at(&turn->state->audit, number);
+	const struct audit_entry e = audit_log_at(&pass->state->audit, number);
 	const struct service *s =
-		state_find_name(turn->state, OBJECT_SERVICE, e.texts[AUDIT_OBJECT]);
+		state_find_name(pass->state, OBJECT_SERVICE, e.texts[AUDIT_OBJECT]);
 
-	if (!s || s->meta.created_at > e.time_ns || turn->wall_ns - e.time_ns > OPEN_NS)
+	if (!s || s->meta.created_at > e.time_ns || pass->wall_ns - e.time_ns > OPEN_NS)
 		return NULL;
 	return s;
 }
@@ -86,33 +86,33 @@ static bool close_oldest_request(struct audit_outcomes *all, struct arena *a, co
 	return true;
 }
 
-static void read_log_entry(struct audit_outcomes *all, const struct pass *turn, uint64_t number)
+static void read_log_entry(struct audit_outcomes *all, const struct pass *pass, uint64_t number)
 {
-	const struct audit_entry e = audit_log_at(&turn->state->audit, number);
+	const struct audit_entry e = audit_log_at(&pass->state->audit, number);
 	const char *name = e.texts[AUDIT_OBJECT];
 
-	if (opens_request(&e) && find_requested_service(turn, number)) {
+	if (opens_request(&e) && find_requested_service(pass, number)) {
 		uint64_t *stored = mem_new(sizeof(*stored));
 
 		*stored = number;
-		map_set(&all->open, slice_of(arena_printf(turn->arena, "%s %020ju", name, number)),
+		map_set(&all->open, slice_of(arena_printf(pass->arena, "%s %020ju", name, number)),
 			stored);
 	} else if (is_outcome_entry(&e)) {
-		(void)close_oldest_request(all, turn->arena, name); /* it may have expired */
+		(void)close_oldest_request(all, pass->arena, name); /* it may have expired */
 	} else if (strcmp(e.texts[AUDIT_ACTION], "service stop") == 0) {
-		while (close_oldest_request(all, turn->arena, name))
+		while (close_oldest_request(all, pass->arena, name))
 			continue;
 	}
 }
 
-static void read_new_entries(struct audit_outcomes *all, const struct pass *turn)
+static void read_new_entries(struct audit_outcomes *all, const struct pass *pass)
 {
-	const struct audit_log *log = &turn->state->audit;
+	const struct audit_log *log = &pass->state->audit;
 
 	if (all->seen + 1 < audit_log_first(log))
 		all->seen = audit_log_first(log) - 1;
 	while (all->seen < log->last)
-		read_log_entry(all, turn, ++all->seen);
+		read_log_entry(all, pass, ++all->seen);
 }
 
 /* ---- their outcomes ---- */
@@ -148,21 +148,21 @@ static bool is_replacement_awaited(const struct conditions *all, int64_t asked_n
 }
 
 /* This function and the next return the request's result, or NULL while the request is open. */
-static const char *judge_start(const struct pass *turn, const struct service *s, int64_t asked_ns)
+static const char *judge_start(const struct pass *pass, const struct service *s, int64_t asked_ns)
 {
-	const struct conditions all = service_slots(turn->arena, turn->state, s);
+	const struct conditions all = service_slots(pass->arena, pass->state, s);
 	const struct start_outcome outcome =
 		start_outcome_of(s, &all, (uint64_t)(asked_ns / MS_NS));
 
 	if (outcome.failure)
-		return word_failure(turn->arena, outcome.failure);
+		return word_failure(pass->arena, outcome.failure);
 	return outcome.is_open ? NULL : "done";
 }
 
-static const char *judge_forced_update(const struct pass *turn, const struct service *s,
+static const char *judge_forced_update(const struct pass *pass, const struct service *s,
 				       int64_t asked_ns)
 {
-	const struct conditions all = service_slots(turn->arena, turn->state, s);
+	const struct conditions all = service_slots(pass->arena, pass->state, s);
 	const struct update_status *update = s->update_status;
 	const int state = update ? update->state : UPDATE_NONE;
 	const char *reason = NULL;
@@ -170,9 +170,9 @@ static const char *judge_forced_update(const struct pass *turn, const struct ser
 	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
 		if (!c->failed || c->failed->meta.created_at < asked_ns)
 			continue;
-		reason = condition_reason_of_task(turn->arena, c->failed);
+		reason = condition_reason_of_task(pass->arena, c->failed);
 		if (reason && !task_has_begun(c->failed))
-			return word_failure(turn->arena, reason);
+			return word_failure(pass->arena, reason);
 	}
 	if (state == UPDATE_UPDATING)
 		return NULL;
@@ -182,31 +182,31 @@ static const char *judge_forced_update(const struct pass *turn, const struct ser
 		return "done: " AUDIT_OUTCOMES_FORCED;
 	if (!reason)
 		reason = update->unprepared ? update->unprepared : update->message;
-	return word_failure(turn->arena, reason ? reason : "the update has stopped");
+	return word_failure(pass->arena, reason ? reason : "the update has stopped");
 }
 
-static void add_outcome_entry(struct pass *turn, struct audit_entry request, const char *result)
+static void add_outcome_entry(struct pass *pass, struct audit_entry request, const char *result)
 {
-	request.time_ns = turn->wall_ns;
+	request.time_ns = pass->wall_ns;
 	request.texts[AUDIT_RESULT] = result;
-	txn_add_audit(turn->txn, &request);
+	txn_add_audit(pass->txn, &request);
 }
 
-static bool has_room_for_outcome(const struct pass *turn)
+static bool has_room_for_outcome(const struct pass *pass)
 {
-	return turn->txn->audits.count < OUTCOMES_AT_ONCE;
+	return pass->txn->audits.count < OUTCOMES_AT_ONCE;
 }
 
-void audit_outcomes_run(struct audit_outcomes *all, struct pass *turn)
+void audit_outcomes_run(struct audit_outcomes *all, struct pass *pass)
 {
 	const struct service *judged = NULL;
 	struct map_entry *next;
 
-	read_new_entries(all, turn);
-	for (struct map_entry *e = map_first(&all->open); e && has_room_for_outcome(turn);
+	read_new_entries(all, pass);
+	for (struct map_entry *e = map_first(&all->open); e && has_room_for_outcome(pass);
 	     e = next) {
 		const uint64_t number = *(const uint64_t *)e->value;
-		const struct service *s = find_requested_service(turn, number);
+		const struct service *s = find_requested_service(pass, number);
 
 		next = map_next(e);
 		if (!s) {
@@ -216,12 +216,12 @@ void audit_outcomes_run(struct audit_outcomes *all, struct pass *turn)
 		if (s == judged)
 			continue;
 		judged = s;
-		const struct audit_entry request = audit_log_at(&turn->state->audit, number);
+		const struct audit_entry request = audit_log_at(&pass->state->audit, number);
 		const char *result = is_forced_update(&request) ?
-					     judge_forced_update(turn, s, request.time_ns) :
-					     judge_start(turn, s, request.time_ns);
+					     judge_forced_update(pass, s, request.time_ns) :
+					     judge_start(pass, s, request.time_ns);
 
 		if (result)
-			add_outcome_entry(turn, request, result);
+			add_outcome_entry(pass, request, result);
 	}
 }

@@ -29,5 +29,5 @@ void audit_outcomes_done(struct audit_outcomes *all);
 bool audit_outcomes_follow(const char *action, const char *detail);
 /* Adds outcome entries for finished requests to the pass's transaction, a limited number at a
  * time. */
-void audit_outcomes_run(struct audit_outcomes *all, struct pass *turn);
+void audit_outcomes_run(struct audit_outcomes *all, struct pass *pass);
 #endif

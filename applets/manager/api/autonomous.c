@@ -67,18 +67,20 @@ int autonomous_check_swarm(struct call *c, const struct cluster_spec *spec)
 	return 0;
 }
 
-const struct node *autonomous_awaited(const struct api_context *turn, const struct task *t)
+const struct node *autonomous_awaited(const struct api_context *context, const struct task *t)
 {
-	struct pass look = { .state = turn->state, .arena = turn->arena };
+	struct pass pass = { .state = context->state, .arena = context->arena };
 
-	return autonomy_awaited_node(&look, state_service(turn->state, t->service_id), t);
+	return autonomy_awaited_node(&pass, state_service(context->state, t->service_id), t);
 }
 
-const struct node *autonomous_unreached(const struct api_context *turn, const struct task *t)
+const struct node *autonomous_unreached(const struct api_context *context, const struct task *t)
 {
-	const struct node *n = autonomous_awaited(turn, t);
+	const struct node *n = autonomous_awaited(context, t);
 
-	return n && turn->dispatch && assignments_session(turn->dispatch, n->meta.id).id ? NULL : n;
+	return n && context->dispatch && assignments_session(context->dispatch, n->meta.id).id ?
+		       NULL :
+		       n;
 }
 
 /* names: at least one. */
@@ -104,9 +106,9 @@ static const char *stack_of_replica(const struct state *s, const struct task *t)
 	return labels_get(&service->spec.labels, "com.docker.stack.namespace");
 }
 
-const char *autonomous_left_out(const struct api_context *turn, const struct node *n)
+const char *autonomous_left_out(const struct api_context *context, const struct node *n)
 {
-	const struct state *s = turn->state;
+	const struct state *s = context->state;
 	struct strings names = { 0 }, tied = { 0 };
 	struct state_tasks it;
 
@@ -117,7 +119,7 @@ const char *autonomous_left_out(const struct api_context *turn, const struct nod
 		const char *stack = stack_of_replica(s, t);
 
 		if (stack && t->may_restart_alone && !strings_have(&tied, stack))
-			tied = strings_with(turn->arena, &tied, stack);
+			tied = strings_with(context->arena, &tied, stack);
 	}
 	for (const struct task *t = state_node_tasks(s, n->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
@@ -125,52 +127,53 @@ const char *autonomous_left_out(const struct api_context *turn, const struct nod
 
 		if (stack && !t->may_restart_alone && strings_have(&tied, stack) &&
 		    !strings_have(&names, t->service_name))
-			names = strings_with(turn->arena, &names, t->service_name);
+			names = strings_with(context->arena, &names, t->service_name);
 	}
-	return names.count ? join_first_names(turn->arena, names) : NULL;
+	return names.count ? join_first_names(context->arena, names) : NULL;
 }
 
 /* Returns the names of the services whose tasks the node keeps, although they are outdated. */
-static struct strings list_missed_services(const struct api_context *turn, const struct node *n)
+static struct strings list_missed_services(const struct api_context *context, const struct node *n)
 {
-	struct pass look = { .state = turn->state, .arena = turn->arena };
+	struct pass pass = { .state = context->state, .arena = context->arena };
 	struct strings names = { 0 };
 	struct state_tasks it;
 
-	for (const struct task *t = state_node_tasks(turn->state, n->meta.id, &it); t;
+	for (const struct task *t = state_node_tasks(context->state, n->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		const struct service_pass sc = {
-			.turn = &look, .service = state_service(turn->state, t->service_id)
+			.turn = &pass, .service = state_service(context->state, t->service_id)
 		};
 
 		if (t->may_restart_alone && task_occupies_node(t) &&
 		    !strings_have(&names, t->service_name) &&
 		    (!sc.service || t->desired_state > TASK_RUNNING || in_place_is_pending(t) ||
 		     task_is_dirty(&sc, t)))
-			names = strings_with(turn->arena, &names, t->service_name);
+			names = strings_with(context->arena, &names, t->service_name);
 	}
 	return names;
 }
 
 /* Returns the leader's version of swarmbox if the node runs a different one, or else NULL. */
-static const char *find_missed_version(const struct api_context *turn, const struct node *n)
+static const char *find_missed_version(const struct api_context *context, const struct node *n)
 {
-	for (uint32_t i = 0; i < turn->manager_count; i++) {
-		const struct node *m = state_node(turn->state, turn->managers[i].node_id);
+	for (uint32_t i = 0; i < context->manager_count; i++) {
+		const struct node *m = state_node(context->state, context->managers[i].node_id);
 
-		if (m && turn->managers[i].leader && strcmp(node_version(m), node_version(n)) != 0)
+		if (m && context->managers[i].leader &&
+		    strcmp(node_version(m), node_version(n)) != 0)
 			return node_version(m);
 	}
 	return NULL;
 }
 
-const char *autonomous_missed(const struct api_context *turn, const struct node *n)
+const char *autonomous_missed(const struct api_context *context, const struct node *n)
 {
-	if (!autonomy_is_absent(turn->state, n))
+	if (!autonomy_is_absent(context->state, n))
 		return NULL;
-	const struct strings names = list_missed_services(turn, n);
-	const char *version = find_missed_version(turn, n), *text = "";
-	struct arena *a = turn->arena;
+	const struct strings names = list_missed_services(context, n);
+	const char *version = find_missed_version(context, n), *text = "";
+	struct arena *a = context->arena;
 
 	if (names.count)
 		text = arena_printf(a, "when it reconnects, it applies the changes of %s",

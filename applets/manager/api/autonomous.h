@@ -10,13 +10,13 @@
 					const struct node_spec *spec);
 [[nodiscard]] int autonomous_check_swarm(struct call *c, const struct cluster_spec *spec);
 /* Returns the result of autonomy_awaited_node for the task. */
-const struct node *autonomous_awaited(const struct api_context *turn, const struct task *t);
+const struct node *autonomous_awaited(const struct api_context *context, const struct task *t);
 /* Returns the same node as autonomous_awaited, but NULL if that node is connected: then it is known
  * not to work. */
-const struct node *autonomous_unreached(const struct api_context *turn, const struct task *t);
-/* Returns what an absent autonomous node has missed, in the turn's arena; or NULL. */
-const char *autonomous_missed(const struct api_context *turn, const struct node *n);
+const struct node *autonomous_unreached(const struct api_context *context, const struct task *t);
+/* Returns what an absent autonomous node has missed, in the API context's arena; or NULL. */
+const char *autonomous_missed(const struct api_context *context, const struct node *n);
 /* Returns the names of the services that an autonomous worker would not start by itself, although
  * it starts other services of their stacks; or NULL. */
-const char *autonomous_left_out(const struct api_context *turn, const struct node *n);
+const char *autonomous_left_out(const struct api_context *context, const struct node *n);
 #endif

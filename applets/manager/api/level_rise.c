@@ -12,95 +12,97 @@ struct names {
 	uint32_t count;
 };
 
-static void list_name(const struct api_context *turn, struct names *to, const char *name)
+static void list_name(const struct api_context *context, struct names *to, const char *name)
 {
-	to->text = to->count++ ? arena_printf(turn->arena, "%s, %s", to->text, name) : name;
+	to->text = to->count++ ? arena_printf(context->arena, "%s, %s", to->text, name) : name;
 }
 
 struct blockers {
 	struct names old, silent, trying;
 };
 
-static void find_blockers(const struct api_context *turn, uint32_t level, struct blockers *b)
+static void find_blockers(const struct api_context *context, uint32_t level, struct blockers *b)
 {
-	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(context->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
-		const struct api_manager *m = api_manager_find(turn, n->meta.id);
+		const struct api_manager *m = api_manager_find(context, n->meta.id);
 		int is_ready = n->status.state == NODE_READY;
 		/* Managers that have left, or were lost to --force-new-cluster, keep their role. */
 		int manages = m || (n->spec.role == ROLE_MANAGER && is_ready);
 
 		if (manages && (node_level(n) < level || (m && m->level && m->level < level)))
-			list_name(turn, &b->old, monitor_node_name(n));
+			list_name(context, &b->old, monitor_node_name(n));
 		/* Until its first report, a node has only the level with which it joined. */
 		else if (manages && !(m && m->level && n->description.swarmbox_version))
-			list_name(turn, &b->silent, monitor_node_name(n));
+			list_name(context, &b->silent, monitor_node_name(n));
 		else if (n->description.is_on_trial && (manages || is_ready))
-			list_name(turn, &b->trying, monitor_node_name(n));
+			list_name(context, &b->trying, monitor_node_name(n));
 	}
 	/* A member whose node the state lacks, or the second member of a node. */
-	for (uint32_t i = 0; i < turn->manager_count; i++) {
-		const struct api_manager *m = &turn->managers[i];
+	for (uint32_t i = 0; i < context->manager_count; i++) {
+		const struct api_manager *m = &context->managers[i];
 
-		if (!state_node(turn->state, m->node_id) ||
-		    (m->level < level && api_manager_find(turn, m->node_id) != m))
-			list_name(turn, &b->silent, m->addr);
+		if (!state_node(context->state, m->node_id) ||
+		    (m->level < level && api_manager_find(context, m->node_id) != m))
+			list_name(context, &b->silent, m->addr);
 	}
 }
 
-const char *level_rise_obstacle(const struct api_context *turn, uint32_t level)
+const char *level_rise_obstacle(const struct api_context *context, uint32_t level)
 {
 	static const char release[] = "run 'swarmbox swarm update --hold-level=false'";
-	int is_held = cluster_holds_level(&state_cluster(turn->state)->spec);
+	int is_held = cluster_holds_level(&state_cluster(context->state)->spec);
 	struct blockers b = { 0 };
 
-	find_blockers(turn, level, &b);
-	const char *then = is_held ? arena_printf(turn->arena, ", then %s", release) : "";
+	find_blockers(context, level, &b);
+	const char *then = is_held ? arena_printf(context->arena, ", then %s", release) : "";
 
 	if (b.old.count > 1)
-		return arena_printf(turn->arena, "managers %s run an older version: upgrade them%s",
-				    b.old.text, then);
+		return arena_printf(context->arena,
+				    "managers %s run an older version: upgrade them%s", b.old.text,
+				    then);
 	if (b.old.count)
-		return arena_printf(turn->arena, "manager %s runs an older version: upgrade it%s",
-				    b.old.text, then);
+		return arena_printf(context->arena,
+				    "manager %s runs an older version: upgrade it%s", b.old.text,
+				    then);
 	if (is_held)
-		return arena_printf(turn->arena,
+		return arena_printf(context->arena,
 				    "the level is held, so that the managers can return to their "
 				    "previous version: to give that up, %s",
 				    release);
 	if (b.silent.count)
-		return arena_printf(turn->arena, "not all managers answer: start or demote %s",
+		return arena_printf(context->arena, "not all managers answer: start or demote %s",
 				    b.silent.text);
 	if (b.trying.count)
-		return arena_printf(turn->arena,
+		return arena_printf(context->arena,
 				    "a new version is in its test run on %s: wait a "
 				    "moment",
 				    b.trying.text);
 	return NULL;
 }
 
-const char *level_rise_refusal(const struct api_context *turn, const struct level_need *need)
+const char *level_rise_refusal(const struct api_context *context, const struct level_need *need)
 {
-	const char *why = level_rise_obstacle(turn, need->level);
+	const char *why = level_rise_obstacle(context, need->level);
 
-	return arena_printf(turn->arena, "%s needs level %u, but the swarm has level %u; %s",
-			    need->what, need->level, state_level(turn->state),
+	return arena_printf(context->arena, "%s needs level %u, but the swarm has level %u; %s",
+			    need->what, need->level, state_level(context->state),
 			    why ? why : "it is rising now: try again");
 }
 
-const char *level_rise_excludes(const struct api_context *turn, uint32_t level)
+const char *level_rise_excludes(const struct api_context *context, uint32_t level)
 {
-	if (level >= state_level(turn->state))
+	if (level >= state_level(context->state))
 		return NULL;
-	return arena_printf(turn->arena,
+	return arena_printf(context->arena,
 			    "its version of swarmbox has level %u, and this swarm's managers need "
 			    "level %u",
-			    level, state_level(turn->state));
+			    level, state_level(context->state));
 }
 
-bool level_rise_is_behind(const struct api_context *turn, const struct api_manager *m)
+bool level_rise_is_behind(const struct api_context *context, const struct api_manager *m)
 {
-	return m->level && (m->level < LEVEL_OLDEST || m->level < state_level(turn->state));
+	return m->level && (m->level < LEVEL_OLDEST || m->level < state_level(context->state));
 }
 
 const char *level_rise_held(const struct state *s, struct arena *a)
@@ -112,22 +114,22 @@ const char *level_rise_held(const struct state *s, struct arena *a)
 			    state_level(s), LEVEL_OLDEST);
 }
 
-const char *level_rise_lacking(const struct api_context *turn)
+const char *level_rise_lacking(const struct api_context *context)
 {
-	return arena_printf(turn->arena,
+	return arena_printf(context->arena,
 			    "this manager's version of swarmbox is too old for the swarm, which "
 			    "has level %u: install a newer version here",
-			    turn->lacks_level);
+			    context->lacks_level);
 }
 
-uint32_t level_rise_floor(const struct api_context *turn, const struct node *node)
+uint32_t level_rise_floor(const struct api_context *context, const struct node *node)
 {
 	uint32_t floor = LEVEL_OLDEST;
 	struct state_tasks it;
 
-	if (node->spec.role == ROLE_MANAGER || api_manager_find(turn, node->meta.id))
-		return state_level(turn->state);
-	for (const struct task *t = state_node_tasks(turn->state, node->meta.id, &it); t;
+	if (node->spec.role == ROLE_MANAGER || api_manager_find(context, node->meta.id))
+		return state_level(context->state);
+	for (const struct task *t = state_node_tasks(context->state, node->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (task_occupies_node(t) && level_of_number(t->level) > floor)
 			floor = level_of_number(t->level);

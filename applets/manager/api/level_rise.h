@@ -17,21 +17,22 @@ struct level_need;
 struct node;
 struct state;
 
-/* Returns why the swarm cannot have that level yet, and what to do, in the turn's arena; or NULL if
- * it can. The state must have its cluster object. */
-[[nodiscard]] const char *level_rise_obstacle(const struct api_context *turn, uint32_t level);
+/* Returns why the swarm cannot have that level yet, and what to do, in the API context's arena; or
+ * NULL if it can. The state must have its cluster object. */
+[[nodiscard]] const char *level_rise_obstacle(const struct api_context *context, uint32_t level);
 /* Returns the error for a change that needs a higher level than the swarm has. */
-[[nodiscard]] const char *level_rise_refusal(const struct api_context *turn,
+[[nodiscard]] const char *level_rise_refusal(const struct api_context *context,
 					     const struct level_need *need);
 /* Returns why a binary of that level must not be a manager of this swarm, or NULL if it may. */
-[[nodiscard]] const char *level_rise_excludes(const struct api_context *turn, uint32_t level);
+[[nodiscard]] const char *level_rise_excludes(const struct api_context *context, uint32_t level);
 /* Returns true if that manager is connected, but its binary is too old to work with this one. */
-bool level_rise_is_behind(const struct api_context *turn, const struct api_manager *m);
+bool level_rise_is_behind(const struct api_context *context, const struct api_manager *m);
 /* Returns the message for users while migrate_is_held is true. */
 const char *level_rise_held(const struct state *s, struct arena *a);
-/* Returns the message for users of a manager that is too old for the swarm (turn->lacks_level). */
-const char *level_rise_lacking(const struct api_context *turn);
+/* Returns the message for users of a manager that is too old for the swarm
+ * (context->lacks_level). */
+const char *level_rise_lacking(const struct api_context *context);
 /* Returns the lowest level that the node's binary may have: the swarm's level for a manager, and
  * the level that its tasks need for a worker. */
-uint32_t level_rise_floor(const struct api_context *turn, const struct node *node);
+uint32_t level_rise_floor(const struct api_context *context, const struct node *node);
 #endif

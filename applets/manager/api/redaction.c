@@ -20,17 +20,19 @@ static void note_claimed_hosts(struct map *names, const struct service *s)
 	}
 }
 
-void redaction_init(struct redaction *f, const struct state *s, const struct strings *stacks)
+void redaction_init(struct redaction *redaction, const struct state *s,
+		    const struct strings *stacks)
 {
 	static const enum object_kind kinds[] = { OBJECT_SERVICE, OBJECT_NETWORK, OBJECT_SECRET,
 						  OBJECT_CONFIG, OBJECT_VOLUME };
 
-	map_init(&f->own);
-	map_init(&f->others);
+	map_init(&redaction->own);
+	map_init(&redaction->others);
 	for (size_t i = 0; stacks->count && i < sizeof(kinds) / sizeof(*kinds); i++) {
 		for (struct map_entry *e = state_first(s, kinds[i]); e; e = map_next(e)) {
 			const char *stack = scope_stack_of(s, kinds[i], state_entry(e));
-			struct map *names = scope_allows(stacks, stack) ? &f->own : &f->others;
+			struct map *names =
+				scope_allows(stacks, stack) ? &redaction->own : &redaction->others;
 
 			if (stack)
 				map_set(names, slice_of(stack), NULL);
@@ -44,10 +46,10 @@ void redaction_init(struct redaction *f, const struct state *s, const struct str
 	}
 }
 
-void redaction_done(struct redaction *f)
+void redaction_done(struct redaction *redaction)
 {
-	map_done(&f->own);
-	map_done(&f->others);
+	map_done(&redaction->own);
+	map_done(&redaction->others);
 }
 
 static bool is_within_name(char c)
@@ -91,16 +93,16 @@ static bool is_used_as_name(struct slice before, struct slice word)
 	return strcspn(word.data, "_./") < word.len;
 }
 
-const char *redaction_hide(const struct redaction *f, struct arena *a, const char *text)
+const char *redaction_hide(const struct redaction *redaction, struct arena *a, const char *text)
 {
 	struct buf out;
 
-	if (!f->others.count)
+	if (!redaction->others.count)
 		return arena_str(a, slice_of(text));
 	buf_init(&out, HIDDEN_TEXT_MAX);
 	for (const char *at = text; *at;) {
-		const size_t own = measure_known_name(&f->own, at);
-		const size_t other = measure_known_name(&f->others, at);
+		const size_t own = measure_known_name(&redaction->own, at);
+		const size_t other = measure_known_name(&redaction->others, at);
 		const char *end = skip_dotted_name(at + (own > other ? own : other));
 		const struct slice before = { text, (size_t)(at - text) };
 		const struct slice word = { at, end > at ? (size_t)(end - at) : 1 };
@@ -116,9 +118,11 @@ const char *redaction_hide(const struct redaction *f, struct arena *a, const cha
 	return text;
 }
 
-const char *redaction_hide_name(const struct redaction *f, struct arena *a, const char *text)
+const char *redaction_hide_name(const struct redaction *redaction, struct arena *a,
+				const char *text)
 {
-	if (map_find(&f->others, slice_of(text)) && !map_find(&f->own, slice_of(text)))
+	if (map_find(&redaction->others, slice_of(text)) &&
+	    !map_find(&redaction->own, slice_of(text)))
 		return HIDDEN_NAME;
-	return redaction_hide(f, a, text);
+	return redaction_hide(redaction, a, text);
 }

@@ -14,10 +14,12 @@ struct redaction {
 
 /* Collects the names of stacks, and of their services, networks, secrets, configs, volumes and
  * hosts. stacks: the stacks that the reader may see (scope.h). */
-void redaction_init(struct redaction *f, const struct state *s, const struct strings *stacks);
-void redaction_done(struct redaction *f);
+void redaction_init(struct redaction *redaction, const struct state *s,
+		    const struct strings *stacks);
+void redaction_done(struct redaction *redaction);
 /* Returns the text in a, with "(hidden)" for each name that the reader must not see. */
-const char *redaction_hide(const struct redaction *f, struct arena *a, const char *text);
+const char *redaction_hide(const struct redaction *redaction, struct arena *a, const char *text);
 /* Works like redaction_hide, for a text that may consist of just one name. */
-const char *redaction_hide_name(const struct redaction *f, struct arena *a, const char *text);
+const char *redaction_hide_name(const struct redaction *redaction, struct arena *a,
+				const char *text);
 #endif

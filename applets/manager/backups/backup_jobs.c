@@ -78,16 +78,16 @@ const struct restic_report *backup_jobs_last_report(const struct backup_loop *c,
 
 /* ---- jobs ---- */
 
-const char *backup_jobs_obstacle(const struct backup_pass *k, const char *node_id)
+const char *backup_jobs_obstacle(const struct backup_pass *backups, const char *node_id)
 {
-	const struct node *n = state_node(k->state, node_id);
+	const struct node *n = state_node(backups->state, node_id);
 
 	if (!n)
 		return "its node was removed";
 	if (n->status.state == NODE_DOWN)
-		return arena_printf(k->arena, "%s is down", n->description.hostname);
+		return arena_printf(backups->arena, "%s is down", n->description.hostname);
 	if (node_is_older(n))
-		return arena_printf(k->arena,
+		return arena_printf(backups->arena,
 				    "the swarmbox of %s is too old: run 'swarmbox upgrade'",
 				    n->description.hostname);
 	return NULL;
@@ -96,18 +96,18 @@ const char *backup_jobs_obstacle(const struct backup_pass *k, const char *node_i
 /* Returns true if the managers have given the volume's data, or a task on it, to that node. Being
  * the home is not enough: a node becomes the home just by reporting a mark, if the managers know of
  * no home in their era. */
-static bool was_given_volume(const struct backup_pass *k, const struct repository *r,
+static bool was_given_volume(const struct backup_pass *backups, const struct repository *r,
 			     const struct volume *v, struct slice node_id)
 {
 	struct state_tasks it;
 
 	/* The managers have assigned a task to the volume in this era. */
-	if (v->turn && v->era == k->control->era)
+	if (v->turn && v->era == backups->control->era)
 		return true;
 	/* The managers have moved the volume, or imported into it. */
 	if (v->generation > v->since && (v->turn || !v->era))
 		return true;
-	for (const struct task *t = state_volume_tasks(k->state, v->meta.id, &it); t;
+	for (const struct task *t = state_volume_tasks(backups->state, v->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (slice_equal(node_id, slice_of(t->node_id)))
 			return true;
@@ -122,75 +122,76 @@ static bool was_given_volume(const struct backup_pass *k, const struct repositor
 	return false;
 }
 
-const char *backup_jobs_distrust(const struct backup_pass *k, const struct repository *r,
+const char *backup_jobs_distrust(const struct backup_pass *backups, const struct repository *r,
 				 const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 
 	/* Without a home that is up, no job goes there. */
-	if (!v || !home || !node_query_is_up(k->state, home->node_id))
+	if (!v || !home || !node_query_is_up(backups->state, home->node_id))
 		return nullptr;
 	/* In a recovery, the managers choose the homes. */
-	if (k->plan->recovery)
+	if (backups->plan->recovery)
 		return nullptr;
 	/* A manager has the recovery key. */
-	if (state_node(k->state, home->node_id)->spec.role == ROLE_MANAGER)
+	if (state_node(backups->state, home->node_id)->spec.role == ROLE_MANAGER)
 		return nullptr;
-	if (was_given_volume(k, r, v, slice_of(home->node_id)))
+	if (was_given_volume(backups, r, v, slice_of(home->node_id)))
 		return nullptr;
-	return arena_printf(k->arena,
+	return arena_printf(backups->arena,
 			    "%s reports it, but has run no task on it: start its service%s",
-			    holder_hostname(k->state, home),
+			    holder_hostname(backups->state, home),
 			    volume_fixed_kind(v) ? "" : ", or use 'swarmbox volume move'");
 }
 
-void backup_jobs_count(struct backup_pass *k, const struct offsite_job *job)
+void backup_jobs_count(struct backup_pass *backups, const struct offsite_job *job)
 {
 	const struct restic_part *part = job->order.parts.items;
 	const int verb = job->order.verb;
 
-	map_set(&k->busy, slice_of(job->node_id), k);
+	map_set(&backups->busy, slice_of(job->node_id), backups);
 	if (verb != RESTIC_LOAD && !(verb == RESTIC_CAPTURE && part->kind == RESTIC_DUMP))
-		map_set(&k->crowded, slice_of(job->node_id), k);
+		map_set(&backups->crowded, slice_of(job->node_id), backups);
 }
 
-void backup_jobs_begin_now(struct backup_pass *k, struct repository *r, const char *node_id,
+void backup_jobs_begin_now(struct backup_pass *backups, struct repository *r, const char *node_id,
 			   struct restic_order order)
 {
-	char *id = arena_new(k->arena, ID_LEN + 1);
+	char *id = arena_new(backups->arena, ID_LEN + 1);
 
 	assert(!r->job);
-	id_new(k->turn->rng, id);
+	id_new(backups->pass->rng, id);
 	if (!order.deadline_ms)
-		order.deadline_ms = (uint64_t)(k->plan->settings.deadline_ns / MS_NS);
-	r->job = arena_new(k->arena, sizeof(*r->job));
-	*r->job = (struct offsite_job){ id, node_id, .began_at = k->turn->wall_ns };
-	model_copy_to(k->arena, &restic_order_table, &order, &r->job->order);
-	backup_jobs_count(k, r->job);
+		order.deadline_ms = (uint64_t)(backups->plan->settings.deadline_ns / MS_NS);
+	r->job = arena_new(backups->arena, sizeof(*r->job));
+	*r->job = (struct offsite_job){ id, node_id, .began_at = backups->pass->wall_ns };
+	model_copy_to(backups->arena, &restic_order_table, &order, &r->job->order);
+	backup_jobs_count(backups, r->job);
 }
 
-void backup_jobs_begin(struct backup_pass *k, struct repository *r, const char *node_id,
+void backup_jobs_begin(struct backup_pass *backups, struct repository *r, const char *node_id,
 		       struct restic_order order)
 {
-	const struct map *taken = restic_is_restore(order.verb) ? &k->crowded : &k->busy;
+	const struct map *taken =
+		restic_is_restore(order.verb) ? &backups->crowded : &backups->busy;
 
 	if (!r->job && !map_find(taken, slice_of(node_id)))
-		backup_jobs_begin_now(k, r, node_id, order);
+		backup_jobs_begin_now(backups, r, node_id, order);
 }
 
 /* The node enforces the deadline itself. The leader's later deadline covers a node that stays
  * silent. */
-const struct restic_report *backup_jobs_result(const struct backup_pass *k,
+const struct restic_report *backup_jobs_result(const struct backup_pass *backups,
 					       const struct repository *r)
 {
-	const struct restic_report *in = backup_jobs_last_report(k->control, r);
+	const struct restic_report *in = backup_jobs_last_report(backups->control, r);
 
 	if (in && in->is_over)
 		return in;
-	struct restic_report *silent = arena_new(k->arena, sizeof(*silent));
+	struct restic_report *silent = arena_new(backups->arena, sizeof(*silent));
 
-	silent->err = backup_jobs_obstacle(k, r->job->node_id);
-	if (k->turn->wall_ns >
+	silent->err = backup_jobs_obstacle(backups, r->job->node_id);
+	if (backups->pass->wall_ns >
 	    r->job->began_at + (int64_t)r->job->order.deadline_ms * MS_NS + MINUTE_NS)
 		silent->err = "its node has not answered within the deadline";
 	return silent->err ? silent : NULL;
@@ -308,14 +309,15 @@ void backup_jobs_plan(struct transfer_plan *p, const struct state *s)
 		if (r->job)
 			plan_backup_job(p, s, r);
 		for (uint32_t i = 0; i < r->requests.count; i++) {
-			const struct restore_request *w =
+			const struct restore_request *request =
 				LIST_AT(&r->requests, struct restore_request, i);
 
-			if ((w->stage == OFFSITE_STAGED || w->stage == OFFSITE_IMPORTING) &&
-			    !w->is_emptied)
-				transfer_plan_add(p, w->node_id,
-						  &(struct transfer){ .task_id = w->folder,
-								      .slot = w->folder });
+			if ((request->stage == OFFSITE_STAGED ||
+			     request->stage == OFFSITE_IMPORTING) &&
+			    !request->is_emptied)
+				transfer_plan_add(p, request->node_id,
+						  &(struct transfer){ .task_id = request->folder,
+								      .slot = request->folder });
 		}
 	}
 }

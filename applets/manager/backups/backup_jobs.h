@@ -14,21 +14,22 @@ struct backup_pass;
 struct transfer_plan;
 
 /* Returns why the node can run no job, or NULL. */
-[[nodiscard]] const char *backup_jobs_obstacle(const struct backup_pass *k, const char *node_id);
+[[nodiscard]] const char *backup_jobs_obstacle(const struct backup_pass *backups,
+					       const char *node_id);
 /* Returns why the volume's home must not learn r's password, or NULL. v may be NULL. */
-[[nodiscard]] const char *backup_jobs_distrust(const struct backup_pass *k,
+[[nodiscard]] const char *backup_jobs_distrust(const struct backup_pass *backups,
 					       const struct repository *r, const struct volume *v);
 /* Notes that the job's node is busy. */
-void backup_jobs_count(struct backup_pass *k, const struct offsite_job *job);
+void backup_jobs_count(struct backup_pass *backups, const struct offsite_job *job);
 /* Gives r a job, unless r or the node already has one. A restore does not wait for the node's dump
  * or load jobs, because these may hang. Copies the order. */
-void backup_jobs_begin(struct backup_pass *k, struct repository *r, const char *node_id,
+void backup_jobs_begin(struct backup_pass *backups, struct repository *r, const char *node_id,
 		       struct restic_order order);
 /* Works like backup_jobs_begin, but does not wait for the node's other jobs. r must have no job. */
-void backup_jobs_begin_now(struct backup_pass *k, struct repository *r, const char *node_id,
+void backup_jobs_begin_now(struct backup_pass *backups, struct repository *r, const char *node_id,
 			   struct restic_order order);
 /* Returns the result of r's job, also if its node is lost; NULL while the job goes on. */
-const struct restic_report *backup_jobs_result(const struct backup_pass *k,
+const struct restic_report *backup_jobs_result(const struct backup_pass *backups,
 					       const struct repository *r);
 
 /* Adds the nodes' jobs to their transfers. No other code gives a node a password. */

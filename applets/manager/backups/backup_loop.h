@@ -51,5 +51,5 @@ void backup_loop_note(struct backup_loop *c, const struct change *change);
 void backup_loop_report(struct backup_loop *c, const struct state *s, const char *node_id,
 			const struct restic_report *in);
 /* Takes the next step of each repository. Call it after the other loops. */
-void backup_loop_run(struct backup_loop *c, struct pass *turn);
+void backup_loop_run(struct backup_loop *c, struct pass *pass);
 #endif

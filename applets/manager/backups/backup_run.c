@@ -19,24 +19,24 @@
 
 enum { PROBE_MS = 120000, IMAGE_VOLUMES_BYTES_MAX = 2000 };
 
-static struct offsite_part *need_part(struct backup_pass *k, struct repository *r,
+static struct offsite_part *need_part(struct backup_pass *backups, struct repository *r,
 				      const struct restic_part *part)
 {
 	struct offsite_part *p = repository_part(r, part->kind, part->name);
 
 	if (!p) {
-		p = repository_append(k->arena, &r->parts, sizeof(*p));
+		p = repository_append(backups->arena, &r->parts, sizeof(*p));
 		*p = (struct offsite_part){ .kind = part->kind, .name = part->name };
 	}
 	return p;
 }
 
-static void close_part(struct backup_pass *k, struct offsite_part *p, const char *err,
+static void close_part(struct backup_pass *backups, struct offsite_part *p, const char *err,
 		       int is_needless)
 {
 	*p = (struct offsite_part){ p->kind,
 				    p->name,
-				    k->plan->run_at,
+				    backups->plan->run_at,
 				    err,
 				    .is_needless = is_needless,
 				    .replaces = p->replaces };
@@ -50,37 +50,39 @@ struct part_source {
 	const char *node_id, *err;
 };
 
-static struct part_source find_volume_source(const struct backup_pass *k, const struct volume *v)
+static struct part_source find_volume_source(const struct backup_pass *backups,
+					     const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 
-	if (v && holder_question(k->arena, k->state, v))
+	if (v && holder_question(backups->arena, backups->state, v))
 		return (struct part_source){ .err = "several hosts have data of that name" };
 	if (!v || !home)
 		return (struct part_source){ 0 };
 	if (v->import || v->arrival)
 		return (struct part_source){ .err = "it was receiving new content" };
 	if (volume_is_missing(home))
-		return (struct part_source){ .err = arena_printf(k->arena, "%s %s",
-								 holder_hostname(k->state, home),
-								 home->err) };
+		return (struct part_source){
+			.err = arena_printf(backups->arena, "%s %s",
+					    holder_hostname(backups->state, home), home->err)
+		};
 	return (struct part_source){ .node_id = home->is_seen || !v->is_released ? home->node_id :
 										   NULL };
 }
 
 /* Prefers a manager to a worker, because a recovery loads the image on a manager. t may be NULL. */
-static struct part_source find_image_source(const struct backup_pass *k, const struct task *t,
+static struct part_source find_image_source(const struct backup_pass *backups, const struct task *t,
 					    const struct offsite_part *p, int is_earlier)
 {
 	const struct node *best = NULL;
 	int best_rank = 0;
 
-	for (struct map_entry *e = state_first(k->state, OBJECT_NODE); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(backups->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 		int rank = 2 * (n->spec.role == ROLE_MANAGER) + (t && slice_is(e->key, t->node_id));
 
 		if (rank > best_rank && !strings_have(&p->asked, n->meta.id) &&
-		    !backup_jobs_obstacle(k, n->meta.id)) {
+		    !backup_jobs_obstacle(backups, n->meta.id)) {
 			best = n;
 			best_rank = rank;
 		}
@@ -96,23 +98,23 @@ static struct part_source find_image_source(const struct backup_pass *k, const s
 	return (struct part_source){ .err = "neither a manager nor its task's node has it" };
 }
 
-static struct part_source find_part_source(const struct backup_pass *k, const struct covered *c,
-					   const struct offsite_part *p)
+static struct part_source find_part_source(const struct backup_pass *backups,
+					   const struct covered *c, const struct offsite_part *p)
 {
-	const struct task *t = coverage_task(k->state, c->service, p->kind == RESTIC_DUMP);
+	const struct task *t = coverage_task(backups->state, c->service, p->kind == RESTIC_DUMP);
 
 	if (p->kind == RESTIC_STATE)
-		return (struct part_source){ .node_id = k->control->node_id };
+		return (struct part_source){ .node_id = backups->control->node_id };
 	if (p->kind == RESTIC_OWN_IMAGE)
-		return find_image_source(k, t, p, c->earlier != NULL);
+		return find_image_source(backups, t, p, c->earlier != NULL);
 	if (p->kind == RESTIC_VOLUME && !c->is_loose)
-		return find_volume_source(k, state_volume(k->state, p->name));
+		return find_volume_source(backups, state_volume(backups->state, p->name));
 	return (struct part_source){ t ? t->node_id : NULL,
 				     t ? NULL : "its service has no running task" };
 }
 
 /* Returns true if the part is a pushed image, which never changes, and has a sound snapshot. */
-static bool is_saved_already(const struct backup_pass *k, const struct repository *r,
+static bool is_saved_already(const struct backup_pass *backups, const struct repository *r,
 			     const struct covered *c, const struct offsite_part *p)
 {
 	if (p->kind != RESTIC_OWN_IMAGE || c->part.target)
@@ -120,7 +122,7 @@ static bool is_saved_already(const struct backup_pass *k, const struct repositor
 	const struct offsite_snapshot *last = repository_newest(r, p->kind, p->name, INT64_MAX);
 
 	/* A snapshot from before `since` may be at another destination. */
-	if (!last || last->run_at < k->plan->since)
+	if (!last || last->run_at < backups->plan->since)
 		return false;
 	/* After a failure, the snapshot may be damaged. */
 	if (r->err || p->err)
@@ -129,27 +131,28 @@ static bool is_saved_already(const struct backup_pass *k, const struct repositor
 	return last->serial != 0;
 }
 
-static struct part_source check_part_source(const struct backup_pass *k, const struct repository *r,
-					    const struct covered *c, const struct offsite_part *p)
+static struct part_source check_part_source(const struct backup_pass *backups,
+					    const struct repository *r, const struct covered *c,
+					    const struct offsite_part *p)
 {
 	struct part_source from = p->captured_on ?
 					  (struct part_source){ .node_id = p->captured_on } :
-					  find_part_source(k, c, p);
+					  find_part_source(backups, c, p);
 
 	if (!from.node_id)
 		return from;
-	if (k->plan->outage)
-		from.err = k->plan->outage;
+	if (backups->plan->outage)
+		from.err = backups->plan->outage;
 	else if (!maintenance_has_room(r))
 		from.err = "its repository has too many backups: choose a shorter --keep";
 	else
-		from.err = backup_jobs_obstacle(k, from.node_id);
+		from.err = backup_jobs_obstacle(backups, from.node_id);
 	if (from.err || p->captured_on)
 		return from;
 	/* Only a volume's node needs this check, because it may merely have reported the volume.
 	 * The managers have chosen the nodes of all other parts. */
 	if (p->kind == RESTIC_VOLUME && !c->is_loose)
-		from.err = backup_jobs_distrust(k, r, state_volume(k->state, p->name));
+		from.err = backup_jobs_distrust(backups, r, state_volume(backups->state, p->name));
 	return from;
 }
 
@@ -161,13 +164,13 @@ static int is_to_be_saved(const struct repository *r, const struct covered *c)
 }
 
 /* Returns the service whose dump can bring the volume's data back, or NULL. c may be NULL. */
-static const char *find_dump_beside(const struct backup_pass *k, const struct covered *c)
+static const char *find_dump_beside(const struct backup_pass *backups, const struct covered *c)
 {
 	if (!c || c->part.kind != RESTIC_VOLUME)
 		return NULL;
 	if (!c->service || !data_writers_settings(c->service).backup_dump)
 		return NULL;
-	const struct strings emptied = dumps_emptied(k->arena, k->state, c->service);
+	const struct strings emptied = dumps_emptied(backups->arena, backups->state, c->service);
 
 	return strings_have(&emptied, c->part.name) ? c->service->spec.name : NULL;
 }
@@ -175,9 +178,9 @@ static const char *find_dump_beside(const struct backup_pass *k, const struct co
 /* Returns the name of the group with which the part gets a separate job after a failure: the name
  * of its database, or its own name if it is a folder outside the project. Otherwise returns NULL. c
  * may be NULL. */
-static const char *name_group(const struct backup_pass *k, const struct covered *c)
+static const char *name_group(const struct backup_pass *backups, const struct covered *c)
 {
-	const char *db = find_dump_beside(k, c);
+	const char *db = find_dump_beside(backups, c);
 
 	if (db)
 		return db;
@@ -186,16 +189,16 @@ static const char *name_group(const struct backup_pass *k, const struct covered 
 
 static int64_t time_of_last_save(const struct repository *r, int kind, const char *name)
 {
-	const struct offsite_snapshot *n = repository_newest(r, kind, name, INT64_MAX);
+	const struct offsite_snapshot *snapshot = repository_newest(r, kind, name, INT64_MAX);
 
-	return n ? n->run_at : 0;
+	return snapshot ? snapshot->run_at : 0;
 }
 
-static struct offsite_run_part note_volume(struct backup_pass *k, const struct repository *r,
+static struct offsite_run_part note_volume(struct backup_pass *backups, const struct repository *r,
 					   const struct covered *c, struct offsite_part *p)
 {
-	const struct volume *v = state_volume(k->state, p->name);
-	const char *dump = find_dump_beside(k, c);
+	const struct volume *v = state_volume(backups->state, p->name);
+	const char *dump = find_dump_beside(backups, c);
 
 	/* A volume's failure is excused if this run has a dump of its data. */
 	if (p->err && dump && time_of_last_save(r, RESTIC_DUMP, dump) == p->run_at) {
@@ -205,46 +208,47 @@ static struct offsite_run_part note_volume(struct backup_pass *k, const struct r
 	struct offsite_run_part part = { p->kind, p->name, v ? v->key : NULL, dump,
 					 .is_empty = p->is_empty };
 
-	part.options = bind_volume_options(k->arena, k->state, NULL, p->name);
+	part.options = bind_volume_options(backups->arena, backups->state, NULL, p->name);
 	return part;
 }
 
 /* Returns true if the run has the volume's files as they were at one moment. */
-static bool is_captured_whole(const struct backup_pass *k, const struct repository *r,
+static bool is_captured_whole(const struct backup_pass *backups, const struct repository *r,
 			      const struct offsite_run *run, const char *name)
 {
 	const struct offsite_run_part *saved = runs_find_part(run, RESTIC_VOLUME, name);
-	const struct offsite_snapshot *n = saved ? runs_snapshot(r, run, saved) : nullptr;
+	const struct offsite_snapshot *snapshot = saved ? runs_snapshot(r, run, saved) : nullptr;
 
 	/* For a snapshot without captured_at, this is unknown. */
-	if (!n || !n->captured_at)
+	if (!snapshot || !snapshot->captured_at)
 		return false;
 	if (repository_part(r, RESTIC_VOLUME, name)->err)
 		return false;
-	return !coverage_find(&k->covered, RESTIC_VOLUME, name)->part.is_live;
+	return !coverage_find(&backups->covered, RESTIC_VOLUME, name)->part.is_live;
 }
 
 /* run: already has its volumes. If these have no files, the database's data is stored elsewhere. */
-static struct offsite_run_part note_dump(struct backup_pass *k, const struct repository *r,
+static struct offsite_run_part note_dump(struct backup_pass *backups, const struct repository *r,
 					 const struct covered *c, const struct offsite_run *run)
 {
 	struct offsite_part *p = repository_part(r, RESTIC_DUMP, c->part.name);
-	const struct strings emptied = dumps_emptied(k->arena, k->state, c->service);
-	const struct database db = coverage_database(k->arena, k->state, c->service);
-	const struct strings substitutes = dumps_substitutes(k->arena, k->state, c->service);
+	const struct strings emptied = dumps_emptied(backups->arena, backups->state, c->service);
+	const struct database db = coverage_database(backups->arena, backups->state, c->service);
+	const struct strings substitutes =
+		dumps_substitutes(backups->arena, backups->state, c->service);
 	int is_whole = !db.unkept, has_files = 0;
 
 	p->replaces = (struct strings){ 0 };
 	for (uint32_t i = 0; i < emptied.count; i++) {
 		if (time_of_last_save(r, RESTIC_DUMP, p->name) >
 		    time_of_last_save(r, RESTIC_VOLUME, emptied.items[i]))
-			p->replaces = strings_with(k->arena, &p->replaces, emptied.items[i]);
+			p->replaces = strings_with(backups->arena, &p->replaces, emptied.items[i]);
 	}
 	for (uint32_t i = 0; i < db.needed.count && is_whole; i++) {
 		const char *name = db.needed.items[i];
 		const struct offsite_run_part *saved = runs_find_part(run, RESTIC_VOLUME, name);
 
-		is_whole = is_captured_whole(k, r, run, name);
+		is_whole = is_captured_whole(backups, r, run, name);
 		has_files |= saved && !saved->is_empty && strings_have(&substitutes, name);
 	}
 	return (struct offsite_run_part){ p->kind, p->name, .has_volumes = is_whole && has_files,
@@ -252,23 +256,24 @@ static struct offsite_run_part note_dump(struct backup_pass *k, const struct rep
 }
 
 /* Keeps the record of the present run up to date. */
-static void note_run(struct backup_pass *k, struct repository *r)
+static void note_run(struct backup_pass *backups, struct repository *r)
 {
-	struct offsite_run run = { k->plan->serial, k->plan->run_at,
-				   .has_services =
-					   map_find(&k->deployed, slice_of(r->name)) != NULL };
+	struct offsite_run run = { backups->plan->serial, backups->plan->run_at,
+				   .has_services = map_find(&backups->deployed,
+							    slice_of(r->name)) != NULL };
 	const int is_first =
 		!r->runs.count ||
 		LIST_AT(&r->runs, struct offsite_run, r->runs.count - 1)->run_at != run.run_at;
 
-	for (uint32_t i = 0; i < k->covered.count; i++) {
-		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
+	for (uint32_t i = 0; i < backups->covered.count; i++) {
+		const struct covered *c = LIST_AT(&backups->covered, struct covered, i);
 
 		if (!is_to_be_saved(r, c) || c->part.kind > RESTIC_DUMP)
 			continue;
-		struct offsite_part *p = need_part(k, r, &c->part);
-		const struct offsite_run_part part =
-			p->kind == RESTIC_DUMP ? note_dump(k, r, c, &run) : note_volume(k, r, c, p);
+		struct offsite_part *p = need_part(backups, r, &c->part);
+		const struct offsite_run_part part = p->kind == RESTIC_DUMP ?
+							     note_dump(backups, r, c, &run) :
+							     note_volume(backups, r, c, p);
 
 		if (is_first) { /* a run that was cancelled may have left these */
 			p->captured_on = NULL;
@@ -276,13 +281,14 @@ static void note_run(struct backup_pass *k, struct repository *r)
 		}
 		/* The run is whole without a part that had nothing to save, or was excused. */
 		if (p->run_at != run.run_at || !(p->is_needless || p->excused))
-			*(struct offsite_run_part *)repository_append(k->arena, &run.parts,
+			*(struct offsite_run_part *)repository_append(backups->arena, &run.parts,
 								      sizeof(part)) = part;
 	}
 	if (run.parts.count && repository_stack(r->name))
-		run.mounts = swaps_mounts(k->arena, k->state, repository_stack(r->name));
+		run.mounts =
+			swaps_mounts(backups->arena, backups->state, repository_stack(r->name));
 	if (is_first) {
-		saved_settings_record(k->arena, k->state, r, &run);
+		saved_settings_record(backups->arena, backups->state, r, &run);
 	} else {
 		const struct offsite_run *begun =
 			LIST_AT(&r->runs, struct offsite_run, r->runs.count - 1);
@@ -292,11 +298,13 @@ static void note_run(struct backup_pass *k, struct repository *r)
 	}
 	r->runs.count -= !is_first;
 	if (run.parts.count || (run.has_services && repository_stack(r->name)))
-		*(struct offsite_run *)repository_append(k->arena, &r->runs, sizeof(run)) = run;
+		*(struct offsite_run *)repository_append(backups->arena, &r->runs, sizeof(run)) =
+			run;
 }
 
 /* Returns why a restore keeps the run from reading the stack's data, or NULL. */
-static const char *find_restore_obstacle(const struct backup_pass *k, const struct repository *r)
+static const char *find_restore_obstacle(const struct backup_pass *backups,
+					 const struct repository *r)
 {
 	if (!r->requests.count)
 		return NULL;
@@ -305,63 +313,65 @@ static const char *find_restore_obstacle(const struct backup_pass *k, const stru
 	for (uint32_t i = 0; i < r->parts.count; i++) {
 		const struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
 
-		if (p->kind <= RESTIC_DUMP && (p->captured_on || p->run_at == k->plan->run_at))
+		if (p->kind <= RESTIC_DUMP &&
+		    (p->captured_on || p->run_at == backups->plan->run_at))
 			return "a restore began during its backup";
 	}
 	return NULL;
 }
 
 /* Closes the part if it needs no job. Otherwise adds it to `unsaved`. */
-static void sort_part(struct backup_pass *k, struct repository *r, const struct covered *c,
+static void sort_part(struct backup_pass *backups, struct repository *r, const struct covered *c,
 		      struct list *unsaved)
 {
-	struct offsite_part *p = need_part(k, r, &c->part);
-	const struct part_source from = check_part_source(k, r, c, p);
+	struct offsite_part *p = need_part(backups, r, &c->part);
+	const struct part_source from = check_part_source(backups, r, c, p);
 	/* The upload of a huge folder must not delay the other parts, or make them miss their
 	 * deadline. */
 	const int is_apart = p->asked.count || (c->is_outside && p->captured_on);
 
-	if (is_saved_already(k, r, c, p))
-		close_part(k, p, NULL, p->is_needless);
+	if (is_saved_already(backups, r, c, p))
+		close_part(backups, p, NULL, p->is_needless);
 	else if (from.err || !from.node_id)
-		close_part(k, p, from.err, !from.err);
+		close_part(backups, p, from.err, !from.err);
 	else
-		*(struct unsaved_part *)repository_append(k->arena, unsaved,
+		*(struct unsaved_part *)repository_append(backups->arena, unsaved,
 							  sizeof(struct unsaved_part)) =
 			(struct unsaved_part){ c, from.node_id, p->captured_on != NULL,
-					       is_apart ? name_group(k, c) : NULL };
+					       is_apart ? name_group(backups, c) : NULL };
 }
 
-static void begin_single_save(struct backup_pass *k, struct repository *r,
+static void begin_single_save(struct backup_pass *backups, struct repository *r,
 			      const struct unsaved_part *next)
 {
-	struct restic_order order = capture_order_new(k, RESTIC_SAVE);
+	struct restic_order order = capture_order_new(backups, RESTIC_SAVE);
 	struct restic_part part = next->covered->part;
-	const struct strings own = r->plan ? ownership_sign(k, r) : (struct strings){ 0 };
+	const struct strings own = r->plan ? ownership_sign(backups, r) : (struct strings){ 0 };
 
 	for (uint32_t i = 0; i < own.count; i++)
-		order.tags = strings_with(k->arena, &order.tags, own.items[i]);
+		order.tags = strings_with(backups->arena, &order.tags, own.items[i]);
 	order.parts = (struct list){ &part, 1 };
-	backup_jobs_begin(k, r, next->node_id, order);
+	backup_jobs_begin(backups, r, next->node_id, order);
 }
 
 /* Returns 1 if the database is starting, e.g. after a deploy or a restore, and can soon be
  * dumped. */
-static int awaits_database(const struct backup_pass *k, const struct covered *c)
+static int awaits_database(const struct backup_pass *backups, const struct covered *c)
 {
 	struct state_tasks it;
 
-	if (c->part.kind != RESTIC_DUMP || k->turn->wall_ns > k->plan->run_at + PATIENCE_NS ||
-	    coverage_task(k->state, c->service, 1))
+	if (c->part.kind != RESTIC_DUMP ||
+	    backups->pass->wall_ns > backups->plan->run_at + PATIENCE_NS ||
+	    coverage_task(backups->state, c->service, 1))
 		return 0;
-	for (const struct task *t = state_service_tasks(k->state, c->service->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
+	for (const struct task *t = state_service_tasks(backups->state, c->service->meta.id, &it);
+	     t; t = state_tasks_next(&it)) {
 		const enum condition_kind is = condition_of_task(t);
 
 		if (is == SLOT_PREPARED || is == SLOT_STARTING)
 			return 1;
 		/* A task that has only just begun to wait may get its node at once. */
-		if (is == SLOT_WAITING && k->turn->wall_ns < t->meta.updated_at + SETTLING_NS)
+		if (is == SLOT_WAITING && backups->pass->wall_ns < t->meta.updated_at + SETTLING_NS)
 			return 1;
 	}
 	return 0;
@@ -376,9 +386,9 @@ enum part_step {
 };
 
 /* restore: from find_restore_obstacle. has_due_data: an earlier volume or dump needs a job. */
-static enum part_step classify_open_part(const struct backup_pass *k, const struct repository *r,
-					 const struct covered *c, const char *restore,
-					 bool has_due_data)
+static enum part_step classify_open_part(const struct backup_pass *backups,
+					 const struct repository *r, const struct covered *c,
+					 const char *restore, bool has_due_data)
 {
 	const struct offsite_part *p = repository_part(r, c->part.kind, c->part.name);
 	const bool is_data = p->kind <= RESTIC_DUMP;
@@ -393,7 +403,7 @@ static enum part_step classify_open_part(const struct backup_pass *k, const stru
 	 * it. */
 	if (restore && is_data && !p->captured_on)
 		return PART_FAILS_FOR_RESTORE;
-	if (!p->captured_on && awaits_database(k, c))
+	if (!p->captured_on && awaits_database(backups, c))
 		return PART_AWAITS_DATABASE;
 	/* A restore goes first. */
 	if (r->requests.count || r->job)
@@ -403,53 +413,53 @@ static enum part_step classify_open_part(const struct backup_pass *k, const stru
 }
 
 /* Returns true if the run has yet to save a part of the repository. */
-static bool save_repository(struct backup_pass *k, struct repository *r)
+static bool save_repository(struct backup_pass *backups, struct repository *r)
 {
-	const char *restore = find_restore_obstacle(k, r);
+	const char *restore = find_restore_obstacle(backups, r);
 	struct list data = {}, rest = {};
 	bool is_open = false, must_wait = false;
 
-	for (uint32_t i = 0; i < k->covered.count; i++) {
-		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
+	for (uint32_t i = 0; i < backups->covered.count; i++) {
+		const struct covered *c = LIST_AT(&backups->covered, struct covered, i);
 
 		if (!is_to_be_saved(r, c))
 			continue;
-		struct offsite_part *p = need_part(k, r, &c->part);
+		struct offsite_part *p = need_part(backups, r, &c->part);
 
-		if (p->run_at == k->plan->run_at)
+		if (p->run_at == backups->plan->run_at)
 			continue;
 		is_open = true;
-		switch (classify_open_part(k, r, c, restore, data.count > 0)) {
+		switch (classify_open_part(backups, r, c, restore, data.count > 0)) {
 		case PART_LATER:
 			break;
 		case PART_FAILS_FOR_RESTORE:
-			close_part(k, p, restore, 0);
+			close_part(backups, p, restore, 0);
 			break;
 		case PART_AWAITS_DATABASE:
 			must_wait = true;
 			break;
 		case PART_IS_DUE:
-			sort_part(k, r, c, p->kind <= RESTIC_DUMP ? &data : &rest);
+			sort_part(backups, r, c, p->kind <= RESTIC_DUMP ? &data : &rest);
 			break;
 		}
 	}
 	if (must_wait)
 		return true;
 	if (data.count)
-		capture_order_begin_next(k, r, &data);
+		capture_order_begin_next(backups, r, &data);
 	else if (rest.count)
-		begin_single_save(k, r, rest.items);
+		begin_single_save(backups, r, rest.items);
 	return is_open;
 }
 
 /* ---- results ---- */
 
 /* Returns a time by which the job had finished reading live data. */
-static int64_t find_capture_time(const struct backup_pass *k, const struct repository *r,
+static int64_t find_capture_time(const struct backup_pass *backups, const struct repository *r,
 				 const struct restic_report *in)
 {
 	const struct restic_part *parts = r->job->order.parts.items;
-	const int64_t now = k->turn->wall_ns;
+	const int64_t now = backups->pass->wall_ns;
 	int64_t last = 0;
 
 	for (uint32_t i = 0; i < r->job->order.parts.count; i++) {
@@ -469,21 +479,21 @@ static int64_t find_capture_time(const struct backup_pass *k, const struct repos
  * saved, and must not be excused for an error of those volumes. The same holds for a folder outside
  * the project. Returns 1 if the job mixed such parts with others. Such parts then have the node in
  * `asked`, and get their own jobs. */
-static int set_groups_apart(struct backup_pass *k, struct repository *r)
+static int set_groups_apart(struct backup_pass *backups, struct repository *r)
 {
 	const struct restic_part *parts = r->job->order.parts.items;
 	const char *first = NULL;
 	int is_shared = 0;
 
 	for (uint32_t i = 0; i < r->job->order.parts.count; i++) {
-		const char *group =
-			name_group(k, coverage_find(&k->covered, parts[i].kind, parts[i].name));
-		struct offsite_part *p = need_part(k, r, &parts[i]);
+		const char *group = name_group(
+			backups, coverage_find(&backups->covered, parts[i].kind, parts[i].name));
+		struct offsite_part *p = need_part(backups, r, &parts[i]);
 
 		first = i == 0 ? group : first;
 		is_shared |= !slice_equal(slice_of(group), slice_of(first));
 		if (group)
-			p->asked = strings_with(k->arena, &p->asked, r->job->node_id);
+			p->asked = strings_with(backups->arena, &p->asked, r->job->node_id);
 	}
 	return is_shared;
 }
@@ -505,9 +515,9 @@ static int was_saved_with_files(const struct repository *r, const char *name)
 
 /* Returns the error for a folder that was read live. Its snapshot can be restored, but the run is
  * not complete. */
-static const char *explain_uncaptured(struct backup_pass *k, const struct offsite_part *p)
+static const char *explain_uncaptured(struct backup_pass *backups, const struct offsite_part *p)
 {
-	return arena_printf(k->arena,
+	return arena_printf(backups->arena,
 			    "it was read live, as its node has no room for a snapshot: make room, "
 			    "or accept that with the label " BACKUP_LIVE_LABEL "=%s",
 			    p->name);
@@ -556,35 +566,35 @@ static enum save_result classify_save(const struct restic_report *in, const char
 
 /* Returns false if the snapshot is not valid for the part, whose previous backup stays the
  * newest. */
-static bool take_saved_part(struct backup_pass *k, const struct repository *r,
+static bool take_saved_part(struct backup_pass *backups, const struct repository *r,
 			    struct offsite_part *p, const struct restic_report *in, const char *err)
 {
 	const struct restic_part *first = r->job->order.parts.items;
 	const char *reported = labels_get(&in->doubts, p->name);
-	const char *doubt = reported ? arena_printf(k->arena, "%.300s", reported) : nullptr;
+	const char *doubt = reported ? arena_printf(backups->arena, "%.300s", reported) : nullptr;
 
 	switch (classify_save(in, err, first->kind, p->name)) {
 	case SAVE_UNMOUNTED:
-		close_part(k, p,
+		close_part(backups, p,
 			   doubt ? doubt :
 				   "it or its disk is absent: mount the disk, or put a file into "
 				   "the folder to back it up as it is",
 			   0);
 		return false;
 	case SAVE_NOT_ON_NODE:
-		p->asked = strings_with(k->arena, &p->asked, r->job->node_id);
+		p->asked = strings_with(backups->arena, &p->asked, r->job->node_id);
 		break;
 	case SAVE_FAILED:
-		close_part(k, p, err, 0);
+		close_part(backups, p, err, 0);
 		break;
 	case SAVE_READ_LIVE:
-		close_part(k, p, explain_uncaptured(k, p), 0);
+		close_part(backups, p, explain_uncaptured(backups, p), 0);
 		break;
 	case SAVE_NEEDLESS:
-		close_part(k, p, nullptr, 1);
+		close_part(backups, p, nullptr, 1);
 		break;
 	case SAVE_DONE:
-		close_part(k, p, nullptr, 0);
+		close_part(backups, p, nullptr, 0);
 		break;
 	}
 	p->doubt = doubt;
@@ -593,59 +603,62 @@ static bool take_saved_part(struct backup_pass *k, const struct repository *r,
 	return true;
 }
 
-static void take_save(struct backup_pass *k, struct repository *r, const struct restic_report *in)
+static void take_save(struct backup_pass *backups, struct repository *r,
+		      const struct restic_report *in)
 {
 	const struct restic_part *parts = r->job->order.parts.items;
 	const char *err = find_save_error(in, parts->kind);
 	struct offsite_snapshot made = { .id = in->snapshots.count ? in->snapshots.items[0] :
 								     nullptr,
 					 .kind = parts->kind,
-					 .run_at = k->plan->run_at,
+					 .run_at = backups->plan->run_at,
 					 .node_id = r->job->node_id,
 					 .bytes = in->bytes,
 					 .added_bytes = in->added_bytes,
-					 .is_partial = r->plan && k->is_partial,
-					 .serial = k->plan->serial,
-					 .only = r->plan ? k->plan->only : nullptr };
+					 .is_partial = r->plan && backups->is_partial,
+					 .serial = backups->plan->serial,
+					 .only = r->plan ? backups->plan->only : nullptr };
 
 	if (parts->kind <= RESTIC_DUMP)
-		made.captured_at = find_capture_time(k, r, in);
+		made.captured_at = find_capture_time(backups, r, in);
 	for (uint32_t i = 0; i < r->job->order.parts.count; i++) {
-		struct offsite_part *p = need_part(k, r, &parts[i]);
+		struct offsite_part *p = need_part(backups, r, &parts[i]);
 
-		if (take_saved_part(k, r, p, in, err))
-			made.names = strings_with(k->arena, &made.names, p->name);
+		if (take_saved_part(backups, r, p, in, err))
+			made.names = strings_with(backups->arena, &made.names, p->name);
 	}
 	if (err || !made.id)
 		return;
 	/* A snapshot that is valid for no part only wastes space. */
 	if (!made.names.count)
-		r->expired = strings_with(k->arena, &r->expired, made.id);
+		r->expired = strings_with(backups->arena, &r->expired, made.id);
 	else
-		*(struct offsite_snapshot *)repository_append(k->arena, &r->snapshots,
+		*(struct offsite_snapshot *)repository_append(backups->arena, &r->snapshots,
 							      sizeof(made)) = made;
 }
 
-static void take_capture(struct backup_pass *k, struct repository *r,
+static void take_capture(struct backup_pass *backups, struct repository *r,
 			 const struct restic_report *in)
 {
 	const struct restic_part *parts = r->job->order.parts.items;
 	const char *lines = "";
 
 	for (uint32_t i = 0; i < r->job->order.parts.count; i++) {
-		struct offsite_part *p = need_part(k, r, &parts[i]);
+		struct offsite_part *p = need_part(backups, r, &parts[i]);
 
 		p->captured_on = r->job->node_id;
-		p->captured_at = k->turn->wall_ns;
+		p->captured_at = backups->pass->wall_ns;
 	}
 	for (uint32_t i = 0; i < in->image_volumes.count && strlen(lines) < IMAGE_VOLUMES_BYTES_MAX;
 	     i++)
-		lines = arena_printf(k->arena, "%s%.255s\n", lines, in->image_volumes.items[i]);
+		lines = arena_printf(backups->arena, "%s%.255s\n", lines,
+				     in->image_volumes.items[i]);
 	if (parts->kind == RESTIC_DUMP)
-		r->image_volumes = labels_with(k->arena, &r->image_volumes, parts->name, lines);
+		r->image_volumes =
+			labels_with(backups->arena, &r->image_volumes, parts->name, lines);
 }
 
-void backup_run_take_result(struct backup_pass *k, struct repository *r,
+void backup_run_take_result(struct backup_pass *backups, struct repository *r,
 			    const struct restic_report *in)
 {
 	const int verb = r->job->order.verb;
@@ -656,25 +669,25 @@ void backup_run_take_result(struct backup_pass *k, struct repository *r,
 		return;
 	}
 	if (verb == RESTIC_CAPTURE && !in->err) {
-		take_capture(k, r, in);
+		take_capture(backups, r, in);
 		return;
 	}
 	/* The parts of a failed job stay open if they can be tried in smaller jobs. */
-	if (in->err && set_groups_apart(k, r))
+	if (in->err && set_groups_apart(backups, r))
 		return;
-	take_save(k, r, in);
+	take_save(backups, r, in);
 }
 
 /* ---- the steps of a run ---- */
 
 /* If the destination itself fails, each further part would only wait for the same error. */
-static void probe_destination(struct backup_pass *k, struct repository *r)
+static void probe_destination(struct backup_pass *backups, struct repository *r)
 {
-	const uint64_t deadline_ms = (uint64_t)(k->plan->settings.deadline_ns / MS_NS);
+	const uint64_t deadline_ms = (uint64_t)(backups->plan->settings.deadline_ns / MS_NS);
 
 	r->plan->is_probed = 1;
 	backup_jobs_begin_now(
-		k, r, k->control->node_id,
+		backups, r, backups->control->node_id,
 		(struct restic_order){ RESTIC_PROBE, .deadline_ms = deadline_ms < PROBE_MS ?
 									    deadline_ms :
 									    PROBE_MS });
@@ -689,26 +702,27 @@ enum run_stage {
 };
 
 /* Returns true once the run has saved the state, or has failed to. */
-static bool is_state_closed(const struct backup_pass *k, const struct repository *state)
+static bool is_state_closed(const struct backup_pass *backups, const struct repository *state)
 {
 	const struct offsite_part *last = repository_part(state, RESTIC_STATE, OFFSITE_SWARM);
 
-	return last && last->run_at == k->plan->run_at;
+	return last && last->run_at == backups->plan->run_at;
 }
 
 /* The state's snapshot lists the snapshots of all other repositories. So the state waits for them,
  * and they save nothing while the state is being saved. */
-static bool is_turn_to_save(const struct backup_pass *k, const struct repository *r,
+static bool is_turn_to_save(const struct backup_pass *backups, const struct repository *r,
 			    const struct repository *state)
 {
-	return r->plan ? !k->is_saving : !state->job;
+	return r->plan ? !backups->is_saving : !state->job;
 }
 
 /* has_state: from is_state_closed, before this step. */
-static enum run_stage classify_run_stage(const struct backup_pass *k, const struct repository *r,
-					 const struct repository *state, bool has_state)
+static enum run_stage classify_run_stage(const struct backup_pass *backups,
+					 const struct repository *r, const struct repository *state,
+					 bool has_state)
 {
-	if (r->pruned_at == k->plan->run_at)
+	if (r->pruned_at == backups->plan->run_at)
 		return RUN_IS_OVER;
 	/* A repository that is not stored, and has nothing to save, needs no maintenance. */
 	if (!r->meta.version && !r->parts.count)
@@ -716,7 +730,7 @@ static enum run_stage classify_run_stage(const struct backup_pass *k, const stru
 	if (!has_state)
 		return RUN_WAITS;
 	/* Only a run of the whole swarm checks and prunes. */
-	if (k->plan->only)
+	if (backups->plan->only)
 		return RUN_SKIPS_MAINTENANCE;
 	/* A restore reads the snapshots, and may last long. */
 	if (r->requests.count)
@@ -725,48 +739,49 @@ static enum run_stage classify_run_stage(const struct backup_pass *k, const stru
 		return RUN_WAITS;
 	/* The state is pruned first: its remaining snapshots decide which other snapshots are
 	 * needed. */
-	if (!r->plan && state->pruned_at != k->plan->run_at)
+	if (!r->plan && state->pruned_at != backups->plan->run_at)
 		return RUN_WAITS;
 	return RUN_MAINTAINS;
 }
 
-static void take_saving_step(struct backup_pass *k, struct repository *r,
+static void take_saving_step(struct backup_pass *backups, struct repository *r,
 			     const struct repository *state, bool has_state)
 {
-	if (!has_state && is_turn_to_save(k, r, state)) {
+	if (!has_state && is_turn_to_save(backups, r, state)) {
 		if (!r->plan)
-			note_run(k, r);
-		k->is_saving |= save_repository(k, r);
+			note_run(backups, r);
+		backups->is_saving |= save_repository(backups, r);
 	}
-	k->is_saving |= r->job && r->job->order.verb == RESTIC_SAVE;
-	k->is_partial |= repository_has_failure(r, k->plan->run_at);
+	backups->is_saving |= r->job && r->job->order.verb == RESTIC_SAVE;
+	backups->is_partial |= repository_has_failure(r, backups->plan->run_at);
 	if (has_state || !r->plan || r->job)
 		return;
 	/* After the run's first failure, the state's repository tests the destination. */
-	if (k->is_partial && !r->plan->is_probed)
-		probe_destination(k, r);
+	if (backups->is_partial && !r->plan->is_probed)
+		probe_destination(backups, r);
 }
 
-void backup_run_step(struct backup_pass *k, struct repository *r)
+void backup_run_step(struct backup_pass *backups, struct repository *r)
 {
-	const struct repository *state = r->plan ? r : repository_find(k->state, OFFSITE_STATE);
-	const bool has_state = is_state_closed(k, state);
+	const struct repository *state =
+		r->plan ? r : repository_find(backups->state, OFFSITE_STATE);
+	const bool has_state = is_state_closed(backups, state);
 
-	assert(!k->plan->ended_at);
-	if (k->plan->only && !r->plan && strcmp(k->plan->only, r->name) != 0)
+	assert(!backups->plan->ended_at);
+	if (backups->plan->only && !r->plan && strcmp(backups->plan->only, r->name) != 0)
 		return;
-	take_saving_step(k, r, state, has_state);
-	switch (classify_run_stage(k, r, state, has_state)) {
+	take_saving_step(backups, r, state, has_state);
+	switch (classify_run_stage(backups, r, state, has_state)) {
 	case RUN_IS_OVER:
 		return;
 	case RUN_WAITS:
 		break;
 	case RUN_SKIPS_MAINTENANCE:
-		r->pruned_at = k->plan->run_at;
+		r->pruned_at = backups->plan->run_at;
 		break;
 	case RUN_MAINTAINS:
-		maintenance_step(k, r, state);
+		maintenance_step(backups, r, state);
 		break;
 	}
-	k->is_running = 1;
+	backups->is_running = 1;
 }

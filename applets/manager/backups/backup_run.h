@@ -13,8 +13,8 @@
 #include "applets/manager/backups/private.h"
 
 /* Takes the present run's next step. Call it for the state's repository last. */
-void backup_run_step(struct backup_pass *k, struct repository *r);
+void backup_run_step(struct backup_pass *backups, struct repository *r);
 /* Processes the result of r's job: a capture, a save or a probe. */
-void backup_run_take_result(struct backup_pass *k, struct repository *r,
+void backup_run_take_result(struct backup_pass *backups, struct repository *r,
 			    const struct restic_report *in);
 #endif

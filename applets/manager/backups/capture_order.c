@@ -7,14 +7,15 @@
 #include "applets/manager/backups/backup_jobs.h"
 #include "applets/manager/placement/node_query.h"
 
-struct restic_order capture_order_new(const struct backup_pass *k, enum restic_verb verb)
+struct restic_order capture_order_new(const struct backup_pass *backups, enum restic_verb verb)
 {
-	struct restic_order order = { .verb = (int)verb, .run_at = k->plan->run_at };
+	struct restic_order order = { .verb = (int)verb, .run_at = backups->plan->run_at };
 
 	if (verb == RESTIC_SAVE)
-		order.tags = strings_with(
-			k->arena, &order.tags,
-			arena_printf(k->arena, BACKUP_ORIGIN_SERIAL_TAG "%ju", k->plan->serial));
+		order.tags =
+			strings_with(backups->arena, &order.tags,
+				     arena_printf(backups->arena, BACKUP_ORIGIN_SERIAL_TAG "%ju",
+						  backups->plan->serial));
 	return order;
 }
 
@@ -35,29 +36,29 @@ struct part_users {
 	struct strings users, needs;
 };
 
-static void add_part_user(const struct backup_pass *k, const struct service *s,
+static void add_part_user(const struct backup_pass *backups, const struct service *s,
 			  struct part_users *p)
 {
 	if (!s || strings_have(&p->users, s->spec.name))
 		return;
-	const struct strings all = coverage_dependencies(k->arena, k->state, s);
+	const struct strings all = coverage_dependencies(backups->arena, backups->state, s);
 
-	p->users = strings_with(k->arena, &p->users, s->spec.name);
+	p->users = strings_with(backups->arena, &p->users, s->spec.name);
 	for (uint32_t i = 1; i < all.count; i++)
-		p->needs = strings_with(k->arena, &p->needs, all.items[i]);
+		p->needs = strings_with(backups->arena, &p->needs, all.items[i]);
 }
 
-static struct part_users find_part_users(const struct backup_pass *k, const struct covered *c)
+static struct part_users find_part_users(const struct backup_pass *backups, const struct covered *c)
 {
 	const struct volume *v =
-		c->part.kind == RESTIC_VOLUME ? state_volume(k->state, c->part.name) : NULL;
+		c->part.kind == RESTIC_VOLUME ? state_volume(backups->state, c->part.name) : NULL;
 	struct part_users p = { 0 };
 	struct state_tasks it;
 
-	add_part_user(k, c->service, &p);
-	for (const struct task *t = v ? state_volume_tasks(k->state, v->meta.id, &it) : NULL; t;
-	     t = state_tasks_next(&it))
-		add_part_user(k, state_service(k->state, t->service_id), &p);
+	add_part_user(backups, c->service, &p);
+	for (const struct task *t = v ? state_volume_tasks(backups->state, v->meta.id, &it) : NULL;
+	     t; t = state_tasks_next(&it))
+		add_part_user(backups, state_service(backups->state, t->service_id), &p);
 	return p;
 }
 
@@ -71,14 +72,14 @@ static int is_dependent(const struct part_users *p, const struct part_users *on)
 }
 
 /* Returns, for each part, 1 if another step has yet to capture a part that it depends on. */
-static int *find_waiting_parts(const struct backup_pass *k, const struct list *list)
+static int *find_waiting_parts(const struct backup_pass *backups, const struct list *list)
 {
 	const struct unsaved_part *all = list->items;
-	struct part_users *users = arena_array(k->arena, list->count, sizeof(*users));
-	int *waits = arena_array(k->arena, list->count, sizeof(*waits));
+	struct part_users *users = arena_array(backups->arena, list->count, sizeof(*users));
+	int *waits = arena_array(backups->arena, list->count, sizeof(*waits));
 
 	for (uint32_t i = 0; i < list->count; i++)
-		users[i] = find_part_users(k, all[i].covered);
+		users[i] = find_part_users(backups, all[i].covered);
 	for (uint32_t i = 0; i < list->count; i++) {
 		for (uint32_t n = 0; n < list->count && !all[i].is_captured; n++)
 			waits[i] |= !all[n].is_captured && !is_same_step(&all[i], &all[n]) &&
@@ -134,9 +135,10 @@ static const struct unsaved_part *choose_capture(const struct list *list, const 
 	return best;
 }
 
-void capture_order_begin_next(struct backup_pass *k, struct repository *r, const struct list *list)
+void capture_order_begin_next(struct backup_pass *backups, struct repository *r,
+			      const struct list *list)
 {
-	const int *waits = find_waiting_parts(k, list);
+	const int *waits = find_waiting_parts(backups, list);
 	const struct unsaved_part *all = list->items, *next = choose_capture(list, waits);
 	struct list parts = { 0 };
 	int has_captured = 0, has_outside = 0;
@@ -148,26 +150,26 @@ void capture_order_begin_next(struct backup_pass *k, struct repository *r, const
 		if (!is_same_step(next, &all[i]) || waits[i] > waits[next - all] ||
 		    parts.count == SESSION_STORED_VOLUMES_MAX)
 			continue;
-		struct restic_part *part = repository_append(k->arena, &parts, sizeof(*part));
+		struct restic_part *part = repository_append(backups->arena, &parts, sizeof(*part));
 
 		*part = all[i].covered->part;
 		part->may_be_live = all[i].covered->is_outside && !part->is_live;
 		has_outside |= all[i].covered->is_outside;
 		if (part->kind == RESTIC_DUMP && !all[i].is_captured)
 			part->task_id =
-				coverage_task(k->state, all[i].covered->service, 1)->meta.id;
+				coverage_task(backups->state, all[i].covered->service, 1)->meta.id;
 	}
 	const int has_several_uploads =
 		parts.count < list->count || (has_outside && parts.count > 1);
 	const int only_captures = !next->is_captured &&
 				  (has_several_uploads || next->covered->part.kind == RESTIC_DUMP);
 	struct restic_order order =
-		capture_order_new(k, only_captures ? RESTIC_CAPTURE : RESTIC_SAVE);
+		capture_order_new(backups, only_captures ? RESTIC_CAPTURE : RESTIC_SAVE);
 
 	order.parts = parts;
 	order.is_captured = next->is_captured;
 	if (only_captures && has_captured) /* don't wait behind another stack's upload */
-		backup_jobs_begin_now(k, r, next->node_id, order);
+		backup_jobs_begin_now(backups, r, next->node_id, order);
 	else
-		backup_jobs_begin(k, r, next->node_id, order);
+		backup_jobs_begin(backups, r, next->node_id, order);
 }

@@ -22,7 +22,8 @@ struct unsaved_part {
 
 /* Begins the next job for a repository's volumes and dumps. list: struct unsaved_part, not
  * empty. */
-void capture_order_begin_next(struct backup_pass *k, struct repository *r, const struct list *list);
+void capture_order_begin_next(struct backup_pass *backups, struct repository *r,
+			      const struct list *list);
 /* Returns an order of the present run, without parts. */
-struct restic_order capture_order_new(const struct backup_pass *k, enum restic_verb verb);
+struct restic_order capture_order_new(const struct backup_pass *backups, enum restic_verb verb);
 #endif

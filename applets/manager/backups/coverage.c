@@ -146,10 +146,10 @@ static int rank_of_covered(const struct covered *c)
 }
 
 /* Returns the id of the node that has the folder, or NULL. */
-static const char *find_folder_node(const struct coverage_scan *y, const struct covered *c)
+static const char *find_folder_node(const struct coverage_scan *scan, const struct covered *c)
 {
-	const struct volume_holder *home = volume_home(state_volume(y->state, c->part.name));
-	const struct task *t = c->is_loose ? coverage_task(y->state, c->service, 0) : NULL;
+	const struct volume_holder *home = volume_home(state_volume(scan->state, c->part.name));
+	const struct task *t = c->is_loose ? coverage_task(scan->state, c->service, 0) : NULL;
 
 	if (c->is_loose)
 		return t ? t->node_id : NULL;
@@ -159,24 +159,24 @@ static const char *find_folder_node(const struct coverage_scan *y, const struct 
 /* A part is identified by its path alone, so only one host's folder can be saved. Returns 1 after
  * it has recorded a second host's folder as omitted. A folder that tasks follow is never the
  * omitted one. */
-static int omit_second_host(struct coverage_scan *y, struct covered *known, struct covered c)
+static int omit_second_host(struct coverage_scan *scan, struct covered *known, struct covered c)
 {
 	/* A folder that tasks follow has only one host. */
 	if (!known->is_loose && !c.is_loose)
 		return 0;
 	if (known->omission || c.omission || !c.service)
 		return 0;
-	const char *first = find_folder_node(y, known), *second = find_folder_node(y, &c);
+	const char *first = find_folder_node(scan, known), *second = find_folder_node(scan, &c);
 
 	if (!first || !second || strcmp(first, second) == 0)
 		return 0;
-	struct covered *other = arena_new(y->arena, sizeof(c));
+	struct covered *other = arena_new(scan->arena, sizeof(c));
 
 	*other = c.is_loose ? c : *known;
 	*known = c.is_loose ? *known : c;
 	other->omission = OMITS_OTHER_HOST;
-	map_set(&y->found,
-		slice_of(arena_printf(y->arena, "%d%s\1%s", c.part.kind, c.part.name,
+	map_set(&scan->found,
+		slice_of(arena_printf(scan->arena, "%d%s\1%s", c.part.kind, c.part.name,
 				      other->service->spec.name)),
 		other);
 	return 1;
@@ -184,25 +184,25 @@ static int omit_second_host(struct coverage_scan *y, struct covered *known, stru
 
 /* A volume belongs to one repository. An image belongs to the repository of each service that uses
  * it. */
-static struct slice key_of_covered(const struct coverage_scan *y, int kind, const char *name)
+static struct slice key_of_covered(const struct coverage_scan *scan, int kind, const char *name)
 {
-	return slice_of(arena_printf(y->arena, "%d%s\1%s", kind, name,
-				     kind == RESTIC_OWN_IMAGE ? y->repository : ""));
+	return slice_of(arena_printf(scan->arena, "%d%s\1%s", kind, name,
+				     kind == RESTIC_OWN_IMAGE ? scan->repository : ""));
 }
 
-static void add_covered(struct coverage_scan *y, struct covered c)
+static void add_covered(struct coverage_scan *scan, struct covered c)
 {
-	const struct slice key = key_of_covered(y, c.part.kind, c.part.name);
-	struct covered *known = map_get(&y->found, key);
+	const struct slice key = key_of_covered(scan, c.part.kind, c.part.name);
+	struct covered *known = map_get(&scan->found, key);
 
-	c.service = y->service;
-	c.repository = y->repository;
+	c.service = scan->service;
+	c.repository = scan->repository;
 	if (!known || (known->earlier && !c.earlier)) {
-		known = arena_new(y->arena, sizeof(c));
-		map_set(&y->found, key, known);
+		known = arena_new(scan->arena, sizeof(c));
+		map_set(&scan->found, key, known);
 		*known = c;
 	}
-	if (omit_second_host(y, known, c))
+	if (omit_second_host(scan, known, c))
 		return;
 	const int order = rank_of_covered(&c) - rank_of_covered(known);
 
@@ -214,10 +214,10 @@ static void add_covered(struct coverage_scan *y, struct covered c)
 
 /* ---- the data of a service ---- */
 
-static int is_in_label(const struct coverage_scan *y, const char *list, const char *name,
+static int is_in_label(const struct coverage_scan *scan, const char *list, const char *name,
 		       const char *source)
 {
-	return data_writers_is_listed(y->arena, y->service, list, name, source);
+	return data_writers_is_listed(scan->arena, scan->service, list, name, source);
 }
 
 int coverage_has_shards(const struct service *s)
@@ -229,13 +229,13 @@ int coverage_has_shards(const struct service *s)
 /* Returns 1 if the service's dump can replace all of a volume or folder. For a folder, the service
  * must bind exactly the whole folder: anything else in it may be another program's, or have a
  * label. */
-static int is_within_dump(const struct coverage_scan *y, const struct covered *c)
+static int is_within_dump(const struct coverage_scan *scan, const struct covered *c)
 {
-	const struct list *mounts = &y->service->spec.task_template.container_spec->mounts;
-	const struct volume *v = state_volume(y->state, c->part.name);
+	const struct list *mounts = &scan->service->spec.task_template.container_spec->mounts;
+	const struct volume *v = state_volume(scan->state, c->part.name);
 	int is_bound_whole = *c->part.name != '/';
 
-	if (!y->set.backup_dump || coverage_has_shards(y->service))
+	if (!scan->set.backup_dump || coverage_has_shards(scan->service))
 		return 0;
 	/* A load must be able to empty it, as a volume of its own. */
 	if (c->is_loose || c->is_only_read)
@@ -243,7 +243,8 @@ static int is_within_dump(const struct coverage_scan *y, const struct covered *c
 	if (v && volume_is_file(v))
 		return 0;
 	for (uint32_t i = 0; i < mounts->count && *c->part.name == '/'; i++) {
-		const char *path = persistent_bind_name(y->arena, LIST_AT(mounts, struct mount, i));
+		const char *path =
+			persistent_bind_name(scan->arena, LIST_AT(mounts, struct mount, i));
 
 		if (path && strcmp(path, c->part.name) == 0)
 			is_bound_whole = 1;
@@ -255,54 +256,54 @@ static int is_within_dump(const struct coverage_scan *y, const struct covered *c
 
 /* Returns whether the service's labels omit a volume or folder. c->omission: the result without
  * labels. is_included: the service's include label lists the part. */
-static enum omission judge_labels(const struct coverage_scan *y, const struct covered *c,
+static enum omission judge_labels(const struct coverage_scan *scan, const struct covered *c,
 				  const char *source, bool is_included)
 {
 	/* An exclusion wins over all else. */
-	if (y->set.backup_mode == BACKUP_OFF)
+	if (scan->set.backup_mode == BACKUP_OFF)
 		return OMITS_EXCLUDED;
-	if (is_in_label(y, y->set.backup_exclude, c->part.name, source))
+	if (is_in_label(scan, scan->set.backup_exclude, c->part.name, source))
 		return OMITS_EXCLUDED;
 	/* The include label adds any outside folder, but no data that a backup cannot reach. */
 	if (is_included)
 		return c->is_outside ? OMITS_NOTHING : c->omission;
 	/* With keep=false, a mount that cannot be saved is treated as excluded. */
 	if (c->omission > OMITS_UNUSED &&
-	    persistent_is_declined(y->service->spec.task_template.container_spec))
+	    persistent_is_declined(scan->service->spec.task_template.container_spec))
 		return OMITS_EXCLUDED;
 	/* A volume that binds one of the host's own folders needs the include label. */
-	if (bind_volume_is_of_host(y->arena, y->state, c->part.name))
+	if (bind_volume_is_of_host(scan->arena, scan->state, c->part.name))
 		return OMITS_HOSTS_PATH;
-	if (c->omission || !is_within_dump(y, c))
+	if (c->omission || !is_within_dump(scan, c))
 		return c->omission;
 	/* A database's files are saved beside its dump, unless a label asks for the dump alone. */
-	return y->omits_all || strings_have(&y->dumped, c->part.name) ? OMITS_DUMPED :
-									OMITS_NOTHING;
+	return scan->omits_all || strings_have(&scan->dumped, c->part.name) ? OMITS_DUMPED :
+									      OMITS_NOTHING;
 }
 
 /* Adds a volume or folder. c.omission is the result without labels. */
-static void add_labelled(struct coverage_scan *y, struct covered c, const char *source)
+static void add_labelled(struct coverage_scan *scan, struct covered c, const char *source)
 {
-	const bool is_included = is_in_label(y, y->set.backup_include, c.part.name, source);
+	const bool is_included = is_in_label(scan, scan->set.backup_include, c.part.name, source);
 
-	c.omission = judge_labels(y, &c, source, is_included);
+	c.omission = judge_labels(scan, &c, source, is_included);
 	c.is_only_read &= !is_included;
-	c.part.is_live = data_writers_accepts_live(y->arena, y->service, c.part.name, source);
-	add_covered(y, c);
+	c.part.is_live = data_writers_accepts_live(scan->arena, scan->service, c.part.name, source);
+	add_covered(scan, c);
 }
 
 /* Returns the default omission for a folder outside the project. An upgrade alone must not add
  * terabytes to the backups, so the folder is saved only after a deploy. */
-static enum omission judge_outside(const struct coverage_scan *y, const char *path)
+static enum omission judge_outside(const struct coverage_scan *scan, const char *path)
 {
 	if (data_writers_is_hosts_path(path))
 		return OMITS_HOSTS_PATH;
-	if (!data_writers_can_write(y->arena, y->service, path))
+	if (!data_writers_can_write(scan->arena, scan->service, path))
 		return OMITS_UNUSED;
-	return y->service->is_confined ? OMITS_NOTHING : OMITS_UNTIL_DEPLOY;
+	return scan->service->is_confined ? OMITS_NOTHING : OMITS_UNTIL_DEPLOY;
 }
 
-static void scan_mounted(struct coverage_scan *y, const struct mounted *m,
+static void scan_mounted(struct coverage_scan *scan, const struct mounted *m,
 			 const struct labels *folders)
 {
 	const char *key = labels_get(folders, m->name);
@@ -310,9 +311,9 @@ static void scan_mounted(struct coverage_scan *y, const struct mounted *m,
 			     .is_loose = persistent_is_tie(m->name),
 			     .is_only_read = m->mount->read_only };
 
-	if (volume_is_shared(state_volume(y->state, m->name)))
+	if (volume_is_shared(state_volume(scan->state, m->name)))
 		c.omission = OMITS_REMOTE;
-	else if (!mounted_is_pinned(y->state, &y->service->spec, m) || strstr(m->name, "{{"))
+	else if (!mounted_is_pinned(scan->state, &scan->service->spec, m) || strstr(m->name, "{{"))
 		c.omission = OMITS_UNFOLLOWED;
 	else
 		c.is_outside = data_writers_is_outside(key);
@@ -320,55 +321,56 @@ static void scan_mounted(struct coverage_scan *y, const struct mounted *m,
 	if (c.is_loose && (c.omission || c.is_outside))
 		return;
 	if (c.is_outside)
-		c.omission = judge_outside(y, c.part.name);
+		c.omission = judge_outside(scan, c.part.name);
 	if (c.part.name)
-		add_labelled(y, c, key ? c.part.name : m->mount->source);
+		add_labelled(scan, c, key ? c.part.name : m->mount->source);
 }
 
 /* A bind inside a volume's folder is saved as part of that folder. It gets its own entry if only
  * the outer folder is omitted. */
-static void scan_inner_bind(struct coverage_scan *y, const struct mount *m, const char *outer)
+static void scan_inner_bind(struct coverage_scan *scan, const struct mount *m, const char *outer)
 {
-	const char *path = persistent_bind_name(y->arena, m);
+	const char *path = persistent_bind_name(scan->arena, m);
 	struct covered c = { .part.name = path, .is_loose = 1 };
 
 	if (!path || strcmp(path, outer) == 0)
 		return;
-	if (is_in_label(y, y->set.backup_exclude, outer, outer)) {
-		add_labelled(y, c, m->source);
+	if (is_in_label(scan, scan->set.backup_exclude, outer, outer)) {
+		add_labelled(scan, c, m->source);
 	} else if (data_writers_is_hosts_path(outer) &&
-		   !is_in_label(y, y->set.backup_include, outer, outer)) {
+		   !is_in_label(scan, scan->set.backup_include, outer, outer)) {
 		c.is_outside = 1;
-		c.omission = judge_outside(y, path);
-		add_labelled(y, c, m->source);
+		c.omission = judge_outside(scan, path);
+		add_labelled(scan, c, m->source);
 	}
 }
 
 /* Returns true if all tasks of the service have the same folder at the path of a bind. */
-static bool is_on_one_host(const struct coverage_scan *y, const struct mount *m,
+static bool is_on_one_host(const struct coverage_scan *scan, const struct mount *m,
 			   const struct labels *folders)
 {
-	const struct service_spec *spec = &y->service->spec;
+	const struct service_spec *spec = &scan->service->spec;
 	const bool is_single = spec->mode.replicated_job || mounted_runs_one_task(spec);
 
-	if (folders->count || coverage_fits_one_host(y->state, &spec->task_template))
+	if (folders->count || coverage_fits_one_host(scan->state, &spec->task_template))
 		return true;
 	/* A single task is assumed to stay on its host if it is a project's, or a label includes
 	 * the bind. */
-	return is_single && (is_of_project(y->service) ||
-			     is_in_label(y, y->set.backup_include, m->source, m->source));
+	return is_single && (is_of_project(scan->service) ||
+			     is_in_label(scan, scan->set.backup_include, m->source, m->source));
 }
 
 /* Returns the default omission for a bind that tasks do not follow. */
-static enum omission judge_loose(const struct coverage_scan *y, const struct covered *c)
+static enum omission judge_loose(const struct coverage_scan *scan, const struct covered *c)
 {
 	if (data_writers_is_hosts_path(c->part.name) || host_path_is_volatile(c->part.name))
 		return OMITS_HOSTS_PATH;
-	if (persistent_is_declined(y->service->spec.task_template.container_spec))
+	if (persistent_is_declined(scan->service->spec.task_template.container_spec))
 		return OMITS_EXCLUDED;
 	if (!c->is_outside)
 		return OMITS_UNFOLLOWED;
-	return needs_whole_backup(y->service) ? judge_outside(y, c->part.name) : OMITS_UNTIL_DEPLOY;
+	return needs_whole_backup(scan->service) ? judge_outside(scan, c->part.name) :
+						   OMITS_UNTIL_DEPLOY;
 }
 
 static int is_in_memory(const struct driver_config *driver)
@@ -377,9 +379,10 @@ static int is_in_memory(const struct driver_config *driver)
 }
 
 /* Scans a bind that the swarm does not treat as a volume. */
-static void scan_bind(struct coverage_scan *y, const struct mount *m, const struct labels *folders)
+static void scan_bind(struct coverage_scan *scan, const struct mount *m,
+		      const struct labels *folders)
 {
-	const char *name = persistent_bind_name(y->arena, m); /* without a slash at its end */
+	const char *name = persistent_bind_name(scan->arena, m); /* without a slash at its end */
 	struct covered c = { .part.name = name ? name : m->source,
 			     .is_loose = 1,
 			     .is_only_read = m->read_only };
@@ -387,16 +390,16 @@ static void scan_bind(struct coverage_scan *y, const struct mount *m, const stru
 	for (uint32_t i = 0; i < folders->count; i++) {
 		if (*folders->items[i].key == '/' &&
 		    host_path_is_within(m->source, folders->items[i].key)) {
-			scan_inner_bind(y, m, folders->items[i].key);
+			scan_inner_bind(scan, m, folders->items[i].key);
 			return;
 		}
 	}
 	/* A bind that could not be a volume gets an entry only if the include label lists it. */
-	if (!name && !is_in_label(y, y->set.backup_include, m->source, m->source))
+	if (!name && !is_in_label(scan, scan->set.backup_include, m->source, m->source))
 		return;
-	c.is_outside = is_on_one_host(y, m, folders);
-	c.omission = judge_loose(y, &c);
-	add_labelled(y, c, m->source);
+	c.is_outside = is_on_one_host(scan, m, folders);
+	c.omission = judge_loose(scan, &c);
+	add_labelled(scan, c, m->source);
 }
 
 enum mount_class {
@@ -430,23 +433,24 @@ static enum mount_class classify_mount(struct arena *a, const struct mount *m)
 }
 
 /* Scans a mount that is not a volume of the swarm. */
-static void scan_other_mount(struct coverage_scan *y, const struct mount *m,
+static void scan_other_mount(struct coverage_scan *scan, const struct mount *m,
 			     const struct labels *folders)
 {
 	struct covered c = { .part.name = m->source, .is_only_read = m->read_only };
 
-	switch (classify_mount(y->arena, m)) {
+	switch (classify_mount(scan->arena, m)) {
 	case MOUNT_OF_ODD_PATH:
 		c.omission = OMITS_ODD_PATH;
 		break;
 	case MOUNT_ANONYMOUS:
-		c.part.name = persistent_anonymous_key(y->arena, y->service->spec.name, m->target);
-		c.omission = is_in_label(y, y->set.backup_exclude, m->target, c.part.name) ?
+		c.part.name =
+			persistent_anonymous_key(scan->arena, scan->service->spec.name, m->target);
+		c.omission = is_in_label(scan, scan->set.backup_exclude, m->target, c.part.name) ?
 				     OMITS_EXCLUDED :
 				     OMITS_NAMELESS;
 		break;
 	case MOUNT_OF_HOST_PATH:
-		scan_bind(y, m, folders);
+		scan_bind(scan, m, folders);
 		return;
 	case MOUNT_OF_TASK:
 		c.omission = OMITS_OF_TASK;
@@ -457,27 +461,27 @@ static void scan_other_mount(struct coverage_scan *y, const struct mount *m,
 	case MOUNT_WITHOUT_ENTRY:
 		return;
 	}
-	add_labelled(y, c, c.part.name);
+	add_labelled(scan, c, c.part.name);
 }
 
-static void scan_image_volume(struct coverage_scan *y, const char *path)
+static void scan_image_volume(struct coverage_scan *scan, const char *path)
 {
-	const struct container_spec *spec = y->service->spec.task_template.container_spec;
-	struct covered c = { .part.name = persistent_anonymous_key(y->arena, y->service->spec.name,
-								   path),
+	const struct container_spec *spec = scan->service->spec.task_template.container_spec;
+	struct covered c = { .part.name = persistent_anonymous_key(scan->arena,
+								   scan->service->spec.name, path),
 			     .omission = OMITS_OF_IMAGE };
 
 	for (uint32_t i = 0; i < spec->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&spec->mounts, struct mount, i);
 
 		if (slice_of(m->source).len && !m->read_only &&
-		    host_path_is_within(path, path_clean(y->arena, "/", slice_of(m->target))))
+		    host_path_is_within(path, path_clean(scan->arena, "/", slice_of(m->target))))
 			c.omission = OMITS_HIDDEN;
 	}
 	if (persistent_is_declined(spec) ||
-	    is_in_label(y, y->set.backup_exclude, path, c.part.name))
+	    is_in_label(scan, scan->set.backup_exclude, path, c.part.name))
 		c.omission = OMITS_EXCLUDED;
-	add_labelled(y, c, c.part.name);
+	add_labelled(scan, c, c.part.name);
 }
 
 struct database coverage_database(struct arena *a, const struct state *state,
@@ -502,62 +506,62 @@ struct strings coverage_plain_data(struct arena *a, const struct state *state,
 }
 
 /* The image of an earlier spec is saved only if it was pushed: a tag may have changed since. */
-static void scan_images(struct coverage_scan *y)
+static void scan_images(struct coverage_scan *scan)
 {
 	struct list specs = { 0 };
 
-	retained_specs_add(y->arena, y->service, &specs);
+	retained_specs_add(scan->arena, scan->service, &specs);
 	for (uint32_t i = 0; i < specs.count; i++) {
 		const struct container_spec *c = LIST_AT(&specs, struct retained_spec, i)
 							 ->spec->task_template.container_spec;
 		struct covered image = { .part = { RESTIC_OWN_IMAGE,
-						   .name = own_tags_of_spec(y->arena, c) } };
+						   .name = own_tags_of_spec(scan->arena, c) } };
 
 		if (!image.part.name || (i > 0 && !task_image_id_of(c)))
 			continue;
 		image.part.target = task_image_id_of(c) ? NULL : c->image;
 		image.earlier = i > 0 ? c->image : NULL;
-		add_covered(y, image);
+		add_covered(scan, image);
 	}
 }
 
-static void scan_service(struct coverage_scan *y, const struct service *s)
+static void scan_service(struct coverage_scan *scan, const struct service *s)
 {
-	struct arena *a = y->arena;
+	struct arena *a = scan->arena;
 	const struct container_spec *c = s->spec.task_template.container_spec;
 	const struct labels folders = persistent_folders(a, c);
 	struct list all = mounted_by_slot(a, s, 1);
-	const struct strings undeclared = database_undeclared(a, y->state, s);
+	const struct strings undeclared = database_undeclared(a, scan->state, s);
 	uint64_t slot = 0;
 
-	y->dumped = y->set.backup_dump && y->set.is_dump_only ?
-			    coverage_plain_data(a, y->state, s) :
-			    (struct strings){ 0 };
+	scan->dumped = scan->set.backup_dump && scan->set.is_dump_only ?
+			       coverage_plain_data(a, scan->state, s) :
+			       (struct strings){ 0 };
 	for (uint32_t i = 0; i < undeclared.count; i++)
-		scan_image_volume(y, undeclared.items[i]);
+		scan_image_volume(scan, undeclared.items[i]);
 	for (uint32_t i = 0; i < all.count; i++)
-		scan_mounted(y, LIST_AT(&all, struct mounted, i), &folders);
-	for (struct map_entry *e = state_first(y->state, OBJECT_VOLUME);
+		scan_mounted(scan, LIST_AT(&all, struct mounted, i), &folders);
+	for (struct map_entry *e = state_first(scan->state, OBJECT_VOLUME);
 	     e && mounted_data(&s->spec.task_template) == DATA_OF_SLOT; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
 		if (mounted_by_service(a, s, v->name, &slot) && slot > 1) {
 			all = mounted_by_slot(a, s, slot);
-			scan_mounted(y, mounted_find(&all, v->name), &folders);
+			scan_mounted(scan, mounted_find(&all, v->name), &folders);
 		}
 	}
 	for (uint32_t i = 0; i < c->mounts.count; i++)
-		scan_other_mount(y, LIST_AT(&c->mounts, struct mount, i), &folders);
-	if (y->set.backup_mode == BACKUP_OFF)
+		scan_other_mount(scan, LIST_AT(&c->mounts, struct mount, i), &folders);
+	if (scan->set.backup_mode == BACKUP_OFF)
 		return;
-	if (y->set.backup_dump)
-		add_covered(y,
+	if (scan->set.backup_dump)
+		add_covered(scan,
 			    (struct covered){ .part = { RESTIC_DUMP, s->spec.name,
-							.command = y->set.backup_dump },
+							.command = scan->set.backup_dump },
 					      .omission = coverage_has_shards(s) ? OMITS_SHARDS :
 										   OMITS_NOTHING });
-	if (!is_in_label(y, y->set.backup_exclude, "image", "image"))
-		scan_images(y);
+	if (!is_in_label(scan, scan->set.backup_exclude, "image", "image"))
+		scan_images(scan);
 }
 
 /* ---- volumes without a service ---- */
@@ -583,41 +587,41 @@ static int has_present_rule(struct arena *a, const struct state *state, const ch
 
 /* A volume is still saved after its last service is gone, until it is replaced or its node is
  * removed. */
-static int still_exists(const struct coverage_scan *y, const struct volume *v)
+static int still_exists(const struct coverage_scan *scan, const struct volume *v)
 {
-	return state_node(y->state, volume_home(v)->node_id) &&
-	       !data_writers_have_replaced(y->arena, y->state, v);
+	return state_node(scan->state, volume_home(v)->node_id) &&
+	       !data_writers_have_replaced(scan->arena, scan->state, v);
 }
 
-static bool stays_saved(const struct coverage_scan *y, const struct repository *r,
+static bool stays_saved(const struct coverage_scan *scan, const struct repository *r,
 			const struct volume *v)
 {
-	if (bind_volume_is_of_host(y->arena, y->state, v->name))
+	if (bind_volume_is_of_host(scan->arena, scan->state, v->name))
 		return false;
 	/* Its data is being restored. */
 	if (repository_find_request(r, RESTIC_VOLUME, v->name))
 		return true;
-	return still_exists(y, v) && data_writers_claim(v) != CLAIM_EXCLUDED;
+	return still_exists(scan, v) && data_writers_claim(v) != CLAIM_EXCLUDED;
 }
 
 /* Adds the volumes without a service that the repository has saved so far. */
-static void scan_unused(struct coverage_scan *y, const struct repository *r)
+static void scan_unused(struct coverage_scan *scan, const struct repository *r)
 {
-	y->repository = r->name;
+	scan->repository = r->name;
 	for (uint32_t i = 0; i < r->parts.count; i++) {
 		const struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
 		const struct volume *v =
-			p->kind == RESTIC_VOLUME ? state_volume(y->state, p->name) : nullptr;
+			p->kind == RESTIC_VOLUME ? state_volume(scan->state, p->name) : nullptr;
 
 		if (!v || !volume_home(v))
 			continue;
-		if (map_find(&y->found, key_of_covered(y, p->kind, p->name)))
+		if (map_find(&scan->found, key_of_covered(scan, p->kind, p->name)))
 			continue;
-		if (stays_saved(y, r, v))
-			add_covered(y, (struct covered){ .part.name = p->name,
-							 .is_outside = is_outside_folder(v),
-							 .part.is_live = data_writers_claim(v) ==
-									 CLAIM_LIVE });
+		if (stays_saved(scan, r, v))
+			add_covered(scan, (struct covered){ .part.name = p->name,
+							    .is_outside = is_outside_folder(v),
+							    .part.is_live = data_writers_claim(v) ==
+									    CLAIM_LIVE });
 	}
 }
 
@@ -630,12 +634,13 @@ static int may_overrule(const struct volume *v, const struct covered *known)
 }
 
 /* Returns true if the volume needs no backup, whatever its writers have asked. project: the
- * volume's project, or NULL. y->repository is that project's repository. */
-static bool is_given_up(const struct coverage_scan *y, const struct volume *v, const char *project)
+ * volume's project, or NULL. scan->repository is that project's repository. */
+static bool is_given_up(const struct coverage_scan *scan, const struct volume *v,
+			const char *project)
 {
-	const struct repository *r = repository_find(y->state, y->repository);
+	const struct repository *r = repository_find(scan->state, scan->repository);
 
-	if (!project || !still_exists(y, v))
+	if (!project || !still_exists(scan, v))
 		return true;
 	/* Its home does not have the data. */
 	if (volume_is_shared(v) || vanished_is_holder(volume_home(v)))
@@ -645,12 +650,12 @@ static bool is_given_up(const struct coverage_scan *y, const struct volume *v, c
 }
 
 /* Returns what the labels of the volume's former writers mean for it. */
-static enum omission judge_claim(const struct coverage_scan *y, const struct volume *v)
+static enum omission judge_claim(const struct coverage_scan *scan, const struct volume *v)
 {
 	const enum writer_claim claim = data_writers_claim(v);
 	const bool has_no_label = claim == CLAIM_OUTSIDE || claim == CLAIM_NONE;
 
-	if (!is_outside_folder(v) && bind_volume_is_of_host(y->arena, y->state, v->name))
+	if (!is_outside_folder(v) && bind_volume_is_of_host(scan->arena, scan->state, v->name))
 		return OMITS_HOSTS_PATH;
 	/* An outside folder of the host's own is saved only on request. */
 	if (is_outside_folder(v) && has_no_label && data_writers_is_hosts_path(v->name))
@@ -662,8 +667,9 @@ static enum omission judge_claim(const struct coverage_scan *y, const struct vol
 	case CLAIM_EXCLUDED:
 		return OMITS_EXCLUDED;
 	case CLAIM_OUTSIDE:
-		return has_present_rule(y->arena, y->state, y->repository) ? OMITS_NOTHING :
-									     OMITS_UNTIL_DEPLOY;
+		return has_present_rule(scan->arena, scan->state, scan->repository) ?
+			       OMITS_NOTHING :
+			       OMITS_UNTIL_DEPLOY;
 	case CLAIM_NONE:
 		return OMITS_UNCLAIMED;
 	}
@@ -672,26 +678,26 @@ static enum omission judge_claim(const struct coverage_scan *y, const struct vol
 
 /* Adds any other volume, as the labels of its former writers have asked. A service that only reads
  * a volume cannot override those labels. */
-static void scan_written(struct coverage_scan *y, const struct volume *v)
+static void scan_written(struct coverage_scan *scan, const struct volume *v)
 {
-	struct covered *known = map_get(&y->found, key_of_covered(y, RESTIC_VOLUME, v->name));
+	struct covered *known = map_get(&scan->found, key_of_covered(scan, RESTIC_VOLUME, v->name));
 
 	if (known && !may_overrule(v, known))
 		return;
-	const char *project = data_writers_project(y->arena, v);
+	const char *project = data_writers_project(scan->arena, v);
 	struct covered c = { .part = { .name = v->name,
 				       .is_live = data_writers_claim(v) == CLAIM_LIVE },
 			     .is_outside = is_outside_folder(v) };
 
-	y->repository = project ? arena_printf(y->arena, "stack-%s", project) : "";
-	c.omission = judge_claim(y, v);
-	if (is_given_up(y, v, project)) {
+	scan->repository = project ? arena_printf(scan->arena, "stack-%s", project) : "";
+	c.omission = judge_claim(scan, v);
+	if (is_given_up(scan, v, project)) {
 		c.omission = OMITS_UNUSED;
-		y->repository = "";
+		scan->repository = "";
 	}
-	if (known && !c.omission && strcmp(known->repository, y->repository) == 0)
+	if (known && !c.omission && strcmp(known->repository, scan->repository) == 0)
 		known->omission = OMITS_NOTHING;
-	add_covered(y, c);
+	add_covered(scan, c);
 }
 
 /* ---- all parts ---- */
@@ -717,33 +723,33 @@ static struct covered place_folder(struct arena *a, const struct state *s, const
 
 struct list coverage_all(struct arena *a, const struct state *s)
 {
-	struct coverage_scan y = { a, s, .repository = OFFSITE_STATE };
+	struct coverage_scan scan = { a, s, .repository = OFFSITE_STATE };
 	struct list all = { 0 };
 
-	add_covered(&y, (struct covered){ .part = { RESTIC_STATE, .name = OFFSITE_SWARM } });
+	add_covered(&scan, (struct covered){ .part = { RESTIC_STATE, .name = OFFSITE_SWARM } });
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
-		y.service = state_entry(e);
-		if (!y.service->spec.task_template.container_spec)
+		scan.service = state_entry(e);
+		if (!scan.service->spec.task_template.container_spec)
 			continue;
-		y.set = data_writers_settings(y.service);
-		y.repository = coverage_repository(a, y.service);
-		if (!y.set.is_one_off && !offsite_is_restore_test(y.service->spec.name))
-			scan_service(&y, y.service);
+		scan.set = data_writers_settings(scan.service);
+		scan.repository = coverage_repository(a, scan.service);
+		if (!scan.set.is_one_off && !offsite_is_restore_test(scan.service->spec.name))
+			scan_service(&scan, scan.service);
 	}
-	y.service = NULL;
+	scan.service = NULL;
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
-		scan_unused(&y, state_entry(e));
+		scan_unused(&scan, state_entry(e));
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
 		if (volume_home(v) && !persistent_is_tie(v->name) &&
 		    !offsite_is_restore_test(v->name))
-			scan_written(&y, v);
+			scan_written(&scan, v);
 	}
-	all.items = arena_array(a, y.found.count, sizeof(struct covered));
-	for (struct map_entry *e = map_first(&y.found); e; e = map_next(e))
+	all.items = arena_array(a, scan.found.count, sizeof(struct covered));
+	for (struct map_entry *e = map_first(&scan.found); e; e = map_next(e))
 		*LIST_AT(&all, struct covered, all.count++) = place_folder(a, s, e->value);
-	map_done(&y.found);
+	map_done(&scan.found);
 	return all;
 }
 
@@ -753,17 +759,17 @@ struct strings coverage_replaceable(struct arena *a, const struct state *state,
 	const struct task *t = coverage_task(state, s, 0);
 	const struct list all = mounted_by_slot(a, s, t && t->slot ? t->slot : 1);
 	const struct labels folders = persistent_folders(a, s->spec.task_template.container_spec);
-	struct coverage_scan y = { a,
-				   state,
-				   .service = s,
-				   .set = data_writers_settings(s),
-				   .repository = "",
-				   .omits_all = 1 };
+	struct coverage_scan scan = { a,
+				      state,
+				      .service = s,
+				      .set = data_writers_settings(s),
+				      .repository = "",
+				      .omits_all = 1 };
 	struct strings names = { 0 };
 
 	for (uint32_t i = 0; i < all.count; i++)
-		scan_mounted(&y, LIST_AT(&all, struct mounted, i), &folders);
-	for (struct map_entry *e = map_first(&y.found); e; e = map_next(e)) {
+		scan_mounted(&scan, LIST_AT(&all, struct mounted, i), &folders);
+	for (struct map_entry *e = map_first(&scan.found); e; e = map_next(e)) {
 		const struct covered *c = e->value;
 		const struct volume *v = state_volume(state, c->part.name);
 
@@ -773,7 +779,7 @@ struct strings coverage_replaceable(struct arena *a, const struct state *state,
 		if (!data_writers_has_other(a, state, s, c->part.name))
 			names = strings_with(a, &names, c->part.name);
 	}
-	map_done(&y.found);
+	map_done(&scan.found);
 	return names;
 }
 

@@ -378,14 +378,15 @@ void drill_seal_note_filled(struct arena *a, const struct state *s, struct repos
 	const bool is_recovering = repository_is_recovering(repository_plan(s), r);
 
 	for (uint32_t i = 0; i < r->requests.count && sealed_is_swarm(s); i++) {
-		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
+		const struct restore_request *request =
+			LIST_AT(&r->requests, struct restore_request, i);
 
-		if (w->part.kind != RESTIC_VOLUME || w->part.is_only_checked)
+		if (request->part.kind != RESTIC_VOLUME || request->part.is_only_checked)
 			continue;
 		/* A recovery only adopts the data that it finds, unlike a user's restore. */
-		if (is_recovering && strings_have(&r->kept, offsite_target(w)))
+		if (is_recovering && strings_have(&r->kept, offsite_target(request)))
 			continue;
-		if (w->stage == OFFSITE_RESTORED)
-			add_name_once(a, &r->filled, offsite_target(w));
+		if (request->stage == OFFSITE_RESTORED)
+			add_name_once(a, &r->filled, offsite_target(request));
 	}
 }

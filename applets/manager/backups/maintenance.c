@@ -84,39 +84,41 @@ static int64_t count_shares(const struct offsite_plan *plan)
 	return shares < SHARES_MAX ? shares : SHARES_MAX;
 }
 
-static int has_new_snapshot(const struct backup_pass *k, const struct repository *r)
+static int has_new_snapshot(const struct backup_pass *backups, const struct repository *r)
 {
 	return r->snapshots.count &&
 	       LIST_AT(&r->snapshots, struct offsite_snapshot, r->snapshots.count - 1)->run_at ==
-		       k->plan->run_at;
+		       backups->plan->run_at;
 }
 
 /* A check that fails is repeated with the same share, so that the damage keeps being reported. */
-static void begin_check(struct backup_pass *k, struct repository *r)
+static void begin_check(struct backup_pass *backups, struct repository *r)
 {
-	const int64_t shares = count_shares(k->plan);
-	const bool is_overdue = r->checked_at && k->plan->run_at - r->checked_at >= READ_ALL_NS;
+	const int64_t shares = count_shares(backups->plan);
+	const bool is_overdue =
+		r->checked_at && backups->plan->run_at - r->checked_at >= READ_ALL_NS;
 	struct restic_order order = { .verb = RESTIC_CHECK };
 
-	r->reads_all |= k->plan->reads_all;
+	r->reads_all |= backups->plan->reads_all;
 	/* A repository without new snapshots is checked only once in READ_ALL_NS, so read all of
 	 * it. */
-	if (is_overdue && !k->plan->settings.read_share && !has_new_snapshot(k, r))
+	if (is_overdue && !backups->plan->settings.read_share && !has_new_snapshot(backups, r))
 		r->reads_all = 1;
 	if (!r->reads_all)
-		order.share = shares ? arena_printf(k->arena, "%ju/%jd",
+		order.share = shares ? arena_printf(backups->arena, "%ju/%jd",
 						    r->checks % (uint64_t)shares + 1, shares) :
 				       RESTIC_NO_SHARE;
-	backup_jobs_begin(k, r, k->control->node_id, order);
+	backup_jobs_begin(backups, r, backups->control->node_id, order);
 }
 
-static void insert_by_time(struct arena *a, struct list *list, const struct offsite_snapshot *n)
+static void insert_by_time(struct arena *a, struct list *list,
+			   const struct offsite_snapshot *snapshot)
 {
-	struct offsite_snapshot *at = repository_append(a, list, sizeof(*n));
+	struct offsite_snapshot *at = repository_append(a, list, sizeof(*snapshot));
 
-	for (; at != list->items && at[-1].run_at > n->run_at; at--)
+	for (; at != list->items && at[-1].run_at > snapshot->run_at; at--)
 		*at = at[-1];
-	*at = *n;
+	*at = *snapshot;
 }
 
 /* Moves the snapshots that the check has found, or those that it has missed, to the other list. */
@@ -135,69 +137,71 @@ static void move_snapshots(struct arena *a, struct list *from, struct list *to,
 	from->count = count;
 }
 
-static void sort_snapshots(struct backup_pass *k, struct repository *r, const struct strings *found)
+static void sort_snapshots(struct backup_pass *backups, struct repository *r,
+			   const struct strings *found)
 {
 	for (uint32_t i = 0; i < r->snapshots.count; i++) {
-		const struct offsite_snapshot *n =
+		const struct offsite_snapshot *snapshot =
 			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 
-		if (n->run_at >= k->plan->since && !strings_have(found, n->id))
+		if (snapshot->run_at >= backups->plan->since && !strings_have(found, snapshot->id))
 			r->err = "backups are missing: they were deleted, or the nodes do not "
 				 "share the destination";
 	}
-	move_snapshots(k->arena, &r->elsewhere, &r->snapshots, found, 1);
-	move_snapshots(k->arena, &r->snapshots, &r->elsewhere, found, 0);
+	move_snapshots(backups->arena, &r->elsewhere, &r->snapshots, found, 1);
+	move_snapshots(backups->arena, &r->snapshots, &r->elsewhere, found, 0);
 	if (measure_snapshots(&r->elsewhere) > RECORDS_BYTES_MAX / 4)
 		r->elsewhere.count = 0;
 }
 
-static void take_check(struct backup_pass *k, struct repository *r, const struct restic_report *in)
+static void take_check(struct backup_pass *backups, struct repository *r,
+		       const struct restic_report *in)
 {
 	/* If a stack's repository is missing, only its snapshots are lost. The state's must
 	 * exist. */
 	const char *err = in->is_absent && !r->plan ? NULL : in->err;
 
-	r->err = err ? arena_printf(k->arena, "its check has failed: %s", err) : NULL;
+	r->err = err ? arena_printf(backups->arena, "its check has failed: %s", err) : NULL;
 	if (!err) {
 		r->checks++;
 		r->reads_all = 0;
-		sort_snapshots(k, r, &in->snapshots);
+		sort_snapshots(backups, r, &in->snapshots);
 	}
 	if (!r->plan)
-		r->checked_at = k->plan->run_at;
+		r->checked_at = backups->plan->run_at;
 	else if (!err)
-		ownership_checked(k, r, &in->origins);
-	if (r->checked_at != k->plan->run_at) /* the run does not repeat the check */
-		r->pruned_at = k->plan->run_at;
+		ownership_checked(backups, r, &in->origins);
+	if (r->checked_at != backups->plan->run_at) /* the run does not repeat the check */
+		r->pruned_at = backups->plan->run_at;
 }
 
-void maintenance_take_result(struct backup_pass *k, struct repository *r,
+void maintenance_take_result(struct backup_pass *backups, struct repository *r,
 			     const struct restic_report *in)
 {
 	const char *err = in->is_absent ? NULL : in->err;
 
 	if (r->job->order.verb == RESTIC_CHECK) {
-		take_check(k, r, in);
+		take_check(backups, r, in);
 		return;
 	}
-	r->pruned_at = k->plan->run_at;
-	r->err = err ? arena_printf(k->arena, "its pruning has failed: %s", err) : NULL;
+	r->pruned_at = backups->plan->run_at;
+	r->err = err ? arena_printf(backups->arena, "its pruning has failed: %s", err) : NULL;
 	/* `offsite forget` may have added to the expired snapshots meanwhile. */
 	if (!err && r->expired.count == r->job->order.snapshots.count) {
 		r->expired.count = 0;
-		r->swept_at = k->plan->run_at;
+		r->swept_at = backups->plan->run_at;
 	}
 }
 
 /* ---- pruning ---- */
 
-static void drop_former_parts(const struct backup_pass *k, struct repository *r)
+static void drop_former_parts(const struct backup_pass *backups, struct repository *r)
 {
 	struct offsite_part *all = r->parts.items;
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < r->parts.count; i++) {
-		if (all[i].run_at == k->plan->run_at ||
+		if (all[i].run_at == backups->plan->run_at ||
 		    (all[i].kind == RESTIC_OWN_IMAGE &&
 		     repository_newest(r, all[i].kind, all[i].name, INT64_MAX)))
 			all[count++] = all[i];
@@ -205,43 +209,45 @@ static void drop_former_parts(const struct backup_pass *k, struct repository *r)
 	r->parts.count = count;
 }
 
-static void expire_snapshots(struct backup_pass *k, struct repository *r,
+static void expire_snapshots(struct backup_pass *backups, struct repository *r,
 			     const struct repository *state)
 {
-	retention_apply(k->arena, r, state,
-			r->plan ? retention_pin(k->arena, k->state) : (struct list){ 0 });
+	retention_apply(backups->arena, r, state,
+			r->plan ? retention_pin(backups->arena, backups->state) :
+				  (struct list){ 0 });
 }
 
 /* A repository without new snapshots, such as a removed stack's, is mostly skipped: its check would
  * lengthen every run. */
-static bool needs_check(struct backup_pass *k, const struct repository *r,
+static bool needs_check(struct backup_pass *backups, const struct repository *r,
 			const struct repository *state)
 {
-	const struct offsite_plan *plan = k->plan;
+	const struct offsite_plan *plan = backups->plan;
 
 	/* A run checks once, and only if it has saved the state. */
 	if (r->checked_at == plan->run_at || repository_has_failure(state, plan->run_at))
 		return false;
 	if (!r->snapshots.count && !r->elsewhere.count)
 		return false;
-	if (has_new_snapshot(k, r) || r->err || plan->reads_all)
+	if (has_new_snapshot(backups, r) || r->err || plan->reads_all)
 		return true;
 	/* The last check was at another destination, or is too old. */
 	if (r->checked_at < plan->since || plan->run_at - r->checked_at >= READ_ALL_NS)
 		return true;
 	/* No snapshot expires without a check. */
-	struct repository *pruned = model_copy(k->arena, &repository_table, r);
+	struct repository *pruned = model_copy(backups->arena, &repository_table, r);
 
-	expire_snapshots(k, pruned, state);
+	expire_snapshots(backups, pruned, state);
 	return pruned->expired.count > r->expired.count;
 }
 
 /* Returns 1 if a verification or another stack's restore reads from the repository. */
-static int is_being_read(const struct backup_pass *k, const struct repository *r)
+static int is_being_read(const struct backup_pass *backups, const struct repository *r)
 {
-	const struct offsite_verification *v = k->plan->verification;
+	const struct offsite_verification *v = backups->plan->verification;
 
-	for (struct map_entry *e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(backups->state, OBJECT_REPOSITORY); e;
+	     e = map_next(e)) {
 		const struct repository *other = state_entry(e);
 
 		if (other->requests.count && !other->restore_err &&
@@ -252,17 +258,17 @@ static int is_being_read(const struct backup_pass *k, const struct repository *r
 }
 
 /* Returns true if this run may expire the repository's snapshots, and delete expired ones. */
-static bool may_prune(const struct backup_pass *k, const struct repository *r,
+static bool may_prune(const struct backup_pass *backups, const struct repository *r,
 		      const struct repository *state)
 {
 	/* Without this run's state, a recovery needs the older snapshots. */
-	if (repository_has_failure(state, k->plan->run_at))
+	if (repository_has_failure(state, backups->plan->run_at))
 		return false;
 	/* After a failed check or sweep, the newer snapshots may be damaged. */
 	if (r->err)
 		return false;
 	/* A failed part prevents pruning, except in a full object: then no later run could save. */
-	if (repository_has_failure(r, k->plan->run_at) && maintenance_has_room(r))
+	if (repository_has_failure(r, backups->plan->run_at) && maintenance_has_room(r))
 		return false;
 	/* Another swarm may need these snapshots. */
 	if (ownership_judge(state) != OWNERSHIP_PROVEN)
@@ -270,12 +276,12 @@ static bool may_prune(const struct backup_pass *k, const struct repository *r,
 	/* A recovery can still choose an expired state until that is deleted. */
 	if (!r->plan && state->expired.count)
 		return false;
-	return !is_being_read(k, r);
+	return !is_being_read(backups, r);
 }
 
 /* Deletion would make up half of all calls of restic, so expired snapshots wait for a weekly
  * sweep. */
-static bool is_sweep_due(const struct backup_pass *k, const struct repository *r)
+static bool is_sweep_due(const struct backup_pass *backups, const struct repository *r)
 {
 	if (!r->expired.count)
 		return false;
@@ -283,42 +289,43 @@ static bool is_sweep_due(const struct backup_pass *k, const struct repository *r
 	if (r->plan)
 		return true;
 	/* `offsite forget` clears swept_at, so its snapshots do not wait either. */
-	if (k->plan->run_at - r->swept_at >= SWEEP_NS)
+	if (backups->plan->run_at - r->swept_at >= SWEEP_NS)
 		return true;
 	/* The user has asked with --prune, or has changed --keep. */
-	if (r->swept_at < k->plan->sweep_asked_at)
+	if (r->swept_at < backups->plan->sweep_asked_at)
 		return true;
 	return r->expired.count >= EXPIRED_MAX || !maintenance_has_room(r);
 }
 
-void maintenance_step(struct backup_pass *k, struct repository *r, const struct repository *state)
+void maintenance_step(struct backup_pass *backups, struct repository *r,
+		      const struct repository *state)
 {
-	const int64_t run_at = k->plan->run_at;
-	const int *is_append_only = k->plan->settings.is_append_only;
+	const int64_t run_at = backups->plan->run_at;
+	const int *is_append_only = backups->plan->settings.is_append_only;
 
 	assert(!r->job && !r->requests.count && r->pruned_at != run_at);
-	drop_former_parts(k, r);
+	drop_former_parts(backups, r);
 	/* A new repository's first week begins now. */
 	if (!r->swept_at && !r->expired.count && !r->checked_at)
 		r->swept_at = run_at;
 	/* An earlier run's error was about snapshots that are gone. */
 	if (!r->snapshots.count && r->checked_at != run_at)
 		r->err = nullptr;
-	if (needs_check(k, r, state)) {
-		begin_check(k, r);
+	if (needs_check(backups, r, state)) {
+		begin_check(backups, r);
 		return;
 	}
-	const bool is_prunable = may_prune(k, r, state);
+	const bool is_prunable = may_prune(backups, r, state);
 
 	/* Snapshots expire only after this run's check has read the repository. */
 	if (is_prunable && r->checked_at == run_at)
-		expire_snapshots(k, r, state);
+		expire_snapshots(backups, r, state);
 	runs_drop_spent(r, state);
 	/* An append-only destination keeps expired snapshots; only their records go. */
 	if (is_append_only && *is_append_only)
 		r->expired.count = 0;
-	if (is_prunable && is_sweep_due(k, r))
-		backup_jobs_begin(k, r, k->control->node_id,
+	if (is_prunable && is_sweep_due(backups, r))
+		backup_jobs_begin(backups, r, backups->control->node_id,
 				  (struct restic_order){ RESTIC_PRUNE, .snapshots = r->expired });
 	else
 		r->pruned_at = run_at;

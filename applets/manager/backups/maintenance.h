@@ -14,9 +14,10 @@
 
 /* Checks and prunes, once the run has saved the state. state: the state's repository, which may be
  * r. */
-void maintenance_step(struct backup_pass *k, struct repository *r, const struct repository *state);
+void maintenance_step(struct backup_pass *backups, struct repository *r,
+		      const struct repository *state);
 /* Processes the result of r's job: a check or a sweep. */
-void maintenance_take_result(struct backup_pass *k, struct repository *r,
+void maintenance_take_result(struct backup_pass *backups, struct repository *r,
 			     const struct restic_report *in);
 /* Returns 1 if the repository's object can list one more run. */
 int maintenance_has_room(const struct repository *r);

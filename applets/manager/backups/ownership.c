@@ -42,10 +42,10 @@ static int has_own_name(const struct offsite_plan *plan, const struct restic_ori
 
 static int is_listed_run(const struct repository *r, const struct restic_origin *o)
 {
-	const struct offsite_snapshot *n =
+	const struct offsite_snapshot *snapshot =
 		repository_newest(r, RESTIC_STATE, OFFSITE_SWARM, o->run_at);
 
-	return n && n->run_at == o->run_at;
+	return snapshot && snapshot->run_at == o->run_at;
 }
 
 static bool is_accepted_backup(const struct repository *r, const struct restic_origin *o)
@@ -129,30 +129,30 @@ void ownership_close_run(struct repository *r)
 }
 
 /* The leader's host name tells the operator which swarm is meant. */
-static const char *draw_writer_name(const struct backup_pass *k)
+static const char *draw_writer_name(const struct backup_pass *backups)
 {
 	struct slice domain = slice_of(holder_hostname(
-		k->state, &(struct volume_holder){ .node_id = k->control->node_id }));
+		backups->state, &(struct volume_holder){ .node_id = backups->control->node_id }));
 	const struct slice host = slice_cut(&domain, '.');
 	char id[ID_LEN + 1];
 
-	id_new(k->turn->rng, id);
-	return arena_printf(k->arena, "%.*s-%s", NAME_HOST_MAX,
-			    name_is_valid(host) ? arena_str(k->arena, host) : "swarm",
+	id_new(backups->pass->rng, id);
+	return arena_printf(backups->arena, "%.*s-%s", NAME_HOST_MAX,
+			    name_is_valid(host) ? arena_str(backups->arena, host) : "swarm",
 			    id + ID_LEN - NAME_RANDOM_LEN);
 }
 
-struct strings ownership_sign(const struct backup_pass *k, struct repository *r)
+struct strings ownership_sign(const struct backup_pass *backups, struct repository *r)
 {
 	struct offsite_plan *plan = r->plan;
 
 	if (!plan->writer)
-		plan->writer = draw_writer_name(k);
+		plan->writer = draw_writer_name(backups);
 	assert(name_is_valid(slice_of(plan->writer)));
-	return backup_origin_build_tags(k->arena, plan->writer, &plan->accepted);
+	return backup_origin_build_tags(backups->arena, plan->writer, &plan->accepted);
 }
 
-void ownership_checked(const struct backup_pass *k, struct repository *r,
+void ownership_checked(const struct backup_pass *backups, struct repository *r,
 		       const struct list *origins)
 {
 	struct offsite_plan *plan = r->plan;
@@ -161,16 +161,16 @@ void ownership_checked(const struct backup_pass *k, struct repository *r,
 
 	if (foreign_writer) {
 		r->err = arena_printf(
-			k->arena,
+			backups->arena,
 			"another swarm (%s) has made newer backups there, so this one saves, but "
 			"prunes nothing: run 'swarmbox offsite disable' in the swarm that should "
 			"stop, if it still exists, and " TAKE_OVER " in the other",
 			foreign_writer);
 		plan->foreign_writer = foreign_writer;
 		if (slice_is(slice_of(plan->writer), foreign_writer))
-			ownership_drop_name(k->arena, plan);
+			ownership_drop_name(backups->arena, plan);
 	} else if (origins->count) { /* an empty list lacks even this swarm's own state */
-		accept_all_origins(k->arena, plan, origins);
+		accept_all_origins(backups->arena, plan, origins);
 		r->checked_at = plan->run_at;
 		assert(ownership_judge(r) == OWNERSHIP_PROVEN);
 	}
@@ -186,7 +186,7 @@ enum destination_kind {
 	DESTINATION_OWN, /* an earlier one, or the present one at another address */
 };
 
-static enum destination_kind classify_destination(const struct backup_pass *k,
+static enum destination_kind classify_destination(const struct backup_pass *backups,
 						  const struct repository *r,
 						  const struct list *origins)
 {
@@ -203,17 +203,17 @@ static enum destination_kind classify_destination(const struct backup_pass *k,
 	if (find_foreign_writer(r, origins))
 		return DESTINATION_FOREIGN;
 	/* Managers that were restored may be a copy, whose original saves at that destination. */
-	if (k->control->era > 1 && !is_familiar_destination(r, origins))
+	if (backups->control->era > 1 && !is_familiar_destination(r, origins))
 		return DESTINATION_FOREIGN;
 	return DESTINATION_OWN;
 }
 
-const char *ownership_check_pending(const struct backup_pass *k, struct repository *r,
+const char *ownership_check_pending(const struct backup_pass *backups, struct repository *r,
 				    const struct list *origins)
 {
-	switch (classify_destination(k, r, origins)) {
+	switch (classify_destination(backups, r, origins)) {
 	case DESTINATION_TAKEN_OVER:
-		ownership_take_over(k->arena, r, origins);
+		ownership_take_over(backups->arena, r, origins);
 		break;
 	case DESTINATION_OF_ORIGINAL:
 		return ownership_drill_text;

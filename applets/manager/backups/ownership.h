@@ -39,12 +39,12 @@ void ownership_close_run(struct repository *r);
 struct backup_pass;
 /* Returns the tags for a snapshot of the state. First picks a random writer name if there is
  * none. */
-struct strings ownership_sign(const struct backup_pass *k, struct repository *r);
+struct strings ownership_sign(const struct backup_pass *backups, struct repository *r);
 /* Processes the result of a successful check. Sets r->err if there is a foreign writer. */
-void ownership_checked(const struct backup_pass *k, struct repository *r,
+void ownership_checked(const struct backup_pass *backups, struct repository *r,
 		       const struct list *origins);
 /* Checks the backups found at the destination of plan->pending. Returns why those settings are
  * refused, or NULL. */
-[[nodiscard]] const char *ownership_check_pending(const struct backup_pass *k, struct repository *r,
-						  const struct list *origins);
+[[nodiscard]] const char *ownership_check_pending(const struct backup_pass *backups,
+						  struct repository *r, const struct list *origins);
 #endif

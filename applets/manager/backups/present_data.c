@@ -29,11 +29,11 @@ static struct strings list_guarded_by_dump(struct arena *a, const struct state *
 	struct strings guarded = {};
 
 	for (uint32_t i = 0; dump && !dump->is_fallback && i < all.count; i++) {
-		const struct restore_request *w =
+		const struct restore_request *request =
 			repository_find_request(r, RESTIC_VOLUME, all.items[i]);
 
 		/* The files of a volume that an earlier attempt has filled are the backup's. */
-		if (!w || w->stage != OFFSITE_RESTORED)
+		if (!request || request->stage != OFFSITE_RESTORED)
 			guarded = strings_with(a, &guarded, all.items[i]);
 	}
 	return guarded;
@@ -57,27 +57,28 @@ struct strings present_data_list_guarded(struct arena *a, const struct state *s,
 	return strings_with(a, &(struct strings){}, target);
 }
 
-static void warn_of_kept(struct backup_pass *k, struct repository *r,
+static void warn_of_kept(struct backup_pass *backups, struct repository *r,
 			 const struct restore_request *fetched, const char *name)
 {
-	struct arena *a = k->arena;
+	struct arena *a = backups->arena;
 	const char *run = "";
 
 	for (uint32_t i = 0; i < r->snapshots.count; i++) {
-		const struct offsite_snapshot *n =
+		const struct offsite_snapshot *snapshot =
 			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 
-		if (strcmp(n->id, fetched->snapshot) == 0)
+		if (strcmp(snapshot->id, fetched->snapshot) == 0)
 			run = arena_printf(a, " --at %s",
-					   restore_planner_time_as_text(a, n->run_at));
+					   restore_planner_time_as_text(a, snapshot->run_at));
 	}
 	const char *text = arena_printf(
 		a,
 		"%s already has data on %s, and keeps it. %s set it back to the backup: swarmbox "
 		"offsite restore%s %s%s",
 		coverage_title(a, &(struct restic_part){ RESTIC_VOLUME, .name = name }, nullptr),
-		node_query_name(k->state, fetched->node_id),
-		sealed_is_swarm(k->state) ? "Only if that is not the original's storage," : "To",
+		node_query_name(backups->state, fetched->node_id),
+		sealed_is_swarm(backups->state) ? "Only if that is not the original's storage," :
+						  "To",
 		run, fetched->part.kind == RESTIC_DUMP ? "dump:" : "",
 		volume_argument(a, fetched->part.name));
 
@@ -86,59 +87,63 @@ static void warn_of_kept(struct backup_pass *k, struct repository *r,
 }
 
 /* Returns the name of a database whose spare dump would replace the volume, or NULL. */
-static const char *find_spare_dump(struct backup_pass *k, const struct repository *r,
+static const char *find_spare_dump(struct backup_pass *backups, const struct repository *r,
 				   const char *name)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
+		const struct restore_request *request =
+			LIST_AT(&r->requests, struct restore_request, i);
 
-		if (!w->is_spare)
+		if (!request->is_spare)
 			continue;
-		const struct strings own = list_database(k->arena, k->state, r, offsite_target(w));
+		const struct strings own =
+			list_database(backups->arena, backups->state, r, offsite_target(request));
 
 		if (strings_have(&own, name))
-			return offsite_target(w);
+			return offsite_target(request);
 	}
 	return nullptr;
 }
 
 /* Replaces a dump's request by requests for the volumes that it would have emptied. These volumes
  * need a home, and get it from the dump's staging folder. */
-static void replace_dump(struct backup_pass *k, struct repository *r,
+static void replace_dump(struct backup_pass *backups, struct repository *r,
 			 const struct restore_request *dump)
 {
-	const struct service *db = state_find_name(k->state, OBJECT_SERVICE, offsite_target(dump));
+	const struct service *db =
+		state_find_name(backups->state, OBJECT_SERVICE, offsite_target(dump));
 	const struct strings names =
-		db ? dumps_emptied(k->arena, k->state, db) : (struct strings){};
+		db ? dumps_emptied(backups->arena, backups->state, db) : (struct strings){};
 
 	repository_drop_request(r, RESTIC_DUMP, offsite_target(dump));
 	for (uint32_t i = 0; i < names.count; i++) {
-		struct restore_request *w = repository_request(
-			k->arena, r, &(struct restic_part){ RESTIC_VOLUME, .name = names.items[i] },
+		struct restore_request *request = repository_request(
+			backups->arena, r,
+			&(struct restic_part){ RESTIC_VOLUME, .name = names.items[i] },
 			&(struct offsite_snapshot){ dump->snapshot, .node_id = dump->node_id });
 
-		w->stage = OFFSITE_STAGED;
-		w->folder = dump->folder;
+		request->stage = OFFSITE_STAGED;
+		request->folder = dump->folder;
 	}
 }
 
-void present_data_keep(struct backup_pass *k, struct repository *r, struct restore_request fetched,
-		       const struct strings *occupied)
+void present_data_keep(struct backup_pass *backups, struct repository *r,
+		       struct restore_request fetched, const struct strings *occupied)
 {
 	const struct strings guarded =
-		present_data_list_guarded(k->arena, k->state, r, &fetched.part);
+		present_data_list_guarded(backups->arena, backups->state, r, &fetched.part);
 
 	for (uint32_t i = 0; i < guarded.count; i++) {
 		const char *name = guarded.items[i];
 
 		if (!strings_have(occupied, name))
 			continue;
-		warn_of_kept(k, r, &fetched, name);
-		drill_seal_note_kept(k->arena, k->state, r, name);
-		for (const char *db = find_spare_dump(k, r, name); db;
-		     db = find_spare_dump(k, r, name))
+		warn_of_kept(backups, r, &fetched, name);
+		drill_seal_note_kept(backups->arena, backups->state, r, name);
+		for (const char *db = find_spare_dump(backups, r, name); db;
+		     db = find_spare_dump(backups, r, name))
 			repository_drop_request(r, RESTIC_DUMP, db);
 	}
 	if (fetched.part.kind == RESTIC_DUMP)
-		replace_dump(k, r, &fetched);
+		replace_dump(backups, r, &fetched);
 }

@@ -21,6 +21,6 @@ struct strings present_data_list_guarded(struct arena *a, const struct state *s,
 /* Processes the report of a recovery's fetch that has found data, after the request was staged.
  * Adds a warning for each volume, and drops each dump that would replace one. r is a copy that the
  * caller stores; pointers to its requests become invalid. */
-void present_data_keep(struct backup_pass *k, struct repository *r, struct restore_request fetched,
-		       const struct strings *occupied);
+void present_data_keep(struct backup_pass *backups, struct repository *r,
+		       struct restore_request fetched, const struct strings *occupied);
 #endif

@@ -17,7 +17,7 @@
  * repository, which backup_loop.c stores. */
 struct backup_pass {
 	const struct backup_loop *control;
-	struct pass *turn;
+	struct pass *pass;
 	const struct state *state;
 	struct arena *arena;
 	const struct offsite_plan *plan; /* the stored plan, without this pass's changes */

@@ -59,9 +59,9 @@ static const char *id_as_lost(const struct rewriting *w, const char *node_id)
 static void lose_volume(struct rewriting *w, struct arena *a, const struct volume *v)
 {
 	const char *home = volume_home(v) ? id_as_lost(w, volume_home(v)->node_id) : NULL;
-	struct pass turn = { w->state, .arena = a, .wall_ns = w->request->wall_ns, .txn = &w->txn };
+	struct pass pass = { w->state, .arena = a, .wall_ns = w->request->wall_ns, .txn = &w->txn };
 
-	(void)set_store_command(&turn, (struct set_event){ SET_RECOVER, .volume = v->name, home });
+	(void)set_store_command(&pass, (struct set_event){ SET_RECOVER, .volume = v->name, home });
 }
 
 static void lose_node(struct rewriting *w, struct node *n, struct offsite_recovery *recovery)
@@ -215,9 +215,10 @@ static void request_all_parts(struct rewriting *w, struct repository *r, const s
 	r->err = r->restore_err = NULL;
 	r->restore_at = w->request->wall_ns;
 	for (uint32_t i = 0; i < r->snapshots.count; i++) {
-		struct offsite_snapshot *n = LIST_AT(&r->snapshots, struct offsite_snapshot, i);
+		struct offsite_snapshot *snapshot =
+			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 
-		n->node_id = id_as_lost(w, n->node_id);
+		snapshot->node_id = id_as_lost(w, snapshot->node_id);
 	}
 	for (uint32_t i = 0; i < covered->count && !r->plan; i++) {
 		const struct covered *c = LIST_AT(covered, struct covered, i);
@@ -415,19 +416,19 @@ static const char *find_heir(const struct offsite_recovery *recovery, const char
 
 /* Data without a service may only go to a manager or to the heir, because the node learns the
  * repository's password. */
-const char *recovery_choose_node(const struct backup_pass *k, const char *former,
+const char *recovery_choose_node(const struct backup_pass *backups, const char *former,
 				 const struct service *s)
 {
-	const char *heir = find_heir(k->plan->recovery, former), *best = NULL;
+	const char *heir = find_heir(backups->plan->recovery, former), *best = NULL;
 
-	for (struct map_entry *e = state_first(k->state, OBJECT_NODE); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(backups->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (backup_jobs_obstacle(k, n->meta.id))
+		if (backup_jobs_obstacle(backups, n->meta.id))
 			continue;
 		/* The service must be able to run where its data is. */
 		if (s && (!node_query_is_open(n) ||
-			  !node_query_fits(k->state, &s->spec.task_template, n)))
+			  !node_query_fits(backups->state, &s->spec.task_template, n)))
 			continue;
 		if (slice_equal(e->key, slice_of(heir ? heir : former)))
 			return n->meta.id;
@@ -439,11 +440,11 @@ const char *recovery_choose_node(const struct backup_pass *k, const char *former
 
 /* Returns 1 if projects were deployed on that host. Their folders belong on a manager, where the
  * next `compose up` runs. */
-static int was_deploying_host(const struct backup_pass *k, const struct offsite_host *h)
+static int was_deploying_host(const struct backup_pass *backups, const struct offsite_host *h)
 {
 	int was = strcmp(h->id, LOST_MANAGER) == 0;
 
-	for (struct map_entry *e = state_first(k->state, OBJECT_SERVICE); e && !was;
+	for (struct map_entry *e = state_first(backups->state, OBJECT_SERVICE); e && !was;
 	     e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
@@ -454,19 +455,19 @@ static int was_deploying_host(const struct backup_pass *k, const struct offsite_
 
 /* Returns the node with the lost host's name, or else the node that replaces the fewest hosts.
  * *places: how many hosts that node already replaces, by its name or as an heir. */
-static const struct node *choose_heir(const struct backup_pass *k, const struct list *hosts,
+static const struct node *choose_heir(const struct backup_pass *backups, const struct list *hosts,
 				      const struct offsite_host *h, uint32_t *places)
 {
 	const struct offsite_host *all = hosts->items;
-	const int wants_leader = was_deploying_host(k, h);
+	const int wants_leader = was_deploying_host(backups, h);
 	const struct node *best = NULL;
 
-	for (struct map_entry *e = state_first(k->state, OBJECT_NODE); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(backups->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 		struct slice name = slice_of(n->description.hostname);
 		uint32_t count = 0;
 
-		if (n->counted_era != k->control->era)
+		if (n->counted_era != backups->control->era)
 			continue;
 		if (slice_equal(name, slice_of(h->name))) {
 			*places = 0;
@@ -475,9 +476,9 @@ static const struct node *choose_heir(const struct backup_pass *k, const struct 
 		for (uint32_t i = 0; i < hosts->count; i++)
 			count += slice_equal(name, slice_of(all[i].name)) ||
 				 slice_equal(e->key, slice_of(all[i].heir));
-		const int is_first = wants_leader && slice_is(e->key, k->control->node_id);
-		const int has_first =
-			wants_leader && best && strcmp(best->meta.id, k->control->node_id) == 0;
+		const int is_first = wants_leader && slice_is(e->key, backups->control->node_id);
+		const int has_first = wants_leader && best &&
+				      strcmp(best->meta.id, backups->control->node_id) == 0;
 
 		if (!best || is_first || (count < *places && !has_first)) {
 			best = n;
@@ -488,51 +489,55 @@ static const struct node *choose_heir(const struct backup_pass *k, const struct 
 }
 
 /* Returns 1 if the object's change has found room in the transaction. */
-static int put_if_free(struct backup_pass *k, enum object_kind kind, const struct meta *object)
+static int put_if_free(struct backup_pass *backups, enum object_kind kind,
+		       const struct meta *object)
 {
-	if (txn_touches(k->turn->txn, kind, object->id) || !txn_has_room(k->turn->txn, 2))
+	if (txn_touches(backups->pass->txn, kind, object->id) ||
+	    !txn_has_room(backups->pass->txn, 2))
 		return 0;
-	txn_put(k->turn->txn, kind, object);
+	txn_put(backups->pass->txn, kind, object);
 	return 1;
 }
 
 /* Chooses the host's heir. A node inherits the labels of at most one host. */
-static void appoint_heir(struct backup_pass *k, const struct list *hosts, struct offsite_host *h)
+static void appoint_heir(struct backup_pass *backups, const struct list *hosts,
+			 struct offsite_host *h)
 {
 	uint32_t places = 0;
-	struct node n = *choose_heir(k, hosts, h, &places);
+	struct node n = *choose_heir(backups, hosts, h, &places);
 
 	for (uint32_t i = 0; i < h->labels.count && !places; i++) {
 		const struct label *l = &h->labels.items[i];
 
 		if (!labels_get(&n.spec.labels, l->key))
-			n.spec.labels = labels_with(k->arena, &n.spec.labels, l->key, l->value);
+			n.spec.labels =
+				labels_with(backups->arena, &n.spec.labels, l->key, l->value);
 	}
-	if (put_if_free(k, OBJECT_NODE, &n.meta))
+	if (put_if_free(backups, OBJECT_NODE, &n.meta))
 		h->heir = n.meta.id;
 }
 
 /* Returns 1 if the service's constraint has the id of a lost node, and replaces it by the heir's
  * id. */
-static int pass_on_constraint(struct backup_pass *k, const struct service *stored)
+static int pass_on_constraint(struct backup_pass *backups, const struct service *stored)
 {
 	const struct placement *p = stored->spec.task_template.placement;
 
 	for (uint32_t i = 0; p && i < p->constraints.count; i++) {
 		const char *text = p->constraints.items[i];
-		const char *heir =
-			slice_has_prefix(slice_of(text), PERSISTENT_CONSTRAINT) ?
-				find_heir(k->plan->recovery, text + strlen(PERSISTENT_CONSTRAINT)) :
-				NULL;
+		const char *heir = slice_has_prefix(slice_of(text), PERSISTENT_CONSTRAINT) ?
+					   find_heir(backups->plan->recovery,
+						     text + strlen(PERSISTENT_CONSTRAINT)) :
+					   NULL;
 
 		if (!heir)
 			continue;
-		struct service *s = model_copy(k->arena, &service_table, stored);
+		struct service *s = model_copy(backups->arena, &service_table, stored);
 
 		s->spec.task_template.placement->constraints.items[i] =
-			arena_printf(k->arena, PERSISTENT_CONSTRAINT "%s", heir);
+			arena_printf(backups->arena, PERSISTENT_CONSTRAINT "%s", heir);
 		s->spec_version = 0;
-		(void)put_if_free(k, OBJECT_SERVICE, &s->meta); /* or in the next pass */
+		(void)put_if_free(backups, OBJECT_SERVICE, &s->meta); /* or in the next pass */
 		return 1;
 	}
 	return 0;
@@ -543,10 +548,10 @@ const char *recovery_awaited_dump(struct arena *a, const struct state *state)
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 		const struct repository *r = repository_find(state, coverage_repository(a, s));
-		const struct restore_request *w =
+		const struct restore_request *request =
 			repository_find_request(r, RESTIC_DUMP, s->spec.name);
 
-		if (!w || w->stage == OFFSITE_RESTORED || w->is_spare)
+		if (!request || request->stage == OFFSITE_RESTORED || request->is_spare)
 			continue;
 		/* By removing the label, the user chooses to go on without the dump. */
 		if (repository_is_recovering(repository_plan(state), r) &&
@@ -557,38 +562,40 @@ const char *recovery_awaited_dump(struct arena *a, const struct state *state)
 }
 
 /* Returns 1 for a tie, and for a volume with a host's own files that no backup brings back. */
-static int has_hosts_files(const struct backup_pass *k, const struct volume *v)
+static int has_hosts_files(const struct backup_pass *backups, const struct volume *v)
 {
 	if (persistent_is_tie(v->name))
 		return 1;
-	for (struct map_entry *e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(backups->state, OBJECT_REPOSITORY); e;
+	     e = map_next(e)) {
 		if (repository_find_request(state_entry(e), RESTIC_VOLUME, v->name))
 			return 0;
 	}
-	return bind_volume_is_of_host(k->arena, k->state, v->name);
+	return bind_volume_is_of_host(backups->arena, backups->state, v->name);
 }
 
 /* Returns 1 if has_hosts_files holds for the volume, and it needs a new home. It has no files to
  * wait for, so it is assigned to the heir at once. */
-static int pass_on_tie(struct backup_pass *k, const struct volume *stored)
+static int pass_on_tie(struct backup_pass *backups, const struct volume *stored)
 {
 	const struct volume_holder *home = volume_home(stored);
 
-	if (!home || state_node(k->state, home->node_id) || !has_hosts_files(k, stored))
+	if (!home || state_node(backups->state, home->node_id) || !has_hosts_files(backups, stored))
 		return 0;
-	const char *heir = recovery_choose_node(k, home->node_id, NULL);
+	const char *heir = recovery_choose_node(backups, home->node_id, NULL);
 
 	if (!heir)
 		return 0;
-	if (txn_has_room(k->turn->txn, SET_MEMBERS_MAX)) /* else in the next pass */
+	if (txn_has_room(backups->pass->txn, SET_MEMBERS_MAX)) /* else in the next pass */
 		(void)set_store_command(
-			k->turn, (struct set_event){ SET_INHERIT, .volume = stored->name, heir });
+			backups->pass,
+			(struct set_event){ SET_INHERIT, .volume = stored->name, heir });
 	return 1;
 }
 
 /* Returns a host without an heir, or NULL. Hosts that were deployed from come first, because they
  * should get the manager. */
-static struct offsite_host *find_host_without_heir(const struct backup_pass *k,
+static struct offsite_host *find_host_without_heir(const struct backup_pass *backups,
 						   const struct list *hosts)
 {
 	struct offsite_host *any = NULL;
@@ -596,35 +603,36 @@ static struct offsite_host *find_host_without_heir(const struct backup_pass *k,
 	for (uint32_t i = 0; i < hosts->count; i++) {
 		struct offsite_host *h = LIST_AT(hosts, struct offsite_host, i);
 
-		if (!h->heir && was_deploying_host(k, h))
+		if (!h->heir && was_deploying_host(backups, h))
 			return h;
 		any = any || h->heir ? any : h;
 	}
 	return any;
 }
 
-void recovery_place(struct backup_pass *k, struct offsite_recovery *recovery)
+void recovery_place(struct backup_pass *backups, struct offsite_recovery *recovery)
 {
 	uint64_t nodes = 0;
 	int is_open = 0;
 
-	for (struct map_entry *e = state_first(k->state, OBJECT_NODE); e; e = map_next(e))
-		nodes += ((const struct node *)state_entry(e))->counted_era == k->control->era;
-	if (!nodes || (nodes < recovery->nodes && k->turn->wall_ns < recovery->until))
+	for (struct map_entry *e = state_first(backups->state, OBJECT_NODE); e; e = map_next(e))
+		nodes +=
+			((const struct node *)state_entry(e))->counted_era == backups->control->era;
+	if (!nodes || (nodes < recovery->nodes && backups->pass->wall_ns < recovery->until))
 		return;
-	struct offsite_host *h = find_host_without_heir(k, &recovery->hosts);
+	struct offsite_host *h = find_host_without_heir(backups, &recovery->hosts);
 
 	if (h) {
-		appoint_heir(k, &recovery->hosts, h);
+		appoint_heir(backups, &recovery->hosts, h);
 		return;
 	}
-	for (struct map_entry *e = state_first(k->state, OBJECT_SERVICE); e; e = map_next(e))
-		is_open |= pass_on_constraint(k, state_entry(e));
-	for (struct map_entry *e = is_open ? NULL : state_first(k->state, OBJECT_VOLUME); e;
+	for (struct map_entry *e = state_first(backups->state, OBJECT_SERVICE); e; e = map_next(e))
+		is_open |= pass_on_constraint(backups, state_entry(e));
+	for (struct map_entry *e = is_open ? NULL : state_first(backups->state, OBJECT_VOLUME); e;
 	     e = map_next(e))
-		is_open |= pass_on_tie(k, state_entry(e));
+		is_open |= pass_on_tie(backups, state_entry(e));
 	if (recovery->is_placed)
 		return;
 	recovery->is_placed = !is_open;
-	recovery->until = k->turn->wall_ns;
+	recovery->until = backups->pass->wall_ns;
 }

@@ -56,11 +56,12 @@ const struct offsite_snapshot *repository_newest(const struct repository *r, int
 						 const char *name, int64_t at_ns)
 {
 	for (uint32_t i = r ? r->snapshots.count : 0; i-- > 0;) {
-		const struct offsite_snapshot *n =
+		const struct offsite_snapshot *snapshot =
 			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 
-		if (n->kind == kind && n->run_at <= at_ns && strings_have(&n->names, name))
-			return n;
+		if (snapshot->kind == kind && snapshot->run_at <= at_ns &&
+		    strings_have(&snapshot->names, name))
+			return snapshot;
 	}
 	return NULL;
 }
@@ -72,11 +73,11 @@ const struct offsite_snapshot *repository_search(const struct state *s,
 	const struct offsite_snapshot *best = NULL;
 
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
-		const struct offsite_snapshot *n =
+		const struct offsite_snapshot *snapshot =
 			repository_newest(state_entry(e), part->kind, part->name, at_ns);
 
-		if (n && (!best || n->run_at > best->run_at)) {
-			best = n;
+		if (snapshot && (!best || snapshot->run_at > best->run_at)) {
+			best = snapshot;
 			*in = state_entry(e);
 		}
 	}
@@ -104,11 +105,11 @@ struct offsite_test_result *repository_test_result(const struct offsite_plan *pl
 						   const char *name)
 {
 	for (uint32_t i = 0; i < plan->test_results.count; i++) {
-		struct offsite_test_result *v =
+		struct offsite_test_result *result =
 			LIST_AT(&plan->test_results, struct offsite_test_result, i);
 
-		if (strcmp(v->repository, name) == 0)
-			return v;
+		if (strcmp(result->repository, name) == 0)
+			return result;
 	}
 	return NULL;
 }
@@ -137,12 +138,12 @@ struct restore_request *repository_find_request(const struct repository *r, int 
 						const char *target)
 {
 	for (uint32_t i = 0; r && i < r->requests.count; i++) {
-		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
+		struct restore_request *request = LIST_AT(&r->requests, struct restore_request, i);
 
-		if (w->part.kind == kind &&
-		    strcmp(kind == RESTIC_OWN_IMAGE ? w->part.name : offsite_target(w), target) ==
-			    0)
-			return w;
+		if (request->part.kind == kind &&
+		    strcmp(kind == RESTIC_OWN_IMAGE ? request->part.name : offsite_target(request),
+			   target) == 0)
+			return request;
 	}
 	return NULL;
 }
@@ -153,41 +154,47 @@ struct restore_request *repository_request(struct arena *a, struct repository *r
 {
 	const char *target =
 		part->target && part->kind != RESTIC_OWN_IMAGE ? part->target : part->name;
-	struct restore_request *w = repository_find_request(r, part->kind, target);
+	struct restore_request *request = repository_find_request(r, part->kind, target);
 
-	w = w ? w : repository_append(a, &r->requests, sizeof(*w));
-	*w = (struct restore_request){ *part, from->id, .node_id = from->node_id };
+	request = request ? request : repository_append(a, &r->requests, sizeof(*request));
+	*request = (struct restore_request){ *part, from->id, .node_id = from->node_id };
 	if (part->kind == RESTIC_VOLUME)
-		w->part.target = target;
-	return w;
+		request->part.target = target;
+	return request;
 }
 
 void repository_drop_request(struct repository *r, int kind, const char *target)
 {
-	struct restore_request *w = repository_find_request(r, kind, target),
+	struct restore_request *request = repository_find_request(r, kind, target),
 			       *all = r->requests.items;
 
-	if (!w)
+	if (!request)
 		return;
 	r->requests.count--;
-	memmove(w, w + 1, (size_t)(all + r->requests.count - w) * sizeof(*w));
+	memmove(request, request + 1,
+		(size_t)(all + r->requests.count - request) * sizeof(*request));
 }
 
 /* had: the stored request for the same target, or NULL. */
-static bool is_same_request(const struct restore_request *had, const struct restore_request *w)
+static bool is_same_request(const struct restore_request *had,
+			    const struct restore_request *request)
 {
-	if (!had || strcmp(had->snapshot, w->snapshot) != 0)
+	if (!had || strcmp(had->snapshot, request->snapshot) != 0)
 		return false;
 	/* A spare dump that has come into use is still the same request. */
-	return w->part.kind != RESTIC_DUMP || w->is_spare == (had->is_spare || had->is_fallback);
+	return request->part.kind != RESTIC_DUMP ||
+	       request->is_spare == (had->is_spare || had->is_fallback);
 }
 
 int repository_has_requests(const struct repository *r, const struct list *requests)
 {
 	for (uint32_t i = 0; i < requests->count; i++) {
-		const struct restore_request *w = LIST_AT(requests, struct restore_request, i);
+		const struct restore_request *request =
+			LIST_AT(requests, struct restore_request, i);
 
-		if (!is_same_request(repository_find_request(r, w->part.kind, w->part.target), w))
+		if (!is_same_request(
+			    repository_find_request(r, request->part.kind, request->part.target),
+			    request))
 			return 0;
 	}
 	if (!r->requests.count)

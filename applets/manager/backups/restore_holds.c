@@ -20,16 +20,16 @@ struct task_stake {
 	int awaits_volume, awaits_fetch;
 };
 
-static int is_needed_by(const struct pass *turn, const struct service *db, const struct service *s)
+static int is_needed_by(const struct pass *pass, const struct service *db, const struct service *s)
 {
-	const struct strings before = coverage_dependencies(turn->arena, turn->state, db);
-	const struct group group = group_find(turn->arena, turn->state, db);
+	const struct strings before = coverage_dependencies(pass->arena, pass->state, db);
+	const struct group group = group_find(pass->arena, pass->state, db);
 
 	if (strings_have(&before, s->spec.name))
 		return 1;
 	for (uint32_t i = 0; i < group.count; i++) {
 		const struct strings of_member =
-			coverage_dependencies(turn->arena, turn->state, group.members[i].service);
+			coverage_dependencies(pass->arena, pass->state, group.members[i].service);
 
 		/* A group member that starts after the database is its client. The database does
 		 * not need that member's dependencies. */
@@ -42,45 +42,46 @@ static int is_needed_by(const struct pass *turn, const struct service *db, const
 
 /* Returns 1 if the task mounts the target's folder, or a folder in it, under another name. For a
  * task of another stack, it is the same folder only on the target's host. */
-static int uses_target_path(const struct pass *turn, const struct repository *r,
+static int uses_target_path(const struct pass *pass, const struct repository *r,
 			    const struct task *t, const char *target, int is_own)
 {
-	const struct volume_holder *home = volume_home(state_volume(turn->state, target));
+	const struct volume_holder *home = volume_home(state_volume(pass->state, target));
 
 	if (!is_own && !(home && slice_is(slice_of(t->node_id), home->node_id)))
 		return 0;
-	const char *path = bind_volume_path(turn->arena, turn->state, r, target);
+	const char *path = bind_volume_path(pass->arena, pass->state, r, target);
 
-	return path && bind_volume_has_path(turn->arena, turn->state, t, path);
+	return path && bind_volume_has_path(pass->arena, pass->state, t, path);
 }
 
-static struct task_stake find_stake(const struct pass *turn, const struct repository *r,
+static struct task_stake find_stake(const struct pass *pass, const struct repository *r,
 				    const struct service *s, const struct task *t)
 {
-	const struct list mounted = mounted_by_task(turn->arena, t);
-	struct task_stake is = { .is_own = strcmp(coverage_repository(turn->arena, s), r->name) ==
+	const struct list mounted = mounted_by_task(pass->arena, t);
+	struct task_stake is = { .is_own = strcmp(coverage_repository(pass->arena, s), r->name) ==
 					   0 };
 
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
-		const char *target = offsite_target(w);
-		const int is_open = w->stage != OFFSITE_RESTORED;
+		const struct restore_request *request =
+			LIST_AT(&r->requests, struct restore_request, i);
+		const char *target = offsite_target(request);
+		const int is_open = request->stage != OFFSITE_RESTORED;
 		const struct service *db =
-			w->part.kind == RESTIC_DUMP ?
-				state_find_name(turn->state, OBJECT_SERVICE, target) :
+			request->part.kind == RESTIC_DUMP ?
+				state_find_name(pass->state, OBJECT_SERVICE, target) :
 				NULL;
 
-		if (w->part.is_only_checked)
+		if (request->part.is_only_checked)
 			continue;
-		is.awaits_fetch |= w->stage == OFFSITE_WANTED && !w->err;
+		is.awaits_fetch |= request->stage == OFFSITE_WANTED && !request->err;
 		is.has_dump |= db != NULL;
 		is.awaits_dump |= db && is_open;
-		is.serves_dump |= db && is_needed_by(turn, db, s);
-		if (w->part.kind != RESTIC_VOLUME)
+		is.serves_dump |= db && is_needed_by(pass, db, s);
+		if (request->part.kind != RESTIC_VOLUME)
 			continue;
 		is.awaits_volume |= is_open;
 		is.mounts_target |= mounted_find(&mounted, target) != NULL ||
-				    uses_target_path(turn, r, t, target, is.is_own);
+				    uses_target_path(pass, r, t, target, is.is_own);
 	}
 	return is;
 }
@@ -143,20 +144,20 @@ static struct restore_hold describe_hold(const struct repository *r, const struc
 	};
 }
 
-struct restore_hold restore_holds_find(const struct pass *turn, const struct task *t)
+struct restore_hold restore_holds_find(const struct pass *pass, const struct task *t)
 {
-	const struct offsite_plan *plan = repository_plan(turn->state);
+	const struct offsite_plan *plan = repository_plan(pass->state);
 	bool awaits_dump = false, serves_dump = false;
 
-	for (struct map_entry *e = state_first(turn->state, OBJECT_REPOSITORY); e;
+	for (struct map_entry *e = state_first(pass->state, OBJECT_REPOSITORY); e;
 	     e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 		const struct service *s =
-			repository_has_restore(r) ? find_held_service(turn->state, r, t) : nullptr;
+			repository_has_restore(r) ? find_held_service(pass->state, r, t) : nullptr;
 
 		if (!s)
 			continue;
-		const struct task_stake is = find_stake(turn, r, s, t);
+		const struct task_stake is = find_stake(pass, r, s, t);
 		const bool is_blank = repository_is_recovering(plan, r) || r->restore.is_blank;
 
 		if (is_held_by(r, &is, is_blank))
@@ -164,7 +165,7 @@ struct restore_hold restore_holds_find(const struct pass *turn, const struct tas
 		awaits_dump |= is.awaits_dump && repository_is_advancing(plan, r);
 		serves_dump |= is.serves_dump;
 	}
-	if (!plan || !plan->recovery || !state_service(turn->state, t->service_id))
+	if (!plan || !plan->recovery || !state_service(pass->state, t->service_id))
 		return (struct restore_hold){};
 	/* In a recovery, no task starts before the lost hosts have their heirs. */
 	if (!plan->recovery->is_placed)
@@ -175,18 +176,18 @@ struct restore_hold restore_holds_find(const struct pass *turn, const struct tas
 									   nullptr };
 }
 
-const struct task *restore_holds_find_running(const struct pass *turn, const struct repository *r)
+const struct task *restore_holds_find_running(const struct pass *pass, const struct repository *r)
 {
-	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
-		const struct service *s = find_held_service(turn->state, r, t);
+		const struct service *s = find_held_service(pass->state, r, t);
 
 		if (!s || !task_occupies_node(t) || in_place_is_at_rest(t))
 			continue;
 		/* A node that is down cannot report that its task has ended. */
-		if (!node_query_is_up(turn->state, t->node_id))
+		if (!node_query_is_up(pass->state, t->node_id))
 			continue;
-		const struct task_stake is = find_stake(turn, r, s, t);
+		const struct task_stake is = find_stake(pass, r, s, t);
 
 		if (is_held_by(r, &is, r->restore.is_blank))
 			return t;
@@ -198,10 +199,11 @@ int restore_holds_check_databases(struct arena *a, const struct state *s,
 				  const struct repository *r, struct errmsg *msg)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
-		const struct service *db = state_find_name(s, OBJECT_SERVICE, w->part.target);
+		const struct restore_request *request =
+			LIST_AT(&r->requests, struct restore_request, i);
+		const struct service *db = state_find_name(s, OBJECT_SERVICE, request->part.target);
 
-		if (w->part.kind != RESTIC_DUMP || !db)
+		if (request->part.kind != RESTIC_DUMP || !db)
 			continue;
 		const struct list mounted = mounted_by_slot(a, db, 1);
 		const struct strings emptied = dumps_emptied(a, s, db);
@@ -216,7 +218,7 @@ int restore_holds_check_databases(struct arena *a, const struct state *s,
 				continue;
 			/* The load gives it a new, empty home. */
 			if (strings_have(&emptied, name) ||
-			    (!w->is_spare && strings_have(&gone, name)))
+			    (!request->is_spare && strings_have(&gone, name)))
 				continue;
 			if (!repository_find_request(r, RESTIC_VOLUME, name))
 				return errmsg_set(msg, ERR_INVALID,

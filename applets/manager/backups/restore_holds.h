@@ -19,9 +19,9 @@ struct restore_hold {
 };
 
 /* Returns what restores and a recovery mean for the task. */
-struct restore_hold restore_holds_find(const struct pass *turn, const struct task *t);
+struct restore_hold restore_holds_find(const struct pass *pass, const struct task *t);
 /* Returns a task that r's restore holds, and that has yet to end; or NULL. */
-const struct task *restore_holds_find_running(const struct pass *turn, const struct repository *r);
+const struct task *restore_holds_find_running(const struct pass *pass, const struct repository *r);
 /* Returns 0, or ERR_INVALID with msg if a database among r's requests could not start. Such a
  * database would block its stack until the restore gives up. */
 [[nodiscard]] int restore_holds_check_databases(struct arena *a, const struct state *s,

@@ -11,25 +11,25 @@
 struct saved_part restore_name_find_of_kind(const struct restore_planner *x, int kind,
 					    const char *name)
 {
-	struct saved_part f = { .part = { kind, .name = name } };
+	struct saved_part part = { .part = { kind, .name = name } };
 
-	f.snapshot = repository_search(x->state, &f.part, x->query->at_ns, &f.repository);
-	if (f.snapshot && x->query->is_exact && f.snapshot->run_at != x->query->at_ns)
-		f.snapshot = NULL;
-	return f;
+	part.snapshot = repository_search(x->state, &part.part, x->query->at_ns, &part.repository);
+	if (part.snapshot && x->query->is_exact && part.snapshot->run_at != x->query->at_ns)
+		part.snapshot = NULL;
+	return part;
 }
 
 struct saved_part restore_name_find_outer_folder(const struct restore_planner *x, const char *path)
 {
-	struct saved_part f = { 0 };
+	struct saved_part part = { 0 };
 
-	for (size_t n = *path == '/' ? strlen(path) : 0; n > 1 && !f.snapshot; n--) {
+	for (size_t n = *path == '/' ? strlen(path) : 0; n > 1 && !part.snapshot; n--) {
 		if (path[n - 1] == '/')
-			f = restore_name_find_of_kind(
+			part = restore_name_find_of_kind(
 				x, RESTIC_VOLUME,
 				arena_str(x->arena, (struct slice){ path, n - 1 }));
 	}
-	return f;
+	return part;
 }
 
 static int refuse_unsaved_name(const struct restore_planner *x, const char *name)
@@ -237,39 +237,40 @@ static bool find_undumped_database(const struct restore_planner *x, struct saved
 }
 
 /* f: the service's last dump, if any. Its volumes may be of a later run, whose dump has failed. */
-static int plan_database(struct restore_planner *x, const struct saved_part *f)
+static int plan_database(struct restore_planner *x, const struct saved_part *part)
 {
-	const char *name = f->part.name;
+	const char *name = part->part.name;
 	const struct offsite_run *run = runs_choose_for_dump(x->source, name, x->query->at_ns);
-	const struct offsite_run unlisted = { .run_at = f->snapshot ? f->snapshot->run_at : 0 };
+	const struct offsite_run unlisted = { .run_at =
+						      part->snapshot ? part->snapshot->run_at : 0 };
 	const struct offsite_run_part alone = { RESTIC_DUMP, .name = name };
 	int err = run ? restore_database_choose_way(x, run, runs_find_part(run, RESTIC_DUMP, name),
 						    name) :
 			restore_database_choose_way(x, &unlisted, &alone, name);
 
-	assert(run || f->snapshot);
+	assert(run || part->snapshot);
 	x->run = run;
 	if (err < 0)
 		return err;
 	/* The database needs its dump. */
 	if (!x->unloaded.count)
-		return f->snapshot ? restore_planner_request_part(x, RESTIC_DUMP, name, name,
-								  f->snapshot) :
-				     restore_database_refuse_partial_run(x, run, &alone);
+		return part->snapshot ? restore_planner_request_part(x, RESTIC_DUMP, name, name,
+								     part->snapshot) :
+					restore_database_refuse_partial_run(x, run, &alone);
 	/* The database gets the volumes that the dump would have emptied. */
 	for (uint32_t i = 0; run && i < run->parts.count && err == 0; i++) {
 		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
-		const struct offsite_snapshot *n = runs_snapshot(x->source, run, p);
+		const struct offsite_snapshot *snapshot = runs_snapshot(x->source, run, p);
 
-		if (n && slice_is(slice_of(p->dump), name))
-			err = restore_planner_request_part(x, p->kind, p->name,
-							   restore_destination_find(x, run, p), n);
+		if (snapshot && slice_is(slice_of(p->dump), name))
+			err = restore_planner_request_part(
+				x, p->kind, p->name, restore_destination_find(x, run, p), snapshot);
 	}
 	return err == 0 && !x->requests.count ? restore_planner_check_dump_target(x, name) : err;
 }
 
 /* With --as, a volume's backup goes only into a volume that has no data of its own. */
-static int check_new_volume(const struct restore_planner *x, const struct saved_part *f)
+static int check_new_volume(const struct restore_planner *x, const struct saved_part *part)
 {
 	const char *as = x->query->as;
 
@@ -280,10 +281,10 @@ static int check_new_volume(const struct restore_planner *x, const struct saved_
 			"'-'",
 			as);
 	/* --as with the volume's own name means a plain restore. */
-	if (strcmp(as, f->part.name) == 0 || !state_volume(x->state, as))
+	if (strcmp(as, part->part.name) == 0 || !state_volume(x->state, as))
 		return 0;
 	/* An earlier attempt of this restore has made that volume. */
-	if (repository_find_request(f->repository, RESTIC_VOLUME, as))
+	if (repository_find_request(part->repository, RESTIC_VOLUME, as))
 		return 0;
 	return errmsg_set(x->msg, ERR_INVALID,
 			  "volume %s exists: choose a new name, or refresh a whole stack with "
@@ -292,28 +293,29 @@ static int check_new_volume(const struct restore_planner *x, const struct saved_
 }
 
 /* Requests a part that can be restored in only one way. */
-static int request_single_part(struct restore_planner *x, const struct saved_part *f,
+static int request_single_part(struct restore_planner *x, const struct saved_part *part,
 			       const char *target)
 {
 	const enum offsite_from other =
-		f->part.kind == RESTIC_DUMP ? OFFSITE_FROM_VOLUMES : OFFSITE_FROM_DUMP;
+		part->part.kind == RESTIC_DUMP ? OFFSITE_FROM_VOLUMES : OFFSITE_FROM_DUMP;
 
 	if (x->query->from == other)
 		return errmsg_set(x->msg, ERR_INVALID,
 				  "--from does not fit %s: name a service without --as, or a stack",
-				  restore_planner_title_of(x, f->part.kind, f->part.name));
-	return restore_planner_request_part(x, f->part.kind, f->part.name, target, f->snapshot);
+				  restore_planner_title_of(x, part->part.kind, part->part.name));
+	return restore_planner_request_part(x, part->part.kind, part->part.name, target,
+					    part->snapshot);
 }
 
-static void take_source(struct restore_planner *x, const struct saved_part *f)
+static void take_source(struct restore_planner *x, const struct saved_part *part)
 {
-	assert(f->repository);
-	x->source = f->repository;
-	x->target = f->repository->name;
-	x->run = runs_find(f->repository, f->snapshot ? f->snapshot->run_at : 0);
+	assert(part->repository);
+	x->source = part->repository;
+	x->target = part->repository->name;
+	x->run = runs_find(part->repository, part->snapshot ? part->snapshot->run_at : 0);
 }
 
-static int plan_under_other_name(struct restore_planner *x, struct saved_part f)
+static int plan_under_other_name(struct restore_planner *x, struct saved_part part)
 {
 	const char *as = x->query->as;
 	const struct service *into = state_find_name(x->state, OBJECT_SERVICE, as);
@@ -322,21 +324,21 @@ static int plan_under_other_name(struct restore_planner *x, struct saved_part f)
 
 	/* A dump needs a service, so any other new name is for the volume's files. */
 	if (!into && volume.snapshot)
-		f = volume;
-	take_source(x, &f);
-	if (into && f.part.kind == RESTIC_DUMP)
+		part = volume;
+	take_source(x, &part);
+	if (into && part.part.kind == RESTIC_DUMP)
 		x->target = coverage_repository(x->arena, into);
-	const int err = f.part.kind == RESTIC_VOLUME ? check_new_volume(x, &f) : 0;
+	const int err = part.part.kind == RESTIC_VOLUME ? check_new_volume(x, &part) : 0;
 
-	return err < 0 ? err : request_single_part(x, &f, as);
+	return err < 0 ? err : request_single_part(x, &part, as);
 }
 
-static int plan_in_place(struct restore_planner *x, const struct saved_part *f)
+static int plan_in_place(struct restore_planner *x, const struct saved_part *part)
 {
-	take_source(x, f);
-	int err = f->part.kind == RESTIC_DUMP ? plan_database(x, f) :
-						request_single_part(x, f, f->part.name);
-	const struct strings companions = list_companions(x, &f->part);
+	take_source(x, part);
+	int err = part->part.kind == RESTIC_DUMP ? plan_database(x, part) :
+						   request_single_part(x, part, part->part.name);
+	const struct strings companions = list_companions(x, &part->part);
 
 	for (uint32_t i = 0; i < companions.count && err == 0; i++)
 		err = request_if_lost(x, companions.items[i]);
@@ -345,10 +347,10 @@ static int plan_in_place(struct restore_planner *x, const struct saved_part *f)
 
 int restore_name_plan(struct restore_planner *x)
 {
-	struct saved_part f = {};
-	const int err = find_undumped_database(x, &f) ? 0 : restore_name_find_part(x, &f);
+	struct saved_part part = {};
+	const int err = find_undumped_database(x, &part) ? 0 : restore_name_find_part(x, &part);
 
 	if (err < 0)
 		return err;
-	return *x->query->as ? plan_under_other_name(x, f) : plan_in_place(x, &f);
+	return *x->query->as ? plan_under_other_name(x, part) : plan_in_place(x, &part);
 }

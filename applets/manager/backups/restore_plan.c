@@ -47,11 +47,13 @@ static int store_requests(struct restore_planner *x, struct repository *r)
 	for (uint32_t i = 0; i < x->unloaded.count; i++)
 		repository_drop_request(r, RESTIC_DUMP, x->unloaded.items[i]);
 	for (uint32_t i = 0; i < x->requests.count; i++) {
-		const struct restore_request *w = LIST_AT(&x->requests, struct restore_request, i);
+		const struct restore_request *request =
+			LIST_AT(&x->requests, struct restore_request, i);
 
-		repository_request(x->arena, r, &w->part,
-				   &(struct offsite_snapshot){ w->snapshot, .node_id = w->node_id })
-			->is_spare = w->is_spare;
+		repository_request(x->arena, r, &request->part,
+				   &(struct offsite_snapshot){ request->snapshot,
+							       .node_id = request->node_id })
+			->is_spare = request->is_spare;
 	}
 	if (*x->query->stack)
 		repository_drop_other_requests(repository_plan(x->state), r, &x->requests);

@@ -107,9 +107,9 @@ static int check_volume_target(struct restore_planner *x, const char *name)
 int restore_planner_request_part(struct restore_planner *x, int kind, const char *name,
 				 const char *target, const struct offsite_snapshot *from)
 {
-	const struct restore_request w = { { kind, name, .target = target },
-					   from->id,
-					   .node_id = from->node_id };
+	const struct restore_request request = { { kind, name, .target = target },
+						 from->id,
+						 .node_id = from->node_id };
 
 	restore_planner_add_note(x,
 				 arena_printf(x->arena, "%s is restored as of %s%s%s",
@@ -117,7 +117,8 @@ int restore_planner_request_part(struct restore_planner *x, int kind, const char
 					      restore_planner_time_as_text(x->arena, from->run_at),
 					      strcmp(name, target) != 0 ? " into " : "",
 					      strcmp(name, target) != 0 ? target : ""));
-	*(struct restore_request *)repository_append(x->arena, &x->requests, sizeof(w)) = w;
+	*(struct restore_request *)repository_append(x->arena, &x->requests, sizeof(request)) =
+		request;
 	return kind == RESTIC_DUMP ? restore_planner_check_dump_target(x, target) :
 				     check_volume_target(x, target);
 }

@@ -206,9 +206,10 @@ static int plan_older_parts(struct restore_planner *x)
 static void ask_about_shared_data(struct restore_planner *x)
 {
 	for (uint32_t i = 0; i < x->requests.count; i++) {
-		const struct restore_request *w = LIST_AT(&x->requests, struct restore_request, i);
-		const struct strings why =
-			restore_sharers_explain(&x->sharing, w->part.kind, w->part.target);
+		const struct restore_request *request =
+			LIST_AT(&x->requests, struct restore_request, i);
+		const struct strings why = restore_sharers_explain(&x->sharing, request->part.kind,
+								   request->part.target);
 
 		for (uint32_t n = 0; n < why.count; n++)
 			restore_planner_add_question(x, &x->shared, why.items[n]);

@@ -46,38 +46,41 @@ static void end_restore(struct repository *r)
 static struct restore_request *find_request_at(const struct repository *r, int kind, int stage)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
+		struct restore_request *request = LIST_AT(&r->requests, struct restore_request, i);
 
-		if (w->part.kind == kind && w->stage == stage && !w->err && !w->is_spare)
-			return w;
+		if (request->part.kind == kind && request->stage == stage && !request->err &&
+		    !request->is_spare)
+			return request;
 	}
 	return NULL;
 }
 
-static const struct service *find_database(const struct backup_pass *k,
-					   const struct restore_request *w)
+static const struct service *find_database(const struct backup_pass *backups,
+					   const struct restore_request *request)
 {
-	return state_find_name(k->state, OBJECT_SERVICE, offsite_target(w));
+	return state_find_name(backups->state, OBJECT_SERVICE, offsite_target(request));
 }
 
 /* ---- failures ---- */
 
 /* Returns true for a part that is restored, and that no revert has touched, as it had no former
  * data. */
-static bool stays_restored(const struct restore_request *w)
+static bool stays_restored(const struct restore_request *request)
 {
-	if (w->stage != OFFSITE_RESTORED || w->part.kind == RESTIC_DUMP)
+	if (request->stage != OFFSITE_RESTORED || request->part.kind == RESTIC_DUMP)
 		return false;
-	return !w->had_data && !w->lost_home && !w->is_fallback;
+	return !request->had_data && !request->lost_home && !request->is_fallback;
 }
 
 /* Returns the request as it was before its first step. A fallback to the dump is taken back. */
-static struct restore_request renew_request(const struct restore_request *w)
+static struct restore_request renew_request(const struct restore_request *request)
 {
-	const bool was_spare = w->is_spare || (w->is_fallback && w->part.kind == RESTIC_DUMP);
+	const bool was_spare =
+		request->is_spare || (request->is_fallback && request->part.kind == RESTIC_DUMP);
 
-	return (struct restore_request){ w->part, w->snapshot, .node_id = w->node_id,
-					 .is_emptied = w->is_emptied && !w->is_fallback,
+	return (struct restore_request){ request->part, request->snapshot,
+					 .node_id = request->node_id,
+					 .is_emptied = request->is_emptied && !request->is_fallback,
 					 .is_spare = was_spare };
 }
 
@@ -100,15 +103,15 @@ static void enter_stuck(struct repository *r)
 }
 
 /* Returns true if the step that the request has taken cannot be undone. */
-static bool is_irreversible(const struct restore_request *w)
+static bool is_irreversible(const struct restore_request *request)
 {
 	/* A dump has gone into the present data. */
-	if (w->part.kind == RESTIC_DUMP)
-		return w->had_data;
-	if (w->part.kind != RESTIC_VOLUME || w->part.is_only_checked)
+	if (request->part.kind == RESTIC_DUMP)
+		return request->had_data;
+	if (request->part.kind != RESTIC_VOLUME || request->part.is_only_checked)
 		return false;
 	/* A volume was filled that had no data anywhere. */
-	return w->stage >= OFFSITE_RESTORED && !w->had_data && !w->lost_home;
+	return request->stage >= OFFSITE_RESTORED && !request->had_data && !request->lost_home;
 }
 
 /* Returns true if the services would start on volumes that are empty, or that have only a part of
@@ -123,11 +126,11 @@ static bool lacks_former_data(const struct repository *r)
 }
 
 /* Ends a restore that has failed and has nothing left to undo, or marks it as stuck. */
-static void settle_failure(struct backup_pass *k, struct repository *r)
+static void settle_failure(struct backup_pass *backups, struct repository *r)
 {
-	const int is_recovering = repository_is_recovering(k->plan, r);
+	const int is_recovering = repository_is_recovering(backups->plan, r);
 
-	r->restore_at = k->turn->wall_ns;
+	r->restore_at = backups->pass->wall_ns;
 	if (!is_recovering) /* a recovery keeps its warnings about existing data */
 		r->restore_warnings.count = 0;
 	r->restore.failures += (uint64_t)is_recovering;
@@ -137,113 +140,121 @@ static void settle_failure(struct backup_pass *k, struct repository *r)
 		end_restore(r);
 }
 
-static void fail_restore(struct backup_pass *k, struct repository *r, struct restore_request *w,
-			 const char *err)
+static void fail_restore(struct backup_pass *backups, struct repository *r,
+			 struct restore_request *request, const char *err)
 {
-	struct restic_part shown = w->part;
+	struct restic_part shown = request->part;
 
-	if (shown.kind != RESTIC_OWN_IMAGE && !offsite_is_restore_test(offsite_target(w)))
-		shown.name = offsite_target(w);
+	if (shown.kind != RESTIC_OWN_IMAGE && !offsite_is_restore_test(offsite_target(request)))
+		shown.name = offsite_target(request);
 	const char *text = arena_printf(
-		k->arena, "%s %s: %s",
-		coverage_title(k->arena, &shown,
-			       coverage_find(&k->covered, shown.kind, shown.name)),
+		backups->arena, "%s %s: %s",
+		coverage_title(backups->arena, &shown,
+			       coverage_find(&backups->covered, shown.kind, shown.name)),
 		offsite_is_restore_test(r->name) ? "cannot be restored" : "was not restored", err);
 
-	w->stage = OFFSITE_WANTED;
-	r->restore_at = k->turn->wall_ns;
+	request->stage = OFFSITE_WANTED;
+	r->restore_at = backups->pass->wall_ns;
 	/* An image that fails does not block the restore of data. */
 	if (shown.kind == RESTIC_OWN_IMAGE) {
-		w->err = text;
+		request->err = text;
 		return;
 	}
 	r->restore_err = text;
-	if (w->is_fallback)
+	if (request->is_fallback)
 		r->restore_err = arena_printf(
-			k->arena, "the database did not start on its restored volumes, and %s",
-			text);
+			backups->arena,
+			"the database did not start on its restored volumes, and %s", text);
 	if (r->restore.phase == RESTORE_SWITCHING)
 		enter_phase(r, RESTORE_REVERTING);
 	else
-		settle_failure(k, r);
+		settle_failure(backups, r);
 }
 
-static void wait_or_fail(struct backup_pass *k, struct repository *r, struct restore_request *w,
-			 const char *err)
+static void wait_or_fail(struct backup_pass *backups, struct repository *r,
+			 struct restore_request *request, const char *err)
 {
-	const int64_t since = k->turn->wall_ns - PATIENCE_NS;
+	const int64_t since = backups->pass->wall_ns - PATIENCE_NS;
 
 	/* A recovery's timeout starts only when it has its hosts. */
-	if (r->restore_at < since && (!k->plan->recovery || k->plan->recovery->until < since))
-		fail_restore(k, r, w, err);
+	if (r->restore_at < since &&
+	    (!backups->plan->recovery || backups->plan->recovery->until < since))
+		fail_restore(backups, r, request, err);
 }
 
 /* ---- fetching ---- */
 
 /* Returns the node for a volume's new content. former: where its backup was made. s may be NULL. */
-static const char *choose_volume_node(const struct backup_pass *k, const char *name,
+static const char *choose_volume_node(const struct backup_pass *backups, const char *name,
 				      const char *former, const struct service *s)
 {
-	const struct volume_holder *home = volume_home(state_volume(k->state, name));
+	const struct volume_holder *home = volume_home(state_volume(backups->state, name));
 
-	if (home && node_query_is_up(k->state, home->node_id))
+	if (home && node_query_is_up(backups->state, home->node_id))
 		return home->node_id;
-	return recovery_choose_node(k, home ? home->node_id : former, s);
+	return recovery_choose_node(backups, home ? home->node_id : former, s);
 }
 
 /* Returns the service whose constraints apply to the request, or NULL. */
-static const struct service *find_request_user(const struct backup_pass *k,
-					       const struct restore_request *w)
+static const struct service *find_request_user(const struct backup_pass *backups,
+					       const struct restore_request *request)
 {
-	const struct covered *c = coverage_find(&k->covered, RESTIC_VOLUME, offsite_target(w));
+	const struct covered *c =
+		coverage_find(&backups->covered, RESTIC_VOLUME, offsite_target(request));
 
-	if (offsite_is_restore_test(offsite_target(w)))
-		return state_find_name(k->state, OBJECT_SERVICE, RESTORE_TEST_SERVICE);
-	if (w->part.kind == RESTIC_DUMP)
-		return find_database(k, w);
+	if (offsite_is_restore_test(offsite_target(request)))
+		return state_find_name(backups->state, OBJECT_SERVICE, RESTORE_TEST_SERVICE);
+	if (request->part.kind == RESTIC_DUMP)
+		return find_database(backups, request);
 	return c ? c->service : NULL;
 }
 
 /* Returns NULL if no node fits. */
-static const char *choose_request_node(const struct backup_pass *k, const struct restore_request *w)
+static const char *choose_request_node(const struct backup_pass *backups,
+				       const struct restore_request *request)
 {
 	/* The leader takes images, and the parts that are only read. */
-	if (w->part.kind == RESTIC_OWN_IMAGE || (w->part.is_only_checked && !w->part.is_dry_run))
-		return k->control->node_id;
-	const struct service *s = find_request_user(k, w);
-	const struct covered *c = coverage_find(&k->covered, w->part.kind, offsite_target(w));
-	const struct strings emptied = w->part.kind == RESTIC_DUMP && s ?
-					       dumps_emptied(k->arena, k->state, s) :
+	if (request->part.kind == RESTIC_OWN_IMAGE ||
+	    (request->part.is_only_checked && !request->part.is_dry_run))
+		return backups->control->node_id;
+	const struct service *s = find_request_user(backups, request);
+	const struct covered *c =
+		coverage_find(&backups->covered, request->part.kind, offsite_target(request));
+	const struct strings emptied = request->part.kind == RESTIC_DUMP && s ?
+					       dumps_emptied(backups->arena, backups->state, s) :
 					       (struct strings){ 0 };
-	const struct task *t = coverage_task(k->state, s, 0);
+	const struct task *t = coverage_task(backups->state, s, 0);
 
 	/* A dump goes to the node of the volumes that it fills. */
 	if (emptied.count)
-		return choose_volume_node(k, emptied.items[0], w->node_id, s);
+		return choose_volume_node(backups, emptied.items[0], request->node_id, s);
 	/* A volume goes to its home. A folder that is not a volume, and any other dump, goes to the
 	 * task's node. */
-	if (w->part.kind == RESTIC_VOLUME && !(c && c->is_loose && t))
-		return choose_volume_node(k, w->part.target, w->node_id, s);
-	return t && node_query_is_up(k->state, t->node_id) ? t->node_id :
-							     recovery_choose_node(k, w->node_id, s);
+	if (request->part.kind == RESTIC_VOLUME && !(c && c->is_loose && t))
+		return choose_volume_node(backups, request->part.target, request->node_id, s);
+	return t && node_query_is_up(backups->state, t->node_id) ?
+		       t->node_id :
+		       recovery_choose_node(backups, request->node_id, s);
 }
 
-static const char *explain_no_node(const struct backup_pass *k, const struct restore_request *w)
+static const char *explain_no_node(const struct backup_pass *backups,
+				   const struct restore_request *request)
 {
-	const struct service *s = find_request_user(k, w);
+	const struct service *s = find_request_user(backups, request);
 
 	if (!s)
 		return "no manager is ready for it";
-	return arena_printf(k->arena,
+	return arena_printf(backups->arena,
 			    "no node meets the constraints of %s: change them, label a node, "
 			    "or add one",
 			    s->spec.name);
 }
 
 /* Returns why the dump cannot be loaded, or NULL. */
-static const char *find_dump_obstacle(const struct backup_pass *k, const struct restore_request *w)
+static const char *find_dump_obstacle(const struct backup_pass *backups,
+				      const struct restore_request *request)
 {
-	const struct service *db = find_database(k, w);
+	const struct service *db = find_database(backups, request);
 
 	if (!db)
 		return "its service was removed";
@@ -253,31 +264,33 @@ static const char *find_dump_obstacle(const struct backup_pass *k, const struct 
 }
 
 /* Returns why the volume cannot be restored, or NULL. */
-static const char *find_volume_obstacle(const struct backup_pass *k, const struct repository *r,
-					const char *name)
+static const char *find_volume_obstacle(const struct backup_pass *backups,
+					const struct repository *r, const char *name)
 {
 	const struct repository *saved =
-		r->restore.source ? repository_find(k->state, r->restore.source) : r;
+		r->restore.source ? repository_find(backups->state, r->restore.source) : r;
 
-	return backup_jobs_distrust(k, saved ? saved : r, state_volume(k->state, name));
+	return backup_jobs_distrust(backups, saved ? saved : r, state_volume(backups->state, name));
 }
 
 /* Returns true if the part is fetched next to its target: a folder outside the project may be
  * larger than its node's own disk. This excludes a folder within another part, which may be
  * replaced first, together with the fetched data. */
-static bool is_fetched_beside(const struct backup_pass *k, const struct restic_part *part)
+static bool is_fetched_beside(const struct backup_pass *backups, const struct restic_part *part)
 {
-	const struct covered *c = part->kind == RESTIC_VOLUME && !part->is_only_checked ?
-					  coverage_find(&k->covered, part->kind, part->target) :
-					  NULL;
+	const struct covered *c =
+		part->kind == RESTIC_VOLUME && !part->is_only_checked ?
+			coverage_find(&backups->covered, part->kind, part->target) :
+			NULL;
 
-	for (uint32_t i = 0; c && c->is_outside && i < k->covered.count; i++) {
-		const struct covered *other = LIST_AT(&k->covered, struct covered, i);
+	for (uint32_t i = 0; c && c->is_outside && i < backups->covered.count; i++) {
+		const struct covered *other = LIST_AT(&backups->covered, struct covered, i);
 
 		if (other->omission || other->part.kind != RESTIC_VOLUME ||
 		    strcmp(other->part.name, part->target) == 0)
 			continue;
-		const char *around = bind_volume_path(k->arena, k->state, NULL, other->part.name);
+		const char *around =
+			bind_volume_path(backups->arena, backups->state, NULL, other->part.name);
 
 		if (around && host_path_is_within(part->target, around))
 			return false;
@@ -286,72 +299,78 @@ static bool is_fetched_beside(const struct backup_pass *k, const struct restic_p
 }
 
 /* Returns why the part cannot be fetched to that node, or NULL. node_id: NULL if none fits. */
-static const char *find_fetch_obstacle(const struct backup_pass *k, const struct repository *r,
-				       const struct restore_request *w, const char *node_id)
+static const char *find_fetch_obstacle(const struct backup_pass *backups,
+				       const struct repository *r,
+				       const struct restore_request *request, const char *node_id)
 {
-	const char *err = node_id ? backup_jobs_obstacle(k, node_id) : explain_no_node(k, w);
+	const char *err = node_id ? backup_jobs_obstacle(backups, node_id) :
+				    explain_no_node(backups, request);
 
 	if (err)
 		return err;
-	if (w->part.kind <= RESTIC_DUMP && repository_is_recovering(k->plan, r) &&
-	    node_level(state_node(k->state, node_id)) < RESTIC_VACANT_LEVEL)
-		return arena_printf(k->arena,
+	if (request->part.kind <= RESTIC_DUMP && repository_is_recovering(backups->plan, r) &&
+	    node_level(state_node(backups->state, node_id)) < RESTIC_VACANT_LEVEL)
+		return arena_printf(backups->arena,
 				    "the swarmbox of %s would replace the data that it has: run "
 				    "'swarmbox upgrade'",
-				    node_query_name(k->state, node_id));
+				    node_query_name(backups->state, node_id));
 	/* A part that is only read needs no target, unless a dry run tests the target. */
-	if (w->part.kind == RESTIC_VOLUME && (!w->part.is_only_checked || w->part.is_dry_run))
-		return find_volume_obstacle(k, r, w->part.target);
-	if (w->part.kind == RESTIC_DUMP && !w->part.is_only_checked)
-		return find_dump_obstacle(k, w);
+	if (request->part.kind == RESTIC_VOLUME &&
+	    (!request->part.is_only_checked || request->part.is_dry_run))
+		return find_volume_obstacle(backups, r, request->part.target);
+	if (request->part.kind == RESTIC_DUMP && !request->part.is_only_checked)
+		return find_dump_obstacle(backups, request);
 	return nullptr;
 }
 
-static void begin_fetch(struct backup_pass *k, struct repository *r, struct restore_request *w)
+static void begin_fetch(struct backup_pass *backups, struct repository *r,
+			struct restore_request *request)
 {
-	const char *node_id = choose_request_node(k, w);
-	const char *err = find_fetch_obstacle(k, r, w, node_id);
-	const struct covered *c = coverage_find(&k->covered, w->part.kind, w->part.name);
-	struct restic_part part = w->part;
+	const char *node_id = choose_request_node(backups, request);
+	const char *err = find_fetch_obstacle(backups, r, request, node_id);
+	const struct covered *c =
+		coverage_find(&backups->covered, request->part.kind, request->part.name);
+	struct restic_part part = request->part;
 
-	assert(w->stage == OFFSITE_WANTED);
+	assert(request->stage == OFFSITE_WANTED);
 	if (err) {
-		fail_restore(k, r, w, err);
+		fail_restore(backups, r, request, err);
 		return;
 	}
 	if (part.kind == RESTIC_OWN_IMAGE && c && !c->earlier)
 		part.alias = c->service->spec.task_template.container_spec->image;
-	part.may_be_live = is_fetched_beside(k, &part);
+	part.may_be_live = is_fetched_beside(backups, &part);
 	part.command = nullptr; /* a recovery's request still has the dump command */
-	backup_jobs_begin(k, r, node_id,
+	backup_jobs_begin(backups, r, node_id,
 			  (struct restic_order){ RESTIC_FETCH, .parts = { &part, 1 },
-						 .snapshots = { &w->snapshot, 1 } });
+						 .snapshots = { &request->snapshot, 1 } });
 }
 
 /* Waits for the client to create a removed stack's services, and then requests their images. */
-static void await_services(struct backup_pass *k, struct repository *r)
+static void await_services(struct backup_pass *backups, struct repository *r)
 {
-	if (!map_find(&k->deployed, slice_of(r->name))) {
-		if (r->restore_at > k->turn->wall_ns - PATIENCE_NS)
+	if (!map_find(&backups->deployed, slice_of(r->name))) {
+		if (r->restore_at > backups->pass->wall_ns - PATIENCE_NS)
 			return;
 		r->restore_err = "a restore was cancelled, because the services were not created";
-		r->restore_at = k->turn->wall_ns;
+		r->restore_at = backups->pass->wall_ns;
 		end_restore(r);
 		return;
 	}
-	for (uint32_t i = 0; i < k->covered.count; i++) {
-		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
-		const struct offsite_snapshot *n = repository_newest(
+	for (uint32_t i = 0; i < backups->covered.count; i++) {
+		const struct covered *c = LIST_AT(&backups->covered, struct covered, i);
+		const struct offsite_snapshot *snapshot = repository_newest(
 			r, RESTIC_OWN_IMAGE, c->part.name, r->restore.awaits_services);
 
 		/* A pushed image may have been saved again since. */
-		if (!n && !c->part.target)
-			n = repository_newest(r, RESTIC_OWN_IMAGE, c->part.name, INT64_MAX);
-		if (n && c->part.kind == RESTIC_OWN_IMAGE && strcmp(c->repository, r->name) == 0)
-			repository_request(k->arena, r, &c->part, n);
+		if (!snapshot && !c->part.target)
+			snapshot = repository_newest(r, RESTIC_OWN_IMAGE, c->part.name, INT64_MAX);
+		if (snapshot && c->part.kind == RESTIC_OWN_IMAGE &&
+		    strcmp(c->repository, r->name) == 0)
+			repository_request(backups->arena, r, &c->part, snapshot);
 	}
 	r->restore.awaits_services = 0;
-	r->restore_at = k->turn->wall_ns;
+	r->restore_at = backups->pass->wall_ns;
 	if (!r->requests.count)
 		end_restore(r);
 }
@@ -359,146 +378,156 @@ static void await_services(struct backup_pass *k, struct repository *r)
 /* ---- switching ---- */
 
 /* Returns a staged request whose volume has moved to another node meanwhile, or NULL. */
-static struct restore_request *find_moved_request(const struct backup_pass *k,
+static struct restore_request *find_moved_request(const struct backup_pass *backups,
 						  const struct repository *r)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
-		const char *node_id = w->stage == OFFSITE_STAGED ? choose_request_node(k, w) : NULL;
+		struct restore_request *request = LIST_AT(&r->requests, struct restore_request, i);
+		const char *node_id = request->stage == OFFSITE_STAGED ?
+					      choose_request_node(backups, request) :
+					      NULL;
 
-		if (node_id && strcmp(node_id, w->node_id) != 0)
-			return w;
+		if (node_id && strcmp(node_id, request->node_id) != 0)
+			return request;
 	}
 	return NULL;
 }
 
-static void add_restore_warning(struct backup_pass *k, struct repository *r, const char *text)
+static void add_restore_warning(struct backup_pass *backups, struct repository *r, const char *text)
 {
 	if (!strings_have(&r->restore_warnings, text))
-		r->restore_warnings = strings_with(k->arena, &r->restore_warnings, text);
+		r->restore_warnings = strings_with(backups->arena, &r->restore_warnings, text);
 }
 
 /* Empties a volume by importing the dump's staging folder, which has no files of any volume. */
-static void request_empty_volume(struct backup_pass *k, struct repository *r,
+static void request_empty_volume(struct backup_pass *backups, struct repository *r,
 				 const struct restore_request *dump, const char *name)
 {
-	struct restore_request *w = repository_find_request(r, RESTIC_VOLUME, name);
+	struct restore_request *request = repository_find_request(r, RESTIC_VOLUME, name);
 
-	if (!w) {
-		w = repository_request(k->arena, r,
-				       &(struct restic_part){ RESTIC_VOLUME, .name = name },
-				       &(struct offsite_snapshot){ .id = dump->snapshot });
-	} else if (w->stage == OFFSITE_RESTORED && dump->is_fallback && !w->is_emptied) {
-		w->is_fallback = 1;
-		w->first_generation = w->generation;
+	if (!request) {
+		request = repository_request(backups->arena, r,
+					     &(struct restic_part){ RESTIC_VOLUME, .name = name },
+					     &(struct offsite_snapshot){ .id = dump->snapshot });
+	} else if (request->stage == OFFSITE_RESTORED && dump->is_fallback &&
+		   !request->is_emptied) {
+		request->is_fallback = 1;
+		request->first_generation = request->generation;
 	}
-	w->stage = OFFSITE_STAGED;
-	w->node_id = dump->node_id;
-	w->folder = dump->folder;
-	w->is_emptied = 1;
+	request->stage = OFFSITE_STAGED;
+	request->node_id = dump->node_id;
+	request->folder = dump->folder;
+	request->is_emptied = 1;
 }
 
 /* A backup of 0.5 lacks the database's other folders. If their host is lost, the database would
  * wait for them, so they begin empty. */
-static void request_empty_volumes(struct backup_pass *k, struct repository *r, uint32_t index)
+static void request_empty_volumes(struct backup_pass *backups, struct repository *r, uint32_t index)
 {
 	const struct restore_request dump = *LIST_AT(&r->requests, struct restore_request, index);
-	const struct service *db = find_database(k, &dump);
+	const struct service *db = find_database(backups, &dump);
 
 	if (!db)
 		return;
-	const struct strings names = dumps_emptied(k->arena, k->state, db);
-	const struct strings lost = dumps_lost_volumes(k->arena, k->state, db);
+	const struct strings names = dumps_emptied(backups->arena, backups->state, db);
+	const struct strings lost = dumps_lost_volumes(backups->arena, backups->state, db);
 
 	for (uint32_t i = 0; i < names.count; i++)
-		request_empty_volume(k, r, &dump, names.items[i]);
+		request_empty_volume(backups, r, &dump, names.items[i]);
 	for (uint32_t i = 0; i < lost.count; i++) {
 		if (repository_find_request(r, RESTIC_VOLUME, lost.items[i]))
 			continue;
-		request_empty_volume(k, r, &dump, lost.items[i]);
+		request_empty_volume(backups, r, &dump, lost.items[i]);
 		add_restore_warning(
-			k, r,
-			arena_printf(k->arena,
+			backups, r,
+			arena_printf(backups->arena,
 				     "%s begins empty: its node is gone, and that backup lacks it",
 				     lost.items[i]));
 	}
 }
 
-static void begin_switch(struct backup_pass *k, struct repository *r)
+static void begin_switch(struct backup_pass *backups, struct repository *r)
 {
 	for (uint32_t i = 0, count = r->requests.count; i < count; i++) {
-		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
+		const struct restore_request *request =
+			LIST_AT(&r->requests, struct restore_request, i);
 
-		if (w->part.kind == RESTIC_DUMP && w->stage == OFFSITE_STAGED)
-			request_empty_volumes(k, r, i);
+		if (request->part.kind == RESTIC_DUMP && request->stage == OFFSITE_STAGED)
+			request_empty_volumes(backups, r, i);
 	}
 	enter_phase(r, RESTORE_SWITCHING);
-	r->restore_at = k->turn->wall_ns;
+	r->restore_at = backups->pass->wall_ns;
 }
 
 /* Starts the databases that were stopped, or have crashed permanently: they would get no task for
  * their new content. Call this only while the restore holds them. Returns 1 until each has a
  * task. */
-static int wake_databases(struct backup_pass *k, const struct repository *r)
+static int wake_databases(struct backup_pass *backups, const struct repository *r)
 {
 	int is_waking = 0;
 
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
-		const struct service *db = w->part.kind == RESTIC_DUMP ? find_database(k, w) : NULL;
-		const struct task *t = db ? current_task_newest(k->state, db->meta.id, NULL) : NULL;
-		const struct desired_container start = { .serial = (uint64_t)(k->turn->wall_ns /
-									      MS_NS) };
+		const struct restore_request *request =
+			LIST_AT(&r->requests, struct restore_request, i);
+		const struct service *db =
+			request->part.kind == RESTIC_DUMP ? find_database(backups, request) : NULL;
+		const struct task *t =
+			db ? current_task_newest(backups->state, db->meta.id, NULL) : NULL;
+		const struct desired_container start = {
+			.serial = (uint64_t)(backups->pass->wall_ns / MS_NS)
+		};
 
 		if (!t || !in_place_is_set(&db->spec.task_template))
 			continue;
 		/* Its new task must not run before the volumes are replaced. */
-		if (!in_place_is_at_rest(t) || !restore_holds_find(k->turn, t).why)
+		if (!in_place_is_at_rest(t) || !restore_holds_find(backups->pass, t).why)
 			continue;
 		struct service woken = *db;
 
 		is_waking = 1;
 		woken.wish = &start;
 		if (in_place_newer_state(t->wish, db->wish) == t->wish &&
-		    txn_has_room(k->turn->txn, 2) &&
-		    !txn_touches(k->turn->txn, OBJECT_SERVICE, db->meta.id))
-			txn_put(k->turn->txn, OBJECT_SERVICE, &woken);
+		    txn_has_room(backups->pass->txn, 2) &&
+		    !txn_touches(backups->pass->txn, OBJECT_SERVICE, db->meta.id))
+			txn_put(backups->pass->txn, OBJECT_SERVICE, &woken);
 	}
 	return is_waking;
 }
 
-static void load_dump(struct backup_pass *k, struct repository *r, struct restore_request *w)
+static void load_dump(struct backup_pass *backups, struct repository *r,
+		      struct restore_request *request)
 {
-	const struct service *db = find_database(k, w);
-	const struct task *t = coverage_task(k->state, db, 1);
-	const struct task *last = db ? current_task_newest(k->state, db->meta.id, NULL) : NULL;
-	const char *reason = last ? condition_reason_of_task(k->arena, last) : NULL;
-	const char *err = backup_jobs_obstacle(k, w->node_id);
+	const struct service *db = find_database(backups, request);
+	const struct task *t = coverage_task(backups->state, db, 1);
+	const struct task *last =
+		db ? current_task_newest(backups->state, db->meta.id, NULL) : NULL;
+	const char *reason = last ? condition_reason_of_task(backups->arena, last) : NULL;
+	const char *err = backup_jobs_obstacle(backups, request->node_id);
 
-	assert(r->restore.phase == RESTORE_SWITCHING && w->stage == OFFSITE_STAGED);
-	err = err ? err : find_dump_obstacle(k, w);
-	err = err ? err : drill_seal_explain_service(k->arena, k->state, db);
+	assert(r->restore.phase == RESTORE_SWITCHING && request->stage == OFFSITE_STAGED);
+	err = err ? err : find_dump_obstacle(backups, request);
+	err = err ? err : drill_seal_explain_service(backups->arena, backups->state, db);
 	if (err) {
-		fail_restore(k, r, w, err);
+		fail_restore(backups, r, request, err);
 	} else if (!t) {
-		err = arena_printf(k->arena, "its service has no healthy task%s%s",
+		err = arena_printf(backups->arena, "its service has no healthy task%s%s",
 				   reason ? ": " : "", reason ? reason : "");
 		if (last && condition_of_task(last) >= SLOT_STOPPED)
-			fail_restore(k, r, w, err);
+			fail_restore(backups, r, request, err);
 		else
-			wait_or_fail(k, r, w, err);
-	} else if (strcmp(t->node_id, w->node_id) != 0) {
-		w->stage = OFFSITE_WANTED; /* without a volume, its task may start anywhere */
+			wait_or_fail(backups, r, request, err);
+	} else if (strcmp(t->node_id, request->node_id) != 0) {
+		request->stage = OFFSITE_WANTED; /* without a volume, its task may start anywhere */
 	} else {
 		struct restic_part part = { RESTIC_DUMP,
-					    w->part.name,
-					    offsite_target(w),
+					    request->part.name,
+					    offsite_target(request),
 					    .task_id = t->meta.id,
 					    .command = data_writers_settings(db).backup_load,
 					    .probe = data_writers_settings(db).backup_dump };
 
-		w->had_data = !dumps_emptied(k->arena, k->state, db).count;
-		backup_jobs_begin_now(k, r, w->node_id,
+		request->had_data = !dumps_emptied(backups->arena, backups->state, db).count;
+		backup_jobs_begin_now(backups, r, request->node_id,
 				      (struct restic_order){ RESTIC_LOAD, .parts = { &part, 1 } });
 	}
 }
@@ -506,18 +535,18 @@ static void load_dump(struct backup_pass *k, struct repository *r, struct restor
 /* ---- spare dumps ---- */
 
 /* Returns how the database has fared since its volumes were last replaced. */
-static struct condition find_start(const struct backup_pass *k, const struct repository *r,
+static struct condition find_start(const struct backup_pass *backups, const struct repository *r,
 				   const struct service *db)
 {
 	struct conditions all;
 	struct state_tasks it;
 	size_t count = 0;
 
-	for (const struct task *t = state_service_tasks(k->state, db->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(backups->state, db->meta.id, &it); t;
 	     t = state_tasks_next(&it))
 		count++;
-	condition_init(&all, k->arena, db, count, 0);
-	for (const struct task *t = state_service_tasks(k->state, db->meta.id, &it); t;
+	condition_init(&all, backups->arena, db, count, 0);
+	for (const struct task *t = state_service_tasks(backups->state, db->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (t->meta.updated_at >= r->restore_at || task_is_active(t))
 			condition_add(&all, t);
@@ -534,18 +563,18 @@ enum database_start {
 };
 
 /* t: the task that has failed, else the present one; or NULL. */
-static enum database_start classify_start(const struct backup_pass *k, const struct repository *r,
-					  const struct service *db, const struct condition *c,
-					  const struct task *t)
+static enum database_start classify_start(const struct backup_pass *backups,
+					  const struct repository *r, const struct service *db,
+					  const struct condition *c, const struct task *t)
 {
 	const struct health_config *check = db->spec.task_template.container_spec->healthcheck;
 	const int64_t settle_ns = check && check->test.count > 1 ? SETTLE_NS : UNCHECKED_SETTLE_NS;
-	const bool is_late = k->turn->wall_ns > r->restore_at + PATIENCE_NS;
+	const bool is_late = backups->pass->wall_ns > r->restore_at + PATIENCE_NS;
 	const bool has_failed = c->failures >= STARTS_MAX || c->is >= SLOT_PUT_OFF;
 
 	/* The database must stay ready for a while. */
 	if (c->is == SLOT_READY)
-		return k->turn->wall_ns >= condition_ready_since(c->task) + settle_ns ?
+		return backups->pass->wall_ns >= condition_ready_since(c->task) + settle_ns ?
 			       START_HAS_PASSED :
 			       START_IS_OPEN;
 	if (!has_failed && !is_late)
@@ -561,36 +590,36 @@ static enum database_start classify_start(const struct backup_pass *k, const str
 }
 
 /* w: the database's spare dump. */
-static void judge_start(struct backup_pass *k, struct repository *r, struct restore_request *w,
-			const struct service *db)
+static void judge_start(struct backup_pass *backups, struct repository *r,
+			struct restore_request *request, const struct service *db)
 {
-	const struct condition c = find_start(k, r, db);
+	const struct condition c = find_start(backups, r, db);
 	const struct task *t = c.failed ? c.failed : c.task;
-	const char *reason = t ? condition_reason(k->arena, &c) : nullptr;
+	const char *reason = t ? condition_reason(backups->arena, &c) : nullptr;
 
-	assert(w->is_spare && w->stage != OFFSITE_RESTORED);
+	assert(request->is_spare && request->stage != OFFSITE_RESTORED);
 	reason = reason ? reason : "it is not healthy";
-	switch (classify_start(k, r, db, &c, t)) {
+	switch (classify_start(backups, r, db, &c, t)) {
 	case START_IS_OPEN:
 		break;
 	case START_HAS_PASSED:
-		w->stage = OFFSITE_RESTORED;
+		request->stage = OFFSITE_RESTORED;
 		break;
 	case START_TELLS_NOTHING:
-		w->stage = OFFSITE_RESTORED;
+		request->stage = OFFSITE_RESTORED;
 		add_restore_warning(
-			k, r,
-			arena_printf(k->arena,
+			backups, r,
+			arena_printf(backups->arena,
 				     "%s has its volumes again, but has not run on them: %.200s",
 				     db->spec.name, reason));
 		break;
 	case START_HAS_FAILED:
-		w->is_spare = 0;
-		w->is_fallback = 1;
+		request->is_spare = 0;
+		request->is_fallback = 1;
 		add_restore_warning(
-			k, r,
+			backups, r,
 			arena_printf(
-				k->arena,
+				backups->arena,
 				"%s did not start on its restored volumes (%.200s), so its dump "
 				"was loaded, which may lack other databases, users and settings. "
 				"The restored files stay beside the volumes",
@@ -600,23 +629,24 @@ static void judge_start(struct backup_pass *k, struct repository *r, struct rest
 }
 
 /* Returns 1 while a database has yet to start on its volumes, or has just failed to. */
-static int await_starts(struct backup_pass *k, struct repository *r)
+static int await_starts(struct backup_pass *backups, struct repository *r)
 {
 	int is_open = 0;
 
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
-		const struct service *db = w->is_spare ? find_database(k, w) : NULL;
+		struct restore_request *request = LIST_AT(&r->requests, struct restore_request, i);
+		const struct service *db =
+			request->is_spare ? find_database(backups, request) : NULL;
 
-		if (!db || w->stage == OFFSITE_RESTORED)
+		if (!db || request->stage == OFFSITE_RESTORED)
 			continue;
 		/* The start is not awaited if the dump could not replace the volumes anyway. */
-		if (!dumps_emptied(k->arena, k->state, db).count || !dumps_can_load(db))
+		if (!dumps_emptied(backups->arena, backups->state, db).count || !dumps_can_load(db))
 			continue;
-		if (drill_seal_explain_service(k->arena, k->state, db))
+		if (drill_seal_explain_service(backups->arena, backups->state, db))
 			continue;
-		judge_start(k, r, w, db);
-		is_open |= w->stage != OFFSITE_RESTORED;
+		judge_start(backups, r, request, db);
+		is_open |= request->stage != OFFSITE_RESTORED;
 	}
 	return is_open;
 }
@@ -624,18 +654,19 @@ static int await_starts(struct backup_pass *k, struct repository *r)
 /* Returns the dump to fetch or to load, or NULL. Emptying further volumes stops all databases, and
  * a server that is stopped in its init scripts never finishes them. So loads come before fetches.
  * The exception is a database that depends on another one, whose dump has yet to be fetched. */
-static struct restore_request *choose_next_dump(const struct backup_pass *k,
+static struct restore_request *choose_next_dump(const struct backup_pass *backups,
 						const struct repository *r)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
+		struct restore_request *request = LIST_AT(&r->requests, struct restore_request, i);
 		int must_wait = 0;
 
-		if (w->part.kind != RESTIC_DUMP || w->stage != OFFSITE_STAGED)
+		if (request->part.kind != RESTIC_DUMP || request->stage != OFFSITE_STAGED)
 			continue;
-		const struct service *db = find_database(k, w);
+		const struct service *db = find_database(backups, request);
 		const struct strings before =
-			db ? coverage_dependencies(k->arena, k->state, db) : (struct strings){ 0 };
+			db ? coverage_dependencies(backups->arena, backups->state, db) :
+			     (struct strings){ 0 };
 
 		for (uint32_t n = 1; n < before.count; n++) {
 			const struct restore_request *other =
@@ -644,17 +675,17 @@ static struct restore_request *choose_next_dump(const struct backup_pass *k,
 			must_wait |= other && other->is_fallback && other->stage == OFFSITE_WANTED;
 		}
 		if (!must_wait)
-			return w;
+			return request;
 	}
 	return find_request_at(r, RESTIC_DUMP, OFFSITE_WANTED);
 }
 
 /* ---- the phases ---- */
 
-static int is_only_for_rollback(const struct backup_pass *k, const struct restic_part *part)
+static int is_only_for_rollback(const struct backup_pass *backups, const struct restic_part *part)
 {
-	for (uint32_t i = 0; i < k->covered.count; i++) {
-		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
+	for (uint32_t i = 0; i < backups->covered.count; i++) {
+		const struct covered *c = LIST_AT(&backups->covered, struct covered, i);
 
 		if (!c->earlier && strcmp(c->part.name, part->name) == 0)
 			return 0;
@@ -664,15 +695,15 @@ static int is_only_for_rollback(const struct backup_pass *k, const struct restic
 
 /* Ends a restore whose data is in place. A recovery keeps retrying the images that its tasks
  * need. */
-static void finish_restore(struct backup_pass *k, struct repository *r)
+static void finish_restore(struct backup_pass *backups, struct repository *r)
 {
 	struct restore_request *all = r->requests.items;
 	const uint64_t failures = r->restore.failures + 1;
-	const int is_recovering = repository_is_recovering(k->plan, r);
+	const int is_recovering = repository_is_recovering(backups->plan, r);
 	uint32_t count = 0;
 
 	r->restore_err = NULL;
-	r->restore_at = k->turn->wall_ns;
+	r->restore_at = backups->pass->wall_ns;
 	for (uint32_t i = 0; i < r->requests.count; i++) {
 		struct offsite_part *p =
 			repository_part(r, all[i].part.kind, offsite_target(&all[i]));
@@ -680,7 +711,7 @@ static void finish_restore(struct backup_pass *k, struct repository *r)
 		if (p)
 			p->had_files = 0;
 		r->restore_err = all[i].err ? all[i].err : r->restore_err;
-		if (all[i].err && is_recovering && !is_only_for_rollback(k, &all[i].part))
+		if (all[i].err && is_recovering && !is_only_for_rollback(backups, &all[i].part))
 			all[count++] = all[i];
 	}
 	end_restore(r);
@@ -688,64 +719,67 @@ static void finish_restore(struct backup_pass *k, struct repository *r)
 	r->restore.failures = count ? failures : 0;
 }
 
-static void run_switch(struct backup_pass *k, struct repository *r)
+static void run_switch(struct backup_pass *backups, struct repository *r)
 {
 	struct restore_request *next = find_request_at(r, RESTIC_VOLUME, OFFSITE_STAGED);
-	const struct task *running = next ? restore_holds_find_running(k->turn, r) : NULL;
+	const struct task *running = next ? restore_holds_find_running(backups->pass, r) : NULL;
 
 	/* No volume is replaced before all held tasks have ended. */
 	if (running) {
-		wait_or_fail(k, r, next,
-			     arena_printf(k->arena, "%s has not stopped", running->service_name));
+		wait_or_fail(
+			backups, r, next,
+			arena_printf(backups->arena, "%s has not stopped", running->service_name));
 		return;
 	}
-	if (next && wake_databases(k, r)) {
-		wait_or_fail(k, r, next, "its database cannot be started");
+	if (next && wake_databases(backups, r)) {
+		wait_or_fail(backups, r, next, "its database cannot be started");
 		return;
 	}
-	const struct import_outcome result = restore_volumes_import(k, r);
+	const struct import_outcome result = restore_volumes_import(backups, r);
 
 	if (result.request)
-		(result.may_pass ? wait_or_fail : fail_restore)(k, r, result.request, result.why);
+		(result.may_pass ? wait_or_fail : fail_restore)(backups, r, result.request,
+								result.why);
 	/* Dumps wait until all volumes are in place. */
 	if (result.request || next || find_request_at(r, RESTIC_VOLUME, OFFSITE_IMPORTING))
 		return;
-	drill_seal_note_filled(k->arena, k->state, r);
-	const int awaits_start = await_starts(k, r);
-	struct restore_request *dump = choose_next_dump(k, r);
+	drill_seal_note_filled(backups->arena, backups->state, r);
+	const int awaits_start = await_starts(backups, r);
+	struct restore_request *dump = choose_next_dump(backups, r);
 
 	if (dump && dump->stage == OFFSITE_WANTED)
-		begin_fetch(k, r, dump);
+		begin_fetch(backups, r, dump);
 	else if (dump)
-		load_dump(k, r, dump);
+		load_dump(backups, r, dump);
 	else if (!awaits_start)
-		finish_restore(k, r);
+		finish_restore(backups, r);
 }
 
-static void run_fetch(struct backup_pass *k, struct repository *r)
+static void run_fetch(struct backup_pass *backups, struct repository *r)
 {
-	struct restore_request *w = find_request_at(r, RESTIC_VOLUME, OFFSITE_WANTED);
+	struct restore_request *request = find_request_at(r, RESTIC_VOLUME, OFFSITE_WANTED);
 
-	w = w ? w : find_request_at(r, RESTIC_DUMP, OFFSITE_WANTED);
-	w = w ? w : find_request_at(r, RESTIC_OWN_IMAGE, OFFSITE_WANTED);
-	if (w)
-		begin_fetch(k, r, w);
-	else if (!r->restore.is_staged && find_moved_request(k, r))
-		find_moved_request(k, r)->stage = OFFSITE_WANTED;
+	request = request ? request : find_request_at(r, RESTIC_DUMP, OFFSITE_WANTED);
+	request = request ? request : find_request_at(r, RESTIC_OWN_IMAGE, OFFSITE_WANTED);
+	if (request)
+		begin_fetch(backups, r, request);
+	else if (!r->restore.is_staged && find_moved_request(backups, r))
+		find_moved_request(backups, r)->stage = OFFSITE_WANTED;
 	else
-		begin_switch(k, r);
+		begin_switch(backups, r);
 }
 
-static void run_revert(struct backup_pass *k, struct repository *r)
+static void run_revert(struct backup_pass *backups, struct repository *r)
 {
-	const int is_waking = wake_databases(k, r) && r->restore_at > k->turn->wall_ns - MINUTE_NS;
+	const int is_waking =
+		wake_databases(backups, r) && r->restore_at > backups->pass->wall_ns - MINUTE_NS;
 
-	if (!restore_volumes_revert(k, r) || is_waking)
+	if (!restore_volumes_revert(backups, r) || is_waking)
 		return;
-	if (!lacks_former_data(r) && !repository_is_recovering(k->plan, r))
+	if (!lacks_former_data(r) && !repository_is_recovering(backups->plan, r))
 		r->restore_err =
-			arena_printf(k->arena, "%s; all data is as before", r->restore_err);
-	settle_failure(k, r);
+			arena_printf(backups->arena, "%s; all data is as before", r->restore_err);
+	settle_failure(backups, r);
 }
 
 /* ---- the steps ---- */
@@ -769,86 +803,88 @@ int restore_steps_reopen(const struct state *s, struct repository *r)
 }
 
 /* Returns 1 while a recovery pauses after a failure. */
-static int rest_or_reopen(struct backup_pass *k, struct repository *r)
+static int rest_or_reopen(struct backup_pass *backups, struct repository *r)
 {
 	const uint64_t failures = r->restore.failures ? r->restore.failures - 1 : 0;
 	const int64_t pause_ns = RETRY_NS << (failures < DOUBLINGS_MAX ? failures : DOUBLINGS_MAX);
 	const char *err = r->restore_err;
 
-	if (!repository_is_recovering(k->plan, r) || !err)
+	if (!repository_is_recovering(backups->plan, r) || !err)
 		return 0;
 	/* Volumes that are being replaced, or undone, cannot wait. */
 	if (r->restore.phase == RESTORE_SWITCHING || r->restore.phase == RESTORE_REVERTING)
 		return 0;
-	if (k->turn->wall_ns < r->restore_at + pause_ns)
+	if (backups->pass->wall_ns < r->restore_at + pause_ns)
 		return 1;
-	(void)restore_steps_reopen(k->state, r); /* it succeeds in these phases */
+	(void)restore_steps_reopen(backups->state, r); /* it succeeds in these phases */
 	r->restore_err = err; /* the error stays until a step succeeds */
 	return 0;
 }
 
-void restore_steps_next(struct backup_pass *k, struct repository *r)
+void restore_steps_next(struct backup_pass *backups, struct repository *r)
 {
 	/* Managers that have returned to an older state must not swap anything back. */
-	if (r->restore.is_staged && r->restore.era != k->control->era) {
+	if (r->restore.is_staged && r->restore.era != backups->control->era) {
 		r->restore_err = "a load was cancelled, because the managers were restored";
 		end_restore(r);
 		return;
 	}
-	if (r->job || rest_or_reopen(k, r))
+	if (r->job || rest_or_reopen(backups, r))
 		return;
 	/* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the decoder checks it */
 	switch ((enum restore_phase)r->restore.phase) {
 	case RESTORE_FETCHING:
 		if (r->restore.awaits_services)
-			await_services(k, r);
+			await_services(backups, r);
 		else
-			run_fetch(k, r);
+			run_fetch(backups, r);
 		break;
 	case RESTORE_SWITCHING:
-		run_switch(k, r);
+		run_switch(backups, r);
 		break;
 	case RESTORE_REVERTING:
-		run_revert(k, r);
+		run_revert(backups, r);
 		break;
 	case RESTORE_STUCK:
-		if (!map_find(&k->deployed, slice_of(r->name)))
+		if (!map_find(&backups->deployed, slice_of(r->name)))
 			end_restore(r); /* there are no services to hold */
 		break;
 	}
 }
 
-void restore_steps_take_result(struct backup_pass *k, struct repository *r,
+void restore_steps_take_result(struct backup_pass *backups, struct repository *r,
 			       const struct restic_report *in)
 {
 	const struct restic_part *part = r->job->order.parts.items;
 	const int is_load = r->job->order.verb == RESTIC_LOAD;
-	struct restore_request *w = repository_find_request(
+	struct restore_request *request = repository_find_request(
 		r, part->kind,
 		part->target && part->kind != RESTIC_OWN_IMAGE ? part->target : part->name);
 
-	if (!w)
+	if (!request)
 		return;
 	if (in->err) {
-		fail_restore(k, r, w, in->err);
+		fail_restore(backups, r, request, in->err);
 		return;
 	}
-	if (in->occupied.count && !repository_is_recovering(k->plan, r)) {
-		fail_restore(k, r, w, "it is not empty: choose a new or empty folder");
+	if (in->occupied.count && !repository_is_recovering(backups->plan, r)) {
+		fail_restore(backups, r, request, "it is not empty: choose a new or empty folder");
 		return;
 	}
 	const int is_staged = !is_load && part->kind <= RESTIC_DUMP && !part->is_only_checked;
 
-	w->stage = is_staged ? OFFSITE_STAGED : OFFSITE_RESTORED;
-	w->node_id = r->job->node_id;
-	w->folder = is_staged ? arena_printf(k->arena, ARCHIVE_FOLDER "%s", r->job->id) : NULL;
+	request->stage = is_staged ? OFFSITE_STAGED : OFFSITE_RESTORED;
+	request->node_id = r->job->node_id;
+	request->folder =
+		is_staged ? arena_printf(backups->arena, ARCHIVE_FOLDER "%s", r->job->id) : NULL;
 	r->restore_err = NULL;
-	r->restore_at = k->turn->wall_ns;
+	r->restore_at = backups->pass->wall_ns;
 	if (in->occupied.count)
-		present_data_keep(k, r, *w, &in->occupied);
-	else if (is_staged && w->is_fallback)
-		request_empty_volumes(k, r,
-				      (uint32_t)(w - (struct restore_request *)r->requests.items));
+		present_data_keep(backups, r, *request, &in->occupied);
+	else if (is_staged && request->is_fallback)
+		request_empty_volumes(
+			backups, r,
+			(uint32_t)(request - (struct restore_request *)r->requests.items));
 }
 
 void restore_steps_abandon(struct repository *r)

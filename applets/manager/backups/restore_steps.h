@@ -31,9 +31,9 @@
 struct backup_pass;
 
 /* Takes the restore's next step. In this header, r is a copy that the caller stores. */
-void restore_steps_next(struct backup_pass *k, struct repository *r);
+void restore_steps_next(struct backup_pass *backups, struct repository *r);
 /* Processes the result of r's job: a fetch or a load. */
-void restore_steps_take_result(struct backup_pass *k, struct repository *r,
+void restore_steps_take_result(struct backup_pass *backups, struct repository *r,
 			       const struct restic_report *in);
 /* Cancels the restore for a user, after putting back what it has replaced. Returns why the cancel
  * is refused, or NULL. */

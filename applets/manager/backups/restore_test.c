@@ -29,14 +29,14 @@ void restore_test_end_step(struct verifier *x, const char *err)
 {
 	x->v->test_result.err = x->v->test_result.err ? x->v->test_result.err : err;
 	x->v->step = VERIFY_CLEAN;
-	x->v->step_at = x->k->turn->wall_ns;
+	x->v->step_at = x->k->pass->wall_ns;
 }
 
 void restore_test_begin_requests(struct verifier *x, int is_blank)
 {
 	x->requests->requests.count = 0;
 	x->requests->restore_err = NULL;
-	x->requests->restore_at = x->k->turn->wall_ns;
+	x->requests->restore_at = x->k->pass->wall_ns;
 	x->requests->restore = (struct offsite_restore){ .source = x->v->repositories.items[0],
 							 .is_requested = 1,
 							 .is_blank = is_blank };
@@ -156,12 +156,12 @@ static void end_failed_start(struct verifier *x, const struct restore_test_spec 
 						 "service that is not in its depends_on"));
 }
 
-static uint32_t count_result_lines(const struct offsite_test_result *v)
+static uint32_t count_result_lines(const struct offsite_test_result *result)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < v->results.count; i++)
-		count += LIST_AT(&v->results, struct offsite_service_result, i)->lines.count;
+	for (uint32_t i = 0; i < result->results.count; i++)
+		count += LIST_AT(&result->results, struct offsite_service_result, i)->lines.count;
 	return count;
 }
 
@@ -254,9 +254,9 @@ static int has_saved_copy(const struct verifier *x, const struct restore_test_sp
 static void deploy_test(struct verifier *x, const struct service *s,
 			const struct restore_test_spec *t)
 {
-	struct backup_pass *k = x->k;
+	struct backup_pass *backups = x->k;
 
-	if (state_find_name(k->state, OBJECT_SERVICE, RESTORE_TEST_SERVICE)) {
+	if (state_find_name(backups->state, OBJECT_SERVICE, RESTORE_TEST_SERVICE)) {
 		end_service(x, OFFSITE_FAILED,
 			    "a service has the name " RESTORE_TEST_SERVICE ": remove it");
 		return;
@@ -269,17 +269,17 @@ static void deploy_test(struct verifier *x, const struct service *s,
 						  .target = restore_test_spec_target(t, s, p) };
 
 		if (part.target)
-			repository_request(k->arena, x->requests, &part,
+			repository_request(backups->arena, x->requests, &part,
 					   runs_snapshot(x->source, x->run, p));
 	}
 	if (!x->requests->requests.count && !has_saved_copy(x, t)) {
 		end_without_data(x, t->gap ? t->gap : "its data");
 		return;
 	}
-	txn_put(k->turn->txn, OBJECT_SERVICE, &t->service);
-	x->v->digest = restore_test_spec_digest(k->arena, s, t);
+	txn_put(backups->pass->txn, OBJECT_SERVICE, &t->service);
+	x->v->digest = restore_test_spec_digest(backups->arena, s, t);
 	x->v->stage = RESTORE_TEST_RUNS;
-	x->v->step_at = k->turn->wall_ns;
+	x->v->step_at = backups->pass->wall_ns;
 }
 
 static void prepare_test(struct verifier *x, const struct service *s,
@@ -345,7 +345,7 @@ static int has_passed_test(const struct verifier *x, const struct service *s,
 		return is_meant_to_end(x, s) && (!has_proof || is_awaited_to_end(x, s));
 	/* A server must stay ready for a while. */
 	return condition_of_task(t) == SLOT_READY &&
-	       x->k->turn->wall_ns >= t->running_at + (has_proof ? SETTLE_NS : UNCHECKED_SETTLE_NS);
+	       x->k->pass->wall_ns >= t->running_at + (has_proof ? SETTLE_NS : UNCHECKED_SETTLE_NS);
 }
 
 /* Returns 1 for a long-running service that writes data. */
@@ -389,17 +389,17 @@ static void end_passed_test(struct verifier *x, const struct service *s,
 						s->spec.name, b->source));
 	}
 	if (can_verify_stack(x, s))
-		x->v->test_result.succeeded_at = x->k->turn->wall_ns;
+		x->v->test_result.succeeded_at = x->k->pass->wall_ns;
 	end_service(x, OFFSITE_PASSED, NULL);
 }
 
 static void follow_test(struct verifier *x, const struct service *s,
 			const struct restore_test_spec *test)
 {
-	struct backup_pass *k = x->k;
+	struct backup_pass *backups = x->k;
 	const struct task *t = find_test_slot(x).current;
 	const enum condition_kind is = t ? condition_of_task(t) : SLOT_VACANT;
-	const char *reason = t ? condition_reason_of_task(k->arena, t) : NULL;
+	const char *reason = t ? condition_reason_of_task(backups->arena, t) : NULL;
 	const int is_restored = !x->requests->requests.count;
 	const int has_passed = is_restored && t && has_passed_test(x, s, test, t);
 	const int64_t since =
@@ -410,7 +410,7 @@ static void follow_test(struct verifier *x, const struct service *s,
 		end_failed_start(x, test, x->requests->restore_err);
 	else if (x->requests->restore_err)
 		end_service(x, OFFSITE_FAILED, x->requests->restore_err);
-	else if (!state_service(k->state, x->v->service_id))
+	else if (!state_service(backups->state, x->v->service_id))
 		end_service(x, OFFSITE_FAILED, "the service " RESTORE_TEST_SERVICE " was removed");
 	else if (has_passed && test->gap)
 		end_without_data(x, test->gap);
@@ -418,7 +418,7 @@ static void follow_test(struct verifier *x, const struct service *s,
 		end_passed_test(x, s, test);
 	else if (is >= SLOT_STOPPED && !x->requests->job)
 		end_failed_start(x, test, reason ? reason : "it has ended");
-	else if (is_restored && k->turn->wall_ns > since + PATIENCE_NS)
+	else if (is_restored && backups->pass->wall_ns > since + PATIENCE_NS)
 		end_failed_start(x, test, reason ? reason : "it is not healthy after ten minutes");
 }
 
@@ -439,7 +439,7 @@ void restore_test_begin(struct verifier *x)
 {
 	char *id = arena_new(x->k->arena, ID_LEN + 1);
 
-	id_new(x->k->turn->rng, id);
+	id_new(x->k->pass->rng, id);
 	x->v->service_id = id;
 	x->v->step = VERIFY_SERVICE;
 	const struct service *s = require_original(x);

@@ -181,9 +181,10 @@ static int may_get_dump(const struct test_builder *b, const char *source)
 	return b->test.takes_dump && (!emptied->count || strings_have(emptied, source));
 }
 
-int restore_test_spec_is_too_large(const struct backup_pass *k, const struct offsite_run_part *part)
+int restore_test_spec_is_too_large(const struct backup_pass *backups,
+				   const struct offsite_run_part *part)
 {
-	const struct covered *c = coverage_find(&k->covered, part->kind, part->name);
+	const struct covered *c = coverage_find(&backups->covered, part->kind, part->name);
 
 	return c && c->is_outside && c->part.is_live;
 }
@@ -383,11 +384,11 @@ static struct container_spec *copy_container(struct arena *a, const struct conta
 }
 
 /* The original's node has its secrets and its repository's password already. */
-const char *restore_test_spec_node(const struct backup_pass *k, const struct service *s)
+const char *restore_test_spec_node(const struct backup_pass *backups, const struct service *s)
 {
-	const struct task *t = coverage_task(k->state, s, 0);
+	const struct task *t = coverage_task(backups->state, s, 0);
 
-	return t && node_query_is_open(state_node(k->state, t->node_id)) ? t->node_id : NULL;
+	return t && node_query_is_open(state_node(backups->state, t->node_id)) ? t->node_id : NULL;
 }
 
 static struct placement *copy_placement(const struct test_builder *b)
@@ -437,7 +438,7 @@ static void choose_test_way(struct test_builder *b)
 		b->test.emptied = dumps_emptied(b->arena, state, s);
 }
 
-struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
+struct restore_test_spec restore_test_spec_build(const struct backup_pass *backups,
 						 const struct service *s,
 						 const struct offsite_run *run,
 						 const struct offsite_verification *v)
@@ -447,10 +448,11 @@ struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
 	static struct restart_policy never = { .condition = RESTART_NONE };
 	static struct network_target no_network = { .target = "none" };
 	const struct task_spec *from = &s->spec.task_template;
-	struct resources *resources = arena_new(k->arena, sizeof(*resources));
+	struct resources *resources = arena_new(backups->arena, sizeof(*resources));
 	struct test_builder b = {
-		k,	    k->arena, s,
-		.run = run, .v = v,   .container = copy_container(k->arena, from->container_spec)
+		backups, backups->arena,
+		s,	 .run = run,
+		.v = v,	 .container = copy_container(backups->arena, from->container_spec)
 	};
 
 	b.first = mounted_slot_task(s, 1);
@@ -460,7 +462,7 @@ struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
 	resources->limits = from->resources ? from->resources->limits : NULL;
 	b.test.service.spec = (struct service_spec){
 		.name = RESTORE_TEST_SERVICE,
-		.labels = build_labels(k->arena, s),
+		.labels = build_labels(backups->arena, s),
 		.task_template = { b.container, resources, &never, copy_placement(&b),
 				   .networks = { &no_network, 1 }, .runtime = from->runtime },
 		.mode.replicated = &single
@@ -472,7 +474,7 @@ struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
 	note_gaps(&b);
 	copy_mounts(&b);
 	note_lacking_services(&b);
-	note_lack(&b, restore_test_rights_copy(k->arena, from, b.container));
+	note_lack(&b, restore_test_rights_copy(backups->arena, from, b.container));
 	return b.test;
 }
 

@@ -34,18 +34,18 @@ struct restore_test_spec {
 };
 
 /* v: has the new service's id, and the copies so far. */
-struct restore_test_spec restore_test_spec_build(const struct backup_pass *k,
+struct restore_test_spec restore_test_spec_build(const struct backup_pass *backups,
 						 const struct service *s,
 						 const struct offsite_run *run,
 						 const struct offsite_verification *v);
 /* Returns the id of the node on which the test should run, or NULL for any. */
-const char *restore_test_spec_node(const struct backup_pass *k, const struct service *s);
+const char *restore_test_spec_node(const struct backup_pass *backups, const struct service *s);
 /* Returns the name under which a restore brings the part to the test, or NULL. */
 const char *restore_test_spec_target(const struct restore_test_spec *t, const struct service *s,
 				     const struct offsite_run_part *part);
 /* Returns 1 for a folder outside the project that is read live. It may be larger than the node's
  * disk, so a verification does not fetch it. */
-int restore_test_spec_is_too_large(const struct backup_pass *k,
+int restore_test_spec_is_too_large(const struct backup_pass *backups,
 				   const struct offsite_run_part *part);
 /* Returns the verification's copy of a bind's source, or NULL. */
 struct offsite_copy *restore_test_spec_find_copy(const struct offsite_verification *v,

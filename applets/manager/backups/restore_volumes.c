@@ -12,50 +12,53 @@ enum { ORIGIN_LEVEL = 8 }; /* the first level at which a volume stores `restored
 
 #define REVERT_PAUSE_NS (10 * SECOND_NS) /* after an attempt that has failed */
 
-static struct set_event import_of_request(const struct restore_request *w)
+static struct set_event import_of_request(const struct restore_request *request)
 {
-	return (struct set_event){ SET_IMPORT, .volume = w->part.target, w->node_id,
-				   .folder = w->folder };
+	return (struct set_event){ SET_IMPORT, .volume = request->part.target, request->node_id,
+				   .folder = request->folder };
 }
 
 /* Returns the project if the request puts one of its volumes under another name, or nullptr. */
-static const char *find_origin_of_copy(const struct backup_pass *k, const struct repository *r,
-				       const struct restore_request *w)
+static const char *find_origin_of_copy(const struct backup_pass *backups,
+				       const struct repository *r,
+				       const struct restore_request *request)
 {
-	if (state_level(k->state) < ORIGIN_LEVEL || persistent_path(w->part.target) ||
-	    slice_is(slice_of(w->part.name), w->part.target))
+	if (state_level(backups->state) < ORIGIN_LEVEL || persistent_path(request->part.target) ||
+	    slice_is(slice_of(request->part.name), request->part.target))
 		return nullptr;
 	return repository_stack(r->name);
 }
 
-static int is_volume_at(const struct restore_request *w, int stage)
+static int is_volume_at(const struct restore_request *request, int stage)
 {
-	return w->part.kind == RESTIC_VOLUME && !w->part.is_only_checked && w->stage == stage;
+	return request->part.kind == RESTIC_VOLUME && !request->part.is_only_checked &&
+	       request->stage == stage;
 }
 
-/* Returns 1 if the import that began after w->generation has given the volume new content. */
-static int has_new_content(const struct backup_pass *k, const struct restore_request *w)
+/* Returns 1 if the import that began after request->generation has given the volume new content. */
+static int has_new_content(const struct backup_pass *backups, const struct restore_request *request)
 {
-	const struct volume *v = state_volume(k->state, w->part.target);
+	const struct volume *v = state_volume(backups->state, request->part.target);
 	const struct volume_holder *home = volume_home(v);
 
-	if (!v || !home || strcmp(home->node_id, w->node_id) != 0)
+	if (!v || !home || strcmp(home->node_id, request->node_id) != 0)
 		return 0;
-	return v->lineage ? v->lineage > w->generation :
-			    !v->err && home->generation > w->generation;
+	return v->lineage ? v->lineage > request->generation :
+			    !v->err && home->generation > request->generation;
 }
 
 /* ---- new content ---- */
 
 /* Returns true if the volume's data is at or below the path of the request's target. */
-static bool is_carried_by(const struct backup_pass *k, const struct restore_request *w,
+static bool is_carried_by(const struct backup_pass *backups, const struct restore_request *request,
 			  const char *around, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 
-	if (!home || strcmp(home->node_id, w->node_id) != 0 || strcmp(v->name, w->part.target) == 0)
+	if (!home || strcmp(home->node_id, request->node_id) != 0 ||
+	    strcmp(v->name, request->part.target) == 0)
 		return false;
-	const char *path = bind_volume_path(k->arena, k->state, NULL, v->name);
+	const char *path = bind_volume_path(backups->arena, backups->state, NULL, v->name);
 
 	return path && host_path_is_within(path, around);
 }
@@ -63,20 +66,21 @@ static bool is_carried_by(const struct backup_pass *k, const struct restore_requ
 /* The import has also replaced other projects' folders within its target. Records that, because
  * their tasks would otherwise mistake the change for a missing disk. Returns false if this must be
  * repeated in a later transaction. */
-static bool accept_inner_folders(struct backup_pass *k, const struct repository *r,
-				 const struct restore_request *w)
+static bool accept_inner_folders(struct backup_pass *backups, const struct repository *r,
+				 const struct restore_request *request)
 {
-	const char *around = bind_volume_path(k->arena, k->state, r, w->part.target);
-	struct set_store sets = { .turn = k->turn };
+	const char *around =
+		bind_volume_path(backups->arena, backups->state, r, request->part.target);
+	struct set_store sets = { .pass = backups->pass };
 	bool is_done = true;
 
-	for (struct map_entry *e = state_first(k->state, OBJECT_VOLUME); e && around && is_done;
-	     e = map_next(e)) {
+	for (struct map_entry *e = state_first(backups->state, OBJECT_VOLUME);
+	     e && around && is_done; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
-		const struct set_event event = { SET_CARRIED, .volume = v->name, w->node_id };
+		const struct set_event event = { SET_CARRIED, .volume = v->name, request->node_id };
 
-		if (is_carried_by(k, w, around, v))
-			is_done = txn_has_room(k->turn->txn,
+		if (is_carried_by(backups, request, around, v))
+			is_done = txn_has_room(backups->pass->txn,
 					       (uint32_t)sets.sets.count + SET_MEMBERS_MAX + 1) &&
 				  set_store_submit(&sets, event).next;
 	}
@@ -85,25 +89,27 @@ static bool accept_inner_folders(struct backup_pass *k, const struct repository 
 }
 
 /* A failed import has changed nothing, so its request is wanted again. */
-static struct import_outcome follow_imports(struct backup_pass *k, struct repository *r)
+static struct import_outcome follow_imports(struct backup_pass *backups, struct repository *r)
 {
 	struct import_outcome failed = { 0 };
 
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
-		const struct volume *v = is_volume_at(w, OFFSITE_IMPORTING) ?
-						 state_volume(k->state, w->part.target) :
-						 NULL;
+		struct restore_request *request = LIST_AT(&r->requests, struct restore_request, i);
+		const struct volume *v =
+			is_volume_at(request, OFFSITE_IMPORTING) ?
+				state_volume(backups->state, request->part.target) :
+				NULL;
 
-		if (!is_volume_at(w, OFFSITE_IMPORTING) || (v && v->import))
+		if (!is_volume_at(request, OFFSITE_IMPORTING) || (v && v->import))
 			continue;
-		if (has_new_content(k, w) && !accept_inner_folders(k, r, w))
+		if (has_new_content(backups, request) && !accept_inner_folders(backups, r, request))
 			continue;
-		r->restore_at = k->turn->wall_ns;
-		w->stage = has_new_content(k, w) ? OFFSITE_RESTORED : OFFSITE_WANTED;
-		if (w->stage == OFFSITE_WANTED && !failed.request)
+		r->restore_at = backups->pass->wall_ns;
+		request->stage =
+			has_new_content(backups, request) ? OFFSITE_RESTORED : OFFSITE_WANTED;
+		if (request->stage == OFFSITE_WANTED && !failed.request)
 			failed = (struct import_outcome){
-				w, v && v->err ? v->err : "its import was cancelled", 0
+				request, v && v->err ? v->err : "its import was cancelled", 0
 			};
 	}
 	return failed;
@@ -111,60 +117,68 @@ static struct import_outcome follow_imports(struct backup_pass *k, struct reposi
 
 /* The import of an outer folder would replace the inner one, so the outer import comes first. A
  * volume that binds a folder is treated as being inside that folder. */
-static int awaits_outer_folder(const struct backup_pass *k, const struct repository *r,
-			       const struct restore_request *w, int done)
+static int awaits_outer_folder(const struct backup_pass *backups, const struct repository *r,
+			       const struct restore_request *request, int done)
 {
-	const char *path = bind_volume_path(k->arena, k->state, r, w->part.target);
+	const char *path =
+		bind_volume_path(backups->arena, backups->state, r, request->part.target);
 
 	for (uint32_t i = 0; i < r->requests.count && path; i++) {
 		const struct restore_request *outer =
 			LIST_AT(&r->requests, struct restore_request, i);
 
-		if (outer == w || outer->part.kind != RESTIC_VOLUME || outer->stage == done)
+		if (outer == request || outer->part.kind != RESTIC_VOLUME || outer->stage == done)
 			continue;
-		const char *around = bind_volume_path(k->arena, k->state, r, outer->part.target);
+		const char *around =
+			bind_volume_path(backups->arena, backups->state, r, outer->part.target);
 
 		if (!around || !host_path_is_within(path, around))
 			continue;
-		if (strcmp(path, around) != 0 || strcmp(outer->part.target, w->part.target) < 0)
+		if (strcmp(path, around) != 0 ||
+		    strcmp(outer->part.target, request->part.target) < 0)
 			return 1;
 	}
 	return 0;
 }
 
-static struct import_outcome check_import(struct backup_pass *k, struct restore_request *w)
+static struct import_outcome check_import(struct backup_pass *backups,
+					  struct restore_request *request)
 {
-	const char *refusal = set_store_ask(k->turn, import_of_request(w)).refusal;
+	const char *refusal = set_store_ask(backups->pass, import_of_request(request)).refusal;
 
-	if (backup_jobs_obstacle(k, w->node_id))
-		return (struct import_outcome){ w, backup_jobs_obstacle(k, w->node_id), 0 };
-	return (struct import_outcome){ refusal ? w : NULL, refusal, 1 };
+	if (backup_jobs_obstacle(backups, request->node_id))
+		return (struct import_outcome){ request,
+						backup_jobs_obstacle(backups, request->node_id),
+						0 };
+	return (struct import_outcome){ refusal ? request : NULL, refusal, 1 };
 }
 
-static void note_former_content(const struct backup_pass *k, const struct repository *r,
-				struct restore_request *w)
+static void note_former_content(const struct backup_pass *backups, const struct repository *r,
+				struct restore_request *request)
 {
-	const struct volume_holder *home = volume_home(state_volume(k->state, w->part.target));
-	const struct covered *c = coverage_find(&k->covered, RESTIC_VOLUME, w->part.target);
+	const struct volume_holder *home =
+		volume_home(state_volume(backups->state, request->part.target));
+	const struct covered *c =
+		coverage_find(&backups->covered, RESTIC_VOLUME, request->part.target);
 
 	/* A recovery has no former content. A fallback keeps the former content from its first
 	 * import. */
-	if (repository_is_recovering(k->plan, r) || w->is_fallback)
+	if (repository_is_recovering(backups->plan, r) || request->is_fallback)
 		return;
-	if (home && strcmp(home->node_id, w->node_id) != 0)
-		w->lost_home = home->node_id;
+	if (home && strcmp(home->node_id, request->node_id) != 0)
+		request->lost_home = home->node_id;
 	/* a staged restore cannot be retried, so all must be undone */
 	else if (r->restore.is_staged)
-		w->had_data = 1;
+		request->had_data = 1;
 	else
-		w->had_data = home ? !volume_is_missing(home) : c && c->is_loose;
+		request->had_data = home ? !volume_is_missing(home) : c && c->is_loose;
 }
 
 /* All imports begin in one transaction, so that no task starts on only some of the new volumes. */
-static struct import_outcome begin_imports(struct backup_pass *k, struct repository *r)
+static struct import_outcome begin_imports(struct backup_pass *backups, struct repository *r)
 {
 	struct restore_request *all = r->requests.items;
-	struct set_store sets = { .turn = k->turn };
+	struct set_store sets = { .pass = backups->pass };
 	struct import_outcome result = { 0 };
 	int is_ready = 1;
 
@@ -173,24 +187,24 @@ static struct import_outcome begin_imports(struct backup_pass *k, struct reposit
 			continue;
 		const struct set_event event = import_of_request(&all[i]);
 
-		result = check_import(k, &all[i]);
+		result = check_import(backups, &all[i]);
 		is_ready = !result.request && set_store_find(&sets, &event);
 	}
 	for (uint32_t i = 0;
 	     i < r->requests.count && is_ready &&
-	     txn_has_room(k->turn->txn, (uint32_t)sets.sets.count + SET_MEMBERS_MAX + 1);
+	     txn_has_room(backups->pass->txn, (uint32_t)sets.sets.count + SET_MEMBERS_MAX + 1);
 	     i++) {
-		struct restore_request *w = &all[i];
+		struct restore_request *request = &all[i];
 
-		if (!is_volume_at(w, OFFSITE_STAGED) ||
-		    awaits_outer_folder(k, r, w, OFFSITE_RESTORED))
+		if (!is_volume_at(request, OFFSITE_STAGED) ||
+		    awaits_outer_folder(backups, r, request, OFFSITE_RESTORED))
 			continue;
-		struct set_event event = import_of_request(w);
+		struct set_event event = import_of_request(request);
 
-		event.restored_from = find_origin_of_copy(k, r, w);
-		note_former_content(k, r, w);
-		w->generation = set_store_submit(&sets, event).member->generation;
-		w->stage = OFFSITE_IMPORTING;
+		event.restored_from = find_origin_of_copy(backups, r, request);
+		note_former_content(backups, r, request);
+		request->generation = set_store_submit(&sets, event).member->generation;
+		request->stage = OFFSITE_IMPORTING;
 	}
 	(void)set_store_write(&sets); /* follow_imports reads the outcome */
 	return result;
@@ -205,30 +219,31 @@ static int has_volume_at(const struct repository *r, int stage)
 	return 0;
 }
 
-struct import_outcome restore_volumes_import(struct backup_pass *k, struct repository *r)
+struct import_outcome restore_volumes_import(struct backup_pass *backups, struct repository *r)
 {
 	assert(r->restore.phase == RESTORE_SWITCHING);
-	const struct import_outcome failed = follow_imports(k, r);
+	const struct import_outcome failed = follow_imports(backups, r);
 
 	if (failed.request || has_volume_at(r, OFFSITE_IMPORTING))
 		return failed;
-	return begin_imports(k, r);
+	return begin_imports(backups, r);
 }
 
 /* ---- the way back ---- */
 
 /* Restored files may stay if there was no former content. A half-loaded database must be undone. */
-static int must_revert(const struct restore_request *w)
+static int must_revert(const struct restore_request *request)
 {
-	return is_volume_at(w, OFFSITE_RESTORED) && (w->is_emptied || w->had_data || w->lost_home);
+	return is_volume_at(request, OFFSITE_RESTORED) &&
+	       (request->is_emptied || request->had_data || request->lost_home);
 }
 
 /* Returns 1 if the volume's set has accepted the event. */
-static int submit_if_free(struct backup_pass *k, struct set_event event)
+static int submit_if_free(struct backup_pass *backups, struct set_event event)
 {
-	if (!txn_has_room(k->turn->txn, SET_MEMBERS_MAX + 1))
+	if (!txn_has_room(backups->pass->txn, SET_MEMBERS_MAX + 1))
 		return 0;
-	const struct set_result result = set_store_command(k->turn, event);
+	const struct set_result result = set_store_command(backups->pass, event);
 
 	return result.next && !result.refusal;
 }
@@ -242,128 +257,133 @@ enum revert_way {
 	REVERT_BY_IMPORT, /* import the folder that the restore's import has set aside */
 };
 
-static bool has_tried_revert(const struct restore_request *w)
+static bool has_tried_revert(const struct restore_request *request)
 {
-	return slice_has_prefix(slice_of(w->folder), ARCHIVE_FORMER);
+	return slice_has_prefix(slice_of(request->folder), ARCHIVE_FORMER);
 }
 
 /* v may be NULL. former: id of the node with the former content. */
-static enum revert_way classify_revert(const struct backup_pass *k, const struct repository *r,
-				       const struct restore_request *w, const struct volume *v,
-				       const char *former)
+static enum revert_way classify_revert(const struct backup_pass *backups,
+				       const struct repository *r,
+				       const struct restore_request *request,
+				       const struct volume *v, const char *former)
 {
 	const struct volume_holder *home = volume_home(v);
 
 	if (!v || !home || !volume_holder(v, former))
 		return REVERT_IMPOSSIBLE;
 	/* A removed node cannot import. A lost home needs no import. */
-	if (!w->lost_home && !state_node(k->state, former))
+	if (!request->lost_home && !state_node(backups->state, former))
 		return REVERT_IMPOSSIBLE;
 	/* The restore has chosen another node, or a failover has since. */
 	if (strcmp(home->node_id, former) != 0)
 		return REVERT_BY_HOME;
 	/* The restore has never touched a lost home's data. */
-	if (w->lost_home)
+	if (request->lost_home)
 		return REVERT_IS_DONE;
-	if (!node_query_is_up(k->state, former))
+	if (!node_query_is_up(backups->state, former))
 		return REVERT_WAITS;
-	if (has_tried_revert(w) && k->turn->wall_ns < r->restore_at + REVERT_PAUSE_NS)
+	if (has_tried_revert(request) && backups->pass->wall_ns < r->restore_at + REVERT_PAUSE_NS)
 		return REVERT_WAITS;
 	return REVERT_BY_IMPORT;
 }
 
-static void import_former_content(struct backup_pass *k, struct restore_request *w,
+static void import_former_content(struct backup_pass *backups, struct restore_request *request,
 				  const struct volume *v)
 {
-	struct restore_request next = *w;
+	struct restore_request next = *request;
 
 	/* After a fallback, the former content is that from before the first of two imports. */
-	if (!has_tried_revert(w))
-		next.folder = arena_printf(k->arena, ARCHIVE_FORMER "%ju",
-					   w->is_fallback ? w->first_generation : w->generation);
+	if (!has_tried_revert(request))
+		next.folder = arena_printf(backups->arena, ARCHIVE_FORMER "%ju",
+					   request->is_fallback ? request->first_generation :
+								  request->generation);
 	next.generation = v->generation;
 	next.stage = OFFSITE_REVERTING;
-	if (submit_if_free(k, import_of_request(&next)))
-		*w = next;
+	if (submit_if_free(backups, import_of_request(&next)))
+		*request = next;
 }
 
-static void begin_revert(struct backup_pass *k, struct repository *r, struct restore_request *w)
+static void begin_revert(struct backup_pass *backups, struct repository *r,
+			 struct restore_request *request)
 {
-	const struct volume *v = state_volume(k->state, w->part.target);
-	const char *former = w->lost_home ? w->lost_home : w->node_id;
+	const struct volume *v = state_volume(backups->state, request->part.target);
+	const char *former = request->lost_home ? request->lost_home : request->node_id;
 
-	assert(must_revert(w));
-	switch (classify_revert(k, r, w, v, former)) {
+	assert(must_revert(request));
+	switch (classify_revert(backups, r, request, v, former)) {
 	case REVERT_IMPOSSIBLE:
-		w->stage = OFFSITE_REVERTED;
-		w->had_data = 0; /* so the services stay held */
-		w->lost_home = nullptr;
+		request->stage = OFFSITE_REVERTED;
+		request->had_data = 0; /* so the services stay held */
+		request->lost_home = nullptr;
 		break;
 	case REVERT_BY_HOME:
 		/* Unless the former node is a lost home, the former content must still be imported
 		 * there. */
-		if (submit_if_free(k,
+		if (submit_if_free(backups,
 				   (struct set_event){ SET_RETURN, .volume = v->name, former }) &&
-		    w->lost_home)
-			w->stage = OFFSITE_REVERTED;
+		    request->lost_home)
+			request->stage = OFFSITE_REVERTED;
 		break;
 	case REVERT_IS_DONE:
-		w->stage = OFFSITE_REVERTED;
+		request->stage = OFFSITE_REVERTED;
 		break;
 	case REVERT_WAITS:
 		break;
 	case REVERT_BY_IMPORT:
-		import_former_content(k, w, v);
+		import_former_content(backups, request, v);
 		break;
 	}
 }
 
 /* An outer folder's former content includes the former content of the inner one. */
-static int is_reverted_with_outer(const struct backup_pass *k, const struct repository *r,
-				  const struct restore_request *w)
+static int is_reverted_with_outer(const struct backup_pass *backups, const struct repository *r,
+				  const struct restore_request *request)
 {
-	return awaits_outer_folder(k, r, w, -1);
+	return awaits_outer_folder(backups, r, request, -1);
 }
 
 /* Takes the next step of undoing the request. */
-static void step_revert(struct backup_pass *k, struct repository *r, struct restore_request *w)
+static void step_revert(struct backup_pass *backups, struct repository *r,
+			struct restore_request *request)
 {
-	const struct volume *v =
-		w->part.kind == RESTIC_VOLUME ? state_volume(k->state, w->part.target) : nullptr;
+	const struct volume *v = request->part.kind == RESTIC_VOLUME ?
+					 state_volume(backups->state, request->part.target) :
+					 nullptr;
 	const bool is_importing = v && v->import;
 
 	/* A fallback that has not got far still has the content of its first import. */
-	if (v && w->is_fallback && w->stage <= OFFSITE_STAGED)
-		w->stage = OFFSITE_RESTORED;
+	if (v && request->is_fallback && request->stage <= OFFSITE_STAGED)
+		request->stage = OFFSITE_RESTORED;
 	/* The import of the former content has ended. If it has failed, it is repeated. */
-	if (is_volume_at(w, OFFSITE_REVERTING) && !is_importing) {
-		if (!has_new_content(k, w))
-			w->stage = OFFSITE_RESTORED;
-		else if (accept_inner_folders(k, r, w))
-			w->stage = OFFSITE_REVERTED;
-		r->restore_at = k->turn->wall_ns;
+	if (is_volume_at(request, OFFSITE_REVERTING) && !is_importing) {
+		if (!has_new_content(backups, request))
+			request->stage = OFFSITE_RESTORED;
+		else if (accept_inner_folders(backups, r, request))
+			request->stage = OFFSITE_REVERTED;
+		r->restore_at = backups->pass->wall_ns;
 		return;
 	}
-	if (!must_revert(w))
+	if (!must_revert(request))
 		return;
-	if (is_reverted_with_outer(k, r, w))
-		w->stage = OFFSITE_REVERTED;
+	if (is_reverted_with_outer(backups, r, request))
+		request->stage = OFFSITE_REVERTED;
 	else
-		begin_revert(k, r, w);
+		begin_revert(backups, r, request);
 }
 
-int restore_volumes_revert(struct backup_pass *k, struct repository *r)
+int restore_volumes_revert(struct backup_pass *backups, struct repository *r)
 {
 	int is_done = 1;
 
 	assert(r->restore.phase == RESTORE_REVERTING);
-	(void)follow_imports(k, r); /* the restore has its error already */
+	(void)follow_imports(backups, r); /* the restore has its error already */
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
+		struct restore_request *request = LIST_AT(&r->requests, struct restore_request, i);
 
-		step_revert(k, r, w);
-		is_done &= !must_revert(w) && !is_volume_at(w, OFFSITE_IMPORTING) &&
-			   !is_volume_at(w, OFFSITE_REVERTING);
+		step_revert(backups, r, request);
+		is_done &= !must_revert(request) && !is_volume_at(request, OFFSITE_IMPORTING) &&
+			   !is_volume_at(request, OFFSITE_REVERTING);
 	}
 	return is_done;
 }
@@ -371,9 +391,11 @@ int restore_volumes_revert(struct backup_pass *k, struct repository *r)
 int restore_volumes_is_blocked(const struct state *s, const struct repository *r)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
-		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
+		const struct restore_request *request =
+			LIST_AT(&r->requests, struct restore_request, i);
 
-		if (must_revert(w) && !w->lost_home && !node_query_is_up(s, w->node_id))
+		if (must_revert(request) && !request->lost_home &&
+		    !node_query_is_up(s, request->node_id))
 			return 1;
 	}
 	return 0;

@@ -276,7 +276,7 @@ static void keep_states(const struct repository *r, struct list pinned, bool *st
 
 /* Returns the first snapshot after n of a dump that replaces that volume, or NULL. */
 static const struct offsite_snapshot *find_replacing_dump(const struct repository *r,
-							  const struct offsite_snapshot *n,
+							  const struct offsite_snapshot *snapshot,
 							  const char *volume)
 {
 	const struct offsite_snapshot *end =
@@ -284,8 +284,8 @@ static const struct offsite_snapshot *find_replacing_dump(const struct repositor
 	const struct offsite_part *own = repository_part(r, RESTIC_VOLUME, volume);
 	const int64_t failed_at = own && (own->excused || own->err) ? own->run_at : 0;
 
-	for (const struct offsite_snapshot *later = n; later < end; later++) {
-		if (later->kind != RESTIC_DUMP || later->run_at <= n->run_at)
+	for (const struct offsite_snapshot *later = snapshot; later < end; later++) {
+		if (later->kind != RESTIC_DUMP || later->run_at <= snapshot->run_at)
 			continue;
 		const struct offsite_part *dump =
 			repository_part(r, RESTIC_DUMP, later->names.items[0]);
@@ -302,7 +302,7 @@ static const struct offsite_snapshot *find_replacing_dump(const struct repositor
 
 /* Returns the first snapshot after n of a volume that has replaced the given one, or NULL. */
 static const struct offsite_snapshot *find_replacing_volume(const struct repository *r,
-							    const struct offsite_snapshot *n,
+							    const struct offsite_snapshot *snapshot,
 							    const char *volume)
 {
 	const struct offsite_run_part *own = NULL;
@@ -316,20 +316,21 @@ static const struct offsite_snapshot *find_replacing_volume(const struct reposit
 			    runs_snapshot(r, run, &parts[k]))
 				return runs_snapshot(r, run, &parts[k]);
 		}
-		if (run->run_at == n->run_at)
+		if (run->run_at == snapshot->run_at)
 			own = runs_find_part(run, RESTIC_VOLUME, volume);
 	}
 	return NULL;
 }
 
 /* next: the part's next snapshot, or that of the part which has taken its place; or NULL. */
-static bool is_snapshot_needed(const struct offsite_snapshot *n,
+static bool is_snapshot_needed(const struct offsite_snapshot *snapshot,
 			       const struct offsite_snapshot *next, const struct repository *r,
 			       const struct repository *state)
 {
-	const struct offsite_part *image = n->kind == RESTIC_OWN_IMAGE ?
-						   repository_part(r, n->kind, n->names.items[0]) :
-						   nullptr;
+	const struct offsite_part *image =
+		snapshot->kind == RESTIC_OWN_IMAGE ?
+			repository_part(r, snapshot->kind, snapshot->names.items[0]) :
+			nullptr;
 
 	/* A part's last snapshot stays. Images are the exception: no state needs an image after the
 	 * last run that has listed it. */
@@ -340,7 +341,7 @@ static bool is_snapshot_needed(const struct offsite_snapshot *n,
 	const struct offsite_snapshot *user = repository_newest(
 		state, RESTIC_STATE, OFFSITE_SWARM, next ? next->run_at - 1 : image->run_at);
 
-	return user && user->run_at >= n->run_at;
+	return user && user->run_at >= snapshot->run_at;
 }
 
 /* A snapshot stays if any of its parts is needed. */

@@ -6,9 +6,10 @@
 static int has_data_of_run(const struct list *snapshots, int64_t run_at)
 {
 	for (uint32_t i = 0; i < snapshots->count; i++) {
-		const struct offsite_snapshot *n = LIST_AT(snapshots, struct offsite_snapshot, i);
+		const struct offsite_snapshot *snapshot =
+			LIST_AT(snapshots, struct offsite_snapshot, i);
 
-		if (n->run_at == run_at && n->kind != RESTIC_OWN_IMAGE)
+		if (snapshot->run_at == run_at && snapshot->kind != RESTIC_OWN_IMAGE)
 			return 1;
 	}
 	return 0;
@@ -30,10 +31,10 @@ const struct offsite_snapshot *runs_snapshot(const struct repository *r,
 					     const struct offsite_run *run,
 					     const struct offsite_run_part *part)
 {
-	const struct offsite_snapshot *n =
+	const struct offsite_snapshot *snapshot =
 		repository_newest(r, part->kind, part->name, run->run_at);
 
-	return n && (n->run_at == run->run_at || !run->serial) ? n : NULL;
+	return snapshot && (snapshot->run_at == run->run_at || !run->serial) ? snapshot : NULL;
 }
 
 const struct offsite_run_part *runs_find_missing(const struct repository *r,
@@ -125,24 +126,24 @@ const struct offsite_run *runs_choose_for_dump(const struct repository *r, const
 int64_t runs_limit_time(const struct repository *r, int64_t at_ns, int may_be_listed)
 {
 	for (uint32_t i = 0; r && i < r->snapshots.count; i++) {
-		const struct offsite_snapshot *n =
+		const struct offsite_snapshot *snapshot =
 			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 
-		if (may_be_listed && n->run_at / SECOND_NS == at_ns / SECOND_NS)
+		if (may_be_listed && snapshot->run_at / SECOND_NS == at_ns / SECOND_NS)
 			continue;
 		/* That run may have data from after the asked time, such as the damage to undo. */
-		if (n->run_at <= at_ns && n->captured_at > at_ns)
-			return n->run_at - 1;
+		if (snapshot->run_at <= at_ns && snapshot->captured_at > at_ns)
+			return snapshot->run_at - 1;
 	}
 	return at_ns;
 }
 
 const struct offsite_snapshot *runs_find_state(const struct state *s, const struct offsite_run *run)
 {
-	const struct offsite_snapshot *n = repository_newest(
+	const struct offsite_snapshot *snapshot = repository_newest(
 		repository_find(s, OFFSITE_STATE), RESTIC_STATE, OFFSITE_SWARM, run->run_at);
 
-	return n && n->run_at == run->run_at ? n : NULL;
+	return snapshot && snapshot->run_at == run->run_at ? snapshot : NULL;
 }
 
 int64_t runs_time_of_serial(const struct state *s, uint64_t serial)

@@ -217,11 +217,13 @@ static const char *list_changed_variables(const struct settings_comparison *x,
 static bool is_of_dumped_database(const struct settings_comparison *x, const char *secret)
 {
 	for (uint32_t i = 0; i < x->requests.count; i++) {
-		const struct restore_request *w = LIST_AT(&x->requests, struct restore_request, i);
+		const struct restore_request *request =
+			LIST_AT(&x->requests, struct restore_request, i);
 
-		if (w->part.kind != RESTIC_DUMP || w->is_spare || w->had_data)
+		if (request->part.kind != RESTIC_DUMP || request->is_spare || request->had_data)
 			continue;
-		const char *database = w->part.target ? w->part.target : w->part.name;
+		const char *database =
+			request->part.target ? request->part.target : request->part.name;
 		const struct service *s = state_find_name(x->state, OBJECT_SERVICE, database);
 		const struct labels used = list_used_secrets(
 			x->arena, x->state, &(struct list){ (void *)&s, s != nullptr });

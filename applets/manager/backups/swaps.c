@@ -87,10 +87,12 @@ static int is_volume_of_run(const struct offsite_run *run, const char *name)
 static const char *find_saved_name(const struct swaps_restore *x, const char *name)
 {
 	for (uint32_t i = 0; i < x->requests.count; i++) {
-		const struct restore_request *w = LIST_AT(&x->requests, struct restore_request, i);
+		const struct restore_request *request =
+			LIST_AT(&x->requests, struct restore_request, i);
 
-		if (w->part.kind == RESTIC_VOLUME && strcmp(name, offsite_target(w)) == 0)
-			return w->part.name;
+		if (request->part.kind == RESTIC_VOLUME &&
+		    strcmp(name, offsite_target(request)) == 0)
+			return request->part.name;
 	}
 	return NULL;
 }
@@ -181,9 +183,10 @@ static const char *find_left_volume(const struct state *state, const struct swap
 				    const struct volume *v, const char *writer)
 {
 	for (uint32_t i = 0; i < x->requests.count; i++) {
-		const struct restore_request *w = LIST_AT(&x->requests, struct restore_request, i);
-		const struct volume *left = w->part.kind == RESTIC_VOLUME ?
-						    state_volume(state, offsite_target(w)) :
+		const struct restore_request *request =
+			LIST_AT(&x->requests, struct restore_request, i);
+		const struct volume *left = request->part.kind == RESTIC_VOLUME ?
+						    state_volume(state, offsite_target(request)) :
 						    NULL;
 
 		if (left && left->turn < v->turn && labels_get(&left->writers, writer))

@@ -32,13 +32,14 @@ struct strings verification_choose(struct arena *a, const struct state *s, const
 	return names;
 }
 
-int64_t verification_next(const struct backup_pass *k)
+int64_t verification_next(const struct backup_pass *backups)
 {
-	const int64_t ahead = (k->turn->ahead_ns + MINUTE_NS / 2) / MINUTE_NS * MINUTE_NS;
-	const int64_t next = k->plan->is_on ?
-				     repository_next_verification(&k->plan->settings,
-								  k->plan->verify_from - ahead) :
-				     INT64_MAX;
+	const int64_t ahead = (backups->pass->ahead_ns + MINUTE_NS / 2) / MINUTE_NS * MINUTE_NS;
+	const int64_t next =
+		backups->plan->is_on ?
+			repository_next_verification(&backups->plan->settings,
+						     backups->plan->verify_from - ahead) :
+			INT64_MAX;
 
 	return next == INT64_MAX ? next : next + ahead;
 }
@@ -177,14 +178,14 @@ static void request_image_checks(struct verifier *x)
 							  coverage_reasons[c->omission]));
 		if (c->omission || coverage_standing(x->k->state, c).is_needless)
 			continue;
-		const struct offsite_snapshot *n =
+		const struct offsite_snapshot *snapshot =
 			part.kind == RESTIC_OWN_IMAGE ?
 				repository_newest(x->source, part.kind, part.name, INT64_MAX) :
 				NULL;
 
 		part.is_only_checked = 1;
-		if (n)
-			repository_request(a, x->requests, &part, n);
+		if (snapshot)
+			repository_request(a, x->requests, &part, snapshot);
 		else if (!x->run || !runs_find_part(x->run, part.kind, part.name))
 			restore_test_note(x, arena_printf(a, "%s is not in that backup",
 							  coverage_title(a, &part, c)));
@@ -231,7 +232,7 @@ static void begin_reading(struct verifier *x)
 		request_data_checks(x);
 	request_image_checks(x);
 	x->v->is_dry_run = 0;
-	enter_step(x->v, VERIFY_PARTS, x->k->turn->wall_ns);
+	enter_step(x->v, VERIFY_PARTS, x->k->pass->wall_ns);
 }
 
 /* Notes a refusal, and else requests a dry run for each volume that the restore would replace. */
@@ -247,13 +248,14 @@ static void ask_for_restore(struct verifier *x, const char *stack, const char *n
 	if (err < 0 && err != ERR_NOT_FOUND && !x->v->test_result.err)
 		x->v->test_result.err = arena_printf(a, "a restore would be refused: %s", why.text);
 	for (uint32_t i = 0; i < chosen.requests.count; i++) {
-		struct restore_request w = *LIST_AT(&chosen.requests, struct restore_request, i);
+		struct restore_request request =
+			*LIST_AT(&chosen.requests, struct restore_request, i);
 
-		w.part.is_only_checked = w.part.is_dry_run = 1;
-		if (w.part.kind == RESTIC_VOLUME)
-			repository_request(
-				a, x->requests, &w.part,
-				&(struct offsite_snapshot){ w.snapshot, .node_id = w.node_id });
+		request.part.is_only_checked = request.part.is_dry_run = 1;
+		if (request.part.kind == RESTIC_VOLUME)
+			repository_request(a, x->requests, &request.part,
+					   &(struct offsite_snapshot){
+						   request.snapshot, .node_id = request.node_id });
 	}
 }
 
@@ -279,7 +281,7 @@ static void begin_dry_run(struct verifier *x)
 		return;
 	}
 	x->v->is_dry_run = 1;
-	enter_step(x->v, VERIFY_PARTS, x->k->turn->wall_ns);
+	enter_step(x->v, VERIFY_PARTS, x->k->pass->wall_ns);
 }
 
 /* The tests run even after a refused dry run: the operator must know whether the data is intact. */
@@ -345,11 +347,11 @@ static int has_test_task(const struct verifier *x)
 }
 
 /* Returns a scratch volume that a node which is up has yet to delete, or NULL. */
-static const struct volume *remove_scratch_volumes(struct backup_pass *k)
+static const struct volume *remove_scratch_volumes(struct backup_pass *backups)
 {
 	const struct volume *left = NULL;
 
-	for (struct map_entry *e = state_first(k->state, OBJECT_VOLUME); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(backups->state, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 		const struct volume_holder *all = v->holders.items;
 		int is_wanted = 0;
@@ -358,12 +360,12 @@ static const struct volume *remove_scratch_volumes(struct backup_pass *k)
 			continue;
 		for (uint32_t i = 0; i < v->holders.count; i++) {
 			is_wanted |= all[i].standing != HOLDER_DOOMED && !all[i].err;
-			left = node_query_is_up(k->state, all[i].node_id) ? v : left;
+			left = node_query_is_up(backups->state, all[i].node_id) ? v : left;
 		}
 		if (is_wanted && !v->import && !v->arrival &&
-		    txn_has_room(k->turn->txn, SET_MEMBERS_MAX + 2))
+		    txn_has_room(backups->pass->txn, SET_MEMBERS_MAX + 2))
 			(void)set_store_command(
-				k->turn, (struct set_event){ SET_REMOVE, .volume = v->name });
+				backups->pass, (struct set_event){ SET_REMOVE, .volume = v->name });
 	}
 	return left;
 }
@@ -371,22 +373,22 @@ static const struct volume *remove_scratch_volumes(struct backup_pass *k)
 /* Returns 1 when nothing of the test is left, or waiting is useless. */
 static int clean_up(struct verifier *x)
 {
-	struct backup_pass *k = x->k;
+	struct backup_pass *backups = x->k;
 	const struct service *s =
-		x->v->service_id ? state_service(k->state, x->v->service_id) : NULL;
-	const int is_late = k->turn->wall_ns > x->v->step_at + PATIENCE_NS;
+		x->v->service_id ? state_service(backups->state, x->v->service_id) : NULL;
+	const int is_late = backups->pass->wall_ns > x->v->step_at + PATIENCE_NS;
 
 	*x->requests = (struct repository){ x->requests->meta, .name = x->requests->name };
-	if (s && !txn_touches(k->turn->txn, OBJECT_SERVICE, s->meta.id))
-		txn_remove(k->turn->txn, OBJECT_SERVICE, s->meta.id, s->meta.version);
+	if (s && !txn_touches(backups->pass->txn, OBJECT_SERVICE, s->meta.id))
+		txn_remove(backups->pass->txn, OBJECT_SERVICE, s->meta.id, s->meta.version);
 	if (s || (x->v->service_id && has_test_task(x) && !is_late))
 		return 0;
-	const struct volume *left = remove_scratch_volumes(k);
+	const struct volume *left = remove_scratch_volumes(backups);
 
 	if (left && is_late && !x->v->test_result.err)
 		x->v->test_result.err = arena_printf(
-			k->arena, "its scratch volume is left over: run 'swarmbox volume rm %s'",
-			left->name);
+			backups->arena,
+			"its scratch volume is left over: run 'swarmbox volume rm %s'", left->name);
 	return !left || is_late;
 }
 
@@ -401,12 +403,12 @@ static void end_repository(struct verifier *x)
 
 	known = known ? known :
 			repository_append(x->k->arena, &x->plan->test_results, sizeof(*known));
-	v->test_result.ended_at = x->k->turn->wall_ns;
+	v->test_result.ended_at = x->k->pass->wall_ns;
 	v->test_result.succeeded_at = is_verified ? v->test_result.ended_at : known->succeeded_at;
 	*known = v->test_result;
 	*v = (struct offsite_verification){ { v->repositories.items + 1,
 					      v->repositories.count - 1 },
-					    .step_at = x->k->turn->wall_ns };
+					    .step_at = x->k->pass->wall_ns };
 }
 
 /* Also drops the test results of removed stacks, which would pile up. */
@@ -473,39 +475,40 @@ static void take_step(struct verifier *x)
 }
 
 /* Returns 1 if it has stored a change. */
-static int store_if_changed(struct backup_pass *k, const struct repository *r)
+static int store_if_changed(struct backup_pass *backups, const struct repository *r)
 {
-	const struct repository *stored = repository_find(k->state, r->name);
+	const struct repository *stored = repository_find(backups->state, r->name);
 
 	if (stored ? model_equal(&repository_table, stored, r) : !r->requests.count && !r->job)
 		return 0;
-	txn_put(k->turn->txn, OBJECT_REPOSITORY, r);
+	txn_put(backups->pass->txn, OBJECT_REPOSITORY, r);
 	return 1;
 }
 
-int verification_step(struct backup_pass *k)
+int verification_step(struct backup_pass *backups)
 {
-	const int is_due = !k->plan->verification && !k->plan->recovery &&
-			   verification_next(k) <= k->turn->wall_ns;
+	const int is_due = !backups->plan->verification && !backups->plan->recovery &&
+			   verification_next(backups) <= backups->pass->wall_ns;
 
-	if ((!k->plan->verification && !is_due) || !txn_has_room(k->turn->txn, 4))
+	if ((!backups->plan->verification && !is_due) || !txn_has_room(backups->pass->txn, 4))
 		return 0;
-	struct repository *state = repository_edit(k->arena, k->state, OFFSITE_STATE);
+	struct repository *state = repository_edit(backups->arena, backups->state, OFFSITE_STATE);
 
 	if (is_due)
-		verification_begin(k->arena, state->plan,
-				   verification_choose(k->arena, k->state, NULL), k->turn->wall_ns);
+		verification_begin(backups->arena, state->plan,
+				   verification_choose(backups->arena, backups->state, NULL),
+				   backups->pass->wall_ns);
 	struct offsite_verification *v = state->plan->verification;
-	struct verifier x = { k, state->plan, v,
-			      .requests = repository_edit(k->arena, k->state,
+	struct verifier x = { backups, state->plan, v,
+			      .requests = repository_edit(backups->arena, backups->state,
 							  RESTORE_TEST_REPOSITORY) };
 
 	if (v->repositories.count)
-		x.source = repository_find(k->state, v->repositories.items[0]);
+		x.source = repository_find(backups->state, v->repositories.items[0]);
 	if (v->test_result.run_at)
-		x.run = runs_choose(k->state, x.source, v->test_result.run_at);
+		x.run = runs_choose(backups->state, x.source, v->test_result.run_at);
 	take_step(&x);
-	const int has_new_requests = store_if_changed(k, x.requests);
+	const int has_new_requests = store_if_changed(backups, x.requests);
 
-	return store_if_changed(k, state) || has_new_requests;
+	return store_if_changed(backups, state) || has_new_requests;
 }

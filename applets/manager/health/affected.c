@@ -72,14 +72,14 @@ static void add_volume_users(struct affected *x, const struct volume *v)
 
 void affected_add_object(struct affected *x, const char *id)
 {
-	const struct api_context *turn = x->call->turn;
-	const struct repository *r = state_find(turn->state, OBJECT_REPOSITORY, id);
+	const struct api_context *context = x->call->turn;
+	const struct repository *r = state_find(context->state, OBJECT_REPOSITORY, id);
 
-	add_affected(x, state_service(turn->state, id));
-	add_volume_users(x, state_find(turn->state, OBJECT_VOLUME, id));
+	add_affected(x, state_service(context->state, id));
+	add_volume_users(x, state_find(context->state, OBJECT_VOLUME, id));
 	if (!r)
 		return;
-	const struct list saved = coverage_services(turn->arena, turn->state, r->name);
+	const struct list saved = coverage_services(context->arena, context->state, r->name);
 
 	for (uint32_t i = 0; i < saved.count; i++)
 		add_affected(x, ((const struct service *const *)saved.items)[i]);
@@ -106,11 +106,11 @@ static bool has_chosen_network(const struct state *state, const struct task *t,
 	return false;
 }
 
-static bool is_chosen_task(const struct api_context *turn, const struct task *t,
+static bool is_chosen_task(const struct api_context *context, const struct task *t,
 			   enum task_choice choice, struct slice name)
 {
 	const struct container_spec *container = t->spec.container_spec;
-	const struct service *s = state_service(turn->state, t->service_id);
+	const struct service *s = state_service(context->state, t->service_id);
 	const bool is_active = task_is_active(t);
 
 	if (!s || !container)
@@ -122,7 +122,7 @@ static bool is_chosen_task(const struct api_context *turn, const struct task *t,
 		return is_active && t->networks_attachments.count;
 	case TASKS_ENCRYPTED:
 	case TASKS_IN_NETWORK:
-		return is_active && has_chosen_network(turn->state, t, choice, name);
+		return is_active && has_chosen_network(context->state, t, choice, name);
 	case TASKS_WITH_MEMORY_LIMIT:
 		return is_active && t->spec.resources && t->spec.resources->limits &&
 		       t->spec.resources->limits->memory_bytes;
@@ -131,7 +131,7 @@ static bool is_chosen_task(const struct api_context *turn, const struct task *t,
 	case TASKS_LACKING_IMAGE:
 		return !t->running_at && slice_is(name, container->image);
 	case TASKS_NAMED:
-		return slice_is(name, task_name(turn->arena, t));
+		return slice_is(name, task_name(context->arena, t));
 	}
 	return false;
 }
@@ -139,14 +139,14 @@ static bool is_chosen_task(const struct api_context *turn, const struct task *t,
 static void add_chosen_tasks(struct affected *x, const struct strings *nodes,
 			     enum task_choice choice, const char *name)
 {
-	const struct api_context *turn = x->call->turn;
+	const struct api_context *context = x->call->turn;
 	struct state_tasks it;
 
 	for (uint32_t i = 0; i < nodes->count; i++) {
-		for (const struct task *t = state_node_tasks(turn->state, nodes->items[i], &it); t;
-		     t = state_tasks_next(&it)) {
-			if (is_chosen_task(turn, t, choice, slice_of(name)))
-				add_affected(x, state_service(turn->state, t->service_id));
+		for (const struct task *t = state_node_tasks(context->state, nodes->items[i], &it);
+		     t; t = state_tasks_next(&it)) {
+			if (is_chosen_task(context, t, choice, slice_of(name)))
+				add_affected(x, state_service(context->state, t->service_id));
 		}
 	}
 }

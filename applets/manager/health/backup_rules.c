@@ -49,15 +49,15 @@ static void add_cause(struct arena *a, struct map *causes, const char *reason,
 static void judge_omitted_part(const struct volume_rules *rules, const struct covered *c,
 			       const char *title)
 {
-	struct arena *a = rules->turn->arena;
-	const bool is_gap = coverage_gap(a, rules->turn->state, c) != GAP_NONE;
+	struct arena *a = rules->api_context->arena;
+	const bool is_gap = coverage_gap(a, rules->api_context->state, c) != GAP_NONE;
 	const enum severity severity = is_gap ? SEVERITY_WARNING : SEVERITY_NOTICE;
 
 	if (c->service)
 		rules->found(rules->context, severity, RULE_BACKUP_COVER,
 			     arena_printf(a, "%s of %s is not in the backups: %s", title,
 					  c->service->spec.name, coverage_reasons[c->omission]));
-	else if (coverage_services(a, rules->turn->state, c->repository).count)
+	else if (coverage_services(a, rules->api_context->state, c->repository).count)
 		rules->found(rules->context, severity, RULE_BACKUP_COVER,
 			     arena_printf(a,
 					  "%s is not in the backups: %s. If you do not need it, "
@@ -71,8 +71,8 @@ static void judge_omitted_part(const struct volume_rules *rules, const struct co
 static void judge_backup_part(const struct volume_rules *rules, const struct offsite_plan *plan,
 			      const struct covered *c, struct map *causes, struct map *unsaved)
 {
-	struct arena *a = rules->turn->arena;
-	const struct backup_standing is = coverage_standing(rules->turn->state, c);
+	struct arena *a = rules->api_context->arena;
+	const struct backup_standing is = coverage_standing(rules->api_context->state, c);
 	const char *title = coverage_title(a, &c->part, c);
 	const char *user = c->service ? c->service->meta.id : "";
 
@@ -87,7 +87,7 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 					  "%s was saved only as a dump: %s; if that is enough, add "
 					  "the label " BACKUP_DUMP_ONLY_LABEL "=true",
 					  title, is.excused));
-	else if (is.err || (!is.is_dumped && is_backup_old(plan, &is, rules->turn->wall_ns)))
+	else if (is.err || (!is.is_dumped && is_backup_old(plan, &is, rules->api_context->wall_ns)))
 		add_cause(a, causes,
 			  is.err ? arena_printf(a, "%s" RUN_AGAIN, is.err) :
 				   "see 'swarmbox offsite status'",
@@ -118,14 +118,15 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 static void judge_backup_parts(const struct volume_rules *rules, const struct offsite_plan *plan,
 			       const char **object)
 {
-	struct arena *a = rules->turn->arena;
-	const struct list all = coverage_all(a, rules->turn->state);
+	struct arena *a = rules->api_context->arena;
+	const struct list all = coverage_all(a, rules->api_context->state);
 	struct map causes = { 0 }, unsaved = { 0 };
 	char time[TIME_TEXT_MAX];
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct covered *c = LIST_AT(&all, struct covered, i);
-		const struct repository *r = repository_find(rules->turn->state, c->repository);
+		const struct repository *r =
+			repository_find(rules->api_context->state, c->repository);
 
 		if (!backup_status_is_readable(&rules->stacks, c->repository))
 			continue;
@@ -169,8 +170,8 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 			     const struct repository *r)
 {
 	const struct offsite_test_result *test_result = repository_test_result(plan, r->name);
-	const char *restore = backup_status_restore_error(rules->turn, r);
-	struct arena *a = rules->turn->arena;
+	const char *restore = backup_status_restore_error(rules->api_context, r);
+	struct arena *a = rules->api_context->arena;
 
 	if (r->plan && plan->recovery)
 		rules->found(rules->context, SEVERITY_WARNING, RULE_RECOVERY,
@@ -179,7 +180,7 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 	if (r->plan && ownership_judge(r) == OWNERSHIP_DRILL)
 		rules->found(rules->context, SEVERITY_NOTICE, RULE_BACKUP_DRILL,
 			     ownership_drill_text);
-	if (r->plan && sealed_is_swarm(rules->turn->state))
+	if (r->plan && sealed_is_swarm(rules->api_context->state))
 		rules->found(rules->context, SEVERITY_NOTICE, RULE_SEALED, OFFSITE_SEALED);
 	if (*restore && repository_is_recovering(plan, r))
 		restore = arena_printf(a, "%s. See 'swarmbox offsite status'", restore);
@@ -188,11 +189,11 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 				       restore);
 	if (*restore)
 		rules->found(rules->context, SEVERITY_WARNING, RULE_RESTORE, restore);
-	for (uint32_t i = 0; i < backup_status_restore_warnings(rules->turn, r).count; i++)
+	for (uint32_t i = 0; i < backup_status_restore_warnings(rules->api_context, r).count; i++)
 		rules->found(rules->context, SEVERITY_NOTICE, RULE_RESTORE,
 			     r->restore_warnings.items[i]);
 	if (!test_result || !plan->is_on ||
-	    !coverage_services(a, rules->turn->state, r->name).count)
+	    !coverage_services(a, rules->api_context->state, r->name).count)
 		return;
 	if (offsite_outcome_of(test_result) == OFFSITE_UNTRIED)
 		rules->found(
@@ -209,9 +210,9 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 
 void backup_rules_judge(const struct volume_rules *rules, const char **object)
 {
-	const struct state *s = rules->turn->state;
+	const struct state *s = rules->api_context->state;
 	const struct offsite_plan *plan = repository_plan(s);
-	struct arena *a = rules->turn->arena;
+	struct arena *a = rules->api_context->arena;
 	struct map causes = { 0 };
 
 	if (!plan)
@@ -256,11 +257,12 @@ static void write_verification_metrics(const struct offsite_plan *plan, struct m
 	for (int family = 0; family < 2 && plan->test_results.count; family++) {
 		metrics_family(out, families[family]);
 		for (uint32_t i = 0; i < plan->test_results.count; i++) {
-			const struct offsite_test_result *v =
+			const struct offsite_test_result *result =
 				LIST_AT(&plan->test_results, struct offsite_test_result, i);
 
-			metrics_sample(out, family ? v->err != NULL : v->succeeded_at / 1000,
-				       "repository", v->repository);
+			metrics_sample(out,
+				       family ? result->err != NULL : result->succeeded_at / 1000,
+				       "repository", result->repository);
 		}
 	}
 }

@@ -44,7 +44,7 @@ static bool has_task_of_errors(const struct state *state, const struct failing_r
 
 /* Classifies a route by its error streak. While new tasks have not yet shown whether they also
  * fail, the result is ROUTE_FAILS, whose notice keeps the alert open. */
-static enum route_health judge_failing_route(const struct api_context *turn,
+static enum route_health judge_failing_route(const struct api_context *context,
 					     const struct service *s, const struct failing_route *r)
 {
 	const struct error_count *c = &r->streak.count;
@@ -52,15 +52,15 @@ static enum route_health judge_failing_route(const struct api_context *turn,
 
 	if (c->answers < ERROR_STREAK_ANSWERS || lasted_ns < SHORTEST_NS)
 		return ROUTE_WORKS;
-	if (turn->wall_ns - r->reported_ns < GATHER_NS)
+	if (context->wall_ns - r->reported_ns < GATHER_NS)
 		return ROUTE_WORKS;
-	if (!service_count(turn->state, s).due)
+	if (!service_count(context->state, s).due)
 		return ROUTE_WORKS; /* a user has stopped it */
 	const bool is_late = lasted_ns >= settings_of_service(&s->spec).alert_after_ns;
 
-	if (is_late && has_task_of_errors(turn->state, r))
+	if (is_late && has_task_of_errors(context->state, r))
 		return ROUTE_FAILS_LONG;
-	return turn->wall_ns - c->last_ns < NOTICE_NS ? ROUTE_FAILS : ROUTE_WORKS;
+	return context->wall_ns - c->last_ns < NOTICE_NS ? ROUTE_FAILS : ROUTE_WORKS;
 }
 
 /* ---- the release that it began with ---- */

@@ -22,6 +22,6 @@ struct error_finding {
 };
 
 /* Returns at most one struct error_finding for each service that the call's author may see; in the
- * turn's arena. */
+ * API context's arena. */
 struct list error_rule_find(struct call *c, const struct failing_routes *all);
 #endif

@@ -122,15 +122,15 @@ static bool begins_streak(const struct session_answers *a)
 	return streak.count.errors > 0;
 }
 
-static void take_route_answers(struct failing_routes *all, const struct pass *turn,
+static void take_route_answers(struct failing_routes *all, const struct pass *pass,
 			       const char *node_id, const struct session_answers *a)
 {
 	const struct slice key =
-		slice_of(arena_printf(turn->arena, "%s %s", a->service_id, a->route));
+		slice_of(arena_printf(pass->arena, "%s %s", a->service_id, a->route));
 	struct failing_route *r = map_get(&all->routes, key);
 
 	if (!r && begins_streak(a) && all->routes.count < FAILING_ROUTES_MAX) {
-		r = new_failing_route(a, turn->wall_ns);
+		r = new_failing_route(a, pass->wall_ns);
 		map_set(&all->routes, key, r);
 		all->has_changed = true;
 	}
@@ -140,21 +140,21 @@ static void take_route_answers(struct failing_routes *all, const struct pass *tu
 	if (a->is_past && map_find(&r->nodes, slice_of(node_id)))
 		return;
 	map_set(&r->nodes, slice_of(node_id), nullptr);
-	add_reported_answers(r, a, turn->wall_ns);
+	add_reported_answers(r, a, pass->wall_ns);
 }
 
-static void review_failing_routes(struct failing_routes *all, const struct pass *turn)
+static void review_failing_routes(struct failing_routes *all, const struct pass *pass)
 {
-	all->reviewed_ns = turn->wall_ns;
+	all->reviewed_ns = pass->wall_ns;
 	for (struct map_entry *e = map_first(&all->routes), *next; e; e = next) {
 		struct failing_route *r = e->value;
 
 		next = map_next(e);
-		error_streak_review(&r->streak, turn->wall_ns);
+		error_streak_review(&r->streak, pass->wall_ns);
 		const bool is_over = !r->streak.count.errors &&
-				     turn->wall_ns - r->failing_ns >= WATCH_S * SECOND_NS;
+				     pass->wall_ns - r->failing_ns >= WATCH_S * SECOND_NS;
 
-		if (is_over || !state_service(turn->state, r->service_id))
+		if (is_over || !state_service(pass->state, r->service_id))
 			drop_failing_route(all, e->key);
 	}
 }
@@ -180,15 +180,15 @@ static void write_watch_order(const struct failing_routes *all, struct arena *a,
 		     &(struct session_order){ .watch = &watch });
 }
 
-static bool lacks_watch_order(const struct failing_routes *all, const struct pass *turn,
+static bool lacks_watch_order(const struct failing_routes *all, const struct pass *pass,
 			      const struct node *n)
 {
 	if (map_find(&all->watchers, slice_of(n->meta.id)))
 		return false;
-	return assignments_session(turn->sessions, n->meta.id).id != 0;
+	return assignments_session(pass->sessions, n->meta.id).id != 0;
 }
 
-static void send_watch_orders(struct failing_routes *all, const struct pass *turn)
+static void send_watch_orders(struct failing_routes *all, const struct pass *pass)
 {
 	struct buf order;
 
@@ -196,31 +196,31 @@ static void send_watch_orders(struct failing_routes *all, const struct pass *tur
 		map_done(&all->watchers);
 	all->has_changed = false;
 	buf_init(&order, JSON_TEXT_MAX);
-	write_watch_order(all, turn->arena, &order);
-	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
-		if (!lacks_watch_order(all, turn, state_entry(e)))
+	write_watch_order(all, pass->arena, &order);
+	for (struct map_entry *e = state_first(pass->state, OBJECT_NODE); e; e = map_next(e)) {
+		if (!lacks_watch_order(all, pass, state_entry(e)))
 			continue;
-		effects_send(turn->fx, assignments_session(turn->sessions, e->key.data),
+		effects_send(pass->fx, assignments_session(pass->sessions, e->key.data),
 			     buf_slice(&order));
 		map_set(&all->watchers, e->key, nullptr);
 	}
 	buf_done(&order);
 }
 
-void failing_routes_take(struct failing_routes *all, const struct pass *turn, const char *node_id,
+void failing_routes_take(struct failing_routes *all, const struct pass *pass, const char *node_id,
 			 const struct list *answers)
 {
 	for (uint32_t i = 0; i < answers->count; i++) {
 		const struct session_answers *a = LIST_AT(answers, struct session_answers, i);
 
-		if (is_plausible_report(turn->state, a))
-			take_route_answers(all, turn, node_id, a);
+		if (is_plausible_report(pass->state, a))
+			take_route_answers(all, pass, node_id, a);
 	}
-	if (turn->wall_ns - all->reviewed_ns >= REVIEW_MS * MS_NS)
-		review_failing_routes(all, turn);
+	if (pass->wall_ns - all->reviewed_ns >= REVIEW_MS * MS_NS)
+		review_failing_routes(all, pass);
 	const bool has_new_watcher =
-		all->routes.count && lacks_watch_order(all, turn, state_node(turn->state, node_id));
+		all->routes.count && lacks_watch_order(all, pass, state_node(pass->state, node_id));
 
 	if (all->has_changed || has_new_watcher)
-		send_watch_orders(all, turn);
+		send_watch_orders(all, pass);
 }

@@ -41,7 +41,7 @@ void failing_routes_done(struct failing_routes *all);
 void failing_routes_forget_node(struct failing_routes *all, const char *node_id);
 /* Adds a node's list of struct session_answers, and sends the services to watch to the nodes that
  * need them. Call it for each load report, too, because a streak also ends with time. Uses the
- * turn's state, sessions, arena, effects and time. */
-void failing_routes_take(struct failing_routes *all, const struct pass *turn, const char *node_id,
+ * API context's state, sessions, arena, effects and time. */
+void failing_routes_take(struct failing_routes *all, const struct pass *pass, const char *node_id,
 			 const struct list *answers);
 #endif

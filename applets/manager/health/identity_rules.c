@@ -13,10 +13,10 @@ static int family_of_manager(const char *text)
 
 /* Returns true if the node's contacts may include a current manager. An address of the other IP
  * family may be a manager's second address. */
-static bool may_know_a_manager(const struct api_context *turn, const struct strings *contacts)
+static bool may_know_a_manager(const struct api_context *context, const struct strings *contacts)
 {
-	for (uint32_t i = 0; i < turn->manager_count && contacts->count; i++) {
-		const char *address = turn->managers[i].addr;
+	for (uint32_t i = 0; i < context->manager_count && contacts->count; i++) {
+		const char *address = context->managers[i].addr;
 
 		if (strings_have(contacts, address) ||
 		    family_of_manager(address) != family_of_manager(contacts->items[0]))
@@ -32,24 +32,24 @@ static const char *word_node_message(struct arena *a, const struct node *n)
 	return arena_printf(a, "%s%.300s. %s", *message ? ": " : "", message, HEALTH_CHECK_HOST);
 }
 
-const char *identity_rules_absence(const struct api_context *turn, const struct node *n)
+const char *identity_rules_absence(const struct api_context *context, const struct node *n)
 {
 	const struct node_description *d = &n->description;
-	const bool is_member = api_manager_find(turn, n->meta.id) != NULL;
+	const bool is_member = api_manager_find(context, n->meta.id) != NULL;
 	char ended[TIME_TEXT_MAX];
 	const char *cause;
 
-	if (!turn->dispatch || assignments_session(turn->dispatch, n->meta.id).id)
-		return word_node_message(turn->arena, n);
-	if (d->cert_ends_s > 0 && d->cert_ends_s < turn->clock_ns / SECOND_NS) {
+	if (!context->dispatch || assignments_session(context->dispatch, n->meta.id).id)
+		return word_node_message(context->arena, n);
+	if (d->cert_ends_s > 0 && d->cert_ends_s < context->clock_ns / SECOND_NS) {
 		time_format(d->cert_ends_s * SECOND_NS, ended);
-		cause = arena_printf(turn->arena, "its certificate expired at %s", ended);
-	} else if (!is_member && !may_know_a_manager(turn, &d->contacts)) {
+		cause = arena_printf(context->arena, "its certificate expired at %s", ended);
+	} else if (!is_member && !may_know_a_manager(context, &d->contacts)) {
 		cause = "it knows only former addresses of managers";
 	} else {
-		return word_node_message(turn->arena, n);
+		return word_node_message(context->arena, n);
 	}
-	return arena_printf(turn->arena,
+	return arena_printf(context->arena,
 			    ": %s. On that host, run the command that 'swarmbox swarm join-token "
 			    "%s' prints. The node keeps its containers and volumes",
 			    cause, role_names[n->spec.role]);
@@ -96,48 +96,49 @@ static struct slice folded_node_name(struct arena *a, const struct node *n)
 
 /* Finds the nodes that are down while a ready node has the same name. A search by name reads all
  * nodes, so it is done only for these names. */
-static void judge_namesakes(const struct api_context *turn,
+static void judge_namesakes(const struct api_context *api_context,
 			    void (*found)(void *context, const struct node_finding *f),
 			    void *context)
 {
-	const struct state *s = turn->state;
+	const struct state *s = api_context->state;
 	struct map down;
 
 	map_init(&down);
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e))
 		if (((const struct node *)state_entry(e))->status.state == NODE_DOWN)
-			map_set(&down, folded_node_name(turn->arena, state_entry(e)), e);
+			map_set(&down, folded_node_name(api_context->arena, state_entry(e)), e);
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && down.count; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
 		if (n->status.state != NODE_READY ||
-		    !map_get(&down, folded_node_name(turn->arena, n)))
+		    !map_get(&down, folded_node_name(api_context->arena, n)))
 			continue;
 		const struct node *old = state_node_named(s, monitor_node_name(n));
 
 		if (!old || old->status.state != NODE_DOWN)
 			continue;
-		const struct node_finding finding = word_namesake(turn->arena, old);
+		const struct node_finding finding = word_namesake(api_context->arena, old);
 
 		found(context, &finding);
 	}
 	map_done(&down);
 }
 
-void identity_rules_judge(const struct api_context *turn,
+void identity_rules_judge(const struct api_context *api_context,
 			  void (*found)(void *context, const struct node_finding *f), void *context)
 {
-	struct map_entry *e = turn->dispatch ? map_first(&turn->dispatch->rivals.all) : NULL;
+	struct map_entry *e =
+		api_context->dispatch ? map_first(&api_context->dispatch->rivals.all) : NULL;
 	struct node_finding finding;
 
 	for (; e; e = map_next(e)) {
 		const struct duplicate_session *duplicate = e->value;
-		const struct node *n = state_node(turn->state, duplicate->node_id);
+		const struct node *n = state_node(api_context->state, duplicate->node_id);
 
 		if (!n || duplicate->stage != DUPLICATE_CLONE)
 			continue;
-		finding = word_clone(turn->arena, n, duplicate);
+		finding = word_clone(api_context->arena, n, duplicate);
 		found(context, &finding);
 	}
-	judge_namesakes(turn, found, context);
+	judge_namesakes(api_context, found, context);
 }

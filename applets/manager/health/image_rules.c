@@ -13,32 +13,32 @@ static const char *find_lost_image(struct image_search *x, const struct service 
 				   const struct service_spec *spec)
 {
 	const struct container_spec *c = spec ? spec->task_template.container_spec : NULL;
-	const struct api_context *turn = x->out->turn;
+	const struct api_context *context = x->out->api_context;
 	const char *id = task_image_id_of(c);
 
-	if (!c || !id || !turn->dispatch)
+	if (!c || !id || !context->dispatch)
 		return NULL;
-	const char *key = arena_printf(turn->arena, "%s %s", id, s->spec.name);
+	const char *key = arena_printf(context->arena, "%s %s", id, s->spec.name);
 
 	if (map_set(&x->seen, slice_of(key), x))
 		return NULL;
-	if (!pushed_is_lost(turn->dispatch->transfers.pushed, turn->state, s->meta.id, c))
+	if (!pushed_is_lost(context->dispatch->transfers.pushed, context->state, s->meta.id, c))
 		return NULL;
 	if (strings_have(x->named, key))
 		return NULL;
 	*x->named = strings_with(x->arena, x->named, key);
 	*x->object = s->meta.id;
-	return arena_printf(turn->arena, "no running node has the image %s (%.*s)", c->image,
+	return arena_printf(context->arena, "no running node has the image %s (%.*s)", c->image,
 			    SLICE_ARGS(image_version_short(c)));
 }
 
 /* Returns 1 just after a deploy, or while a first task is prepared, as after a recovery. */
-static int may_lack_report(const struct api_context *turn, const struct service *s)
+static int may_lack_report(const struct api_context *context, const struct service *s)
 {
-	const int64_t since_ns = turn->wall_ns - REPORTED_S * SECOND_NS;
+	const int64_t since_ns = context->wall_ns - REPORTED_S * SECOND_NS;
 	struct state_tasks it;
 
-	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(context->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it))
 		if (t->status.state < TASK_RUNNING && !t->failures.count &&
 		    t->meta.updated_at > since_ns)
@@ -48,12 +48,12 @@ static int may_lack_report(const struct api_context *turn, const struct service 
 
 void image_rules_judge_present(struct image_search *x, const struct service *s)
 {
-	const struct api_context *turn = x->out->turn;
+	const struct api_context *context = x->out->api_context;
 	const char *lost = find_lost_image(x, s, &s->spec);
 
-	if (lost && !may_lack_report(turn, s))
+	if (lost && !may_lack_report(context, s))
 		x->out->found(x->out->context, SEVERITY_WARNING, RULE_IMAGE,
-			      arena_printf(turn->arena,
+			      arena_printf(context->arena,
 					   "service %s cannot start: %s. Start a node that has it, "
 					   "or build and deploy it again",
 					   s->spec.name, lost));
@@ -64,7 +64,7 @@ void image_rules_judge_present(struct image_search *x, const struct service *s)
 static void judge_former_image(struct image_search *x, const struct service *s,
 			       const struct service_spec *spec, const struct revision *r)
 {
-	struct arena *a = x->out->turn->arena;
+	struct arena *a = x->out->api_context->arena;
 	const char *lost = find_lost_image(x, s, spec);
 
 	if (lost)
@@ -83,7 +83,7 @@ void image_rules_judge_revision(struct image_search *x, const struct revision *r
 {
 	const struct service *all = r->services.items;
 
-	if (!r->services.count || !revisions_has_services(x->out->turn->state, r->stack))
+	if (!r->services.count || !revisions_has_services(x->out->api_context->state, r->stack))
 		return;
 	for (uint32_t i = 0; i < r->services.count; i++)
 		judge_former_image(x, &all[i], &all[i].spec, r);

@@ -228,19 +228,19 @@ static const char *name_reporters(struct arena *a, const struct shared_problem *
 }
 
 static struct node_finding word_finding(const struct node_problems *p,
-					const struct api_context *turn,
+					const struct api_context *context,
 					const struct shared_problem *s)
 {
 	const struct problem *problem = s->problem;
 	const struct problem_words *words = problem_words(problem->kind);
-	const char *subject = show_subject(turn->state, problem->subject);
-	struct arena *a = turn->arena;
+	const char *subject = show_subject(context->state, problem->subject);
+	struct arena *a = context->arena;
 	const char *reporters = problem_causes_need_all(problem->kind) ?
 					"" :
 					arena_printf(a, "%s: ", name_reporters(a, s));
-	const struct node *peer = state_node(turn->state, problem->subject);
-	const bool may_be_away = peer && settings_heartbeat_ms(state_cluster(turn->state), peer) >
-						 HEARTBEAT_USUAL_MS;
+	const struct node *peer = state_node(context->state, problem->subject);
+	const bool may_be_away = peer && settings_heartbeat_ms(state_cluster(context->state),
+							       peer) > HEARTBEAT_USUAL_MS;
 
 	return (struct node_finding){
 		.severity = severity_of_problem(p, problem),
@@ -353,17 +353,17 @@ static bool is_reported_by_task(const struct state *state, const struct problem 
 	return t != NULL;
 }
 
-void node_problems_judge(const struct node_problems *p, const struct api_context *turn,
+void node_problems_judge(const struct node_problems *p, const struct api_context *api_context,
 			 void (*found)(void *context, const struct node_finding *f), void *context)
 {
 	struct map shared;
 
 	map_init(&shared);
-	gather_shown_problems(p, turn->state, turn->arena, &shared);
+	gather_shown_problems(p, api_context->state, api_context->arena, &shared);
 	for (struct map_entry *e = map_first(&shared); e; e = map_next(e)) {
-		struct node_finding finding = word_finding(p, turn, e->value);
+		struct node_finding finding = word_finding(p, api_context, e->value);
 
-		if (!is_reported_by_task(turn->state, finding.problem))
+		if (!is_reported_by_task(api_context->state, finding.problem))
 			found(context, &finding);
 	}
 	map_done(&shared);

@@ -40,10 +40,10 @@ void node_problems_note_return(struct node_problems *p, const char *node_id);
  * node's reports, and regularly. */
 void node_problems_age(struct node_problems *p, const struct state *state, const char *node_id,
 		       int64_t wall_ns);
-/* Calls `found` for each finding, with texts in the turn's arena. Leaves out reports from or about
- * a node that is down, symptoms whose cause is known, and projects of Docker's Compose that the
- * swarm does not run. */
-void node_problems_judge(const struct node_problems *p, const struct api_context *turn,
+/* Calls `found` for each finding, with texts in the API context's arena. Leaves out reports from or
+ * about a node that is down, symptoms whose cause is known, and projects of Docker's Compose that
+ * the swarm does not run. */
+void node_problems_judge(const struct node_problems *p, const struct api_context *api_context,
 			 void (*found)(void *context, const struct node_finding *f), void *context);
 /* Writes the problems that node_problems_judge reports as a gauge. */
 void node_problems_metrics(const struct node_problems *p, const struct state *state,

@@ -11,19 +11,19 @@
 
 /* Returns 1 if the project has data that should be copied. Reads the services' mounts, because a
  * volume joins the project's data only with its first task. */
-static int has_data_to_copy(struct pass *view, const struct project_data *data)
+static int has_data_to_copy(struct pass *pass, const struct project_data *data)
 {
 	for (uint32_t i = 0; i < data->service_count; i++) {
 		const struct service *s = data->services[i];
-		const struct list all = mounted_by_slot(view->arena, s, 1);
+		const struct list all = mounted_by_slot(pass->arena, s, 1);
 
-		if (project_data_is_placed(view, s) && !labels_get(&s->spec.labels, COPY_LABEL))
+		if (project_data_is_placed(pass, s) && !labels_get(&s->spec.labels, COPY_LABEL))
 			continue;
 		for (uint32_t n = 0; n < all.count; n++) {
 			const struct mounted *m = LIST_AT(&all, struct mounted, n);
 
 			if (!persistent_is_tie(m->name) &&
-			    mounted_is_pinned(view->state, &s->spec, m) &&
+			    mounted_is_pinned(pass->state, &s->spec, m) &&
 			    !project_data_is_spared(data, project_data_part(data, m->name)))
 				return 1;
 		}
@@ -129,13 +129,13 @@ static struct list list_gaps(struct call *c, const struct project_data *data)
 
 enum api_outcome project_copy_read(struct call *c)
 {
-	struct pass *view = placement_view(c);
-	const struct project_data *data = project_data_find(view, c->ref);
+	struct pass *pass = placement_view(c);
+	const struct project_data *data = project_data_find(pass, c->ref);
 	struct body b;
 
 	if (!data || !data->is_copied)
 		return fail(c, 404, "project %.80s is not copied as a whole", c->ref);
-	const struct copy_answer answer = { has_data_to_copy(view, data), list_parts(c, data),
+	const struct copy_answer answer = { has_data_to_copy(pass, data), list_parts(c, data),
 					    list_gaps(c, data) };
 
 	body_begin(&b);

@@ -119,7 +119,7 @@ static bool has_waiting_task(struct call *c, const struct project_trouble *troub
 static bool is_explained(struct call *c, const struct project_trouble *t, enum link link,
 			 const struct service *s, const struct volume *v)
 {
-	struct pass *view = placement_view(c);
+	struct pass *pass = placement_view(c);
 	const struct live_migration *leaving = nullptr;
 
 	switch (link) {
@@ -127,9 +127,9 @@ static bool is_explained(struct call *c, const struct project_trouble *t, enum l
 	case LINK_WAITING:
 		return s && has_waiting_task(c, t, s, link == LINK_DATA);
 	case LINK_HOME:
-		return s && slice_is(slice_of(project_home_id(view, t->project)), t->node_id);
+		return s && slice_is(slice_of(project_home_id(pass, t->project)), t->node_id);
 	case LINK_STAYING:
-		leaving = s ? live_migration_of_service(view, s) : nullptr;
+		leaving = s ? live_migration_of_service(pass, s) : nullptr;
 		return t->kind == TROUBLE_DATA_DRAINED && leaving && leaving->obstacle;
 	case LINK_ALWAYS:
 		break;

@@ -40,19 +40,19 @@ static void find_route_problem(const struct state *state, struct lb_route *route
 
 static const char *find_page_fault(const struct volume_rules *r, const struct lb_route *route)
 {
-	const struct state *state = r->turn->state;
+	const struct state *state = r->api_context->state;
 	const char *name = route->error_page;
 
 	if (!name && route->set.mode.value == LB_HTTP)
-		name = error_pages_default(r->turn->arena, &state_cluster(state)->spec);
-	return error_pages_find_fault(r->turn->arena, state, name);
+		name = error_pages_default(r->api_context->arena, &state_cluster(state)->spec);
+	return error_pages_find_fault(r->api_context->arena, state, name);
 }
 
 /* Reports the nodes on which the service's tasks occupy a port that routes need. */
 static void judge_held_port(const struct volume_rules *r, const struct service *s,
 			    const struct port_config *p, const struct claims *all)
 {
-	const struct state *state = r->turn->state;
+	const struct state *state = r->api_context->state;
 	struct strings nodes = { 0 };
 	struct state_tasks it;
 
@@ -60,17 +60,17 @@ static void judge_held_port(const struct volume_rules *r, const struct service *
 	     t = state_tasks_next(&it))
 		if (claims_is_holding(t) && state_node(state, t->node_id) &&
 		    !strings_have(&nodes, t->node_id))
-			nodes = strings_with(r->turn->arena, &nodes, t->node_id);
+			nodes = strings_with(r->api_context->arena, &nodes, t->node_id);
 	for (uint32_t i = 0; nodes.count && i < all->count; i++)
 		if (claims_has_port(&all->items[i].ports, p))
-			*r->also = strings_with(r->turn->arena, r->also, all->items[i].id);
+			*r->also = strings_with(r->api_context->arena, r->also, all->items[i].id);
 	if (nodes.count)
 		r->found(r->context,
 			 nodes.count < state->objects[OBJECT_NODE].count ? SEVERITY_NOTICE :
 									   SEVERITY_WARNING,
 			 RULE_ROUTE_PORT,
 			 arena_printf(
-				 r->turn->arena,
+				 r->api_context->arena,
 				 "service %s publishes port %ju on %s%s, so routes on that port do "
 				 "not work there. Publish another port",
 				 s->spec.name, p->published_port,
@@ -82,9 +82,9 @@ static void judge_held_port(const struct volume_rules *r, const struct service *
 static void judge_inheritance(const struct volume_rules *r, const struct service *s,
 			      const struct claimant *by)
 {
-	struct arena *a = r->turn->arena;
+	struct arena *a = r->api_context->arena;
 	const char *empty = inherited_guards_find_empty(a, &s->spec);
-	const bool is_held = state_level(r->turn->state) < LABELLED_INHERITANCE_LEVEL;
+	const bool is_held = state_level(r->api_context->state) < LABELLED_INHERITANCE_LEVEL;
 
 	if (by->lacking.count)
 		r->found(r->context, SEVERITY_WARNING, RULE_GUARD,
@@ -104,14 +104,14 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 			 const struct claimant *by, const struct traefik_shared *shared)
 {
 	struct errmsg why = shared ? by->routes.refusal : (struct errmsg){ "" };
-	struct arena *a = r->turn->arena;
+	struct arena *a = r->api_context->arena;
 	const char *page_fault = NULL;
 	struct lb_route *route;
 
 	for (uint32_t i = 0;
 	     i < by->served.count && claims_parse_route(by, by->served.items[i], &route) == 0;
 	     i++) {
-		find_route_problem(r->turn->state, route, &why);
+		find_route_problem(r->api_context->state, route, &why);
 		page_fault = page_fault ? page_fault : find_page_fault(r, route);
 		route_free(route);
 	}
@@ -119,7 +119,8 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 		r->found(r->context, SEVERITY_WARNING, RULE_ROUTE,
 			 arena_printf(a, "service %s: %s", s->spec.name, page_fault));
 	for (uint32_t i = 0; i < by->ports.count; i++) {
-		const char *taken = route_faults_of_port(a, r->turn->state, by->ports.items[i], 0);
+		const char *taken =
+			route_faults_of_port(a, r->api_context->state, by->ports.items[i], 0);
 
 		if (taken)
 			errmsg_set(&why, 0, "%s. Give one of them another port", taken);
@@ -211,7 +212,7 @@ static const struct node *find_node_of(const struct state *state, const struct s
 static void judge_unseen_service(const struct volume_rules *r, const struct service *s,
 				 const struct strings *traefiks)
 {
-	const struct state *state = r->turn->state;
+	const struct state *state = r->api_context->state;
 	const struct service *blind = NULL;
 
 	if (!traefiks->count || !has_container_routers(s) || !find_node_of(state, s, NULL))
@@ -231,7 +232,7 @@ static void judge_unseen_service(const struct volume_rules *r, const struct serv
 
 	r->found(
 		r->context, SEVERITY_WARNING, RULE_TRAEFIK_HOST,
-		arena_printf(r->turn->arena,
+		arena_printf(r->api_context->arena,
 			     "Traefik (%s) sees only the containers of %s, and %s runs on %s: "
 			     "give both services deploy.placement.constraints: [node.hostname==%s]",
 			     blind->spec.name, host, s->spec.name,

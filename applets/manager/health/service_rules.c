@@ -277,7 +277,7 @@ static void note_waiting(struct evidence *e, const struct task *t)
 /* Gathers the evidence of t, which is the slot's current task or its replacement. */
 static void weigh_task(struct evidence *e, const struct condition *c, const struct task *t)
 {
-	const struct node *absent = autonomous_unreached(e->out->turn, t);
+	const struct node *absent = autonomous_unreached(e->out->api_context, t);
 
 	note_progress(e, c, t);
 	/* An autonomous node is allowed to be offline, so a task that waits for it has not
@@ -360,7 +360,7 @@ static void tell_stopped_rollout(const struct evidence *e, const struct update_s
 				      "prepared: %s",
 				      u->unprepared);
 	if (project && u->state == UPDATE_PAUSED &&
-	    rollback_plan_exists(e->api, e->out->turn, project))
+	    rollback_plan_exists(e->api, e->out->api_context, project))
 		tell_with_step(
 			e, SEVERITY_WARNING, RULE_UPDATE, text, reason,
 			arena_printf(a, "To undo it: swarmbox compose -p %s rollback", project));
@@ -696,14 +696,16 @@ static int judge_replicas(const struct evidence *e)
  * counts as failed. */
 static int judge_job(const struct evidence *e)
 {
-	const struct job_outcome r = job_outcome_of(e->out->turn, e->service);
-	const int is_replaced = r.result == JOB_RESULT_STOPPED && r.state != JOB_STATE_IDLE;
+	const struct job_outcome outcome = job_outcome_of(e->out->api_context, e->service);
+	const int is_replaced =
+		outcome.result == JOB_RESULT_STOPPED && outcome.state != JOB_STATE_IDLE;
 
-	if (r.result != JOB_RESULT_FAILED && !is_replaced)
+	if (outcome.result != JOB_RESULT_FAILED && !is_replaced)
 		return 0;
 	tell_finding(e, SEVERITY_WARNING, RULE_JOB,
 		     arena_printf(e->look.arena, "job %s has failed", e->name),
-		     is_replaced ? "its last run was stopped before its end" : r.task->status.err);
+		     is_replaced ? "its last run was stopped before its end" :
+				   outcome.task->status.err);
 	return 1;
 }
 
@@ -789,19 +791,19 @@ static bool tell_seal(const struct evidence *e, const struct conditions *all)
 void service_rules_judge(const struct volume_rules *out, struct api *api, const struct service *s)
 {
 	const struct container_spec *container = s->spec.task_template.container_spec;
-	const struct api_context *turn = out->turn;
-	const struct conditions all = service_slots(turn->arena, turn->state, s);
+	const struct api_context *context = out->api_context;
+	const struct conditions all = service_slots(context->arena, context->state, s);
 	struct evidence e = { .out = out, .api = api, .service = s, .name = s->spec.name };
 
-	e.look = (struct pass){ .state = turn->state,
-				.arena = turn->arena,
-				.sessions = turn->dispatch,
-				.wall_ns = turn->wall_ns,
-				.ahead_ns = turn->wall_ns - turn->clock_ns };
+	e.look = (struct pass){ .state = context->state,
+				.arena = context->arena,
+				.sessions = context->dispatch,
+				.wall_ns = context->wall_ns,
+				.ahead_ns = context->wall_ns - context->clock_ns };
 	if (tell_seal(&e, &all))
 		return;
 	e.settings = settings_of_service(&s->spec);
-	e.n = service_count(turn->state, s);
+	e.n = service_count(context->state, s);
 	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
 		weigh_task(&e, c, c->task);
 		if (c->newest != c->task && !is_needless_replacement(c, c->newest))
@@ -809,7 +811,7 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 		if (c->replacement && c->current != c->task)
 			weigh_task(&e, c, c->current);
 	}
-	if (settled_one_off_applies(turn->state, s)) {
+	if (settled_one_off_applies(context->state, s)) {
 		judge_settled(&e);
 		return;
 	}
@@ -835,7 +837,7 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 	if (job_is_stopped(s))
 		return;
 	judge_finished(&e, &all);
-	if (s->job_status && e.settings.schedule.is_set && !sealed_is_swarm(turn->state))
+	if (s->job_status && e.settings.schedule.is_set && !sealed_is_swarm(context->state))
 		judge_schedule(&e);
 	if (!(s->job_status ? judge_job(&e) : judge_replicas(&e)))
 		judge_waits(&e);

@@ -8,9 +8,9 @@ enum { NOTICE_DAYS = 14 }; /* how long before a token expires the notice begins 
 
 void logins_judge(const struct volume_rules *rules, const char **object)
 {
-	const struct list *all = &state_cluster(rules->turn->state)->logins;
-	const struct leader_clock clock = rules->turn->leader_clock;
-	struct arena *a = rules->turn->arena;
+	const struct list *all = &state_cluster(rules->api_context->state)->logins;
+	const struct leader_clock clock = rules->api_context->leader_clock;
+	struct arena *a = rules->api_context->arena;
 	char time[TIME_TEXT_MAX];
 
 	for (uint32_t i = 0; i < all->count; i++) {

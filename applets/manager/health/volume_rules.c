@@ -25,13 +25,13 @@
 
 static const char *give_reason(const struct volume_rules *r, const char *text)
 {
-	return text && *text ? arena_printf(r->turn->arena, ": %.300s", text) : "";
+	return text && *text ? arena_printf(r->api_context->arena, ": %.300s", text) : "";
 }
 
 /* Returns the reason why a copy on another host fails, and the next step. */
 static const char *give_peer_reason(const struct volume_rules *r, const char *text)
 {
-	return arena_printf(r->turn->arena, "%s. See 'swarmbox logs' on both hosts",
+	return arena_printf(r->api_context->arena, "%s. See 'swarmbox logs' on both hosts",
 			    give_reason(r, text));
 }
 
@@ -41,11 +41,11 @@ static const char *give_copy_error(const struct volume_rules *r, const char *wor
 				   const struct volume_copy *c)
 {
 	if (!c->err || !c->peer)
-		return arena_printf(r->turn->arena,
+		return arena_printf(r->api_context->arena,
 				    "%s. See 'swarmbox volume ls' and 'swarmbox node ls'",
 				    give_reason(r, c->err));
-	return arena_printf(r->turn->arena, " %s %s%s", word,
-			    volume_use_host(r->turn->state, NULL, c->peer),
+	return arena_printf(r->api_context->arena, " %s %s%s", word,
+			    volume_use_host(r->api_context->state, NULL, c->peer),
 			    give_peer_reason(r, c->err));
 }
 
@@ -53,8 +53,8 @@ static const char *give_copy_error(const struct volume_rules *r, const char *wor
  * no node has reported that volume yet. */
 static int is_data_coming(const struct volume_rules *r, const struct task *t)
 {
-	const struct state *s = r->turn->state;
-	const struct list all = pinned_volumes(r->turn->arena, s, t);
+	const struct state *s = r->api_context->state;
+	const struct list all = pinned_volumes(r->api_context->arena, s, t);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
@@ -74,8 +74,8 @@ static int is_data_coming(const struct volume_rules *r, const struct task *t)
  * data). The other tasks fail over whatever the copy's node has at that path. */
 static int may_fail_over_in_part(const struct volume_rules *r, const struct task *t)
 {
-	const struct state *s = r->turn->state;
-	struct arena *a = r->turn->arena;
+	const struct state *s = r->api_context->state;
+	struct arena *a = r->api_context->arena;
 	const struct list all = pinned_volumes(a, s, t);
 	const struct volume *v =
 		all.count ? state_volume(s, LIST_AT(&all, struct mounted, 0)->name) : NULL;
@@ -93,11 +93,11 @@ static int may_fail_over_in_part(const struct volume_rules *r, const struct task
 /* Returns the first of the task's volumes that is copied and has a home, or NULL. */
 static const struct volume *find_copied_volume(const struct volume_rules *r, const struct task *t)
 {
-	const struct list all = pinned_volumes(r->turn->arena, r->turn->state, t);
+	const struct list all = pinned_volumes(r->api_context->arena, r->api_context->state, t);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v =
-			state_volume(r->turn->state, LIST_AT(&all, struct mounted, i)->name);
+			state_volume(r->api_context->state, LIST_AT(&all, struct mounted, i)->name);
 
 		if (v && v->copy && volume_home(v))
 			return v;
@@ -110,9 +110,9 @@ static const struct volume *find_copied_volume(const struct volume_rules *r, con
  * meant only for drains, and the rule `quorum` warns of a missing manager. */
 static void judge_failover(const struct volume_rules *r, const char *project, const struct task *t)
 {
-	const struct failover_site site = placement_site(r->turn, r->view);
+	const struct failover_site site = placement_site(r->api_context, r->view);
 	const struct volume *v = find_copied_volume(r, t);
-	struct arena *a = r->turn->arena;
+	struct arena *a = r->api_context->arena;
 
 	if (!v)
 		return;
@@ -138,24 +138,25 @@ static void judge_failover(const struct volume_rules *r, const char *project, co
 static void judge_copy(const struct volume_rules *r, const char *project, const struct task *t,
 		       int64_t every_ns)
 {
-	const struct volume_copy *c = pinned_copy(r->turn->arena, r->turn->state, t, 0);
+	const struct volume_copy *c =
+		pinned_copy(r->api_context->arena, r->api_context->state, t, 0);
 
 	if (!c)
 		return;
-	const char *what = project ?
-				   arena_printf(r->turn->arena, "the data of project %s", project) :
-				   arena_printf(r->turn->arena, "the volume of %s.%ju",
-						t->service_name, t->slot);
-	const int is_late = c->copied_at ? whole_copy_is_old(c, every_ns, r->turn->wall_ns) :
-					   t->running_at < r->turn->wall_ns - COPY_GRACE_NS;
+	const char *what =
+		project ? arena_printf(r->api_context->arena, "the data of project %s", project) :
+			  arena_printf(r->api_context->arena, "the volume of %s.%ju",
+				       t->service_name, t->slot);
+	const int is_late = c->copied_at ? whole_copy_is_old(c, every_ns, r->api_context->wall_ns) :
+					   t->running_at < r->api_context->wall_ns - COPY_GRACE_NS;
 
 	if (is_late)
 		r->found(r->context, SEVERITY_WARNING, RULE_COPY,
-			 arena_printf(r->turn->arena, "%s has no recent copy%s", what,
+			 arena_printf(r->api_context->arena, "%s has no recent copy%s", what,
 				      give_copy_error(r, "on", c)));
 	else if (c->err)
 		r->found(r->context, SEVERITY_NOTICE, RULE_COPY,
-			 arena_printf(r->turn->arena, "%s could not be copied%s", what,
+			 arena_printf(r->api_context->arena, "%s could not be copied%s", what,
 				      give_copy_error(r, "to", c)));
 	if (!is_late)
 		judge_failover(r, project, t);
@@ -166,7 +167,8 @@ static void judge_copy(const struct volume_rules *r, const char *project, const 
 static int is_copied_with_project(const struct volume_rules *r, const struct service *s)
 {
 	const struct project_data *data = project_data_of_service(r->view, s);
-	const struct list all = data ? mounted_by_slot(r->turn->arena, s, 1) : (struct list){ 0 };
+	const struct list all =
+		data ? mounted_by_slot(r->api_context->arena, s, 1) : (struct list){ 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const char *name = LIST_AT(&all, struct mounted, i)->name;
@@ -198,7 +200,7 @@ static const struct task *find_running_writer(const struct state *s, const struc
 /* Checks one copy for each host that holds some of the project's data. */
 static void judge_project_copies(const struct volume_rules *r, const struct project_data *data)
 {
-	struct arena *a = r->turn->arena;
+	struct arena *a = r->api_context->arena;
 	struct strings hosts = { 0 };
 	int64_t every_ns = INT64_MAX;
 
@@ -210,7 +212,7 @@ static void judge_project_copies(const struct volume_rules *r, const struct proj
 	}
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		const struct volume *v = data->parts[i].volume;
-		const struct task *t = find_running_writer(r->turn->state, v);
+		const struct task *t = find_running_writer(r->api_context->state, v);
 
 		if (!t || !project_data_is_in_set(data, &data->parts[i]) ||
 		    strings_have(&hosts, volume_home(v)->node_id))
@@ -247,8 +249,8 @@ void volume_rules_project(const struct volume_rules *r, const struct service *s)
 static void judge_stopped_copy(const struct volume_rules *r, const struct service *s,
 			       int64_t every_ns)
 {
-	const struct state *state = r->turn->state;
-	const struct list all = mounted_by_slot(r->turn->arena, s, 1);
+	const struct state *state = r->api_context->state;
+	const struct list all = mounted_by_slot(r->api_context->arena, s, 1);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v =
@@ -271,17 +273,17 @@ static const char *describe_age(const struct volume_rules *r, const char *what, 
 
 	if (!at_ns)
 		return "";
-	duration_words(r->turn->wall_ns - at_ns, age);
+	duration_words(r->api_context->wall_ns - at_ns, age);
 	age[0] = ascii_lower(age[0]);
-	return arena_printf(r->turn->arena, ". Its %s is %s old", what, age);
+	return arena_printf(r->api_context->arena, ". Its %s is %s old", what, age);
 }
 
 /* Returns the ages of the copy and the backup of a lost volume. The task's stored reason cannot
  * include them, because they keep changing. */
 static const char *describe_ages(const struct volume_rules *r, const struct task *t)
 {
-	const struct state *s = r->turn->state;
-	const struct list all = pinned_volumes(r->turn->arena, s, t);
+	const struct state *s = r->api_context->state;
+	const struct list all = pinned_volumes(r->api_context->arena, s, t);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
@@ -290,7 +292,7 @@ static const char *describe_ages(const struct volume_rules *r, const struct task
 			continue;
 		const struct volume_copy *copy = whole_copy_find(s, v, v->copy);
 
-		return arena_printf(r->turn->arena, "%s%s",
+		return arena_printf(r->api_context->arena, "%s%s",
 				    describe_age(r, "copy", copy ? copy->copied_at : 0),
 				    describe_age(r, "last backup", last_backup_find(s, v).run_at));
 	}
@@ -300,32 +302,34 @@ static const char *describe_ages(const struct volume_rules *r, const struct task
 uint64_t volume_rules_service(const struct volume_rules *r, const struct service *s,
 			      uint64_t running, int is_overdue)
 {
-	const char *other = volume_options_of_tasks(r->turn->arena, r->turn->state, s);
+	const char *other =
+		volume_options_of_tasks(r->api_context->arena, r->api_context->state, s);
 	struct settings settings;
 	struct state_tasks it;
 	uint64_t waiting = 0;
 
 	if (other)
 		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_OPTIONS, other);
-	if (mounted_data(&s->spec.task_template) == DATA_NONE && !r->turn->state->guests.count &&
-	    !affinity_label_is_set(&s->spec))
+	if (mounted_data(&s->spec.task_template) == DATA_NONE &&
+	    !r->api_context->state->guests.count && !affinity_label_is_set(&s->spec))
 		return 0;
 	settings = settings_of_service(&s->spec);
-	for (const struct task *t = state_service_tasks(r->turn->state, s->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(r->api_context->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		enum severity severity =
 			running || s->job_status ? SEVERITY_WARNING : SEVERITY_CRITICAL;
 
 		if (settings.copy_every_ns && task_is_active(t) && t->running_at)
 			judge_task_copy(r, s, t, settings.copy_every_ns);
-		if (!volume_use_is_awaited(t) || autonomous_unreached(r->turn, t))
+		if (!volume_use_is_awaited(t) || autonomous_unreached(r->api_context, t))
 			continue;
-		if (r->turn->wall_ns - t->meta.created_at < settings.alert_after_ns &&
+		if (r->api_context->wall_ns - t->meta.created_at < settings.alert_after_ns &&
 		    !is_overdue && is_data_coming(r, t))
 			severity = SEVERITY_NOTICE;
 		r->found(r->context, severity,
 			 t->status.causes & CAUSE_HOST_NEEDED ? RULE_PLACEMENT : RULE_VOLUME,
-			 arena_printf(r->turn->arena, "%s.%ju waits: %s%s", s->spec.name, t->slot,
+			 arena_printf(r->api_context->arena, "%s.%ju waits: %s%s", s->spec.name,
+				      t->slot,
 				      t->status.err ? t->status.err : "its volume is elsewhere",
 				      describe_ages(r, t)));
 		waiting++;
@@ -363,25 +367,26 @@ static int is_set_incomplete(const struct state *s, const struct volume *v)
 
 static void judge_last_copy(const struct volume_rules *r, const struct volume *v)
 {
-	int64_t stopped_ns = find_stop_time(r->turn->state, v);
+	int64_t stopped_ns = find_stop_time(r->api_context->state, v);
 
-	if (!stopped_ns || (!v->copy->err && r->turn->wall_ns - stopped_ns < COPY_GRACE_NS))
+	if (!stopped_ns || (!v->copy->err && r->api_context->wall_ns - stopped_ns < COPY_GRACE_NS))
 		return;
 	/* A volume that no service uses is not assigned another node for its copy. */
-	if (v->is_released && v->copy->peer && !node_query_is_up(r->turn->state, v->copy->peer))
+	if (v->is_released && v->copy->peer &&
+	    !node_query_is_up(r->api_context->state, v->copy->peer))
 		return;
-	if (v->is_released && is_set_incomplete(r->turn->state, v))
+	if (v->is_released && is_set_incomplete(r->api_context->state, v))
 		return;
 	r->found(r->context, SEVERITY_WARNING, RULE_COPY,
-		 arena_printf(r->turn->arena,
+		 arena_printf(r->api_context->arena,
 			      "the stopped volume %s has no copy of its last writes%s", v->name,
 			      give_copy_error(r, "on", v->copy)));
 }
 
 static void judge_replicas(const struct volume_rules *r, const struct volume *v)
 {
-	const char *split = loose_replicas_split(r->turn->arena, r->turn->state, v);
-	const char *left = loose_replicas_left(r->turn->arena, r->turn->state, v);
+	const char *split = loose_replicas_split(r->api_context->arena, r->api_context->state, v);
+	const char *left = loose_replicas_left(r->api_context->arena, r->api_context->state, v);
 
 	if (split)
 		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_SPLIT, split);
@@ -392,14 +397,14 @@ static void judge_replicas(const struct volume_rules *r, const struct volume *v)
 /* Returns 1 if the volume's home is lost, but a task reports that it waits for something else. */
 static int is_loss_hidden(const struct volume_rules *r, const struct volume *v)
 {
-	const struct state *s = r->turn->state;
+	const struct state *s = r->api_context->state;
 	struct pinned_tasks it = { 0 };
 	const struct task *t;
 
 	if (!holder_is_lost(s, volume_home(v)))
 		return 0;
-	while ((t = pinned_next(r->turn->arena, s, v->meta.id, &it))) {
-		if (!t->node_id && t->status.err && !autonomous_unreached(r->turn, t))
+	while ((t = pinned_next(r->api_context->arena, s, v->meta.id, &it))) {
+		if (!t->node_id && t->status.err && !autonomous_unreached(r->api_context, t))
 			return 1;
 	}
 	return 0;
@@ -444,8 +449,8 @@ static int is_renewed(struct arena *a, const struct state *state, const struct s
  * again. */
 static void judge_released(const struct volume_rules *r, const struct volume *v)
 {
-	const struct state *s = r->turn->state;
-	struct arena *a = r->turn->arena;
+	const struct state *s = r->api_context->state;
+	struct arena *a = r->api_context->arena;
 	const char *name = persistent_anonymous_owner(a, v);
 	const struct service *owner = name ? state_find_name(s, OBJECT_SERVICE, name) : NULL;
 
@@ -481,7 +486,7 @@ static bool is_only_in_copy(const struct state *s, const struct volume *v)
 static enum data_trouble classify_data(const struct volume_rules *r, const struct volume *v,
 				       bool is_undecided)
 {
-	const struct state *s = r->turn->state;
+	const struct state *s = r->api_context->state;
 	enum data_trouble trouble = DATA_FINE;
 
 	if (is_undecided && !volume_use_waiter(s, v))
@@ -504,8 +509,8 @@ static enum data_trouble classify_data(const struct volume_rules *r, const struc
 
 static void judge_data(const struct volume_rules *r, const struct volume *v, bool is_undecided)
 {
-	const struct state *s = r->turn->state;
-	struct arena *a = r->turn->arena;
+	const struct state *s = r->api_context->state;
+	struct arena *a = r->api_context->arena;
 
 	switch (classify_data(r, v, is_undecided)) {
 	case DATA_FINE:
@@ -542,14 +547,14 @@ static void judge_data(const struct volume_rules *r, const struct volume *v, boo
 /* Finds a move whose copies fail, or else the last move, import or failover if that has failed. */
 static void judge_failure(const struct volume_rules *r, const struct volume *v)
 {
-	struct arena *a = r->turn->arena;
+	struct arena *a = r->api_context->arena;
 
 	if (v->move && v->move->copy.err)
 		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_MOVE,
 			 arena_printf(a, "volume %s cannot be copied to %s%s", v->name,
-				      volume_use_host(r->turn->state, v, v->move->to),
+				      volume_use_host(r->api_context->state, v, v->move->to),
 				      give_peer_reason(r, v->move->copy.err)));
-	else if (v->err && r->turn->wall_ns - v->failed_at < FAILURE_SHOWN_NS)
+	else if (v->err && r->api_context->wall_ns - v->failed_at < FAILURE_SHOWN_NS)
 		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_MOVE,
 			 arena_printf(
 				 a,
@@ -573,9 +578,9 @@ static bool may_lack_last_copy(const struct volume *v)
 
 void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 {
-	const struct state *s = r->turn->state;
-	const bool is_undecided = holder_question(r->turn->arena, s, v) != NULL;
-	const char *loss = volume_use_loss(r->turn->arena, s, v);
+	const struct state *s = r->api_context->state;
+	const bool is_undecided = holder_question(r->api_context->arena, s, v) != NULL;
+	const char *loss = volume_use_loss(r->api_context->arena, s, v);
 	const struct volume_holder *home = volume_home(v);
 
 	judge_data(r, v, is_undecided);
@@ -594,10 +599,10 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 
 void volume_rules_faults(const struct volume_rules *r, const char **object)
 {
-	const struct set_faults *faults = r->turn->set_faults;
+	const struct set_faults *faults = r->api_context->set_faults;
 
 	for (struct map_entry *e = faults ? map_first(&faults->texts) : NULL; e; e = map_next(e)) {
-		char *id = arena_new(r->turn->arena, ID_LEN + 1);
+		char *id = arena_new(r->api_context->arena, ID_LEN + 1);
 
 		volume_id(e->key.data, id);
 		*object = id;

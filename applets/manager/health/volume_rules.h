@@ -7,8 +7,8 @@
 #include "applets/manager/health/private.h"
 
 struct volume_rules {
-	const struct api_context *turn;
-	/* Is called for each problem; the text is in the turn's arena. */
+	const struct api_context *api_context;
+	/* Is called for each problem; the text is in the API context's arena. */
 	void (*found)(void *context, enum severity severity, enum health_rule rule,
 		      const char *text);
 	void *context;

@@ -11,5 +11,5 @@
 
 /* Like last_good_bake_status, without the failures that have another cause. While that cause lasts,
  * the version neither fails nor works, so its revisions keep their outcomes. */
-struct bake_status blame_bake_status(struct pass *turn, const struct service *s, int64_t since_ns);
+struct bake_status blame_bake_status(struct pass *pass, const struct service *s, int64_t since_ns);
 #endif

@@ -6,53 +6,55 @@
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/payload.h"
 
-void down_history_end(const struct api_context *turn, const char *stack)
+void down_history_end(const struct api_context *context, const char *stack)
 {
-	for (const struct revision *r = revisions_next(turn->state, stack, 0); r;
-	     r = revisions_next(turn->state, stack, r->number))
-		txn_remove(turn->txn, OBJECT_REVISION, r->meta.id, r->meta.version);
+	for (const struct revision *r = revisions_next(context->state, stack, 0); r;
+	     r = revisions_next(context->state, stack, r->number))
+		txn_remove(context->txn, OBJECT_REVISION, r->meta.id, r->meta.version);
 }
 
 /* Makes room for one more history. The time of a project's `down` is the last change of its newest
  * revision. */
-static void end_oldest_history(const struct api_context *turn)
+static void end_oldest_history(const struct api_context *context)
 {
 	const struct revision *oldest = nullptr;
 	uint32_t count = 0;
 
-	for (struct map_entry *e = state_first(turn->state, OBJECT_REVISION); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(context->state, OBJECT_REVISION); e;
+	     e = map_next(e)) {
 		const struct revision *r = state_entry(e);
 
-		if (!r->stack || revisions_next(turn->state, r->stack, r->number) ||
-		    revisions_has_services(turn->state, r->stack))
+		if (!r->stack || revisions_next(context->state, r->stack, r->number) ||
+		    revisions_has_services(context->state, r->stack))
 			continue;
 		count++;
 		if (!oldest || r->meta.updated_at < oldest->meta.updated_at)
 			oldest = r;
 	}
-	if (count >= REVISIONS_DOWN_KEPT && txn_has_room(turn->txn, 2 * REVISIONS_KEPT))
-		down_history_end(turn, oldest->stack);
+	if (count >= REVISIONS_DOWN_KEPT && txn_has_room(context->txn, 2 * REVISIONS_KEPT))
+		down_history_end(context, oldest->stack);
 }
 
-void down_history_keep(const struct api_context *turn, const struct revision *last, bool is_down)
+void down_history_keep(const struct api_context *context, const struct revision *last, bool is_down)
 {
 	struct revision kept = *last;
 
-	kept.one_offs = rollout_status_close(turn, last).one_offs;
+	kept.one_offs = rollout_status_close(context, last).one_offs;
 	/* An automatic rollback would start the project again. */
 	if (is_down) {
 		kept.rolls_back = 0;
-		kept.secret_contents = former_contents_of_revision(turn->arena, turn->state, last);
+		kept.secret_contents =
+			former_contents_of_revision(context->arena, context->state, last);
 	}
 	if (is_down || kept.one_offs.count != last->one_offs.count)
-		txn_put(turn->txn, OBJECT_REVISION, &kept);
+		txn_put(context->txn, OBJECT_REVISION, &kept);
 	if (is_down)
-		end_oldest_history(turn);
+		end_oldest_history(context);
 }
 
-bool down_history_is_foreign(const struct api_context *turn, const struct revision *last)
+bool down_history_is_foreign(const struct api_context *context, const struct revision *last)
 {
-	for (struct map_entry *e = map_first(&turn->txn->services); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&context->txn->services); e; e = map_next(e)) {
 		const struct service *s = e->value;
 
 		if (s && labels_get(&s->spec.labels, PROJECT_HASH_LABEL) &&
@@ -94,14 +96,14 @@ static void use_former_networks(const struct state *after, const struct revision
 	}
 }
 
-static bool is_same_service(const struct api_context *turn, const struct state *after,
+static bool is_same_service(const struct api_context *context, const struct state *after,
 			    const struct revision *last, const struct service *s)
 {
 	const struct service *then = revisions_service(last, s->spec.name);
 
 	if (!then)
 		return false;
-	struct service *now = model_copy(turn->arena, &service_table, s);
+	struct service *now = model_copy(context->arena, &service_table, s);
 	const struct task_spec *was = &then->spec.task_template;
 	struct task_spec *is = &now->spec.task_template;
 
@@ -110,20 +112,20 @@ static bool is_same_service(const struct api_context *turn, const struct state *
 	use_former_payloads(after, OBJECT_SECRET, &was->container_spec->secrets,
 			    &is->container_spec->secrets);
 	use_former_networks(after, last, &is->networks);
-	return !difference_is_change(turn->arena, then, now);
+	return !difference_is_change(context->arena, then, now);
 }
 
-bool down_history_is_resumed(const struct api_context *turn, const struct state *after)
+bool down_history_is_resumed(const struct api_context *context, const struct state *after)
 {
-	const struct map_entry *first = map_first(&turn->txn->services);
+	const struct map_entry *first = map_first(&context->txn->services);
 	const char *stack = first ? revisions_stack_of(first->value) : nullptr;
-	const struct revision *last = stack ? revisions_newest(turn->state, stack) : nullptr;
+	const struct revision *last = stack ? revisions_newest(context->state, stack) : nullptr;
 	uint32_t count = 0;
 
-	if (!last || revisions_has_services(turn->state, stack))
+	if (!last || revisions_has_services(context->state, stack))
 		return false;
 	for (const struct map_entry *e = first; e; e = map_next(e)) {
-		if (e->value && !is_same_service(turn, after, last, e->value))
+		if (e->value && !is_same_service(context, after, last, e->value))
 			return false;
 		count += e->value != nullptr;
 	}

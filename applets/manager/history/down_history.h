@@ -12,15 +12,16 @@
 /* Call it for an interim step that removes services of `last`: stores the facts that only their
  * tasks can show. is_down: no service is left. Then the oldest history beyond REVISIONS_DOWN_KEPT
  * is removed. */
-void down_history_keep(const struct api_context *turn, const struct revision *last, bool is_down);
+void down_history_keep(const struct api_context *context, const struct revision *last,
+		       bool is_down);
 /* Removes all revisions of the stack. */
-void down_history_end(const struct api_context *turn, const char *stack);
+void down_history_end(const struct api_context *context, const char *stack);
 /* Returns true if the transaction gives the name of a project that is down to another application:
  * a stack, or a project that has none of the services of `last`. */
-bool down_history_is_foreign(const struct api_context *turn, const struct revision *last);
+bool down_history_is_foreign(const struct api_context *context, const struct revision *last);
 /* Returns true if the transaction starts a project that is down with exactly the services of its
  * newest revision. after: the state with that transaction. */
-bool down_history_is_resumed(const struct api_context *turn, const struct state *after);
+bool down_history_is_resumed(const struct api_context *context, const struct state *after);
 /* DELETE /swarm/stacks/NAME/history: removes the history of a project that is down. */
 [[nodiscard]] enum api_outcome down_history_remove(struct call *c);
 #endif

@@ -75,14 +75,14 @@ struct rollout_watch {
 
 void rollout_status_note(struct rollout_watch *w, const struct change *change);
 /* Stores new outcomes. Returns a failed revision that the leader must undo now, or NULL. */
-const struct revision *rollout_status_run(struct rollout_watch *w, struct pass *turn);
+const struct revision *rollout_status_run(struct rollout_watch *w, struct pass *pass);
 /* Returns a shallow copy of the newest revision, in the final form that it gets when the next one
  * is made. */
-struct revision rollout_status_close(const struct api_context *turn, const struct revision *r);
-/* Returns the names of r's services that do not work now, or have yet to start; in the turn's
- * arena. */
-struct strings rollout_status_list_unready(const struct api_context *turn,
+struct revision rollout_status_close(const struct api_context *context, const struct revision *r);
+/* Returns the names of r's services that do not work now, or have yet to start; in the API
+ * context's arena. */
+struct strings rollout_status_list_unready(const struct api_context *context,
 					   const struct revision *r);
-/* Returns what a revision that is being deployed waits for, or NULL. In the turn's arena. */
-const char *rollout_status_wait(const struct api_context *turn, const struct revision *r);
+/* Returns what a revision that is being deployed waits for, or NULL. In the API context's arena. */
+const char *rollout_status_wait(const struct api_context *context, const struct revision *r);
 #endif

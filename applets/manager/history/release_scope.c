@@ -3,55 +3,56 @@
 #include "applets/lib/model/condition.h"
 
 /* Returns true if the transaction gives the service with that name other settings. */
-static bool changes_service(const struct api_context *turn, const struct revision *last,
+static bool changes_service(const struct api_context *context, const struct revision *last,
 			    const char *name)
 {
-	const struct service *old = state_find_name(turn->state, OBJECT_SERVICE, name);
+	const struct service *old = state_find_name(context->state, OBJECT_SERVICE, name);
 
 	/* The service is new, or is a migration that a rollback has exempted and that now runs
 	 * again. */
 	if (!old || strings_have(&last->spared, name))
 		return true;
-	const struct map_entry *e = map_find(&turn->txn->services, slice_of(old->meta.id));
+	const struct map_entry *e = map_find(&context->txn->services, slice_of(old->meta.id));
 
-	return e && difference_is_change(turn->arena, old, e->value);
+	return e && difference_is_change(context->arena, old, e->value);
 }
 
-bool release_scope_is_repetition(const struct api_context *turn, const struct revision *last,
+bool release_scope_is_repetition(const struct api_context *context, const struct revision *last,
 				 const struct revision *r)
 {
 	for (uint32_t i = 0; i < r->changes.count; i++)
-		if (changes_service(turn, last, r->changes.items[i].key))
+		if (changes_service(context, last, r->changes.items[i].key))
 			return false;
 	return !r->restores;
 }
 
-void release_scope_add_repeated(const struct api_context *turn, const struct revision *last,
+void release_scope_add_repeated(const struct api_context *context, const struct revision *last,
 				struct revision *r)
 {
-	const struct strings unready = rollout_status_list_unready(turn, last);
+	const struct strings unready = rollout_status_list_unready(context, last);
 
 	for (uint32_t i = 0; i < unready.count; i++) {
 		const char *name = unready.items[i];
-		const struct service *s = state_find_name(turn->state, OBJECT_SERVICE, name);
+		const struct service *s = state_find_name(context->state, OBJECT_SERVICE, name);
 
-		if (strings_have(&turn->included, s->meta.id) && !labels_get(&r->changes, name))
-			r->changes = labels_with(turn->arena, &r->changes, name, "repeated");
+		if (strings_have(&context->included, s->meta.id) && !labels_get(&r->changes, name))
+			r->changes = labels_with(context->arena, &r->changes, name, "repeated");
 	}
 }
 
 /* Returns true if one of r's changed services cannot start before that one has completed. */
-static bool is_awaited_by_change(const struct api_context *turn, const struct revision *r,
+static bool is_awaited_by_change(const struct api_context *context, const struct revision *r,
 				 const char *name)
 {
-	const char *entry = arena_printf(turn->arena, "%s:completed", name);
+	const char *entry = arena_printf(context->arena, "%s:completed", name);
 
-	for (struct map_entry *e = map_first(&turn->txn->services); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&context->txn->services); e; e = map_next(e)) {
 		const struct service *s = e->value;
 
 		if (s && strings_have(&s->start_after, entry) &&
 		    labels_get(&r->changes, s->spec.name) &&
-		    difference_is_change(turn->arena, state_service(turn->state, s->meta.id), s))
+		    difference_is_change(context->arena, state_service(context->state, s->meta.id),
+					 s))
 			return true;
 	}
 	return false;
@@ -66,7 +67,7 @@ static bool covers_release(const struct revision *r, const struct revision *last
 	return last->changes.count > 0;
 }
 
-void release_scope_set(const struct api_context *turn, const struct revision *last,
+void release_scope_set(const struct api_context *context, const struct revision *last,
 		       bool is_repetition, struct revision *r)
 {
 	const bool is_pending =
@@ -78,23 +79,23 @@ void release_scope_set(const struct api_context *turn, const struct revision *la
 		r->base = last->base;
 	if (takes_over && is_repetition)
 		r->changes = last->changes;
-	if (state_level(turn->state) < REVISIONS_SCOPE_LEVEL)
+	if (state_level(context->state) < REVISIONS_SCOPE_LEVEL)
 		return;
 	if (r->rolls_back && !r->restores && !takes_over)
 		r->base = last->number;
-	const struct strings unready = rollout_status_list_unready(turn, last);
+	const struct strings unready = rollout_status_list_unready(context, last);
 
 	for (uint32_t i = 0; i < unready.count; i++) {
 		const char *name = unready.items[i];
 		const bool is_listed = labels_get(&r->changes, name) != nullptr;
 		bool is_own = is_listed &&
-			      (is_repetition ? !takes_over : changes_service(turn, last, name));
+			      (is_repetition ? !takes_over : changes_service(context, last, name));
 
 		/* A rollback is also responsible for the services of the release before it. */
 		if ((takes_over || r->restores) && labels_get(&last->changes, name))
 			is_own |= !strings_have(&last->excused, name);
-		if (!is_own && !is_awaited_by_change(turn, r, name))
-			r->excused = strings_with(turn->arena, &r->excused, name);
+		if (!is_own && !is_awaited_by_change(context, r, name))
+			r->excused = strings_with(context->arena, &r->excused, name);
 	}
 }
 

@@ -12,15 +12,15 @@
 
 /* Returns true if the transaction changes no service of r, except by restarts. last: the revision
  * before r. */
-bool release_scope_is_repetition(const struct api_context *turn, const struct revision *last,
+bool release_scope_is_repetition(const struct api_context *context, const struct revision *last,
 				 const struct revision *r);
 /* For a deploy that changes nothing: adds the services that it includes, and that do not work, to
  * r's changes. The deploy's outcome then depends on them. */
-void release_scope_add_repeated(const struct api_context *turn, const struct revision *last,
+void release_scope_add_repeated(const struct api_context *context, const struct revision *last,
 				struct revision *r);
 /* Sets `base` and `excused` of r, which follows `last`. If r repeats or corrects a release that the
  * leader would still undo, r takes that release over. */
-void release_scope_set(const struct api_context *turn, const struct revision *last,
+void release_scope_set(const struct api_context *context, const struct revision *last,
 		       bool is_repetition, struct revision *r);
 /* Returns true if the rollback of r to its base has nothing to undo. a: scratch memory. */
 bool release_scope_is_empty(struct arena *a, const struct revision *base, const struct revision *r);

@@ -24,16 +24,17 @@ static int is_in_stack(const struct service *s, const char *stack)
 }
 
 /* Returns 1 if the stack has a service after the transaction. */
-static int has_services_left(const struct api_context *turn, const char *stack)
+static int has_services_left(const struct api_context *context, const char *stack)
 {
 	struct stacks_cursor it;
 
-	for (struct map_entry *e = map_first(&turn->txn->services); e; e = map_next(e))
+	for (struct map_entry *e = map_first(&context->txn->services); e; e = map_next(e))
 		if (is_in_stack(e->value, stack))
 			return 1;
-	for (const struct service *s = stacks_first(&turn->state->stacks, stack, &it); s;
+	for (const struct service *s = stacks_first(&context->state->stacks, stack, &it); s;
 	     s = stacks_next(&it))
-		if (is_in_stack(s, stack) && !map_find(&turn->txn->services, slice_of(s->meta.id)))
+		if (is_in_stack(s, stack) &&
+		    !map_find(&context->txn->services, slice_of(s->meta.id)))
 			return 1;
 	return 0;
 }
@@ -49,37 +50,37 @@ static int is_followed(const struct call *c, const struct revision *r)
 static void describe_transaction(const struct call *c, const struct revision *last,
 				 struct revision *r)
 {
-	const struct api_context *turn = c->turn;
+	const struct api_context *context = c->turn;
 	struct map changes = {}; /* keeps them sorted; labels_with would copy all each time */
 
 	for (uint32_t i = 0; i < r->changes.count; i++)
 		map_set(&changes, slice_of(r->changes.items[i].key),
 			(void *)r->changes.items[i].value);
-	for (struct map_entry *e = map_first(&turn->txn->services); e; e = map_next(e)) {
-		const struct service *old = state_service(turn->state, e->key.data);
+	for (struct map_entry *e = map_first(&context->txn->services); e; e = map_next(e)) {
+		const struct service *old = state_service(context->state, e->key.data);
 		const struct service *now = is_in_stack(e->value, r->stack) ? e->value : NULL;
 
 		old = is_in_stack(old, r->stack) ? old : NULL;
 		if (!old && !now)
 			continue;
-		const char *what = difference_describe(turn->arena, old, now);
+		const char *what = difference_describe(context->arena, old, now);
 		const struct service *recorded =
 			now && !*what ? revisions_namesake(last, now) : NULL;
 
 		/* The service has rolled itself back, and the corrected file confirms that. */
-		if (recorded && turn->is_batch &&
+		if (recorded && context->is_batch &&
 		    difference_is_release(&recorded->spec, &now->spec))
-			what = difference_describe(turn->arena, recorded, now);
+			what = difference_describe(context->arena, recorded, now);
 		if (!*what && is_followed(c, r) && now && !now->spec_version)
 			what = "restarted";
-		if (*what && (turn->is_batch || strcmp(what, "replicas") != 0))
+		if (*what && (context->is_batch || strcmp(what, "replicas") != 0))
 			map_set(&changes, slice_of((now ? now : old)->spec.name), (void *)what);
 	}
-	r->changes.items = arena_array(turn->arena, changes.count, sizeof(*r->changes.items));
+	r->changes.items = arena_array(context->arena, changes.count, sizeof(*r->changes.items));
 	r->changes.count = 0;
 	for (struct map_entry *e = map_first(&changes); e; e = map_next(e))
 		r->changes.items[r->changes.count++] =
-			(struct label){ arena_str(turn->arena, e->key), e->value };
+			(struct label){ arena_str(context->arena, e->key), e->value };
 	map_done(&changes);
 }
 
@@ -99,14 +100,14 @@ static int continues_deploy(const struct revision *last, const struct revision *
 
 /* Removes the revisions that r displaces, except its base, `good` and `stable`, which may be NULL.
  */
-static void remove_revisions(const struct api_context *turn, const struct revision *r,
+static void remove_revisions(const struct api_context *context, const struct revision *r,
 			     const struct revision *good, const struct revision *stable)
 {
-	for (const struct revision *old = revisions_next(turn->state, r->stack, 0);
+	for (const struct revision *old = revisions_next(context->state, r->stack, 0);
 	     old && old->number + REVISIONS_KEPT <= r->number;
-	     old = revisions_next(turn->state, r->stack, old->number))
+	     old = revisions_next(context->state, r->stack, old->number))
 		if (old != good && old != stable && old->number != r->base)
-			txn_remove(turn->txn, OBJECT_REVISION, old->meta.id, old->meta.version);
+			txn_remove(context->txn, OBJECT_REVISION, old->meta.id, old->meta.version);
 }
 
 /* Returns 1 if the change asks for another run of the same settings. */
@@ -138,21 +139,21 @@ static int ends_exemption(const struct call *c, const struct revision *r, const 
 static void describe_new_attempts(const struct call *c, const struct revision *last,
 				  struct revision *r)
 {
-	const struct api_context *turn = c->turn;
+	const struct api_context *context = c->turn;
 
 	for (uint32_t i = 0; last && !r->restores && i < last->spared.count; i++) {
 		const char *name = last->spared.items[i];
-		const struct service *s = state_find_name(turn->state, OBJECT_SERVICE, name);
+		const struct service *s = state_find_name(context->state, OBJECT_SERVICE, name);
 		const struct service *now =
-			s ? map_get(&turn->txn->services, slice_of(s->meta.id)) : NULL;
+			s ? map_get(&context->txn->services, slice_of(s->meta.id)) : NULL;
 
 		if (!now || labels_get(&r->changes, name))
 			continue;
 		const int resumes =
-			turn->is_batch && settled_one_off_find_unfinished(turn->state, s);
+			context->is_batch && settled_one_off_find_unfinished(context->state, s);
 
 		if (resumes || asks_for_run(s, now))
-			r->changes = labels_with(turn->arena, &r->changes, name, "restarted");
+			r->changes = labels_with(context->arena, &r->changes, name, "restarted");
 	}
 }
 
@@ -160,13 +161,13 @@ static void describe_new_attempts(const struct call *c, const struct revision *l
 static void follow_revision(const struct call *c, const struct revision *last, bool is_repetition,
 			    struct revision *r)
 {
-	const struct api_context *turn = c->turn;
+	const struct api_context *context = c->turn;
 
-	if (state_level(turn->state) >= REVISIONS_BEGAN_LEVEL)
+	if (state_level(context->state) >= REVISIONS_BEGAN_LEVEL)
 		r->began_at = revisions_began_at(last);
 	for (uint32_t i = 0; i < last->spared.count; i++)
 		if (!ends_exemption(c, r, last->spared.items[i]))
-			r->spared = strings_with(turn->arena, &r->spared, last->spared.items[i]);
+			r->spared = strings_with(context->arena, &r->spared, last->spared.items[i]);
 	if (continues_deploy(last, r)) {
 		const struct labels added = r->changes;
 
@@ -174,32 +175,33 @@ static void follow_revision(const struct call *c, const struct revision *last, b
 		r->number = last->number;
 		r->changes = last->changes;
 		for (uint32_t i = 0; i < added.count; i++)
-			r->changes = labels_with(turn->arena, &r->changes, added.items[i].key,
+			r->changes = labels_with(context->arena, &r->changes, added.items[i].key,
 						 added.items[i].value);
 		r->base = last->base;
 		for (uint32_t i = 0; i < last->excused.count; i++)
 			if (!labels_get(&added, last->excused.items[i]))
-				r->excused = strings_with(turn->arena, &r->excused,
+				r->excused = strings_with(context->arena, &r->excused,
 							  last->excused.items[i]);
 		return;
 	}
-	release_scope_set(turn, last, is_repetition, r);
-	struct revision closed = rollout_status_close(turn, last);
+	release_scope_set(context, last, is_repetition, r);
+	struct revision closed = rollout_status_close(context, last);
 
 	/* A user who undoes a rollout does not want to return to it. */
 	if (r->restores && last->outcome != REVISION_SUCCEEDED &&
 	    closed.outcome == REVISION_SUCCEEDED)
 		closed.outcome = REVISION_SUPERSEDED;
 	closed.has_started &= !r->restores;
-	txn_put(turn->txn, OBJECT_REVISION, &closed);
+	txn_put(context->txn, OBJECT_REVISION, &closed);
 	r->number = last->number + 1;
 	const int is_good = closed.outcome == REVISION_SUCCEEDED;
 
 	if (r->number > REVISIONS_KEPT)
 		remove_revisions(
-			turn, r,
-			is_good ? NULL : revisions_before(turn->state, last, REVISION_SUCCEEDED),
-			is_good && !closed.is_baking ? NULL : revisions_stable(turn->state, last));
+			context, r,
+			is_good ? NULL : revisions_before(context->state, last, REVISION_SUCCEEDED),
+			is_good && !closed.is_baking ? NULL :
+						       revisions_stable(context->state, last));
 }
 
 int revision_log_check_origin(struct call *c)
@@ -217,9 +219,9 @@ int revision_log_check_origin(struct call *c)
 }
 
 /* A rollback reads no origin from the request: it has the origin of its target. */
-static int takes_origin(const struct api_context *turn)
+static int takes_origin(const struct api_context *context)
 {
-	return turn->is_batch && !turn->rollback;
+	return context->is_batch && !context->rollback;
 }
 
 static struct provenance read_origin(struct call *c)
@@ -232,32 +234,32 @@ static struct provenance read_origin(struct call *c)
 }
 
 /* Returns why a revision fails for a route, or NULL. r may be NULL. */
-static const char *find_ended_route(const struct api_context *turn, const struct revision *r)
+static const char *find_ended_route(const struct api_context *context, const struct revision *r)
 {
 	if (!r)
 		return NULL;
-	return route_faults_find_ended(turn->arena, turn->state, deploy_routes_records(turn),
-				       r->stack, &r->routes);
+	return route_faults_find_ended(context->arena, context->state,
+				       deploy_routes_records(context), r->stack, &r->routes);
 }
 
 /* Returns a revision with what the request itself describes, numbered as the stack's first. */
 static struct revision begin_revision(struct call *c, const char *stack)
 {
-	const struct api_context *turn = c->turn;
+	const struct api_context *context = c->turn;
 	const char *by = query_text(c, "by");
-	struct revision r = turn->rollback ? *turn->rollback : (struct revision){};
+	struct revision r = context->rollback ? *context->rollback : (struct revision){};
 
 	r.stack = stack;
 	r.number = 1;
-	r.by = arena_printf(turn->arena, "%.*s", SLICE_SHOWN(slice_of(by)));
+	r.by = arena_printf(context->arena, "%.*s", SLICE_SHOWN(slice_of(by)));
 	/* Any client may claim a name. If the connection shows another, the revision has both. */
 	if (c->author.via != AUTHOR_UNKNOWN && !author_is_person(c->author.name, by))
 		r.author = c->author.name;
-	if (takes_origin(turn))
+	if (takes_origin(context))
 		r.origin = read_origin(c);
 	r.rolls_back |= !r.restores && http_query_bool(c->query, "rollback-on-failure");
 	r.only_images = *query_text(c, "only") != '\0';
-	r.extended_at = turn->is_batch ? 0 : turn->wall_ns;
+	r.extended_at = context->is_batch ? 0 : context->wall_ns;
 	r.captures = 1;
 	return r;
 }
@@ -287,7 +289,7 @@ static bool has_same_files(const struct revision *a, const struct revision *b)
 }
 
 /* `down && up` of the same files is not a new release, but the services have new ids. */
-static void resume_revision(const struct api_context *turn, const struct revision *last,
+static void resume_revision(const struct api_context *context, const struct revision *last,
 			    const struct revision *r)
 {
 	struct revision resumed = *last;
@@ -295,68 +297,69 @@ static void resume_revision(const struct api_context *turn, const struct revisio
 	resumed.files = r->files;
 	resumed.spared.count = 0;
 	resumed.captures = 1;
-	txn_put(turn->txn, OBJECT_REVISION, &resumed);
+	txn_put(context->txn, OBJECT_REVISION, &resumed);
 }
 
 /* Returns the number of the revision that it has put, or 0. */
 static uint64_t record_release(struct call *c, const char *stack, const struct revision *last)
 {
-	const struct api_context *turn = c->turn;
+	const struct api_context *context = c->turn;
 	struct revision r = begin_revision(c, stack);
 
-	if (last && !revisions_has_services(turn->state, stack) && !r.restores &&
-	    down_history_is_foreign(turn, last)) {
-		down_history_end(turn, stack);
+	if (last && !revisions_has_services(context->state, stack) && !r.restores &&
+	    down_history_is_foreign(context, last)) {
+		down_history_end(context, stack);
 		r.number = last->number + 1; /* a transaction changes each id only once */
 		last = nullptr;
 	}
 	describe_transaction(c, last, &r);
 	describe_new_attempts(c, last, &r);
-	const char *routes = turn->is_batch ? query_text(c, "routes") : "";
-	const char *synced = turn->is_batch && !r.only_images ? query_text(c, "files") : "";
-	const bool changes_files = wanted_files_revise(turn->arena, turn->state,
-						       &turn->txn->services, slice_of(synced), &r);
+	const char *routes = context->is_batch ? query_text(c, "routes") : "";
+	const char *synced = context->is_batch && !r.only_images ? query_text(c, "files") : "";
+	const bool changes_files = wanted_files_revise(
+		context->arena, context->state, &context->txn->services, slice_of(synced), &r);
 	const bool is_repetition =
-		last && !changes_files && release_scope_is_repetition(turn, last, &r);
+		last && !changes_files && release_scope_is_repetition(context, last, &r);
 
-	if (last && turn->is_resumed && !r.restores && last->outcome == REVISION_SUCCEEDED &&
+	if (last && context->is_resumed && !r.restores && last->outcome == REVISION_SUCCEEDED &&
 	    has_same_files(last, &r)) {
-		resume_revision(turn, last, &r);
+		resume_revision(context, last, &r);
 		return 0;
 	}
 	if (is_repetition && is_followed(c, &r))
-		release_scope_add_repeated(turn, last, &r);
+		release_scope_add_repeated(context, last, &r);
 	if (!changes_files && !needs_revision(c, last, &r, routes))
 		return 0;
 	/* A route that a failed release has broken is still expected to work. */
 	if (last && strcmp(routes, "keep") == 0)
-		r.routes = route_faults_add_working(
-			turn->arena, turn->state, deploy_routes_records(turn), stack, last->routes);
+		r.routes = route_faults_add_working(context->arena, context->state,
+						    deploy_routes_records(context), stack,
+						    last->routes);
 	if (last)
 		follow_revision(c, last, is_repetition, &r);
-	r.meta.id = revisions_id(turn->arena, stack, r.number);
-	txn_put(turn->txn, OBJECT_REVISION, &r);
+	r.meta.id = revisions_id(context->arena, stack, r.number);
+	txn_put(context->txn, OBJECT_REVISION, &r);
 	return r.number;
 }
 
 /* Returns the number of the revision that it has put, or 0. */
 static uint64_t record_stack(struct call *c, const char *stack)
 {
-	const struct api_context *turn = c->turn;
-	const struct revision *last = revisions_newest(turn->state, stack);
-	const bool had_services = revisions_has_services(turn->state, stack);
-	const bool has_services = has_services_left(turn, stack);
+	const struct api_context *context = c->turn;
+	const struct revision *last = revisions_newest(context->state, stack);
+	const bool had_services = revisions_has_services(context->state, stack);
+	const bool has_services = has_services_left(context, stack);
 
 	if (http_query_bool(c->query, "interim")) {
 		if (last && had_services)
-			down_history_keep(turn, last, !has_services);
+			down_history_keep(context, last, !has_services);
 		return 0;
 	}
 	if (has_services)
 		return record_release(c, stack, last);
 	/* As in `stack rm`, the history ends with the last service. */
 	if (had_services)
-		down_history_end(turn, stack);
+		down_history_end(context, stack);
 	return 0;
 }
 
@@ -368,31 +371,32 @@ static void add_stack_name(struct arena *a, struct strings *stacks, const char *
 
 void revision_log_record(struct call *c)
 {
-	struct api_context *turn = c->turn;
+	struct api_context *context = c->turn;
 	struct strings stacks = { 0 };
 	uint64_t number = 0;
 
-	if (turn->is_batch) /* it may change no service */
-		add_stack_name(turn->arena, &stacks, c->ref ? c->ref : query_text(c, "stack"));
-	for (struct map_entry *e = map_first(&turn->txn->services); e; e = map_next(e)) {
-		add_stack_name(turn->arena, &stacks, revisions_stack_of(e->value));
-		add_stack_name(turn->arena, &stacks,
-			       revisions_stack_of(state_service(turn->state, e->key.data)));
+	if (context->is_batch) /* it may change no service */
+		add_stack_name(context->arena, &stacks, c->ref ? c->ref : query_text(c, "stack"));
+	for (struct map_entry *e = map_first(&context->txn->services); e; e = map_next(e)) {
+		add_stack_name(context->arena, &stacks, revisions_stack_of(e->value));
+		add_stack_name(context->arena, &stacks,
+			       revisions_stack_of(state_service(context->state, e->key.data)));
 	}
 	for (uint32_t i = 0;
-	     i < stacks.count && turn->txn->count + REVISIONS_KEPT < TXN_CHANGES_MAX; i++)
+	     i < stacks.count && context->txn->count + REVISIONS_KEPT < TXN_CHANGES_MAX; i++)
 		number = record_stack(c, stacks.items[i]);
-	if (!number || !turn->is_batch || stacks.count != 1)
+	if (!number || !context->is_batch || stacks.count != 1)
 		return;
-	c->deed.detail = arena_printf(turn->arena, "revision %ju", number);
-	if (turn->rollback)
-		c->deed.detail = arena_printf(turn->arena, "%s restores %ju", c->deed.detail,
-					      turn->rollback->restores);
-	const char *noted = takes_origin(turn) ? "\"Noted\":true," : "\"Noted\":false,";
+	c->deed.detail = arena_printf(context->arena, "revision %ju", number);
+	if (context->rollback)
+		c->deed.detail = arena_printf(context->arena, "%s restores %ju", c->deed.detail,
+					      context->rollback->restores);
+	const char *noted = takes_origin(context) ? "\"Noted\":true," : "\"Noted\":false,";
 
-	turn->reply_body = slice_of(arena_printf(turn->arena, "{\"Revision\":%ju,%s%.*s", number,
-						 *query_text(c, "message") ? noted : "",
-						 SLICE_ARGS(slice_skip(turn->reply_body, 1))));
+	context->reply_body =
+		slice_of(arena_printf(context->arena, "{\"Revision\":%ju,%s%.*s", number,
+				      *query_text(c, "message") ? noted : "",
+				      SLICE_ARGS(slice_skip(context->reply_body, 1))));
 }
 
 const struct revision *revision_log_find_newest(struct call *c)
@@ -458,13 +462,14 @@ struct strings revision_log_list_skips(struct arena *a, const struct state *s,
 }
 
 /* Appends the members that only the newest revision has. */
-static void add_newest_members(const struct api_context *turn, const struct revision *r,
+static void add_newest_members(const struct api_context *context, const struct revision *r,
 			       struct body *b)
 {
-	const struct strings skips = r->rolls_back && r->base ?
-					     (struct strings){} :
-					     revision_log_list_skips(turn->arena, turn->state, r);
-	const char *ended = find_ended_route(turn, r);
+	const struct strings skips =
+		r->rolls_back && r->base ?
+			(struct strings){} :
+			revision_log_list_skips(context->arena, context->state, r);
+	const char *ended = find_ended_route(context, r);
 
 	if (skips.count) {
 		buf_add_str(&b->text, ",\"Skips\":");

@@ -468,19 +468,19 @@ static int check_restored_image(struct rollback *x, const struct service *now,
 				const struct service *wanted)
 {
 	const struct container_spec *c = wanted->spec.task_template.container_spec;
-	const struct api_context *turn = x->call->turn;
+	const struct api_context *context = x->call->turn;
 	struct state_tasks it;
 
 	if (now && strcmp(difference_image(now), difference_image(wanted)) == 0)
 		return 0;
-	for (const struct task *t = state_service_tasks(turn->state, wanted->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(context->state, wanted->meta.id, &it); t;
 	     t = state_tasks_next(&it))
 		if (task_is_active(t) && t->status.state == TASK_RUNNING &&
 		    strcmp(t->spec.container_spec->image, c->image) == 0 &&
 		    slice_equal(slice_of(task_image_id(t)), slice_of(task_image_id_of(c))))
 			return 0;
-	if (turn->dispatch &&
-	    pushed_is_lost(turn->dispatch->transfers.pushed, turn->state, wanted->meta.id, c))
+	if (context->dispatch &&
+	    pushed_is_lost(context->dispatch->transfers.pushed, context->state, wanted->meta.id, c))
 		return refuse_rollback(x, "image", difference_image(wanted),
 				       "start a node that has it, deploy that version again");
 	if (!task_image_id_of(c) && !strings_have(&x->pulls, c->image))
@@ -815,10 +815,10 @@ const struct json *rollback_plan_make(struct call *c, struct draft *draft)
 	return parts;
 }
 
-bool rollback_plan_exists(struct api *api, const struct api_context *turn, const char *stack)
+bool rollback_plan_exists(struct api *api, const struct api_context *context, const char *stack)
 {
 	const struct event_request request = { .method = SLICE("POST") };
-	struct api_context own = *turn;
+	struct api_context own = *context;
 	struct call c = { .api = api, .turn = &own, .request = &request, .ref = stack };
 	struct arena scratch;
 	struct draft draft;
@@ -827,7 +827,7 @@ bool rollback_plan_exists(struct api *api, const struct api_context *turn, const
 	own.arena = &scratch;
 	own.fx = arena_new(&scratch, sizeof(*own.fx)); /* receives the refusal */
 	effects_init(own.fx);
-	draft_begin(&draft, turn->state);
+	draft_begin(&draft, context->state);
 	const bool exists = rollback_plan_make(&c, &draft) != NULL;
 
 	draft_done(&draft);

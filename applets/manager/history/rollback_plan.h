@@ -32,9 +32,10 @@
 struct call;
 struct draft;
 
-/* Returns the requests of a batch, in the turn's arena, and sets the turn's `rollback`. The batch
- * must run against the draft, which has begun. Returns NULL after a refusal or a check's answer. */
+/* Returns the requests of a batch, in the API context's arena, and sets the API context's
+ * `rollback`. The batch must run against the draft, which has begun. Returns NULL after a refusal
+ * or a check's answer. */
 const struct json *rollback_plan_make(struct call *c, struct draft *draft);
 /* Returns true if a rollback without a number has a plan now. Changes nothing. */
-bool rollback_plan_exists(struct api *api, const struct api_context *turn, const char *stack);
+bool rollback_plan_exists(struct api *api, const struct api_context *context, const char *stack);
 #endif

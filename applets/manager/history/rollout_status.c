@@ -36,7 +36,7 @@ enum { JUDGED_PER_PASS = 100 }; /* services per pass; a revision is never split 
 
 /* What one evaluation of a revision has found so far. */
 struct evaluation {
-	struct pass *turn;
+	struct pass *pass;
 	const struct revision *revision;
 	struct list dependencies; /* struct dependency: all in the revision, sorted */
 	int is_closing; /* the next revision is being made: tasks need only run, not keep running */
@@ -62,10 +62,10 @@ struct tally {
 	const char *failure, *error; /* why a slot has failed, and why one waits; or NULL */
 };
 
-static void judge_again_at(struct pass *turn, int64_t at_ns)
+static void judge_again_at(struct pass *pass, int64_t at_ns)
 {
-	if (!turn->next_ns || at_ns < turn->next_ns)
-		turn->next_ns = at_ns;
+	if (!pass->next_ns || at_ns < pass->next_ns)
+		pass->next_ns = at_ns;
 }
 
 static int compare_dependencies(const void *left, const void *right)
@@ -74,7 +74,7 @@ static int compare_dependencies(const void *left, const void *right)
 		      ((const struct dependency *)right)->entry);
 }
 
-static struct evaluation begin_evaluation(struct pass *turn, const struct revision *r,
+static struct evaluation begin_evaluation(struct pass *pass, const struct revision *r,
 					  int is_closing)
 {
 	struct dependency *all = NULL;
@@ -84,17 +84,17 @@ static struct evaluation begin_evaluation(struct pass *turn, const struct revisi
 		const struct service *s = LIST_AT(&r->services, struct service, i);
 
 		for (uint32_t k = 0; k < s->start_after.count; k++) {
-			all = arena_grow(turn->arena, all, count, sizeof(*all));
+			all = arena_grow(pass->arena, all, count, sizeof(*all));
 			all[count++] = (struct dependency){ s->start_after.items[k], s };
 		}
 	}
 	if (count)
 		qsort(all, count, sizeof(*all), compare_dependencies);
-	return (struct evaluation){ turn,
+	return (struct evaluation){ pass,
 				    r,
 				    { all, count },
 				    .is_closing = is_closing,
-				    .routes = turn->sessions ? &turn->sessions->netmap.routes :
+				    .routes = pass->sessions ? &pass->sessions->netmap.routes :
 							       NULL };
 }
 
@@ -108,7 +108,7 @@ static int is_required(const struct evaluation *x, const struct service *s, int 
 	const struct dependency *all = x->dependencies.items;
 	const char *name = s->spec.name;
 	const struct dependency key = {
-		.entry = must_complete ? arena_printf(x->turn->arena, "%s:completed", name) : name
+		.entry = must_complete ? arena_printf(x->pass->arena, "%s:completed", name) : name
 	};
 	const struct dependency *w =
 		bsearch(&key, all, x->dependencies.count, sizeof(key), compare_dependencies);
@@ -139,16 +139,16 @@ static int has_kept_running(const struct evaluation *x, const struct service *s,
 			 !(s->spec.update_config &&
 			   s->spec.update_config->failure_action == FAILURE_CONTINUE);
 
-	if (x->is_closing || (is_watched && !has_failed) || x->turn->wall_ns >= end_ns)
+	if (x->is_closing || (is_watched && !has_failed) || x->pass->wall_ns >= end_ns)
 		return 1;
-	judge_again_at(x->turn, end_ns);
+	judge_again_at(x->pass, end_ns);
 	return 0;
 }
 
 /* Returns 1 if an update leaves this task of an earlier spec, as on a paused node. */
 static int is_left_behind(const struct evaluation *x, const struct service *s, const struct task *t)
 {
-	const struct node *n = t->slot ? NULL : state_node(x->turn->state, t->node_id);
+	const struct node *n = t->slot ? NULL : state_node(x->pass->state, t->node_id);
 
 	return (s->update_status && s->update_status->completed_at) ||
 	       (n &&
@@ -162,10 +162,10 @@ static enum refusal_stage judge_port(const struct evaluation *x, const struct se
 	const int64_t known_ns =
 		time_after(x->revision->meta.created_at, CONDITION_PORT_NEWS_MS * MS_NS);
 
-	if (x->is_closing || x->turn->wall_ns >= known_ns || c->is != SLOT_READY ||
+	if (x->is_closing || x->pass->wall_ns >= known_ns || c->is != SLOT_READY ||
 	    c->task->spec_version == s->spec_version || !labelled_has_routes(&s->spec))
 		return condition_of_port(c->task);
-	judge_again_at(x->turn, known_ns);
+	judge_again_at(x->pass, known_ns);
 	return REFUSAL_AWAITED;
 }
 
@@ -199,7 +199,7 @@ static void tally_slot(struct evaluation *x, const struct service *s, const stru
 {
 	const enum refusal_stage port = judge_port(x, s, c);
 	const bool is_ready = c->is == SLOT_READY && !must_end && port < REFUSAL_AWAITED;
-	const char *reason = condition_reason(x->turn->arena, c);
+	const char *reason = condition_reason(x->pass->arena, c);
 
 	n->running += is_ready;
 	n->succeeded += c->is == SLOT_COMPLETED;
@@ -218,21 +218,21 @@ static void tally_slot(struct evaluation *x, const struct service *s, const stru
 	x->is_working |= is_slot_in_progress(c);
 	n->error = reason ? reason : n->error;
 	if (port == REFUSAL_OVERDUE || (c->is != SLOT_READY && condition_has_failed(c)))
-		n->failure = last_good_blame(x->turn->arena, c);
+		n->failure = last_good_blame(x->pass->arena, c);
 }
 
 static struct tally tally_tasks(struct evaluation *x, const struct service *s)
 {
-	const struct service_pass sc = { .turn = x->turn, .service = s };
-	const struct conditions all = last_good_slots(x->turn, s, 0);
+	const struct service_pass sc = { .turn = x->pass, .service = s };
+	const struct conditions all = last_good_slots(x->pass, s, 0);
 	const int must_end = s->job_status || is_prerequisite(x, s);
 	const int64_t delay_ns = s->spec.update_config ? s->spec.update_config->delay : 0;
 	struct tally n = { .moved_ns = x->revision->meta.created_at };
 	struct state_tasks it;
 
-	for (const struct task *t = state_service_tasks(x->turn->state, s->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(x->pass->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		if (autonomy_awaited_node(x->turn, s, t))
+		if (autonomy_awaited_node(x->pass, s, t))
 			n.done++;
 		else if (!task_is_of_run(s, t) || task_is_dirty(&sc, t))
 			/* A closing evaluation may see the old task of start-first. */
@@ -242,7 +242,7 @@ static struct tally tally_tasks(struct evaluation *x, const struct service *s)
 			n.moved_ns = time_after(update_began_at(t), delay_ns);
 	}
 	for (const struct condition *c = all.slots; c < all.slots + all.count; c++)
-		if (!autonomy_awaited_node(x->turn, s, c->task))
+		if (!autonomy_awaited_node(x->pass, s, c->task))
 			tally_slot(x, s, c, must_end, &n);
 	if (n.succeeded && !n.running && is_required(x, s, 0))
 		n.failure = "it has exited with 0, but others need it to be healthy";
@@ -259,10 +259,10 @@ static uint64_t tasks_to_succeed(const struct evaluation *x, const struct servic
 	if (mode->replicated_job)
 		return *mode->replicated_job->total_completions;
 	/* A global service may have no suitable node, and so no task. */
-	if (x->turn->wall_ns < placed_ns)
-		judge_again_at(x->turn, placed_ns);
-	return x->turn->wall_ns < placed_ns ||
-	       state_tasks_of(x->turn->state, OBJECT_SERVICE, s->meta.id)->tasks.count;
+	if (x->pass->wall_ns < placed_ns)
+		judge_again_at(x->pass, placed_ns);
+	return x->pass->wall_ns < placed_ns ||
+	       state_tasks_of(x->pass->state, OBJECT_SERVICE, s->meta.id)->tasks.count;
 }
 
 /* Applies DEADLINE_LABEL to a new service or a job, which the updater does not watch. */
@@ -274,9 +274,9 @@ static int is_start_overdue(const struct evaluation *x, const struct service *s,
 
 	if (!deadline_ns || n->running >= tasks_to_succeed(x, s))
 		return 0;
-	if (x->turn->wall_ns < end_ns)
-		judge_again_at(x->turn, end_ns);
-	return x->turn->wall_ns >= end_ns;
+	if (x->pass->wall_ns < end_ns)
+		judge_again_at(x->pass, end_ns);
+	return x->pass->wall_ns >= end_ns;
 }
 
 /* Extends the stall deadline by the waits that a spec asks for. The updater also waits one more
@@ -351,7 +351,7 @@ static const char *explain_progress(struct arena *a, const struct service *s, co
 static void weigh_service(struct evaluation *x, const struct service *wanted,
 			  const struct service *s)
 {
-	struct arena *a = x->turn->arena;
+	struct arena *a = x->pass->arena;
 
 	if (difference_is_release(&wanted->spec, &s->spec)) {
 		x->failure = arena_printf(a, "%s: its update was rolled back", s->spec.name);
@@ -386,7 +386,7 @@ static const struct service *find_judged_service(const struct evaluation *x,
 {
 	const struct revision *r = x->revision;
 	const struct service *proven = revisions_namesake(good, wanted);
-	const struct service *s = state_service(x->turn->state, wanted->meta.id);
+	const struct service *s = state_service(x->pass->state, wanted->meta.id);
 
 	if (!s)
 		return nullptr;
@@ -418,7 +418,7 @@ static const struct service *find_judged_service(const struct evaluation *x,
  * start a rollback beside that deploy. */
 static void await_next_deploy(struct evaluation *x, const struct service *wanted)
 {
-	x->wait = arena_printf(x->turn->arena, "%s: it has been removed", wanted->spec.name);
+	x->wait = arena_printf(x->pass->arena, "%s: it has been removed", wanted->spec.name);
 	x->is_working = 1;
 }
 
@@ -427,17 +427,17 @@ static void check_for_stall(struct evaluation *x)
 {
 	if (x->is_working)
 		return;
-	if (x->turn->wall_ns < x->stall_ns)
-		judge_again_at(x->turn, x->stall_ns);
+	if (x->pass->wall_ns < x->stall_ns)
+		judge_again_at(x->pass, x->stall_ns);
 	else
 		x->failure =
-			arena_printf(x->turn->arena, "no progress for 10 minutes: %s", x->wait);
+			arena_printf(x->pass->arena, "no progress for 10 minutes: %s", x->wait);
 }
 
 /* Returns a copy of a revision that has not succeeded yet, with its current outcome. */
 static struct revision judge_rollout(struct evaluation *x)
 {
-	const struct state *state = x->turn->state;
+	const struct state *state = x->pass->state;
 	const struct revision *good = revisions_before(state, x->revision, REVISION_SUCCEEDED);
 	struct revision r = *x->revision;
 
@@ -454,7 +454,7 @@ static struct revision judge_rollout(struct evaluation *x)
 		check_for_stall(x);
 	/* The routes come last, because ports in host mode follow the tasks. */
 	if (!x->failure && !x->wait)
-		x->failure = route_faults_find_ended(x->turn->arena, state, x->routes, r.stack,
+		x->failure = route_faults_find_ended(x->pass->arena, state, x->routes, r.stack,
 						     &r.routes);
 	if (x->failure) {
 		/* A revision that has failed keeps its first reason. */
@@ -476,15 +476,15 @@ static struct revision judge_rollout(struct evaluation *x)
 
 /* Returns 1 if a slot has yet to try the service's current spec, as on an autonomous node that is
  * absent or has just returned. */
-static int has_latecomers(struct pass *turn, const struct service *s)
+static int has_latecomers(struct pass *pass, const struct service *s)
 {
-	const struct service_pass sc = { .turn = turn, .service = s };
+	const struct service_pass sc = { .turn = pass, .service = s };
 	struct state_tasks it;
 
-	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(pass->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		const int is_autonomous =
-			autonomy_applies(turn->state, state_node(turn->state, t->node_id));
+			autonomy_applies(pass->state, state_node(pass->state, t->node_id));
 
 		if (task_is_active(t) && t->status.state < TASK_READY && !in_place_is_stopped(t))
 			return 1;
@@ -508,26 +508,26 @@ static struct bake_status find_bake_status(const struct evaluation *x, const str
 	if (difference_is_release(&wanted->spec, &s->spec))
 		return (struct bake_status){ .failure = is_undone ? "its update was rolled back" :
 								    NULL };
-	struct bake_status bake = blame_bake_status(x->turn, s, since_ns);
+	struct bake_status bake = blame_bake_status(x->pass, s, since_ns);
 
-	bake.has_passed |= bake.is_idle && x->turn->wall_ns >= time_after(since_ns, BAKE_TIME_NS);
-	bake.has_passed &= !has_latecomers(x->turn, s);
+	bake.has_passed |= bake.is_idle && x->pass->wall_ns >= time_after(since_ns, BAKE_TIME_NS);
+	bake.has_passed &= !has_latecomers(x->pass, s);
 	bake.is_working |= mode && !*mode->replicas;
 	return bake;
 }
 
 static void note_culprit(struct evaluation *x, const char *name, const char *failure)
 {
-	struct arena *a = x->turn->arena;
+	struct arena *a = x->pass->arena;
 
 	x->culprits = labels_with(a, &x->culprits, name,
 				  arena_printf(a, "after its success: %s: %.300s", name, failure));
 }
 
-static void store_culprit(const struct pass *turn, struct revision *r, const char *name)
+static void store_culprit(const struct pass *pass, struct revision *r, const char *name)
 {
 	if (!strings_have(&r->culprits, name))
-		r->culprits = strings_with(turn->arena, &r->culprits, name);
+		r->culprits = strings_with(pass->arena, &r->culprits, name);
 }
 
 enum bake_outcome {
@@ -560,12 +560,12 @@ static struct strings list_still_excused(const struct evaluation *x)
 
 	for (uint32_t i = 0; i < r->excused.count; i++) {
 		const char *name = r->excused.items[i];
-		const struct service *s = state_find_name(x->turn->state, OBJECT_SERVICE, name);
+		const struct service *s = state_find_name(x->pass->state, OBJECT_SERVICE, name);
 		const struct bake_status bake =
-			s ? blame_bake_status(x->turn, s, 0) : (struct bake_status){};
+			s ? blame_bake_status(x->pass, s, 0) : (struct bake_status){};
 
 		if (bake.failure || bake.is_shaky || !bake.is_working)
-			names = strings_with(x->turn->arena, &names, name);
+			names = strings_with(x->pass->arena, &names, name);
 	}
 	return names;
 }
@@ -573,7 +573,7 @@ static struct strings list_still_excused(const struct evaluation *x)
 /* Returns a baking revision, with its present outcome. */
 static struct revision judge_baking(struct evaluation *x)
 {
-	const struct revision *stable = revisions_stable(x->turn->state, x->revision);
+	const struct revision *stable = revisions_stable(x->pass->state, x->revision);
 	struct revision r = *x->revision;
 	struct bake_status all = { .has_passed = 1, .is_working = 1 };
 	const char *stumbler = NULL;
@@ -585,7 +585,7 @@ static struct revision judge_baking(struct evaluation *x)
 		const struct service *s = find_judged_service(x, stable, wanted);
 
 		/* The monitoring period pauses while the project is down. */
-		if (!state_service(x->turn->state, wanted->meta.id))
+		if (!state_service(x->pass->state, wanted->meta.id))
 			return *x->revision;
 		if (!s)
 			continue;
@@ -594,7 +594,7 @@ static struct revision judge_baking(struct evaluation *x)
 		if (bake.failure)
 			note_culprit(x, s->spec.name, bake.failure);
 		if (bake.failure || (bake.is_shaky && x->is_closing))
-			store_culprit(x->turn, &r, s->spec.name);
+			store_culprit(x->pass, &r, s->spec.name);
 		if (bake.has_stumbled && x->is_closing)
 			stumbler = s->spec.name;
 		all.is_shaky |= bake.is_shaky;
@@ -607,7 +607,7 @@ static struct revision judge_baking(struct evaluation *x)
 		r.culprits.count = 0;
 		r.message = nullptr;
 		if (stumbler)
-			r.message = arena_printf(x->turn->arena, "a task of %s failed soon after",
+			r.message = arena_printf(x->pass->arena, "a task of %s failed soon after",
 						 stumbler);
 		break;
 	case BAKE_PASSED:
@@ -641,11 +641,11 @@ static int has_same_version(const struct revision *r, const struct service *s)
 }
 
 /* The transaction may be full, or be refused, so the leader looks again. */
-static void store_outcome(struct pass *turn, const struct revision *r)
+static void store_outcome(struct pass *pass, const struct revision *r)
 {
-	judge_again_at(turn, turn->wall_ns);
-	if (txn_has_room(turn->txn, 1) && !txn_touches(turn->txn, OBJECT_REVISION, r->meta.id))
-		txn_put(turn->txn, OBJECT_REVISION, r);
+	judge_again_at(pass, pass->wall_ns);
+	if (txn_has_room(pass->txn, 1) && !txn_touches(pass->txn, OBJECT_REVISION, r->meta.id))
+		txn_put(pass->txn, OBJECT_REVISION, r);
 }
 
 /* An earlier revision with the same version of a culprit has failed, too: it just did not run long
@@ -664,15 +664,15 @@ static void withdraw_if_equal(const struct evaluation *x, const struct revision 
 			continue;
 		failed.outcome = REVISION_FAILED;
 		failed.message = culprit->value;
-		store_culprit(x->turn, &failed, culprit->key);
+		store_culprit(x->pass, &failed, culprit->key);
 	}
 	if (failed.outcome != r->outcome || failed.culprits.count != r->culprits.count)
-		store_outcome(x->turn, &failed);
+		store_outcome(x->pass, &failed);
 }
 
 static void withdraw_equal_revisions(const struct evaluation *x)
 {
-	const struct state *state = x->turn->state;
+	const struct state *state = x->pass->state;
 	const struct revision *newest = revisions_newest(state, x->revision->stack);
 
 	for (const struct revision *r = revisions_next(state, newest->stack, 0); r != newest;
@@ -699,39 +699,39 @@ static int is_corrected_since(const struct state *state, const struct revision *
 }
 
 /* Gives an earlier revision its outcome back when all its culprits work again. */
-static void restore_if_recovered(struct pass *turn, const struct revision *r)
+static void restore_if_recovered(struct pass *pass, const struct revision *r)
 {
 	struct revision restored = *r;
 
 	for (uint32_t i = 0; i < r->culprits.count; i++) {
 		const struct service *s =
-			state_find_name(turn->state, OBJECT_SERVICE, r->culprits.items[i]);
+			state_find_name(pass->state, OBJECT_SERVICE, r->culprits.items[i]);
 
-		if (!has_same_version(r, s) || is_corrected_since(turn->state, r, s))
+		if (!has_same_version(r, s) || is_corrected_since(pass->state, r, s))
 			return;
-		const struct bake_status bake = blame_bake_status(turn, s, r->meta.created_at);
+		const struct bake_status bake = blame_bake_status(pass, s, r->meta.created_at);
 
-		judge_again_at(turn, time_after(turn->wall_ns, SHAKY_NS));
+		judge_again_at(pass, time_after(pass->wall_ns, SHAKY_NS));
 		if (bake.failure || bake.is_shaky || !bake.is_working)
 			return;
 	}
 	restored.outcome = r->has_started ? REVISION_SUPERSEDED : REVISION_SUCCEEDED;
 	restored.message = NULL;
 	restored.culprits.count = 0;
-	store_outcome(turn, &restored);
+	store_outcome(pass, &restored);
 }
 
 /* A failed revision may have returned a service to the version of the last success, whose bake
  * time then goes on. */
-static void judge_former_success(struct pass *turn, const struct revision *failed)
+static void judge_former_success(struct pass *pass, const struct revision *failed)
 {
-	const struct state *state = turn->state;
+	const struct state *state = pass->state;
 	const struct revision *good = revisions_before(state, failed, REVISION_SUCCEEDED);
 
 	if (!good || !good->is_baking ||
-	    turn->wall_ns >= time_after(failed->meta.updated_at, BAKE_TIME_NS))
+	    pass->wall_ns >= time_after(failed->meta.updated_at, BAKE_TIME_NS))
 		return;
-	struct evaluation former = begin_evaluation(turn, good, 0);
+	struct evaluation former = begin_evaluation(pass, good, 0);
 
 	for (uint32_t i = 0; i < good->services.count; i++) {
 		const struct service *recorded = LIST_AT(&good->services, struct service, i);
@@ -740,7 +740,7 @@ static void judge_former_success(struct pass *turn, const struct revision *faile
 
 		if (!s || difference_is_release(&recorded->spec, &s->spec))
 			continue;
-		const struct bake_status bake = blame_bake_status(turn, s, good->meta.created_at);
+		const struct bake_status bake = blame_bake_status(pass, s, good->meta.created_at);
 
 		if (bake.failure && !bake.has_passed)
 			note_culprit(&former, s->spec.name, bake.failure);
@@ -750,12 +750,14 @@ static void judge_former_success(struct pass *turn, const struct revision *faile
 
 /* ---- the callers ---- */
 
-struct revision rollout_status_close(const struct api_context *turn, const struct revision *r)
+struct revision rollout_status_close(const struct api_context *context, const struct revision *r)
 {
-	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
+	struct pass pass = { .state = context->state,
+			     .arena = context->arena,
+			     .wall_ns = context->wall_ns };
 	struct evaluation x = begin_evaluation(&pass, r, 1);
 
-	x.routes = deploy_routes_records(turn);
+	x.routes = deploy_routes_records(context);
 	struct revision closed = r->outcome == REVISION_DEPLOYING ? judge_rollout(&x) : *r;
 
 	if (r->is_baking)
@@ -767,7 +769,7 @@ struct revision rollout_status_close(const struct api_context *turn, const struc
 	closed.routes.count = 0;
 	for (uint32_t i = 0; i < r->services.count; i++) {
 		const struct service *recorded = LIST_AT(&r->services, struct service, i);
-		const struct service *s = state_service(turn->state, recorded->meta.id);
+		const struct service *s = state_service(context->state, recorded->meta.id);
 
 		/* Under Compose, a server without `restart` has a one-off's restart condition. */
 		if (!task_may_succeed(s ? s : recorded) ||
@@ -778,20 +780,23 @@ struct revision rollout_status_close(const struct api_context *turn, const struc
 		    is_prerequisite(&x, recorded) ||
 		    (s && (s->job_status || tally_tasks(&x, s).succeeded)))
 			closed.one_offs =
-				strings_with(turn->arena, &closed.one_offs, recorded->spec.name);
+				strings_with(context->arena, &closed.one_offs, recorded->spec.name);
 	}
 	return closed;
 }
 
-struct strings rollout_status_list_unready(const struct api_context *turn, const struct revision *r)
+struct strings rollout_status_list_unready(const struct api_context *context,
+					   const struct revision *r)
 {
-	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
+	struct pass pass = { .state = context->state,
+			     .arena = context->arena,
+			     .wall_ns = context->wall_ns };
 	struct evaluation x = begin_evaluation(&pass, r, 1);
 	struct strings names = {};
 
 	for (uint32_t i = 0; i < r->services.count; i++) {
 		const struct service *s = state_service(
-			turn->state, LIST_AT(&r->services, struct service, i)->meta.id);
+			context->state, LIST_AT(&r->services, struct service, i)->meta.id);
 
 		if (!s || (s->job_status && settings_of_service(&s->spec).schedule.is_set))
 			continue;
@@ -799,17 +804,19 @@ struct strings rollout_status_list_unready(const struct api_context *turn, const
 
 		if (classify_progress(&x, s, &n) != PROGRESS_DONE ||
 		    strings_have(&r->culprits, s->spec.name))
-			names = strings_with(turn->arena, &names, s->spec.name);
+			names = strings_with(context->arena, &names, s->spec.name);
 	}
 	return names;
 }
 
-const char *rollout_status_wait(const struct api_context *turn, const struct revision *r)
+const char *rollout_status_wait(const struct api_context *context, const struct revision *r)
 {
-	struct pass pass = { .state = turn->state, .arena = turn->arena, .wall_ns = turn->wall_ns };
+	struct pass pass = { .state = context->state,
+			     .arena = context->arena,
+			     .wall_ns = context->wall_ns };
 	struct evaluation x = begin_evaluation(&pass, r, 0);
 
-	x.routes = deploy_routes_records(turn);
+	x.routes = deploy_routes_records(context);
 	(void)judge_rollout(&x); /* only the leader's pass stores an outcome */
 	return x.wait;
 }
@@ -822,24 +829,24 @@ void rollout_status_note(struct rollout_watch *w, const struct change *change)
 }
 
 /* Returns 1 if the revision must be undone now. */
-static int judge_newest_revision(struct pass *turn, const struct revision *r)
+static int judge_newest_revision(struct pass *pass, const struct revision *r)
 {
 	if (r->outcome == REVISION_FAILED && r->rolls_back) {
 		const int64_t due_ns = time_after(r->meta.updated_at, UNDO_DELAY_NS);
 
-		judge_again_at(turn, due_ns);
-		return turn->wall_ns >= due_ns;
+		judge_again_at(pass, due_ns);
+		return pass->wall_ns >= due_ns;
 	}
-	struct evaluation x = begin_evaluation(turn, r, 0);
+	struct evaluation x = begin_evaluation(pass, r, 0);
 	const struct revision judged = r->is_baking ? judge_baking(&x) : judge_rollout(&x);
 
 	if (judged.is_baking || judged.routes.count)
-		judge_again_at(turn, time_after(turn->wall_ns, SHAKY_NS));
+		judge_again_at(pass, time_after(pass->wall_ns, SHAKY_NS));
 	if (judged.outcome != r->outcome || judged.is_baking != r->is_baking ||
 	    judged.excused.count != r->excused.count)
-		store_outcome(turn, &judged);
+		store_outcome(pass, &judged);
 	else if (r->outcome == REVISION_FAILED)
-		judge_former_success(turn, r);
+		judge_former_success(pass, r);
 	withdraw_equal_revisions(&x);
 	return 0;
 }
@@ -892,20 +899,20 @@ static enum revision_work choose_revision_work(const struct rollout_watch *w, co
 }
 
 /* Returns the number of services that it has judged. Sets *failed if r must be undone now. */
-static uint32_t look_at_revision(const struct rollout_watch *w, struct pass *turn,
+static uint32_t look_at_revision(const struct rollout_watch *w, struct pass *pass,
 				 const struct revision *r, const struct revision **failed)
 {
-	switch (choose_revision_work(w, turn->state, r)) {
+	switch (choose_revision_work(w, pass->state, r)) {
 	case WORK_NONE:
 		break;
 	case WORK_POSTPONED:
-		judge_again_at(turn, w->baking_due_ns);
+		judge_again_at(pass, w->baking_due_ns);
 		break;
 	case WORK_CHECK_RECOVERY:
-		restore_if_recovered(turn, r);
+		restore_if_recovered(pass, r);
 		return r->culprits.count;
 	case WORK_JUDGE:
-		if (judge_newest_revision(turn, r))
+		if (judge_newest_revision(pass, r))
 			*failed = r;
 		return r->services.count;
 	}
@@ -926,18 +933,18 @@ static const struct revision *continue_look(struct rollout_watch *w, struct pass
 	return failed;
 }
 
-const struct revision *rollout_status_run(struct rollout_watch *w, struct pass *turn)
+const struct revision *rollout_status_run(struct rollout_watch *w, struct pass *pass)
 {
-	const int is_due = !w->is_current || (w->at_ns && turn->wall_ns >= w->at_ns);
+	const int is_due = !w->is_current || (w->at_ns && pass->wall_ns >= w->at_ns);
 	const struct revision *failed = NULL;
 
 	if (is_due && !w->next[0])
-		begin_look(w, turn->wall_ns);
+		begin_look(w, pass->wall_ns);
 	if (is_due || w->next[0])
-		failed = continue_look(w, *turn);
+		failed = continue_look(w, *pass);
 	if (w->next[0] || !w->is_current)
-		judge_again_at(turn, turn->wall_ns);
+		judge_again_at(pass, pass->wall_ns);
 	if (w->at_ns)
-		judge_again_at(turn, w->at_ns);
+		judge_again_at(pass, w->at_ns);
 	return failed;
 }

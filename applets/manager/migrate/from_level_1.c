@@ -27,11 +27,11 @@ static bool is_unlisted(const struct state *s, const char *node_id)
 
 /* Any node may have the data of a removed service, whose volumes' names are forgotten. So a volume
  * without a home waits for the first list of each node; its marks then show the newest data. */
-static void await_first_lists(struct pass *turn)
+static void await_first_lists(struct pass *pass)
 {
-	const struct state *s = turn->state;
+	const struct state *s = pass->state;
 
-	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && txn_has_room(turn->txn, 1);
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && txn_has_room(pass->txn, 1);
 	     e = map_next(e)) {
 		struct node n = *(const struct node *)state_entry(e);
 		const bool has_connected = n.description.engine.engine_version != NULL;
@@ -40,21 +40,21 @@ static void await_first_lists(struct pass *turn)
 		if (n.counted_era || !has_connected || was_asked)
 			continue;
 		n.counted_era = ERA_UNLISTED;
-		txn_put(turn->txn, OBJECT_NODE, &n);
+		txn_put(pass->txn, OBJECT_NODE, &n);
 	}
 }
 
 /* The nodes' first lists are more reliable than the stored homes of removed services. */
-static void drop_homes_of_removed(struct pass *turn)
+static void drop_homes_of_removed(struct pass *pass)
 {
-	const struct cluster *stored = state_cluster(turn->state);
+	const struct cluster *stored = state_cluster(pass->state);
 
 	if (!stored || !stored->homes.count)
 		return;
 	struct cluster c = *stored;
 
 	c.homes = (struct labels){ 0 };
-	txn_put(turn->txn, OBJECT_CLUSTER, &c);
+	txn_put(pass->txn, OBJECT_CLUSTER, &c);
 }
 
 /* Where level 1 had a slot's data. */
@@ -102,14 +102,14 @@ static struct slot_data find_slot_data(const struct task *t)
 	return d;
 }
 
-static void add_holder(struct pass *turn, struct volume *v, const char *node_id, int standing)
+static void add_holder(struct pass *pass, struct volume *v, const char *node_id, int standing)
 {
 	struct list *all = &v->holders;
 
-	all->items = arena_grow(turn->arena, all->items, all->count, sizeof(struct volume_holder));
+	all->items = arena_grow(pass->arena, all->items, all->count, sizeof(struct volume_holder));
 	*LIST_AT(all, struct volume_holder, all->count++) = (struct volume_holder){
 		.node_id = node_id,
-		.host = node_query_name(turn->state, node_id),
+		.host = node_query_name(pass->state, node_id),
 		.standing = standing,
 	};
 }
@@ -121,10 +121,10 @@ static void add_holder(struct pass *turn, struct volume *v, const char *node_id,
  * written since. To unpack it again, or to return to the former home, would lose those writes. So
  * the home must show the new mark, too; if it cannot, it fails over to the copy that it has.
  */
-static void take_slot_copy(struct pass *turn, struct volume *v, const struct task *t,
+static void take_slot_copy(struct pass *pass, struct volume *v, const struct task *t,
 			   struct slot_data d)
 {
-	const struct list all = mounted_by_task(turn->arena, t);
+	const struct list all = mounted_by_task(pass->arena, t);
 	struct volume_copy copy = d.copy;
 
 	v->set = (struct strings){ 0 };
@@ -132,59 +132,59 @@ static void take_slot_copy(struct pass *turn, struct volume *v, const struct tas
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 
 		if (m->is_of_slot)
-			v->set = strings_with(turn->arena, &v->set, m->name);
+			v->set = strings_with(pass->arena, &v->set, m->name);
 	}
 	strings_sort(&v->set);
 	v->generation = d.copy.generation;
 	v->since = FIRST_GENERATION;
-	v->folder = arena_printf(turn->arena, "%s.%ju", t->service_id, t->slot);
+	v->folder = arena_printf(pass->arena, "%s.%ju", t->service_id, t->slot);
 	if (d.copy.copied_at || d.copy.restores)
 		volume_home(v)->generation = v->generation;
 	if (d.copy.restores && d.copy.peer && strcmp(d.copy.peer, d.home) != 0)
-		add_holder(turn, v, d.copy.peer, HOLDER_LEFT);
+		add_holder(pass, v, d.copy.peer, HOLDER_LEFT);
 	if (d.copy.restores && has_unpacked(t))
 		copy = (struct volume_copy){ .peer = d.copy.peer };
 	else if (d.copy.restores)
 		copy = (struct volume_copy){ d.copy.restores, d.home,
 					     .copied_at = d.copy.copied_at };
 	copy.is_only = 0; /* the home's missing mark implies it */
-	v->copy = model_copy(turn->arena, &volume_copy_table, &copy);
+	v->copy = model_copy(pass->arena, &volume_copy_table, &copy);
 }
 
 /* Without a copy, the generation is lower than any that the swarm may have assigned since a
  * backup. */
-static void create_volume(struct pass *turn, const struct mounted *m, const struct task *t,
+static void create_volume(struct pass *pass, const struct mounted *m, const struct task *t,
 			  struct slot_data d)
 {
-	const int64_t founded_ns = state_cluster(turn->state)->meta.created_at;
+	const int64_t founded_ns = state_cluster(pass->state)->meta.created_at;
 	struct volume v = {
 		.meta.id = m->id,
 		.name = m->name,
 		.generation = (uint64_t)(founded_ns / MS_NS) + 1,
 		.era = FIRST_ERA,
-		.turn = turn->state->applied,
+		.turn = pass->state->applied,
 	};
 
 	v.since = v.generation;
-	v.set = strings_with(turn->arena, &v.set, v.name);
-	add_holder(turn, &v, d.home, HOLDER_HOME);
+	v.set = strings_with(pass->arena, &v.set, v.name);
+	add_holder(pass, &v, d.home, HOLDER_HOME);
 	if (m->is_of_slot && d.copy.generation)
-		take_slot_copy(turn, &v, t, d);
-	txn_put(turn->txn, OBJECT_VOLUME, &v);
+		take_slot_copy(pass, &v, t, d);
+	txn_put(pass->txn, OBJECT_VOLUME, &v);
 }
 
 /* How reliably a task shows its volume's home. */
 enum witness { WITNESS_NONE, WITNESS_ENDED, WITNESS_WAITING, WITNESS_RUNNING };
 
-static enum witness rate_witness(struct pass *turn, const struct task *t, const char *volume_id)
+static enum witness rate_witness(struct pass *pass, const struct task *t, const char *volume_id)
 {
-	const struct state *s = turn->state;
+	const struct state *s = pass->state;
 	const char *home = find_slot_data(t).home;
 	const bool is_of_level_1 = is_unlisted(s, home) || (t->copy && task_is_active(t));
 
 	if (!home || !is_of_level_1 || t->desired_state == TASK_REMOVE)
 		return WITNESS_NONE;
-	if (!pinned_to(turn->arena, s, t, volume_id))
+	if (!pinned_to(pass->arena, s, t, volume_id))
 		return WITNESS_NONE;
 	if (!task_is_active(t))
 		return WITNESS_ENDED;
@@ -193,15 +193,15 @@ static enum witness rate_witness(struct pass *turn, const struct task *t, const 
 
 /* Returns the most reliable task, and among equals the newest. Returns NULL if no task knows the
  * home, or if a service that is being scaled down has yet to choose its last slot. */
-static const struct task *find_witness(struct pass *turn, const char *volume_id)
+static const struct task *find_witness(struct pass *pass, const char *volume_id)
 {
 	enum witness best_rating = WITNESS_NONE;
 	const struct task *best = NULL;
 	struct state_tasks it;
 
-	for (const struct task *t = state_volume_tasks(turn->state, volume_id, &it); t;
+	for (const struct task *t = state_volume_tasks(pass->state, volume_id, &it); t;
 	     t = state_tasks_next(&it)) {
-		const enum witness rating = rate_witness(turn, t, volume_id);
+		const enum witness rating = rate_witness(pass, t, volume_id);
 
 		if (rating == WITNESS_NONE)
 			continue;
@@ -218,67 +218,67 @@ static const struct task *find_witness(struct pass *turn, const char *volume_id)
 	return best;
 }
 
-static void create_volumes_of_tasks(struct pass *turn)
+static void create_volumes_of_tasks(struct pass *pass)
 {
-	const struct state *s = turn->state;
+	const struct state *s = pass->state;
 
-	for (struct map_entry *e = map_first(&s->volume_tasks); e && txn_has_room(turn->txn, 1);
+	for (struct map_entry *e = map_first(&s->volume_tasks); e && txn_has_room(pass->txn, 1);
 	     e = map_next(e)) {
 		const char *id = e->key.data;
 		const struct task *t =
-			state_find(s, OBJECT_VOLUME, id) ? NULL : find_witness(turn, id);
-		const struct list all = t ? mounted_by_task(turn->arena, t) : (struct list){ 0 };
+			state_find(s, OBJECT_VOLUME, id) ? NULL : find_witness(pass, id);
+		const struct list all = t ? mounted_by_task(pass->arena, t) : (struct list){ 0 };
 
 		for (uint32_t i = 0; i < all.count; i++) {
 			const struct mounted *m = LIST_AT(&all, struct mounted, i);
 
 			if (strcmp(m->id, id) == 0)
-				create_volume(turn, m, t, find_slot_data(t));
+				create_volume(pass, m, t, find_slot_data(t));
 		}
 	}
 }
 
-static void create_volumes_of_slot(struct pass *turn, const struct service *service, uint32_t index)
+static void create_volumes_of_slot(struct pass *pass, const struct service *service, uint32_t index)
 {
 	const struct task t = mounted_slot_task(service, index + 1);
-	const struct list all = pinned_volumes(turn->arena, turn->state, &t);
+	const struct list all = pinned_volumes(pass->arena, pass->state, &t);
 	struct slot_data d = { .home = service->homes.items[index] };
 
 	if (index < service->copies.count)
 		d.copy = *LIST_AT(&service->copies, struct volume_copy, index);
-	for (uint32_t i = 0; i < all.count && txn_has_room(turn->txn, 1); i++) {
+	for (uint32_t i = 0; i < all.count && txn_has_room(pass->txn, 1); i++) {
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 
-		if (state_find(turn->state, OBJECT_VOLUME, m->id))
+		if (state_find(pass->state, OBJECT_VOLUME, m->id))
 			continue;
-		if (!txn_touches(turn->txn, OBJECT_VOLUME, m->id))
-			create_volume(turn, m, &t, d);
+		if (!txn_touches(pass->txn, OBJECT_VOLUME, m->id))
+			create_volume(pass, m, &t, d);
 	}
 }
 
-static void create_volumes_of_stopped_slots(struct pass *turn)
+static void create_volumes_of_stopped_slots(struct pass *pass)
 {
-	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *service = state_entry(e);
 
 		for (uint32_t i = 0; i < service->homes.count; i++) {
 			if (*service->homes.items[i])
-				create_volumes_of_slot(turn, service, i);
+				create_volumes_of_slot(pass, service, i);
 		}
 	}
 }
 
-static void drop_homes_of_stopped_slots(struct pass *turn)
+static void drop_homes_of_stopped_slots(struct pass *pass)
 {
-	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE);
-	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_SERVICE);
+	     e && txn_has_room(pass->txn, 1); e = map_next(e)) {
 		struct service service = *(const struct service *)state_entry(e);
 
 		if (!service.homes.count && !service.copies.count)
 			continue;
 		service.homes = (struct strings){ 0 };
 		service.copies = (struct list){ 0 };
-		txn_put(turn->txn, OBJECT_SERVICE, &service);
+		txn_put(pass->txn, OBJECT_SERVICE, &service);
 	}
 }
 
@@ -326,24 +326,24 @@ static void complete_volume(const struct state *s, struct volume *v)
 		home->generation = v->copy->generation;
 }
 
-static void complete_volumes(struct pass *turn)
+static void complete_volumes(struct pass *pass)
 {
-	for (struct map_entry *e = state_first(turn->state, OBJECT_VOLUME);
-	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
-		struct volume *v = model_copy(turn->arena, &volume_table, state_entry(e));
+	for (struct map_entry *e = state_first(pass->state, OBJECT_VOLUME);
+	     e && txn_has_room(pass->txn, 1); e = map_next(e)) {
+		struct volume *v = model_copy(pass->arena, &volume_table, state_entry(e));
 
-		complete_volume(turn->state, v);
+		complete_volume(pass->state, v);
 		if (!model_equal(&volume_table, v, state_entry(e)))
-			txn_put(turn->txn, OBJECT_VOLUME, v);
+			txn_put(pass->txn, OBJECT_VOLUME, v);
 	}
 }
 
 /* A task's `copy` also kept its node from starting it before the volumes were checked, so
  * awaits_check replaces it. */
-static void drop_copies_of_tasks(struct pass *turn)
+static void drop_copies_of_tasks(struct pass *pass)
 {
-	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK);
-	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_TASK);
+	     e && txn_has_room(pass->txn, 1); e = map_next(e)) {
 		struct task t = *(const struct task *)state_entry(e);
 
 		if (!t.copy)
@@ -351,7 +351,7 @@ static void drop_copies_of_tasks(struct pass *turn)
 		t.home = find_slot_data(&t).home;
 		t.copy = NULL;
 		t.awaits_check |= task_occupies_node(&t);
-		txn_put(turn->txn, OBJECT_TASK, &t);
+		txn_put(pass->txn, OBJECT_TASK, &t);
 	}
 }
 
@@ -381,32 +381,32 @@ static uint64_t read_causes(const struct task_status *status)
 	return causes;
 }
 
-static void give_tasks_causes(struct pass *turn)
+static void give_tasks_causes(struct pass *pass)
 {
-	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK);
-	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_TASK);
+	     e && txn_has_room(pass->txn, 1); e = map_next(e)) {
 		struct task t = *(const struct task *)state_entry(e);
 
 		if (t.status.causes)
 			continue;
 		t.status.causes = read_causes(&t.status);
 		if (t.status.causes)
-			txn_put(turn->txn, OBJECT_TASK, &t);
+			txn_put(pass->txn, OBJECT_TASK, &t);
 	}
 }
 
 /* ---- nodes had a manager's status, which only the running managers know ---- */
 
-static void drop_manager_statuses(struct pass *turn)
+static void drop_manager_statuses(struct pass *pass)
 {
-	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE);
-	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_NODE);
+	     e && txn_has_room(pass->txn, 1); e = map_next(e)) {
 		struct node n = *(const struct node *)state_entry(e);
 
 		if (!n.manager_status)
 			continue;
 		n.manager_status = NULL;
-		txn_put(turn->txn, OBJECT_NODE, &n);
+		txn_put(pass->txn, OBJECT_NODE, &n);
 	}
 }
 
@@ -430,21 +430,21 @@ static struct service_spec *with_stored_routers(struct arena *a, struct service_
 }
 
 /* Revisions need no stored_routers, because a stack's rollback is a deploy. */
-static void store_simple_routers(struct pass *turn)
+static void store_simple_routers(struct pass *pass)
 {
-	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE);
-	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_SERVICE);
+	     e && txn_has_room(pass->txn, 1); e = map_next(e)) {
 		const struct service *stored = state_entry(e);
 		struct service s = *stored;
 
 		if (s.has_traefik_routes)
 			continue;
-		s.spec = *with_stored_routers(turn->arena, &s.spec);
-		s.previous_spec = with_stored_routers(turn->arena, s.previous_spec);
-		s.good_spec = with_stored_routers(turn->arena, s.good_spec);
-		s.reserve_spec = with_stored_routers(turn->arena, s.reserve_spec);
+		s.spec = *with_stored_routers(pass->arena, &s.spec);
+		s.previous_spec = with_stored_routers(pass->arena, s.previous_spec);
+		s.good_spec = with_stored_routers(pass->arena, s.good_spec);
+		s.reserve_spec = with_stored_routers(pass->arena, s.reserve_spec);
 		if (!model_equal(&service_table, stored, &s))
-			txn_put(turn->txn, OBJECT_SERVICE, &s);
+			txn_put(pass->txn, OBJECT_SERVICE, &s);
 	}
 }
 

@@ -16,11 +16,12 @@ static bool is_unnumbered_run_open(const struct offsite_plan *plan)
 /* A backup of the state is made before its own snapshot is listed. */
 static bool has_run_failed(const struct state *s, int64_t run_at)
 {
-	const struct offsite_snapshot *n =
+	const struct offsite_snapshot *snapshot =
 		runs_find_state(s, &(struct offsite_run){ .run_at = run_at });
-	bool has_failed = n && n->is_partial;
+	bool has_failed = snapshot && snapshot->is_partial;
 
-	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e && !n; e = map_next(e))
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e && !snapshot;
+	     e = map_next(e))
 		has_failed |= repository_has_failure(state_entry(e), run_at) != 0;
 	return has_failed;
 }
@@ -30,37 +31,40 @@ static bool has_run_failed(const struct state *s, int64_t run_at)
 static int64_t find_run_start(const struct state *s, int64_t run_at)
 {
 	const struct repository *state = repository_find(s, OFFSITE_STATE);
-	const struct offsite_snapshot *n =
+	const struct offsite_snapshot *snapshot =
 		repository_newest(state, RESTIC_STATE, OFFSITE_SWARM, run_at - 1);
 	int64_t start = run_at;
 
-	for (; n && n->is_partial;
-	     n = repository_newest(state, RESTIC_STATE, OFFSITE_SWARM, start - 1))
-		start = n->run_at;
-	return n && has_run_failed(s, run_at) ? n->run_at : start;
+	for (; snapshot && snapshot->is_partial;
+	     snapshot = repository_newest(state, RESTIC_STATE, OFFSITE_SWARM, start - 1))
+		start = snapshot->run_at;
+	return snapshot && has_run_failed(s, run_at) ? snapshot->run_at : start;
 }
 
-static struct offsite_run derive_run(struct pass *turn, const struct repository *r, int64_t run_at,
+static struct offsite_run derive_run(struct pass *pass, const struct repository *r, int64_t run_at,
 				     bool has_keys)
 {
-	const int64_t start = find_run_start(turn->state, run_at);
+	const int64_t start = find_run_start(pass->state, run_at);
 	struct offsite_run run = { .run_at = run_at, .has_services = 1 };
 
 	for (uint32_t i = 0; i < r->snapshots.count; i++) {
-		const struct offsite_snapshot *n =
+		const struct offsite_snapshot *snapshot =
 			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 
-		if (n->kind == RESTIC_OWN_IMAGE || n->run_at < start || n->run_at > run_at)
+		if (snapshot->kind == RESTIC_OWN_IMAGE || snapshot->run_at < start ||
+		    snapshot->run_at > run_at)
 			continue;
-		for (uint32_t k = 0; k < n->names.count; k++) {
-			const struct volume *v = state_volume(turn->state, n->names.items[k]);
-			struct offsite_run_part part = { n->kind, .name = n->names.items[k] };
+		for (uint32_t k = 0; k < snapshot->names.count; k++) {
+			const struct volume *v =
+				state_volume(pass->state, snapshot->names.items[k]);
+			struct offsite_run_part part = { snapshot->kind,
+							 .name = snapshot->names.items[k] };
 
-			if (has_keys && v && n->kind == RESTIC_VOLUME)
+			if (has_keys && v && snapshot->kind == RESTIC_VOLUME)
 				part.key = v->key;
 			if (!runs_find_part(&run, part.kind, part.name))
 				*(struct offsite_run_part *)repository_append(
-					turn->arena, &run.parts, sizeof(part)) = part;
+					pass->arena, &run.parts, sizeof(part)) = part;
 		}
 	}
 	return run;
@@ -79,25 +83,25 @@ static void prepend_run(struct arena *a, struct repository *r, const struct offs
 /* If several run records share a snapshot, only one gets its volume's key. Otherwise a pruning
  * would mistake that snapshot for its own replacement, and delete it. If the repository's object is
  * full, the oldest runs get no record, and their parts can only be restored by name. */
-static void add_run_records(struct pass *turn, struct repository *r)
+static void add_run_records(struct pass *pass, struct repository *r)
 {
 	int64_t keyed_from = INT64_MAX;
 
 	for (uint32_t i = r->snapshots.count; i-- > 0 && maintenance_has_room(r);) {
-		const struct offsite_snapshot *n =
+		const struct offsite_snapshot *snapshot =
 			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 		const struct offsite_run *first = r->runs.items;
 
-		if (n->kind == RESTIC_OWN_IMAGE || n->serial ||
-		    (r->runs.count && n->run_at >= first->run_at))
+		if (snapshot->kind == RESTIC_OWN_IMAGE || snapshot->serial ||
+		    (r->runs.count && snapshot->run_at >= first->run_at))
 			continue;
-		const bool has_keys =
-			n->run_at < keyed_from && !has_run_failed(turn->state, n->run_at);
-		const struct offsite_run run = derive_run(turn, r, n->run_at, has_keys);
+		const bool has_keys = snapshot->run_at < keyed_from &&
+				      !has_run_failed(pass->state, snapshot->run_at);
+		const struct offsite_run run = derive_run(pass, r, snapshot->run_at, has_keys);
 
 		if (has_keys)
-			keyed_from = find_run_start(turn->state, n->run_at);
-		prepend_run(turn->arena, r, &run);
+			keyed_from = find_run_start(pass->state, snapshot->run_at);
+		prepend_run(pass->arena, r, &run);
 	}
 }
 
@@ -110,22 +114,22 @@ static bool is_loading_fetch(const struct offsite_job *job)
 }
 
 /* Adds a record for each run. A job that is dropped here is started again by its restore. */
-static void record_offsite_runs(struct pass *turn)
+static void record_offsite_runs(struct pass *pass)
 {
-	const struct offsite_plan *plan = repository_plan(turn->state);
+	const struct offsite_plan *plan = repository_plan(pass->state);
 
-	for (struct map_entry *e = state_first(turn->state, OBJECT_REPOSITORY); e && plan;
+	for (struct map_entry *e = state_first(pass->state, OBJECT_REPOSITORY); e && plan;
 	     e = map_next(e)) {
 		const struct repository *stored = state_entry(e);
-		struct repository *r = repository_edit(turn->arena, turn->state, stored->name);
+		struct repository *r = repository_edit(pass->arena, pass->state, stored->name);
 
 		if (r->job && (is_unnumbered_run_open(plan) || is_loading_fetch(r->job)))
 			r->job = NULL;
 		if (!r->plan)
-			add_run_records(turn, r);
+			add_run_records(pass, r);
 		if (model_equal(&repository_table, stored, r))
 			continue;
-		txn_put(turn->txn, OBJECT_REPOSITORY, r);
+		txn_put(pass->txn, OBJECT_REPOSITORY, r);
 		return; /* one repository may fill half of the transaction */
 	}
 }
@@ -148,26 +152,26 @@ static int64_t find_accepted_time(const struct repository *r)
 
 /* A swarm of 0.4 has no name at its destination, and knows the backups there only by their time. A
  * run that it has left open begins again, with a number. */
-static void convert_offsite_plan(struct pass *turn)
+static void convert_offsite_plan(struct pass *pass)
 {
-	const struct repository *stored = repository_find(turn->state, OFFSITE_STATE);
+	const struct repository *stored = repository_find(pass->state, OFFSITE_STATE);
 
-	if (!repository_plan(turn->state) || stored->plan->writer)
+	if (!repository_plan(pass->state) || stored->plan->writer)
 		return;
-	struct repository *r = repository_edit(turn->arena, turn->state, OFFSITE_STATE);
+	struct repository *r = repository_edit(pass->arena, pass->state, OFFSITE_STATE);
 	struct offsite_plan *plan = r->plan;
 
 	if (is_unnumbered_run_open(plan)) {
-		plan->ended_at = turn->wall_ns;
+		plan->ended_at = pass->wall_ns;
 		plan->is_wanted = 1;
 		plan->wants_all_read |= plan->reads_all;
 	}
 	const struct restic_origin own = { .run_at = find_accepted_time(r) };
 
 	if (own.run_at && !plan->accepted.count && ownership_judge(r) != OWNERSHIP_DRILL)
-		backup_origin_accept(turn->arena, &plan->accepted, &own);
+		backup_origin_accept(pass->arena, &plan->accepted, &own);
 	if (!model_equal(&repository_table, stored, r))
-		txn_put(turn->txn, OBJECT_REPOSITORY, r);
+		txn_put(pass->txn, OBJECT_REPOSITORY, r);
 }
 
 migration_step *const steps_from_level_3[] = {

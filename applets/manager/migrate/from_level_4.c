@@ -4,19 +4,19 @@
 #include "applets/lib/model/settings.h"
 
 /* Keeps the replicas of a project's service with its named volumes. */
-static void keep_replicas_together(struct pass *turn)
+static void keep_replicas_together(struct pass *pass)
 {
-	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE);
-	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_SERVICE);
+	     e && txn_has_room(pass->txn, 1); e = map_next(e)) {
 		const struct service *stored = state_entry(e);
-		const char *volumes = old_projects_list_volumes(turn->arena, turn->state, stored);
+		const char *volumes = old_projects_list_volumes(pass->arena, pass->state, stored);
 
 		if (!volumes)
 			continue;
 		struct service s = *stored;
 
-		s.spec.labels = labels_with(turn->arena, &s.spec.labels, TOGETHER_LABEL, volumes);
-		txn_put(turn->txn, OBJECT_SERVICE, &s);
+		s.spec.labels = labels_with(pass->arena, &s.spec.labels, TOGETHER_LABEL, volumes);
+		txn_put(pass->txn, OBJECT_SERVICE, &s);
 	}
 }
 

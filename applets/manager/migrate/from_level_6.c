@@ -112,20 +112,20 @@ static const char *choose_traefik_labels(struct arena *a, const struct state *s)
 	return found.has_served_routers ? "follow" : "ignore";
 }
 
-static void store_traefik_labels(struct pass *turn)
+static void store_traefik_labels(struct pass *pass)
 {
 	/* A missing value is valid today, too, so only the level shows whether to convert. */
-	if (!state_cluster(turn->state) || state_level(turn->state) > LEVEL_OF_0_7)
+	if (!state_cluster(pass->state) || state_level(pass->state) > LEVEL_OF_0_7)
 		return;
-	const char *value = choose_traefik_labels(turn->arena, turn->state);
-	struct cluster cluster = *state_cluster(turn->state);
+	const char *value = choose_traefik_labels(pass->arena, pass->state);
+	struct cluster cluster = *state_cluster(pass->state);
 
 	if (!value)
 		return;
 	cluster.spec.labels =
-		labels_with(turn->arena, &cluster.spec.labels, TRAEFIK_LABELS_LABEL, value);
-	txn_put(turn->txn, OBJECT_CLUSTER, &cluster);
-	effects_log(turn->fx, LOG_INFO, "the swarm gets the setting --traefik-labels %s", value);
+		labels_with(pass->arena, &cluster.spec.labels, TRAEFIK_LABELS_LABEL, value);
+	txn_put(pass->txn, OBJECT_CLUSTER, &cluster);
+	effects_log(pass->fx, LOG_INFO, "the swarm gets the setting --traefik-labels %s", value);
 }
 
 migration_step *const steps_from_level_6[] = {

@@ -34,10 +34,10 @@ int loaded_state_migrate(struct state *s, struct errmsg *msg)
 	rng_init(&rng, (uint64_t)s->time_ns);
 	while (!is_done && err == 0) {
 		struct txn txn;
-		struct pass turn = { s, &rng, &a, .wall_ns = s->time_ns, .txn = &txn, .fx = &fx };
+		struct pass pass = { s, &rng, &a, .wall_ns = s->time_ns, .txn = &txn, .fx = &fx };
 
 		txn_init(&txn, s->time_ns);
-		is_done = migrate_run(&at, &turn);
+		is_done = migrate_run(&at, &pass);
 		if (txn.count)
 			err = amend_last_entry(s, &txn, msg);
 		txn_done(&txn);

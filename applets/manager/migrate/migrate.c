@@ -30,7 +30,7 @@ struct migration migrate_begin(const struct state *s)
 }
 
 /* Returns true if all steps are finished. */
-static bool run_steps(struct migration *at, struct pass *turn)
+static bool run_steps(struct migration *at, struct pass *pass)
 {
 	while (at->file < FILE_COUNT) {
 		migration_step *step = files[at->file][at->step];
@@ -39,32 +39,32 @@ static bool run_steps(struct migration *at, struct pass *turn)
 			*at = (struct migration){ .file = at->file + 1 };
 			continue;
 		}
-		step(turn);
-		if (turn->txn->count)
+		step(pass);
+		if (pass->txn->count)
 			return false;
 		at->step++;
 	}
 	return true;
 }
 
-static void raise_level(struct pass *turn)
+static void raise_level(struct pass *pass)
 {
-	struct cluster raised = *state_cluster(turn->state);
+	struct cluster raised = *state_cluster(pass->state);
 
 	raised.level = LEVEL_OLDEST;
-	txn_put(turn->txn, OBJECT_CLUSTER, &raised);
-	effects_log(turn->fx, LOG_INFO,
+	txn_put(pass->txn, OBJECT_CLUSTER, &raised);
+	effects_log(pass->fx, LOG_INFO,
 		    "the data of level %u is converted: the swarm rises to level %d",
-		    state_level(turn->state), LEVEL_OLDEST);
+		    state_level(pass->state), LEVEL_OLDEST);
 }
 
-bool migrate_run(struct migration *at, struct pass *turn)
+bool migrate_run(struct migration *at, struct pass *pass)
 {
-	assert(turn->txn->count == 0);
-	if (!run_steps(at, turn))
+	assert(pass->txn->count == 0);
+	if (!run_steps(at, pass))
 		return false;
-	if (!state_cluster(turn->state) || state_level(turn->state) >= LEVEL_OLDEST)
+	if (!state_cluster(pass->state) || state_level(pass->state) >= LEVEL_OLDEST)
 		return true;
-	raise_level(turn);
+	raise_level(pass);
 	return false;
 }

@@ -34,6 +34,6 @@ bool migrate_is_due(const struct state *s);
 bool migrate_is_held(const struct state *s);
 /* Returns the first step that the state's level may need. */
 struct migration migrate_begin(const struct state *s);
-/* Writes the next changes to turn->txn, which must be empty. Returns true if none is left. */
-bool migrate_run(struct migration *at, struct pass *turn);
+/* Writes the next changes to pass->txn, which must be empty. Returns true if none is left. */
+bool migrate_run(struct migration *at, struct pass *pass);
 #endif

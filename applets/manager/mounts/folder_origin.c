@@ -7,15 +7,15 @@
 #include "applets/lib/model/settings.h"
 
 /* Returns the node of the last task that has used the data without keeping it, or NULL. */
-static const struct node *find_last_user(struct pass *turn, const struct service *s,
+static const struct node *find_last_user(struct pass *pass, const struct service *s,
 					 const char *name)
 {
 	const struct task *last = NULL;
 	struct state_tasks it;
 
-	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(pass->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		const struct list persistent = mounted_by_task(turn->arena, t);
+		const struct list persistent = mounted_by_task(pass->arena, t);
 
 		if (pinned_has_started(t) && !mounted_find(&persistent, name) &&
 		    (!persistent_path(name) ||
@@ -23,24 +23,24 @@ static const struct node *find_last_user(struct pass *turn, const struct service
 		    (!last || t->meta.created_at > last->meta.created_at))
 			last = t;
 	}
-	return last ? state_node(turn->state, last->node_id) : NULL;
+	return last ? state_node(pass->state, last->node_id) : NULL;
 }
 
-static const struct node *find_origin(struct pass *turn, const struct service *s, const char *name)
+static const struct node *find_origin(struct pass *pass, const struct service *s, const char *name)
 {
-	const struct node *n = find_last_user(turn, s, name);
+	const struct node *n = find_last_user(pass, s, name);
 
-	return n ? n : state_node(turn->state, settings_of_service(&s->spec).origin);
+	return n ? n : state_node(pass->state, settings_of_service(&s->spec).origin);
 }
 
-const char *folder_origin_first_home(struct pass *turn, const struct service *s,
+const char *folder_origin_first_home(struct pass *pass, const struct service *s,
 				     const struct volume *v)
 {
 	bool is_undecided = false;
 
-	if (holder_choose(turn->state, v, NULL, &is_undecided) || is_undecided)
+	if (holder_choose(pass->state, v, NULL, &is_undecided) || is_undecided)
 		return NULL;
-	const struct node *n = find_origin(turn, s, v->name);
+	const struct node *n = find_origin(pass, s, v->name);
 	const struct volume_holder *h = n ? volume_holder(v, n->meta.id) : NULL;
 
 	if (!n || (h && h->standing >= HOLDER_LEFT && (v->loss || !persistent_is_tie(v->name))) ||
@@ -75,17 +75,17 @@ int folder_origin_is_superseded(const struct state *s, const struct volume *v)
 	return 0;
 }
 
-int folder_origin_is_mistaken(struct pass *turn, const struct volume *v, int cannot_move)
+int folder_origin_is_mistaken(struct pass *pass, const struct volume *v, int cannot_move)
 {
 	struct state_tasks it;
 	int is_rejected = 0;
 
-	for (const struct task *t = state_volume_tasks(turn->state, v->meta.id, &it); t;
+	for (const struct task *t = state_volume_tasks(pass->state, v->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		const struct service *s = state_service(turn->state, t->service_id);
+		const struct service *s = state_service(pass->state, t->service_id);
 
 		if ((pinned_has_started(t) && volume_holder(v, t->node_id) == volume_home(v)) ||
-		    (s && find_origin(turn, s, v->name)))
+		    (s && find_origin(pass, s, v->name)))
 			return 0;
 		is_rejected |= t->status.state == TASK_REJECTED || cannot_move;
 	}

@@ -8,7 +8,7 @@
 #include "applets/manager/pass/pass.h"
 
 /* Returns the id of the node that should be the home of a volume of s that has none, or NULL. */
-const char *folder_origin_first_home(struct pass *turn, const struct service *s,
+const char *folder_origin_first_home(struct pass *pass, const struct service *s,
 				     const struct volume *v);
 /* Returns 1 for a tie (a host path without data) that may be forgotten with its last service,
  * because its project has no folder. */
@@ -17,5 +17,5 @@ int folder_origin_is_spent(const struct state *s, const struct volume *v);
 int folder_origin_is_superseded(const struct state *s, const struct volume *v);
 /* Returns 1 if the scheduler has guessed a folder's home, and a task or a move does not find the
  * folder there. */
-int folder_origin_is_mistaken(struct pass *turn, const struct volume *v, int cannot_move);
+int folder_origin_is_mistaken(struct pass *pass, const struct volume *v, int cannot_move);
 #endif

@@ -36,28 +36,28 @@ static int compare_uses(const void *left, const void *right)
 	return order ? order : strcmp(b->service->meta.id, a->service->meta.id);
 }
 
-static struct volume_users *index_users(struct pass *turn)
+static struct volume_users *index_users(struct pass *pass)
 {
-	if (turn->volume_users)
-		return turn->volume_users;
-	struct volume_users *u = turn->volume_users = arena_new(turn->arena, sizeof(*u));
+	if (pass->volume_users)
+		return pass->volume_users;
+	struct volume_users *u = pass->volume_users = arena_new(pass->arena, sizeof(*u));
 
-	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 		const enum local_data data = mounted_data(&s->spec.task_template);
 		const struct list all =
-			data != DATA_NONE ? mounted_by_slot(turn->arena, s, 1) : (struct list){ 0 };
-		struct task *task = all.count ? arena_new(turn->arena, sizeof(*task)) : nullptr;
+			data != DATA_NONE ? mounted_by_slot(pass->arena, s, 1) : (struct list){ 0 };
+		struct task *task = all.count ? arena_new(pass->arena, sizeof(*task)) : nullptr;
 
 		for (uint32_t i = 0; i < all.count; i++) {
-			u->uses = arena_grow(turn->arena, u->uses, u->count, sizeof(*u->uses));
+			u->uses = arena_grow(pass->arena, u->uses, u->count, sizeof(*u->uses));
 			u->uses[u->count++] =
 				(struct use){ LIST_AT(&all, struct mounted, i), s, 1, task };
 		}
 		if (data != DATA_OF_SLOT)
 			continue;
 		u->slotted.items =
-			arena_grow(turn->arena, u->slotted.items, u->slotted.count, sizeof(void *));
+			arena_grow(pass->arena, u->slotted.items, u->slotted.count, sizeof(void *));
 		*LIST_AT(&u->slotted, const struct service *, u->slotted.count++) = s;
 	}
 	if (u->count)
@@ -66,7 +66,7 @@ static struct volume_users *index_users(struct pass *turn)
 }
 
 /* Returns the uses of the volume with that name by slots other than the first. */
-static struct list find_later_uses(struct pass *turn, const struct list *slotted, const char *name)
+static struct list find_later_uses(struct pass *pass, const struct list *slotted, const char *name)
 {
 	struct list found = { 0 };
 	uint64_t slot = 0;
@@ -74,22 +74,22 @@ static struct list find_later_uses(struct pass *turn, const struct list *slotted
 	for (uint32_t i = 0; i < slotted->count && strpbrk(name, "123456789"); i++) {
 		const struct service *s = *LIST_AT(slotted, const struct service *, i);
 
-		if (!mounted_by_service(turn->arena, s, name, &slot))
+		if (!mounted_by_service(pass->arena, s, name, &slot))
 			continue;
-		const struct list all = mounted_by_slot(turn->arena, s, slot);
+		const struct list all = mounted_by_slot(pass->arena, s, slot);
 
-		found.items = arena_grow(turn->arena, found.items, found.count, sizeof(struct use));
+		found.items = arena_grow(pass->arena, found.items, found.count, sizeof(struct use));
 		*LIST_AT(&found, struct use, found.count++) =
 			(struct use){ mounted_find(&all, name), s, slot,
-				      arena_new(turn->arena, sizeof(struct task)) };
+				      arena_new(pass->arena, sizeof(struct task)) };
 	}
 	return found;
 }
 
 /* Returns the uses of that name: struct use. */
-static struct list find_uses(struct pass *turn, const char *name)
+static struct list find_uses(struct pass *pass, const char *name)
 {
-	const struct volume_users *u = index_users(turn);
+	const struct volume_users *u = index_users(pass);
 	uint32_t first = 0, end = u->count;
 
 	while (first < end) {
@@ -103,29 +103,29 @@ static struct list find_uses(struct pass *turn, const char *name)
 	while (end < u->count && strcmp(u->uses[end].volume->name, name) == 0)
 		end++;
 	return end > first ? (struct list){ &u->uses[first], end - first } :
-			     find_later_uses(turn, &u->slotted, name);
+			     find_later_uses(pass, &u->slotted, name);
 }
 
-const struct service *mount_users_find(struct pass *turn, const char *name)
+const struct service *mount_users_find(struct pass *pass, const char *name)
 {
-	const struct list uses = find_uses(turn, name);
+	const struct list uses = find_uses(pass, name);
 
 	return uses.count ? LIST_AT(&uses, struct use, 0)->service : NULL;
 }
 
-struct list mount_users_tasks(struct pass *turn, const char *name)
+struct list mount_users_tasks(struct pass *pass, const char *name)
 {
-	const struct list uses = find_uses(turn, name);
-	struct list all = { arena_array(turn->arena, uses.count + 1, sizeof(struct task *)), 0 };
+	const struct list uses = find_uses(pass, name);
+	struct list all = { arena_array(pass->arena, uses.count + 1, sizeof(struct task *)), 0 };
 
 	for (uint32_t i = 0; i < uses.count; i++) {
 		const struct use *use = LIST_AT(&uses, struct use, i);
 
-		if (!mounted_is_pinned(turn->state, &use->service->spec, use->volume))
+		if (!mounted_is_pinned(pass->state, &use->service->spec, use->volume))
 			continue;
 		if (!use->task->slot) {
 			*use->task = service_pass_task(
-				&(struct service_pass){ .turn = turn, .service = use->service });
+				&(struct service_pass){ .turn = pass, .service = use->service });
 			use->task->meta.id = "";
 			use->task->slot = use->slot;
 		}
@@ -134,9 +134,9 @@ struct list mount_users_tasks(struct pass *turn, const char *name)
 	return all;
 }
 
-int mount_users_strand(struct pass *turn, const struct volume *v)
+int mount_users_strand(struct pass *pass, const struct volume *v)
 {
-	return required_volumes_strands(turn, &index_users(turn)->remote, v);
+	return required_volumes_strands(pass, &index_users(pass)->remote, v);
 }
 
 int mount_users_do_without(struct arena *a, const struct state *s, const struct strings *set,

@@ -49,55 +49,55 @@ static const char *make_name_prefix(struct arena *a, const char *project)
 
 /* Under `--volumes leave`, no project is treated as a unit: a service would not follow its volume
  * to the project's next host. */
-bool project_data_exists(struct pass *turn, const char *project)
+bool project_data_exists(struct pass *pass, const char *project)
 {
-	const char *prefix = make_name_prefix(turn->arena, project);
+	const char *prefix = make_name_prefix(pass->arena, project);
 
-	for (struct map_entry *e = state_service_from(turn->state, prefix);
+	for (struct map_entry *e = state_service_from(pass->state, prefix);
 	     e && slice_has_prefix(e->key, prefix); e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
 		if (s->is_confined && slice_is(slice_of(project_of(s)), project))
-			return !mounted_may_leave(turn->state);
+			return !mounted_may_leave(pass->state);
 	}
 	return false;
 }
 
 /* Returns the project's services as const struct service *, or an empty list if the project is not
  * treated as a unit yet. */
-static struct list list_services(struct pass *turn, const char *project)
+static struct list list_services(struct pass *pass, const char *project)
 {
-	const char *prefix = make_name_prefix(turn->arena, project);
+	const char *prefix = make_name_prefix(pass->arena, project);
 	struct list all = { 0 };
 
-	if (!project_data_exists(turn, project))
+	if (!project_data_exists(pass, project))
 		return all;
-	for (struct map_entry *e = state_service_from(turn->state, prefix);
+	for (struct map_entry *e = state_service_from(pass->state, prefix);
 	     e && slice_has_prefix(e->key, prefix); e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
 		if (!slice_is(slice_of(project_of(s)), project))
 			continue;
-		all.items = arena_grow(turn->arena, all.items, all.count, sizeof(void *));
+		all.items = arena_grow(pass->arena, all.items, all.count, sizeof(void *));
 		*LIST_AT(&all, const struct service *, all.count++) = s;
 	}
 	return all;
 }
 
 /* Returns the names of the projects that may use v. */
-static struct strings list_projects(struct pass *turn, const struct volume *v)
+static struct strings list_projects(struct pass *pass, const struct volume *v)
 {
 	struct strings all = v->stacks;
 	struct state_tasks it;
 
 	if (v->project && !strings_have(&all, v->project))
-		all = strings_with(turn->arena, &all, v->project);
-	for (const struct task *t = state_volume_tasks(turn->state, v->meta.id, &it); t;
+		all = strings_with(pass->arena, &all, v->project);
+	for (const struct task *t = state_volume_tasks(pass->state, v->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		const char *project = project_of(state_service(turn->state, t->service_id));
+		const char *project = project_of(state_service(pass->state, t->service_id));
 
 		if (project && !strings_have(&all, project))
-			all = strings_with(turn->arena, &all, project);
+			all = strings_with(pass->arena, &all, project);
 	}
 	return all;
 }
@@ -109,9 +109,9 @@ static int has_constraints(const struct service *s)
 	return p && p->constraints.count;
 }
 
-int project_data_is_placed(struct pass *turn, const struct service *s)
+int project_data_is_placed(struct pass *pass, const struct service *s)
 {
-	const struct group group = group_find(turn->arena, turn->state, s);
+	const struct group group = group_find(pass->arena, pass->state, s);
 	int is_placed = has_constraints(s);
 
 	for (uint32_t i = 1; i < group.count; i++)
@@ -119,9 +119,9 @@ int project_data_is_placed(struct pass *turn, const struct service *s)
 	return is_placed;
 }
 
-static void add_uses(struct pass *turn, const struct service *s, struct list *uses)
+static void add_uses(struct pass *pass, const struct service *s, struct list *uses)
 {
-	const struct list all = mounted_by_slot(turn->arena, s, 1);
+	const struct list all = mounted_by_slot(pass->arena, s, 1);
 
 	if (!all.count)
 		return;
@@ -133,20 +133,20 @@ static void add_uses(struct pass *turn, const struct service *s, struct list *us
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
-		const struct volume *v = state_find(turn->state, OBJECT_VOLUME, m->id);
+		const struct volume *v = state_find(pass->state, OBJECT_VOLUME, m->id);
 
-		if (!volume_home(v) || !mounted_is_pinned(turn->state, &s->spec, m))
+		if (!volume_home(v) || !mounted_is_pinned(pass->state, &s->spec, m))
 			continue;
 		if (m->is_of_slot && slots_spread)
 			continue;
-		const struct strings known = list_projects(turn, v);
+		const struct strings known = list_projects(pass, v);
 
 		if (!strings_have(&known, project_of(s)))
 			continue;
-		uses->items = arena_grow(turn->arena, uses->items, uses->count, sizeof(struct use));
+		uses->items = arena_grow(pass->arena, uses->items, uses->count, sizeof(struct use));
 		*LIST_AT(uses, struct use, uses->count++) =
 			(struct use){ v, s, m->mount->source,
-				      .is_placed = project_data_is_placed(turn, s) };
+				      .is_placed = project_data_is_placed(pass, s) };
 	}
 }
 
@@ -163,16 +163,16 @@ static int has_use_of(const struct list *uses, const struct volume *v)
 
 /* Adds a project and its mounts. If `shared` is not NULL, the project is added only if it uses that
  * volume. */
-static void add_project(struct pass *turn, struct project_data *data, const char *name,
+static void add_project(struct pass *pass, struct project_data *data, const char *name,
 			const struct volume *shared, struct list *uses)
 {
-	const struct list services = list_services(turn, name);
-	const struct project_record *record = state_project(turn->state, name);
-	struct arena *a = turn->arena;
+	const struct list services = list_services(pass, name);
+	const struct project_record *record = state_project(pass->state, name);
+	struct arena *a = pass->arena;
 	struct list own = { 0 };
 
 	for (uint32_t i = 0; i < services.count; i++)
-		add_uses(turn, *LIST_AT(&services, const struct service *, i), &own);
+		add_uses(pass, *LIST_AT(&services, const struct service *, i), &own);
 	if (shared && !has_use_of(&own, shared))
 		return;
 	data->names = strings_with(a, &data->names, name);
@@ -193,18 +193,18 @@ static void add_project(struct pass *turn, struct project_data *data, const char
 
 /* Returns a struct use for each mount of that project and of the projects that share data with
  * it. */
-static struct list gather_projects(struct pass *turn, struct project_data *data, const char *name)
+static struct list gather_projects(struct pass *pass, struct project_data *data, const char *name)
 {
 	struct list uses = { 0 };
 
-	add_project(turn, data, name, NULL, &uses);
+	add_project(pass, data, name, NULL, &uses);
 	for (uint32_t i = 0; i < uses.count; i++) {
 		const struct volume *v = LIST_AT(&uses, struct use, i)->volume;
-		const struct strings others = list_projects(turn, v);
+		const struct strings others = list_projects(pass, v);
 
 		for (uint32_t n = 0; n < others.count; n++) {
 			if (!strings_have(&data->names, others.items[n]))
-				add_project(turn, data, others.items[n], v, &uses);
+				add_project(pass, data, others.items[n], v, &uses);
 		}
 	}
 	return uses;
@@ -212,15 +212,15 @@ static struct list gather_projects(struct pass *turn, struct project_data *data,
 
 /* ---- idle data ---- */
 
-static bool is_idle(struct pass *turn, const struct project_data *data, const struct volume *v)
+static bool is_idle(struct pass *pass, const struct project_data *data, const struct volume *v)
 {
 	if (!volume_home(v))
 		return false;
-	const char *owner = project_inventory_owner(turn->arena, v);
+	const char *owner = project_inventory_owner(pass->arena, v);
 
 	if (!owner || !strings_have(&data->names, owner))
 		return false;
-	return !mount_users_find(turn, v->name) && !pinned_has_task(turn->arena, turn->state, v);
+	return !mount_users_find(pass, v->name) && !pinned_has_task(pass->arena, pass->state, v);
 }
 
 /* Returns true if the folder v overlaps a mounted folder, which takes precedence. */
@@ -239,33 +239,33 @@ static bool overlaps_part(const struct project_data *data, const struct volume *
 
 /* Returns true if a move can take the idle volume along. Data that cannot move must not keep the
  * project on its host. */
-static bool can_go_along(struct pass *turn, const struct project_data *data, const struct volume *v)
+static bool can_go_along(struct pass *pass, const struct project_data *data, const struct volume *v)
 {
 	if (volume_is_shared(v) || volume_fixed_kind(v) ||
-	    holder_is_lost(turn->state, volume_home(v)))
+	    holder_is_lost(pass->state, volume_home(v)))
 		return false;
 	/* The folder of a former checkout is no longer the project's. */
-	if (*v->name == '/' && data_writers_have_replaced(turn->arena, turn->state, v))
+	if (*v->name == '/' && data_writers_have_replaced(pass->arena, pass->state, v))
 		return false;
-	return !overlaps_part(data, v) && !nested_newer(turn->state, v);
+	return !overlaps_part(data, v) && !nested_newer(pass->state, v);
 }
 
-struct list project_data_list_idle(struct pass *turn, const struct project_data *data,
+struct list project_data_list_idle(struct pass *pass, const struct project_data *data,
 				   const char *node_id)
 {
 	struct list all = { 0 };
 
-	for (struct map_entry *e = state_first(turn->state, OBJECT_VOLUME); e && node_id;
+	for (struct map_entry *e = state_first(pass->state, OBJECT_VOLUME); e && node_id;
 	     e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
 		if (data->part_count + all.count >= SESSION_STORED_VOLUMES_MAX)
 			break;
-		if (!is_idle(turn, data, v) || strcmp(volume_home(v)->node_id, node_id) != 0)
+		if (!is_idle(pass, data, v) || strcmp(volume_home(v)->node_id, node_id) != 0)
 			continue;
-		if (project_data_part(data, v->name) || !can_go_along(turn, data, v))
+		if (project_data_part(data, v->name) || !can_go_along(pass, data, v))
 			continue;
-		all.items = arena_grow(turn->arena, all.items, all.count, sizeof(void *));
+		all.items = arena_grow(pass->arena, all.items, all.count, sizeof(void *));
 		*LIST_AT(&all, const struct volume *, all.count++) = v;
 	}
 	return all;
@@ -282,18 +282,18 @@ static bool is_in_move(const struct project_move *move, const struct volume *v)
 }
 
 /* An idle part follows a service without a constraint, as the project's other data does. */
-static void add_idle_uses(struct pass *turn, const struct project_data *data, struct list *uses)
+static void add_idle_uses(struct pass *pass, const struct project_data *data, struct list *uses)
 {
 	uint32_t lead = 0;
 
-	while (lead + 1 < data->service_count && project_data_is_placed(turn, data->services[lead]))
+	while (lead + 1 < data->service_count && project_data_is_placed(pass, data->services[lead]))
 		lead++;
-	for (struct map_entry *e = state_first(turn->state, OBJECT_VOLUME); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
-		if (!is_in_move(data->move, v) || !is_idle(turn, data, v))
+		if (!is_in_move(data->move, v) || !is_idle(pass, data, v))
 			continue;
-		uses->items = arena_grow(turn->arena, uses->items, uses->count, sizeof(struct use));
+		uses->items = arena_grow(pass->arena, uses->items, uses->count, sizeof(struct use));
 		*LIST_AT(uses, struct use, uses->count++) =
 			(struct use){ v, data->services[lead], .is_idle = true };
 	}
@@ -384,37 +384,37 @@ static void list_parts(struct arena *a, struct project_data *data, const struct 
 	data->is_too_large = data->part_count > SESSION_STORED_VOLUMES_MAX;
 }
 
-struct project_data *project_data_find(struct pass *turn, const char *name)
+struct project_data *project_data_find(struct pass *pass, const char *name)
 {
-	struct project_data *data = turn->projects;
+	struct project_data *data = pass->projects;
 
 	while (data && !strings_have(&data->names, name))
 		data = data->next;
 	if (!data) {
-		data = arena_new(turn->arena, sizeof(*data));
-		struct list uses = gather_projects(turn, data, name);
+		data = arena_new(pass->arena, sizeof(*data));
+		struct list uses = gather_projects(pass, data, name);
 
 		if (data->move && data->service_count)
-			add_idle_uses(turn, data, &uses);
-		list_parts(turn->arena, data, &uses);
-		data->next = turn->projects;
-		turn->projects = data;
+			add_idle_uses(pass, data, &uses);
+		list_parts(pass->arena, data, &uses);
+		data->next = pass->projects;
+		pass->projects = data;
 	}
 	return data->service_count ? data : NULL;
 }
 
-struct project_data *project_data_of_service(struct pass *turn, const struct service *s)
+struct project_data *project_data_of_service(struct pass *pass, const struct service *s)
 {
-	return project_of(s) ? project_data_find(turn, project_of(s)) : NULL;
+	return project_of(s) ? project_data_find(pass, project_of(s)) : NULL;
 }
 
-struct project_data *project_data_of_volume(struct pass *turn, const struct volume *v)
+struct project_data *project_data_of_volume(struct pass *pass, const struct volume *v)
 {
 	const struct strings projects =
-		volume_home(v) ? list_projects(turn, v) : (struct strings){ 0 };
+		volume_home(v) ? list_projects(pass, v) : (struct strings){ 0 };
 
 	for (uint32_t i = 0; i < projects.count; i++) {
-		struct project_data *data = project_data_find(turn, projects.items[i]);
+		struct project_data *data = project_data_find(pass, projects.items[i]);
 
 		if (project_data_part(data, v->name))
 			return data;
@@ -506,9 +506,9 @@ int64_t project_data_wait_ns(const struct project_data *data)
 
 /* ---- a move ---- */
 
-const struct project_data *project_data_moving_with(struct pass *turn, const struct volume *v)
+const struct project_data *project_data_moving_with(struct pass *pass, const struct volume *v)
 {
-	const struct project_data *data = project_data_of_volume(turn, v);
+	const struct project_data *data = project_data_of_volume(pass, v);
 
 	if (!data || data->is_too_large)
 		return NULL;
@@ -516,19 +516,19 @@ const struct project_data *project_data_moving_with(struct pass *turn, const str
 
 	if (data->move && project_data_is_in_set(data, part))
 		return data;
-	return project_data_is_placed(turn, part->user) ? NULL : data;
+	return project_data_is_placed(pass, part->user) ? NULL : data;
 }
 
-const char *project_data_advise_move(struct pass *turn, struct volume *const *members,
+const char *project_data_advise_move(struct pass *pass, struct volume *const *members,
 				     uint32_t count, const struct volume *v, const char *to)
 {
-	const struct project_data *data = project_data_moving_with(turn, v);
+	const struct project_data *data = project_data_moving_with(pass, v);
 	int is_fixed = volume_fixed_kind(v) != NULL;
 
 	for (uint32_t i = 0; i < count; i++)
 		is_fixed |= volume_fixed_kind(members[i]) != NULL;
 	if (!data || is_fixed)
-		return volume_advise_move(turn->arena, members, count, v, to);
-	return arena_printf(turn->arena, "run 'swarmbox compose -p %s move %s'",
+		return volume_advise_move(pass->arena, members, count, v, to);
+	return arena_printf(pass->arena, "run 'swarmbox compose -p %s move %s'",
 			    data->names.items[0], to);
 }

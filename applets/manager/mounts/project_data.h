@@ -17,7 +17,7 @@
  *
  * An upgrade alone must not move or copy anything. So a project is treated as a unit only once a
  * deploy has set is_confined; until then, each function here returns NULL or 0. Results are in the
- * turn's arena.
+ * pass's arena.
  *
  * docs/reference/placement.md has the rules that users see.
  */
@@ -51,18 +51,18 @@ struct project_data {
 	struct project_data *next; /* private */
 };
 
-struct project_data *project_data_find(struct pass *turn, const char *name);
+struct project_data *project_data_find(struct pass *pass, const char *name);
 /* Returns true if project_data_find would return a result. It does not analyse the services. */
-bool project_data_exists(struct pass *turn, const char *project);
+bool project_data_exists(struct pass *pass, const char *project);
 /* Returns the data of the service's project, or NULL. s may be NULL. */
-struct project_data *project_data_of_service(struct pass *turn, const struct service *s);
+struct project_data *project_data_of_service(struct pass *pass, const struct service *s);
 /* Returns the data of which v is a part. v may be NULL. */
-struct project_data *project_data_of_volume(struct pass *turn, const struct volume *v);
+struct project_data *project_data_of_volume(struct pass *pass, const struct volume *v);
 /* Returns the part with this name, or NULL. data may be NULL. */
 const struct project_part *project_data_part(const struct project_data *data, const char *name);
 
 /* Returns 1 if the service, or another member of its sidecar group, has a constraint. */
-int project_data_is_placed(struct pass *turn, const struct service *s);
+int project_data_is_placed(struct pass *pass, const struct service *s);
 /* Returns 1 if the part must not be in any copy. part may be NULL. */
 int project_data_is_spared(const struct project_data *data, const struct project_part *part);
 /* Returns 1 if the part is now in the set that holds all the project's data on its host. part may
@@ -74,11 +74,11 @@ int64_t project_data_wait_ns(const struct project_data *data);
 
 /* Returns the unmounted data that a move takes along from that node, as a list of const struct
  * volume *. node_id may be NULL. */
-struct list project_data_list_idle(struct pass *turn, const struct project_data *data,
+struct list project_data_list_idle(struct pass *pass, const struct project_data *data,
 				   const char *node_id);
 /* Returns the project that an operator's move of v takes along, or NULL. */
-const struct project_data *project_data_moving_with(struct pass *turn, const struct volume *v);
+const struct project_data *project_data_moving_with(struct pass *pass, const struct volume *v);
 /* Works like volume_advise_move, but advises `compose move` if the volume moves with a project. */
-const char *project_data_advise_move(struct pass *turn, struct volume *const *members,
+const char *project_data_advise_move(struct pass *pass, struct volume *const *members,
 				     uint32_t count, const struct volume *v, const char *to);
 #endif

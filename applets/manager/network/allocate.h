@@ -99,7 +99,7 @@ struct ip netmap_cluster_address(const struct node *from, const struct node *to)
 /* ---- fixed_address.c: gives a fixed address to one task at a time (model/interface.h) ---- */
 
 /* Returns why a task with a fixed address cannot get a node yet, or NULL. */
-const char *fixed_address_must_wait(const struct pass *turn, const struct task *t);
+const char *fixed_address_must_wait(const struct pass *pass, const struct task *t);
 /* Returns 1 if a task's successor has got its fixed address, as after the loss of its node. */
 int fixed_address_is_succeeded(const struct state *s, const struct task *t);
 #endif

@@ -5,15 +5,15 @@
 #include "applets/manager/pass/pass.h"
 #include "applets/lib/model/interface.h"
 
-const char *fixed_address_must_wait(const struct pass *turn, const struct task *t)
+const char *fixed_address_must_wait(const struct pass *pass, const struct task *t)
 {
 	struct state_tasks it;
 
 	if (!interface_is_fixed(&t->spec))
 		return NULL;
-	for (const struct task *o = state_service_tasks(turn->state, t->service_id, &it); o;
+	for (const struct task *o = state_service_tasks(pass->state, t->service_id, &it); o;
 	     o = state_tasks_next(&it))
-		if (!task_has_ended(turn, o))
+		if (!task_has_ended(pass, o))
 			return "its fixed address is in use until the previous task has ended";
 	return NULL;
 }

@@ -8,9 +8,9 @@
 #include "applets/manager/state/retained_specs.h"
 #include "applets/manager/pass/update_state.h"
 
-static int is_held_by_data(struct pass *turn, const struct service_spec *spec, const struct task *t)
+static int is_held_by_data(struct pass *pass, const struct service_spec *spec, const struct task *t)
 {
-	const struct state *s = turn->state;
+	const struct state *s = pass->state;
 	struct task next = *t;
 	int is_held = 0;
 
@@ -18,7 +18,7 @@ static int is_held_by_data(struct pass *turn, const struct service_spec *spec, c
 	if (!mounted_has_any(&next) || mounted_may_leave(s))
 		return 0;
 	const struct settings set = settings_of_service(spec);
-	const struct list all = mounted_by_task(turn->arena, &next);
+	const struct list all = mounted_by_task(pass->arena, &next);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
@@ -42,28 +42,28 @@ int autonomy_applies(const struct state *s, const struct node *n)
 
 /* Returns 1 if the spec's constraints, or the volumes of t, pin a task to the node. t may be
  * NULL. */
-static int is_pinned_by_spec(struct pass *turn, const struct service_spec *spec,
+static int is_pinned_by_spec(struct pass *pass, const struct service_spec *spec,
 			     const struct node *n, const struct task *t)
 {
 	const struct placement *placement = spec->task_template.placement;
 
-	return constraint_names_node(turn->state, placement, n) ||
-	       (placement && autonomy_applies(turn->state, n) &&
-		constraint_labels_single_out(turn->state, placement, n)) ||
-	       (t && is_held_by_data(turn, spec, t));
+	return constraint_names_node(pass->state, placement, n) ||
+	       (placement && autonomy_applies(pass->state, n) &&
+		constraint_labels_single_out(pass->state, placement, n)) ||
+	       (t && is_held_by_data(pass, spec, t));
 }
 
-static int is_pinned_by_service(struct pass *turn, const struct service *s, const struct node *n,
+static int is_pinned_by_service(struct pass *pass, const struct service *s, const struct node *n,
 				const struct task *t)
 {
 	int may_return = update_state_of(s) == UPDATE_UPDATING ||
 			 (update_state_of(s) == UPDATE_PAUSED && s->good_version);
 	const struct service_spec *fallback = may_return ? retained_specs_fallback(s) : NULL;
 
-	if (affinity_holds(turn, s, n) && (!fallback || affinity_may_hold(turn->arena, fallback)))
+	if (affinity_holds(pass, s, n) && (!fallback || affinity_may_hold(pass->arena, fallback)))
 		return 1;
-	return is_pinned_by_spec(turn, &s->spec, n, t) &&
-	       (!fallback || is_pinned_by_spec(turn, fallback, n, t));
+	return is_pinned_by_spec(pass, &s->spec, n, t) &&
+	       (!fallback || is_pinned_by_spec(pass, fallback, n, t));
 }
 
 int autonomy_may_restart_alone(const struct service_pass *sc, const struct task *t)
@@ -98,11 +98,11 @@ static int has_any_active_task(const struct state *s, const char *service_id)
 	return t != NULL;
 }
 
-const struct node *autonomy_awaited_node(struct pass *turn, const struct service *s,
+const struct node *autonomy_awaited_node(struct pass *pass, const struct service *s,
 					 const struct task *t)
 {
-	const struct state *state = turn->state;
-	struct service_pass sc = { .turn = turn, .service = s };
+	const struct state *state = pass->state;
+	struct service_pass sc = { .turn = pass, .service = s };
 
 	if (!s || s->job_status || task_is_dead(t))
 		return NULL;
@@ -122,7 +122,7 @@ const struct node *autonomy_awaited_node(struct pass *turn, const struct service
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		if (!autonomy_is_absent(state, state_entry(e)))
 			continue;
-		sc.group = sc.group ? sc.group : group_tasks_view(turn, s);
+		sc.group = sc.group ? sc.group : group_tasks_view(pass, s);
 		there.node_id = e->key.data;
 		if (autonomy_may_restart_alone(&sc, &there))
 			return state_entry(e);

@@ -25,6 +25,6 @@ int autonomy_is_absent(const struct state *s, const struct node *n);
 /* Returns the absent autonomous node for which a task of the service waits, or NULL. Either the
  * task has no node yet and can run on no other, or it is global and no node runs its service.
  * Rollouts skip such a task. */
-const struct node *autonomy_awaited_node(struct pass *turn, const struct service *s,
+const struct node *autonomy_awaited_node(struct pass *pass, const struct service *s,
 					 const struct task *t);
 #endif

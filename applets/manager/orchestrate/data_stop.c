@@ -9,11 +9,11 @@
  * after such an interruption. */
 static bool is_moved_by_user(const struct service_pass *sc, const struct task *t)
 {
-	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);
+	const struct live_migration *migration = live_migration_of_service(sc->turn, sc->service);
 
 	if (t->job_iteration)
 		return false;
-	if (live_migration_takes(d, t) && !d->from && !d->is_return)
+	if (live_migration_takes(migration, t) && !migration->from && !migration->is_return)
 		return true;
 	return eviction_is_requested(sc->turn->arena, sc->turn->state, t);
 }

@@ -40,14 +40,14 @@ void group_changes_note(struct group_changes *c, const struct change *change)
 		note_owner_names(c, change->old);
 }
 
-void group_changes_flush(struct group_changes *c, struct work_queue *queue, struct pass *turn)
+void group_changes_flush(struct group_changes *c, struct work_queue *queue, struct pass *pass)
 {
-	const struct state *s = turn->state;
+	const struct state *s = pass->state;
 	struct state_guests it;
 
 	for (struct map_entry *e = map_first(&c->names); e; e = map_next(e)) {
 		const struct service *service = state_find_name(s, OBJECT_SERVICE, e->key.data);
-		const struct group group = service ? group_find(turn->arena, s, service) :
+		const struct group group = service ? group_find(pass->arena, s, service) :
 						     (struct group){ .count = 0 };
 
 		for (uint32_t i = 0; i < group.count; i++)

@@ -14,5 +14,5 @@ void group_changes_done(struct group_changes *c);
 /* Notes a change of a task or service; ignores other changes. */
 void group_changes_note(struct group_changes *c, const struct change *change);
 /* Adds the members of the noted groups to the queue, and forgets them. */
-void group_changes_flush(struct group_changes *c, struct work_queue *queue, struct pass *turn);
+void group_changes_flush(struct group_changes *c, struct work_queue *queue, struct pass *pass);
 #endif

@@ -85,10 +85,10 @@ static void confine_group(const struct placing *all, const struct group_needs *n
 
 struct group_needs group_placing_begin(struct placing *all, const struct task *t)
 {
-	struct pass *turn = all->turn;
+	struct pass *pass = all->turn;
 	struct group_needs n = { .view = group_tasks_view(
-					 turn, state_service(turn->state, t->service_id)) };
-	struct arena *a = turn->arena;
+					 pass, state_service(pass->state, t->service_id)) };
+	struct arena *a = pass->arena;
 
 	if (!n.view || !t->slot)
 		return n;
@@ -103,7 +103,7 @@ struct group_needs group_placing_begin(struct placing *all, const struct task *t
 		confine_group(all, &n);
 	for (uint32_t i = 1; i < n.view->group.count; i++) {
 		const struct group_member *m = &n.view->group.members[i];
-		const struct service_pass sc = { .turn = turn, .service = m->service };
+		const struct service_pass sc = { .turn = pass, .service = m->service };
 		struct task *model;
 		int has_ports;
 
@@ -214,8 +214,8 @@ static const struct task *find_other_root(const struct joining *j)
 		const struct task *t = m->shares.count ? NULL : group_tasks_find(j->at, m);
 
 		if (t && group_tasks_can_lend(t, m->must_run) &&
-		    (task_is_dead(t) || (node_fitness(v->turn, t->node_id) == NODE_FITS &&
-					 !group_tasks_must_stop(v->turn, v, t))))
+		    (task_is_dead(t) || (node_fitness(v->pass, t->node_id) == NODE_FITS &&
+					 !group_tasks_must_stop(v->pass, v, t))))
 			return t;
 	}
 	return NULL;
@@ -242,10 +242,10 @@ static int is_being_vacated(const struct joining *j, const char *node_id)
 	for (const struct group_task *p = j->at.first; p != j->at.end; p++) {
 		const struct task *t = p->task;
 
-		if (txn_touches(v->turn->txn, OBJECT_TASK, t->meta.id) ||
+		if (txn_touches(v->pass->txn, OBJECT_TASK, t->meta.id) ||
 		    (task_occupies_node(t) && strcmp(t->node_id, node_id) == 0 &&
 		     (!task_is_active(t) || p->member == v->group.members ||
-		      group_tasks_must_stop(v->turn, v, t))))
+		      group_tasks_must_stop(v->pass, v, t))))
 			return 1;
 	}
 	return 0;

@@ -42,7 +42,7 @@ static void choose_lead(struct group_view *v)
 	v->first_slot = 1;
 	for (const struct group_member *m = v->group.members; m < v->group.members + v->group.count;
 	     m++) {
-		uint64_t first = find_first_slot(v->turn->state, m->service);
+		uint64_t first = find_first_slot(v->pass->state, m->service);
 		int rank = 1 + (first ? 2 : 0) + !m->shares.count;
 
 		if (!m->service->spec.mode.replicated || !group_replicas(m->service) ||
@@ -79,20 +79,20 @@ static uint64_t slot_in_group(const struct group_view *v, const struct group_mem
 	return slot && m->service->job_status ? v->first_slot : slot;
 }
 
-struct group_view *group_tasks_view(struct pass *turn, const struct service *service)
+struct group_view *group_tasks_view(struct pass *pass, const struct service *service)
 {
-	const struct state *s = turn->state;
+	const struct state *s = pass->state;
 	struct group_view *v;
 	struct state_tasks it;
 	struct group group;
 
 	if (!service)
 		return NULL;
-	group = group_find(turn->arena, s, service);
+	group = group_find(pass->arena, s, service);
 	if (!group.count)
 		return NULL;
-	v = arena_new(turn->arena, sizeof(*v));
-	*v = (struct group_view){ .turn = turn, .group = group };
+	v = arena_new(pass->arena, sizeof(*v));
+	*v = (struct group_view){ .pass = pass, .group = group };
 	choose_lead(v);
 	for (const struct group_member *m = group.members; m < group.members + group.count; m++) {
 		for (const struct task *t = state_service_tasks(s, m->service->meta.id, &it); t;
@@ -100,7 +100,7 @@ struct group_view *group_tasks_view(struct pass *turn, const struct service *ser
 			if (t->replaces)
 				continue;
 			v->tasks =
-				arena_grow(turn->arena, v->tasks, v->task_count, sizeof(*v->tasks));
+				arena_grow(pass->arena, v->tasks, v->task_count, sizeof(*v->tasks));
 			v->tasks[v->task_count++] =
 				(struct group_task){ t, m, slot_in_group(v, m, t->slot) };
 		}
@@ -148,12 +148,12 @@ const struct task *group_tasks_staged(const struct group_view *v, uint32_t membe
 {
 	struct state_tasks it;
 	const struct task *t =
-		state_service_tasks(v->turn->state, v->group.members[member].service->meta.id, &it);
+		state_service_tasks(v->pass->state, v->group.members[member].service->meta.id, &it);
 
 	while (t && !(t->replaces && t->slot == slot))
 		t = state_tasks_next(&it);
-	return t && state_task(v->turn->state, t->replaces) &&
-			       task_is_active(state_task(v->turn->state, t->replaces)) ?
+	return t && state_task(v->pass->state, t->replaces) &&
+			       task_is_active(state_task(v->pass->state, t->replaces)) ?
 		       t :
 		       NULL;
 }
@@ -191,17 +191,17 @@ static int has_replacement_task(const struct state *s, const struct task *t)
 	return 0;
 }
 
-static int has_lost_owner(struct pass *turn, const struct task *t)
+static int has_lost_owner(struct pass *pass, const struct task *t)
 {
-	const struct list shares = share_list(turn->arena, t->spec.container_spec);
+	const struct list shares = share_list(pass->arena, t->spec.container_spec);
 
 	for (uint32_t i = 0; i < t->owners.count; i++) {
-		const struct task *o = state_task(turn->state, t->owners.items[i]);
+		const struct task *o = state_task(pass->state, t->owners.items[i]);
 
 		if (o && o->is_lost) /* the lost task may return together with its sidecar */
 			continue;
 		if (!o || !group_tasks_can_lend(o, share_needs_running(&shares, o->service_name)) ||
-		    (task_is_dead(o) && has_replacement_task(turn->state, o)))
+		    (task_is_dead(o) && has_replacement_task(pass->state, o)))
 			return 1;
 	}
 	return 0;
@@ -220,10 +220,10 @@ int group_tasks_is_asked_to_move(struct group_place at, const struct task *t)
 	return 0;
 }
 
-int group_tasks_must_stop(struct pass *turn, const struct group_view *v, const struct task *t)
+int group_tasks_must_stop(struct pass *pass, const struct group_view *v, const struct task *t)
 {
 	return task_occupies_node(t) &&
-	       ((t->owners.count && has_lost_owner(turn, t)) ||
+	       ((t->owners.count && has_lost_owner(pass, t)) ||
 		(v && group_tasks_is_asked_to_move(group_tasks_place(v, t->slot, t->node_id), t)));
 }
 
@@ -253,7 +253,7 @@ static struct list list_member_volumes(const struct group_view *v, const struct 
 
 	if (!v || !t->slot)
 		return all;
-	a = v->turn->arena;
+	a = v->pass->arena;
 	slot = slot_in_group(v, v->group.members, t->slot);
 	bare.group_volumes = all;
 	own = mounted_by_task(a, &bare);
@@ -267,7 +267,7 @@ static struct list list_member_volumes(const struct group_view *v, const struct 
 		for (uint32_t i = 0; i < theirs.count; i++) {
 			const struct mounted *one = LIST_AT(&theirs, struct mounted, i);
 
-			if (mounted_is_pinned(v->turn->state, &m->service->spec, one) &&
+			if (mounted_is_pinned(v->pass->state, &m->service->spec, one) &&
 			    !mounted_find(&own, one->name))
 				group_tasks_add_volume(a, &all, one->mount, one->name);
 		}
@@ -275,12 +275,12 @@ static struct list list_member_volumes(const struct group_view *v, const struct 
 	return all;
 }
 
-struct list group_tasks_volumes(struct pass *turn, const struct group_view *v, const struct task *t,
+struct list group_tasks_volumes(struct pass *pass, const struct group_view *v, const struct task *t,
 				const struct list *before)
 {
 	struct list all = list_member_volumes(v, t);
 
-	neighbours_add_volumes(turn, t, before, &all);
+	neighbours_add_volumes(pass, t, before, &all);
 	if (all.count)
 		qsort(all.items, all.count, sizeof(struct mount), compare_sources);
 	return all;
@@ -328,7 +328,7 @@ int group_tasks_fit_owners(const struct service_pass *sc, const struct node *n)
 
 /* Returns 1 if the sidecar has neither run nor exited by itself since the main container's task was
  * created. */
-static int is_guest_starting(struct pass *turn, struct group_place at,
+static int is_guest_starting(struct pass *pass, struct group_place at,
 			     const struct group_member *guest, const struct task *owner)
 {
 	const struct task *t = group_tasks_find(at, guest);
@@ -340,7 +340,7 @@ static int is_guest_starting(struct pass *turn, struct group_place at,
 		    (p->task->running_at || task_ended_by_itself(p->task)))
 			return 0;
 	}
-	return t->status.state != TASK_RUNNING || has_lost_owner(turn, t);
+	return t->status.state != TASK_RUNNING || has_lost_owner(pass, t);
 }
 
 int group_tasks_are_starting(struct service_pass *sc, const struct task *t)
@@ -371,21 +371,21 @@ int group_tasks_stop_first(const struct group_member *m)
 
 /* ---- scaling ---- */
 
-int group_tasks_scale(struct pass *turn, const struct service *service, uint64_t replicas)
+int group_tasks_scale(struct pass *pass, const struct service *service, uint64_t replicas)
 {
-	const struct group group = group_find(turn->arena, turn->state, service);
+	const struct group group = group_find(pass->arena, pass->state, service);
 	uint64_t followers = group_followers(&group, replicas, 0);
 
-	if (!txn_has_room(turn->txn, group.count + 1))
+	if (!txn_has_room(pass->txn, group.count + 1))
 		return 0;
 	for (uint32_t i = 1; i < group.count; i++) {
-		if (txn_touches(turn->txn, OBJECT_SERVICE, group.members[i].service->meta.id))
+		if (txn_touches(pass->txn, OBJECT_SERVICE, group.members[i].service->meta.id))
 			return 0;
 	}
 	for (uint32_t i = 1; i < group.count; i++) {
 		if (followers >> i & 1)
-			txn_put(turn->txn, OBJECT_SERVICE,
-				group_scaled(turn->arena, group.members[i].service, replicas));
+			txn_put(pass->txn, OBJECT_SERVICE,
+				group_scaled(pass->arena, group.members[i].service, replicas));
 	}
 	return 1;
 }

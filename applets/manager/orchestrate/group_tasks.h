@@ -19,7 +19,7 @@
 
 /* A group with its tasks, in one pass. */
 struct group_view {
-	struct pass *turn;
+	struct pass *pass;
 	struct group group;
 	/* The member whose slot numbers the others use, or NULL if no member has replicas. */
 	const struct service *lead;
@@ -40,7 +40,7 @@ struct group_place {
 };
 
 /* Returns the service's group in the pass's arena; NULL without a group. service may be NULL. */
-struct group_view *group_tasks_view(struct pass *turn, const struct service *service);
+struct group_view *group_tasks_view(struct pass *pass, const struct service *service);
 /* Returns the group's tasks that belong with a slot of the view's service. For slot 0 (a global
  * service), node_id selects them. */
 struct group_place group_tasks_place(const struct group_view *v, uint64_t slot,
@@ -59,13 +59,13 @@ int group_tasks_is_asked_to_move(struct group_place at, const struct task *t);
 int group_tasks_can_lend(const struct task *t, int must_run);
 /* Returns 1 if a task must stop because its main container's task has ended, or because its group
  * moves. v may be NULL, since a task keeps its owners until an update has replaced it. */
-int group_tasks_must_stop(struct pass *turn, const struct group_view *v, const struct task *t);
+int group_tasks_must_stop(struct pass *pass, const struct group_view *v, const struct task *t);
 /* Returns 1 if the member has tasks to place. */
 int group_tasks_is_counted(const struct group_member *m);
 /* Returns task.group_volumes for a task of the view's service, including the volumes of services
  * that must run on the same host (manager/project_placement/affinity.h). v may be NULL. `before`
  * holds the slot's volumes so far. */
-struct list group_tasks_volumes(struct pass *turn, const struct group_view *v, const struct task *t,
+struct list group_tasks_volumes(struct pass *pass, const struct group_view *v, const struct task *t,
 				const struct list *before);
 /* Appends a copy of the mount, with `name` as its source, to the list `to`, unless the list already
  * has that volume. */
@@ -86,6 +86,6 @@ int group_tasks_are_starting(struct service_pass *sc, const struct task *t);
 int group_tasks_stop_first(const struct group_member *m);
 
 /* Scales the other members with the service. Returns 0 if the transaction cannot do that now. */
-[[nodiscard]] int group_tasks_scale(struct pass *turn, const struct service *service,
+[[nodiscard]] int group_tasks_scale(struct pass *pass, const struct service *service,
 				    uint64_t replicas);
 #endif

@@ -39,16 +39,16 @@ int64_t last_good_shown_at(struct service_pass *sc)
 
 /* ---- the bake time ---- */
 
-struct conditions last_good_slots(struct pass *turn, const struct service *s, int64_t since_ns)
+struct conditions last_good_slots(struct pass *pass, const struct service *s, int64_t since_ns)
 {
-	const struct service_pass sc = { .turn = turn, .service = s };
+	const struct service_pass sc = { .turn = pass, .service = s };
 	struct conditions all;
 	struct state_tasks it;
 
-	condition_init(&all, turn->arena, s,
-		       state_tasks_of(turn->state, OBJECT_SERVICE, s->meta.id)->tasks.count,
+	condition_init(&all, pass->arena, s,
+		       state_tasks_of(pass->state, OBJECT_SERVICE, s->meta.id)->tasks.count,
 		       since_ns);
-	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(pass->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		/* An equal spec may have failed before, in another roll-out. */
 		const int is_past = !since_ns && t->spec_version != s->spec_version &&
@@ -99,18 +99,18 @@ static int is_rollout_settled(const struct service *s, int64_t now_ns)
 }
 
 /* Returns why the slot shows that its version has failed, or `otherwise` if it does not. */
-static const char *find_slot_failure(const struct pass *turn, const struct condition *c,
+static const char *find_slot_failure(const struct pass *pass, const struct condition *c,
 				     const char *otherwise)
 {
 	/* A port that stays closed is a failure, although the task runs. */
 	if (condition_of_port(c->task) == REFUSAL_OVERDUE)
-		return condition_reason(turn->arena, c);
+		return condition_reason(pass->arena, c);
 	if (!condition_has_failed(c))
 		return otherwise;
 	/* A slot that is ready, a whole bake time after its last failure, has recovered. */
-	if (c->is == SLOT_READY && turn->wall_ns >= time_after(c->failed_ns, BAKE_TIME_NS))
+	if (c->is == SLOT_READY && pass->wall_ns >= time_after(c->failed_ns, BAKE_TIME_NS))
 		return otherwise;
-	return last_good_blame(turn->arena, c);
+	return last_good_blame(pass->arena, c);
 }
 
 static bool is_slot_shaky(const struct condition *c, int64_t now_ns)
@@ -121,11 +121,11 @@ static bool is_slot_shaky(const struct condition *c, int64_t now_ns)
 	return c->failures > forgiven && now_ns < time_after(c->failed_ns, SHAKY_NS);
 }
 
-struct bake_status last_good_bake_status(struct pass *turn, const struct service *s,
+struct bake_status last_good_bake_status(struct pass *pass, const struct service *s,
 					 int64_t since_ns)
 {
-	const struct conditions all = last_good_slots(turn, s, since_ns);
-	const int64_t now_ns = turn->wall_ns;
+	const struct conditions all = last_good_slots(pass, s, since_ns);
+	const int64_t now_ns = pass->wall_ns;
 	struct bake_status bake = { .is_idle = 1 };
 
 	if (update_state_is_paused(s))
@@ -135,7 +135,7 @@ struct bake_status last_good_bake_status(struct pass *turn, const struct service
 		const bool is_serving = c->is == SLOT_READY && condition_is_serving(c->task);
 		const bool is_stopped = c->is == SLOT_STOPPED || c->is == SLOT_HALTED;
 
-		bake.failure = find_slot_failure(turn, c, bake.failure);
+		bake.failure = find_slot_failure(pass, c, bake.failure);
 		bake.has_stumbled |= c->failures > 0;
 		bake.is_shaky |= is_slot_shaky(c, now_ns);
 		bake.has_passed |= has_run_stably(c->task, now_ns) ||
@@ -157,24 +157,24 @@ static void note_passed_bake_time(struct service *s)
 
 void last_good_review(struct service_pass *sc)
 {
-	struct pass *turn = sc->turn;
+	struct pass *pass = sc->turn;
 	struct service changed = *sc->service;
 	struct state_tasks it;
 
 	/* Only a working spec that is still in its bake time has an older fallback version. */
 	if (!changed.is_good || !changed.reserve_spec)
 		return;
-	if (!is_rollout_settled(&changed, turn->wall_ns))
+	if (!is_rollout_settled(&changed, pass->wall_ns))
 		return;
-	if (txn_touches(turn->txn, OBJECT_SERVICE, changed.meta.id))
+	if (txn_touches(pass->txn, OBJECT_SERVICE, changed.meta.id))
 		return;
-	for (const struct task *t = state_service_tasks(turn->state, changed.meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(pass->state, changed.meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (!has_run_stably(t, 0) || task_is_dirty(sc, t))
 			continue;
 		note_passed_bake_time(&changed);
 		if (service_pass_room(sc, 1))
-			txn_put(turn->txn, OBJECT_SERVICE, &changed);
+			txn_put(pass->txn, OBJECT_SERVICE, &changed);
 		return;
 	}
 }
@@ -227,12 +227,12 @@ void last_good_keep(const struct service *before, struct service *after)
 }
 
 /* Returns the spec_version of a task that has run with this spec, and did not fail soon; or 0. */
-static uint64_t find_version_that_ran(const struct pass *turn, const struct service *s,
+static uint64_t find_version_that_ran(const struct pass *pass, const struct service *s,
 				      const struct service_spec *spec)
 {
 	struct state_tasks it;
 
-	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t && spec;
+	for (const struct task *t = state_service_tasks(pass->state, s->meta.id, &it); t && spec;
 	     t = state_tasks_next(&it)) {
 		int has_failed_soon =
 			condition_of_port(t) >= REFUSAL_AWAITED ||
@@ -248,20 +248,20 @@ static uint64_t find_version_that_ran(const struct pass *turn, const struct serv
 
 /* Returns 1 if the current spec has served for its monitor period, and no task of another spec is
  * left. In an unfinished update, every task must have served that long. */
-static int has_taken_over(struct pass *turn, const struct service *s)
+static int has_taken_over(struct pass *pass, const struct service *s)
 {
-	struct service_pass sc = { .turn = turn, .service = s };
+	struct service_pass sc = { .turn = pass, .service = s };
 	int is_unfinished = s->update_status && !s->update_status->completed_at;
 	struct state_tasks it;
 
-	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(pass->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (task_is_active(t) &&
 		    (task_is_dirty(&sc, t) ||
-		     (is_unfinished && turn->wall_ns < last_good_task_shown_at(s, t))))
+		     (is_unfinished && pass->wall_ns < last_good_task_shown_at(s, t))))
 			return 0;
 	}
-	return turn->wall_ns >= last_good_shown_at(&sc);
+	return pass->wall_ns >= last_good_shown_at(&sc);
 }
 
 /* What a spec has proved by the time that a change replaces it. */
@@ -276,26 +276,26 @@ enum replaced_spec_record {
 
 /* Returns true if the current spec counts as having run. earlier_version is the version of an
  * earlier spec that has run, or 0. */
-static bool has_ever_run(struct pass *turn, const struct service *s, uint64_t earlier_version)
+static bool has_ever_run(struct pass *pass, const struct service *s, uint64_t earlier_version)
 {
-	if (s->is_good || has_taken_over(turn, s))
+	if (s->is_good || has_taken_over(pass, s))
 		return true;
 	/* Without any better version, one task that has run is enough. */
-	return !earlier_version && find_version_that_ran(turn, s, &s->spec);
+	return !earlier_version && find_version_that_ran(pass, s, &s->spec);
 }
 
-static enum replaced_spec_record judge_replaced_spec(struct pass *turn,
+static enum replaced_spec_record judge_replaced_spec(struct pass *pass,
 						     const struct service *before,
 						     const struct service *after,
 						     uint64_t earlier_version)
 {
 	const struct update_status *update = before->update_status;
 
-	if (!has_ever_run(turn, before, earlier_version))
+	if (!has_ever_run(pass, before, earlier_version))
 		return SPEC_NEVER_RAN;
 	const int64_t since_ns =
 		update && update->completed_at ? update->completed_at : before->meta.created_at;
-	const struct bake_status bake = last_good_bake_status(turn, before, since_ns);
+	const struct bake_status bake = last_good_bake_status(pass, before, since_ns);
 
 	if (bake.has_passed)
 		return SPEC_STABLE;
@@ -322,14 +322,14 @@ struct good_version {
 };
 
 /* Returns the last good version before the service's current spec. */
-static struct good_version find_earlier_good(const struct pass *turn, const struct service *s)
+static struct good_version find_earlier_good(const struct pass *pass, const struct service *s)
 {
 	const enum update_state update = update_state_of(s);
 	struct good_version good = { retained_specs_fallback(s), s->good_version };
 
 	/* That version may have come to run only during an update that is still open. */
 	if (!good.version && (update == UPDATE_UPDATING || update == UPDATE_PAUSED))
-		good.version = find_version_that_ran(turn, s, good.spec);
+		good.version = find_version_that_ran(pass, s, good.spec);
 	return good;
 }
 
@@ -347,16 +347,16 @@ static void store_good_version(struct arena *a, struct service *s, struct good_v
 	s->good_spec = model_copy(a, &service_spec_table, good.spec);
 }
 
-void last_good_pass_on(struct pass *turn, const struct service *before, struct service *after)
+void last_good_pass_on(struct pass *pass, const struct service *before, struct service *after)
 {
 	/* A job has no update that could be rolled back. */
 	if (before->job_status)
 		return;
 	const struct good_version former = { &before->spec, before->spec_version };
-	struct good_version good = find_earlier_good(turn, before);
+	struct good_version good = find_earlier_good(pass, before);
 
 	last_good_keep(before, after);
-	switch (judge_replaced_spec(turn, before, after, good.version)) {
+	switch (judge_replaced_spec(pass, before, after, good.version)) {
 	case SPEC_NEVER_RAN:
 	case SPEC_FAILED_EARLY:
 		break;
@@ -375,7 +375,7 @@ void last_good_pass_on(struct pass *turn, const struct service *before, struct s
 		good = (struct good_version){ before->reserve_spec, before->reserve_version };
 		break;
 	}
-	store_good_version(turn->arena, after, good);
+	store_good_version(pass->arena, after, good);
 	assert(!after->is_good || (!after->good_version && !after->good_spec));
 }
 

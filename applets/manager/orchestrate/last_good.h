@@ -40,11 +40,11 @@ struct bake_status {
 
 /* Returns the slots with the tasks of the current spec, in the pass's arena. Ignores failures
  * before since_ns or, if that is 0, before the last change of the spec. */
-struct conditions last_good_slots(struct pass *turn, const struct service *s, int64_t since_ns);
+struct conditions last_good_slots(struct pass *pass, const struct service *s, int64_t since_ns);
 /* Returns why a slot for which condition_has_failed is true has failed. */
 const char *last_good_blame(struct arena *a, const struct condition *c);
 /* Judges the current spec by its failures since that time. */
-struct bake_status last_good_bake_status(struct pass *turn, const struct service *s,
+struct bake_status last_good_bake_status(struct pass *pass, const struct service *s,
 					 int64_t since_ns);
 /* Stores that the spec has passed its bake time, once a task that has run long enough has ended.
  * Otherwise a crash loop after months would look like a bad release. */
@@ -61,7 +61,7 @@ void last_good_mark(struct service *s);
 void last_good_keep(const struct service *before, struct service *after);
 /* Carries the last working version over from `before` to `after`, whose spec and previous spec are
  * already set. Uses the pass's state, arena and time. */
-void last_good_pass_on(struct pass *turn, const struct service *before, struct service *after);
+void last_good_pass_on(struct pass *pass, const struct service *before, struct service *after);
 /* Returns retained_specs_fallback, or NULL if a secret, config or network of that spec is gone. */
 const struct service_spec *last_good_usable(const struct state *state, const struct service *s);
 /* Returns the service in its last working version, for creating a task; in the pass's arena.

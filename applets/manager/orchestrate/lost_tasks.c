@@ -97,30 +97,30 @@ int lost_tasks_are_back(const struct state *s, const char *service_id)
 }
 
 /* The task does not count as ended: it may still write to its volumes when its node returns. */
-void lost_tasks_detach(struct pass *turn, const struct task *t)
+void lost_tasks_detach(struct pass *pass, const struct task *t)
 {
 	struct task changed = *t;
 
 	if (task_is_active(t) || !task_occupies_node(t) || !t->networks_attachments.count ||
-	    !is_on_down_node(turn->state, t) || txn_touches(turn->txn, OBJECT_TASK, t->meta.id) ||
-	    !txn_has_room(turn->txn, 2))
+	    !is_on_down_node(pass->state, t) || txn_touches(pass->txn, OBJECT_TASK, t->meta.id) ||
+	    !txn_has_room(pass->txn, 2))
 		return;
 	changed.networks_attachments = (struct list){ 0 };
 	changed.desired_state = task_shown_desire(t);
 	changed.is_lost = 0;
-	txn_put(turn->txn, OBJECT_TASK, &changed);
+	txn_put(pass->txn, OBJECT_TASK, &changed);
 }
 
-void lost_tasks_free_addresses(struct pass *turn, const struct node *n, const struct task *waiting)
+void lost_tasks_free_addresses(struct pass *pass, const struct node *n, const struct task *waiting)
 {
 	struct state_tasks it;
 
 	if (n->status.state != NODE_DOWN)
 		return;
-	for (const struct task *t = state_node_tasks(turn->state, n->meta.id, &it); t;
+	for (const struct task *t = state_node_tasks(pass->state, n->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (!t->is_lost ||
 		    (t->slot == waiting->slot && strcmp(t->service_id, waiting->service_id) == 0))
-			lost_tasks_detach(turn, t);
+			lost_tasks_detach(pass, t);
 	}
 }

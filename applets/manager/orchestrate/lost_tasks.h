@@ -23,8 +23,8 @@ int lost_tasks_are_back(const struct state *s, const char *service_id);
 
 /* Removes t from its networks if its node is down and it is not active. After that, t cannot be
  * reinstated. */
-void lost_tasks_detach(struct pass *turn, const struct task *t);
+void lost_tasks_detach(struct pass *pass, const struct task *t);
 /* For a waiting task that lacks an address: detaches its predecessor on that node, and the tasks
  * there that must stop anyway. Leaves room for one change. */
-void lost_tasks_free_addresses(struct pass *turn, const struct node *n, const struct task *waiting);
+void lost_tasks_free_addresses(struct pass *pass, const struct node *n, const struct task *waiting);
 #endif

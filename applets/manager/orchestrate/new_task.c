@@ -183,9 +183,9 @@ void slot_add_staged(struct service_pass *sc, const struct slot *slot, const str
 
 void slot_add_unwritten(struct service_pass *sc, const struct slot *slot)
 {
-	struct pass *turn = sc->turn;
+	struct pass *pass = sc->turn;
 
-	turn->unwritten = arena_grow(turn->arena, turn->unwritten, turn->unwritten_count,
-				     sizeof(*turn->unwritten));
-	turn->unwritten[turn->unwritten_count++] = make_slot_task(sc, slot, TASK_RUNNING, NULL);
+	pass->unwritten = arena_grow(pass->arena, pass->unwritten, pass->unwritten_count,
+				     sizeof(*pass->unwritten));
+	pass->unwritten[pass->unwritten_count++] = make_slot_task(sc, slot, TASK_RUNNING, NULL);
 }

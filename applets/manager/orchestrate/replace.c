@@ -134,32 +134,34 @@ const struct task *replace_find_staged(const struct slot *slot)
 }
 
 /* Returns 1 if a leaving task's project or data is not ready to follow it. */
-static int is_too_early_to_stop(struct pass *turn, const struct task *t)
+static int is_too_early_to_stop(struct pass *pass, const struct task *t)
 {
-	const struct live_migration *d =
-		live_migration_of_service(turn, state_service(turn->state, t->service_id));
+	const struct live_migration *migration =
+		live_migration_of_service(pass, state_service(pass->state, t->service_id));
 
-	if (!live_migration_takes(d, t))
-		return eviction_awaits_target(turn->arena, turn->state, t);
-	if (d->phase == LIVE_MIGRATION_BLOCKED)
+	if (!live_migration_takes(migration, t))
+		return eviction_awaits_target(pass->arena, pass->state, t);
+	if (migration->phase == LIVE_MIGRATION_BLOCKED)
 		return !in_place_is_at_rest(t);
-	return d->phase == LIVE_MIGRATION_PREPARING;
+	return migration->phase == LIVE_MIGRATION_PREPARING;
 }
 
 /* A stop_order_test. It is false for a `compose run`, which is never stopped. */
-static int is_about_to_stop(struct pass *turn, const struct task *t)
+static int is_about_to_stop(struct pass *pass, const struct task *t)
 {
-	const struct service *s = state_service(turn->state, t->service_id);
-	const struct live_migration *d = live_migration_of_service(turn, s);
+	const struct service *s = state_service(pass->state, t->service_id);
+	const struct live_migration *migration = live_migration_of_service(pass, s);
 
 	if (settings_of_container(t->spec.container_spec).is_one_off)
 		return 0;
 	/* A task that only waits for its target needs its dependencies until then. */
-	if (node_fitness(turn, t->node_id) == NODE_DRAINED)
-		return !(d && d->phase == LIVE_MIGRATION_BLOCKED && is_too_early_to_stop(turn, t));
-	if (is_too_early_to_stop(turn, t))
+	if (node_fitness(pass, t->node_id) == NODE_DRAINED)
+		return !(migration && migration->phase == LIVE_MIGRATION_BLOCKED &&
+			 is_too_early_to_stop(pass, t));
+	if (is_too_early_to_stop(pass, t))
 		return 0;
-	return live_migration_takes(d, t) || eviction_is_required(turn->arena, turn->state, t);
+	return live_migration_takes(migration, t) ||
+	       eviction_is_required(pass->arena, pass->state, t);
 }
 
 static int must_run_on(struct service_pass *sc, const struct task *t)
@@ -388,7 +390,7 @@ void replace_switch(struct service_pass *sc, struct slot *slot)
 
 /* ---- the beginning ---- */
 
-int replace_may_start_first(const struct pass *turn, const struct service *s,
+int replace_may_start_first(const struct pass *pass, const struct service *s,
 			    const struct group *group)
 {
 	const struct task_spec *spec = &s->spec.task_template;
@@ -399,7 +401,7 @@ int replace_may_start_first(const struct pass *turn, const struct service *s,
 	}
 	if (mounted_data(spec) == DATA_OF_SLOT && persistent_has_slot_volume(spec->container_spec))
 		return 0;
-	if (database_mount_find(&s->spec) || sole_writer_volume_of_service(turn, s))
+	if (database_mount_find(&s->spec) || sole_writer_volume_of_service(pass, s))
 		return 0;
 	const bool is_grouped = group && group->count;
 
@@ -467,18 +469,18 @@ static int leaves_by_starting_first(const struct service_pass *sc, const struct 
  * replacements; a slot that is not running only waits for the migration. */
 static void begin_leaving(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
-	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);
+	const struct live_migration *migration = live_migration_of_service(sc->turn, sc->service);
 
-	if (!find_working_task(slot) && live_migration_takes(d, t))
+	if (!find_working_task(slot) && live_migration_takes(migration, t))
 		return;
 	if (in_place_never_repeats(&t->spec) || !t->slot)
 		return;
 	/* An earlier failure is no reason to let an operator's move wait. */
-	const int is_first_attempt = d && !d->from && !d->failure;
+	const int is_first_attempt = migration && !migration->from && !migration->failure;
 
 	if (!is_first_attempt && must_pause_attempts(sc, slot, t))
 		return;
-	if (live_migration_takes(d, t))
+	if (live_migration_takes(migration, t))
 		stage_replacement(sc, slot, t, ORDER_STOP_FIRST);
 	else
 		replace_begin(sc, slot,
@@ -490,15 +492,16 @@ static void begin_leaving(struct service_pass *sc, struct slot *slot, const stru
  * hosts at once. */
 static void switch_leaver(struct service_pass *sc, struct slot *slot, const struct task *old)
 {
-	const struct live_migration *d = live_migration_of_service(sc->turn, sc->service);
+	const struct live_migration *migration = live_migration_of_service(sc->turn, sc->service);
 
-	if (live_migration_takes(d, old) && !d->has_data && leaves_by_starting_first(sc, old)) {
-		slot->move_to = d->to;
+	if (live_migration_takes(migration, old) && !migration->has_data &&
+	    leaves_by_starting_first(sc, old)) {
+		slot->move_to = migration->to;
 		replace_begin(sc, slot, ORDER_START_FIRST);
 		slot->move_to = NULL;
 		return;
 	}
-	switch_tasks(sc, slot, live_migration_takes(d, old) ? NULL : old);
+	switch_tasks(sc, slot, live_migration_takes(migration, old) ? NULL : old);
 }
 
 /* Returns the id of the best node for the task besides its own, or NULL. */

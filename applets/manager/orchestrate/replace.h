@@ -38,8 +38,8 @@ struct group;
 /* Returns 0 if the service's updates must ignore start-first, because two tasks must not use any of
  * these at once: a slot's volume, a copied volume, a database's volume, a network volume with one
  * writer, a fixed address, or a sidecar group's namespaces. `group` is the service's group, or
- * NULL. Uses only the turn's state and arena. */
-int replace_may_start_first(const struct pass *turn, const struct service *s,
+ * NULL. Uses only the pass's state and arena. */
+int replace_may_start_first(const struct pass *pass, const struct service *s,
 			    const struct group *group);
 /* Gives the slot a replacement. The slot must not be busy, and the transaction must have room for
  * slot->count + 2 changes. order: enum update_order. */

@@ -18,11 +18,11 @@ static int is_slot_interrupted(const struct condition *c)
 
 /* Returns 1 if another service waits for s to complete. Then s is not a server, even if it has
  * inherited a port or a route from the service whose settings it shares. */
-static int is_completion_awaited(const struct pass *look, const struct service *s)
+static int is_completion_awaited(const struct pass *pass, const struct service *s)
 {
-	const char *entry = arena_printf(look->arena, "%s:completed", s->spec.name);
+	const char *entry = arena_printf(pass->arena, "%s:completed", s->spec.name);
 
-	for (struct map_entry *e = state_first(look->state, OBJECT_SERVICE); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *other = state_entry(e);
 
 		if (strings_have(&other->start_after, entry))
@@ -46,7 +46,7 @@ static struct finished_replicas find_interrupted(const struct service *s,
 	return found;
 }
 
-static struct finished_replicas find_exited(const struct pass *look, const struct service *s,
+static struct finished_replicas find_exited(const struct pass *pass, const struct service *s,
 					    const struct conditions *all)
 {
 	struct finished_replicas found = { 0 };
@@ -57,15 +57,15 @@ static struct finished_replicas find_exited(const struct pass *look, const struc
 		found.first = found.first ? found.first : c->task;
 		found.count++;
 	}
-	if (!found.count || !labelled_is_server(&s->spec) || is_completion_awaited(look, s))
+	if (!found.count || !labelled_is_server(&s->spec) || is_completion_awaited(pass, s))
 		return (struct finished_replicas){ 0 };
 	return found;
 }
 
-struct finished_replicas finished_replicas_find(const struct pass *look, const struct service *s,
+struct finished_replicas finished_replicas_find(const struct pass *pass, const struct service *s,
 						const struct conditions *all)
 {
 	const struct finished_replicas found = find_interrupted(s, all);
 
-	return found.count ? found : find_exited(look, s, all);
+	return found.count ? found : find_exited(pass, s, all);
 }

@@ -17,6 +17,6 @@ struct finished_replicas {
 
 /* Finds such replicas among `all`, the slots of the service's current run. An interruption takes
  * precedence over an exit. */
-struct finished_replicas finished_replicas_find(const struct pass *look, const struct service *s,
+struct finished_replicas finished_replicas_find(const struct pass *pass, const struct service *s,
 						const struct conditions *all);
 #endif

@@ -19,9 +19,9 @@ static int64_t time_to_stop_ns(struct arena *a, const struct task_spec *spec)
 	return (int64_t)stop_time_whole_ms(a, spec, stop_time_grace_ns(spec)) * MS_NS;
 }
 
-static int is_yet_to_end(const struct pass *turn, const struct task *t)
+static int is_yet_to_end(const struct pass *pass, const struct task *t)
 {
-	return !task_is_active(t) && !task_has_ended(turn, t);
+	return !task_is_active(t) && !task_has_ended(pass, t);
 }
 
 static const struct template_node any = { "", "", "", "" };
@@ -35,38 +35,38 @@ static struct strings places_of_service(struct arena *a, const struct service *s
 }
 
 /* Returns a task that was scaled away and still stops, unless the service's tasks may overlap. */
-static const struct task *find_scaled_away(const struct pass *turn, const struct service *s)
+static const struct task *find_scaled_away(const struct pass *pass, const struct service *s)
 {
 	struct state_tasks it;
-	const struct task *t = state_service_tasks(turn->state, s->meta.id, &it);
+	const struct task *t = state_service_tasks(pass->state, s->meta.id, &it);
 
 	if (s->spec.update_config && s->spec.update_config->order == ORDER_START_FIRST)
 		return NULL;
-	while (t && (t->desired_state != TASK_REMOVE || task_has_ended(turn, t)))
+	while (t && (t->desired_state != TASK_REMOVE || task_has_ended(pass, t)))
 		t = state_tasks_next(&it);
 	return t;
 }
 
-const struct task *predecessors_find_removed(const struct pass *turn, const struct service *s)
+const struct task *predecessors_find_removed(const struct pass *pass, const struct service *s)
 {
 	if (!s->spec.mode.replicated || group_replicas(s) != 1)
 		return NULL;
-	const struct task *slowest = find_scaled_away(turn, s);
-	const struct strings wanted = places_of_service(turn->arena, s);
+	const struct task *slowest = find_scaled_away(pass, s);
+	const struct strings wanted = places_of_service(pass->arena, s);
 
-	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK); e && wanted.count;
+	for (struct map_entry *e = state_first(pass->state, OBJECT_TASK); e && wanted.count;
 	     e = map_next(e)) {
 		const struct task *t = state_entry(e);
 
 		if (!t->spec.container_spec || !t->spec.container_spec->mounts.count ||
 		    task_is_dead(t))
 			continue;
-		const struct service *own = state_service(turn->state, t->service_id);
+		const struct service *own = state_service(pass->state, t->service_id);
 
 		if ((own && (own != s || t->desired_state != TASK_REMOVE)) ||
-		    task_has_ended(turn, t))
+		    task_has_ended(pass, t))
 			continue;
-		const struct strings held = writable_of_task(turn->arena, t, &any);
+		const struct strings held = writable_of_task(pass->arena, t, &any);
 
 		if (writable_find_common(&wanted, &held) &&
 		    (!slowest || stop_time_grace_ns(&t->spec) > stop_time_grace_ns(&slowest->spec)))
@@ -76,18 +76,18 @@ const struct task *predecessors_find_removed(const struct pass *turn, const stru
 }
 
 /* Returns 1 if the service's last task that has run wrote there. */
-static int is_writing_at(const struct pass *turn, const struct service *s, const char *place)
+static int is_writing_at(const struct pass *pass, const struct service *s, const char *place)
 {
 	const struct task *last = NULL;
 	struct state_tasks it;
 
-	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(pass->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (t->running_at > (last ? last->running_at : 0))
 			last = t;
 	}
 	const struct strings held =
-		last ? writable_of_task(turn->arena, last, &any) : (struct strings){ 0 };
+		last ? writable_of_task(pass->arena, last, &any) : (struct strings){ 0 };
 
 	return writable_has(&held, place);
 }
@@ -112,18 +112,18 @@ bool predecessors_may_hand_over(const struct state *state)
 }
 
 /* Returns the place that t, an outdated task of another service, hands over to s; or NULL. */
-static const char *find_handed_place(const struct pass *turn, const struct service *s,
+static const char *find_handed_place(const struct pass *pass, const struct service *s,
 				     const struct strings *wanted, const struct task *t)
 {
-	const struct service *own = find_updated_owner(turn->state, t);
-	struct arena *a = turn->arena;
+	const struct service *own = find_updated_owner(pass->state, t);
+	struct arena *a = pass->arena;
 
 	if (!own || own == s)
 		return NULL;
 	const struct strings held = writable_of_task(a, t, &any);
 	const char *place = writable_find_common(wanted, &held);
 
-	if (!place || is_writing_at(turn, s, place))
+	if (!place || is_writing_at(pass, s, place))
 		return NULL;
 	struct task next = *t;
 
@@ -135,19 +135,19 @@ static const char *find_handed_place(const struct pass *turn, const struct servi
 	return is_renamed || !writable_has(&still_written, place) ? place : NULL;
 }
 
-const char *predecessors_explain_handover(const struct pass *turn, const struct service *s)
+const char *predecessors_explain_handover(const struct pass *pass, const struct service *s)
 {
-	const struct strings wanted = places_of_service(turn->arena, s);
+	const struct strings wanted = places_of_service(pass->arena, s);
 
-	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK); e && wanted.count;
+	for (struct map_entry *e = state_first(pass->state, OBJECT_TASK); e && wanted.count;
 	     e = map_next(e)) {
 		const struct task *t = state_entry(e);
-		const char *place = find_handed_place(turn, s, &wanted, t);
+		const char *place = find_handed_place(pass, s, &wanted, t);
 
 		if (place)
-			return arena_printf(turn->arena,
+			return arena_printf(pass->arena,
 					    "service %s writes to %s until its update is done",
-					    t->service_name, writable_describe(turn->arena, place));
+					    t->service_name, writable_describe(pass->arena, place));
 	}
 	return NULL;
 }
@@ -162,14 +162,14 @@ static int has_prepared_replacement(const struct state *s, const struct task *ol
 	return t != NULL;
 }
 
-int predecessors_may_keep_volume(const struct pass *turn, const struct service *s)
+int predecessors_may_keep_volume(const struct pass *pass, const struct service *s)
 {
-	const struct strings wanted = places_of_service(turn->arena, s);
+	const struct strings wanted = places_of_service(pass->arena, s);
 
-	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK); e && wanted.count;
+	for (struct map_entry *e = state_first(pass->state, OBJECT_TASK); e && wanted.count;
 	     e = map_next(e)) {
-		if (find_handed_place(turn, s, &wanted, state_entry(e)) &&
-		    !has_prepared_replacement(turn->state, state_entry(e)))
+		if (find_handed_place(pass, s, &wanted, state_entry(e)) &&
+		    !has_prepared_replacement(pass->state, state_entry(e)))
 			return 1;
 	}
 	return 0;
@@ -233,29 +233,29 @@ int64_t predecessors_await(struct service_pass *sc, const struct slot *slot, con
 	return end_ns;
 }
 
-const char *predecessors_explain(const struct pass *turn, const struct task *t)
+const char *predecessors_explain(const struct pass *pass, const struct task *t)
 {
 	struct state_tasks it;
 
 	if (t->desired_state != TASK_READY || t->status.state != TASK_READY || t->status.err ||
-	    turn->wall_ns - waiting_since(t) < USUAL_STOP_NS)
+	    pass->wall_ns - waiting_since(t) < USUAL_STOP_NS)
 		return NULL;
-	const struct service *s = state_service(turn->state, t->service_id);
-	const struct task *older = state_service_tasks(turn->state, t->service_id, &it);
+	const struct service *s = state_service(pass->state, t->service_id);
+	const struct task *older = state_service_tasks(pass->state, t->service_id, &it);
 
-	while (older && !(older->slot == t->slot && is_yet_to_end(turn, older) &&
+	while (older && !(older->slot == t->slot && is_yet_to_end(pass, older) &&
 			  (t->slot || slice_is(slice_of(t->node_id), older->node_id))))
 		older = state_tasks_next(&it);
 	if (!older && s)
-		older = predecessors_find_removed(turn, s);
-	const struct task *writer = sole_writer_find_predecessor(turn, t);
+		older = predecessors_find_removed(pass, s);
+	const struct task *writer = sole_writer_find_predecessor(pass, t);
 
-	if (writer && (!older || sole_writer_is_out_of_reach(turn, writer)))
-		return sole_writer_explain(turn, t, writer);
+	if (writer && (!older || sole_writer_is_out_of_reach(pass, writer)))
+		return sole_writer_explain(pass, t, writer);
 	if (!older)
 		return NULL;
-	const char *host = state_node(turn->state, older->node_id)->description.hostname;
+	const char *host = state_node(pass->state, older->node_id)->description.hostname;
 
-	return arena_printf(turn->arena, "container %s on %s has yet to stop",
-			    task_name(turn->arena, older), host ? host : older->node_id);
+	return arena_printf(pass->arena, "container %s on %s has yet to stop",
+			    task_name(pass->arena, older), host ? host : older->node_id);
 }

@@ -20,20 +20,20 @@
 #include "applets/manager/pass/service_pass.h"
 
 /* Returns the removed task that a single replica must wait for longest, or NULL. */
-const struct task *predecessors_find_removed(const struct pass *turn, const struct service *s);
+const struct task *predecessors_find_removed(const struct pass *pass, const struct service *s);
 /* Returns why the tasks of s must get no node yet, or NULL: another service hands a volume or
  * folder over to it, and that service's old task runs on until its replacement is prepared. This
  * wait has no limit. s may be NULL. */
-const char *predecessors_explain_handover(const struct pass *turn, const struct service *s);
+const char *predecessors_explain_handover(const struct pass *pass, const struct service *s);
 /* Returns false if predecessors_explain_handover would return NULL for every service. It costs as
  * much as one call of that function. */
 bool predecessors_may_hand_over(const struct state *state);
 /* Returns 1 if a task that must hand a volume over to s has no prepared replacement, so that the
  * handover may still fail. The old tasks of s must then keep running, too. */
-int predecessors_may_keep_volume(const struct pass *turn, const struct service *s);
+int predecessors_may_keep_volume(const struct pass *pass, const struct service *s);
 /* Returns until when the slot's task t waits at most, which may be past; 0 if it has no
  * predecessor. Makes the pass check the service again in time. */
 int64_t predecessors_await(struct service_pass *sc, const struct slot *slot, const struct task *t);
 /* Returns a status text for a task that has waited longer than a usual stop takes; else NULL. */
-const char *predecessors_explain(const struct pass *turn, const struct task *t);
+const char *predecessors_explain(const struct pass *pass, const struct task *t);
 #endif

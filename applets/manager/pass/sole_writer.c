@@ -56,7 +56,7 @@ static bool is_rule_turned_off(const struct state *s, const struct container_spe
 }
 
 /* Returns the mounts to which the rule applies: struct mount, with their sources evaluated. */
-static struct list list_guarded_mounts(const struct pass *turn, const struct service_spec *spec,
+static struct list list_guarded_mounts(const struct pass *pass, const struct service_spec *spec,
 				       const struct task *t)
 {
 	const struct container_spec *c = spec->task_template.container_spec;
@@ -68,28 +68,28 @@ static struct list list_guarded_mounts(const struct pass *turn, const struct ser
 
 		if (!is_exclusive_mount(spec, m))
 			continue;
-		named.source = mounted_expand(turn->arena, t, m->source);
-		if (!named.source || !is_network_volume(turn->state, m, named.source))
+		named.source = mounted_expand(pass->arena, t, m->source);
+		if (!named.source || !is_network_volume(pass->state, m, named.source))
 			continue;
-		guarded.items = arena_grow(turn->arena, guarded.items, guarded.count, sizeof(*m));
+		guarded.items = arena_grow(pass->arena, guarded.items, guarded.count, sizeof(*m));
 		*LIST_AT(&guarded, struct mount, guarded.count++) = named;
 	}
-	return guarded.count && !is_rule_turned_off(turn->state, c) ? guarded : (struct list){};
+	return guarded.count && !is_rule_turned_off(pass->state, c) ? guarded : (struct list){};
 }
 
-const char *sole_writer_volume(const struct pass *turn, const struct service_spec *spec,
+const char *sole_writer_volume(const struct pass *pass, const struct service_spec *spec,
 			       const struct task *t)
 {
-	const struct list guarded = list_guarded_mounts(turn, spec, t);
+	const struct list guarded = list_guarded_mounts(pass, spec, t);
 
 	return guarded.count ? LIST_AT(&guarded, struct mount, 0)->source : nullptr;
 }
 
-const char *sole_writer_volume_of_service(const struct pass *turn, const struct service *s)
+const char *sole_writer_volume_of_service(const struct pass *pass, const struct service *s)
 {
 	const struct task first = mounted_slot_task(s, 1);
 
-	return sole_writer_volume(turn, &s->spec, &first);
+	return sole_writer_volume(pass, &s->spec, &first);
 }
 
 /* Returns the spec by which a task is judged: its own settings, and its service's mode. */
@@ -115,27 +115,27 @@ static bool may_have_container(const struct state *s, const struct task *t)
 	return t->slot && t->spec.container_spec && state_node(s, t->node_id);
 }
 
-bool sole_writer_may_be_running(const struct pass *turn, const struct task *t)
+bool sole_writer_may_be_running(const struct pass *pass, const struct task *t)
 {
-	if (!may_have_container(turn->state, t))
+	if (!may_have_container(pass->state, t))
 		return false;
-	const struct service_spec spec = spec_of_writer(turn->state, t);
+	const struct service_spec spec = spec_of_writer(pass->state, t);
 
-	return sole_writer_volume(turn, &spec, t) != nullptr;
+	return sole_writer_volume(pass, &spec, t) != nullptr;
 }
 
 /* Returns true if `older` belongs to t's service, or to a removed service that it replaces,
  * as after `down` and `up`, or after a rename. */
-static bool is_of_same_service(const struct pass *turn, const struct task *t,
+static bool is_of_same_service(const struct pass *pass, const struct task *t,
 			       const struct task *older)
 {
 	if (strcmp(older->service_id, t->service_id) == 0)
 		return true;
-	if (state_service(turn->state, older->service_id) ||
+	if (state_service(pass->state, older->service_id) ||
 	    settings_of_container(older->spec.container_spec).is_one_off)
 		return false;
 	return slice_is(slice_of(older->service_name), t->service_name) ||
-	       writable_is_same_program(turn->arena, &older->spec, &t->spec);
+	       writable_is_same_program(pass->arena, &older->spec, &t->spec);
 }
 
 /* Returns true if a later task of t's slot has already run, because the rule did not apply then. To
@@ -166,62 +166,62 @@ static struct strings list_written_places(struct arena *a, const struct task *t,
 
 /* Returns true if `older` must end before t starts. `guarded` lists the places to which t must be
  * the only writer. */
-static bool must_end_first(const struct pass *turn, const struct task *t,
+static bool must_end_first(const struct pass *pass, const struct task *t,
 			   const struct strings *guarded, const struct task *older)
 {
-	if (task_is_active(older) || !may_have_container(turn->state, older))
+	if (task_is_active(older) || !may_have_container(pass->state, older))
 		return false;
-	if (slice_is(slice_of(t->node_id), older->node_id) || !is_of_same_service(turn, t, older))
+	if (slice_is(slice_of(t->node_id), older->node_id) || !is_of_same_service(pass, t, older))
 		return false;
 	const struct strings written =
-		list_written_places(turn->arena, older, older->spec.container_spec->mounts);
+		list_written_places(pass->arena, older, older->spec.container_spec->mounts);
 
-	return writable_find_common(guarded, &written) && !is_superseded(turn->state, t, older);
+	return writable_find_common(guarded, &written) && !is_superseded(pass->state, t, older);
 }
 
-const struct task *sole_writer_find_predecessor(const struct pass *turn, const struct task *t)
+const struct task *sole_writer_find_predecessor(const struct pass *pass, const struct task *t)
 {
 	if (!t->slot || t->replaces)
 		return nullptr;
-	const struct service_spec spec = spec_of_writer(turn->state, t);
-	const struct list mounts = list_guarded_mounts(turn, &spec, t);
+	const struct service_spec spec = spec_of_writer(pass->state, t);
+	const struct list mounts = list_guarded_mounts(pass, &spec, t);
 
 	if (!mounts.count)
 		return nullptr;
-	const struct strings guarded = list_written_places(turn->arena, t, mounts);
+	const struct strings guarded = list_written_places(pass->arena, t, mounts);
 	const struct task *found = nullptr;
 
-	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK); e; e = map_next(e)) {
-		if (!must_end_first(turn, t, &guarded, state_entry(e)))
+	for (struct map_entry *e = state_first(pass->state, OBJECT_TASK); e; e = map_next(e)) {
+		if (!must_end_first(pass, t, &guarded, state_entry(e)))
 			continue;
 		found = state_entry(e);
-		if (sole_writer_is_out_of_reach(turn, found))
+		if (sole_writer_is_out_of_reach(pass, found))
 			break;
 	}
 	return found;
 }
 
-bool sole_writer_is_out_of_reach(const struct pass *turn, const struct task *predecessor)
+bool sole_writer_is_out_of_reach(const struct pass *pass, const struct task *predecessor)
 {
-	return state_node(turn->state, predecessor->node_id)->status.state == NODE_DOWN;
+	return state_node(pass->state, predecessor->node_id)->status.state == NODE_DOWN;
 }
 
-const char *sole_writer_explain(const struct pass *turn, const struct task *t,
+const char *sole_writer_explain(const struct pass *pass, const struct task *t,
 				const struct task *predecessor)
 {
-	const struct service_spec spec = spec_of_writer(turn->state, t);
-	const char *volume = sole_writer_volume(turn, &spec, t);
-	const struct node *n = state_node(turn->state, predecessor->node_id);
+	const struct service_spec spec = spec_of_writer(pass->state, t);
+	const char *volume = sole_writer_volume(pass, &spec, t);
+	const struct node *n = state_node(pass->state, predecessor->node_id);
 	const char *host = n->description.hostname;
 
 	/* A host that has joined again has two nodes of one name. */
-	if (!host || state_node_named(turn->state, host) != n)
+	if (!host || state_node_named(pass->state, host) != n)
 		host = n->meta.id;
-	if (!sole_writer_is_out_of_reach(turn, predecessor))
-		return arena_printf(turn->arena,
+	if (!sole_writer_is_out_of_reach(pass, predecessor))
+		return arena_printf(pass->arena,
 				    "its last container on %s has yet to stop writing to volume %s",
 				    host, volume);
-	return arena_printf(turn->arena,
+	return arena_printf(pass->arena,
 			    "%s is down, but may still write to the network volume %s: bring that "
 			    "host back, or switch it off and run 'swarmbox node rm %s'",
 			    host, volume, host);

@@ -16,7 +16,7 @@
  * slot. Outside projects it applies to a known database with one replica. KEEP_LABEL=false and the
  * swarm's `--volumes leave` turn it off.
  *
- * Results are in the turn's arena, or borrowed from the state. docs/reference/volumes.md has the
+ * Results are in the pass's arena, or borrowed from the state. docs/reference/volumes.md has the
  * rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_PASS_SOLE_WRITER_H
@@ -25,19 +25,19 @@
 
 /* Returns the name of a network volume to which only one task of that spec may write at a time, or
  * nullptr. t supplies the values for the name's template. */
-const char *sole_writer_volume(const struct pass *turn, const struct service_spec *spec,
+const char *sole_writer_volume(const struct pass *pass, const struct service_spec *spec,
 			       const struct task *t);
 /* Returns sole_writer_volume for the service's first slot. */
-const char *sole_writer_volume_of_service(const struct pass *turn, const struct service *s);
+const char *sole_writer_volume_of_service(const struct pass *pass, const struct service *s);
 /* Returns true if t may still write to a network volume that allows only one writer, so that t must
  * stay in the state. */
-bool sole_writer_may_be_running(const struct pass *turn, const struct task *t);
+bool sole_writer_may_be_running(const struct pass *pass, const struct task *t);
 /* Returns an earlier task whose end t must wait for, or nullptr. That task's node exists, and a
  * task on a node that is down is preferred. Tasks on t's own node are left to that node. */
-const struct task *sole_writer_find_predecessor(const struct pass *turn, const struct task *t);
+const struct task *sole_writer_find_predecessor(const struct pass *pass, const struct task *t);
 /* Returns true if the node of a task from sole_writer_find_predecessor is down. */
-bool sole_writer_is_out_of_reach(const struct pass *turn, const struct task *predecessor);
+bool sole_writer_is_out_of_reach(const struct pass *pass, const struct task *predecessor);
 /* Returns why t waits for that predecessor, and what the operator can do. */
-const char *sole_writer_explain(const struct pass *turn, const struct task *t,
+const char *sole_writer_explain(const struct pass *pass, const struct task *t,
 				const struct task *predecessor);
 #endif

@@ -56,30 +56,30 @@ const struct volume_holder *required_volumes_stranded(const struct volume *v)
 	return NULL;
 }
 
-static void find_remote_users(struct pass *turn, struct remote_volume_users *users)
+static void find_remote_users(struct pass *pass, struct remote_volume_users *users)
 {
 	users->is_known = 1;
-	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first(pass->state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
 		if (!required_volumes_has_remote(&s->spec.task_template))
 			continue;
-		users->items = arena_grow(turn->arena, users->items, users->count, sizeof(*s));
+		users->items = arena_grow(pass->arena, users->items, users->count, sizeof(*s));
 		users->items[users->count] = *s;
 		users->items[users->count++].spec.task_template =
-			required_volumes_as_local(turn->arena, &s->spec.task_template);
+			required_volumes_as_local(pass->arena, &s->spec.task_template);
 	}
 }
 
-int required_volumes_strands(struct pass *turn, struct remote_volume_users *users,
+int required_volumes_strands(struct pass *pass, struct remote_volume_users *users,
 			     const struct volume *v)
 {
 	if (!required_volumes_stranded(v))
 		return 0;
 	if (!users->is_known)
-		find_remote_users(turn, users);
+		find_remote_users(pass, users);
 	for (uint32_t i = 0; i < users->count; i++) {
-		if (mounted_by_service(turn->arena, &users->items[i], v->name, NULL))
+		if (mounted_by_service(pass->arena, &users->items[i], v->name, NULL))
 			return 1;
 	}
 	return 0;

@@ -29,7 +29,7 @@ struct task_spec required_volumes_as_local(struct arena *a, const struct task_sp
  * NULL. */
 const struct volume_holder *required_volumes_stranded(const struct volume *v);
 /* Returns 1 if the volume has local data that some service's remote mount leaves unused. */
-int required_volumes_strands(struct pass *turn, struct remote_volume_users *users,
+int required_volumes_strands(struct pass *pass, struct remote_volume_users *users,
 			     const struct volume *v);
 /* Returns 1 if a task may run only where this volume exists. a: scratch memory. */
 int required_volumes_is_needed(struct arena *a, const struct state *s, const struct volume *v);

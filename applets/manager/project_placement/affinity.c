@@ -41,12 +41,12 @@ static struct affinity_choice require_node(const struct placing *all,
 /* ---- a node that the task should have ---- */
 
 /* Returns a number that is higher for a better node. wanted may be nullptr. */
-static uint64_t rate_candidate(struct pass *turn, struct project_service *r,
+static uint64_t rate_candidate(struct pass *pass, struct project_service *r,
 			       const struct candidate *c, const char *wanted)
 {
 	const char *id = c->node->meta.id;
-	const struct cluster *cluster = state_cluster(turn->state);
-	uint64_t rating = neighbours_count_fitting(turn, neighbours_find(turn, r), id);
+	const struct cluster *cluster = state_cluster(pass->state);
+	uint64_t rating = neighbours_count_fitting(pass, neighbours_find(pass, r), id);
 
 	rating = 2 * rating + (uint64_t)placing_is_usable(c);
 	rating = 2 * rating + (uint64_t)is_same_node(id, wanted);
@@ -79,16 +79,16 @@ static const struct candidate *choose_best(const struct placing *all, struct pro
 
 /* Returns until when a one-replica service waits for its project's home, which is down; or 0 if it
  * does not wait. */
-static int64_t find_end_of_wait(struct pass *turn, const struct project_service *r)
+static int64_t find_end_of_wait(struct pass *pass, const struct project_service *r)
 {
-	const struct project_home *home = project_home_find(turn, r);
-	const struct node *n = state_node(turn->state, home->node_id);
+	const struct project_home *home = project_home_find(pass, r);
+	const struct node *n = state_node(pass->state, home->node_id);
 
 	if (!r->is_single || r->is_one_off || !home->has_data || !home->gathers)
 		return 0;
 	if (!n || n->status.state != NODE_DOWN || n->spec.availability == AVAILABILITY_DRAIN)
 		return 0;
-	const int64_t wait_ns = project_data_wait_ns(project_data_find(turn, r->project));
+	const int64_t wait_ns = project_data_wait_ns(project_data_find(pass, r->project));
 
 	return time_after(n->meta.updated_at, wait_ns ? wait_ns : HOME_WAIT_NS);
 }
@@ -106,17 +106,17 @@ int affinity_has_waited(struct service_pass *sc)
 	return end_ns && sc->turn->wall_ns >= end_ns;
 }
 
-static struct affinity_choice await_home(struct pass *turn, const struct project_service *r)
+static struct affinity_choice await_home(struct pass *pass, const struct project_service *r)
 {
-	const struct node *n = state_node(turn->state, project_home_find(turn, r)->node_id);
+	const struct node *n = state_node(pass->state, project_home_find(pass, r)->node_id);
 	char wait[TIME_TEXT_MAX];
 
-	duration_format(find_end_of_wait(turn, r) - n->meta.updated_at, wait);
+	duration_format(find_end_of_wait(pass, r) - n->meta.updated_at, wait);
 	return (struct affinity_choice){
-		.why = arena_printf(turn->arena,
+		.why = arena_printf(pass->arena,
 				    "its project's data is on %s: that node is down, and has %s to "
 				    "return",
-				    node_query_name(turn->state, n->meta.id), wait),
+				    node_query_name(pass->state, n->meta.id), wait),
 		.causes = CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED,
 	};
 }
@@ -125,9 +125,9 @@ static struct affinity_choice await_home(struct pass *turn, const struct project
 static struct affinity_choice choose_freely(const struct placing *all, struct project_service *r,
 					    const struct task *t, const struct candidate *usual)
 {
-	struct pass *turn = all->turn;
-	const struct project_home *home = project_home_find(turn, r);
-	const bool is_alone = neighbours_find(turn, r)->count == 1;
+	struct pass *pass = all->turn;
+	const struct project_home *home = project_home_find(pass, r);
+	const bool is_alone = neighbours_find(pass, r)->count == 1;
 	const bool has_new_need = r->host_need && !r->needed_id && !t->home;
 	const bool returns_home = home->gathers && r->is_single &&
 				  placing_is_usable(placing_find(all, home->node_id));
@@ -136,8 +136,8 @@ static struct affinity_choice choose_freely(const struct placing *all, struct pr
 	if (usual && !returns_home)
 		return (struct affinity_choice){ .node = nullptr };
 	/* The home with the project's data may only be rebooting. */
-	if (turn->wall_ns < find_end_of_wait(turn, r))
-		return await_home(turn, r);
+	if (pass->wall_ns < find_end_of_wait(pass, r))
+		return await_home(pass, r);
 	/* A service that depends on its host prefers the one to which it was deployed. A constraint
 	 * only narrows the choice. */
 	if (has_new_need && !home->refuge_id)
@@ -151,22 +151,22 @@ static struct affinity_choice choose_freely(const struct placing *all, struct pr
 }
 
 /* Returns 1 if rebalance.c has sent the task to its move_to. */
-static int is_rebalanced_away(struct pass *turn, const struct project_service *r,
+static int is_rebalanced_away(struct pass *pass, const struct project_service *r,
 			      const struct task *t)
 {
-	const char *home_id = project_home_find(turn, r)->node_id;
+	const char *home_id = project_home_find(pass, r)->node_id;
 
 	if (t->replaces && t->move_to && r->service->rebalancing_since)
 		return 1;
-	return is_same_node(t->move_to, home_id) && !project_service_is_fixed(turn->state, r);
+	return is_same_node(t->move_to, home_id) && !project_service_is_fixed(pass->state, r);
 }
 
 /* Requires the target of a live migration: all of the project's replacements are tried on that
  * node. */
 static struct affinity_choice require_target(const struct placing *all,
-					     const struct live_migration *d)
+					     const struct live_migration *migration)
 {
-	const struct candidate *c = placing_find(all, d->to);
+	const struct candidate *c = placing_find(all, migration->to);
 
 	if (c && c->filter == FILTER_NONE)
 		return (struct affinity_choice){ .node = c };
@@ -248,18 +248,18 @@ static bool must_join(const struct state *s, const struct task *t,
 static enum deciding_rule classify_task(const struct placing *all, struct project_service *r,
 					const struct task *t, const struct list *volumes)
 {
-	struct pass *turn = all->turn;
-	const struct state *s = turn->state;
-	const struct live_migration *d = live_migration_of_service(turn, r->service);
+	struct pass *pass = all->turn;
+	const struct state *s = pass->state;
+	const struct live_migration *migration = live_migration_of_service(pass, r->service);
 
-	if (t->replaces && live_migration_takes(d, state_task(s, t->replaces)))
+	if (t->replaces && live_migration_takes(migration, state_task(s, t->replaces)))
 		return BY_LIVE_MIGRATION;
 	/* The task's own data outweighs any other dependence on a host. */
 	if (project_service_locate(s, volumes, 0))
 		return BY_VOLUMES;
 	const char *pin = project_service_pin(s, r);
 	const char *followed = project_service_locate(s, volumes, 1);
-	const struct project_service *beside = neighbours_beside(turn, r);
+	const struct project_service *beside = neighbours_beside(pass, r);
 
 	if (followed) {
 		if (is_left_behind(s, r, pin, followed))
@@ -279,7 +279,7 @@ static enum deciding_rule classify_task(const struct placing *all, struct projec
 	if (beside && must_join(s, t, beside))
 		return BY_NEIGHBOUR;
 	/* Replicas with neighbours stay on one node. */
-	if (r->has_replicas && r->site_id && neighbours_find(turn, r)->count > 1)
+	if (r->has_replicas && r->site_id && neighbours_find(pass, r)->count > 1)
 		return BY_OTHER_REPLICAS;
 	return BY_PREFERENCE;
 }
@@ -287,20 +287,20 @@ static enum deciding_rule classify_task(const struct placing *all, struct projec
 struct affinity_choice affinity_choose(const struct placing *all, const struct task *t,
 				       const struct candidate *usual)
 {
-	struct pass *turn = all->turn;
-	const struct state *s = turn->state;
-	struct project_service *r = project_service_of_task(turn, t);
+	struct pass *pass = all->turn;
+	const struct state *s = pass->state;
+	struct project_service *r = project_service_of_task(pass, t);
 
 	if (!r)
 		return (struct affinity_choice){ .node = nullptr };
-	const struct list volumes = pinned_volumes(turn->arena, s, t);
+	const struct list volumes = pinned_volumes(pass->arena, s, t);
 
 	switch (classify_task(all, r, t, &volumes)) {
 	case BY_LIVE_MIGRATION:
-		return require_target(all, live_migration_of_service(turn, r->service));
+		return require_target(all, live_migration_of_service(pass, r->service));
 	case BY_NOTHING_POSSIBLE:
 		return (struct affinity_choice){
-			.why = affinity_report_left_behind(turn, r, &volumes),
+			.why = affinity_report_left_behind(pass, r, &volumes),
 			.causes = CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED,
 		};
 	case BY_REBALANCING:
@@ -308,9 +308,9 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 	case BY_NEEDED_HOST:
 		return require_node(all, r, project_service_pin(s, r), nullptr);
 	case BY_NEEDED_HOME:
-		return require_node(all, r, project_home_find(turn, r)->node_id, nullptr);
+		return require_node(all, r, project_home_find(pass, r)->node_id, nullptr);
 	case BY_NEIGHBOUR: {
-		const struct project_service *beside = neighbours_beside(turn, r);
+		const struct project_service *beside = neighbours_beside(pass, r);
 
 		return require_node(all, r, project_service_place(s, beside), beside);
 	}
@@ -329,17 +329,17 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 /* Returns 1 if the task should remember the host on which its service depended while it had one
  * replica. Several replicas spread out, and the last one keeps these fields until it has returned
  * there. */
-static int remembers_host(struct pass *turn, struct project_service *r, const struct task *t)
+static int remembers_host(struct pass *pass, struct project_service *r, const struct task *t)
 {
 	if (r->host_need && (!t->follows_home || is_same_node(t->node_id, r->needed_id)))
 		return 0;
-	return project_service_may_be_pinned(turn->state, r) &&
-	       neighbours_would_follow(turn, r, r->needed_id);
+	return project_service_may_be_pinned(pass->state, r) &&
+	       neighbours_would_follow(pass, r, r->needed_id);
 }
 
-static void mark_at_node(struct pass *turn, struct project_service *r, struct task *t)
+static void mark_at_node(struct pass *pass, struct project_service *r, struct task *t)
 {
-	if (remembers_host(turn, r, t)) {
+	if (remembers_host(pass, r, t)) {
 		t->needed_host = r->needed_id;
 		t->follows_home = 1;
 		return;
@@ -348,13 +348,13 @@ static void mark_at_node(struct pass *turn, struct project_service *r, struct ta
 	t->follows_home = !project_service_needs_host(r);
 }
 
-void affinity_note_assigned(struct pass *turn, struct task *t)
+void affinity_note_assigned(struct pass *pass, struct task *t)
 {
-	struct project_service *r = project_service_of_task(turn, t);
+	struct project_service *r = project_service_of_task(pass, t);
 
 	if (!r)
 		return;
-	mark_at_node(turn, r, t);
+	mark_at_node(pass, r, t);
 	r->needed_id = t->needed_host;
 	r->site_id = t->node_id;
 	r->lead_rating = 0;
@@ -364,87 +364,87 @@ void affinity_note_assigned(struct pass *turn, struct task *t)
 }
 
 /* A `compose run` needs the host of the service that it is made from. */
-static const char *find_needed_host(struct pass *turn, const struct project_service *r)
+static const char *find_needed_host(struct pass *pass, const struct project_service *r)
 {
 	const char *key = labels_get(&r->service->spec.labels, PROJECT_SERVICE_LABEL);
 
 	for (struct project_service *o = r->first; r->is_one_off && key && o < r->end; o++) {
 		if (slice_is(slice_of(labels_get(&o->service->spec.labels, PROJECT_SERVICE_LABEL)),
 			     key) &&
-		    !project_service_study(turn, o)->is_one_off)
-			return project_service_pin(turn->state, o);
+		    !project_service_study(pass, o)->is_one_off)
+			return project_service_pin(pass->state, o);
 	}
 	return r->needed_id;
 }
 
-static int is_neighbour_rebalanced(struct pass *turn, struct project_service *r)
+static int is_neighbour_rebalanced(struct pass *pass, struct project_service *r)
 {
-	const struct neighbours *p = neighbours_find(turn, r);
+	const struct neighbours *neighbours = neighbours_find(pass, r);
 	uint32_t i = 0;
 
-	while (i < p->count && !p->members[i]->service->rebalancing_since)
+	while (i < neighbours->count && !neighbours->members[i]->service->rebalancing_since)
 		i++;
-	return p->count > 1 && i < p->count;
+	return neighbours->count > 1 && i < neighbours->count;
 }
 
 /* A task that began before its service had host-dependent settings follows its project's home only
  * once it has run there, or once an operator rebalances a neighbour. */
-void affinity_mark(struct pass *turn, struct task *t)
+void affinity_mark(struct pass *pass, struct task *t)
 {
-	struct project_service *r = project_service_of_task(turn, t);
+	struct project_service *r = project_service_of_task(pass, t);
 
 	if (!r)
 		return;
 	if (t->status.state < TASK_ASSIGNED) {
-		t->needed_host = t->needed_host ? t->needed_host : find_needed_host(turn, r);
+		t->needed_host = t->needed_host ? t->needed_host : find_needed_host(pass, r);
 		return;
 	}
-	const int is_rebalanced = is_neighbour_rebalanced(turn, r);
+	const int is_rebalanced = is_neighbour_rebalanced(pass, r);
 	const int stays_apart =
-		!t->follows_home && !is_rebalanced && neighbours_apart(turn, r, t->node_id);
+		!t->follows_home && !is_rebalanced && neighbours_apart(pass, r, t->node_id);
 	const int has_come_home = !t->follows_home && !stays_apart &&
-				  is_same_node(t->node_id, project_home_find(turn, r)->node_id);
+				  is_same_node(t->node_id, project_home_find(pass, r)->node_id);
 
 	if (r->host_need || t->needed_host || is_rebalanced || has_come_home)
-		mark_at_node(turn, r, t);
+		mark_at_node(pass, r, t);
 	if (stays_apart)
 		t->follows_home = 0;
 }
 
 /* ---- running tasks ---- */
 
-const char *affinity_held_on(struct pass *turn, const struct service *s)
+const char *affinity_held_on(struct pass *pass, const struct service *s)
 {
-	const struct project_service *r = project_service_find(turn, s);
+	const struct project_service *r = project_service_find(pass, s);
 
-	return r ? project_service_pin(turn->state, r) : nullptr;
+	return r ? project_service_pin(pass->state, r) : nullptr;
 }
 
-int affinity_is_in_place(struct pass *turn, const struct service *s)
+int affinity_is_in_place(struct pass *pass, const struct service *s)
 {
-	const char *pin = affinity_held_on(turn, s);
+	const char *pin = affinity_held_on(pass, s);
 	struct state_tasks it;
 
 	if (!pin)
 		return 0;
-	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(pass->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (task_is_active(t) && t->node_id && !is_same_node(t->node_id, pin))
 			return 0;
 	}
-	return !neighbours_apart(turn, project_service_find(turn, s), pin);
+	return !neighbours_apart(pass, project_service_find(pass, s), pin);
 }
 
-int affinity_holds(struct pass *turn, const struct service *s, const struct node *n)
+int affinity_holds(struct pass *pass, const struct service *s, const struct node *n)
 {
-	struct project_service *r = project_service_find(turn, s);
+	struct project_service *r = project_service_find(pass, s);
 
 	if (!r || r->volumes.count)
 		return 0;
 	const struct project_service *held =
-		project_service_pin(turn->state, r) ? r : neighbours_lead(turn, r);
+		project_service_pin(pass->state, r) ? r : neighbours_lead(pass, r);
 
-	return held && is_same_node(project_service_pin(turn->state, held), n->meta.id);
+	return held && is_same_node(project_service_pin(pass->state, held), n->meta.id);
 }
 
 int affinity_may_hold(struct arena *a, const struct service_spec *spec)
@@ -456,18 +456,18 @@ int affinity_may_hold(struct arena *a, const struct service_spec *spec)
 	       affinity_label_find(&needs, AFFINITY_NEIGHBOURS);
 }
 
-int affinity_has_neighbours(struct pass *turn, const struct service *s)
+int affinity_has_neighbours(struct pass *pass, const struct service *s)
 {
-	struct project_service *r = project_service_find(turn, s);
+	struct project_service *r = project_service_find(pass, s);
 
-	return r && neighbours_find(turn, r)->count > 1;
+	return r && neighbours_find(pass, r)->count > 1;
 }
 
-int affinity_is_confined(struct pass *turn, const struct service *s)
+int affinity_is_confined(struct pass *pass, const struct service *s)
 {
-	struct project_service *r = project_service_find(turn, s);
+	struct project_service *r = project_service_find(pass, s);
 
-	return r && (project_service_needs_host(r) || neighbours_find(turn, r)->count > 1);
+	return r && (project_service_needs_host(r) || neighbours_find(pass, r)->count > 1);
 }
 
 /* ---- changes ---- */
@@ -512,23 +512,23 @@ int affinity_is_affected(const struct change *change)
 	       (!old || !s || old->spec_version != s->spec_version);
 }
 
-static int is_away_from_home(struct pass *turn, const struct project_service *r)
+static int is_away_from_home(struct pass *pass, const struct project_service *r)
 {
-	const struct project_home *home = project_home_find(turn, r);
+	const struct project_home *home = project_home_find(pass, r);
 
 	return r->is_single && r->site_id && home->gathers &&
 	       !is_same_node(r->site_id, home->node_id);
 }
 
-uint32_t affinity_wake(struct pass *turn, const char *project, struct work_queue *queue)
+uint32_t affinity_wake(struct pass *pass, const char *project, struct work_queue *queue)
 {
-	struct project_service *first = project_service_first(turn, project);
+	struct project_service *first = project_service_first(pass, project);
 
 	if (!first)
 		return 0;
 	for (struct project_service *r = first; r < first->end; r++) {
-		if (project_service_study(turn, r)->has_group_volumes ||
-		    neighbours_find(turn, r)->count > 1 || is_away_from_home(turn, r))
+		if (project_service_study(pass, r)->has_group_volumes ||
+		    neighbours_find(pass, r)->count > 1 || is_away_from_home(pass, r))
 			work_queue_add(queue, r->service->meta.id);
 	}
 	return (uint32_t)(first->end - first);

@@ -34,7 +34,7 @@
  *	spreading.c             the moves that even the nodes out again
  *
  * For a service without the label, each function returns NULL, 0 or an empty result. Results are in
- * the turn's arena. This folder calls only mounts/, placement/, pass/ and state/.
+ * the pass's arena. This folder calls only mounts/, placement/, pass/ and state/.
  *
  * docs/reference/placement.md has the rules that users see.
  */
@@ -61,38 +61,38 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 int affinity_has_waited(struct service_pass *sc);
 /* Completes a task that has just got its node. The rest of the pass takes that node into
  * account. */
-void affinity_note_assigned(struct pass *turn, struct task *t);
+void affinity_note_assigned(struct pass *pass, struct task *t);
 /* Sets needed_host and follows_home of a new task, or of a running task of the present spec. */
-void affinity_mark(struct pass *turn, struct task *t);
+void affinity_mark(struct pass *pass, struct task *t);
 /* Returns the id of the host on which the service's settings depend, and which it leaves only after
  * a user's command; or NULL. */
-const char *affinity_held_on(struct pass *turn, const struct service *s);
+const char *affinity_held_on(struct pass *pass, const struct service *s);
 /* Returns 1 if a service without data is pinned to this node, by its own settings or by those of a
  * service that must run beside it. */
-int affinity_holds(struct pass *turn, const struct service *s, const struct node *n);
+int affinity_holds(struct pass *pass, const struct service *s, const struct node *n);
 /* Returns 1 if the spec has a setting that could pin the service to a host. `a` is scratch
  * memory. */
 int affinity_may_hold(struct arena *a, const struct service_spec *spec);
 /* Returns 1 if the service is pinned to a host, and none of its tasks, nor any service that must
  * run beside it, has to be moved there. */
-int affinity_is_in_place(struct pass *turn, const struct service *s);
+int affinity_is_in_place(struct pass *pass, const struct service *s);
 /* Returns 1 if the service must run on the same host as another service. */
-int affinity_has_neighbours(struct pass *turn, const struct service *s);
+int affinity_has_neighbours(struct pass *pass, const struct service *s);
 /* Returns 1 if the service has a setting that depends on its host, or must run beside another
  * service. */
-int affinity_is_confined(struct pass *turn, const struct service *s);
+int affinity_is_confined(struct pass *pass, const struct service *s);
 /* Returns the id of the node to which a running task without data should move, or NULL. is_asked
  * says that an operator has requested rebalancing. */
-const char *affinity_destination(struct pass *turn, const struct task *t, int is_asked);
+const char *affinity_destination(struct pass *pass, const struct task *t, int is_asked);
 /* Adds to `volumes` (struct mount) the volumes of the services that must run beside t. `before`
  * holds the volumes to which t, or else its slot's last task, is pinned so far. */
-void neighbours_add_volumes(struct pass *turn, const struct task *t, const struct list *before,
+void neighbours_add_volumes(struct pass *pass, const struct task *t, const struct list *before,
 			    struct list *volumes);
 /* Returns 1 if the change may concern other services than its own. */
 int affinity_is_affected(const struct change *change);
 /* Queues the project's services that a change may concern. Call it for each project after
  * affinity_is_affected has returned 1. Returns the number of services that it has looked at. */
-uint32_t affinity_wake(struct pass *turn, const char *project, struct work_queue *queue);
+uint32_t affinity_wake(struct pass *pass, const char *project, struct work_queue *queue);
 
 /* The explanation of a service's placement for users. Each text may be NULL, except `hold`. */
 struct affinity_report {
@@ -111,15 +111,15 @@ struct affinity_report {
 };
 
 /* Fills *out and returns 1, or returns 0 for a service without the affinity label. */
-int affinity_report(struct pass *turn, const struct service *s, struct affinity_report *out);
+int affinity_report(struct pass *pass, const struct service *s, struct affinity_report *out);
 /* Returns `why`, the reason that a task waits for its volumes. If a volume belongs to another
  * service, first explains why the two must run together. */
-const char *affinity_report_wait(struct pass *turn, const struct task *t, const char *why);
+const char *affinity_report_wait(struct pass *pass, const struct task *t, const char *why);
 /* If the service runs apart from a service that must run beside it, returns a sentence with the
  * command that brings them together. Otherwise returns NULL. */
-const char *affinity_report_apart(struct pass *turn, const struct service *s);
+const char *affinity_report_apart(struct pass *pass, const struct service *s);
 /* Works like affinity_report_apart for a service that runs apart from its project. Sets *is_notice
  * if the operator need not act: the service will return by itself, or the user's files tie it to
  * another service. */
-const char *affinity_report_split(struct pass *turn, const struct service *s, int *is_notice);
+const char *affinity_report_split(struct pass *pass, const struct service *s, int *is_notice);
 #endif

@@ -2,12 +2,12 @@
  * its project's home. Implements affinity_destination of affinity.h. */
 #include "applets/manager/project_placement/private.h"
 
-static const char *find_destination(struct pass *turn, struct project_service *r,
+static const char *find_destination(struct pass *pass, struct project_service *r,
 				    const struct task *t, int is_asked)
 {
-	const struct state *s = turn->state;
-	const struct project_service *apart = neighbours_apart(turn, r, t->node_id);
-	const struct project_service *beside = neighbours_beside(turn, r);
+	const struct state *s = pass->state;
+	const struct project_service *apart = neighbours_apart(pass, r, t->node_id);
+	const struct project_service *beside = neighbours_beside(pass, r);
 	const char *pin = project_service_pin(s, r);
 
 	if (apart)
@@ -16,26 +16,26 @@ static const char *find_destination(struct pass *turn, struct project_service *r
 		return pin;
 	if (pin || !r->is_single || (beside && project_service_is_fixed(s, beside)))
 		return nullptr;
-	const struct project_home *home = project_home_find(turn, r);
+	const struct project_home *home = project_home_find(pass, r);
 
-	if (!is_same_node(home->node_id, neighbours_home(turn, r->neighbours)->node_id))
+	if (!is_same_node(home->node_id, neighbours_home(pass, r->neighbours)->node_id))
 		return nullptr;
-	return (is_asked || home->gathers) && neighbours_would_follow(turn, r, home->node_id) ?
+	return (is_asked || home->gathers) && neighbours_would_follow(pass, r, home->node_id) ?
 		       home->node_id :
 		       nullptr;
 }
 
 /* Returns 1 if a neighbour is preparing a live migration. Its place is then already the target,
  * although it may keep serving here for a long time. */
-static int is_neighbour_preparing(struct pass *turn, struct project_service *r)
+static int is_neighbour_preparing(struct pass *pass, struct project_service *r)
 {
-	const struct neighbours *p = neighbours_find(turn, r);
+	const struct neighbours *neighbours = neighbours_find(pass, r);
 
-	for (uint32_t i = 0; i < p->count; i++) {
-		const struct live_migration *d =
-			live_migration_of_service(turn, p->members[i]->service);
+	for (uint32_t i = 0; i < neighbours->count; i++) {
+		const struct live_migration *migration =
+			live_migration_of_service(pass, neighbours->members[i]->service);
 
-		if (d && d->phase <= LIVE_MIGRATION_PREPARING)
+		if (migration && migration->phase <= LIVE_MIGRATION_PREPARING)
 			return 1;
 	}
 	return 0;
@@ -50,20 +50,20 @@ static bool has_other_open_node(const struct state *s, const char *node_id)
 	return e != nullptr;
 }
 
-const char *affinity_destination(struct pass *turn, const struct task *t, int is_asked)
+const char *affinity_destination(struct pass *pass, const struct task *t, int is_asked)
 {
-	if (!(t->follows_home || is_asked) || !has_other_open_node(turn->state, t->node_id))
+	if (!(t->follows_home || is_asked) || !has_other_open_node(pass->state, t->node_id))
 		return nullptr;
-	struct project_service *r = project_service_of_task(turn, t);
+	struct project_service *r = project_service_of_task(pass, t);
 
 	if (!r || !t->node_id || !r->service->spec.mode.replicated || r->is_one_off ||
-	    r->group.count || mounted_has_any(t) || live_migration_of_service(turn, r->service))
+	    r->group.count || mounted_has_any(t) || live_migration_of_service(pass, r->service))
 		return nullptr;
-	if (is_neighbour_preparing(turn, r))
+	if (is_neighbour_preparing(pass, r))
 		return nullptr;
-	const char *to = find_destination(turn, r, t, is_asked);
+	const char *to = find_destination(pass, r, t, is_asked);
 
-	return node_query_is_open(state_node(turn->state, to)) && !is_same_node(to, t->node_id) ?
+	return node_query_is_open(state_node(pass->state, to)) && !is_same_node(to, t->node_id) ?
 		       to :
 		       nullptr;
 }

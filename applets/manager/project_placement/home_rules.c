@@ -18,64 +18,64 @@
 
 /* ---- where the project is ---- */
 
-static bool has_side_data(struct pass *turn, const struct project_service *r)
+static bool has_side_data(struct pass *pass, const struct project_service *r)
 {
-	const struct volume *v = project_service_first_volume(turn->state, r);
+	const struct volume *v = project_service_first_volume(pass->state, r);
 	bool is_copied = false;
 
-	if (project_data_is_placed(turn, r->service))
+	if (project_data_is_placed(pass, r->service))
 		return true;
 	for (const struct project_service *o = r->first; o < r->end && v && !v->copy; o++)
 		is_copied |= labels_get(&o->service->spec.labels, COPY_LABEL) != nullptr;
-	const struct project_data *data = is_copied ? project_data_find(turn, r->project) : nullptr;
+	const struct project_data *data = is_copied ? project_data_find(pass, r->project) : nullptr;
 
 	return data && project_data_is_spared(data, project_data_part(data, v->name));
 }
 
 /* Returns the node on which r is kept for the reason `tie`, or nullptr. */
-static const char *find_tie(struct pass *turn, const struct project_service *r, enum tie tie)
+static const char *find_tie(struct pass *pass, const struct project_service *r, enum tie tie)
 {
 	if (r->is_one_off)
 		return nullptr;
 	switch (tie) {
 	case TIE_DATA:
 	case TIE_SIDE_DATA:
-		if (!state_node(turn->state, r->data_id))
+		if (!state_node(pass->state, r->data_id))
 			return nullptr;
-		return has_side_data(turn, r) == (tie == TIE_SIDE_DATA) ? r->data_id : nullptr;
+		return has_side_data(pass, r) == (tie == TIE_SIDE_DATA) ? r->data_id : nullptr;
 	case TIE_NEED:
-		return project_service_pin(turn->state, r);
+		return project_service_pin(pass->state, r);
 	case TIE_TASK:
 		break;
 	}
 	return r->is_single ? r->site_id : nullptr;
 }
 
-const struct project_service *home_rules_find_tied(struct pass *turn, struct project_service *first,
+const struct project_service *home_rules_find_tied(struct pass *pass, struct project_service *first,
 						   enum tie tie, const char *node_id)
 {
 	for (const struct project_service *r = first; r < first->end; r++) {
-		if (is_same_node(find_tie(turn, r, tie), node_id))
+		if (is_same_node(find_tie(pass, r, tie), node_id))
 			return r;
 	}
 	return nullptr;
 }
 
-const char *home_rules_find_host(struct pass *turn, struct project_service *first, enum tie tie)
+const char *home_rules_find_host(struct pass *pass, struct project_service *first, enum tie tie)
 {
 	const char *best = nullptr;
 	uint64_t best_rating = 0;
 
 	for (const struct project_service *r = first; r < first->end; r++) {
-		const char *node_id = find_tie(turn, r, tie);
+		const char *node_id = find_tie(pass, r, tie);
 		uint64_t rating =
-			node_query_is_open(state_node(turn->state, node_id)) ? 1ULL << 62 : 0;
+			node_query_is_open(state_node(pass->state, node_id)) ? 1ULL << 62 : 0;
 
 		if (!node_id || is_same_node(node_id, best))
 			continue;
 		/* Among equal nodes, the one with more of the project's tasks wins. */
 		for (const struct project_service *o = first; o < first->end; o++)
-			rating += ((uint64_t)is_same_node(find_tie(turn, o, tie), node_id) << 32) +
+			rating += ((uint64_t)is_same_node(find_tie(pass, o, tie), node_id) << 32) +
 				  is_same_node(o->site_id, node_id);
 		if (rating > best_rating) {
 			best = node_id;
@@ -85,28 +85,28 @@ const char *home_rules_find_host(struct pass *turn, struct project_service *firs
 	return best;
 }
 
-const char *home_rules_explain_tie(struct pass *turn, const struct project_service *r)
+const char *home_rules_explain_tie(struct pass *pass, const struct project_service *r)
 {
 	const struct mounted *m = r->volumes.items;
 
 	if (!r->data_id)
-		return arena_printf(turn->arena, "%s needs that host for \"%.200s\"",
+		return arena_printf(pass->arena, "%s needs that host for \"%.200s\"",
 				    r->service->spec.name, r->host_need->text);
-	return arena_printf(turn->arena, "%s has its %s there, in %s", r->service->spec.name,
+	return arena_printf(pass->arena, "%s has its %s there, in %s", r->service->spec.name,
 			    persistent_path(m->name) ? "folder" : "data",
-			    project_service_quote_volume(turn->arena, r));
+			    project_service_quote_volume(pass->arena, r));
 }
 
 /* ---- rule 2: what only one host has ---- */
 
 /* Returns the host that the service was first deployed to, if that can take it; else nullptr. */
-static const char *find_origin(struct pass *turn, const struct project_service *r)
+static const char *find_origin(struct pass *pass, const struct project_service *r)
 {
 	const char *origin = settings_of_service(&r->service->spec).origin;
 
-	if (!node_query_is_open(state_node(turn->state, origin)))
+	if (!node_query_is_open(state_node(pass->state, origin)))
 		return nullptr;
-	return project_service_fits(turn, r, origin) ? origin : nullptr;
+	return project_service_fits(pass, r, origin) ? origin : nullptr;
 }
 
 static bool has_fixed_address(const struct project_service *r)
@@ -117,17 +117,17 @@ static bool has_fixed_address(const struct project_service *r)
 /* Programs on the host of the first deploy may use a fixed address, and can reach it only there.
  * Tasks see changes to a read-only bind only on the host with the original files
  * (model/projected.h). */
-const char *home_rules_find_preferred(struct pass *turn, const struct project_service *r)
+const char *home_rules_find_preferred(struct pass *pass, const struct project_service *r)
 {
 	struct slice lines = slice_of(settings_of_service(&r->service->spec).sources_text);
-	const char *source_id = arena_str(turn->arena, slice_cut(&lines, '\n'));
+	const char *source_id = arena_str(pass->arena, slice_cut(&lines, '\n'));
 
 	if (has_fixed_address(r))
-		return find_origin(turn, r);
-	return node_query_is_open(state_node(turn->state, source_id)) ? source_id : nullptr;
+		return find_origin(pass, r);
+	return node_query_is_open(state_node(pass->state, source_id)) ? source_id : nullptr;
 }
 
-static struct stored_home choose_by_origin(struct pass *turn, const struct project_service *first)
+static struct stored_home choose_by_origin(struct pass *pass, const struct project_service *first)
 {
 	struct stored_home home = {};
 
@@ -136,19 +136,19 @@ static struct stored_home choose_by_origin(struct pass *turn, const struct proje
 
 		if (r->is_one_off)
 			continue;
-		if (project_service_needs_host(r) && find_origin(turn, r))
+		if (project_service_needs_host(r) && find_origin(pass, r))
 			return (struct stored_home){
-				find_origin(turn, r),
-				.reason = arena_printf(turn->arena,
+				find_origin(pass, r),
+				.reason = arena_printf(pass->arena,
 						       "you have deployed to it, and %s needs "
 						       "its host for \"%.200s\"",
 						       name, r->host_need->text)
 			};
 		if (home.node_id)
 			continue;
-		home.node_id = home_rules_find_preferred(turn, r);
+		home.node_id = home_rules_find_preferred(pass, r);
 		home.reason =
-			arena_printf(turn->arena,
+			arena_printf(pass->arena,
 				     has_fixed_address(r) ?
 					     "you have deployed to it, and %s has a fixed address" :
 					     "it has the originals of the read-only files of %s",
@@ -161,10 +161,10 @@ static struct stored_home choose_by_origin(struct pass *turn, const struct proje
 
 /* Only a service with the engine's socket that is older than any such service of r's own project
  * counts, so that no two projects follow each other. */
-const struct project_service *home_rules_find_watcher(struct pass *turn,
+const struct project_service *home_rules_find_watcher(struct pass *pass,
 						      const struct project_service *r)
 {
-	const struct list *watchers = project_service_watchers(turn);
+	const struct list *watchers = project_service_watchers(pass);
 	const struct project_service *found = nullptr;
 	int64_t oldest_ns = INT64_MAX;
 
@@ -179,7 +179,7 @@ const struct project_service *home_rules_find_watcher(struct pass *turn,
 
 		if (w->service->meta.created_at >= oldest_ns ||
 		    !service_shares_network(r->service, w->service) ||
-		    !project_service_place(turn->state, project_service_study(turn, w)))
+		    !project_service_place(pass->state, project_service_study(pass, w)))
 			continue;
 		found = w;
 		oldest_ns = w->service->meta.created_at;
@@ -187,12 +187,12 @@ const struct project_service *home_rules_find_watcher(struct pass *turn,
 	return found;
 }
 
-const struct project_service *home_rules_find_owner(struct pass *turn,
+const struct project_service *home_rules_find_owner(struct pass *pass,
 						    const struct project_service *r)
 {
 	for (uint32_t i = 1; i < r->group.count; i++) {
 		const struct group_member *member = &r->group.members[i];
-		const struct project_service *o = project_service_find(turn, member->service);
+		const struct project_service *o = project_service_find(pass, member->service);
 
 		if (o && !member->shares.count && strcmp(o->project, r->project) != 0)
 			return o;
@@ -201,36 +201,36 @@ const struct project_service *home_rules_find_owner(struct pass *turn,
 }
 
 /* Returns a neighbour in another project that cannot come to r, or was there first; or nullptr. */
-static const struct project_service *find_neighbour(struct pass *turn, struct project_service *r)
+static const struct project_service *find_neighbour(struct pass *pass, struct project_service *r)
 {
-	const struct project_service *owner = home_rules_find_owner(turn, r);
-	const struct neighbours *p = neighbours_find(turn, r);
+	const struct project_service *owner = home_rules_find_owner(pass, r);
+	const struct neighbours *neighbours = neighbours_find(pass, r);
 
-	if (owner && project_service_place(turn->state, owner))
+	if (owner && project_service_place(pass->state, owner))
 		return owner;
-	for (uint32_t i = 0; i < p->count && project_service_is_with_home(turn, r); i++) {
-		const struct project_service *o = p->members[i];
+	for (uint32_t i = 0; i < neighbours->count && project_service_is_with_home(pass, r); i++) {
+		const struct project_service *o = neighbours->members[i];
 
 		if (strcmp(o->project, r->project) == 0 ||
-		    !project_service_fits(turn, r, project_service_place(turn->state, o)))
+		    !project_service_fits(pass, r, project_service_place(pass->state, o)))
 			continue;
-		if (project_service_is_fixed(turn->state, o) ||
+		if (project_service_is_fixed(pass->state, o) ||
 		    (!r->was_placed && !project_service_needs_host(r)))
 			return o;
 	}
 	return nullptr;
 }
 
-static struct stored_home choose_by_leader(struct pass *turn, struct project_service *first)
+static struct stored_home choose_by_leader(struct pass *pass, struct project_service *first)
 {
 	for (struct project_service *r = first; r < first->end; r++) {
-		const struct project_service *watcher = home_rules_find_watcher(turn, r);
-		const struct project_service *o = watcher ? watcher : find_neighbour(turn, r);
+		const struct project_service *watcher = home_rules_find_watcher(pass, r);
+		const struct project_service *o = watcher ? watcher : find_neighbour(pass, r);
 
 		if (o)
 			return (struct stored_home){
-				project_service_place(turn->state, o),
-				arena_printf(turn->arena,
+				project_service_place(pass->state, o),
+				arena_printf(pass->arena,
 					     watcher ? "%s has the engine's socket there, "
 						       "and shares a network with %s" :
 						       "%s is there, and must run on the same host "
@@ -242,9 +242,9 @@ static struct stored_home choose_by_leader(struct pass *turn, struct project_ser
 	return (struct stored_home){};
 }
 
-const char *home_rules_find_leader(struct pass *turn, struct project_service *first)
+const char *home_rules_find_leader(struct pass *pass, struct project_service *first)
 {
-	return choose_by_leader(turn, first).node_id;
+	return choose_by_leader(pass, first).node_id;
 }
 
 /* ---- rule 4: the fewest tasks ---- */
@@ -254,23 +254,23 @@ static bool has_data(const struct project_service *r)
 	return !r->is_one_off && (r->volumes.count || r->has_new_data);
 }
 
-static bool belongs_on_home(struct pass *turn, const struct project_service *r)
+static bool belongs_on_home(struct pass *pass, const struct project_service *r)
 {
-	return has_data(r) || project_service_is_with_home(turn, r);
+	return has_data(r) || project_service_is_with_home(pass, r);
 }
 
-uint32_t home_rules_count_awaited(struct pass *turn, struct project_service *first)
+uint32_t home_rules_count_awaited(struct pass *pass, struct project_service *first)
 {
 	uint32_t count = 0;
 
 	for (struct project_service *r = first; r < first->end; r++)
-		count += belongs_on_home(turn, project_service_study(turn, r)) && !r->was_placed;
+		count += belongs_on_home(pass, project_service_study(pass, r)) && !r->was_placed;
 	return count;
 }
 
-bool home_rules_is_awaiting(const struct pass *turn, const struct stored_home *home)
+bool home_rules_is_awaiting(const struct pass *pass, const struct stored_home *home)
 {
-	return home && home->awaited_tasks && turn->wall_ns < time_after(home->at, AWAITED_MAX_NS);
+	return home && home->awaited_tasks && pass->wall_ns < time_after(home->at, AWAITED_MAX_NS);
 }
 
 static void add_awaited(struct placing *all, const char *project, const struct stored_home *home)
@@ -308,14 +308,14 @@ static void add_other_projects(struct placing *all, const char *own)
  * they cannot return from another host by themselves. */
 static uint64_t *rate_fitness(struct placing *all, const struct project_service *first)
 {
-	struct pass *turn = all->turn;
-	uint64_t *fitness = arena_array(turn->arena, all->node_count + 1, sizeof(*fitness));
+	struct pass *pass = all->turn;
+	uint64_t *fitness = arena_array(pass->arena, all->node_count + 1, sizeof(*fitness));
 
 	for (const struct project_service *r = first; r < first->end; r++) {
-		if (!belongs_on_home(turn, r))
+		if (!belongs_on_home(pass, r))
 			continue;
 		const struct task model = service_pass_task(
-			&(struct service_pass){ .turn = turn, .service = r->service });
+			&(struct service_pass){ .turn = pass, .service = r->service });
 
 		placing_group(all, &model);
 		for (uint32_t i = 0; i < all->node_count; i++) {
@@ -326,14 +326,14 @@ static uint64_t *rate_fitness(struct placing *all, const struct project_service 
 	return fitness;
 }
 
-static struct stored_home choose_by_load(struct pass *turn, const struct project_service *first)
+static struct stored_home choose_by_load(struct pass *pass, const struct project_service *first)
 {
-	const struct cluster_spec *swarm = &state_cluster(turn->state)->spec;
+	const struct cluster_spec *swarm = &state_cluster(pass->state)->spec;
 	struct stored_home home = { .reason = "no host that fits had fewer tasks" };
 	uint64_t best_rating = 0;
 	struct placing all;
 
-	placing_init(&all, turn);
+	placing_init(&all, pass);
 	add_other_projects(&all, first->project);
 	const uint64_t *fitness = rate_fitness(&all, first);
 
@@ -344,8 +344,8 @@ static struct stored_home choose_by_load(struct pass *turn, const struct project
 		rating = 2 * rating + !node_is_autonomous(c->node, swarm);
 		rating = (rating << 32) + (UINT32_MAX - c->load.active);
 		const bool wins_tie = home.node_id && rating == best_rating &&
-				      strcmp(node_query_name(turn->state, c->node->meta.id),
-					     node_query_name(turn->state, home.node_id)) < 0;
+				      strcmp(node_query_name(pass->state, c->node->meta.id),
+					     node_query_name(pass->state, home.node_id)) < 0;
 
 		if (fitness[i] && (rating > best_rating || wins_tie)) {
 			home.node_id = c->node->meta.id;
@@ -354,9 +354,9 @@ static struct stored_home choose_by_load(struct pass *turn, const struct project
 	}
 	placing_done(&all);
 	for (const struct project_service *r = first; r < first->end; r++) {
-		if (has_data(r) && project_data_is_placed(turn, r->service) &&
-		    project_service_fits(turn, r, home.node_id))
-			home.reason = arena_printf(turn->arena,
+		if (has_data(r) && project_data_is_placed(pass, r->service) &&
+		    project_service_fits(pass, r, home.node_id))
+			home.reason = arena_printf(pass->arena,
 						   "it meets the constraints of %s, which has data",
 						   r->service->spec.name);
 	}
@@ -365,60 +365,60 @@ static struct stored_home choose_by_load(struct pass *turn, const struct project
 
 /* ---- the choice ---- */
 
-static struct stored_home choose_by_tie(struct pass *turn, struct project_service *first,
+static struct stored_home choose_by_tie(struct pass *pass, struct project_service *first,
 					enum tie tie)
 {
-	const char *node_id = home_rules_find_host(turn, first, tie);
-	const struct project_service *r = home_rules_find_tied(turn, first, tie, node_id);
+	const char *node_id = home_rules_find_host(pass, first, tie);
+	const struct project_service *r = home_rules_find_tied(pass, first, tie, node_id);
 
 	return (struct stored_home){ node_id,
-				     .reason = r ? home_rules_explain_tie(turn, r) : nullptr };
+				     .reason = r ? home_rules_explain_tie(pass, r) : nullptr };
 }
 
 /* Returns true if that home would move no task: the project runs there, or nowhere. */
-static bool is_in_reach(struct pass *turn, struct project_service *first, const char *node_id)
+static bool is_in_reach(struct pass *pass, struct project_service *first, const char *node_id)
 {
-	if (!node_query_is_open(state_node(turn->state, node_id)))
+	if (!node_query_is_open(state_node(pass->state, node_id)))
 		return false;
-	return home_rules_find_tied(turn, first, TIE_TASK, node_id) ||
-	       !home_rules_find_host(turn, first, TIE_TASK);
+	return home_rules_find_tied(pass, first, TIE_TASK, node_id) ||
+	       !home_rules_find_host(pass, first, TIE_TASK);
 }
 
-static struct stored_home apply_rules(struct pass *turn, struct project_service *first)
+static struct stored_home apply_rules(struct pass *pass, struct project_service *first)
 {
 	const struct project_move *move = first->move;
 	const bool is_chosen =
-		move && move->state == PROJECT_MOVED && is_in_reach(turn, first, move->to);
-	const char *running_id = home_rules_find_host(turn, first, TIE_TASK);
-	struct stored_home home = choose_by_tie(turn, first, TIE_DATA);
+		move && move->state == PROJECT_MOVED && is_in_reach(pass, first, move->to);
+	const char *running_id = home_rules_find_host(pass, first, TIE_TASK);
+	struct stored_home home = choose_by_tie(pass, first, TIE_DATA);
 
 	if (!home.node_id && !is_chosen)
-		home = choose_by_tie(turn, first, TIE_SIDE_DATA);
+		home = choose_by_tie(pass, first, TIE_SIDE_DATA);
 	if (!home.node_id)
-		home = choose_by_tie(turn, first, TIE_NEED);
+		home = choose_by_tie(pass, first, TIE_NEED);
 	if (home.node_id)
 		return home;
 	if (is_chosen)
 		return (struct stored_home){ move->to, .reason = PROJECT_HOME_CHOSEN };
-	home = choose_by_origin(turn, first);
+	home = choose_by_origin(pass, first);
 	if (home.node_id && !running_id)
 		return home;
-	home = choose_by_leader(turn, first);
-	if (is_in_reach(turn, first, home.node_id))
+	home = choose_by_leader(pass, first);
+	if (is_in_reach(pass, first, home.node_id))
 		return home;
 	if (running_id)
 		return (struct stored_home){ running_id,
 					     "the project runs there, and does not depend on a "
 					     "host",
 					     .follows = home.follows };
-	return choose_by_load(turn, first);
+	return choose_by_load(pass, first);
 }
 
-struct stored_home home_rules_choose(struct pass *turn, struct project_service *first)
+struct stored_home home_rules_choose(struct pass *pass, struct project_service *first)
 {
-	struct stored_home home = apply_rules(turn, first);
+	struct stored_home home = apply_rules(pass, first);
 
-	home.at = turn->wall_ns;
-	home.awaited_tasks = home_rules_count_awaited(turn, first);
+	home.at = pass->wall_ns;
+	home.awaited_tasks = home_rules_count_awaited(pass, first);
 	return home.node_id ? home : (struct stored_home){};
 }

@@ -25,7 +25,7 @@
  * A sidecar group without data returns to its project's home in the same way, after a drain or an
  * outage. Rebalancing, which brings the other services back, moves one task at a time.
  *
- * Results are in the turn's arena. docs/reference/placement.md has the rules that users see.
+ * Results are in the pass's arena. docs/reference/placement.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_PROJECT_PLACEMENT_LIVE_MIGRATION_H
 #define SB_APPLETS_MANAGER_PROJECT_PLACEMENT_LIVE_MIGRATION_H
@@ -54,25 +54,25 @@ struct live_migration {
 };
 
 /* Returns the project's live migration, or NULL if the project stays. data may be NULL. */
-const struct live_migration *live_migration_of_project(struct pass *turn,
+const struct live_migration *live_migration_of_project(struct pass *pass,
 						       struct project_data *data);
 /* Returns the live migration of the service's project if it includes the service, or else NULL. */
-const struct live_migration *live_migration_of_service(struct pass *turn, const struct service *s);
+const struct live_migration *live_migration_of_service(struct pass *pass, const struct service *s);
 /* Returns 1 if the migration takes t, a task of an included service, from its node. Both arguments
  * may be NULL. */
-int live_migration_takes(const struct live_migration *d, const struct task *t);
+int live_migration_takes(const struct live_migration *migration, const struct task *t);
 /* Returns 0 if the task was staged before this migration, or for another node. d may be NULL. */
-int live_migration_accepts(const struct live_migration *d, const struct task *staged);
+int live_migration_accepts(const struct live_migration *migration, const struct task *staged);
 /* Returns why a task of a migrating service gets no node yet, or NULL. d may be NULL. */
-const char *live_migration_explain_wait(struct pass *turn, const struct live_migration *d,
+const char *live_migration_explain_wait(struct pass *pass, const struct live_migration *migration,
 					const struct task *t);
 
 /* The next two functions are for a node that is about to be drained. */
 /* Returns the live migration that a drain of `from` would start, or that is under way; or NULL.
  * data may be NULL. */
-const struct live_migration *live_migration_foresee(struct pass *turn, struct project_data *data,
+const struct live_migration *live_migration_foresee(struct pass *pass, struct project_data *data,
 						    const char *from);
 /* Returns 1 if the service goes along with d. */
-int live_migration_includes(struct pass *turn, const struct live_migration *d,
+int live_migration_includes(struct pass *pass, const struct live_migration *migration,
 			    const struct service *s);
 #endif

@@ -1,7 +1,7 @@
 /* move_check.h - what a project's move would take along, and what prevents it. Pure.
  *
  * A project leaves its host completely, or not at all (live_migration.h). So a move, a drain and
- * `health` call these functions first. Results are in the turn's arena.
+ * `health` call these functions first. Results are in the pass's arena.
  */
 #ifndef SB_APPLETS_MANAGER_PROJECT_PLACEMENT_MOVE_CHECK_H
 #define SB_APPLETS_MANAGER_PROJECT_PLACEMENT_MOVE_CHECK_H
@@ -10,16 +10,16 @@
 /* The following functions are for a project that is not moving yet. */
 /* Returns why the project cannot move to that node and what to do about it, or NULL. `emptied` is a
  * node that the other projects are leaving, too, or NULL. */
-[[nodiscard]] const char *move_check_find_obstacle(struct pass *turn,
+[[nodiscard]] const char *move_check_find_obstacle(struct pass *pass,
 						   const struct project_data *data, const char *to,
 						   const char *emptied);
 /* Returns 1 if a move to that node takes the service along. */
-int move_check_takes_service(struct pass *turn, const struct service *s, const char *to);
+int move_check_takes_service(struct pass *pass, const struct service *s, const char *to);
 /* Returns 1 if a move to that node takes the part along. */
-int move_check_takes_part(struct pass *turn, const struct project_part *part, const char *to);
+int move_check_takes_part(struct pass *pass, const struct project_part *part, const char *to);
 /* Returns all volumes that the move takes, including unmounted data on the home, as const struct
  * volume *. */
-struct list move_check_list_volumes(struct pass *turn, const struct project_data *data,
+struct list move_check_list_volumes(struct pass *pass, const struct project_data *data,
 				    const char *to);
 
 /* A project's role when its node is about to be drained. */
@@ -29,19 +29,19 @@ enum move_role {
 	MOVE_FOLLOWS, /* another project on the node must get its new host first */
 };
 
-enum move_role move_check_find_role(struct pass *turn, const struct project_data *data,
+enum move_role move_check_find_role(struct pass *pass, const struct project_data *data,
 				    const char *node_id);
 /* Returns the id of another node that accepts tasks, and already is the project's home or has some
  * of its data; or NULL. The rest of the project belongs there. */
-const char *move_check_find_only_target(struct pass *turn, const struct project_data *data,
+const char *move_check_find_only_target(struct pass *pass, const struct project_data *data,
 					const char *from);
 /* Returns the id of the node where another project's service with the engine's socket expects the
  * project, or to which some services of a project without data have already moved; or NULL. */
-const char *move_check_find_preferred(struct pass *turn, const struct project_data *data,
+const char *move_check_find_preferred(struct pass *pass, const struct project_data *data,
 				      const char *from);
 
 /* Returns a message if that node has other data under the volume's name, or else NULL. */
-const char *move_check_explain_other_data(struct pass *turn, const struct volume *v,
+const char *move_check_explain_other_data(struct pass *pass, const struct volume *v,
 					  const char *node_id);
 
 /* What a failover of a copied project would leave on its home. */
@@ -51,5 +51,5 @@ struct failover_gap {
 };
 
 /* Returns a list of struct failover_gap. data may be NULL. */
-struct list move_check_list_gaps(struct pass *turn, const struct project_data *data);
+struct list move_check_list_gaps(struct pass *pass, const struct project_data *data);
 #endif

@@ -12,9 +12,9 @@
 
 /* Returns 1 if the service may be moved to its neighbours. Gathering replicas that have a volume on
  * each node would hide data. */
-static int may_join(struct pass *turn, struct project_service *r)
+static int may_join(struct pass *pass, struct project_service *r)
 {
-	const struct service_spec *spec = &project_service_study(turn, r)->service->spec;
+	const struct service_spec *spec = &project_service_study(pass, r)->service->spec;
 
 	if (spec->mode.global || spec->mode.global_job || r->has_loose_data)
 		return 0;
@@ -22,20 +22,21 @@ static int may_join(struct pass *turn, struct project_service *r)
 	       !(r->has_replicas && persistent_needs_spread(spec));
 }
 
-static void add_neighbour(struct pass *turn, struct neighbours *p, struct project_service *r)
+static void add_neighbour(struct pass *pass, struct neighbours *neighbours,
+			  struct project_service *r)
 {
-	r->found_for = p;
-	p->members =
-		arena_grow(turn->arena, p->members, p->count, sizeof(struct project_service *));
-	p->members[p->count++] = r;
+	r->found_for = neighbours;
+	neighbours->members = arena_grow(pass->arena, neighbours->members, neighbours->count,
+					 sizeof(struct project_service *));
+	neighbours->members[neighbours->count++] = r;
 }
 
 /* Adds the neighbours of r among the services that share `name`, or with is_prefix a name that
  * begins with it. */
-static void add_sharers(struct pass *turn, struct neighbours *p, const struct project_service *r,
-			struct slice name, int is_prefix)
+static void add_sharers(struct pass *pass, struct neighbours *neighbours,
+			const struct project_service *r, struct slice name, int is_prefix)
 {
-	const struct list *sharers = project_service_sharers(turn);
+	const struct list *sharers = project_service_sharers(pass);
 	const struct sharer *all = sharers->items;
 	uint32_t first = 0, end = sharers->count;
 
@@ -51,16 +52,17 @@ static void add_sharers(struct pass *turn, struct neighbours *p, const struct pr
 		if (s->shared.len < name.len || memcmp(s->shared.data, name.data, name.len) != 0 ||
 		    (!is_prefix && s->shared.len > name.len))
 			return;
-		struct project_service *o = project_service_find(turn, s->service);
+		struct project_service *o = project_service_find(pass, s->service);
 
-		if (o->found_for != p && affinity_label_find_shared(&r->needs, &o->needs) &&
-		    may_join(turn, o) && !o->is_one_off)
-			add_neighbour(turn, p, o);
+		if (o->found_for != neighbours &&
+		    affinity_label_find_shared(&r->needs, &o->needs) && may_join(pass, o) &&
+		    !o->is_one_off)
+			add_neighbour(pass, neighbours, o);
 	}
 }
 
 /* Adds the services that share a path within or around each of the paths that r shares. */
-static void add_neighbours_of(struct pass *turn, struct neighbours *p,
+static void add_neighbours_of(struct pass *pass, struct neighbours *neighbours,
 			      const struct project_service *r)
 {
 	for (uint32_t i = 0; i < r->needs.count; i++) {
@@ -69,9 +71,9 @@ static void add_neighbours_of(struct pass *turn, struct neighbours *p,
 
 		if (need->kind != AFFINITY_NEIGHBOURS)
 			continue;
-		add_sharers(turn, p, r, slice_of(name), 1);
+		add_sharers(pass, neighbours, r, slice_of(name), 1);
 		for (const char *at = strchr(name, '/'); at; at = strchr(at + 1, '/'))
-			add_sharers(turn, p, r,
+			add_sharers(pass, neighbours, r,
 				    (struct slice){ name, at == name ? 1 : (size_t)(at - name) },
 				    0);
 	}
@@ -85,31 +87,32 @@ static int compare_members(const void *left, const void *right)
 }
 
 /* The service of a `compose run` has neighbours, but is not counted as their neighbour. */
-const struct neighbours *neighbours_find(struct pass *turn, struct project_service *r)
+const struct neighbours *neighbours_find(struct pass *pass, struct project_service *r)
 {
 	if (r->neighbours)
 		return r->neighbours;
-	struct neighbours *p = r->neighbours = arena_new(turn->arena, sizeof(*p));
+	struct neighbours *neighbours = r->neighbours = arena_new(pass->arena, sizeof(*neighbours));
 
-	add_neighbour(turn, p, r);
-	if (!affinity_label_find(&r->needs, AFFINITY_NEIGHBOURS) || !may_join(turn, r))
-		return p;
-	for (uint32_t i = 0; i < p->count; i++)
-		add_neighbours_of(turn, p, p->members[i]);
-	for (uint32_t i = 1; i < p->count && !r->is_one_off; i++)
-		p->members[i]->neighbours = p;
+	add_neighbour(pass, neighbours, r);
+	if (!affinity_label_find(&r->needs, AFFINITY_NEIGHBOURS) || !may_join(pass, r))
+		return neighbours;
+	for (uint32_t i = 0; i < neighbours->count; i++)
+		add_neighbours_of(pass, neighbours, neighbours->members[i]);
+	for (uint32_t i = 1; i < neighbours->count && !r->is_one_off; i++)
+		neighbours->members[i]->neighbours = neighbours;
 	/* A message must name the same neighbour, whichever member has asked first. */
-	qsort(p->members, p->count, sizeof(struct project_service *), compare_members);
-	return p;
+	qsort(neighbours->members, neighbours->count, sizeof(struct project_service *),
+	      compare_members);
+	return neighbours;
 }
 
-uint32_t neighbours_count_fitting(struct pass *turn, const struct neighbours *p,
+uint32_t neighbours_count_fitting(struct pass *pass, const struct neighbours *neighbours,
 				  const char *node_id)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < p->count; i++)
-		count += project_service_fits(turn, p->members[i], node_id) != 0;
+	for (uint32_t i = 0; i < neighbours->count; i++)
+		count += project_service_fits(pass, neighbours->members[i], node_id) != 0;
 	return count;
 }
 
@@ -131,54 +134,56 @@ const struct affinity_need *neighbours_reason(const struct project_service *r,
 /* Rates how strongly r's project claims to set the neighbours' home. Other projects follow a
  * service with the engine's socket, so the oldest such service must follow none of them. `chosen`
  * is a service whose project's home counts as firm, or NULL. */
-static int64_t rate_claim(struct pass *turn, const struct project_service *r,
+static int64_t rate_claim(struct pass *pass, const struct project_service *r,
 			  const struct project_service *chosen)
 {
 	if (project_service_is_watcher(r))
 		return INT64_MAX - r->service->meta.created_at;
 	if (!r->is_single)
 		return 0;
-	return 1 + (project_home_find(turn, r)->is_firm || (chosen && chosen->first == r->first));
+	return 1 + (project_home_find(pass, r)->is_firm || (chosen && chosen->first == r->first));
 }
 
-static const struct project_service *find_claimant(struct pass *turn, const struct neighbours *p,
+static const struct project_service *find_claimant(struct pass *pass,
+						   const struct neighbours *neighbours,
 						   const struct project_service *chosen)
 {
-	const struct project_service *best = p->members[0];
+	const struct project_service *best = neighbours->members[0];
 
-	for (uint32_t i = 1; i < p->count; i++) {
-		const int64_t lead =
-			rate_claim(turn, p->members[i], chosen) - rate_claim(turn, best, chosen);
+	for (uint32_t i = 1; i < neighbours->count; i++) {
+		const int64_t lead = rate_claim(pass, neighbours->members[i], chosen) -
+				     rate_claim(pass, best, chosen);
 
-		if (lead > 0 || (lead == 0 && project_service_precedes(p->members[i], best)))
-			best = p->members[i];
+		if (lead > 0 ||
+		    (lead == 0 && project_service_precedes(neighbours->members[i], best)))
+			best = neighbours->members[i];
 	}
 	return best;
 }
 
-const struct project_home *neighbours_home(struct pass *turn, const struct neighbours *p)
+const struct project_home *neighbours_home(struct pass *pass, const struct neighbours *neighbours)
 {
-	return project_home_find(turn, find_claimant(turn, p, NULL));
+	return project_home_find(pass, find_claimant(pass, neighbours, NULL));
 }
 
 /* ---- whose data has a copy ---- */
 
 /* Returns true if the project or a service of one of r's volumes asks for copies of it. */
-static bool asks_for_copy(struct pass *turn, const struct project_service *r)
+static bool asks_for_copy(struct pass *pass, const struct project_service *r)
 {
-	const struct project_data *data = project_data_of_service(turn, r->service);
+	const struct project_data *data = project_data_of_service(pass, r->service);
 
 	for (uint32_t i = 0; i < r->volumes.count; i++) {
 		const char *name = LIST_AT(&r->volumes, struct mounted, i)->name;
 		const struct project_part *part = project_data_part(data, name);
-		const struct list users = mount_users_tasks(turn, name);
+		const struct list users = mount_users_tasks(pass, name);
 
 		if (part && part->kind == PART_COPIED && data->is_copied)
 			return true;
 		for (uint32_t k = 0; k < users.count && !project_data_is_spared(data, part); k++) {
 			const struct task *t = *LIST_AT(&users, const struct task *, k);
 
-			if (labels_get(&state_service(turn->state, t->service_id)->spec.labels,
+			if (labels_get(&state_service(pass->state, t->service_id)->spec.labels,
 				       COPY_LABEL))
 				return true;
 		}
@@ -218,16 +223,16 @@ static int may_fail_over(const struct state *s, const struct project_service *r)
 
 /* A copy includes everything inside its folders, so the inner folders must move with the same
  * set. */
-bool neighbours_is_copied(struct pass *turn, struct project_service *r)
+bool neighbours_is_copied(struct pass *pass, struct project_service *r)
 {
 	if (r->knows_copy)
 		return r->is_copied;
 	r->knows_copy = true;
-	r->is_copied = asks_for_copy(turn, r);
-	for (uint32_t i = 0; i < r->neighbours->count && may_fail_over(turn->state, r); i++) {
+	r->is_copied = asks_for_copy(pass, r);
+	for (uint32_t i = 0; i < r->neighbours->count && may_fail_over(pass->state, r); i++) {
 		const struct project_service *outer = r->neighbours->members[i];
 
-		r->is_copied |= has_folder_within(r, outer) && asks_for_copy(turn, outer);
+		r->is_copied |= has_folder_within(r, outer) && asks_for_copy(pass, outer);
 	}
 	return r->is_copied;
 }
@@ -236,31 +241,32 @@ bool neighbours_is_copied(struct pass *turn, struct project_service *r)
 
 /* Rates r as the member that the others follow. Each member must compute the same order, or two of
  * them would swap their nodes endlessly. */
-static uint64_t rate_lead(struct pass *turn, const struct neighbours *p, struct project_service *r)
+static uint64_t rate_lead(struct pass *pass, const struct neighbours *neighbours,
+			  struct project_service *r)
 {
-	const char *place = project_service_place(turn->state, r);
-	const int is_home = is_same_node(place, neighbours_home(turn, p)->node_id);
-	uint64_t rating = r->data_id && neighbours_is_copied(turn, r);
+	const char *place = project_service_place(pass->state, r);
+	const int is_home = is_same_node(place, neighbours_home(pass, neighbours)->node_id);
+	uint64_t rating = r->data_id && neighbours_is_copied(pass, r);
 
 	rating = 2 * rating + (r->data_id != NULL);
-	rating = 2 * rating + (project_service_pin(turn->state, r) && !r->data_id);
-	return (rating << 33) + 2 * (uint64_t)neighbours_count_fitting(turn, p, place) +
+	rating = 2 * rating + (project_service_pin(pass->state, r) && !r->data_id);
+	return (rating << 33) + 2 * (uint64_t)neighbours_count_fitting(pass, neighbours, place) +
 	       (uint64_t)is_home;
 }
 
-const struct project_service *neighbours_lead(struct pass *turn, struct project_service *r)
+const struct project_service *neighbours_lead(struct pass *pass, struct project_service *r)
 {
-	const struct neighbours *p = neighbours_find(turn, r);
+	const struct neighbours *neighbours = neighbours_find(pass, r);
 	const struct project_service *best = NULL;
 	uint64_t best_rating = 0;
 
-	for (uint32_t i = 0; i < p->count && p->count > 1; i++) {
-		struct project_service *o = p->members[i];
+	for (uint32_t i = 0; i < neighbours->count && neighbours->count > 1; i++) {
+		struct project_service *o = neighbours->members[i];
 
-		if (!project_service_fits(turn, r, project_service_place(turn->state, o)))
+		if (!project_service_fits(pass, r, project_service_place(pass->state, o)))
 			continue;
 		if (!o->lead_rating)
-			o->lead_rating = 1 + rate_lead(turn, neighbours_find(turn, o), o);
+			o->lead_rating = 1 + rate_lead(pass, neighbours_find(pass, o), o);
 		if (!best || o->lead_rating > best_rating ||
 		    (o->lead_rating == best_rating && project_service_precedes(o, best))) {
 			best = o;
@@ -270,98 +276,99 @@ const struct project_service *neighbours_lead(struct pass *turn, struct project_
 	return best;
 }
 
-const struct project_service *neighbours_beside(struct pass *turn, struct project_service *r)
+const struct project_service *neighbours_beside(struct pass *pass, struct project_service *r)
 {
-	const struct project_service *lead = neighbours_lead(turn, r);
+	const struct project_service *lead = neighbours_lead(pass, r);
 
 	for (uint32_t i = 0; lead == r && i < r->neighbours->count; i++) {
 		const struct project_service *o = r->neighbours->members[i];
 
-		if (o != r && is_same_node(project_service_place(turn->state, o),
-					   project_service_place(turn->state, r)))
+		if (o != r && is_same_node(project_service_place(pass->state, o),
+					   project_service_place(pass->state, r)))
 			return o;
 	}
 	return lead == r ? NULL : lead;
 }
 
-const struct project_service *neighbours_apart(struct pass *turn, struct project_service *r,
+const struct project_service *neighbours_apart(struct pass *pass, struct project_service *r,
 					       const char *node_id)
 {
-	const struct project_service *lead = neighbours_lead(turn, r);
+	const struct project_service *lead = neighbours_lead(pass, r);
 
 	if (!lead)
 		return NULL;
 	if (lead != r)
-		return is_same_node(project_service_place(turn->state, lead), node_id) ? NULL :
+		return is_same_node(project_service_place(pass->state, lead), node_id) ? NULL :
 											 lead;
 	/* The lead's place is that of its newest task: another replica, or a staged replacement. */
-	if (!is_same_node(project_service_place(turn->state, r), node_id) &&
-	    neighbours_beside(turn, r))
-		return neighbours_beside(turn, r);
+	if (!is_same_node(project_service_place(pass->state, r), node_id) &&
+	    neighbours_beside(pass, r))
+		return neighbours_beside(pass, r);
 	/* The lead itself must move if only another node fits all. */
 	for (uint32_t i = 0; i < r->neighbours->count; i++) {
 		const struct project_service *o = r->neighbours->members[i];
-		const char *place = project_service_place(turn->state, o);
+		const char *place = project_service_place(pass->state, o);
 
-		if (!project_service_fits(turn, o, node_id) &&
-		    neighbours_count_fitting(turn, r->neighbours, place) == r->neighbours->count)
+		if (!project_service_fits(pass, o, node_id) &&
+		    neighbours_count_fitting(pass, r->neighbours, place) == r->neighbours->count)
 			return o;
 	}
 	return NULL;
 }
 
-const struct project_service *neighbours_find_objector(struct pass *turn, struct project_service *r,
+const struct project_service *neighbours_find_objector(struct pass *pass, struct project_service *r,
 						       const char *to)
 {
-	const struct project_service *lead = neighbours_lead(turn, r);
+	const struct project_service *lead = neighbours_lead(pass, r);
 
-	if (!lead || project_service_is_fixed(turn->state, lead))
+	if (!lead || project_service_is_fixed(pass->state, lead))
 		return NULL;
-	const struct neighbours *p = r->neighbours;
-	const int fits_here = neighbours_count_fitting(turn, p, r->site_id) == p->count;
+	const struct neighbours *neighbours = r->neighbours;
+	const int fits_here =
+		neighbours_count_fitting(pass, neighbours, r->site_id) == neighbours->count;
 
-	for (uint32_t i = 0; i < p->count && fits_here; i++) {
-		if (!project_service_fits(turn, p->members[i], to))
-			return p->members[i];
+	for (uint32_t i = 0; i < neighbours->count && fits_here; i++) {
+		if (!project_service_fits(pass, neighbours->members[i], to))
+			return neighbours->members[i];
 	}
-	const struct project_service *claimant = find_claimant(turn, p, r);
-	const struct project_home *home = project_home_find(turn, claimant);
+	const struct project_service *claimant = find_claimant(pass, neighbours, r);
+	const struct project_home *home = project_home_find(pass, claimant);
 
 	if (claimant->first == r->first || !home->gathers || is_same_node(home->node_id, to))
 		return NULL;
 	return claimant;
 }
 
-int neighbours_is_held_by_other_project(struct pass *turn, const struct project_service *r,
+int neighbours_is_held_by_other_project(struct pass *pass, const struct project_service *r,
 					const char *to)
 {
 	const struct project_service *lead =
-		neighbours_lead(turn, project_service_find(turn, r->service));
+		neighbours_lead(pass, project_service_find(pass, r->service));
 
 	return lead && lead->first != r->first && !r->volumes.count &&
-	       project_service_is_fixed(turn->state, lead) &&
-	       !is_same_node(project_service_place(turn->state, lead), to);
+	       project_service_is_fixed(pass->state, lead) &&
+	       !is_same_node(project_service_place(pass->state, lead), to);
 }
 
-int neighbours_all_fit(struct pass *turn, struct project_service *r, const char *node_id)
+int neighbours_all_fit(struct pass *pass, struct project_service *r, const char *node_id)
 {
-	const struct neighbours *p = neighbours_find(turn, r);
+	const struct neighbours *neighbours = neighbours_find(pass, r);
 
-	return neighbours_count_fitting(turn, p, node_id) == p->count;
+	return neighbours_count_fitting(pass, neighbours, node_id) == neighbours->count;
 }
 
-int neighbours_would_follow(struct pass *turn, struct project_service *r, const char *node_id)
+int neighbours_would_follow(struct pass *pass, struct project_service *r, const char *node_id)
 {
-	const struct neighbours *p = neighbours_find(turn, r);
+	const struct neighbours *neighbours = neighbours_find(pass, r);
 
-	for (uint32_t i = 0; i < p->count; i++) {
-		const struct project_service *o = p->members[i];
+	for (uint32_t i = 0; i < neighbours->count; i++) {
+		const struct project_service *o = neighbours->members[i];
 
-		if (o != r && (o->group.count || project_service_pin(turn->state, o) ||
+		if (o != r && (o->group.count || project_service_pin(pass->state, o) ||
 			       mounted_data(&o->service->spec.task_template) != DATA_NONE))
 			return 0;
 	}
-	return neighbours_all_fit(turn, r, node_id);
+	return neighbours_all_fit(pass, r, node_id);
 }
 
 /* ---- volumes ---- */
@@ -376,7 +383,7 @@ static int share_volume(const struct project_service *a, const struct project_se
 }
 
 struct lending {
-	struct pass *turn;
+	struct pass *pass;
 	const struct project_service *borrower;
 	const struct list *before;
 	const char *node_id; /* the node from which the task may gain volumes, or NULL */
@@ -388,9 +395,9 @@ struct lending {
  * elsewhere, where a service that is pinned, or will be once it runs, could not gain it. */
 static int may_borrow_at(const struct lending *x, const char *node_id)
 {
-	if (!state_node(x->turn->state, node_id))
+	if (!state_node(x->pass->state, node_id))
 		return x->borrower->data_id || project_service_needs_host(x->borrower);
-	return project_service_fits(x->turn, x->borrower, node_id);
+	return project_service_fits(x->pass, x->borrower, node_id);
 }
 
 /* A task would have to stop for a volume that is still being unpacked. */
@@ -401,9 +408,9 @@ static int may_gain_volume(const struct lending *x, const struct volume *v)
 
 /* Returns 1 if v is left out of its project's copy. A task that is pinned to such data could not
  * fail over with the rest. */
-static int is_spared(struct pass *turn, const struct volume *v)
+static int is_spared(struct pass *pass, const struct volume *v)
 {
-	const struct project_data *data = project_data_of_volume(turn, v);
+	const struct project_data *data = project_data_of_volume(pass, v);
 
 	return project_data_is_spared(data, project_data_part(data, v->name));
 }
@@ -413,50 +420,50 @@ static void lend_volumes(const struct lending *x, const struct project_service *
 {
 	for (uint32_t i = 0; i < owner->volumes.count; i++) {
 		const struct mounted *m = LIST_AT(&owner->volumes, struct mounted, i);
-		const struct volume *v = state_find(x->turn->state, OBJECT_VOLUME, m->id);
+		const struct volume *v = state_find(x->pass->state, OBJECT_VOLUME, m->id);
 		const struct volume_holder *home = volume_home(v);
 		struct mount lent = *m->mount;
 
-		if (!home || group_has_volume(x->volumes, m->name) || is_spared(x->turn, v) ||
+		if (!home || group_has_volume(x->volumes, m->name) || is_spared(x->pass, v) ||
 		    !may_borrow_at(x, home->node_id) ||
 		    !(may_gain_volume(x, v) || group_has_volume(x->before, m->name)))
 			continue;
 		lent.source = m->name;
 		if (is_followed)
 			lent.type = MOUNTED_FOLLOWED;
-		x->volumes->items = arena_grow(x->turn->arena, x->volumes->items, x->volumes->count,
+		x->volumes->items = arena_grow(x->pass->arena, x->volumes->items, x->volumes->count,
 					       sizeof(lent));
 		*LIST_AT(x->volumes, struct mount, x->volumes->count++) = lent;
 	}
 }
 
 /* Returns the node whose volumes the task may gain, or NULL. */
-static const char *find_lending_node(struct pass *turn, struct project_service *r,
+static const char *find_lending_node(struct pass *pass, struct project_service *r,
 				     const struct task *t, const struct list *of_group)
 {
-	const struct project_service *lead = neighbours_lead(turn, r);
+	const struct project_service *lead = neighbours_lead(pass, r);
 	struct task bare = *t;
 
 	bare.group_volumes = *of_group;
-	const struct list own = pinned_volumes(turn->arena, turn->state, &bare);
+	const struct list own = pinned_volumes(pass->arena, pass->state, &bare);
 
 	if (t->status.state >= TASK_ASSIGNED)
 		return t->node_id;
-	if (project_service_locate(turn->state, &own, 0))
-		return project_service_locate(turn->state, &own, 0);
-	if (project_service_is_fixed(turn->state, r))
-		return project_service_place(turn->state, r);
+	if (project_service_locate(pass->state, &own, 0))
+		return project_service_locate(pass->state, &own, 0);
+	if (project_service_is_fixed(pass->state, r))
+		return project_service_place(pass->state, r);
 	return lead ? lead->data_id : NULL;
 }
 
 /* Returns 1 if the two services should keep separate copies. A single set needs a copy's node that
  * fits both, and a constraint may leave none. */
-static int keep_own_copies(struct pass *turn, struct project_service *a, struct project_service *b)
+static int keep_own_copies(struct pass *pass, struct project_service *a, struct project_service *b)
 {
-	if (!neighbours_is_copied(turn, a) || !neighbours_is_copied(turn, b))
+	if (!neighbours_is_copied(pass, a) || !neighbours_is_copied(pass, b))
 		return 0;
-	return (project_data_is_placed(turn, a->service) ||
-		project_data_is_placed(turn, b->service)) &&
+	return (project_data_is_placed(pass, a->service) ||
+		project_data_is_placed(pass, b->service)) &&
 	       !has_folder_within(a, b) && !has_folder_within(b, a);
 }
 
@@ -465,42 +472,42 @@ static int keep_own_copies(struct pass *turn, struct project_service *a, struct 
 static void borrow_volumes(const struct lending *x, struct project_service *r, bool is_copied)
 {
 	const bool may_stay = project_service_needs_host(r) && !r->volumes.count;
-	const bool only_follows = is_copied && !neighbours_is_copied(x->turn, r);
+	const bool only_follows = is_copied && !neighbours_is_copied(x->pass, r);
 
 	for (uint32_t i = 0; i < r->neighbours->count; i++) {
 		struct project_service *o = r->neighbours->members[i];
 
-		if (o != r && o->volumes.count && neighbours_is_copied(x->turn, o) == is_copied &&
-		    !share_volume(r, o) && !keep_own_copies(x->turn, r, o))
+		if (o != r && o->volumes.count && neighbours_is_copied(x->pass, o) == is_copied &&
+		    !share_volume(r, o) && !keep_own_copies(x->pass, r, o))
 			lend_volumes(x, o, only_follows || may_stay);
 	}
 }
 
 /* A quick check that does not analyse the project. s may be NULL. */
-static bool may_have_neighbours(struct pass *turn, const struct service *s)
+static bool may_have_neighbours(struct pass *pass, const struct service *s)
 {
-	const struct list needs = s ? affinity_label_read(turn->arena, &s->spec) : (struct list){};
+	const struct list needs = s ? affinity_label_read(pass->arena, &s->spec) : (struct list){};
 
 	return affinity_label_find(&needs, AFFINITY_NEIGHBOURS) != NULL;
 }
 
-void neighbours_add_volumes(struct pass *turn, const struct task *t, const struct list *before,
+void neighbours_add_volumes(struct pass *pass, const struct task *t, const struct list *before,
 			    struct list *volumes)
 {
-	const struct service *s = state_service(turn->state, t->service_id);
+	const struct service *s = state_service(pass->state, t->service_id);
 	struct project_service *r =
-		may_have_neighbours(turn, s) ? project_service_find(turn, s) : NULL;
+		may_have_neighbours(pass, s) ? project_service_find(pass, s) : NULL;
 
-	if (!r || !t->slot || r->is_one_off || neighbours_find(turn, r)->count == 1)
+	if (!r || !t->slot || r->is_one_off || neighbours_find(pass, r)->count == 1)
 		return;
-	const struct lending x = { turn,    r,
-				   before,  find_lending_node(turn, r, t, volumes),
+	const struct lending x = { pass,    r,
+				   before,  find_lending_node(pass, r, t, volumes),
 				   volumes, t->status.state >= TASK_ASSIGNED };
 	const uint32_t count = volumes->count;
 
 	/* Copied volumes are added first: a task must not wait for a neighbour that cannot
 	 * follow. */
 	borrow_volumes(&x, r, true);
-	if (volumes->count == count && !neighbours_is_copied(turn, r))
+	if (volumes->count == count && !neighbours_is_copied(pass, r))
 		borrow_volumes(&x, r, false);
 }

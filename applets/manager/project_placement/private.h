@@ -95,31 +95,31 @@ static inline bool is_same_node(const char *a, const char *b)
 
 /* ---- project_service.c ---- */
 
-struct project_services *project_service_of_pass(struct pass *turn);
+struct project_services *project_service_of_pass(struct pass *pass);
 /* Returns the first service of that project, or NULL. */
-struct project_service *project_service_first(struct pass *turn, const char *project);
+struct project_service *project_service_first(struct pass *pass, const char *project);
 /* Returns the first service of the project after r's, or NULL. If r is NULL, starts with the first
  * project. */
-struct project_service *project_service_next_project(struct pass *turn,
+struct project_service *project_service_next_project(struct pass *pass,
 						     const struct project_service *r);
 /* Returns the swarm's struct sharer, sorted by what they share. */
-const struct list *project_service_sharers(struct pass *turn);
+const struct list *project_service_sharers(struct pass *pass);
 /* Returns the swarm's services for which project_service_is_watcher holds, as sorted struct
  * project_service *. */
-const struct list *project_service_watchers(struct pass *turn);
+const struct list *project_service_watchers(struct pass *pass);
 /* Returns 1 if a comes first, by project and name. */
 bool project_service_precedes(const struct project_service *a, const struct project_service *b);
 /* Returns the service's entry, after project_service_study; or NULL. s may be NULL. */
-struct project_service *project_service_find(struct pass *turn, const struct service *s);
+struct project_service *project_service_find(struct pass *pass, const struct service *s);
 /* Returns 1 for a one-replica service that sees its host's containers through the engine's
  * socket. */
 int project_service_is_watcher(const struct project_service *r);
 /* Returns the first service of a project that is not deployed yet, from what its specs (struct
  * service_spec, at least one) say about placement. They need not be valid. */
-struct project_service *project_service_sketch(struct pass *turn, const char *project,
+struct project_service *project_service_sketch(struct pass *pass, const char *project,
 					       const struct list *specs);
 /* Analyses the service, which fills in the rest of r. Returns r. */
-struct project_service *project_service_study(struct pass *turn, struct project_service *r);
+struct project_service *project_service_study(struct pass *pass, struct project_service *r);
 /* Returns r's first volume as written in a Compose file, with its key. r must have a volume. */
 const char *project_service_quote_volume(struct arena *a, const struct project_service *r);
 /* Returns the first of r's volumes, or NULL. */
@@ -138,7 +138,7 @@ int project_service_may_be_pinned(const struct state *s, const struct project_se
 /* Returns 1 if an operator lets services leave that node although they need it. */
 int project_service_is_lifted(const struct state *s, const char *node_id);
 /* Returns 1 if the node has the labels, platform and devices for the service and its group. */
-int project_service_fits(struct pass *turn, const struct project_service *r, const char *node_id);
+int project_service_fits(struct pass *pass, const struct project_service *r, const char *node_id);
 /* Returns the node of the first of these volumes (struct mounted) that has data, or NULL. If
  * followed is 1, checks the volumes that the task only follows; otherwise the others. */
 const char *project_service_locate(const struct state *s, const struct list *volumes, int followed);
@@ -148,13 +148,13 @@ const char *project_service_place(const struct state *s, const struct project_se
 /* Returns 1 if data or a host-dependent setting ties r to its node. */
 int project_service_is_fixed(const struct state *s, const struct project_service *r);
 /* Returns 1 if the service belongs on its project's home. r may be NULL. */
-int project_service_is_with_home(struct pass *turn, const struct project_service *r);
+int project_service_is_with_home(struct pass *pass, const struct project_service *r);
 /* Returns project_service_find for the service of a task with a slot; else NULL. */
-struct project_service *project_service_of_task(struct pass *turn, const struct task *t);
+struct project_service *project_service_of_task(struct pass *pass, const struct task *t);
 
 /* ---- project_home.c ---- */
 
-const struct project_home *project_home_find(struct pass *turn, const struct project_service *r);
+const struct project_home *project_home_find(struct pass *pass, const struct project_service *r);
 /* Notes that a task of r has got a node in this pass. */
 void project_home_note_assigned(struct project_service *r);
 
@@ -171,77 +171,77 @@ enum tie {
 
 /* In the next functions, `first` is the first service of a project that has been analysed. */
 /* Returns the service with that tie to the node, or NULL. */
-const struct project_service *home_rules_find_tied(struct pass *turn, struct project_service *first,
+const struct project_service *home_rules_find_tied(struct pass *pass, struct project_service *first,
 						   enum tie tie, const char *node_id);
 /* Returns the node to which most services have that tie, preferably an available node; or
  * NULL. */
-const char *home_rules_find_host(struct pass *turn, struct project_service *first, enum tie tie);
+const char *home_rules_find_host(struct pass *pass, struct project_service *first, enum tie tie);
 /* Returns the node of the other project's service that the project must run beside, or NULL. */
-const char *home_rules_find_leader(struct pass *turn, struct project_service *first);
+const char *home_rules_find_leader(struct pass *pass, struct project_service *first);
 /* Returns a clause that says why r's data or host-dependent setting makes its host the home. r must
  * have one of the two. */
-const char *home_rules_explain_tie(struct pass *turn, const struct project_service *r);
+const char *home_rules_explain_tie(struct pass *pass, const struct project_service *r);
 /* Chooses a home. Its node_id is NULL if no node or no service qualifies. */
-struct stored_home home_rules_choose(struct pass *turn, struct project_service *first);
+struct stored_home home_rules_choose(struct pass *pass, struct project_service *first);
 /* Returns the number of services that belong on the home, and have had no node so far. */
-uint32_t home_rules_count_awaited(struct pass *turn, struct project_service *first);
+uint32_t home_rules_count_awaited(struct pass *pass, struct project_service *first);
 /* Returns true if the first `up` may still bring tasks to that home, which may be NULL. */
-bool home_rules_is_awaiting(const struct pass *turn, const struct stored_home *home);
+bool home_rules_is_awaiting(const struct pass *pass, const struct stored_home *home);
 /* Returns the node that has r's fixed address or the originals of its files, if it accepts tasks;
  * or NULL. */
-const char *home_rules_find_preferred(struct pass *turn, const struct project_service *r);
+const char *home_rules_find_preferred(struct pass *pass, const struct project_service *r);
 /* Returns another project's service whose namespaces or volumes r's group shares, or NULL. */
-const struct project_service *home_rules_find_owner(struct pass *turn,
+const struct project_service *home_rules_find_owner(struct pass *pass,
 						    const struct project_service *r);
 /* Returns the service with the engine's socket that r must run beside, or NULL. */
-const struct project_service *home_rules_find_watcher(struct pass *turn,
+const struct project_service *home_rules_find_watcher(struct pass *pass,
 						      const struct project_service *r);
 
 /* ---- move_check.c ---- */
 
 /* Returns a task of `compose run` that may write to v, or NULL. */
-const struct task *move_check_find_one_off(struct pass *turn, const struct volume *v);
+const struct task *move_check_find_one_off(struct pass *pass, const struct volume *v);
 /* Returns `obstacle` for a live migration from a drained node. */
-const char *move_check_find_drain_obstacle(struct pass *turn, const struct project_data *data,
-					   const struct live_migration *d);
+const char *move_check_find_drain_obstacle(struct pass *pass, const struct project_data *data,
+					   const struct live_migration *migration);
 
 /* ---- neighbours.c ---- */
 
 /* Returns r and all services that must run on its host, directly or through each other. */
-const struct neighbours *neighbours_find(struct pass *turn, struct project_service *r);
+const struct neighbours *neighbours_find(struct pass *pass, struct project_service *r);
 /* Returns true if r's data is copied. r->neighbours must be set. Data without a copy only follows
  * copied data, so it never hinders a failover. */
-bool neighbours_is_copied(struct pass *turn, struct project_service *r);
+bool neighbours_is_copied(struct pass *pass, struct project_service *r);
 /* Returns how many members of p fit the node. */
-uint32_t neighbours_count_fitting(struct pass *turn, const struct neighbours *p,
+uint32_t neighbours_count_fitting(struct pass *pass, const struct neighbours *neighbours,
 				  const char *node_id);
 /* Returns the member whose node r should use, which may be r itself. Returns NULL if r has no
  * neighbours, or if no member has a node that fits r. */
-const struct project_service *neighbours_lead(struct pass *turn, struct project_service *r);
+const struct project_service *neighbours_lead(struct pass *pass, struct project_service *r);
 /* Returns a member other than r on the node of neighbours_lead, or NULL. */
-const struct project_service *neighbours_beside(struct pass *turn, struct project_service *r);
+const struct project_service *neighbours_beside(struct pass *pass, struct project_service *r);
 /* Returns a neighbour at another place than node_id, to which r could come; or NULL. */
-const struct project_service *neighbours_apart(struct pass *turn, struct project_service *r,
+const struct project_service *neighbours_apart(struct pass *pass, struct project_service *r,
 					       const char *node_id);
 /* Returns the setting because of which r must run with the other member. */
 const struct affinity_need *neighbours_reason(const struct project_service *r,
 					      const struct project_service *other);
 /* Returns the one home that counts for neighbours of several projects. */
-const struct project_home *neighbours_home(struct pass *turn, const struct neighbours *p);
+const struct project_home *neighbours_home(struct pass *pass, const struct neighbours *neighbours);
 /* Returns the neighbour because of which r would leave the node `to` again, although neither has
  * data or depends on its host: the neighbour cannot run there, or its project's home takes
  * precedence. Otherwise returns NULL. */
-const struct project_service *neighbours_find_objector(struct pass *turn, struct project_service *r,
+const struct project_service *neighbours_find_objector(struct pass *pass, struct project_service *r,
 						       const char *to);
 /* Returns 1 if another project's data or host-dependent setting keeps a service without data away
  * from that node. If the service is on the home, this forbids a move; elsewhere the service stays
  * behind. */
-int neighbours_is_held_by_other_project(struct pass *turn, const struct project_service *r,
+int neighbours_is_held_by_other_project(struct pass *pass, const struct project_service *r,
 					const char *to);
 /* Returns 1 if the node fits r and all its neighbours. */
-int neighbours_all_fit(struct pass *turn, struct project_service *r, const char *node_id);
+int neighbours_all_fit(struct pass *pass, struct project_service *r, const char *node_id);
 /* Returns 1 if r's neighbours will come along by themselves when r goes to that node. */
-int neighbours_would_follow(struct pass *turn, struct project_service *r, const char *node_id);
+int neighbours_would_follow(struct pass *pass, struct project_service *r, const char *node_id);
 
 /* ---- affinity_report.c ---- */
 
@@ -252,15 +252,15 @@ int neighbours_would_follow(struct pass *turn, struct project_service *r, const 
 
 /* Returns a clause with the service's name, and its data or else its host-dependent setting. r must
  * have one of the two. */
-const char *affinity_report_hold(struct pass *turn, const struct project_service *r);
+const char *affinity_report_hold(struct pass *pass, const struct project_service *r);
 /* These two return why a task waits for its own host, or for a neighbour's host. `what` is the
  * obstacle there. */
-const char *affinity_report_host(struct pass *turn, const struct project_service *r,
+const char *affinity_report_host(struct pass *pass, const struct project_service *r,
 				 const char *node_id, const char *what);
-const char *affinity_report_neighbour(struct pass *turn, const struct project_service *r,
+const char *affinity_report_neighbour(struct pass *pass, const struct project_service *r,
 				      const struct project_service *other, const char *what);
 /* Returns why a task waits when it depends on a host that the volumes it follows have left.
  * `volumes` are those to which it is pinned. */
-const char *affinity_report_left_behind(struct pass *turn, struct project_service *r,
+const char *affinity_report_left_behind(struct pass *pass, struct project_service *r,
 					const struct list *volumes);
 #endif

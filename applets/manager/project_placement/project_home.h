@@ -25,12 +25,12 @@ struct home_request;
 
 /* Returns the id of the project's home, also after `down`, or NULL if it has none. During a move,
  * returns the target. The node may be down or drained. */
-const char *project_home_id(struct pass *turn, const char *project);
+const char *project_home_id(struct pass *pass, const char *project);
 /* Returns true if the swarm's level can store a project's home. */
 bool project_home_can_be_stored(const struct state *s);
-/* Writes the project's first home to turn->txn, or a new one after an event. Returns false if the
+/* Writes the project's first home to pass->txn, or a new one after an event. Returns false if the
  * transaction has no room. */
-[[nodiscard]] bool project_home_store(struct pass *turn, const char *project);
+[[nodiscard]] bool project_home_store(struct pass *pass, const char *project);
 
 /* What `up` is told before it deploys. */
 struct home_answer {
@@ -42,7 +42,7 @@ struct home_answer {
 };
 
 /* `up` must send files to the home before it deploys, so a project without a home gets one now,
- * unless turn->txn is NULL. The request has at least one spec. */
-struct home_answer project_home_answer(struct pass *turn, const char *project,
+ * unless pass->txn is NULL. The request has at least one spec. */
+struct home_answer project_home_answer(struct pass *pass, const char *project,
 				       const struct home_request *request);
 #endif

@@ -35,11 +35,11 @@ int project_service_is_watcher(const struct project_service *r)
 	       !labels_get(&spec->task_template.container_spec->labels, ONE_OFF_LABEL);
 }
 
-struct project_services *project_service_of_pass(struct pass *turn)
+struct project_services *project_service_of_pass(struct pass *pass)
 {
-	if (!turn->project_services)
-		turn->project_services = arena_new(turn->arena, sizeof(*turn->project_services));
-	return turn->project_services;
+	if (!pass->project_services)
+		pass->project_services = arena_new(pass->arena, sizeof(*pass->project_services));
+	return pass->project_services;
 }
 
 /* ---- one project ---- */
@@ -51,23 +51,23 @@ static int compare_names(const void *left, const void *right)
 	return strcmp((*a)->spec.name, (*b)->spec.name);
 }
 
-static struct project_service *list_project(struct pass *turn, const char *project)
+static struct project_service *list_project(struct pass *pass, const char *project)
 {
 	const struct service **services = NULL;
 	struct stacks_cursor it;
 	uint32_t count = 0;
 
-	for (const struct service *s = stacks_first(&turn->state->stacks, project, &it); s;
+	for (const struct service *s = stacks_first(&pass->state->stacks, project, &it); s;
 	     s = stacks_next(&it)) {
 		if (!has_needs(s))
 			continue;
-		services = arena_grow(turn->arena, services, count, sizeof(void *));
+		services = arena_grow(pass->arena, services, count, sizeof(void *));
 		services[count++] = s;
 	}
 	if (!count)
 		return NULL;
-	const struct project_record *record = state_project(turn->state, project);
-	struct project_service *all = arena_array(turn->arena, count, sizeof(*all));
+	const struct project_record *record = state_project(pass->state, project);
+	struct project_service *all = arena_array(pass->arena, count, sizeof(*all));
 	const char *name = stacks_name_of(services[0]); /* the argument may not last */
 
 	qsort(services, count, sizeof(void *), compare_names);
@@ -75,16 +75,16 @@ static struct project_service *list_project(struct pass *turn, const char *proje
 		all[i] = (struct project_service){ .service = services[i],
 						   .project = name,
 						   .move = record ? record->move : NULL,
-						   .needs = affinity_label_read(turn->arena,
+						   .needs = affinity_label_read(pass->arena,
 										&services[i]->spec),
 						   .first = all,
 						   .end = all + count };
 	return all;
 }
 
-struct project_service *project_service_first(struct pass *turn, const char *project)
+struct project_service *project_service_first(struct pass *pass, const char *project)
 {
-	struct project_services *x = project_service_of_pass(turn);
+	struct project_services *x = project_service_of_pass(pass);
 	uint32_t first = 0, end = x->count;
 
 	while (first < end) {
@@ -98,25 +98,25 @@ struct project_service *project_service_first(struct pass *turn, const char *pro
 		else
 			end = middle;
 	}
-	struct project_service *r = list_project(turn, project);
+	struct project_service *r = list_project(pass, project);
 
 	if (!r)
 		return NULL;
-	x->projects = arena_grow(turn->arena, x->projects, x->count, sizeof(void *));
+	x->projects = arena_grow(pass->arena, x->projects, x->count, sizeof(void *));
 	memmove(x->projects + first + 1, x->projects + first, (x->count - first) * sizeof(void *));
 	x->projects[first] = r;
 	x->count++;
 	return r;
 }
 
-struct project_service *project_service_next_project(struct pass *turn,
+struct project_service *project_service_next_project(struct pass *pass,
 						     const struct project_service *r)
 {
-	const struct stacks *stacks = &turn->state->stacks;
+	const struct stacks *stacks = &pass->state->stacks;
 
 	for (const char *name = stacks_after(stacks, r ? r->project : NULL); name;
 	     name = stacks_after(stacks, name)) {
-		struct project_service *first = project_service_first(turn, name);
+		struct project_service *first = project_service_first(pass, name);
 
 		if (first)
 			return first;
@@ -129,10 +129,10 @@ static int compare_to_service(const void *name, const void *r)
 	return strcmp(name, ((const struct project_service *)r)->service->spec.name);
 }
 
-static struct project_service *find_unstudied(struct pass *turn, const struct service *s)
+static struct project_service *find_unstudied(struct pass *pass, const struct service *s)
 {
 	struct project_service *all =
-		has_needs(s) ? project_service_first(turn, stacks_name_of(s)) : NULL;
+		has_needs(s) ? project_service_first(pass, stacks_name_of(s)) : NULL;
 
 	if (!all)
 		return NULL;
@@ -140,11 +140,11 @@ static struct project_service *find_unstudied(struct pass *turn, const struct se
 		       compare_to_service);
 }
 
-struct project_service *project_service_find(struct pass *turn, const struct service *s)
+struct project_service *project_service_find(struct pass *pass, const struct service *s)
 {
-	struct project_service *r = find_unstudied(turn, s);
+	struct project_service *r = find_unstudied(pass, s);
 
-	return r ? project_service_study(turn, r) : NULL;
+	return r ? project_service_study(pass, r) : NULL;
 }
 
 /* ---- those that concern other projects ---- */
@@ -172,14 +172,14 @@ static void add_shared_names(struct arena *a, const struct service *s, struct li
 	}
 }
 
-const struct list *project_service_sharers(struct pass *turn)
+const struct list *project_service_sharers(struct pass *pass)
 {
-	if (project_service_of_pass(turn)->sharers)
-		return turn->project_services->sharers;
-	struct list *all = turn->project_services->sharers = arena_new(turn->arena, sizeof(*all));
+	if (project_service_of_pass(pass)->sharers)
+		return pass->project_services->sharers;
+	struct list *all = pass->project_services->sharers = arena_new(pass->arena, sizeof(*all));
 
-	for (struct map_entry *e = map_first(&turn->state->stacks.sharers); e; e = map_next(e))
-		add_shared_names(turn->arena, e->value, all);
+	for (struct map_entry *e = map_first(&pass->state->stacks.sharers); e; e = map_next(e))
+		add_shared_names(pass->arena, e->value, all);
 	if (all->count)
 		qsort(all->items, all->count, sizeof(struct sharer), compare_sharers);
 	return all;
@@ -192,18 +192,18 @@ static int compare_watchers(const void *left, const void *right)
 	return compare_services((*a)->service, (*b)->service);
 }
 
-const struct list *project_service_watchers(struct pass *turn)
+const struct list *project_service_watchers(struct pass *pass)
 {
-	if (project_service_of_pass(turn)->watchers)
-		return turn->project_services->watchers;
-	struct list *all = turn->project_services->watchers = arena_new(turn->arena, sizeof(*all));
+	if (project_service_of_pass(pass)->watchers)
+		return pass->project_services->watchers;
+	struct list *all = pass->project_services->watchers = arena_new(pass->arena, sizeof(*all));
 
-	for (struct map_entry *e = map_first(&turn->state->stacks.watchers); e; e = map_next(e)) {
-		struct project_service *r = find_unstudied(turn, e->value);
+	for (struct map_entry *e = map_first(&pass->state->stacks.watchers); e; e = map_next(e)) {
+		struct project_service *r = find_unstudied(pass, e->value);
 
 		if (!r || !project_service_is_watcher(r))
 			continue;
-		all->items = arena_grow(turn->arena, all->items, all->count, sizeof(void *));
+		all->items = arena_grow(pass->arena, all->items, all->count, sizeof(void *));
 		*LIST_AT(all, struct project_service *, all->count++) = r;
 	}
 	if (all->count)
@@ -235,29 +235,29 @@ static void study_spec(struct project_service *r)
 }
 
 /* Adds the volumes of s, which is r's own service or another member of its group. */
-static void study_volumes(struct pass *turn, struct project_service *r, const struct service *s)
+static void study_volumes(struct pass *pass, struct project_service *r, const struct service *s)
 {
-	const struct list all = mounted_by_slot(turn->arena, s, 1);
+	const struct list all = mounted_by_slot(pass->arena, s, 1);
 	const int slots_spread =
 		r->has_replicas && !persistent_has_folders(s->spec.task_template.container_spec);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
-		const struct volume *v = state_find(turn->state, OBJECT_VOLUME, m->id);
+		const struct volume *v = state_find(pass->state, OBJECT_VOLUME, m->id);
 
-		if (!mounted_is_pinned(turn->state, &s->spec, m)) {
+		if (!mounted_is_pinned(pass->state, &s->spec, m)) {
 			r->has_loose_data |= !volume_is_shared(v);
 			continue;
 		}
 		if ((m->is_of_slot && slots_spread) || mounted_find(&r->volumes, m->name))
 			continue;
 		r->volumes.items =
-			arena_grow(turn->arena, r->volumes.items, r->volumes.count, sizeof(*m));
+			arena_grow(pass->arena, r->volumes.items, r->volumes.count, sizeof(*m));
 		*LIST_AT(&r->volumes, struct mounted, r->volumes.count++) = *m;
 		if (!r->data_id &&
 		    persistent_path(m->name)) /* a new folder's node is already decided */
 			r->data_id = folder_origin_first_home(
-				turn, s, v ? v : &(struct volume){ .name = m->name });
+				pass, s, v ? v : &(struct volume){ .name = m->name });
 	}
 }
 
@@ -308,21 +308,21 @@ static int is_of_failed_move(const struct project_move *move, const struct task 
 
 /* After an operator's move, makes the target the needed host, even for a stopped service. `told` is
  * the task that showed the needed host, or NULL. */
-static void follow_move(struct pass *turn, struct project_service *r, const struct task *told,
+static void follow_move(struct pass *pass, struct project_service *r, const struct task *told,
 			const char *to, int64_t at)
 {
 	if (!r->needed_id || (told && told->meta.created_at >= at))
 		return;
-	if (project_service_fits(turn, r, to) && !project_data_is_placed(turn, r->service))
+	if (project_service_fits(pass, r, to) && !project_data_is_placed(pass, r->service))
 		r->needed_id = to;
 }
 
-static void study_tasks(struct pass *turn, struct project_service *r)
+static void study_tasks(struct pass *pass, struct project_service *r)
 {
 	const struct task *told = NULL, *placed = NULL;
 	struct state_tasks it;
 
-	for (const struct task *t = state_service_tasks(turn->state, r->service->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(pass->state, r->service->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		r->has_group_volumes |= t->group_volumes.count > 0;
 		r->was_placed |= t->node_id != NULL;
@@ -332,7 +332,7 @@ static void study_tasks(struct pass *turn, struct project_service *r)
 		    knows_host_better(t, told))
 			told = t;
 		if (is_wanted_task(t) && task_occupies_node(t) && condition_is_newer(t, placed) &&
-		    node_fitness(turn, t->node_id) == NODE_FITS)
+		    node_fitness(pass, t->node_id) == NODE_FITS)
 			placed = t;
 	}
 	if (r->host_need || affinity_label_find(&r->needs, AFFINITY_HOST))
@@ -341,37 +341,37 @@ static void study_tasks(struct pass *turn, struct project_service *r)
 	    (!told->follows_home || draws_replicas(r, told)))
 		r->needed_id = told->node_id;
 	if (r->move && r->move->earlier_to)
-		follow_move(turn, r, told, r->move->earlier_to, r->move->earlier_at);
+		follow_move(pass, r, told, r->move->earlier_to, r->move->earlier_at);
 	if (r->move && r->move->state != PROJECT_NOT_MOVED)
-		follow_move(turn, r, told, r->move->to, r->move->at);
+		follow_move(pass, r, told, r->move->to, r->move->at);
 	r->site_id = placed ? placed->node_id : NULL;
 }
 
-struct project_service *project_service_study(struct pass *turn, struct project_service *r)
+struct project_service *project_service_study(struct pass *pass, struct project_service *r)
 {
 	if (r->is_studied)
 		return r;
 	r->is_studied = 1;
-	r->group = group_find(turn->arena, turn->state, r->service);
+	r->group = group_find(pass->arena, pass->state, r->service);
 	study_spec(r);
-	study_volumes(turn, r, r->service);
+	study_volumes(pass, r, r->service);
 	for (uint32_t i = 1; i < r->group.count; i++)
-		study_volumes(turn, r, r->group.members[i].service);
-	if (project_service_locate(turn->state, &r->volumes, 0))
-		r->data_id = project_service_locate(turn->state, &r->volumes, 0);
-	study_tasks(turn, r);
+		study_volumes(pass, r, r->group.members[i].service);
+	if (project_service_locate(pass->state, &r->volumes, 0))
+		r->data_id = project_service_locate(pass->state, &r->volumes, 0);
+	study_tasks(pass, r);
 	return r;
 }
 
-static const struct service *sketch_service(struct pass *turn, const struct service_spec *spec)
+static const struct service *sketch_service(struct pass *pass, const struct service_spec *spec)
 {
 	const struct task_spec *task = &spec->task_template;
-	struct container_spec *container = arena_new(turn->arena, sizeof(*container));
-	struct service *s = arena_new(turn->arena, sizeof(*s));
+	struct container_spec *container = arena_new(pass->arena, sizeof(*container));
+	struct service *s = arena_new(pass->arena, sizeof(*s));
 
 	if (task->container_spec)
 		container->labels = task->container_spec->labels;
-	s->meta = (struct meta){ .id = "", .created_at = turn->wall_ns };
+	s->meta = (struct meta){ .id = "", .created_at = pass->wall_ns };
 	s->spec = (struct service_spec){ .name = spec->name ? spec->name : "",
 					 .labels = spec->labels,
 					 .mode = spec->mode,
@@ -382,21 +382,21 @@ static const struct service *sketch_service(struct pass *turn, const struct serv
 	return s;
 }
 
-struct project_service *project_service_sketch(struct pass *turn, const char *project,
+struct project_service *project_service_sketch(struct pass *pass, const char *project,
 					       const struct list *specs)
 {
-	const struct project_record *record = state_project(turn->state, project);
-	struct project_service *all = arena_array(turn->arena, specs->count, sizeof(*all));
+	const struct project_record *record = state_project(pass->state, project);
+	struct project_service *all = arena_array(pass->arena, specs->count, sizeof(*all));
 
 	for (uint32_t i = 0; i < specs->count; i++) {
 		const struct service_spec *spec = LIST_AT(specs, struct service_spec, i);
 		const struct container_spec *container = spec->task_template.container_spec;
 
 		all[i] = (struct project_service){
-			.service = sketch_service(turn, spec),
+			.service = sketch_service(pass, spec),
 			.project = project,
 			.move = record ? record->move : NULL,
-			.needs = affinity_label_read(turn->arena, spec),
+			.needs = affinity_label_read(pass->arena, spec),
 			.first = all,
 			.end = all + specs->count,
 			.is_studied = 1,
@@ -476,23 +476,23 @@ const char *project_service_pin(const struct state *s, const struct project_serv
 	return r->host_need && project_service_may_be_pinned(s, r) ? r->needed_id : NULL;
 }
 
-static int fits_service(struct pass *turn, const struct service *s, const struct node *n)
+static int fits_service(struct pass *pass, const struct service *s, const struct node *n)
 {
 	const struct task_spec *spec = &s->spec.task_template;
-	const struct requirements needs = requirements_read(turn->arena, spec);
+	const struct requirements needs = requirements_read(pass->arena, spec);
 
-	return node_query_fits(turn->state, spec, n) && platforms_match(&needs.platform, n) &&
+	return node_query_fits(pass->state, spec, n) && platforms_match(&needs.platform, n) &&
 	       !requirements_missing(&needs, n) &&
-	       !requirements_missing_network(turn->arena, turn->state, spec, n);
+	       !requirements_missing_network(pass->arena, pass->state, spec, n);
 }
 
-int project_service_fits(struct pass *turn, const struct project_service *r, const char *node_id)
+int project_service_fits(struct pass *pass, const struct project_service *r, const char *node_id)
 {
-	const struct node *n = state_node(turn->state, node_id);
-	int fits = n && fits_service(turn, r->service, n);
+	const struct node *n = state_node(pass->state, node_id);
+	int fits = n && fits_service(pass, r->service, n);
 
 	for (uint32_t i = 1; i < r->group.count && fits; i++)
-		fits = fits_service(turn, r->group.members[i].service, n);
+		fits = fits_service(pass, r->group.members[i].service, n);
 	return fits;
 }
 
@@ -508,17 +508,17 @@ int project_service_is_fixed(const struct state *s, const struct project_service
 	return r->data_id || project_service_pin(s, r);
 }
 
-int project_service_is_with_home(struct pass *turn, const struct project_service *r)
+int project_service_is_with_home(struct pass *pass, const struct project_service *r)
 {
-	if (!r || r->is_one_off || project_data_is_placed(turn, r->service))
+	if (!r || r->is_one_off || project_data_is_placed(pass, r->service))
 		return 0;
 	if (r->volumes.count || r->is_single)
 		return 1;
 	return project_service_needs_host(r) && !r->has_loose_data;
 }
 
-struct project_service *project_service_of_task(struct pass *turn, const struct task *t)
+struct project_service *project_service_of_task(struct pass *pass, const struct task *t)
 {
-	return t->slot ? project_service_find(turn, state_service(turn->state, t->service_id)) :
+	return t->slot ? project_service_find(pass, state_service(pass->state, t->service_id)) :
 			 NULL;
 }

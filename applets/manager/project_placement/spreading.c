@@ -24,7 +24,7 @@ struct spread_project {
 };
 
 struct spreading {
-	struct pass *turn;
+	struct pass *pass;
 	struct spread_node *nodes; /* the nodes that accept tasks */
 	struct spread_project *projects;
 	uint32_t node_count, project_count;
@@ -32,29 +32,29 @@ struct spreading {
 
 static void list_open_nodes(struct spreading *x)
 {
-	const struct state *s = x->turn->state;
+	const struct state *s = x->pass->state;
 
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
 		if (!node_query_is_open(n))
 			continue;
-		x->nodes = arena_grow(x->turn->arena, x->nodes, x->node_count, sizeof(*x->nodes));
+		x->nodes = arena_grow(x->pass->arena, x->nodes, x->node_count, sizeof(*x->nodes));
 		x->nodes[x->node_count++] = (struct spread_node){
 			n, .tasks = state_tasks_of(s, OBJECT_NODE, n->meta.id)->load.active
 		};
 	}
 }
 
-static int has_foreign_neighbour(struct pass *turn, const struct project_data *data,
+static int has_foreign_neighbour(struct pass *pass, const struct project_data *data,
 				 struct project_service *r)
 {
-	const struct neighbours *p = neighbours_find(turn, r);
+	const struct neighbours *neighbours = neighbours_find(pass, r);
 	uint32_t i = 0;
 
-	while (i < p->count && strings_have(&data->names, p->members[i]->project))
+	while (i < neighbours->count && strings_have(&data->names, neighbours->members[i]->project))
 		i++;
-	return i < p->count;
+	return i < neighbours->count;
 }
 
 /* Returns the target of the project's last successful move, or NULL. */
@@ -63,15 +63,15 @@ static const char *find_reached_target(const struct project_move *move)
 	return move->state == PROJECT_MOVED ? move->to : move->earlier_to;
 }
 
-static enum mobility judge_mobility(struct pass *turn, const struct project_data *data,
+static enum mobility judge_mobility(struct pass *pass, const struct project_data *data,
 				    struct project_service *r, const char *home_id)
 {
 	if (!data || data->move || project_service_is_watcher(r) ||
-	    home_rules_find_watcher(turn, r) || has_foreign_neighbour(turn, data, r))
+	    home_rules_find_watcher(pass, r) || has_foreign_neighbour(pass, data, r))
 		return MOBILITY_NONE;
-	if (r->volumes.count || r->has_loose_data || project_service_pin(turn->state, r))
+	if (r->volumes.count || r->has_loose_data || project_service_pin(pass->state, r))
 		return MOBILITY_HELD;
-	if (is_same_node(home_rules_find_preferred(turn, r), home_id) ||
+	if (is_same_node(home_rules_find_preferred(pass, r), home_id) ||
 	    (r->move && is_same_node(find_reached_target(r->move), home_id)))
 		return MOBILITY_PREFERS_HOME;
 	return MOBILITY_FREE;
@@ -93,9 +93,9 @@ static uint32_t count_tasks_on(const struct state *s, const struct project_servi
 /* Projects that share data move as one, under the name of the first. */
 static void add_project(struct spreading *x, struct project_service *first)
 {
-	struct pass *turn = x->turn;
-	const char *home_id = project_home_find(turn, first)->node_id;
-	struct spread_project p = { first->project, .data = project_data_find(turn, first->project),
+	struct pass *pass = x->pass;
+	const char *home_id = project_home_find(pass, first)->node_id;
+	struct spread_project p = { first->project, .data = project_data_find(pass, first->project),
 				    x->nodes };
 
 	while (p.home < x->nodes + x->node_count && !is_same_node(p.home->node->meta.id, home_id))
@@ -103,14 +103,14 @@ static void add_project(struct spreading *x, struct project_service *first)
 	if (p.home == x->nodes + x->node_count)
 		return;
 	for (struct project_service *r = first; r < first->end; r++) {
-		if (r->is_one_off || (!r->volumes.count && !project_service_is_with_home(turn, r)))
+		if (r->is_one_off || (!r->volumes.count && !project_service_is_with_home(pass, r)))
 			continue;
-		const enum mobility own = judge_mobility(turn, p.data, r, home_id);
+		const enum mobility own = judge_mobility(pass, p.data, r, home_id);
 
 		if (own == MOBILITY_HELD && !p.hold)
-			p.hold = affinity_report_hold(turn, r);
+			p.hold = affinity_report_hold(pass, r);
 		p.mobility = own > p.mobility ? own : p.mobility;
-		p.tasks += count_tasks_on(turn->state, r, home_id);
+		p.tasks += count_tasks_on(pass->state, r, home_id);
 	}
 	for (uint32_t i = 0; i < x->project_count; i++) {
 		if (p.data && x->projects[i].data == p.data)
@@ -119,7 +119,7 @@ static void add_project(struct spreading *x, struct project_service *first)
 	if (!p.tasks)
 		return;
 	p.home->projects++;
-	x->projects = arena_grow(turn->arena, x->projects, x->project_count, sizeof(p));
+	x->projects = arena_grow(pass->arena, x->projects, x->project_count, sizeof(p));
 	x->projects[x->project_count++] = p;
 }
 
@@ -131,14 +131,14 @@ static int is_emptier(const struct spread_node *a, const struct spread_node *b)
 /* Returns the best node that evens the spread, or NULL. */
 static struct spread_node *choose_node(const struct spreading *x, const struct spread_project *p)
 {
-	const struct cluster_spec *swarm = &state_cluster(x->turn->state)->spec;
+	const struct cluster_spec *swarm = &state_cluster(x->pass->state)->spec;
 	struct spread_node *best = NULL;
 
 	for (struct spread_node *n = x->nodes; n < x->nodes + x->node_count; n++) {
 		if (n->projects + 2 > p->home->projects || (best && !is_emptier(n, best)) ||
 		    node_is_autonomous(n->node, swarm))
 			continue;
-		if (!move_check_find_obstacle(x->turn, p->data, n->node->meta.id, NULL))
+		if (!move_check_find_obstacle(x->pass, p->data, n->node->meta.id, NULL))
 			best = n;
 	}
 	return best;
@@ -173,16 +173,16 @@ static int plan_move(struct spreading *x, enum mobility limit, struct spreading_
 	return 1;
 }
 
-struct list spreading_plan(struct pass *turn)
+struct list spreading_plan(struct pass *pass)
 {
-	struct spreading x = { .turn = turn };
+	struct spreading x = { .pass = pass };
 	struct list moves = { 0 };
 
 	list_open_nodes(&x);
-	for (struct project_service *first = project_service_next_project(turn, NULL);
-	     first && x.node_count; first = project_service_next_project(turn, first))
+	for (struct project_service *first = project_service_next_project(pass, NULL);
+	     first && x.node_count; first = project_service_next_project(pass, first))
 		add_project(&x, first);
-	moves.items = arena_array(turn->arena, x.project_count + 1, sizeof(struct spreading_move));
+	moves.items = arena_array(pass->arena, x.project_count + 1, sizeof(struct spreading_move));
 	for (enum mobility limit = MOBILITY_PREFERS_HOME; limit <= MOBILITY_HELD; limit++) {
 		while (plan_move(&x, limit, LIST_AT(&moves, struct spreading_move, moves.count)))
 			moves.count++; /* each project moves at most once */

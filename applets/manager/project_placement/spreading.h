@@ -17,6 +17,6 @@ struct spreading_move {
 	const char *hold;
 };
 
-/* Returns struct spreading_move, in the turn's arena. Changes nothing. */
-struct list spreading_plan(struct pass *turn);
+/* Returns struct spreading_move, in the pass's arena. Changes nothing. */
+struct list spreading_plan(struct pass *pass);
 #endif

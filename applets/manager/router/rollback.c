@@ -21,11 +21,11 @@ enum api_outcome rollback_run(struct call *c)
 	return outcome;
 }
 
-void rollback_failed(struct api *api, const struct api_context *turn, const struct revision *r)
+void rollback_failed(struct api *api, const struct api_context *context, const struct revision *r)
 {
-	struct effects *replies = arena_new(turn->arena, sizeof(*replies));
+	struct effects *replies = arena_new(context->arena, sizeof(*replies));
 	const struct event_request request = { .method = SLICE("POST") };
-	struct api_context own = *turn;
+	struct api_context own = *context;
 	struct call c = { .api = api,
 			  .turn = &own,
 			  .request = &request,
@@ -40,20 +40,20 @@ void rollback_failed(struct api *api, const struct api_context *turn, const stru
 	own.fx = replies;
 	if (rollback_run(&c) == API_PROPOSED) {
 		revision_log_record(&c);
-		own.fx = turn->fx;
+		own.fx = context->fx;
 		audit_change(&c);
 	} else {
 		const struct json *refusal = NULL;
 		struct revision stuck = *r;
 
-		(void)json_parse(turn->arena, replies->items[0].reply.body, &refusal, NULL);
+		(void)json_parse(context->arena, replies->items[0].reply.body, &refusal, NULL);
 		stuck.rolls_back = 0;
-		stuck.message = arena_printf(turn->arena, "%s; not rolled back: %s", r->message,
-					     json_text(turn->arena, refusal, "message"));
-		txn_done(turn->txn); /* a batch may be refused after its changes are written */
-		txn_init(turn->txn, turn->wall_ns);
-		txn_limit(turn->txn, turn->state);
-		txn_put(turn->txn, OBJECT_REVISION, &stuck);
+		stuck.message = arena_printf(context->arena, "%s; not rolled back: %s", r->message,
+					     json_text(context->arena, refusal, "message"));
+		txn_done(context->txn); /* a batch may be refused after its changes are written */
+		txn_init(context->txn, context->wall_ns);
+		txn_limit(context->txn, context->state);
+		txn_put(context->txn, OBJECT_REVISION, &stuck);
 	}
 	effects_done(replies);
 }

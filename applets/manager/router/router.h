@@ -75,7 +75,7 @@ uint64_t api_deadline(const struct api *api);
 
 /* Fills the turn's empty transaction with the rollback of a failed revision, or else with the
  * reason why it cannot be undone. */
-void rollback_failed(struct api *api, const struct api_context *turn, const struct revision *r);
+void rollback_failed(struct api *api, const struct api_context *context, const struct revision *r);
 
 /* ---- only for this folder ---- */
 

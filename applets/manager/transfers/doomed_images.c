@@ -49,37 +49,37 @@ void doomed_images_plan(struct transfer_plan *p, const struct state *s)
 }
 
 /* Returns true if a node still has to delete the image. `needed` comes from pushed_needed_keys. */
-static bool is_pending(const struct pushed *reports, const struct pass *turn,
+static bool is_pending(const struct pushed *reports, const struct pass *pass,
 		       const struct doomed_image *image, const struct strings *needed)
 {
-	if (!image->name && strings_have(needed, spell_order(turn->arena, image)))
+	if (!image->name && strings_have(needed, spell_order(pass->arena, image)))
 		return false;
-	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
-		if (is_left_on(turn->arena, reports, image, e->key.data))
+	for (struct map_entry *e = state_first(pass->state, OBJECT_NODE); e; e = map_next(e)) {
+		if (is_left_on(pass->arena, reports, image, e->key.data))
 			return true;
 	}
 	return false;
 }
 
-void doomed_images_run(const struct pushed *reports, struct pass *turn)
+void doomed_images_run(const struct pushed *reports, struct pass *pass)
 {
-	struct cluster cluster = *state_cluster(turn->state);
+	struct cluster cluster = *state_cluster(pass->state);
 	const struct list all = cluster.doomed_images;
 
 	/* Another pass follows a transaction that has no room for this change. */
-	if (!all.count || txn_touches(turn->txn, OBJECT_CLUSTER, cluster.meta.id) ||
-	    !txn_has_room(turn->txn, 1))
+	if (!all.count || txn_touches(pass->txn, OBJECT_CLUSTER, cluster.meta.id) ||
+	    !txn_has_room(pass->txn, 1))
 		return;
-	const struct strings needed = pushed_needed_keys(turn->arena, turn->state);
-	struct doomed_image *pending = arena_array(turn->arena, all.count, sizeof(*pending));
+	const struct strings needed = pushed_needed_keys(pass->arena, pass->state);
+	struct doomed_image *pending = arena_array(pass->arena, all.count, sizeof(*pending));
 
 	cluster.doomed_images = (struct list){ pending, 0 };
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct doomed_image *image = LIST_AT(&all, struct doomed_image, i);
 
-		if (is_pending(reports, turn, image, &needed))
+		if (is_pending(reports, pass, image, &needed))
 			pending[cluster.doomed_images.count++] = *image;
 	}
 	if (cluster.doomed_images.count < all.count)
-		txn_put(turn->txn, OBJECT_CLUSTER, &cluster);
+		txn_put(pass->txn, OBJECT_CLUSTER, &cluster);
 }

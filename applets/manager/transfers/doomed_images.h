@@ -20,5 +20,5 @@ struct transfer_plan;
 /* Adds each node's order. */
 void doomed_images_plan(struct transfer_plan *p, const struct state *s);
 /* Removes the entries that are done, and those of images that a service needs. */
-void doomed_images_run(const struct pushed *reports, struct pass *turn);
+void doomed_images_run(const struct pushed *reports, struct pass *pass);
 #endif

@@ -247,30 +247,30 @@ static const char *reported_config(const struct pushed *p, const struct state *s
 
 void pushed_run(struct service_pass *sc, const struct pushed *p)
 {
-	const struct pass *turn = sc->turn;
+	const struct pass *pass = sc->turn;
 	struct service changed = *sc->service;
 	struct list specs = { NULL, 0 };
 	int is_new = 0;
 
-	retained_specs_add(turn->arena, sc->service, &specs);
+	retained_specs_add(pass->arena, sc->service, &specs);
 	changed.image_configs = (struct labels){ 0 };
 	for (uint32_t i = 0; i < specs.count; i++) {
 		const char *id = pushed_id_of(LIST_AT(&specs, struct retained_spec, i)->spec);
 		const char *config = id ? labels_get(&sc->service->image_configs, id) : NULL;
 
 		if (id && !config) {
-			config = reported_config(p, turn->state,
-						 own_tags_of_id(turn->arena, OWN_TAG_PUSHED, id));
+			config = reported_config(p, pass->state,
+						 own_tags_of_id(pass->arena, OWN_TAG_PUSHED, id));
 			config = config && strcmp(config, id) != 0 ? config : NULL;
 			is_new |= config != NULL;
 		}
 		if (config)
 			changed.image_configs =
-				labels_with(turn->arena, &changed.image_configs, id, config);
+				labels_with(pass->arena, &changed.image_configs, id, config);
 	}
-	if (is_new && !txn_touches(turn->txn, OBJECT_SERVICE, changed.meta.id) &&
+	if (is_new && !txn_touches(pass->txn, OBJECT_SERVICE, changed.meta.id) &&
 	    service_pass_room(sc, 1))
-		txn_put(turn->txn, OBJECT_SERVICE, &changed);
+		txn_put(pass->txn, OBJECT_SERVICE, &changed);
 }
 
 /* ---- sources ---- */

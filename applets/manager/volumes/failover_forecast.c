@@ -20,8 +20,8 @@ const char *failover_forecast_check_quorum(const struct failover_site *site, con
 {
 	const struct strings *voters = &site->reachable_voters;
 	const uint32_t left = voters->count - (strings_have(voters, node_id) ? 1 : 0);
-	const char *host = node_query_name(site->turn->state, node_id);
-	struct arena *a = site->turn->arena;
+	const char *host = node_query_name(site->pass->state, node_id);
+	struct arena *a = site->pass->arena;
 
 	if (!site->voter_count || left > site->voter_count / 2)
 		return nullptr;
@@ -52,11 +52,11 @@ static int64_t estimate_notice_ns(const struct state *s, const struct node *home
 const char *failover_forecast_check_writer(const struct failover_site *site,
 					   const struct service *service, const struct task *t)
 {
-	const char *volume = sole_writer_volume(site->turn, &service->spec, t);
+	const char *volume = sole_writer_volume(site->pass, &service->spec, t);
 
 	if (!volume)
 		return nullptr;
-	return arena_printf(site->turn->arena,
+	return arena_printf(site->pass->arena,
 			    "writes to the network volume %s, so it waits until its node returns "
 			    "or is removed",
 			    volume);
@@ -72,16 +72,16 @@ static const char *explain_staying(const struct failover_site *site, const struc
 
 	if (!why)
 		return nullptr;
-	return arena_printf(site->turn->arena,
+	return arena_printf(site->pass->arena,
 			    "%s %s; if two of its containers may share that volume, give it the "
 			    "container label " KEEP_LABEL "=false",
 			    service->spec.name, why);
 }
 
 /* Returns the project that would follow v, or nullptr. */
-static const struct project_data *find_following_project(struct pass *turn, const struct volume *v)
+static const struct project_data *find_following_project(struct pass *pass, const struct volume *v)
 {
-	const struct project_data *data = project_data_of_volume(turn, v);
+	const struct project_data *data = project_data_of_volume(pass, v);
 
 	return data && project_data_is_in_set(data, project_data_part(data, v->name)) ? data :
 											nullptr;
@@ -93,18 +93,18 @@ static void add_staying(const struct failover_site *site, const struct service *
 	const char *why = explain_staying(site, service);
 
 	if (why && !strings_have(all, why))
-		*all = strings_with(site->turn->arena, all, why);
+		*all = strings_with(site->pass->arena, all, why);
 }
 
 /* Returns the reasons why services would not follow v. set may be nullptr. */
 static struct strings list_staying(const struct failover_site *site, const struct volume *v,
 				   const struct volume_set *set)
 {
-	const struct project_data *data = find_following_project(site->turn, v);
+	const struct project_data *data = find_following_project(site->pass, v);
 	struct strings all = {};
 
 	for (uint32_t i = 0; set && i < set->task_count; i++)
-		add_staying(site, state_service(site->turn->state, set->tasks[i]->service_id),
+		add_staying(site, state_service(site->pass->state, set->tasks[i]->service_id),
 			    &all);
 	for (uint32_t i = 0; data && i < data->service_count; i++)
 		add_staying(site, data->services[i], &all);
@@ -119,7 +119,7 @@ static const char *explain_all_staying(const struct failover_site *site,
 
 	for (uint32_t i = 0; i < set->task_count && (!i || why); i++)
 		why = explain_staying(site,
-				      state_service(site->turn->state, set->tasks[i]->service_id));
+				      state_service(site->pass->state, set->tasks[i]->service_id));
 	return why;
 }
 
@@ -138,7 +138,7 @@ struct starts {
  * hold the resources. */
 static bool is_leaving(const struct starts *x)
 {
-	const struct node *home = state_node(x->site->turn->state, x->from);
+	const struct node *home = state_node(x->site->pass->state, x->from);
 
 	return x->set->operation.kind != OPERATION_NONE ||
 	       (home && home->spec.availability == AVAILABILITY_DRAIN);
@@ -146,19 +146,19 @@ static bool is_leaving(const struct starts *x)
 
 static const char *check_resources(const struct starts *x, const struct task *t)
 {
-	struct pass *turn = x->site->turn;
+	struct pass *pass = x->site->pass;
 	const char *why = nullptr;
 	struct task next = *t;
 	struct placing all;
 
-	next.spec = *pinned_spec(turn->state, t);
-	placing_init(&all, turn);
+	next.spec = *pinned_spec(pass->state, t);
+	placing_init(&all, pass);
 	placing_group(&all, &next);
 	const struct candidate *c = placing_find(&all, x->to);
 
 	/* The set's own rules handle a node that accepts no tasks. */
 	if (c && c->filter != FILTER_NONE && c->filter != FILTER_CLOSED)
-		why = arena_printf(turn->arena, "service %s cannot run there: %s", t->service_name,
+		why = arena_printf(pass->arena, "service %s cannot run there: %s", t->service_name,
 				   placing_explain(&all, c, 1));
 	placing_done(&all);
 	return why;
@@ -166,17 +166,17 @@ static const char *check_resources(const struct starts *x, const struct task *t)
 
 static void check_image(struct starts *x, const struct task *t)
 {
-	const struct pass *turn = x->site->turn;
+	const struct pass *pass = x->site->pass;
 	const struct container_spec *spec = t->spec.container_spec;
 
 	if (!x->site->images ||
-	    !pushed_is_lost_with(x->site->images, turn->state, t->service_id, spec, x->from))
+	    !pushed_is_lost_with(x->site->images, pass->state, t->service_id, spec, x->from))
 		return;
-	const char *why = arena_printf(turn->arena, "only %s has the pushed image %s so far",
-				       node_query_name(turn->state, x->from), spec->image);
+	const char *why = arena_printf(pass->arena, "only %s has the pushed image %s so far",
+				       node_query_name(pass->state, x->from), spec->image);
 
 	/* The second copy of an image begins with its first task (transfers/pushed.h). */
-	if (turn->wall_ns < time_after(t->meta.created_at, COPY_GRACE_NS))
+	if (pass->wall_ns < time_after(t->meta.created_at, COPY_GRACE_NS))
 		x->delay = x->delay ? x->delay : why;
 	else
 		x->obstacle = why;
@@ -184,16 +184,16 @@ static void check_image(struct starts *x, const struct task *t)
 
 static const char *check_local_image(const struct starts *x, const struct task *t)
 {
-	const struct pass *turn = x->site->turn;
+	const struct pass *pass = x->site->pass;
 	const struct container_spec *spec = t->spec.container_spec;
 
 	if (!x->site->images ||
-	    !pushed_is_local_to(x->site->images, turn->state, spec, x->from, x->to))
+	    !pushed_is_local_to(x->site->images, pass->state, spec, x->from, x->to))
 		return nullptr;
-	return arena_printf(turn->arena,
+	return arena_printf(pass->arena,
 			    "it lacks the image %s, which was built or loaded on %s: load it "
 			    "there, too, or run 'swarmbox image push %s' on a manager that has it",
-			    spec->image, node_query_name(turn->state, x->from), spec->image);
+			    spec->image, node_query_name(pass->state, x->from), spec->image);
 }
 
 /* Checks whether t could start. needs_peer says that it can start only on the copy's node. */
@@ -220,7 +220,7 @@ static void check_followers(struct starts *x, const struct service *s)
 {
 	struct state_tasks it;
 
-	for (const struct task *t = state_service_tasks(x->site->turn->state, s->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(x->site->pass->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (task_is_active(t) && !task_is_dead(t) && t->slot &&
 		    slice_is(slice_of(t->node_id), x->from) && !is_task_in_set(x->set, t))
@@ -230,7 +230,7 @@ static void check_followers(struct starts *x, const struct service *s)
 
 static void check_starts(struct starts *x, const struct volume *v, const struct service *only)
 {
-	const struct project_data *data = find_following_project(x->site->turn, v);
+	const struct project_data *data = find_following_project(x->site->pass, v);
 
 	x->obstacle = explain_all_staying(x->site, x->set);
 	for (uint32_t i = 0; i < x->set->task_count; i++) {
@@ -294,7 +294,7 @@ struct failover_forecast failover_forecast_find(const struct failover_site *site
 						const struct volume *v,
 						const struct service *service)
 {
-	const struct state *s = site->turn->state;
+	const struct state *s = site->pass->state;
 	const struct node *home = state_node(s, volume_home(v)->node_id);
 
 	/* `up` may ask before a project's first copy is ordered. */
@@ -302,7 +302,7 @@ struct failover_forecast failover_forecast_find(const struct failover_site *site
 		return (struct failover_forecast){ .verdict = FORECAST_NOT_COPIED,
 						   .staying = list_staying(site, v, nullptr) };
 	const struct set_result r = set_store_ask(
-		site->turn, (struct set_event){ SET_FORESEE, .volume = v->name,
+		site->pass, (struct set_event){ SET_FORESEE, .volume = v->name,
 						.notice_ns = estimate_notice_ns(s, home) });
 	struct failover_forecast f = judge_outlook(site, v, service, &r);
 
@@ -319,6 +319,6 @@ bool failover_forecast_is_blocked(const struct failover_forecast *f)
 const char *failover_forecast_explain(const struct failover_site *site,
 				      const struct failover_forecast *f)
 {
-	return arena_printf(site->turn->arena, "cannot fail over%s%s: %.400s", f->to ? " to " : "",
-			    f->to ? node_query_name(site->turn->state, f->to) : "", f->why);
+	return arena_printf(site->pass->arena, "cannot fail over%s%s: %.400s", f->to ? " to " : "",
+			    f->to ? node_query_name(site->pass->state, f->to) : "", f->why);
 }

@@ -4,7 +4,7 @@
  * node (the "peer") needs room for the data and for the tasks, and it must be able to get the
  * images. `up`, `health`, `compose ls`, the page and `drain --dry-run` all call the same function
  * here, so they cannot disagree. It uses the rules that would decide (set/failover.c), and assumes
- * that all other nodes and the registries stay as they are. Results are in the turn's arena.
+ * that all other nodes and the registries stay as they are. Results are in the pass's arena.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
@@ -16,7 +16,7 @@ struct pushed;
 
 /* The state, and what only a running manager knows. */
 struct failover_site {
-	struct pass *turn;
+	struct pass *pass;
 	const struct pushed *images; /* nullptr, unless this manager leads */
 	uint32_t voter_count; /* managers with a vote */
 	struct strings reachable_voters; /* the node ids of the voters that answer */

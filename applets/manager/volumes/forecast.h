@@ -2,7 +2,7 @@
  *
  * The forecast uses the rules that would decide (project_placement/live_migration.h,
  * failover_forecast.h), and adds none. It assumes that all other nodes stay as they are. Results
- * are in the turn's arena.
+ * are in the pass's arena.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FORECAST_H
 #define SB_APPLETS_MANAGER_VOLUMES_FORECAST_H

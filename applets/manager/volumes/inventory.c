@@ -145,7 +145,7 @@ static void submit_event(struct inventory *c, const struct volume *stored, struc
 		       holders = stored ? stored->holders.count : 0;
 
 	c->is_full = c->weight > WEIGHT_PER_PASS ||
-		     !txn_has_room(c->store.turn->txn, count + SET_MEMBERS_MAX);
+		     !txn_has_room(c->store.pass->txn, count + SET_MEMBERS_MAX);
 	if (c->is_full)
 		return;
 	(void)set_store_submit(&c->store, event); /* no set refuses it */
@@ -168,8 +168,8 @@ static int sort_holding(struct inventory *c, const struct volume *stored, struct
 /* Returns 1 if the state agrees with the list. */
 static int sort_list(struct inventory *c, const char *node_id, const struct node_list *l)
 {
-	const struct state *s = c->store.turn->state;
-	struct set_event event = { SET_HOLDING, c->store.turn, .node_id = node_id,
+	const struct state *s = c->store.pass->state;
+	struct set_event event = { SET_HOLDING, c->store.pass, .node_id = node_id,
 				   .store = l->store };
 	int agrees = 1;
 
@@ -216,7 +216,7 @@ static int has_made_copy(const struct node_list *l, const struct volume_find *fi
 static int sort_copy(struct inventory *c, const char *node_id, const struct node_list *l,
 		     const char *name, uint64_t era)
 {
-	const struct state *s = c->store.turn->state;
+	const struct state *s = c->store.pass->state;
 	const struct volume *v = state_volume(s, name);
 	const struct volume_find *in = map_get(&l->copies, slice_of(name)), *known = NULL;
 
@@ -250,7 +250,7 @@ static int sort_copies(struct inventory *c, const char *node_id, const struct no
 
 	for (struct map_entry *e = map_first(&l->copies); e; e = map_next(e))
 		agrees &= sort_copy(c, node_id, l, e->key.data, era);
-	for (struct map_entry *e = state_first(c->store.turn->state, OBJECT_VOLUME); e;
+	for (struct map_entry *e = state_first(c->store.pass->state, OBJECT_VOLUME); e;
 	     e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
@@ -264,7 +264,7 @@ static int sort_copies(struct inventory *c, const char *node_id, const struct no
  * so. */
 static int mark_counted(struct inventory *c, const struct node *stored, uint64_t era)
 {
-	struct txn *txn = c->store.turn->txn;
+	struct txn *txn = c->store.pass->txn;
 	struct node n = *stored;
 
 	if (n.counted_era == era)
@@ -281,7 +281,7 @@ static int mark_counted(struct inventory *c, const struct node *stored, uint64_t
  * sent its first list. Returns 1 once that is stored. */
 static int note_former_nodes(struct inventory *c, uint64_t era)
 {
-	const struct state *s = c->store.turn->state;
+	const struct state *s = c->store.pass->state;
 	uint64_t last = 0;
 	int is_stored = 1;
 
@@ -300,15 +300,15 @@ static int note_former_nodes(struct inventory *c, uint64_t era)
 	return is_stored;
 }
 
-int inventory_run(struct volume_control *c, struct pass *turn)
+int inventory_run(struct volume_control *c, struct pass *pass)
 {
-	struct inventory all = { .store.turn = turn };
+	struct inventory all = { .store.pass = pass };
 	struct map_entry *e = map_first(&c->lists), *next;
 
 	if (e && c->era > 1 && !note_former_nodes(&all, c->era))
 		e = NULL;
 	for (; e && all.looks < LOOKS_PER_PASS; e = next) {
-		const struct node *n = state_node(turn->state, e->key.data);
+		const struct node *n = state_node(pass->state, e->key.data);
 		struct node_list *l = e->value;
 
 		next = map_next(e);
@@ -343,15 +343,15 @@ static int has_counted_heir(const struct state *s, const struct node *old, uint6
 	return 0;
 }
 
-const struct node *inventory_awaited(struct volume_control *c, struct pass *turn)
+const struct node *inventory_awaited(struct volume_control *c, struct pass *pass)
 {
-	const struct state *s = turn->state;
+	const struct state *s = pass->state;
 	int64_t raised_at = state_cluster(s)->meta.updated_at;
 
-	if (turn->knows_awaited)
-		return turn->awaited;
-	turn->knows_awaited = 1;
-	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && !turn->awaited;
+	if (pass->knows_awaited)
+		return pass->awaited;
+	pass->knows_awaited = 1;
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && !pass->awaited;
 	     e = map_next(e)) {
 		const struct node *n = state_entry(e);
 		int64_t from = n->meta.created_at > raised_at ? n->meta.created_at : raised_at;
@@ -368,24 +368,24 @@ const struct node *inventory_awaited(struct volume_control *c, struct pass *turn
 		from = is_unmet ? n->meta.updated_at : from;
 		if (n->counted_era && !is_unmet) {
 			if (n->status.state != NODE_DOWN || !has_counted_heir(s, n, c->era))
-				turn->awaited = n;
+				pass->awaited = n;
 		} else if ((n->status.state == NODE_READY || is_unmet) &&
-			   turn->wall_ns < time_after(from, FIRST_COUNT_NS)) {
-			turn->awaited = n;
+			   pass->wall_ns < time_after(from, FIRST_COUNT_NS)) {
+			pass->awaited = n;
 			volume_control_wake(c, time_after(from, FIRST_COUNT_NS));
 		}
 	}
-	return turn->awaited;
+	return pass->awaited;
 }
 
-struct set_event inventory_event(struct volume_control *c, struct pass *turn,
+struct set_event inventory_event(struct volume_control *c, struct pass *pass,
 				 enum set_event_kind kind, const char *volume)
 {
 	return (struct set_event){ kind,
-				   turn,
+				   pass,
 				   volume,
 				   .era = c->era,
-				   .awaited = inventory_awaited(c, turn),
+				   .awaited = inventory_awaited(c, pass),
 				   .reports = &c->reports,
 				   .queue = c->queue };
 }

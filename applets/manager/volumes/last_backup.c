@@ -25,12 +25,13 @@ struct last_backup last_backup_find(const struct state *s, const struct volume *
 		const char *dump = find_dump_for(r, v->name), *name = dump ? dump : v->name;
 
 		for (uint32_t i = 0; i < r->snapshots.count; i++) {
-			const struct offsite_snapshot *n =
+			const struct offsite_snapshot *snapshot =
 				LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 
-			if (n->kind == (dump ? RESTIC_DUMP : RESTIC_VOLUME) &&
-			    n->run_at > best.run_at && strings_have(&n->names, name))
-				best = (struct last_backup){ name, n->run_at, n->node_id };
+			if (snapshot->kind == (dump ? RESTIC_DUMP : RESTIC_VOLUME) &&
+			    snapshot->run_at > best.run_at && strings_have(&snapshot->names, name))
+				best = (struct last_backup){ name, snapshot->run_at,
+							     snapshot->node_id };
 		}
 	}
 	return best;

@@ -9,13 +9,14 @@
 
 enum { SCRATCH_KEPT_BYTES = 1 << 20 };
 
-static uint64_t find_fence_ms(struct pass *view, const struct volume *v)
+static uint64_t find_fence_ms(struct pass *pass, const struct volume *v)
 {
-	struct set_store r = { .turn = view };
-	const int64_t ns = set_store_find(&r, &(struct set_event){ SET_ORDERS, .volume = v->name })
-				   ->policy.fence_ns;
+	struct set_store store = { .pass = pass };
+	const int64_t ns =
+		set_store_find(&store, &(struct set_event){ SET_ORDERS, .volume = v->name })
+			->policy.fence_ns;
 
-	set_store_done(&r);
+	set_store_done(&store);
 	return (uint64_t)(ns / MS_NS);
 }
 
@@ -24,9 +25,9 @@ static bool is_in_set_of(const struct volume *member, const struct volume *v)
 	return volume_shares_copy(member, v) && strings_have(&member->set, v->name);
 }
 
-void orders_of_task(struct transfer_plan *p, struct pass *view, const struct task *t)
+void orders_of_task(struct transfer_plan *p, struct pass *pass, const struct task *t)
 {
-	const struct state *s = view->state;
+	const struct state *s = pass->state;
 	const struct list all = pinned_volumes(&p->arena, s, t);
 	struct transfer x = { .action = TRANSFER_CHECK,
 			      .task_id = t->meta.id,
@@ -52,7 +53,7 @@ void orders_of_task(struct transfer_plan *p, struct pass *view, const struct tas
 		    group_has_volume(&t->group_volumes, v->name))
 			continue;
 		if (v->copy && !check->fence_ms && !(unfenced && is_in_set_of(unfenced, v))) {
-			check->fence_ms = find_fence_ms(view, v);
+			check->fence_ms = find_fence_ms(pass, v);
 			unfenced = v;
 		}
 		x.volumes = strings_with(&p->arena, &x.volumes, v->name);
@@ -107,7 +108,7 @@ static void add_job(struct transfer_plan *p, const struct state *s, const struct
 void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 {
 	struct arena scratch;
-	struct pass turn = { s, .arena = &scratch };
+	struct pass pass = { s, .arena = &scratch };
 	struct map kept = { 0 },
 		   done = { 0 }; /* `done` holds the members of the sets that have been handled */
 
@@ -118,7 +119,7 @@ void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 		if (map_find(&done, e->key))
 			continue;
 		const struct set_result r = set_store_ask(
-			&turn, (struct set_event){ SET_ORDERS, .volume = v->name, .era = p->era });
+			&pass, (struct set_event){ SET_ORDERS, .volume = v->name, .era = p->era });
 
 		for (uint32_t i = 0; i < r.next->count && r.next->count > 1; i++)
 			map_set(&done, slice_of(r.next->members[i]->meta.id), NULL);
@@ -134,7 +135,7 @@ void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 		 * project. */
 		if (scratch.used > SCRATCH_KEPT_BYTES) {
 			arena_reset(&scratch);
-			turn = (struct pass){ s, .arena = &scratch };
+			pass = (struct pass){ s, .arena = &scratch };
 		}
 	}
 	for (struct map_entry *e = map_first(&kept); e; e = map_next(e))

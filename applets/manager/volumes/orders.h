@@ -7,7 +7,7 @@ struct pass;
 
 /* Lets a task start or restart, once the state is known to have the newest generations of its
  * volumes. `view` provides the state, and can be shared by all tasks of a plan. */
-void orders_of_task(struct transfer_plan *p, struct pass *view, const struct task *t);
+void orders_of_task(struct transfer_plan *p, struct pass *pass, const struct task *t);
 /* Adds the jobs that follow from the volumes themselves, such as copies and moves. */
 void orders_of_volumes(struct transfer_plan *p, const struct state *s);
 #endif

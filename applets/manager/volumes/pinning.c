@@ -37,41 +37,41 @@ static void add_companion(struct arena *a, struct companions *p, const struct ta
 	p->tasks[p->count++] = t;
 }
 
-static void add_shared_volume(struct pass *turn, struct companions *p, const struct task *t,
+static void add_shared_volume(struct pass *pass, struct companions *p, const struct task *t,
 			      const struct mounted *m)
 {
-	const struct volume *v = state_find(turn->state, OBJECT_VOLUME, m->id);
+	const struct volume *v = state_find(pass->state, OBJECT_VOLUME, m->id);
 	const struct list planned =
-		m->is_of_slot ? (struct list){} : mount_users_tasks(turn, m->name);
+		m->is_of_slot ? (struct list){} : mount_users_tasks(pass, m->name);
 	struct pinned_tasks it = {};
 	const struct task *other;
 	bool is_undecided = false;
-	const struct volume_holder *h = holder_choose(turn->state, v, t, &is_undecided);
+	const struct volume_holder *h = holder_choose(pass->state, v, t, &is_undecided);
 	const char *anchor = h ? h->node_id : nullptr;
 
-	p->volumes = strings_with(turn->arena, &p->volumes, m->name);
+	p->volumes = strings_with(pass->arena, &p->volumes, m->name);
 	if (!h && (persistent_path(m->name) || volume_name_is_anonymous(m->name)))
-		anchor = folder_origin_first_home(turn, state_service(turn->state, t->service_id),
+		anchor = folder_origin_first_home(pass, state_service(pass->state, t->service_id),
 						  v ? v : &(struct volume){ .name = m->name });
 	if (anchor)
-		p->anchors = strings_with(turn->arena, &p->anchors, anchor);
-	while ((other = pinned_next(turn->arena, turn->state, m->id, &it)))
-		add_companion(turn->arena, p, other);
+		p->anchors = strings_with(pass->arena, &p->anchors, anchor);
+	while ((other = pinned_next(pass->arena, pass->state, m->id, &it)))
+		add_companion(pass->arena, p, other);
 	for (uint32_t i = 0; i < planned.count; i++)
-		add_companion(turn->arena, p, *LIST_AT(&planned, const struct task *, i));
+		add_companion(pass->arena, p, *LIST_AT(&planned, const struct task *, i));
 }
 
-static struct companions find_companions(struct pass *turn, const struct task *t)
+static struct companions find_companions(struct pass *pass, const struct task *t)
 {
 	struct companions p = { .count = 0 };
 
-	add_companion(turn->arena, &p, t);
+	add_companion(pass->arena, &p, t);
 	for (uint32_t i = 0; i < p.count && p.volumes.count < SET_MEMBERS_MAX; i++) {
-		const struct list all = pinned_volumes(turn->arena, turn->state, p.tasks[i]);
+		const struct list all = pinned_volumes(pass->arena, pass->state, p.tasks[i]);
 
 		for (uint32_t n = 0; n < all.count; n++) {
 			if (!strings_have(&p.volumes, LIST_AT(&all, struct mounted, n)->name))
-				add_shared_volume(turn, &p, p.tasks[i],
+				add_shared_volume(pass, &p, p.tasks[i],
 						  LIST_AT(&all, struct mounted, n));
 		}
 	}
@@ -152,19 +152,19 @@ static struct candidate *choose_first_home(struct placing *all, const struct tas
 
 /* ---- placing a task ---- */
 
-static struct set_result submit_for(struct set_store *r, struct set_event event,
+static struct set_result submit_for(struct set_store *store, struct set_event event,
 				    const struct list *volumes, uint32_t i)
 {
 	event.volume = LIST_AT(volumes, struct mounted, i)->name;
-	return set_store_submit(r, event);
+	return set_store_submit(store, event);
 }
 
 /* Tells the volumes' sets that the task starts on the node `to`. Returns no node if a volume must
  * be emptied first, or if a set has failed a check. */
-static struct pinning start_task(struct set_store *r, struct set_event event, struct task *t,
+static struct pinning start_task(struct set_store *store, struct set_event event, struct task *t,
 				 const struct list *volumes, struct candidate *to)
 {
-	const struct state *s = r->turn->state;
+	const struct state *s = store->pass->state;
 	const struct node *n = to->node;
 	struct set_result last = {};
 	int is_ready = 1;
@@ -174,29 +174,29 @@ static struct pinning start_task(struct set_store *r, struct set_event event, st
 	for (uint32_t i = 0; i < volumes->count && !last.fault; i++) {
 		if (volume_home(volume_at(s, volumes, i)))
 			continue;
-		last = submit_for(r, event, volumes, i);
+		last = submit_for(store, event, volumes, i);
 		is_ready &= !last.member->arrival;
 	}
 	event.kind = SET_START;
 	for (uint32_t i = 0; i < volumes->count && is_ready && !last.fault; i++) {
-		last = submit_for(r, event, volumes, i);
+		last = submit_for(store, event, volumes, i);
 		if (n->description.transfer_port && persistent_name_is_valid(last.member->name) &&
 		    !LIST_AT(volumes, struct mounted, i)->is_of_group)
 			t->awaits_check = 1;
 	}
 	if (last.fault)
 		return (struct pinning){ nullptr, last.fault, CAUSE_HOME_AWAITED };
-	(void)set_store_write(r); /* with the task, in one transaction */
+	(void)set_store_write(store); /* with the task, in one transaction */
 	return (struct pinning){ .node = is_ready ? to : nullptr };
 }
 
 /* Returns 1 if reconcile.c has seen all sets as they are, and the transaction has room for them. */
-static int are_sets_checked(const struct volume_control *c, struct set_store *r,
+static int are_sets_checked(const struct volume_control *c, struct set_store *store,
 			    struct set_event event, const struct list *volumes)
 {
 	for (uint32_t i = 0; i < volumes->count; i++) {
 		event.volume = LIST_AT(volumes, struct mounted, i)->name;
-		const struct volume_set *set = set_store_find(r, &event);
+		const struct volume_set *set = set_store_find(store, &event);
 
 		for (uint32_t n = 0; set && n < set->count; n++) {
 			if (map_find(&c->due, slice_of(set->members[n]->meta.id)))
@@ -205,7 +205,7 @@ static int are_sets_checked(const struct volume_control *c, struct set_store *r,
 		if (!set)
 			return 0;
 	}
-	return txn_has_room(r->turn->txn, (uint32_t)r->sets.count + 1);
+	return txn_has_room(store->pass->txn, (uint32_t)store->sets.count + 1);
 }
 
 static struct pinning keep_waiting(struct placing *all, const struct set_result *answer)
@@ -258,13 +258,13 @@ static struct pinning place_staged_task(struct placing *all, const struct task *
 	return (struct pinning){ .node = to };
 }
 
-static struct pinning place_task(struct set_store *r, struct set_event event, struct placing *all,
-				 struct task *t, const struct list *volumes)
+static struct pinning place_task(struct set_store *store, struct set_event event,
+				 struct placing *all, struct task *t, const struct list *volumes)
 {
 	struct set_result first = { .target = nullptr };
 
 	for (uint32_t i = 0; i < volumes->count; i++) {
-		const struct set_result answer = submit_for(r, event, volumes, i);
+		const struct set_result answer = submit_for(store, event, volumes, i);
 
 		if (answer.wait)
 			return keep_waiting(all, &answer);
@@ -277,30 +277,30 @@ static struct pinning place_task(struct set_store *r, struct set_event event, st
 	if (to && to->filter == FILTER_NONE && t->replaces)
 		return place_staged_task(all, t, volumes, &first, to);
 	if (to && to->filter == FILTER_NONE)
-		return start_task(r, event, t, volumes, to);
+		return start_task(store, event, t, volumes, to);
 	if (!first.target)
 		return (struct pinning){ nullptr, placing_explain(all, all->nodes, all->node_count),
 					 placing_causes(all->nodes, all->node_count) };
 	event.volume = first.member->name;
 	event.unfit = placing_explain(all, to, 1);
-	first = set_store_submit(r, event);
+	first = set_store_submit(store, event);
 	return keep_waiting(all, &first);
 }
 
 /* Returns 1 if the volume's other services could run on that node, after their own updates. */
-static int suits_other_users(struct pass *turn, const struct volume *v, const struct task *t,
+static int suits_other_users(struct pass *pass, const struct volume *v, const struct task *t,
 			     const struct node *n)
 {
 	struct pinned_tasks it = {};
 	const struct task *other;
 
-	while ((other = pinned_next(turn->arena, turn->state, v->meta.id, &it))) {
-		const struct service *s = state_service(turn->state, other->service_id);
+	while ((other = pinned_next(pass->arena, pass->state, v->meta.id, &it))) {
+		const struct service *s = state_service(pass->state, other->service_id);
 		const int state = s->update_status ? s->update_status->state : UPDATE_NONE;
 		const int is_paused = state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED;
 
 		if (strcmp(other->service_id, t->service_id) != 0 &&
-		    !node_query_fits(turn->state, is_paused ? &other->spec : &s->spec.task_template,
+		    !node_query_fits(pass->state, is_paused ? &other->spec : &s->spec.task_template,
 				     n))
 			return 0;
 	}
@@ -424,13 +424,13 @@ struct pinning pinning_place(struct volume_control *c, struct placing *all, stru
 			     const struct list *volumes)
 {
 	struct set_event event = inventory_event(c, all->turn, SET_WAIT, nullptr);
-	struct set_store r = { .turn = all->turn };
+	struct set_store store = { .pass = all->turn };
 	struct pinning result = { .node = nullptr };
 
 	event.task = t;
-	if (are_sets_checked(c, &r, event, volumes))
-		result = place_task(&r, event, all, t, volumes);
-	set_store_done(&r);
+	if (are_sets_checked(c, &store, event, volumes))
+		result = place_task(&store, event, all, t, volumes);
+	set_store_done(&store);
 	if (t->replaces && result.why)
 		result.node = foresee_next_home(all, t, volumes);
 	return result;

@@ -11,15 +11,15 @@
 #include "applets/manager/mounts/project_data.h"
 #include "applets/manager/volumes/volume_control.h"
 
-/* The next two functions are for the API, which has checked each step. The turn needs a
+/* The next two functions are for the API, which has checked each step. The API context needs a
  * transaction. */
 /* Begins the move. If data is NULL, the project has no services, and only the choice of node is
  * stored. */
-void project_moves_begin(struct pass *turn, const char *name, const struct project_data *data,
+void project_moves_begin(struct pass *pass, const char *name, const struct project_data *data,
 			 const char *to);
 /* Undoes the move, and stores `err` in the project's record. The tasks that have stopped start
  * again where they were. */
-void project_moves_undo(struct pass *turn, const struct project_data *data, const char *err);
+void project_moves_undo(struct pass *pass, const struct project_data *data, const char *err);
 
 /* Zeroed at first. */
 struct project_moves {
@@ -33,5 +33,5 @@ struct project_moves {
 void project_moves_note(struct project_moves *m, const struct change *change);
 /* Ends the moves that are over, and queues the services and volumes of all live migrations for a
  * check. Returns when it must run again even if nothing changes, or 0. */
-int64_t project_moves_run(struct project_moves *m, struct volume_control *c, struct pass *turn);
+int64_t project_moves_run(struct project_moves *m, struct volume_control *c, struct pass *pass);
 #endif

@@ -75,26 +75,26 @@ void reconcile_note(struct volume_control *c, const struct change *change, int h
 
 /* Ends a volume's check, and wakes the loops that depend on it: the scheduler has waited for the
  * check, and restart.c may have to stop a task. */
-static void end_check(struct volume_control *c, struct pass *turn, const char *id)
+static void end_check(struct volume_control *c, struct pass *pass, const char *id)
 {
 	struct pinned_tasks it = { .with_followers = 1 };
 	const struct task *t;
 
-	while ((t = pinned_next(turn->arena, turn->state, id, &it))) {
+	while ((t = pinned_next(pass->arena, pass->state, id, &it))) {
 		c->queue->placeable |= t->status.state < TASK_ASSIGNED;
-		if (t->leaves_at || eviction_is_required(turn->arena, turn->state, t))
+		if (t->leaves_at || eviction_is_required(pass->arena, pass->state, t))
 			work_queue_add(c->queue, t->service_id);
 	}
 	job_reports_forget(&c->reports, id);
 	map_remove(&c->due, slice_of(id));
 }
 
-static const char *name_of_volume(struct pass *turn, const char *id)
+static const char *name_of_volume(struct pass *pass, const char *id)
 {
-	const struct volume *v = state_find(turn->state, OBJECT_VOLUME, id);
+	const struct volume *v = state_find(pass->state, OBJECT_VOLUME, id);
 	struct state_tasks it;
-	const struct task *t = v ? NULL : state_volume_tasks(turn->state, id, &it);
-	const struct list all = t ? mounted_by_task(turn->arena, t) : (struct list){ 0 };
+	const struct task *t = v ? NULL : state_volume_tasks(pass->state, id, &it);
+	const struct list all = t ? mounted_by_task(pass->arena, t) : (struct list){ 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		if (strcmp(LIST_AT(&all, struct mounted, i)->id, id) == 0)
@@ -104,14 +104,14 @@ static const char *name_of_volume(struct pass *turn, const char *id)
 }
 
 /* Checks a volume with its set. They stay due until a check changes nothing. */
-static void check_volume(struct volume_control *c, struct pass *turn, const char *id)
+static void check_volume(struct volume_control *c, struct pass *pass, const char *id)
 {
-	const struct volume *v = state_find(turn->state, OBJECT_VOLUME, id);
-	const char *name = name_of_volume(turn, id);
-	struct set_store r = { .turn = turn };
+	const struct volume *v = state_find(pass->state, OBJECT_VOLUME, id);
+	const char *name = name_of_volume(pass, id);
+	struct set_store store = { .pass = pass };
 
 	if (!name) {
-		end_check(c, turn, id);
+		end_check(c, pass, id);
 		return;
 	}
 	/* The tasks stop when the move's first copy is reported, so the target's list of volumes
@@ -120,16 +120,16 @@ static void check_volume(struct volume_control *c, struct pass *turn, const char
 	    inventory_is_unread(c, v->move->copy.peer))
 		return;
 	const struct set_result result =
-		set_store_submit(&r, inventory_event(c, turn, SET_CHECK, name));
+		set_store_submit(&store, inventory_event(c, pass, SET_CHECK, name));
 
 	volume_control_wake(c, result.wake_ns);
 	if (result.fault)
-		set_store_done(&r);
-	else if (set_store_write(&r))
+		set_store_done(&store);
+	else if (set_store_write(&store))
 		return;
 	for (const struct volume_set *set = result.next; set; set = set->parted) {
 		for (uint32_t i = 0; i < set->count; i++)
-			end_check(c, turn, set->members[i]->meta.id);
+			end_check(c, pass, set->members[i]->meta.id);
 	}
 }
 
@@ -145,31 +145,31 @@ static void make_all_due(struct volume_control *c, const struct state *s)
 }
 
 /* Continues where the last pass stopped. Returns 1 if it has reached the end. */
-static int run_due_volumes(struct volume_control *c, struct pass *turn)
+static int run_due_volumes(struct volume_control *c, struct pass *pass)
 {
 	const struct map_entry *e = map_from(&c->due, slice_of(c->next_volume));
 
 	/* Leaves room for the other loops. */
-	for (int n = 0; e && n < VOLUMES_PER_PASS && txn_has_room(turn->txn, 2 * SET_MEMBERS_MAX);
+	for (int n = 0; e && n < VOLUMES_PER_PASS && txn_has_room(pass->txn, 2 * SET_MEMBERS_MAX);
 	     n++) {
-		const char *id = arena_str(turn->arena, e->key);
+		const char *id = arena_str(pass->arena, e->key);
 
-		check_volume(c, turn, id);
+		check_volume(c, pass, id);
 		e = map_from(&c->due, (struct slice){ id, strlen(id) + 1 });
 	}
 	snprintf(c->next_volume, sizeof(c->next_volume), "%s", e ? e->key.data : "");
 	return !e;
 }
 
-int reconcile_run(struct volume_control *c, struct pass *turn)
+int reconcile_run(struct volume_control *c, struct pass *pass)
 {
-	if (c->all_due || (c->all_due_ns && turn->wall_ns >= c->all_due_ns))
-		make_all_due(c, turn->state);
-	const int is_through = run_due_volumes(c, turn);
+	if (c->all_due || (c->all_due_ns && pass->wall_ns >= c->all_due_ns))
+		make_all_due(c, pass->state);
+	const int is_through = run_due_volumes(c, pass);
 
 	c->has_checked_all |= is_through;
-	if ((c->has_checked_all && inventory_run(c, turn)) || !is_through ||
-	    (c->due.count && !turn->txn->count))
-		turn->next_ns = turn->wall_ns;
+	if ((c->has_checked_all && inventory_run(c, pass)) || !is_through ||
+	    (c->due.count && !pass->txn->count))
+		pass->next_ns = pass->wall_ns;
 	return !c->has_checked_all;
 }

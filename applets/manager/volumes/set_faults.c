@@ -1,25 +1,25 @@
 /* Implements set_faults.h. */
 #include "applets/manager/volumes/set_faults.h"
 
-void set_faults_add(struct pass *turn, const char *volume, const char *text)
+void set_faults_add(struct pass *pass, const char *volume, const char *text)
 {
-	struct set_faults *faults = turn->set_faults;
+	struct set_faults *faults = pass->set_faults;
 
 	if (!faults)
 		return;
 	map_set(&faults->texts, slice_of(volume), arena_str(&faults->arena, slice_of(text)));
-	if (effects_room(turn->fx) > EFFECTS_MAX / 2) /* a thousand sets may fail in one pass */
-		effects_log(turn->fx, LOG_ERROR, "%s", text);
+	if (effects_room(pass->fx) > EFFECTS_MAX / 2) /* a thousand sets may fail in one pass */
+		effects_log(pass->fx, LOG_ERROR, "%s", text);
 }
 
-const char *set_faults_find(struct pass *turn, const struct volume_set *set)
+const char *set_faults_find(struct pass *pass, const struct volume_set *set)
 {
-	for (uint32_t i = 0; turn->set_faults && i < set->count; i++) {
+	for (uint32_t i = 0; pass->set_faults && i < set->count; i++) {
 		const char *text =
-			map_get(&turn->set_faults->texts, slice_of(set->members[i]->name));
+			map_get(&pass->set_faults->texts, slice_of(set->members[i]->name));
 
 		if (text)
-			return arena_str(turn->arena, slice_of(text));
+			return arena_str(pass->arena, slice_of(text));
 	}
 	return NULL;
 }

@@ -17,10 +17,10 @@ struct set_faults {
 	struct arena arena;
 };
 
-/* Notes and logs a fault, if the turn has a list of them. Copies the texts. */
-void set_faults_add(struct pass *turn, const char *volume, const char *text);
-/* Returns the fault of one of the set's members, in the turn's arena; or NULL. */
-const char *set_faults_find(struct pass *turn, const struct volume_set *set);
+/* Notes and logs a fault, if the pass has a list of them. Copies the texts. */
+void set_faults_add(struct pass *pass, const char *volume, const char *text);
+/* Returns the fault of one of the set's members, in the pass's arena; or NULL. */
+const char *set_faults_find(struct pass *pass, const struct volume_set *set);
 /* Forgets all faults, and frees their memory. */
 void set_faults_clear(struct set_faults *faults);
 #endif

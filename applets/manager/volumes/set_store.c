@@ -17,12 +17,12 @@
 /* ---- the members ---- */
 
 /* Adds the volume to the set if it has the same home. v may be nullptr. */
-static void add_member(struct set_store *r, struct volume_set *set, const struct volume *v)
+static void add_member(struct set_store *store, struct volume_set *set, const struct volume *v)
 {
 	const struct volume_holder *home = set->count ? volume_home(set->members[0]) : nullptr;
 	uint32_t i = 0;
 
-	if (!v || set->count == SET_MEMBERS_MAX || map_find(&r->sets, slice_of(v->name)) ||
+	if (!v || set->count == SET_MEMBERS_MAX || map_find(&store->sets, slice_of(v->name)) ||
 	    (set->count &&
 	     !(home && volume_home(v) && volume_home(v) == volume_holder(v, home->node_id))))
 		return;
@@ -31,41 +31,42 @@ static void add_member(struct set_store *r, struct volume_set *set, const struct
 	if (i < set->count)
 		return;
 	set->members =
-		arena_grow(r->turn->arena, set->members, set->count, sizeof(struct volume *));
-	set->members[set->count] = arena_new(r->turn->arena, sizeof(*v));
+		arena_grow(store->pass->arena, set->members, set->count, sizeof(struct volume *));
+	set->members[set->count] = arena_new(store->pass->arena, sizeof(*v));
 	*set->members[set->count] = *v;
-	set->members[set->count++]->copy = whole_copy_confirmed(r->turn->arena, r->turn->state, v);
+	set->members[set->count++]->copy =
+		whole_copy_confirmed(store->pass->arena, store->pass->state, v);
 }
 
 /* Returns 1 if a project keeps the volume apart from those that are copied. */
-static int is_held_apart(struct pass *turn, const struct volume *v)
+static int is_held_apart(struct pass *pass, const struct volume *v)
 {
-	const struct project_data *data = project_data_of_volume(turn, v);
+	const struct project_data *data = project_data_of_volume(pass, v);
 	const struct project_part *part = data ? project_data_part(data, v->name) : nullptr;
 
 	return project_data_is_spared(data, part) && !project_data_is_in_set(data, part);
 }
 
 /* Like add_member, when the set is formed again. */
-static void join_member(struct set_store *r, struct volume_set *set, const struct volume *v)
+static void join_member(struct set_store *store, struct volume_set *set, const struct volume *v)
 {
-	if (v && is_held_apart(r->turn, v) == is_held_apart(r->turn, set->members[0]))
-		add_member(r, set, v);
+	if (v && is_held_apart(store->pass, v) == is_held_apart(store->pass, set->members[0]))
+		add_member(store, set, v);
 }
 
 /* Adds the other parts of a member's project. done: the projects that have been added. */
-static void add_project_parts(struct set_store *r, struct volume_set *set, const struct volume *v,
-			      struct strings *done)
+static void add_project_parts(struct set_store *store, struct volume_set *set,
+			      const struct volume *v, struct strings *done)
 {
-	const struct project_data *data = project_data_of_volume(r->turn, v);
+	const struct project_data *data = project_data_of_volume(store->pass, v);
 
 	if (!data || !project_data_is_in_set(data, project_data_part(data, v->name)) ||
 	    strings_have(done, data->names.items[0]))
 		return;
-	*done = strings_with(r->turn->arena, done, data->names.items[0]);
+	*done = strings_with(store->pass->arena, done, data->names.items[0]);
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		if (project_data_is_in_set(data, &data->parts[i]))
-			add_member(r, set, data->parts[i].volume);
+			add_member(store, set, data->parts[i].volume);
 	}
 }
 
@@ -83,24 +84,25 @@ static int add_user(struct arena *a, struct volume_set *set, const struct task *
 	return 1;
 }
 
-static void join_volumes_of(struct set_store *r, struct volume_set *set, const struct task *t)
+static void join_volumes_of(struct set_store *store, struct volume_set *set, const struct task *t)
 {
-	const struct list all = pinned_volumes(r->turn->arena, r->turn->state, t);
+	const struct list all = pinned_volumes(store->pass->arena, store->pass->state, t);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 
 		if (!m->is_followed)
-			join_member(r, set, state_find(r->turn->state, OBJECT_VOLUME, m->id));
+			join_member(store, set,
+				    state_find(store->pass->state, OBJECT_VOLUME, m->id));
 	}
 }
 
 /* Adds the tasks that are pinned to the members. With by_tasks, also adds the tasks' other volumes,
  * those of the members' projects, and so on. */
-static void add_tasks(struct set_store *r, struct volume_set *set, int by_tasks)
+static void add_tasks(struct set_store *store, struct volume_set *set, int by_tasks)
 {
-	struct arena *a = r->turn->arena;
-	const struct state *s = r->turn->state;
+	struct arena *a = store->pass->arena;
+	const struct state *s = store->pass->state;
 	struct strings projects = {};
 	const struct task *t;
 
@@ -108,10 +110,10 @@ static void add_tasks(struct set_store *r, struct volume_set *set, int by_tasks)
 		struct pinned_tasks it = {};
 
 		if (by_tasks)
-			add_project_parts(r, set, set->members[i], &projects);
+			add_project_parts(store, set, set->members[i], &projects);
 		while ((t = pinned_next(a, s, set->members[i]->meta.id, &it))) {
 			if (add_user(a, set, t) && by_tasks)
-				join_volumes_of(r, set, t);
+				join_volumes_of(store, set, t);
 		}
 	}
 	set->task_count = set->user_count;
@@ -130,22 +132,23 @@ static int stay_together(const struct volume *a, const struct volume *b, uint64_
 }
 
 /* Returns 1 if a task uses `other`, or if either volume has a project's set to belong to. */
-static int is_claimed(struct pass *turn, const struct volume *v, const struct volume *other)
+static int is_claimed(struct pass *pass, const struct volume *v, const struct volume *other)
 {
 	const struct volume *const both[] = { v, other };
 
 	for (size_t i = 0; i < 2; i++) {
-		const struct project_data *data = project_data_of_volume(turn, both[i]);
+		const struct project_data *data = project_data_of_volume(pass, both[i]);
 
 		if (data && project_data_is_in_set(data, project_data_part(data, both[i]->name)))
 			return 1;
 	}
-	return pinned_has_task(turn->arena, turn->state, other);
+	return pinned_has_task(pass->arena, pass->state, other);
 }
 
 /* Adds the volumes that were last stored in the same set. With by_tasks, adds only those that no
  * task uses. */
-static void add_companions(struct set_store *r, struct volume_set *set, int by_tasks, uint64_t era)
+static void add_companions(struct set_store *store, struct volume_set *set, int by_tasks,
+			   uint64_t era)
 {
 	struct map names = {}; /* of the members, each of which may list all others */
 	uint32_t named = 0;
@@ -158,15 +161,16 @@ static void add_companions(struct set_store *r, struct volume_set *set, int by_t
 		for (uint32_t n = 0; n < v->set.count; n++) {
 			if (map_find(&names, slice_of(v->set.items[n])))
 				continue;
-			const struct volume *other = state_volume(r->turn->state, v->set.items[n]);
+			const struct volume *other =
+				state_volume(store->pass->state, v->set.items[n]);
 
 			if (!other)
 				continue;
 			if (!by_tasks && volume_shares_copy(v, other))
-				add_member(r, set, other);
+				add_member(store, set, other);
 			else if (by_tasks && stay_together(v, other, era) &&
-				 !is_claimed(r->turn, v, other))
-				join_member(r, set, other);
+				 !is_claimed(store->pass, v, other))
+				join_member(store, set, other);
 		}
 	}
 	map_done(&names);
@@ -175,7 +179,7 @@ static void add_companions(struct set_store *r, struct volume_set *set, int by_t
 /* Adds a planned task for each stopped service that mounts a member. Finding them reads all
  * services, so this is done only for a copy that no task wants, and with may_wait for a member that
  * is lost or not in use. */
-static void add_stopped_users(struct pass *turn, struct volume_set *set, int may_wait)
+static void add_stopped_users(struct pass *pass, struct volume_set *set, int may_wait)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = set->members[i];
@@ -184,14 +188,14 @@ static void add_stopped_users(struct pass *turn, struct volume_set *set, int may
 		if (!may_wait && !(has_idle_copy && set->task_count))
 			continue;
 		/* A project's label asks for a peer, which must fit some service. */
-		if (!has_idle_copy && pinned_is_in_use(turn->state, v) &&
+		if (!has_idle_copy && pinned_is_in_use(pass->state, v) &&
 		    (set->task_count || !set->labelled.count) &&
-		    !holder_is_lost(turn->state, volume_home(v)))
+		    !holder_is_lost(pass->state, volume_home(v)))
 			continue;
-		const struct list users = mount_users_tasks(turn, v->name);
+		const struct list users = mount_users_tasks(pass, v->name);
 
 		for (uint32_t n = 0; n < users.count; n++)
-			(void)add_user(turn->arena, set,
+			(void)add_user(pass->arena, set,
 				       *LIST_AT(&users, const struct task *, n)); /* once */
 	}
 }
@@ -218,13 +222,13 @@ static void add_labelled(struct arena *a, struct volume_set *set, const struct p
 }
 
 /* Adds what the members' projects say about the copy and about a drain. */
-static void load_projects(struct pass *turn, struct volume_set *set, enum set_event_kind kind)
+static void load_projects(struct pass *pass, struct volume_set *set, enum set_event_kind kind)
 {
 	const struct project_data *last = nullptr;
 	uint32_t spared = 0;
 
 	for (uint32_t i = 0; i < set->count; i++) {
-		struct project_data *data = project_data_of_volume(turn, set->members[i]);
+		struct project_data *data = project_data_of_volume(pass, set->members[i]);
 		const struct project_part *part = project_data_part(data, set->members[i]->name);
 
 		spared += project_data_is_spared(data, part) != 0;
@@ -232,27 +236,28 @@ static void load_projects(struct pass *turn, struct volume_set *set, enum set_ev
 		    part->kind != PART_COPIED)
 			continue;
 		last = data;
-		add_labelled(turn->arena, set, data);
-		const struct live_migration *d =
-			kind == SET_CHECK ? live_migration_of_project(turn, data) : nullptr;
+		add_labelled(pass->arena, set, data);
+		const struct live_migration *migration =
+			kind == SET_CHECK ? live_migration_of_project(pass, data) : nullptr;
 
-		set->is_held_back |= d && d->from && !d->is_return && !d->is_prepared;
+		set->is_held_back |= migration && migration->from && !migration->is_return &&
+				     !migration->is_prepared;
 	}
 	if (spared)
 		set->copying = spared == set->count ? COPYING_NEVER : COPYING_LATER;
 }
 
 /* Returns 1 if the volume's copy is no longer needed. v may be nullptr. */
-static int is_dropped(struct pass *turn, const struct volume *v)
+static int is_dropped(struct pass *pass, const struct volume *v)
 {
 	return !v ||
-	       (!mount_users_find(turn, v->name) && !pinned_has_task(turn->arena, turn->state, v) &&
-		!v->arrival && !holder_is_lost(turn->state, volume_home(v)));
+	       (!mount_users_find(pass, v->name) && !pinned_has_task(pass->arena, pass->state, v) &&
+		!v->arrival && !holder_is_lost(pass->state, volume_home(v)));
 }
 
 /* Returns 1 if the stored copy can go on: it has all members, and no other volume needs it. Of the
  * parts of a former set, only the part with its first volume may write to the folder. */
-static int may_keep_folder(struct pass *turn, const struct volume_set *set)
+static int may_keep_folder(struct pass *pass, const struct volume_set *set)
 {
 	const struct volume *first = set->members[0];
 
@@ -265,23 +270,23 @@ static int may_keep_folder(struct pass *turn, const struct volume_set *set)
 	}
 	for (uint32_t i = 0; i < first->set.count; i++) {
 		if (!strings_have(&set->names, first->set.items[i]) &&
-		    !is_dropped(turn, state_volume(turn->state, first->set.items[i])))
+		    !is_dropped(pass, state_volume(pass->state, first->set.items[i])))
 			return 0;
 	}
 	return first->set.count && strcmp(first->set.items[0], first->name) == 0;
 }
 
-static void load_copies(struct pass *turn, struct volume_set *set, int by_tasks)
+static void load_copies(struct pass *pass, struct volume_set *set, int by_tasks)
 {
 	const struct volume *first = set->members[0];
 
 	set->names = by_tasks ?
-			     (struct strings){ arena_array(turn->arena, set->count, sizeof(char *)),
+			     (struct strings){ arena_array(pass->arena, set->count, sizeof(char *)),
 					       set->count } :
 			     first->set;
 	for (uint32_t i = 0; i < set->count && by_tasks; i++)
 		set->names.items[i] = set->members[i]->name;
-	const int keeps_folder = !by_tasks || may_keep_folder(turn, set);
+	const int keeps_folder = !by_tasks || may_keep_folder(pass, set);
 
 	set->folder = keeps_folder ? first->folder : nullptr;
 	set->copy = keeps_folder ? first->copy : nullptr;
@@ -294,9 +299,9 @@ static void load_copies(struct pass *turn, struct volume_set *set, int by_tasks)
 			set->lost_at = v->former->copy.lost_at;
 		set->is_regrouped |= !keeps_folder && v->folder;
 		if (!keeps_folder && v->copy)
-			v->former = is_dropped(turn, v) ?
+			v->former = is_dropped(pass, v) ?
 					    nullptr :
-					    whole_copy_as_former(turn->arena, turn->state, v,
+					    whole_copy_as_former(pass->arena, pass->state, v,
 								 v->folder, v->set, v->copy);
 	}
 }
@@ -331,89 +336,89 @@ static void load_operation(struct volume_set *set)
 
 /* Only the leader's check regroups the volumes. A waiting task and a forecast must see the same
  * sets. */
-static struct volume_set *load_set(struct set_store *r, const struct set_event *event)
+static struct volume_set *load_set(struct set_store *store, const struct set_event *event)
 {
-	struct pass *turn = r->turn;
-	struct volume_set *set = arena_new(turn->arena, sizeof(*set));
-	char *id = arena_new(turn->arena, ID_LEN + 1);
+	struct pass *pass = store->pass;
+	struct volume_set *set = arena_new(pass->arena, sizeof(*set));
+	char *id = arena_new(pass->arena, ID_LEN + 1);
 
 	volume_id(event->volume, id);
-	const struct volume *v = state_find(turn->state, OBJECT_VOLUME, id);
+	const struct volume *v = state_find(pass->state, OBJECT_VOLUME, id);
 	const int decides = event->kind == SET_CHECK || event->kind == SET_FORESEE;
 	const int by_tasks = volume_home(v) && (decides || event->kind == SET_WAIT);
 
-	add_member(r, set,
+	add_member(store, set,
 		   v ? v :
 		       &(struct volume){ .meta.id = id, .name = event->volume, .is_released = 1 });
 	if (by_tasks)
-		add_tasks(r, set, 1);
+		add_tasks(store, set, 1);
 	if (!set->task_count)
-		add_companions(r, set, by_tasks, event->era);
+		add_companions(store, set, by_tasks, event->era);
 	qsort(set->members, set->count, sizeof(struct volume *), compare_members);
 	if (!by_tasks && (event->kind != SET_ORDERS || set->members[0]->folder))
-		add_tasks(r, set, 0);
+		add_tasks(store, set, 0);
 	if (by_tasks || (event->kind == SET_ORDERS && set->members[0]->copy))
-		load_projects(turn, set, event->kind);
-	set->policy = set_policy_find(turn->state, set);
-	add_stopped_users(turn, set, decides || (event->kind == SET_WAIT && event->task));
+		load_projects(pass, set, event->kind);
+	set->policy = set_policy_find(pass->state, set);
+	add_stopped_users(pass, set, decides || (event->kind == SET_WAIT && event->task));
 	if (set->user_count > set->task_count)
-		set->policy = set_policy_find(turn->state, set);
-	load_copies(turn, set, by_tasks);
+		set->policy = set_policy_find(pass->state, set);
+	load_copies(pass, set, by_tasks);
 	load_operation(set);
 	return set;
 }
 
-static void keep_set(struct set_store *r, const struct volume_set *set)
+static void keep_set(struct set_store *store, const struct volume_set *set)
 {
 	for (uint32_t i = 0; i < set->count; i++)
-		map_set(&r->sets, slice_of(set->members[i]->name), (void *)set);
+		map_set(&store->sets, slice_of(set->members[i]->name), (void *)set);
 }
 
-const struct volume_set *set_store_find(struct set_store *r, const struct set_event *event)
+const struct volume_set *set_store_find(struct set_store *store, const struct set_event *event)
 {
-	const struct volume_set *known = map_get(&r->sets, slice_of(event->volume));
+	const struct volume_set *known = map_get(&store->sets, slice_of(event->volume));
 
 	if (known)
 		return known;
-	struct volume_set *set = load_set(r, event);
+	struct volume_set *set = load_set(store, event);
 
 	for (uint32_t i = 0; i < set->count; i++) {
 		struct volume *v = set->members[i];
 
-		if (r->turn->txn && txn_touches(r->turn->txn, OBJECT_VOLUME, v->meta.id))
+		if (store->pass->txn && txn_touches(store->pass->txn, OBJECT_VOLUME, v->meta.id))
 			return nullptr;
 		v->set = (struct strings){};
 		v->folder = nullptr;
 		v->copy = nullptr;
 		v->move = nullptr;
 	}
-	keep_set(r, set);
+	keep_set(store, set);
 	return set;
 }
 
-static struct set_result step_set(struct pass *turn, const struct volume_set *set,
+static struct set_result step_set(struct pass *pass, const struct volume_set *set,
 				  struct set_event event)
 {
-	event.turn = turn;
-	event.fault = set_faults_find(turn, set);
+	event.pass = pass;
+	event.fault = set_faults_find(pass, set);
 	const struct set_result result = volume_set_step(set, &event);
 
 	if (result.fault && !event.fault)
-		set_faults_add(turn, event.volume, result.fault);
+		set_faults_add(pass, event.volume, result.fault);
 	return result;
 }
 
-struct set_result set_store_submit(struct set_store *r, struct set_event event)
+struct set_result set_store_submit(struct set_store *store, struct set_event event)
 {
-	const struct volume_set *set = set_store_find(r, &event);
+	const struct volume_set *set = set_store_find(store, &event);
 
 	if (!set)
 		return (struct set_result){};
-	const struct set_result result = step_set(r->turn, set, event);
+	const struct set_result result = step_set(store->pass, set, event);
 
 	for (const struct volume_set *part = result.next; part && result.next != set;
 	     part = part->parted)
-		keep_set(r, part);
+		keep_set(store, part);
 	return result;
 }
 
@@ -444,7 +449,7 @@ static int64_t find_former_lost_at(const struct state *s, const struct volume_se
 	return is_intact ? 0 : set->lost_at;
 }
 
-static bool needs_record(struct pass *turn, const struct volume *v)
+static bool needs_record(struct pass *pass, const struct volume *v)
 {
 	if (v->holders.count || v->finds.count)
 		return true;
@@ -452,43 +457,43 @@ static bool needs_record(struct pass *turn, const struct volume *v)
 	if (v->loss)
 		return true;
 	/* A task's next generation must exceed the last. */
-	return v->generation && pinned_has_task(turn->arena, turn->state, v);
+	return v->generation && pinned_has_task(pass->arena, pass->state, v);
 }
 
 /* Returns true if v need not be written to the log. A confirmation of its copy alone is no reason
  * for an entry, unless a failover may depend on it. */
-static bool is_recorded(struct pass *turn, const struct volume *v, const struct volume *stored)
+static bool is_recorded(struct pass *pass, const struct volume *v, const struct volume *stored)
 {
 	struct volume confirmed = *stored;
 
 	if (model_equal(&volume_table, v, stored))
 		return true;
-	confirmed.copy = whole_copy_confirmed(turn->arena, turn->state, stored);
+	confirmed.copy = whole_copy_confirmed(pass->arena, pass->state, stored);
 	return confirmed.copy != stored->copy && !stored->copy->lost_at &&
 	       model_equal(&volume_table, v, &confirmed);
 }
 
-static void write_record(struct pass *turn, const struct volume *v)
+static void write_record(struct pass *pass, const struct volume *v)
 {
-	const struct volume *stored = state_find(turn->state, OBJECT_VOLUME, v->meta.id);
+	const struct volume *stored = state_find(pass->state, OBJECT_VOLUME, v->meta.id);
 
-	if (!needs_record(turn, v)) {
+	if (!needs_record(pass, v)) {
 		if (stored)
-			txn_remove(turn->txn, OBJECT_VOLUME, v->meta.id, v->meta.version);
+			txn_remove(pass->txn, OBJECT_VOLUME, v->meta.id, v->meta.version);
 		return;
 	}
-	if (!stored || !is_recorded(turn, v, stored))
-		txn_put(turn->txn, OBJECT_VOLUME, v);
+	if (!stored || !is_recorded(pass, v, stored))
+		txn_put(pass->txn, OBJECT_VOLUME, v);
 }
 
-static void store_member(struct pass *turn, const struct volume_set *set, struct volume v)
+static void store_member(struct pass *pass, const struct volume_set *set, struct volume v)
 {
 	struct volume_move move = find_stored_move(&set->operation);
 	struct volume_former former = v.former ? *v.former : (struct volume_former){};
 	struct volume_copy copy = set->copy ? *set->copy : (struct volume_copy){};
 
 	copy.lost_at = set->lost_at;
-	former.copy.lost_at = find_former_lost_at(turn->state, set, &v);
+	former.copy.lost_at = find_former_lost_at(pass->state, set, &v);
 	v.move = move.to ? &move : nullptr;
 	if (v.former && set->is_regrouped && !set->folder) {
 		/* The set has begun no new copy, so the former copy stays in that copy's place. */
@@ -502,28 +507,28 @@ static void store_member(struct pass *turn, const struct volume_set *set, struct
 		v.copy = set->copy ? &copy : nullptr;
 		v.former = v.former ? &former : nullptr;
 	}
-	write_record(turn, &v);
+	write_record(pass, &v);
 }
 
-uint32_t set_store_write(struct set_store *r)
+uint32_t set_store_write(struct set_store *store)
 {
-	const uint32_t before = r->turn->txn->count;
+	const uint32_t before = store->pass->txn->count;
 
-	for (struct map_entry *e = map_first(&r->sets); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&store->sets); e; e = map_next(e)) {
 		const struct volume_set *set = e->value;
 		uint32_t i = 0;
 
 		while (!slice_is(e->key, set->members[i]->name))
 			i++;
-		store_member(r->turn, set, *set->members[i]);
+		store_member(store->pass, set, *set->members[i]);
 	}
-	set_store_done(r);
-	return r->turn->txn->count - before;
+	set_store_done(store);
+	return store->pass->txn->count - before;
 }
 
-void set_store_done(struct set_store *r)
+void set_store_done(struct set_store *store)
 {
-	map_done(&r->sets);
+	map_done(&store->sets);
 }
 
 /* A cached set. A listing asks the same question about each member, so a read-only pass remembers
@@ -534,9 +539,9 @@ struct asked_set {
 	const struct asked_set *next;
 };
 
-static bool is_listed_question(const struct pass *turn, const struct set_event *event)
+static bool is_listed_question(const struct pass *pass, const struct set_event *event)
 {
-	return !turn->txn && !event->task &&
+	return !pass->txn && !event->task &&
 	       (event->kind == SET_WAIT || event->kind == SET_FORESEE);
 }
 
@@ -545,10 +550,10 @@ static int compare_to_member(const void *name, const void *member)
 	return strcmp(name, (*(struct volume *const *)member)->name);
 }
 
-static const struct volume_set *find_asked_set(const struct pass *turn,
+static const struct volume_set *find_asked_set(const struct pass *pass,
 					       const struct set_event *event)
 {
-	for (const struct asked_set *x = turn->asked_sets; x; x = x->next) {
+	for (const struct asked_set *x = pass->asked_sets; x; x = x->next) {
 		if (x->kind == event->kind && bsearch(event->volume, x->set->members, x->set->count,
 						      sizeof(struct volume *), compare_to_member))
 			return x->set;
@@ -556,34 +561,34 @@ static const struct volume_set *find_asked_set(const struct pass *turn,
 	return nullptr;
 }
 
-struct set_result set_store_ask(struct pass *turn, struct set_event event)
+struct set_result set_store_ask(struct pass *pass, struct set_event event)
 {
-	const bool is_listed = is_listed_question(turn, &event);
-	const struct volume_set *known = is_listed ? find_asked_set(turn, &event) : nullptr;
+	const bool is_listed = is_listed_question(pass, &event);
+	const struct volume_set *known = is_listed ? find_asked_set(pass, &event) : nullptr;
 
 	if (known)
-		return step_set(turn, known, event);
-	struct set_store r = { .turn = turn };
-	const struct set_result result = set_store_submit(&r, event);
+		return step_set(pass, known, event);
+	struct set_store store = { .pass = pass };
+	const struct set_result result = set_store_submit(&store, event);
 
-	set_store_done(&r);
+	set_store_done(&store);
 	if (is_listed && result.next->count > 1) {
-		struct asked_set *x = arena_new(turn->arena, sizeof(*x));
+		struct asked_set *x = arena_new(pass->arena, sizeof(*x));
 
-		*x = (struct asked_set){ result.next, event.kind, turn->asked_sets };
-		turn->asked_sets = x;
+		*x = (struct asked_set){ result.next, event.kind, pass->asked_sets };
+		pass->asked_sets = x;
 	}
 	return result;
 }
 
-struct set_result set_store_command(struct pass *turn, struct set_event event)
+struct set_result set_store_command(struct pass *pass, struct set_event event)
 {
-	struct set_store r = { .turn = turn };
-	const struct set_result result = set_store_submit(&r, event);
+	struct set_store store = { .pass = pass };
+	const struct set_result result = set_store_submit(&store, event);
 
 	if (result.refusal)
-		set_store_done(&r);
+		set_store_done(&store);
 	else
-		(void)set_store_write(&r); /* a command may change nothing */
+		(void)set_store_write(&store); /* a command may change nothing */
 	return result;
 }

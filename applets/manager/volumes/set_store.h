@@ -10,24 +10,24 @@
 /* A larger set is split, and its parts move separately. */
 enum { SET_MEMBERS_MAX = SESSION_STORED_VOLUMES_MAX };
 
-/* The sets as several events have changed them. Zero it at first, except for the turn. */
+/* The sets as several events have changed them. Zero it at first, except for the pass. */
 struct set_store {
-	struct pass *turn;
+	struct pass *pass;
 	struct map sets; /* a member's name -> its set. Read only the count */
 };
 
-/* Returns the set for that event, or NULL if the turn's transaction has changed one of its volumes.
+/* Returns the set for that event, or NULL if the pass's transaction has changed one of its volumes.
  * A volume that the state lacks is a set of its own. */
-const struct volume_set *set_store_find(struct set_store *r, const struct set_event *event);
+const struct volume_set *set_store_find(struct set_store *store, const struct set_event *event);
 /* Gives the event to its set. The result is all zero if set_store_find finds none. */
-struct set_result set_store_submit(struct set_store *r, struct set_event event);
+struct set_result set_store_submit(struct set_store *store, struct set_event event);
 /* Writes what has changed, and frees r. Returns the number of changes. The transaction must have
- * room for r->sets.count. */
-uint32_t set_store_write(struct set_store *r);
+ * room for store->sets.count. */
+uint32_t set_store_write(struct set_store *store);
 /* Frees r without writing. */
-void set_store_done(struct set_store *r);
+void set_store_done(struct set_store *store);
 /* These two return the result of a single event. The first stores nothing, and needs no
  * transaction. */
-struct set_result set_store_ask(struct pass *turn, struct set_event event);
-struct set_result set_store_command(struct pass *turn, struct set_event event);
+struct set_result set_store_ask(struct pass *pass, struct set_event event);
+struct set_result set_store_command(struct pass *pass, struct set_event event);
 #endif

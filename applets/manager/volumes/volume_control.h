@@ -47,7 +47,7 @@ int64_t volume_control_deadline_ns(struct volume_control *c, int64_t wall_ns);
  * sidecars. */
 void reconcile_note(struct volume_control *c, const struct change *change, int has_groups);
 /* Checks the volumes that are due. Returns 1 if no other loop may run yet. */
-int reconcile_run(struct volume_control *c, struct pass *turn);
+int reconcile_run(struct volume_control *c, struct pass *pass);
 
 struct session_holdings;
 /* Notes what a node holds; copies *in. */

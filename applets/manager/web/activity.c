@@ -52,18 +52,18 @@ struct usage_answer {
 static void ask_for_usage(struct call *c, const struct task *t, struct watched_task *u,
 			  uint64_t pause_ms)
 {
-	const struct api_context *turn = c->turn;
+	const struct api_context *context = c->turn;
 	const char *id = t->meta.id;
 
 	if (u->cpu_thousandths < 0)
 		pause_ms = USAGE_PAUSE_MS;
-	if (!turn->dispatch || (u->asked_ms && turn->now_ms - u->asked_ms < pause_ms))
+	if (!context->dispatch || (u->asked_ms && context->now_ms - u->asked_ms < pause_ms))
 		return;
-	struct address session = assignments_session(turn->dispatch, t->node_id);
+	struct address session = assignments_session(context->dispatch, t->node_id);
 
-	u->asked_ms = turn->now_ms;
-	if (session.id && effects_room(turn->fx) > EFFECTS_MAX / 4)
-		order_node(turn->fx, session, &(struct session_order){ .measure = { &id, 1 } });
+	u->asked_ms = context->now_ms;
+	if (session.id && effects_room(context->fx) > EFFECTS_MAX / 4)
+		order_node(context->fx, session, &(struct session_order){ .measure = { &id, 1 } });
 }
 
 static void write_usage(struct call *c, struct usage_answer *answer, const struct task *t,

@@ -61,8 +61,8 @@ void monitor_figures(struct monitor *m, const char *node_id, const struct sessio
 /* Returns what the node has reported so far; nullptr if it cannot report. */
 static const struct node_figures *ask_for_figures(struct call *c, const struct node *node)
 {
-	const struct api_context *turn = c->turn;
-	const struct address session = assignments_session(turn->dispatch, node->meta.id);
+	const struct api_context *context = c->turn;
+	const struct address session = assignments_session(context->dispatch, node->meta.id);
 	struct map *all = &c->api->monitor->figures;
 	struct node_figures *n = map_get(all, slice_of(node->meta.id));
 
@@ -72,12 +72,12 @@ static const struct node_figures *ask_for_figures(struct call *c, const struct n
 		n = mem_new(sizeof(*n));
 		map_set(all, slice_of(node->meta.id), n);
 	}
-	if ((n->asked_ms && turn->now_ms - n->asked_ms < ASK_PAUSE_MS) ||
-	    effects_room(turn->fx) < EFFECTS_MAX / 4)
+	if ((n->asked_ms && context->now_ms - n->asked_ms < ASK_PAUSE_MS) ||
+	    effects_room(context->fx) < EFFECTS_MAX / 4)
 		return n;
-	n->asked_ms = turn->now_ms;
-	n->awaited_ms = n->awaited_ms ? n->awaited_ms : turn->now_ms;
-	order_node(turn->fx, session, &(struct session_order){ .measure_routes = 1 });
+	n->asked_ms = context->now_ms;
+	n->awaited_ms = n->awaited_ms ? n->awaited_ms : context->now_ms;
+	order_node(context->fx, session, &(struct session_order){ .measure_routes = 1 });
 	return n;
 }
 

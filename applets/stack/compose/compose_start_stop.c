@@ -42,12 +42,12 @@ static void drop_settled_services(const struct project *p, const struct strings 
 }
 
 /* Checks all services, and only then sends the first request. Adds their names to *names. */
-static int request_for_services(struct dependency_order *w, const struct list *services,
+static int request_for_services(struct dependency_order *order, const struct list *services,
 				struct strings *names, struct errmsg *msg)
 {
-	const struct project *p = w->project;
+	const struct project *p = order->project;
 
-	w->goes_on = true;
+	order->goes_on = true;
 	for (uint32_t i = 0; i < services->count; i++) {
 		const struct service *s = *LIST_AT(services, const struct service *, i);
 
@@ -57,10 +57,10 @@ static int request_for_services(struct dependency_order *w, const struct list *s
 				"service %s does not keep its containers yet: run 'swarmbox "
 				"compose up -d' once",
 				project_key_of(p, s));
-		dependency_order_add(w, s);
+		dependency_order_add(order, s);
 		*names = strings_with(p->cli->arena, names, s->spec.name);
 	}
-	return dependency_order_finish(w, msg);
+	return dependency_order_finish(order, msg);
 }
 
 /* Reports a container that may still run, and returns the exit status. It is only a warning if the
@@ -147,7 +147,7 @@ static int change_states(struct cli *cli, enum desired_action kind)
 	struct errmsg msg = { "" };
 	struct list services;
 	struct project p;
-	struct dependency_order w = { .project = &p, .kind = kind, .timeout = o->timeout };
+	struct dependency_order order = { .project = &p, .kind = kind, .timeout = o->timeout };
 
 	if (project_open(cli, &keys, &p, &services, &msg) < 0)
 		return cli_failed(cli, &msg);
@@ -161,9 +161,9 @@ static int change_states(struct cli *cli, enum desired_action kind)
 	struct stale_files *files =
 		kind == DESIRED_STOP ? NULL : stale_files_find(&p, &services, kind);
 
-	w.limit_ms = goal.timeout_ms;
-	if ((files && stale_files_send(files, &w.renewed, &msg) < 0) ||
-	    request_for_services(&w, &services, &names, &msg) < 0)
+	order.limit_ms = goal.timeout_ms;
+	if ((files && stale_files_send(files, &order.renewed, &msg) < 0) ||
+	    request_for_services(&order, &services, &names, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (kind == DESIRED_STOP)
 		return check_stopped(&p, &services);

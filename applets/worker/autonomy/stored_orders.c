@@ -85,11 +85,11 @@ static void add_network_lines(const struct autonomy *a, struct buf *out)
 							     .netmap_more = i + 1 < records.count },
 				    out);
 	for (struct map_entry *e = map_first(&a->bridges->all); e; e = map_next(e)) {
-		const struct task_bridge *n = e->value;
+		const struct task_bridge *bridge = e->value;
 
-		if (!n->spec || n->removed)
+		if (!bridge->spec || bridge->removed)
 			continue;
-		struct network network = *n->spec;
+		struct network network = *bridge->spec;
 
 		add_assignment_line((struct session_assign){ .networks = { &network, 1 } }, out);
 	}

@@ -10,44 +10,46 @@ struct task_bridge *bridge_get(struct bridges *bridges, struct slice id)
 struct task_bridge *bridge_find_labelled(struct bridges *bridges, const char *network_id)
 {
 	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
-		struct task_bridge *n = e->value;
+		struct task_bridge *bridge = e->value;
 
-		if (strcmp(n->made_for, network_id) == 0 && strcmp(n->id, network_id) != 0)
-			return n;
+		if (strcmp(bridge->made_for, network_id) == 0 &&
+		    strcmp(bridge->id, network_id) != 0)
+			return bridge;
 	}
 	return bridge_get(bridges, slice_of(network_id));
 }
 
-int bridge_is_assigned(const struct task_bridge *n)
+int bridge_is_assigned(const struct task_bridge *bridge)
 {
-	return n->spec && !n->removed;
+	return bridge->spec && !bridge->removed;
 }
 
 const struct task_bridge *bridge_find_named(const struct bridges *bridges, struct slice name)
 {
 	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
-		const struct task_bridge *n = e->value;
+		const struct task_bridge *bridge = e->value;
 
-		if (bridge_is_assigned(n) && slice_is(name, n->spec->spec.name))
-			return n;
+		if (bridge_is_assigned(bridge) && slice_is(name, bridge->spec->spec.name))
+			return bridge;
 	}
 	return NULL;
 }
 
-int bridge_has_task(const struct task_bridge *n, const struct task *t)
+int bridge_has_task(const struct task_bridge *bridge, const struct task *t)
 {
 	const struct list *nets = &t->networks_attachments;
 
 	for (uint32_t i = 0; i < nets->count; i++) {
-		if (strcmp(LIST_AT(nets, struct network_attachment, i)->network.id, n->id) == 0)
+		if (strcmp(LIST_AT(nets, struct network_attachment, i)->network.id, bridge->id) ==
+		    0)
 			return 1;
 	}
 	return 0;
 }
 
-const char *bridge_shown_name(const struct task_bridge *n)
+const char *bridge_shown_name(const struct task_bridge *bridge)
 {
-	return n->spec ? n->spec->spec.name : n->name;
+	return bridge->spec ? bridge->spec->spec.name : bridge->name;
 }
 
 void bridge_describe(struct worker_task *t, struct network_attachment *n,

@@ -79,10 +79,10 @@ struct task_bridge *bridge_find_labelled(struct bridges *bridges, const char *ne
 /* Returns the assigned network with this name in the swarm, or NULL. */
 const struct task_bridge *bridge_find_named(const struct bridges *bridges, struct slice name);
 /* Returns the network's name in the swarm; if that is not known, in the engine. */
-const char *bridge_shown_name(const struct task_bridge *n);
-int bridge_is_assigned(const struct task_bridge *n);
+const char *bridge_shown_name(const struct task_bridge *bridge);
+int bridge_is_assigned(const struct task_bridge *bridge);
 /* Returns 1 if the task has an address in the network. */
-int bridge_has_task(const struct task_bridge *n, const struct task *t);
+int bridge_has_task(const struct task_bridge *bridge, const struct task *t);
 /* Fills in what the engine's calls need: the network's name in the engine, and its gateway, where
  * dns answers. */
 void bridge_describe(struct worker_task *t, struct network_attachment *n,
@@ -128,7 +128,7 @@ void bridge_free_all(struct bridges *bridges);
 /* ---- shown_networks.c: the swarm's networks in the engine's answers ---- */
 
 /* Keeps the name of a network that is being forgotten, for its last events. */
-void shown_networks_gone(struct bridges *bridges, const struct task_bridge *n);
+void shown_networks_gone(struct bridges *bridges, const struct task_bridge *bridge);
 /* Returns the node's networks. The lists are in a; their texts last until the next step. */
 struct netview shown_networks_view(const struct bridges *bridges, struct arena *a, uint64_t now_ms,
 				   int with_aliases);

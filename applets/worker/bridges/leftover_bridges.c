@@ -9,33 +9,33 @@
 
 enum { HELD_SUBNETS_MAX = 128 }; /* the managers store them with the node */
 
-static bool is_leftover(const struct task_bridge *n)
+static bool is_leftover(const struct task_bridge *bridge)
 {
-	return !bridge_is_assigned(n) && n->presence != NET_ABSENT;
+	return !bridge_is_assigned(bridge) && bridge->presence != NET_ABSENT;
 }
 
 struct task_bridge *leftover_bridges_find_overlap(struct bridges *bridges,
-						  const struct task_bridge *n)
+						  const struct task_bridge *bridge)
 {
 	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
 		struct task_bridge *other = e->value;
 
-		if (other != n && is_leftover(other) &&
-		    bridge_layouts_overlap(&other->layout, &n->layout))
+		if (other != bridge && is_leftover(other) &&
+		    bridge_layouts_overlap(&other->layout, &bridge->layout))
 			return other;
 	}
 	return NULL;
 }
 
 /* The networks of a container without an assigned task are not known. */
-bool leftover_bridges_is_vacant(const struct bridges *bridges, const struct task_bridge *n)
+bool leftover_bridges_is_vacant(const struct bridges *bridges, const struct task_bridge *bridge)
 {
 	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (!t->container[0] && t->phase != PHASE_CREATE)
 			continue;
-		if (!t->spec || bridge_has_task(n, t->spec))
+		if (!t->spec || bridge_has_task(bridge, t->spec))
 			return false;
 	}
 	return true;
@@ -61,12 +61,12 @@ static void hold_unknown_bridges(struct bridges *bridges)
 
 	map_init(&known);
 	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
-		const struct task_bridge *n = e->value;
+		const struct task_bridge *bridge = e->value;
 		char interface[BRIDGE_INTERFACE_MAX + 1];
 
-		if (n->presence == NET_ABSENT || n->is_refused)
+		if (bridge->presence == NET_ABSENT || bridge->is_refused)
 			continue;
-		bridge_interface(n->made_for, interface);
+		bridge_interface(bridge->made_for, interface);
 		map_set(&known, slice_of(interface), NULL);
 	}
 	for (uint32_t i = 0; i < routes.count; i++) {
@@ -82,11 +82,12 @@ void leftover_bridges_review(struct bridges *bridges)
 	arena_done(&bridges->held_arena);
 	bridges->held_subnets = (struct strings){ NULL, 0 };
 	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
-		const struct task_bridge *n = e->value;
+		const struct task_bridge *bridge = e->value;
 		char text[IP_TEXT_MAX];
 
-		if (n->is_stuck && n->layout.subnets[IP_V4].bits)
-			hold_subnet(bridges, ip_format_subnet(&n->layout.subnets[IP_V4], text));
+		if (bridge->is_stuck && bridge->layout.subnets[IP_V4].bits)
+			hold_subnet(bridges,
+				    ip_format_subnet(&bridge->layout.subnets[IP_V4], text));
 	}
 	hold_unknown_bridges(bridges);
 }
@@ -109,23 +110,24 @@ struct strings leftover_bridges_add_to_routes(const struct bridges *bridges, str
 
 /* ---- stuck bridges ---- */
 
-void leftover_bridges_note_stuck(struct bridges *bridges, struct task_bridge *n, const char *why)
+void leftover_bridges_note_stuck(struct bridges *bridges, struct task_bridge *bridge,
+				 const char *why)
 {
-	problems_set(&bridges->step->problems, PROBLEM_LEFTOVER_NETWORK, n->name, why);
-	if (n->is_stuck)
+	problems_set(&bridges->step->problems, PROBLEM_LEFTOVER_NETWORK, bridge->name, why);
+	if (bridge->is_stuck)
 		return;
-	n->is_stuck = 1;
+	bridge->is_stuck = 1;
 	effects_log(bridges->step->fx, LOG_WARNING, "the engine cannot remove network %s: %s",
-		    n->name, why);
+		    bridge->name, why);
 	leftover_bridges_review(bridges);
 }
 
-void leftover_bridges_clear_stuck(struct bridges *bridges, struct task_bridge *n)
+void leftover_bridges_clear_stuck(struct bridges *bridges, struct task_bridge *bridge)
 {
-	if (!n->is_stuck)
+	if (!bridge->is_stuck)
 		return;
-	n->is_stuck = 0;
-	problems_clear(&bridges->step->problems, PROBLEM_LEFTOVER_NETWORK, n->name);
+	bridge->is_stuck = 0;
+	problems_clear(&bridges->step->problems, PROBLEM_LEFTOVER_NETWORK, bridge->name);
 	leftover_bridges_review(bridges);
 }
 
@@ -141,50 +143,51 @@ bool leftover_bridges_are_all_stuck(const struct bridges *bridges)
 /* ---- reuse ---- */
 
 /* A container that holds the bridge must not get into another project's network. */
-static bool has_same_name(struct arena *a, const struct task_bridge *n,
+static bool has_same_name(struct arena *a, const struct task_bridge *bridge,
 			  const struct task_bridge *leftover)
 {
-	const char *name = bridge_name(a, n->spec);
+	const char *name = bridge_name(a, bridge->spec);
 
 	return strcmp(leftover->name, name) == 0 ||
 	       strcmp(leftover->name, bridge_spare_name(a, name, leftover->made_for)) == 0;
 }
 
-static bool has_containers(const struct bridges *bridges, const struct task_bridge *n)
+static bool has_containers(const struct bridges *bridges, const struct task_bridge *bridge)
 {
 	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
-		if (t->container[0] && t->spec && !t->spec->is_trial && bridge_has_task(n, t->spec))
+		if (t->container[0] && t->spec && !t->spec->is_trial &&
+		    bridge_has_task(bridge, t->spec))
 			return true;
 	}
 	return false;
 }
 
-static bool may_reuse(const struct bridges *bridges, const struct task_bridge *n,
+static bool may_reuse(const struct bridges *bridges, const struct task_bridge *bridge,
 		      const struct task_bridge *leftover)
 {
 	if (!leftover->removed || leftover->presence != NET_PRESENT)
 		return false;
 	if (leftover->is_inherited || leftover->is_early)
 		return false;
-	if (!bridge_layouts_equal(&n->layout, &leftover->layout))
+	if (!bridge_layouts_equal(&bridge->layout, &leftover->layout))
 		return false;
-	if (!has_same_name(bridges->step->arena, n, leftover))
+	if (!has_same_name(bridges->step->arena, bridge, leftover))
 		return false;
 	/* n has no bridge of its own, so if it has containers, an earlier daemon put them into the
 	 * leftover. */
-	return leftover->is_stuck || has_containers(bridges, n);
+	return leftover->is_stuck || has_containers(bridges, bridge);
 }
 
 struct task_bridge *leftover_bridges_find_reusable(struct bridges *bridges,
-						   const struct task_bridge *n)
+						   const struct task_bridge *bridge)
 {
-	if (!bridge_is_assigned(n) || n->presence == NET_PRESENT)
+	if (!bridge_is_assigned(bridge) || bridge->presence == NET_PRESENT)
 		return NULL;
-	struct task_bridge *leftover = leftover_bridges_find_overlap(bridges, n);
+	struct task_bridge *leftover = leftover_bridges_find_overlap(bridges, bridge);
 
-	return leftover && may_reuse(bridges, n, leftover) ? leftover : NULL;
+	return leftover && may_reuse(bridges, bridge, leftover) ? leftover : NULL;
 }
 
 /* ---- words for tasks ---- */
@@ -206,17 +209,17 @@ const char *leftover_bridges_blame(struct arena *a, const struct task_bridge *le
 }
 
 /* Returns why the engine lacks n. */
-static const char *explain_absence(struct bridges *bridges, const struct task_bridge *n)
+static const char *explain_absence(struct bridges *bridges, const struct task_bridge *bridge)
 {
-	const struct task_bridge *other = leftover_bridges_find_overlap(bridges, n);
+	const struct task_bridge *other = leftover_bridges_find_overlap(bridges, bridge);
 	struct arena *a = bridges->step->arena;
 
 	if (other)
 		return leftover_bridges_blame(a, other);
 	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
 		other = e->value;
-		if (other != n && other->presence != NET_ABSENT &&
-		    strcmp(other->name, n->name) == 0)
+		if (other != bridge && other->presence != NET_ABSENT &&
+		    strcmp(other->name, bridge->name) == 0)
 			return "containers still use a removed network of this name";
 	}
 	return "the engine has not created it yet";
@@ -227,11 +230,12 @@ const char *leftover_bridges_explain_wait(struct bridges *bridges, const struct 
 	const struct network_attachment *all = t->networks_attachments.items;
 
 	for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
-		const struct task_bridge *n = bridge_get(bridges, slice_of(all[i].network.id));
+		const struct task_bridge *bridge = bridge_get(bridges, slice_of(all[i].network.id));
 
-		if (n && n->wanted)
+		if (bridge && bridge->wanted)
 			return arena_printf(bridges->step->arena, "network %s is missing: %s",
-					    bridge_shown_name(n), explain_absence(bridges, n));
+					    bridge_shown_name(bridge),
+					    explain_absence(bridges, bridge));
 	}
 	return NULL;
 }

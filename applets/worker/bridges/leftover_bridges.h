@@ -13,16 +13,17 @@
 
 /* Returns a leftover whose subnet overlaps n's, or NULL. */
 struct task_bridge *leftover_bridges_find_overlap(struct bridges *bridges,
-						  const struct task_bridge *n);
+						  const struct task_bridge *bridge);
 /* Returns true if no task of this node may have a container in n. */
-bool leftover_bridges_is_vacant(const struct bridges *bridges, const struct task_bridge *n);
+bool leftover_bridges_is_vacant(const struct bridges *bridges, const struct task_bridge *bridge);
 /* Notes the engine's reason for not removing a vacant bridge. */
-void leftover_bridges_note_stuck(struct bridges *bridges, struct task_bridge *n, const char *why);
+void leftover_bridges_note_stuck(struct bridges *bridges, struct task_bridge *bridge,
+				 const char *why);
 /* Clears n's stuck state, if set, because the bridge is gone or in use again. */
-void leftover_bridges_clear_stuck(struct bridges *bridges, struct task_bridge *n);
+void leftover_bridges_clear_stuck(struct bridges *bridges, struct task_bridge *bridge);
 /* Returns the leftover whose bridge n may take over, or NULL. */
 struct task_bridge *leftover_bridges_find_reusable(struct bridges *bridges,
-						   const struct task_bridge *n);
+						   const struct task_bridge *bridge);
 /* Renews held_subnets, which include the bridges that only the kernel shows, and sets held_ms. */
 void leftover_bridges_review(struct bridges *bridges);
 /* Returns the host's routes and held_subnets, valid in this step. */

@@ -5,12 +5,12 @@
 
 enum { GONE_SHOWN_MS = 10000 }; /* after this time, the name may belong to a local network */
 
-void shown_networks_gone(struct bridges *bridges, const struct task_bridge *n)
+void shown_networks_gone(struct bridges *bridges, const struct task_bridge *bridge)
 {
 	struct gone_bridge *g = &bridges->gone[bridges->gone_count++ % WORKER_GONE_MAX];
 
-	(void)snprintf(g->id, sizeof(g->id), "%s", n->id);
-	(void)snprintf(g->name, sizeof(g->name), "%s", n->name);
+	(void)snprintf(g->id, sizeof(g->id), "%s", bridge->id);
+	(void)snprintf(g->name, sizeof(g->name), "%s", bridge->name);
 	g->shown_until_ms = bridges->step->now_ms + GONE_SHOWN_MS;
 }
 
@@ -33,13 +33,13 @@ static struct list aliases_of_containers(const struct bridges *bridges, struct a
 	return all;
 }
 
-static struct netview_network view_of_bridge(const struct task_bridge *n)
+static struct netview_network view_of_bridge(const struct task_bridge *bridge)
 {
 	return (struct netview_network){
-		.id = n->id,
-		.bridge = n->name,
-		.spec = n->spec,
-		.made_for = strcmp(n->made_for, n->id) != 0 ? n->made_for : NULL,
+		.id = bridge->id,
+		.bridge = bridge->name,
+		.spec = bridge->spec,
+		.made_for = strcmp(bridge->made_for, bridge->id) != 0 ? bridge->made_for : NULL,
 	};
 }
 

@@ -115,18 +115,20 @@ static void leave_hook(struct lifecycle *life, struct worker_task *t)
 /* Only a pre_start's failure changes what happens to the container. */
 static void fail_hook(struct lifecycle *life, struct worker_task *t, int64_t code, const char *why)
 {
-	struct restart_state *k = &t->restart;
+	struct restart_state *restart = &t->restart;
 
-	errmsg_set(&k->hook_error, 0, "hook exited with status %lld (%s[%u])%s%s", (long long)code,
-		   hooks_stage_names[k->hook.stage], k->hook.index, *why ? ": " : "", why);
+	errmsg_set(&restart->hook_error, 0, "hook exited with status %lld (%s[%u])%s%s",
+		   (long long)code, hooks_stage_names[restart->hook.stage], restart->hook.index,
+		   *why ? ": " : "", why);
 	effects_log(life->step->fx, LOG_WARNING, "task %s: %s[%u] has failed with status %lld",
-		    t->id, hooks_stage_names[k->hook.stage], k->hook.index, (long long)code);
-	k->hook_error_serial = t->spec->wish ? t->spec->wish->serial : 0;
-	k->hook.has_failed = 1;
-	if (k->hook.stage == HOOK_PRE_START) {
-		k->run.activity = ACTIVITY_ENDED;
-		k->run.exit_code = code;
-		k->run.fulfilled = k->hook_error_serial;
+		    t->id, hooks_stage_names[restart->hook.stage], restart->hook.index,
+		    (long long)code);
+	restart->hook_error_serial = t->spec->wish ? t->spec->wish->serial : 0;
+	restart->hook.has_failed = 1;
+	if (restart->hook.stage == HOOK_PRE_START) {
+		restart->run.activity = ACTIVITY_ENDED;
+		restart->run.exit_code = code;
+		restart->run.fulfilled = restart->hook_error_serial;
 	}
 	leave_hook(life, t);
 }

@@ -95,30 +95,32 @@ static bool is_post_start_due(const struct lifecycle *life, const struct worker_
 
 void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	struct restart_state *k = &t->restart;
+	struct restart_state *restart = &t->restart;
 
-	if (c->started_at == k->run.started_at || c->state == CONTAINER_CREATED)
+	if (c->started_at == restart->run.started_at || c->state == CONTAINER_CREATED)
 		return;
 	memcpy(t->twins.own, t->container, sizeof(t->twins.own));
-	if (k->run.started_at)
+	if (restart->run.started_at)
 		group_members_owner_restarted(life->tasks, t);
-	k->hook = (struct hook_progress){ 0 };
-	k->early = (struct early_check){};
-	k->run.is_in_hook = is_post_start_due(life, t);
+	restart->hook = (struct hook_progress){ 0 };
+	restart->early = (struct early_check){};
+	restart->run.is_in_hook = is_post_start_due(life, t);
 	/* As in Docker, a start by a user or with the engine resets the restart count. */
 	if (is_fresh_start(t))
-		k->run.restarts = k->forgiven = k->backoff_ms = k->paid_ms = 0;
+		restart->run.restarts = restart->forgiven = restart->backoff_ms = restart->paid_ms =
+			0;
 	/* A start that began before the desired state arrived has outdated files, so it does not
 	 * fulfil that state. */
 	if (is_start_desired(t) && !t->has_outdated_files)
 		note_desired_state_reached(life, t);
-	if (k->is_in_place && !task_has_failed(t))
+	if (restart->is_in_place && !task_has_failed(t))
 		forget_start_error(t);
-	k->run.started_at = c->started_at;
-	k->run.activity = ACTIVITY_UP;
-	k->run.stays_stopped = 0;
-	k->run.health = c->health == HEALTH_NONE ? HEALTH_STATUS_NONE : HEALTH_STATUS_STARTING;
-	k->end = END_NONE;
+	restart->run.started_at = c->started_at;
+	restart->run.activity = ACTIVITY_UP;
+	restart->run.stays_stopped = 0;
+	restart->run.health =
+		c->health == HEALTH_NONE ? HEALTH_STATUS_NONE : HEALTH_STATUS_STARTING;
+	restart->end = END_NONE;
 	if (c->state == CONTAINER_RUNNING)
 		restartable_report(life->tasks, t);
 }
@@ -131,28 +133,29 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 		[HEALTH_HEALTHY] = HEALTH_STATUS_HEALTHY,
 		[HEALTH_UNHEALTHY] = HEALTH_STATUS_UNHEALTHY,
 	};
-	struct restart_state *k = &t->restart;
+	struct restart_state *restart = &t->restart;
 	int activity = c->is_paused ? ACTIVITY_PAUSED : ACTIVITY_UP;
 	/* Docker calls a container unhealthy from a pause until its next check. */
 	int health = c->health == HEALTH_UNHEALTHY && (c->is_paused || !c->failed_checks) ?
-			     k->run.health :
+			     restart->run.health :
 			     statuses[c->health];
 
 	/* An early check has passed, perhaps under the last daemon. */
 	if (c->health == HEALTH_STARTING && early_check_precedes_engine(c) &&
-	    (k->early.has_passed || k->run.health == HEALTH_STATUS_HEALTHY))
+	    (restart->early.has_passed || restart->run.health == HEALTH_STATUS_HEALTHY))
 		health = HEALTH_STATUS_HEALTHY;
-	k->is_watched = 1;
-	k->is_paused = c->is_paused;
-	k->end = END_NONE;
-	if (activity == k->run.activity && health == k->run.health)
+	restart->is_watched = 1;
+	restart->is_paused = c->is_paused;
+	restart->end = END_NONE;
+	if (activity == restart->run.activity && health == restart->run.health)
 		return;
-	if (!k->is_in_place && activity != k->run.activity)
+	if (!restart->is_in_place && activity != restart->run.activity)
 		/* after a pause, the task may have no `run` whose report would show the change */
 		task_changed(life->tasks, t);
-	k->run.activity = activity;
-	k->run.health = health;
-	errmsg_set(&k->health_output, 0, "%s", restartable_one_line(life->tasks, c->check_output));
+	restart->run.activity = activity;
+	restart->run.health = health;
+	errmsg_set(&restart->health_output, 0, "%s",
+		   restartable_one_line(life->tasks, c->check_output));
 	restartable_report(life->tasks, t);
 }
 
@@ -161,48 +164,48 @@ static void back_off(struct lifecycle *life, struct worker_task *t, int64_t past
 {
 	const struct restart_policy *p = t->spec->spec.restart_policy;
 	int64_t delay = p && p->delay ? *p->delay : RESTART_DELAY_DEFAULT;
-	struct restart_state *k = &t->restart;
+	struct restart_state *restart = &t->restart;
 
-	k->backoff_ms = k->backoff_ms ? 2 * k->backoff_ms : BACKOFF_FIRST_MS;
-	if (k->backoff_ms > BACKOFF_MAX_MS)
-		k->backoff_ms = BACKOFF_MAX_MS;
-	int64_t pause_ms = (int64_t)k->backoff_ms;
+	restart->backoff_ms = restart->backoff_ms ? 2 * restart->backoff_ms : BACKOFF_FIRST_MS;
+	if (restart->backoff_ms > BACKOFF_MAX_MS)
+		restart->backoff_ms = BACKOFF_MAX_MS;
+	int64_t pause_ms = (int64_t)restart->backoff_ms;
 
 	/* Clients fill in the default delay, so a task that restarts in place ignores that
 	 * value. */
-	if (delay / MS_NS > pause_ms && !(k->is_in_place && delay == RESTART_DELAY_DEFAULT))
+	if (delay / MS_NS > pause_ms && !(restart->is_in_place && delay == RESTART_DELAY_DEFAULT))
 		pause_ms = delay / MS_NS;
 	if (past_ms > 0) /* else the clock was set back */
 		pause_ms -= past_ms;
-	k->due_ms = life->step->now_ms + (uint64_t)(pause_ms > 0 ? pause_ms : 0);
+	restart->due_ms = life->step->now_ms + (uint64_t)(pause_ms > 0 ? pause_ms : 0);
 }
 
 /* Returns 1 if the restart policy allows another restart after the program has exited. */
 static int take_attempt(struct lifecycle *life, struct worker_task *t)
 {
 	const struct restart_policy *p = t->spec->spec.restart_policy;
-	struct restart_state *k = &t->restart;
+	struct restart_state *restart = &t->restart;
 
 	if (!p)
 		return 1;
 	/* The node stopped the container only because the service asks for a restart when
 	 * unhealthy. */
-	if (k->is_in_place && k->end == END_UNHEALTHY)
+	if (restart->is_in_place && restart->end == END_UNHEALTHY)
 		return 1;
 	if (p->condition == RESTART_NONE)
 		return 0;
-	const bool has_succeeded = k->end == END_OWN && !t->exit_code;
+	const bool has_succeeded = restart->end == END_OWN && !t->exit_code;
 
 	if (p->condition == RESTART_ON_FAILURE && has_succeeded)
 		return 0;
 	/* Only the restarts within the policy's window count. */
-	if (p->window && *p->window > 0 && life->step->now_ms >= k->window_ms) {
-		k->window_ms = life->step->now_ms + (uint64_t)(*p->window / MS_NS);
-		k->forgiven = k->run.restarts;
+	if (p->window && *p->window > 0 && life->step->now_ms >= restart->window_ms) {
+		restart->window_ms = life->step->now_ms + (uint64_t)(*p->window / MS_NS);
+		restart->forgiven = restart->run.restarts;
 	}
 	if (!p->max_attempts)
 		return 1;
-	return t->spec->attempts_used + k->run.restarts - k->forgiven < p->max_attempts;
+	return t->spec->attempts_used + restart->run.restarts - restart->forgiven < p->max_attempts;
 }
 
 /* Returns 1 if the program was cut short, and only a user may start it again. */
@@ -264,40 +267,40 @@ enum end_news {
 
 static enum end_news classify_end_news(const struct worker_task *t)
 {
-	const struct restart_state *k = &t->restart;
+	const struct restart_state *restart = &t->restart;
 
 	/* Once an end has been recorded, the container is waiting or at rest. */
 	if (!restartable_is_waiting(t) && !restartable_is_at_rest(t))
 		return END_IS_NEW;
 	/* Only a final failure needs a text. */
-	if (k->run.activity != ACTIVITY_ENDED || !k->run.exit_code)
+	if (restart->run.activity != ACTIVITY_ENDED || !restart->run.exit_code)
 		return END_IS_KNOWN;
-	return t->err.text[0] || k->hook_error.text[0] ? END_IS_KNOWN : END_LACKS_TEXT;
+	return t->err.text[0] || restart->hook_error.text[0] ? END_IS_KNOWN : END_LACKS_TEXT;
 }
 
 static void note_new_end(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	struct restart_state *k = &t->restart;
+	struct restart_state *restart = &t->restart;
 	const bool has_end_time = c->finished_at > c->started_at;
-	const bool has_crashed = k->end == END_OWN && c->exit_code;
+	const bool has_crashed = restart->end == END_OWN && c->exit_code;
 
-	k->run.exit_code = c->exit_code;
+	restart->run.exit_code = c->exit_code;
 	/* Podman has the status 0 for a command that a power cut has ended. */
-	if (k->end == END_INTERRUPTED && !c->exit_code && !has_end_time)
-		k->run.exit_code = UINT8_MAX;
-	k->run.ended_at = has_end_time ? c->finished_at : life->step->wall_ns;
-	k->run.health = HEALTH_STATUS_NONE;
-	if ((k->run.ended_at - c->started_at) / MS_NS >= STEADY_MS)
-		k->backoff_ms = 0;
-	k->run.activity = (int)plan_after_end(life, t);
+	if (restart->end == END_INTERRUPTED && !c->exit_code && !has_end_time)
+		restart->run.exit_code = UINT8_MAX;
+	restart->run.ended_at = has_end_time ? c->finished_at : life->step->wall_ns;
+	restart->run.health = HEALTH_STATUS_NONE;
+	if ((restart->run.ended_at - c->started_at) / MS_NS >= STEADY_MS)
+		restart->backoff_ms = 0;
+	restart->run.activity = (int)plan_after_end(life, t);
 	assert(restartable_is_waiting(t) || restartable_is_at_rest(t));
 	/* The signal of a user's restart is no crash, and the count of crashes begins again. */
-	if (k->end == END_ORDERED && is_start_desired(t) && restartable_is_waiting(t)) {
-		k->run.exit_code = 0;
-		k->run.restarts = k->forgiven = 0;
+	if (restart->end == END_ORDERED && is_start_desired(t) && restartable_is_waiting(t)) {
+		restart->run.exit_code = 0;
+		restart->run.restarts = restart->forgiven = 0;
 	}
 	/* A task that restarts in place does not fail, so only its error text reports a crash. */
-	if (k->is_in_place && has_crashed && k->run.activity != ACTIVITY_STOPPED)
+	if (restart->is_in_place && has_crashed && restart->run.activity != ACTIVITY_STOPPED)
 		errmsg_set(&t->err, 0, "%s", container_end_describe(life, c));
 	life->tasks->is_awaited |= settings_of_task(t).is_one_off;
 	restartable_report(life->tasks, t);
@@ -305,10 +308,10 @@ static void note_new_end(struct lifecycle *life, struct worker_task *t, const st
 
 int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	struct restart_state *k = &t->restart;
+	struct restart_state *restart = &t->restart;
 
 	t->unhealthy = 0; /* restart.end records the cause now */
-	if (c->out_of_memory && k->died_ms && life->engine->versions.is_podman)
+	if (c->out_of_memory && restart->died_ms && life->engine->versions.is_podman)
 		/* Podman sends no event for an out-of-memory kill */
 		task_problems_killed(life->tasks, t);
 	if (!restartable_applies(t) || task_must_stop(t))
@@ -324,13 +327,13 @@ int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const str
 	case END_IS_KNOWN:
 		break;
 	}
-	k->halt = END_NONE;
-	k->run.is_in_hook = 0;
+	restart->halt = END_NONE;
+	restart->run.is_in_hook = 0;
 	t->signalled_ms = t->check_ms = 0;
 	t->drain = (struct drain_state){};
 	task_observe(life->tasks, t, TASK_STARTING);
 	/* A task that does not restart in place ends if its container will not start again. */
-	return k->is_in_place || restartable_is_waiting(t);
+	return restart->is_in_place || restartable_is_waiting(t);
 }
 
 void restarts_refused(struct lifecycle *life, struct worker_task *t, const char *why)

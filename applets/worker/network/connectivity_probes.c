@@ -79,12 +79,12 @@ struct round_planning {
 	uint32_t caller;
 };
 
-void connectivity_probes_done(struct connectivity_probes *r)
+void connectivity_probes_done(struct connectivity_probes *probes)
 {
-	map_done_with_values(&r->suspects);
-	problems_done(&r->problems);
-	arena_done(&r->arena);
-	memset(r, 0, sizeof(*r));
+	map_done_with_values(&probes->suspects);
+	problems_done(&probes->problems);
+	arena_done(&probes->arena);
+	memset(probes, 0, sizeof(*probes));
 }
 
 /* ---- planning ---- */
@@ -110,10 +110,10 @@ static struct round_check *add_round_check(struct round_planning *p, enum check_
 	return c;
 }
 
-static void add_probe(struct connectivity_probes *r, struct round_check *c, enum probe_kind kind,
-		      struct ip address, uint16_t port)
+static void add_probe(struct connectivity_probes *probes, struct round_check *c,
+		      enum probe_kind kind, struct ip address, uint16_t port)
 {
-	r->probes[r->probe_count++] =
+	probes->probes[probes->probe_count++] =
 		(struct connectivity_probe){ .kind = kind, .address = address, .port = port };
 	c->count++;
 }
@@ -141,15 +141,15 @@ static struct ip find_round_address(const struct round_planning *p, struct ip bo
 static void send_probe_as_task(struct round_planning *p, const struct plane_network *n,
 			       uint32_t from, uint64_t from_port)
 {
-	struct connectivity_probe *t = &p->r->probes[p->r->probe_count - 1];
+	struct connectivity_probe *probe = &p->r->probes[p->r->probe_count - 1];
 
-	t->link = n->vxlan[n->is_encrypted ? IP_V4 : ip_family(path_of_visit(p))];
-	t->vxlan_id = is_elsewhere(p->d, p->node) ? 0 : netmap_vxlan_id(n->subnet);
-	t->vxlan_port = n->is_encrypted ? TUNNEL_VXLAN_PORT : data_plane_port(p->d);
-	t->from = from;
-	t->from_port = (uint16_t)from_port;
-	t->from_mac = task_mac(from);
-	t->to_mac = gateway_mac(p->node->address, n->is_made_for_tunnel);
+	probe->link = n->vxlan[n->is_encrypted ? IP_V4 : ip_family(path_of_visit(p))];
+	probe->vxlan_id = is_elsewhere(p->d, p->node) ? 0 : netmap_vxlan_id(n->subnet);
+	probe->vxlan_port = n->is_encrypted ? TUNNEL_VXLAN_PORT : data_plane_port(p->d);
+	probe->from = from;
+	probe->from_port = (uint16_t)from_port;
+	probe->from_mac = task_mac(from);
+	probe->to_mac = gateway_mac(p->node->address, n->is_made_for_tunnel);
 }
 
 static bool is_silent_in_ingress(const struct round_planning *p, const struct netmap_node *node)
@@ -324,19 +324,20 @@ static void plan_name_check(struct round_planning *p, const struct netmap_networ
 static bool begin_round_visit(struct round_planning *p, const char *service_id,
 			      const struct netmap_node *node)
 {
-	struct connectivity_probes *r = p->r;
-	const char *key = arena_printf(&r->arena, "%s %s", service_id, node->id);
+	struct connectivity_probes *probes = p->r;
+	const char *key = arena_printf(&probes->arena, "%s %s", service_id, node->id);
 
 	if (!is_first_in_round(p, key))
 		return false;
-	p->visit = arena_new(&r->arena, sizeof(*p->visit));
-	*p->visit = (struct round_visit){ .next = r->visits,
-					  .key = key,
-					  .service_id = arena_printf(&r->arena, "%s", service_id),
-					  .node_id = arena_printf(&r->arena, "%s", node->id) };
-	r->visits = p->visit;
+	p->visit = arena_new(&probes->arena, sizeof(*p->visit));
+	*p->visit =
+		(struct round_visit){ .next = probes->visits,
+				      .key = key,
+				      .service_id = arena_printf(&probes->arena, "%s", service_id),
+				      .node_id = arena_printf(&probes->arena, "%s", node->id) };
+	probes->visits = p->visit;
 	p->node = node;
-	p->probes_end = r->probe_count + VISIT_PROBES_MAX;
+	p->probes_end = probes->probe_count + VISIT_PROBES_MAX;
 	return true;
 }
 
@@ -575,24 +576,26 @@ static uint32_t choose_round_peers(const struct round_planning *p, const struct 
 
 static void plan_fresh_visits(struct round_planning *p)
 {
-	struct connectivity_probes *r = p->r;
-	struct map_entry *e = map_from(&p->d->records, slice_of(r->next_service));
-	const uint32_t end = r->probe_count + ROUND_PROBES_FRESH;
+	struct connectivity_probes *probes = p->r;
+	struct map_entry *e = map_from(&p->d->records, slice_of(probes->next_service));
+	const uint32_t end = probes->probe_count + ROUND_PROBES_FRESH;
 	const struct netmap_node *peers[3];
 	const uint32_t count = choose_round_peers(p, peers);
 
-	for (size_t n = 0; e && n < SERVICES_OF_ROUND && r->probe_count < end; e = map_next(e)) {
+	for (size_t n = 0; e && n < SERVICES_OF_ROUND && probes->probe_count < end;
+	     e = map_next(e)) {
 		const struct plane_record *record = e->value;
 
-		if (record->change <= r->pace.since)
+		if (record->change <= probes->pace.since)
 			continue;
 		plan_record_visits(p, record, peers, count);
 		n++;
 	}
-	(void)snprintf(r->next_service, sizeof(r->next_service), "%s", e ? e->key.data : "");
-	r->pace.probes += r->probe_count;
+	(void)snprintf(probes->next_service, sizeof(probes->next_service), "%s",
+		       e ? e->key.data : "");
+	probes->pace.probes += probes->probe_count;
 	if (!e)
-		pace_end_pass(&r->pace, p->d, p->own);
+		pace_end_pass(&probes->pace, p->d, p->own);
 }
 
 static const struct plane_network *find_round_ingress(const struct data_plane *d)
@@ -606,25 +609,25 @@ static const struct plane_network *find_round_ingress(const struct data_plane *d
 	return NULL;
 }
 
-void connectivity_probes_plan(struct connectivity_probes *r, const struct data_plane *d)
+void connectivity_probes_plan(struct connectivity_probes *probes, const struct data_plane *d)
 {
-	struct round_planning p = { .r = r, .d = d };
+	struct round_planning p = { .r = probes, .d = d };
 
-	arena_done(&r->arena);
-	r->visits = NULL;
-	r->probe_count = 0;
-	r->number++;
+	arena_done(&probes->arena);
+	probes->visits = NULL;
+	probes->probe_count = 0;
+	probes->number++;
 	p.own = find_round_node(d, d->nodes.node);
 	if (!d->known || d->leaving || !p.own)
 		return;
-	if (pace_begin_round(&r->pace, d, p.own))
+	if (pace_begin_round(&probes->pace, d, p.own))
 		plan_invitations(&p);
 	choose_round_caller(&p);
 	p.ingress = find_round_ingress(d);
 	p.has_traefik = has_traefik_record(d);
 	plan_silent_visits(&p);
 	plan_suspect_visits(&p);
-	if (r->pace.is_passing)
+	if (probes->pace.is_passing)
 		plan_fresh_visits(&p);
 	map_done(&p.done);
 }
@@ -666,9 +669,9 @@ static uint32_t count_outcomes(const struct connectivity_probe *probes, uint32_t
 	return found;
 }
 
-static bool has_probe_failed(const struct connectivity_probe *t)
+static bool has_probe_failed(const struct connectivity_probe *probe)
 {
-	return t->outcome == PROBE_UNANSWERED || t->outcome == PROBE_REJECTED;
+	return probe->outcome == PROBE_UNANSWERED || probe->outcome == PROBE_REJECTED;
 }
 
 /* A reset is blamed on the task, unless a task accepts the direct probe. */
@@ -740,16 +743,17 @@ static struct round_finding judge_round_check(struct connectivity_probes *r,
 
 /* Returns the visit's first problem. Services may publish unused ports, so one listening port is
  * enough. */
-static struct round_finding judge_round_visit(struct connectivity_probes *r,
+static struct round_finding judge_round_visit(struct connectivity_probes *probes,
 					      const struct round_visit *v)
 {
 	struct round_finding deaf_port = { PROBLEM_KINDS, NULL }, deaf_route = deaf_port;
 	bool listens = v->leaves_ports;
 
 	for (const struct round_check *c = v->checks; c; c = c->next) {
-		if (c->kind == CHECK_FORWARDED && r->probes[c->first].outcome != PROBE_ACCEPTED)
+		if (c->kind == CHECK_FORWARDED &&
+		    probes->probes[c->first].outcome != PROBE_ACCEPTED)
 			break;
-		struct round_finding finding = judge_round_check(r, c);
+		struct round_finding finding = judge_round_check(probes, c);
 		struct round_finding *deaf = c->kind == CHECK_PORT ? &deaf_port : &deaf_route;
 
 		if (finding.kind != PROBLEM_KINDS && finding.kind != PROBLEM_NOT_LISTENING)
@@ -761,51 +765,51 @@ static struct round_finding judge_round_visit(struct connectivity_probes *r,
 	return deaf_route.detail || listens ? deaf_route : deaf_port;
 }
 
-static void note_round_finding(struct connectivity_probes *r, const struct round_visit *v,
+static void note_round_finding(struct connectivity_probes *probes, const struct round_visit *v,
 			       struct round_finding finding)
 {
-	struct round_suspect *s = map_get(&r->suspects, slice_of(v->key));
+	struct round_suspect *s = map_get(&probes->suspects, slice_of(v->key));
 	bool is_of_service = finding.kind == PROBLEM_NOT_LISTENING;
 
 	/* Services that do not listen must leave room for network problems. */
-	if (!s && r->suspects.count < (is_of_service ? SUSPECTS_MAX / 4 : SUSPECTS_MAX)) {
+	if (!s && probes->suspects.count < (is_of_service ? SUSPECTS_MAX / 4 : SUSPECTS_MAX)) {
 		s = mem_new(sizeof(*s));
-		map_set(&r->suspects, slice_of(v->key), s);
+		map_set(&probes->suspects, slice_of(v->key), s);
 	}
 	if (!s)
 		return;
 	s->rounds = (s->kind == PROBLEM_NOT_LISTENING) == is_of_service ? s->rounds + 1 : 1;
 	s->kind = finding.kind;
-	s->seen = s->probed = r->number;
+	s->seen = s->probed = probes->number;
 	(void)snprintf(s->subject, sizeof(s->subject), "%s",
 		       is_of_service ? v->service_id : v->node_id); /* an id fits */
 	(void)snprintf(s->detail, sizeof(s->detail), "%s", finding.detail ? finding.detail : "");
 }
 
-void connectivity_probes_judge(struct connectivity_probes *r)
+void connectivity_probes_judge(struct connectivity_probes *probes)
 {
 	struct map_entry *e;
 	struct problems found = { .changes = 0 };
 
-	for (const struct round_visit *v = r->visits; v; v = v->next) {
-		struct round_finding finding = judge_round_visit(r, v);
+	for (const struct round_visit *v = probes->visits; v; v = v->next) {
+		struct round_finding finding = judge_round_visit(probes, v);
 
 		if (finding.kind != PROBLEM_KINDS)
-			note_round_finding(r, v, finding);
+			note_round_finding(probes, v, finding);
 	}
-	for (e = map_first(&r->suspects); e;) {
+	for (e = map_first(&probes->suspects); e;) {
 		const struct round_suspect *s = e->value;
-		struct slice key = slice_of(arena_str(&r->arena, e->key));
+		struct slice key = slice_of(arena_str(&probes->arena, e->key));
 
-		if (s->seen != r->number) {
-			mem_free(map_remove(&r->suspects, key));
-			e = map_from(&r->suspects, key);
+		if (s->seen != probes->number) {
+			mem_free(map_remove(&probes->suspects, key));
+			e = map_from(&probes->suspects, key);
 			continue;
 		}
 		if (s->rounds >= rounds_to_report(s) && !problems_find(&found, s->kind, s->subject))
 			problems_set(&found, s->kind, s->subject, s->detail);
 		e = map_next(e);
 	}
-	problems_done(&r->problems);
-	r->problems = found;
+	problems_done(&probes->problems);
+	probes->problems = found;
 }

@@ -86,11 +86,11 @@ struct connectivity_probes {
 	char next_service[64];
 };
 
-void connectivity_probes_done(struct connectivity_probes *r);
+void connectivity_probes_done(struct connectivity_probes *probes);
 /* Plans the next round. Call connectivity_probes_judge before, unless it is the first. */
-void connectivity_probes_plan(struct connectivity_probes *r, const struct data_plane *d);
+void connectivity_probes_plan(struct connectivity_probes *probes, const struct data_plane *d);
 /* Reads the outcomes of the round, and updates the problems. */
-void connectivity_probes_judge(struct connectivity_probes *r);
+void connectivity_probes_judge(struct connectivity_probes *probes);
 /* Sets the IPv4 subnet of one of the networks that have a bridge here; each turn takes the next.
  * Returns false if there is none. */
 bool connectivity_probes_choose_subnet(const struct data_plane *d, uint32_t turn,

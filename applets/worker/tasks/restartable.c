@@ -39,12 +39,13 @@ int restartable_is_at_rest(const struct worker_task *t)
 
 uint64_t restartable_restarts_alone(const struct worker_task *t)
 {
-	const struct restart_state *k = &t->restart;
+	const struct restart_state *restart = &t->restart;
 
-	if (k->is_in_place || !task_has_failed(t) || !k->run.restarts)
+	if (restart->is_in_place || !task_has_failed(t) || !restart->run.restarts)
 		return 0;
 	/* Leaves out a pending restart, because the managers count that one themselves. */
-	return k->run.restarts - (restartable_is_waiting(t) && k->end != END_INTERRUPTED);
+	return restart->run.restarts -
+	       (restartable_is_waiting(t) && restart->end != END_INTERRUPTED);
 }
 
 void restartable_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why)
@@ -96,27 +97,27 @@ static int has_run_to_tell(const struct worker_task *t)
  * that end is reported at once, and a start only after it has lasted for a moment. */
 static uint64_t find_report_time(const struct worker_tasks *tasks, const struct worker_task *t)
 {
-	const struct restart_state *k = &t->restart;
+	const struct restart_state *restart = &t->restart;
 	const uint64_t now = tasks->step->now_ms;
-	const int64_t ran_ms = (tasks->step->wall_ns - k->run.started_at) / MS_NS;
-	const int rank = rank_of_run(&k->run);
+	const int64_t ran_ms = (tasks->step->wall_ns - restart->run.started_at) / MS_NS;
+	const int rank = rank_of_run(&restart->run);
 
-	if (k->paid_ms <= now + REPORT_CREDIT_MS || restartable_is_at_rest(t) ||
-	    (rank == RANK_DOWN && k->told_rank == RANK_WELL))
+	if (restart->paid_ms <= now + REPORT_CREDIT_MS || restartable_is_at_rest(t) ||
+	    (rank == RANK_DOWN && restart->told_rank == RANK_WELL))
 		return now;
-	if (rank <= k->told_rank)
-		return k->paid_ms - REPORT_CREDIT_MS;
-	if (k->run.health != HEALTH_STATUS_NONE || ran_ms < 0 || ran_ms >= REPORT_LASTING_MS)
+	if (rank <= restart->told_rank)
+		return restart->paid_ms - REPORT_CREDIT_MS;
+	if (restart->run.health != HEALTH_STATUS_NONE || ran_ms < 0 || ran_ms >= REPORT_LASTING_MS)
 		return now;
 	return now + REPORT_LASTING_MS - (uint64_t)ran_ms;
 }
 
 void restartable_report(struct worker_tasks *tasks, struct worker_task *t)
 {
-	struct restart_state *k = &t->restart;
+	struct restart_state *restart = &t->restart;
 	uint64_t now = tasks->step->now_ms;
 
-	k->is_report_owed = 0;
+	restart->is_report_owed = 0;
 	if (!has_run_to_tell(t) || task_has_failed(t))
 		return;
 	t->timestamp = tasks->step->wall_ns;
@@ -125,12 +126,13 @@ void restartable_report(struct worker_tasks *tasks, struct worker_task *t)
 	const uint64_t due_ms = find_report_time(tasks, t);
 
 	if (due_ms > now) {
-		k->is_report_owed = 1;
+		restart->is_report_owed = 1;
 		worker_retry_at(tasks->step, due_ms);
 		return;
 	}
-	if (k->paid_ms <= now + REPORT_CREDIT_MS + REPORT_COST_MS)
-		k->paid_ms = (k->paid_ms > now ? k->paid_ms : now) + REPORT_COST_MS;
+	if (restart->paid_ms <= now + REPORT_CREDIT_MS + REPORT_COST_MS)
+		restart->paid_ms =
+			(restart->paid_ms > now ? restart->paid_ms : now) + REPORT_COST_MS;
 	task_changed(tasks, t);
 }
 

@@ -5,19 +5,21 @@
 
 enum { REPORT_REST_BYTES = 4096 }; /* room for the rest of the session's report */
 
-void backup_results_repeat(struct duties *duties, struct transfer_assignment *d, int is_new_session)
+void backup_results_repeat(struct duties *duties, struct transfer_assignment *assignment,
+			   int is_new_session)
 {
-	d->result = model_copy(&duties->arena, &restic_report_table, d->result);
+	assignment->result = model_copy(&duties->arena, &restic_report_table, assignment->result);
 	if (is_new_session)
-		status_usage(duties->session, &(struct session_report){ .backup = d->result });
+		status_usage(duties->session,
+			     &(struct session_report){ .backup = assignment->result });
 }
 
-void backup_results_ended(struct duties *duties, struct transfer_assignment *d,
+void backup_results_ended(struct duties *duties, struct transfer_assignment *assignment,
 			  const struct event_transfer_done *ev)
 {
 	struct arena *a = duties->step->arena;
 	struct restic_report *r = arena_new(a, sizeof(*r));
-	const int verb = d->what->backup->verb;
+	const int verb = assignment->what->backup->verb;
 
 	if (ev->err < 0 ||
 	    model_parse(a, &restic_report_table, MODEL_STORE, ev->result, r, NULL) < 0)
@@ -26,21 +28,21 @@ void backup_results_ended(struct duties *duties, struct transfer_assignment *d,
 	else if (ev->result.len > SESSION_REPORT_MAX - REPORT_REST_BYTES)
 		*r = (struct restic_report){ .err = "the job's result is too large to report" };
 	r->is_absent |= ev->err == ERR_NOT_FOUND && (verb == RESTIC_CHECK || verb == RESTIC_PRUNE);
-	r->id = d->what->task_id;
-	r->is_over = d->is_over = 1;
-	d->result = r;
-	backup_results_repeat(duties, d, 1);
+	r->id = assignment->what->task_id;
+	r->is_over = assignment->is_over = 1;
+	assignment->result = r;
+	backup_results_repeat(duties, assignment, 1);
 	retained_changed(duties->retained); /* it may have loaded an image */
 }
 
 int backup_results_progress(struct duties *duties, const struct event_engine_data *ev)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct transfer_assignment *d = e->value;
-		struct restic_report r = { .id = d->what->task_id };
+		const struct transfer_assignment *assignment = e->value;
+		struct restic_report r = { .id = assignment->what->task_id };
 		struct slice lines = ev->body;
 
-		if (d->job != ev->id)
+		if (assignment->job != ev->id)
 			continue;
 		r.progress = arena_str(duties->step->arena, slice_cut(&lines, '\n'));
 		status_usage(duties->session, &(struct session_report){ .backup = &r });

@@ -56,12 +56,12 @@ static struct transfer_assignment *find_assignment(const struct duties *duties,
 						   const char *node_id)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		struct transfer_assignment *d = e->value;
+		struct transfer_assignment *assignment = e->value;
 
-		if (d->what->action == action && *d->idle.id &&
-		    slice_is(slice_of(id), d->idle.id) &&
-		    slice_equal(slice_of(d->what->peer), slice_of(node_id)))
-			return d;
+		if (assignment->what->action == action && *assignment->idle.id &&
+		    slice_is(slice_of(id), assignment->idle.id) &&
+		    slice_equal(slice_of(assignment->what->peer), slice_of(node_id)))
+			return assignment;
 	}
 	return nullptr;
 }
@@ -131,20 +131,20 @@ static void free_round(struct idle_round *r)
 	mem_free(r);
 }
 
-void idle_rounds_assign(struct transfer_assignment *d, bool is_fresh)
+void idle_rounds_assign(struct transfer_assignment *assignment, bool is_fresh)
 {
-	const struct transfer *x = d->what;
+	const struct transfer *x = assignment->what;
 	const bool is_regular = transfer_is_copy(x) && x->volumes.count && !transfer_is_final(x) &&
 				!transfer_is_move(x);
 
-	if (is_regular && !*d->idle.id) {
-		volume_id(x->volumes.items[0], d->idle.id);
-		d->idle.changes = BUSY_CHANGES;
+	if (is_regular && !*assignment->idle.id) {
+		volume_id(x->volumes.items[0], assignment->idle.id);
+		assignment->idle.changes = BUSY_CHANGES;
 	}
 	/* Make the next check a full transfer, which tells a new leader all about the copy, and
 	 * serves `volume copy`. */
 	if (is_fresh)
-		d->idle.step = d->idle.round = 0;
+		assignment->idle.step = assignment->idle.round = 0;
 }
 
 void idle_rounds_done(struct duties *duties)
@@ -157,10 +157,10 @@ void idle_rounds_done(struct duties *duties)
 
 /* ---- the peer ---- */
 
-void idle_rounds_fetched(struct duties *duties, struct transfer_assignment *d,
+void idle_rounds_fetched(struct duties *duties, struct transfer_assignment *assignment,
 			 const struct session_copied *copied, struct slice facts)
 {
-	struct idle_state *idle = &d->idle;
+	struct idle_state *idle = &assignment->idle;
 
 	if (slice_is(slice_cut(&facts, ','), TRANSFER_RESULT_SAME))
 		idle->changes = 0;
@@ -175,46 +175,50 @@ void idle_rounds_fetched(struct duties *duties, struct transfer_assignment *d,
 	idle->took_ms = copied->age_ms;
 	idle->inspected_ms = duties->step->now_ms;
 	/* A sender that dials must get the question before it calls again. */
-	if (idle->step && d->what->level >= IDLE_ROUND_LEVEL && reverse_dial_is_needed(duties, d))
-		d->due_ms = d->started_ms + transfer_interval_ms(d->what) / 4;
+	if (idle->step && assignment->what->level >= IDLE_ROUND_LEVEL &&
+	    reverse_dial_is_needed(duties, assignment))
+		assignment->due_ms =
+			assignment->started_ms + transfer_interval_ms(assignment->what) / 4;
 }
 
 /* Returns true if a move writes to the same folder, or is about to. */
-static bool shares_folder(const struct duties *duties, const struct transfer_assignment *d)
+static bool shares_folder(const struct duties *duties, const struct transfer_assignment *assignment)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct transfer *x = ((const struct transfer_assignment *)e->value)->what;
 
-		if (transfer_is_move(x) && slice_is(slice_of(x->slot), d->what->slot))
+		if (transfer_is_move(x) && slice_is(slice_of(x->slot), assignment->what->slot))
 			return true;
 	}
 	return false;
 }
 
-static bool may_ask(const struct duties *duties, const struct transfer_assignment *d)
+static bool may_ask(const struct duties *duties, const struct transfer_assignment *assignment)
 {
-	const struct transfer *x = d->what;
+	const struct transfer *x = assignment->what;
 
-	return x->action == TRANSFER_FETCH && *d->idle.id && d->idle.step && !d->idle.round &&
-	       !d->job && x->level >= IDLE_ROUND_LEVEL && !shares_folder(duties, d);
+	return x->action == TRANSFER_FETCH && *assignment->idle.id && assignment->idle.step &&
+	       !assignment->idle.round && !assignment->job && x->level >= IDLE_ROUND_LEVEL &&
+	       !shares_folder(duties, assignment);
 }
 
 /* Returns true if d may be checked early, in the round that is due for `first`. */
-static bool may_join(const struct duties *duties, const struct transfer_assignment *d,
+static bool may_join(const struct duties *duties, const struct transfer_assignment *assignment,
 		     const struct transfer_assignment *first)
 {
-	if (d->idle.took_ms > SLOW_MS || first->idle.took_ms > SLOW_MS)
+	if (assignment->idle.took_ms > SLOW_MS || first->idle.took_ms > SLOW_MS)
 		return false;
-	return d->due_ms <= duties->step->now_ms + transfer_interval_ms(d->what) / 2 &&
-	       slice_equal(slice_of(d->what->peer), slice_of(first->what->peer)) &&
-	       may_ask(duties, d);
+	return assignment->due_ms <=
+		       duties->step->now_ms + transfer_interval_ms(assignment->what) / 2 &&
+	       slice_equal(slice_of(assignment->what->peer), slice_of(first->what->peer)) &&
+	       may_ask(duties, assignment);
 }
 
 static void add_to_question(struct duties *duties, struct session_round *question,
-			    struct transfer_assignment *d)
+			    struct transfer_assignment *assignment)
 {
-	const struct transfer *x = d->what;
-	struct idle_state *idle = &d->idle;
+	const struct transfer *x = assignment->what;
+	struct idle_state *idle = &assignment->idle;
 	const bool needs_inspection = duties->step->now_ms >= idle->inspected_ms + INSPECTION_MS;
 
 	transfer_add_idle(duties->step->arena, &question->copies,
@@ -231,23 +235,23 @@ static void add_to_question(struct duties *duties, struct session_round *questio
 	idle->round = duties->step->last_id + 1; /* the id that begin_round takes next */
 }
 
-bool idle_rounds_replace_fetch(struct duties *duties, struct transfer_assignment *d)
+bool idle_rounds_replace_fetch(struct duties *duties, struct transfer_assignment *assignment)
 {
-	struct session_round question = { .node_id = d->what->peer };
+	struct session_round question = { .node_id = assignment->what->peer };
 	unsigned own_count = 0;
 
-	if (d->idle.round)
+	if (assignment->idle.round)
 		return true;
-	if (!duties->session->synced || !may_ask(duties, d))
+	if (!duties->session->synced || !may_ask(duties, assignment))
 		return false;
 	for (struct map_entry *e = map_first(&duties->rounds); e; e = map_next(e))
 		own_count += ((const struct idle_round *)e->value)->is_own;
 	if (own_count >= OWN_ROUNDS_MAX)
 		return true; /* wait: each running round ends with an event */
-	add_to_question(duties, &question, d);
+	add_to_question(duties, &question, assignment);
 	for (struct map_entry *e = map_first(&duties->all);
 	     e && question.copies.count < ROUND_COPIES_MAX; e = map_next(e)) {
-		if (may_join(duties, e->value, d))
+		if (may_join(duties, e->value, assignment))
 			add_to_question(duties, &question, e->value);
 	}
 	begin_round(duties, &question, true);
@@ -255,18 +259,18 @@ bool idle_rounds_replace_fetch(struct duties *duties, struct transfer_assignment
 }
 
 static void plan_next_round(struct duties *duties, const struct idle_round *r,
-			    struct transfer_assignment *d)
+			    struct transfer_assignment *assignment)
 {
 	const uint64_t now_ms = duties->step->now_ms;
 	const uint64_t took_ms = now_ms - r->began_ms;
 	const uint64_t rest_ms = took_ms / 2 < SCAN_REST_MAX_MS ? took_ms / 2 : SCAN_REST_MAX_MS;
 
-	d->idle.changes = 0;
-	d->idle.took_ms = took_ms;
-	d->started_ms = r->began_ms;
-	d->due_ms = reverse_dial_next_copy_ms(duties, d);
-	if (d->due_ms < now_ms + rest_ms)
-		d->due_ms = now_ms + rest_ms;
+	assignment->idle.changes = 0;
+	assignment->idle.took_ms = took_ms;
+	assignment->started_ms = r->began_ms;
+	assignment->due_ms = reverse_dial_next_copy_ms(duties, assignment);
+	if (assignment->due_ms < now_ms + rest_ms)
+		assignment->due_ms = now_ms + rest_ms;
 }
 
 /* Schedules an immediate transfer for each of the round's copies that is not in `kept`. If `answer`
@@ -275,18 +279,19 @@ static void sort_copies(struct duties *duties, const struct idle_round *r, const
 			const struct session_round *answer)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		struct transfer_assignment *d = e->value;
-		struct idle_state *idle = &d->idle;
+		struct transfer_assignment *assignment = e->value;
+		struct idle_state *idle = &assignment->idle;
 
 		if (idle->round != r->message.id)
 			continue;
 		if (!has_copy(kept, idle->id)) {
-			idle->step = idle->round = d->due_ms = 0;
+			idle->step = idle->round = assignment->due_ms = 0;
 		} else if (answer) {
 			idle->round = 0;
-			plan_next_round(duties, r, d);
+			plan_next_round(duties, r, assignment);
 			confirmations_keep(duties, slice_of(idle->id),
-					   (struct confirmation){ d->what->generation, idle->step,
+					   (struct confirmation){ assignment->what->generation,
+								  idle->step,
 								  (uint64_t)answer->asked_at,
 								  .began_ms = r->began_ms,
 								  .began_ns = r->began_ns });
@@ -319,19 +324,20 @@ static void take_question(struct duties *duties, const struct session_round *que
 		accepted.patience_ms = PATIENCE_MAX_MS;
 	for (uint32_t i = 0; i < question->copies.count; i++) {
 		const struct idle_copy *c = LIST_AT(&question->copies, struct idle_copy, i);
-		struct transfer_assignment *d =
+		struct transfer_assignment *assignment =
 			find_assignment(duties, TRANSFER_SEND, c->id, question->node_id);
 
-		if (!d || d->what->generation != c->generation)
+		if (!assignment || assignment->what->generation != c->generation)
 			continue;
 		/* Skip a copy whose transfer could not start, so that the obstacle gets noticed. */
-		if (duties->rounds.count >= ROUNDS_MAX || !volume_transfers_may_send(duties, d))
+		if (duties->rounds.count >= ROUNDS_MAX ||
+		    !volume_transfers_may_send(duties, assignment))
 			continue;
-		reverse_dial_scanned(duties, d, true);
+		reverse_dial_scanned(duties, assignment, true);
 		transfer_add_idle(duties->step->arena, &accepted.copies,
 				  (struct idle_copy){ c->id, c->generation, c->step, c->digest,
-						      .slot = d->what->slot,
-						      .volumes = d->what->volumes });
+						      .slot = assignment->what->slot,
+						      .volumes = assignment->what->volumes });
 	}
 	if (accepted.copies.count)
 		begin_round(duties, &accepted, false);
@@ -344,11 +350,11 @@ static void answer_question(struct duties *duties, const struct idle_round *r,
 {
 	for (uint32_t i = 0; i < r->message.copies.count; i++) {
 		const char *id = LIST_AT(&r->message.copies, struct idle_copy, i)->id;
-		struct transfer_assignment *d =
+		struct transfer_assignment *assignment =
 			find_assignment(duties, TRANSFER_SEND, id, r->message.node_id);
 
-		if (d)
-			reverse_dial_scanned(duties, d, has_copy(same, id));
+		if (assignment)
+			reverse_dial_scanned(duties, assignment, has_copy(same, id));
 	}
 	send_round(duties, r->message, ROUND_ANSWER, same);
 }

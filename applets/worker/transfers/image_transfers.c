@@ -61,17 +61,17 @@ void image_transfers_end_fetch(struct duties *duties, int is_over, int has_image
 	worker_retry_at(duties->step, duties->step->now_ms);
 }
 
-void image_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *d,
+void image_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *assignment,
 				 const struct event_transfer_done *ev)
 {
 	struct worker_task *t = task_get(duties->tasks, slice_of(duties->fetcher));
 
-	if (!t || strcmp(t->id, d->what->task_id) != 0)
+	if (!t || strcmp(t->id, assignment->what->task_id) != 0)
 		return;
-	d->is_over = ev->err != ERR_DENIED || d->tries > IMAGE_TRIES;
+	assignment->is_over = ev->err != ERR_DENIED || assignment->tries > IMAGE_TRIES;
 	if (ev->err == 0)
 		image_transfers_end_fetch(duties, 1, 1);
-	else if (d->is_over && ev->err != ERR_NOT_FOUND)
+	else if (assignment->is_over && ev->err != ERR_NOT_FOUND)
 		errmsg_set(&t->why, 0, "%.*s", SLICE_ARGS(ev->why));
 }
 
@@ -92,21 +92,23 @@ void image_transfers_await_sources(struct duties *duties, const struct worker_ta
 }
 
 /* After a success the leader withdraws the transfer; until then a job finds nothing to do. */
-void image_transfers_copy_ended(struct duties *duties, struct transfer_assignment *d,
+void image_transfers_copy_ended(struct duties *duties, struct transfer_assignment *assignment,
 				const struct event_transfer_done *ev)
 {
 	if (ev->err == 0) {
-		d->tries = 0;
-		d->due_ms = duties->step->now_ms + SOURCES_MS;
+		assignment->tries = 0;
+		assignment->due_ms = duties->step->now_ms + SOURCES_MS;
 	} else if (ev->err != ERR_DENIED) {
-		d->due_ms =
-			duties->step->now_ms + worker_backoff(duties->step, d->failures++,
+		assignment->due_ms =
+			duties->step->now_ms + worker_backoff(duties->step, assignment->failures++,
 							      SECOND_COPY_MS, SECOND_COPY_MAX_MS);
 	}
-	if (ev->err == 0 || (d->failures < SECOND_COPY_TRIES && d->tries <= IMAGE_TRIES))
+	if (ev->err == 0 ||
+	    (assignment->failures < SECOND_COPY_TRIES && assignment->tries <= IMAGE_TRIES))
 		return;
-	d->has_failed = 1;
-	problems_set(&duties->step->problems, PROBLEM_SECOND_COPY, transfer_as_image(d->what)->name,
+	assignment->has_failed = 1;
+	problems_set(&duties->step->problems, PROBLEM_SECOND_COPY,
+		     transfer_as_image(assignment->what)->name,
 		     arena_str(duties->step->arena, ev->why));
 }
 
@@ -115,16 +117,17 @@ struct list image_transfers_second_copies(struct duties *duties)
 	struct list all = { 0 };
 
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct transfer_assignment *d = e->value;
+		const struct transfer_assignment *assignment = e->value;
 
-		if (!transfer_is_second_copy(d->what) || d->what->action != TRANSFER_FETCH ||
+		if (!transfer_is_second_copy(assignment->what) ||
+		    assignment->what->action != TRANSFER_FETCH ||
 		    all.count == SESSION_IMAGES_MAX / 2)
 			continue;
 		all.items = arena_grow(duties->step->arena, all.items, all.count,
 				       sizeof(struct session_image));
 		*LIST_AT(&all, struct session_image, all.count++) = (struct session_image){
-			.key = d->what->task_id,
-			.state = d->has_failed ? IMAGE_FAILED : IMAGE_COMING,
+			.key = assignment->what->task_id,
+			.state = assignment->has_failed ? IMAGE_FAILED : IMAGE_COMING,
 		};
 	}
 	return all;

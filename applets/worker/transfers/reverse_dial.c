@@ -24,15 +24,17 @@ static struct slice key_of_pair(const struct duties *duties, const struct transf
 		arena_printf(duties->step->arena, "%d %s", x->action, x->peer ? x->peer : ""));
 }
 
-static bool may_reverse(const struct transfer_assignment *d)
+static bool may_reverse(const struct transfer_assignment *assignment)
 {
-	return transfer_is_copy(d->what) && transfer_as_copy(d->what)->may_reverse;
+	return transfer_is_copy(assignment->what) &&
+	       transfer_as_copy(assignment->what)->may_reverse;
 }
 
-int reverse_dial_is_needed(const struct duties *duties, const struct transfer_assignment *d)
+int reverse_dial_is_needed(const struct duties *duties,
+			   const struct transfer_assignment *assignment)
 {
-	return may_reverse(d) && duties->reversed.count &&
-	       map_find(&duties->reversed, key_of_pair(duties, d->what));
+	return may_reverse(assignment) && duties->reversed.count &&
+	       map_find(&duties->reversed, key_of_pair(duties, assignment->what));
 }
 
 void reverse_dial_listen(struct duties *duties)
@@ -42,101 +44,112 @@ void reverse_dial_listen(struct duties *duties)
 
 	buf_init(&fences, JSON_TEXT_MAX);
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct transfer_assignment *d = e->value;
+		const struct transfer_assignment *assignment = e->value;
 
-		x->sends |= d->what->action == TRANSFER_SEND || reverse_dial_is_needed(duties, d);
-		if (d->what->action == TRANSFER_CHECK && transfer_as_check(d->what)->fence_ms)
-			buf_printf(&fences, "%s %ju %ju\n", d->what->task_id,
-				   transfer_as_check(d->what)->fence_ms, duties->alone_ms);
+		x->sends |= assignment->what->action == TRANSFER_SEND ||
+			    reverse_dial_is_needed(duties, assignment);
+		if (assignment->what->action == TRANSFER_CHECK &&
+		    transfer_as_check(assignment->what)->fence_ms)
+			buf_printf(&fences, "%s %ju %ju\n", assignment->what->task_id,
+				   transfer_as_check(assignment->what)->fence_ms, duties->alone_ms);
 	}
 	x->fences = slice_of(arena_str(duties->step->arena, buf_slice(&fences)));
 	buf_done(&fences);
 	confirmations_write(duties, x);
 }
 
-static void note_direction(struct duties *duties, const struct transfer_assignment *d,
+static void note_direction(struct duties *duties, const struct transfer_assignment *assignment,
 			   int is_reversed)
 {
-	if (reverse_dial_is_needed(duties, d) == is_reversed)
+	if (reverse_dial_is_needed(duties, assignment) == is_reversed)
 		return;
 	if (duties->reversed.count == PAIRS_MAX)
 		map_done(&duties->reversed);
 	if (is_reversed)
-		map_set(&duties->reversed, key_of_pair(duties, d->what), NULL);
+		map_set(&duties->reversed, key_of_pair(duties, assignment->what), NULL);
 	else
 		/* the entries have no value to free */
-		(void)map_remove(&duties->reversed, key_of_pair(duties, d->what));
-	if (d->what->action == TRANSFER_FETCH)
+		(void)map_remove(&duties->reversed, key_of_pair(duties, assignment->what));
+	if (assignment->what->action == TRANSFER_FETCH)
 		reverse_dial_listen(duties);
 }
 
-void reverse_dial_begin(struct duties *duties, struct transfer_assignment *d)
+void reverse_dial_begin(struct duties *duties, struct transfer_assignment *assignment)
 {
-	if (d->what->action == TRANSFER_SEND)
-		d->call_ms = duties->step->now_ms +
-			     (reverse_dial_is_needed(duties, d) ? CALL_FIRST_MS : OVERDUE_MS);
+	if (assignment->what->action == TRANSFER_SEND)
+		assignment->call_ms =
+			duties->step->now_ms +
+			(reverse_dial_is_needed(duties, assignment) ? CALL_FIRST_MS : OVERDUE_MS);
 }
 
-void reverse_dial_asked(struct duties *duties, struct transfer_assignment *d)
+void reverse_dial_asked(struct duties *duties, struct transfer_assignment *assignment)
 {
-	d->call_ms = 0;
-	if (d->what->action != TRANSFER_SEND)
+	assignment->call_ms = 0;
+	if (assignment->what->action != TRANSFER_SEND)
 		return;
-	note_direction(duties, d, 0);
-	d->call_ms = duties->step->now_ms + transfer_interval_ms(d->what) + OVERDUE_MS;
+	note_direction(duties, assignment, 0);
+	assignment->call_ms =
+		duties->step->now_ms + transfer_interval_ms(assignment->what) + OVERDUE_MS;
 }
 
-void reverse_dial_scanned(struct duties *duties, struct transfer_assignment *d, bool is_same)
+void reverse_dial_scanned(struct duties *duties, struct transfer_assignment *assignment,
+			  bool is_same)
 {
-	const bool must_call = !is_same && reverse_dial_is_needed(duties, d);
+	const bool must_call = !is_same && reverse_dial_is_needed(duties, assignment);
 
-	d->call_ms = duties->step->now_ms +
-		     (must_call ? CALL_FIRST_MS : transfer_interval_ms(d->what) + OVERDUE_MS);
+	assignment->call_ms =
+		duties->step->now_ms +
+		(must_call ? CALL_FIRST_MS : transfer_interval_ms(assignment->what) + OVERDUE_MS);
 }
 
 /* The next copy should be complete before this copy is one interval old. */
-uint64_t reverse_dial_next_copy_ms(const struct duties *duties, const struct transfer_assignment *d)
+uint64_t reverse_dial_next_copy_ms(const struct duties *duties,
+				   const struct transfer_assignment *assignment)
 {
-	const uint64_t every_ms = transfer_interval_ms(d->what);
-	const uint64_t lead_ms = 2 * (duties->step->now_ms - d->started_ms) + every_ms / 10;
+	const uint64_t every_ms = transfer_interval_ms(assignment->what);
+	const uint64_t lead_ms =
+		2 * (duties->step->now_ms - assignment->started_ms) + every_ms / 10;
 
-	return d->started_ms + every_ms - (lead_ms < every_ms / 2 ? lead_ms : every_ms / 2);
+	return assignment->started_ms + every_ms -
+	       (lead_ms < every_ms / 2 ? lead_ms : every_ms / 2);
 }
 
-static int sender_has_ended(struct duties *duties, struct transfer_assignment *d, int err)
+static int sender_has_ended(struct duties *duties, struct transfer_assignment *assignment, int err)
 {
-	const int is_refused = d->is_dialling && (err == ERR_UNAVAILABLE || err == ERR_DENIED);
+	const int is_refused =
+		assignment->is_dialling && (err == ERR_UNAVAILABLE || err == ERR_DENIED);
 
-	if (!d->is_dialling) {
-		reverse_dial_asked(duties, d);
+	if (!assignment->is_dialling) {
+		reverse_dial_asked(duties, assignment);
 	} else if (err == 0) {
-		note_direction(duties, d, 1);
-		d->tries = 0;
-		d->call_ms = reverse_dial_next_copy_ms(duties, d);
-	} else if (d->call_ms <= duties->step->now_ms) {
-		d->call_ms = duties->step->now_ms +
-			     worker_backoff(duties->step, ++d->tries, CALL_FIRST_MS,
-					    is_refused ? CALL_AGAIN_MAX_MS :
-							 transfer_interval_ms(d->what));
+		note_direction(duties, assignment, 1);
+		assignment->tries = 0;
+		assignment->call_ms = reverse_dial_next_copy_ms(duties, assignment);
+	} else if (assignment->call_ms <= duties->step->now_ms) {
+		assignment->call_ms =
+			duties->step->now_ms +
+			worker_backoff(duties->step, ++assignment->tries, CALL_FIRST_MS,
+				       is_refused ? CALL_AGAIN_MAX_MS :
+						    transfer_interval_ms(assignment->what));
 	}
 	return is_refused;
 }
 
-int reverse_dial_ended(struct duties *duties, struct transfer_assignment *d, int err)
+int reverse_dial_ended(struct duties *duties, struct transfer_assignment *assignment, int err)
 {
-	if (!may_reverse(d))
+	if (!may_reverse(assignment))
 		return 0;
-	if (d->what->action == TRANSFER_SEND)
-		return sender_has_ended(duties, d, err);
-	if (d->is_dialling)
-		note_direction(duties, d, err == ERR_UNAVAILABLE);
+	if (assignment->what->action == TRANSFER_SEND)
+		return sender_has_ended(duties, assignment, err);
+	if (assignment->is_dialling)
+		note_direction(duties, assignment, err == ERR_UNAVAILABLE);
 	if (err != ERR_UNAVAILABLE) {
-		d->call_ms = 0;
+		assignment->call_ms = 0;
 		return 0;
 	}
-	if (!d->call_ms)
-		d->call_ms = duties->step->now_ms + PATIENCE_MS;
+	if (!assignment->call_ms)
+		assignment->call_ms = duties->step->now_ms + PATIENCE_MS;
 	/* Stay quiet if a failure is already reported: that error is more informative, and the
 	 * sender pauses after it. */
-	return duties->step->now_ms < d->call_ms || d->has_failed;
+	return duties->step->now_ms < assignment->call_ms || assignment->has_failed;
 }

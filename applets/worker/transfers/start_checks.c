@@ -21,14 +21,15 @@ enum {
 	FILES_AGAIN_MAX_MS = 30000,
 };
 
-int start_checks_is_first(struct duties *duties, const struct transfer_assignment *d)
+int start_checks_is_first(struct duties *duties, const struct transfer_assignment *assignment)
 {
-	const struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
+	const struct worker_task *t = task_get(duties->tasks, slice_of(assignment->what->task_id));
 
 	return t && t->state < TASK_STARTING;
 }
 
-void start_checks_begin(struct duties *duties, struct transfer_assignment *d, struct transfer *what)
+void start_checks_begin(struct duties *duties, struct transfer_assignment *assignment,
+			struct transfer *what)
 {
 	const struct worker_task *t = task_get(duties->tasks, slice_of(what->task_id));
 	struct transfer_check *check = &what->as.check;
@@ -37,56 +38,59 @@ void start_checks_begin(struct duties *duties, struct transfer_assignment *d, st
 	/* Without managers, do not advance the marks: restarts on older data could catch up with
 	 * the newest mark. */
 	if (!duties->session->is_recalled)
-		check->added_steps =
-			!session_is_alone(duties->session) || start_checks_is_first(duties, d);
-	d->is_for_files = t->phase != PHASE_READY;
-	if (d->is_for_files)
+		check->added_steps = !session_is_alone(duties->session) ||
+				     start_checks_is_first(duties, assignment);
+	assignment->is_for_files = t->phase != PHASE_READY;
+	if (assignment->is_for_files)
 		what->volumes = check->filled = (struct strings){ 0 };
-	else if (d->skips_files)
+	else if (assignment->skips_files)
 		check->tracked.count = 0;
 }
 
-static void retry_files(struct duties *duties, struct transfer_assignment *d, struct slice why)
+static void retry_files(struct duties *duties, struct transfer_assignment *assignment,
+			struct slice why)
 {
-	if (!d->failures)
+	if (!assignment->failures)
 		effects_log(duties->step->fx, LOG_WARNING, "cannot copy the release files: %.*s",
 			    SLICE_ARGS(why));
-	d->due_ms = duties->step->now_ms +
-		    worker_backoff(duties->step, ++d->failures, CHECK_FIRST_MS, FILES_AGAIN_MAX_MS);
+	assignment->due_ms =
+		duties->step->now_ms + worker_backoff(duties->step, ++assignment->failures,
+						      CHECK_FIRST_MS, FILES_AGAIN_MAX_MS);
 }
 
-void start_checks_ended(struct duties *duties, struct transfer_assignment *d,
+void start_checks_ended(struct duties *duties, struct transfer_assignment *assignment,
 			const struct event_transfer_done *ev)
 {
-	struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
+	struct worker_task *t = task_get(duties->tasks, slice_of(assignment->what->task_id));
 	/* Wait if the data may return. Otherwise the managers replace the task, without blaming
 	 * it. */
 	int waits = ev->err == ERR_NO_VOLUME || session_is_alone(duties->session) ||
 		    duties->session->is_recalled;
 
-	d->needs_files &= ev->err < 0;
-	if (d->is_for_files) {
+	assignment->needs_files &= ev->err < 0;
+	if (assignment->is_for_files) {
 		if (ev->err < 0)
-			retry_files(duties, d, ev->why);
+			retry_files(duties, assignment, ev->why);
 		return;
 	}
-	d->needs_files |= d->skips_files;
-	d->skips_files = !d->skips_files && transfer_as_check(d->what)->tracked.count &&
-			 d->tries + 1 >= FILES_TRIES && ev->err < 0 && ev->err != ERR_NO_VOLUME &&
-			 ev->err != ERR_STALE;
-	d->is_over = ev->err == 0;
-	d->is_passed = 0;
-	d->checked_id = duties->step->last_id;
-	d->tries = d->is_over ? 0 : d->tries + 1;
-	if (d->is_over || !t || t->phase != PHASE_READY)
+	assignment->needs_files |= assignment->skips_files;
+	assignment->skips_files = !assignment->skips_files &&
+				  transfer_as_check(assignment->what)->tracked.count &&
+				  assignment->tries + 1 >= FILES_TRIES && ev->err < 0 &&
+				  ev->err != ERR_NO_VOLUME && ev->err != ERR_STALE;
+	assignment->is_over = ev->err == 0;
+	assignment->is_passed = 0;
+	assignment->checked_id = duties->step->last_id;
+	assignment->tries = assignment->is_over ? 0 : assignment->tries + 1;
+	if (assignment->is_over || !t || t->phase != PHASE_READY)
 		return;
-	if (waits && d->tries == 1)
+	if (waits && assignment->tries == 1)
 		effects_log(duties->step->fx, LOG_WARNING, "task %s waits: %.*s",
 			    task_name(duties->step->arena, t->spec), SLICE_ARGS(ev->why));
-	if (waits || (ev->err != ERR_STALE && d->tries < CHECK_TRIES)) {
-		d->due_ms =
-			duties->step->now_ms +
-			worker_backoff(duties->step, d->tries, CHECK_FIRST_MS, CHECK_AGAIN_MAX_MS);
+	if (waits || (ev->err != ERR_STALE && assignment->tries < CHECK_TRIES)) {
+		assignment->due_ms =
+			duties->step->now_ms + worker_backoff(duties->step, assignment->tries,
+							      CHECK_FIRST_MS, CHECK_AGAIN_MAX_MS);
 		return;
 	}
 	if (!task_has_failed(t))
@@ -123,18 +127,19 @@ void start_checks_recall_fences(struct duties *duties, struct slice text)
 			    0 ||
 		    slice_to_u64(line, INT64_MAX, &duties->alone_ms) < 0)
 			continue;
-		struct transfer_assignment *d = mem_new(sizeof(*d));
+		struct transfer_assignment *assignment = mem_new(sizeof(*assignment));
 
-		d->what = x;
-		mem_free(map_set(&duties->all, id, d));
+		assignment->what = x;
+		mem_free(map_set(&duties->all, id, assignment));
 	}
 }
 
 /* Stops a task whose node has lost the managers. The stop begins after half of fence_ms, and may
  * take a quarter of it. */
-static void fence_task(struct duties *duties, struct transfer_assignment *d, struct worker_task *t)
+static void fence_task(struct duties *duties, struct transfer_assignment *assignment,
+		       struct worker_task *t)
 {
-	const uint64_t quarter_ms = transfer_as_check(d->what)->fence_ms / 4;
+	const uint64_t quarter_ms = transfer_as_check(assignment->what)->fence_ms / 4;
 
 	if (!duties->alone_ms || duties->alone_ms > duties->step->now_ms) {
 		duties->alone_ms = duties->step->now_ms;
@@ -175,26 +180,26 @@ static void pause_fences(struct duties *duties)
 	reverse_dial_listen(duties);
 }
 
-void start_checks_pump(struct duties *duties, struct transfer_assignment *d)
+void start_checks_pump(struct duties *duties, struct transfer_assignment *assignment)
 {
-	const struct transfer *x = d->what;
+	const struct transfer *x = assignment->what;
 	struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
 
 	if (older_swarm_is_seen(duties->session))
 		pause_fences(duties);
 	else if (!duties->session->synced && transfer_as_check(x)->fence_ms && t)
-		fence_task(duties, d, t);
+		fence_task(duties, assignment, t);
 	if (!t || t->phase != PHASE_READY) {
-		d->is_over = 0; /* each start needs its own check */
+		assignment->is_over = 0; /* each start needs its own check */
 		return;
 	}
-	if (d->is_for_files)
-		d->due_ms = 0; /* the pause after a job for files must not delay a start */
-	if (!d->is_over || d->is_passed ||
-	    (start_checks_is_first(duties, d) &&
-	     !volume_report_is_heard(duties->volumes, &x->volumes, d->checked_id)))
+	if (assignment->is_for_files)
+		assignment->due_ms = 0; /* the pause after a job for files must not delay a start */
+	if (!assignment->is_over || assignment->is_passed ||
+	    (start_checks_is_first(duties, assignment) &&
+	     !volume_report_is_heard(duties->volumes, &x->volumes, assignment->checked_id)))
 		return;
-	d->is_passed = 1;
+	assignment->is_passed = 1;
 	task_run(duties->tasks, t);
 	worker_retry_at(duties->step, duties->step->now_ms);
 }

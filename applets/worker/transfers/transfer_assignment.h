@@ -66,21 +66,21 @@ struct transfer_assignment {
 
 /* Returns the text by which both ends identify the transfer, valid during this step. */
 const char *transfer_jobs_request(struct duties *duties, const struct transfer *x);
-/* Cancels the job, if one runs. The caller clears d->job, or drops the assignment. */
-void transfer_jobs_cancel(struct duties *duties, const struct transfer_assignment *d);
+/* Cancels the job, if one runs. The caller clears assignment->job, or drops the assignment. */
+void transfer_jobs_cancel(struct duties *duties, const struct transfer_assignment *assignment);
 
 /* ---- idle_rounds.c ---- */
 
 /* Handles an entry of the leader's list. is_fresh: the entry is new, or has a new session or
  * interval. */
-void idle_rounds_assign(struct transfer_assignment *d, bool is_fresh);
+void idle_rounds_assign(struct transfer_assignment *assignment, bool is_fresh);
 /* Handles the report that a copy was stored. `facts` is "SAME,DIGEST,FINGERPRINT" from the job's
  * result. */
-void idle_rounds_fetched(struct duties *duties, struct transfer_assignment *d,
+void idle_rounds_fetched(struct duties *duties, struct transfer_assignment *assignment,
 			 const struct session_copied *copied, struct slice facts);
 /* Call it for an assignment that is due. Returns true if an idle round replaces the assignment's
  * job. */
-bool idle_rounds_replace_fetch(struct duties *duties, struct transfer_assignment *d);
+bool idle_rounds_replace_fetch(struct duties *duties, struct transfer_assignment *assignment);
 /* Handles the end of a job. Returns false if the job does not belong to a round. */
 bool idle_rounds_ended(struct duties *duties, const struct event_transfer_done *ev);
 /* Ends the rounds that take too long, or have lost their session. */
@@ -96,9 +96,9 @@ void image_transfers_end_fetch(struct duties *duties, int is_over, int has_image
 void image_transfers_await_sources(struct duties *duties, const struct worker_task *fetcher,
 				   int is_answered);
 /* These handle the end of an image fetch: for a task, and for a second copy. */
-void image_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *d,
+void image_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *assignment,
 				 const struct event_transfer_done *ev);
-void image_transfers_copy_ended(struct duties *duties, struct transfer_assignment *d,
+void image_transfers_copy_ended(struct duties *duties, struct transfer_assignment *assignment,
 				const struct event_transfer_done *ev);
 
 /* ---- volume_transfers.c ---- */
@@ -110,7 +110,7 @@ int volume_transfers_freezes(const struct transfer *x);
 /* Returns 1 if the transfer's task has a stopped container, which may start again. */
 int volume_transfers_is_resting(struct duties *duties, const struct transfer *x);
 /* Returns 1 if the engine and the tasks allow the sender's job now. */
-int volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *d);
+int volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *assignment);
 /* Returns 1 for a removal that needs its own report, because the list of volumes cannot show it. */
 int volume_transfers_reports_removal(const struct transfer *x);
 /* Runs the tasks that volume_transfers_hold_task may have held. */
@@ -118,11 +118,12 @@ void volume_transfers_wake_tasks(struct duties *duties);
 /* Returns 1 while a volume of the task has yet to be restored or cleared. */
 int volume_transfers_await_content(struct duties *duties, const struct worker_task *t);
 /* Handles the end of a job that sends volumes or an image. */
-void volume_transfers_send_ended(struct duties *duties, struct transfer_assignment *d, int err);
+void volume_transfers_send_ended(struct duties *duties, struct transfer_assignment *assignment,
+				 int err);
 /* These handle the end of a volume fetch, and of a job with is_change. */
-void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *d,
+void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *assignment,
 				  const struct event_transfer_done *ev);
-void volume_transfers_change_ended(struct duties *duties, struct transfer_assignment *d,
+void volume_transfers_change_ended(struct duties *duties, struct transfer_assignment *assignment,
 				   const struct event_transfer_done *ev);
 
 /* ---- confirmations.c: the peer's memory of the answers in idle rounds ---- */
@@ -148,41 +149,43 @@ void confirmations_remind(struct duties *duties);
 #define REVERSE_REQUEST "call" /* follows the request and a '+' */
 
 /* Plans the first connection for a new assignment. */
-void reverse_dial_begin(struct duties *duties, struct transfer_assignment *d);
+void reverse_dial_begin(struct duties *duties, struct transfer_assignment *assignment);
 /* Returns 1 if this node has last seen that the receiver cannot reach its sender. */
-int reverse_dial_is_needed(const struct duties *duties, const struct transfer_assignment *d);
+int reverse_dial_is_needed(const struct duties *duties,
+			   const struct transfer_assignment *assignment);
 /* Notes that the other end has dialled. */
-void reverse_dial_asked(struct duties *duties, struct transfer_assignment *d);
+void reverse_dial_asked(struct duties *duties, struct transfer_assignment *assignment);
 /* Handles the end of a job that sends or fetches. Returns 1 if the end needs neither a report nor a
  * pause. */
-int reverse_dial_ended(struct duties *duties, struct transfer_assignment *d, int err);
+int reverse_dial_ended(struct duties *duties, struct transfer_assignment *assignment, int err);
 /* Notes at the sender that an idle round has asked about the copy, or has found a change. */
-void reverse_dial_scanned(struct duties *duties, struct transfer_assignment *d, bool is_same);
+void reverse_dial_scanned(struct duties *duties, struct transfer_assignment *assignment,
+			  bool is_same);
 /* Tells the driver whether other nodes may connect to this one, and gives it the fences and
  * confirmations to store. */
 void reverse_dial_listen(struct duties *duties);
 /* Returns when the next copy should begin. Call it after a copy's job has ended. */
 uint64_t reverse_dial_next_copy_ms(const struct duties *duties,
-				   const struct transfer_assignment *d);
+				   const struct transfer_assignment *assignment);
 
 /* ---- backup_results.c: for TRANSFER_BACKUP ---- */
 
-void backup_results_ended(struct duties *duties, struct transfer_assignment *d,
+void backup_results_ended(struct duties *duties, struct transfer_assignment *assignment,
 			  const struct event_transfer_done *ev);
 /* Copies the result to duties.arena, and reports it to a new session. */
-void backup_results_repeat(struct duties *duties, struct transfer_assignment *d,
+void backup_results_repeat(struct duties *duties, struct transfer_assignment *assignment,
 			   int is_new_session);
 
 /* ---- start_checks.c: for TRANSFER_CHECK ---- */
 
 /* Fills in the order for the next check job. */
-void start_checks_begin(struct duties *duties, struct transfer_assignment *d,
+void start_checks_begin(struct duties *duties, struct transfer_assignment *assignment,
 			struct transfer *what);
-void start_checks_ended(struct duties *duties, struct transfer_assignment *d,
+void start_checks_ended(struct duties *duties, struct transfer_assignment *assignment,
 			const struct event_transfer_done *ev);
 /* Returns 1 if the check is for a task's first start, which waits for the managers. */
-int start_checks_is_first(struct duties *duties, const struct transfer_assignment *d);
+int start_checks_is_first(struct duties *duties, const struct transfer_assignment *assignment);
 /* Lets the task start when its check has passed, and stops it when it must be fenced. Call it after
  * each event. */
-void start_checks_pump(struct duties *duties, struct transfer_assignment *d);
+void start_checks_pump(struct duties *duties, struct transfer_assignment *assignment);
 #endif

@@ -37,9 +37,9 @@ int volume_transfers_is_resting(struct duties *duties, const struct transfer *x)
 }
 
 /* A draft need not be consistent, so any container may run or start during it. */
-int volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *d)
+int volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *assignment)
 {
-	const struct transfer *x = d->what;
+	const struct transfer *x = assignment->what;
 	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
 
 	return duties->engine->state == ENGINE_UP &&
@@ -100,18 +100,18 @@ int volume_transfers_copy_task(struct duties *duties, const struct task *t)
 	return 0;
 }
 
-static bool is_held_by(struct duties *duties, const struct transfer_assignment *d,
+static bool is_held_by(struct duties *duties, const struct transfer_assignment *assignment,
 		       const struct task *t)
 {
-	const struct transfer *x = d->what;
+	const struct transfer *x = assignment->what;
 	const bool sends_final = x->action == TRANSFER_SEND && transfer_is_final(x);
 
 	/* A running job replaces the volumes' content, or sends their final state from this
 	 * node. */
-	if (d->job && (d->is_change || sends_final))
+	if (assignment->job && (assignment->is_change || sends_final))
 		return writers_mounts(duties->tasks, t, &x->volumes);
 	/* Otherwise only a pending change holds tasks back, and not after it has failed. */
-	if (!d->is_change || d->is_over || d->has_failed)
+	if (!assignment->is_change || assignment->is_over || assignment->has_failed)
 		return false;
 	if (!writers_mounts(duties->tasks, t, &x->volumes))
 		return false;
@@ -127,11 +127,12 @@ int volume_transfers_hold_task(struct duties *duties, const struct worker_task *
 	int is_checked = !t->spec->awaits_check;
 
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct transfer_assignment *d = e->value;
+		const struct transfer_assignment *assignment = e->value;
 
-		if (d->what->action == TRANSFER_CHECK && strcmp(d->what->task_id, t->id) == 0)
-			is_checked = d->is_over && d->is_passed;
-		if (is_held_by(duties, d, t->spec))
+		if (assignment->what->action == TRANSFER_CHECK &&
+		    strcmp(assignment->what->task_id, t->id) == 0)
+			is_checked = assignment->is_over && assignment->is_passed;
+		if (is_held_by(duties, assignment, t->spec))
 			return 1;
 	}
 	/* A container starts only after its check has passed (start_checks.c). */
@@ -143,10 +144,10 @@ int volume_transfers_hold_task(struct duties *duties, const struct worker_task *
 int volume_transfers_await_content(struct duties *duties, const struct worker_task *t)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		const struct transfer_assignment *d = e->value;
-		const struct transfer *x = d->what;
+		const struct transfer_assignment *assignment = e->value;
+		const struct transfer *x = assignment->what;
 
-		if (d->is_change && !d->is_over && x->action != TRANSFER_REMOVE &&
+		if (assignment->is_change && !assignment->is_over && x->action != TRANSFER_REMOVE &&
 		    writers_mounts(duties->tasks, t->spec, &x->volumes))
 			return 1;
 	}
@@ -174,11 +175,11 @@ static uint64_t cause_of_job(int err)
 	return err < 0 ? (uint64_t)CAUSE_OTHER : 0;
 }
 
-void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *d,
+void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *assignment,
 				  const struct event_transfer_done *ev)
 {
-	const struct transfer *x = d->what;
-	uint64_t took_ms = duties->step->now_ms - d->started_ms;
+	const struct transfer *x = assignment->what;
+	uint64_t took_ms = duties->step->now_ms - assignment->started_ms;
 	struct session_copied copied = { .task_id = x->task_id,
 					 .generation = x->generation,
 					 .age_ms = took_ms,
@@ -196,84 +197,91 @@ void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignm
 	copied.is_full = ev->err == ERR_FULL || (x->level >= SHORTAGE_LEVEL && lacks_room);
 	copied.obstacle = result.len ? arena_str(duties->step->arena, result) : NULL;
 	if (ev->err == 0) {
-		d->tries = 0;
-		d->due_ms = reverse_dial_next_copy_ms(duties, d);
-		idle_rounds_fetched(duties, d, &copied, head);
+		assignment->tries = 0;
+		assignment->due_ms = reverse_dial_next_copy_ms(duties, assignment);
+		idle_rounds_fetched(duties, assignment, &copied, head);
 	}
 	if (ev->err == 0 && copied.is_draft) {
-		uint64_t quick_ms = d->drafts ? QUICK_REDRAFT_MS : QUICK_DRAFT_MS;
+		uint64_t quick_ms = assignment->drafts ? QUICK_REDRAFT_MS : QUICK_DRAFT_MS;
 
-		if (++d->drafts < DRAFTS_MAX && took_ms > quick_ms && !d->has_failed)
+		if (++assignment->drafts < DRAFTS_MAX && took_ms > quick_ms &&
+		    !assignment->has_failed)
 			return;
 		/* The tasks stop now. Start no further draft, because their end would cancel its
 		 * unpacking. */
-		d->due_ms = duties->step->now_ms + TOO_SLOW_MS;
+		assignment->due_ms = duties->step->now_ms + TOO_SLOW_MS;
 	}
-	if (ev->err == ERR_DENIED && (d->tries < QUIET_TRIES || d->has_failed))
+	if (ev->err == ERR_DENIED && (assignment->tries < QUIET_TRIES || assignment->has_failed))
 		return;
 	/* A report would end the move, although its next job continues where this job broke. */
 	if (ev->err == ERR_IO && copied.is_draft && took_ms > LONG_DRAFT_MS &&
-	    ++d->failures <= DRAFTS_MAX)
+	    ++assignment->failures <= DRAFTS_MAX)
 		return;
-	d->has_failed = ev->err < 0;
+	assignment->has_failed = ev->err < 0;
 	status_usage(duties->session, &(struct session_report){ .copied = &copied });
 }
 
-void volume_transfers_change_ended(struct duties *duties, struct transfer_assignment *d,
+void volume_transfers_change_ended(struct duties *duties, struct transfer_assignment *assignment,
 				   const struct event_transfer_done *ev)
 {
-	struct session_copied copied = { .task_id = d->what->task_id,
-					 .generation = d->what->generation,
+	struct session_copied copied = { .task_id = assignment->what->task_id,
+					 .generation = assignment->what->generation,
 					 .err = arena_str(duties->step->arena, ev->why),
 					 .causes = cause_of_job(ev->err) };
 
-	d->is_over = ev->err == 0;
+	assignment->is_over = ev->err == 0;
 	volume_transfers_wake_tasks(duties);
-	if (d->is_over && volume_transfers_reports_removal(d->what))
+	if (assignment->is_over && volume_transfers_reports_removal(assignment->what))
 		status_usage(duties->session,
 			     &(struct session_report){ .copied = &(struct session_copied){
 							       .task_id = copied.task_id,
 							       .generation = copied.generation } });
-	if (d->is_over || duties->engine->state != ENGINE_UP)
+	if (assignment->is_over || duties->engine->state != ENGINE_UP)
 		return; /* a failure of the engine is not a failure of the volume */
-	d->has_failed = 1;
-	d->due_ms = duties->step->now_ms +
-		    worker_backoff(duties->step, ++d->tries, CHANGE_AGAIN_MS, CHANGE_AGAIN_MAX_MS);
+	assignment->has_failed = 1;
+	assignment->due_ms =
+		duties->step->now_ms + worker_backoff(duties->step, ++assignment->tries,
+						      CHANGE_AGAIN_MS, CHANGE_AGAIN_MAX_MS);
 	status_usage(duties->session, &(struct session_report){ .copied = &copied });
 }
 
 /* Pauses after sending, so that neither frequent requests nor a large volume keep the task frozen
  * most of the time. */
-static void rest_after_sending(struct duties *duties, struct transfer_assignment *d, int err)
+static void rest_after_sending(struct duties *duties, struct transfer_assignment *assignment,
+			       int err)
 {
-	uint64_t ms =
-		(duties->step->now_ms - d->started_ms) / 2 + transfer_interval_ms(d->what) / 8;
+	uint64_t ms = (duties->step->now_ms - assignment->started_ms) / 2 +
+		      transfer_interval_ms(assignment->what) / 8;
 
-	d->due_ms = duties->step->now_ms + (err == ERR_TIMEOUT ? TOO_SLOW_MS :
-					    ms < REST_MAX_MS   ? ms :
-								 REST_MAX_MS);
+	assignment->due_ms = duties->step->now_ms + (err == ERR_TIMEOUT ? TOO_SLOW_MS :
+						     ms < REST_MAX_MS	? ms :
+									  REST_MAX_MS);
 }
 
-void volume_transfers_send_ended(struct duties *duties, struct transfer_assignment *d, int err)
+void volume_transfers_send_ended(struct duties *duties, struct transfer_assignment *assignment,
+				 int err)
 {
-	if (!transfer_is_move(d->what) || err < 0)
-		rest_after_sending(duties, d, err);
-	if (!d->what->slot)
+	if (!transfer_is_move(assignment->what) || err < 0)
+		rest_after_sending(duties, assignment, err);
+	if (!assignment->what->slot)
 		return;
-	if (err == ERR_NO_VOLUME && d->step) /* the managers may not know the peer's copy */
+	if (err == ERR_NO_VOLUME &&
+	    assignment->step) /* the managers may not know the peer's copy */
 		status_usage(duties->session,
-			     &(struct session_report){
-				     .copied = &(struct session_copied){
-					     d->what->task_id, d->what->generation,
-					     .causes = CAUSE_VOLUME_LOST, .step = d->step } });
-	if (err < 0 || !d->has_marked) /* the peer reports each further step */
+			     &(struct session_report){ .copied = &(struct session_copied){
+							       assignment->what->task_id,
+							       assignment->what->generation,
+							       .causes = CAUSE_VOLUME_LOST,
+							       .step = assignment->step } });
+	if (err < 0 || !assignment->has_marked) /* the peer reports each further step */
 		volume_report_changed(duties->volumes, 0);
-	d->has_marked = err == 0;
+	assignment->has_marked = err == 0;
 	/* A copy has no step while one of its volumes does not exist yet. */
-	for (uint32_t i = 0; i < d->what->volumes.count; i++) {
-		if (!volume_report_known(duties->volumes, d->what->volumes.items[i]).generation)
-			d->has_marked = 0;
+	for (uint32_t i = 0; i < assignment->what->volumes.count; i++) {
+		if (!volume_report_known(duties->volumes, assignment->what->volumes.items[i])
+			     .generation)
+			assignment->has_marked = 0;
 	}
-	if (transfer_is_final(d->what))
+	if (transfer_is_final(assignment->what))
 		volume_transfers_wake_tasks(duties);
 }

@@ -85,11 +85,12 @@ TEST(a_year_of_daily_runs_keeps_the_ends_of_days_weeks_and_months)
 
 	arena_init(&a);
 	for (int64_t day = 0; day < 365; day++) {
-		struct offsite_snapshot *n = repository_append(&a, &r.snapshots, sizeof(*n));
+		struct offsite_snapshot *snapshot =
+			repository_append(&a, &r.snapshots, sizeof(*snapshot));
 
-		n->run_at = (date_to_days((struct date){ 2026, 1, 1 }) + day) * DAY_NS;
-		time_format(n->run_at, time);
-		n->id = arena_printf(&a, "%.5s", time + strlen("2026-"));
+		snapshot->run_at = (date_to_days((struct date){ 2026, 1, 1 }) + day) * DAY_NS;
+		time_format(snapshot->run_at, time);
+		snapshot->id = arena_printf(&a, "%.5s", time + strlen("2026-"));
 		retention_apply(&a, &r, &r, (struct list){ 0 });
 	}
 	for (uint32_t i = 0; i < r.snapshots.count; i++)
@@ -111,10 +112,11 @@ static int64_t find_first_expiry(const char *keep, int64_t minutes)
 
 	arena_init(&a);
 	for (int64_t i = 0; i * minutes < 3 * 24 * 60 && !found; i++) {
-		struct offsite_snapshot *n = repository_append(&a, &r.snapshots, sizeof(*n));
+		struct offsite_snapshot *snapshot =
+			repository_append(&a, &r.snapshots, sizeof(*snapshot));
 
-		n->run_at = plan.run_at = 100 * DAY_NS + i * minutes * 60 * SECOND_NS;
-		n->id = i ? "later" : "first";
+		snapshot->run_at = plan.run_at = 100 * DAY_NS + i * minutes * 60 * SECOND_NS;
+		snapshot->id = i ? "later" : "first";
 		retention_apply(&a, &r, &r, (struct list){ 0 });
 		found = strings_have(&r.expired, "first") ? i : 0;
 	}
@@ -152,10 +154,11 @@ TEST(the_run_that_a_recovery_has_come_from_stays_for_a_week)
 
 	arena_init(&a);
 	for (int64_t day = 0; day < 10; day++) {
-		struct offsite_snapshot *n = repository_append(&a, &r.snapshots, sizeof(*n));
+		struct offsite_snapshot *snapshot =
+			repository_append(&a, &r.snapshots, sizeof(*snapshot));
 
-		n->run_at = plan.run_at = (1 + day) * DAY_NS;
-		n->id = day ? "own" : "inherited";
+		snapshot->run_at = plan.run_at = (1 + day) * DAY_NS;
+		snapshot->id = day ? "own" : "inherited";
 		retention_apply(&a, &r, &r, (struct list){ 0 });
 		CHECK_INT(strings_have(&r.expired, "inherited"), day > 7);
 		CHECK(r.snapshots.count <= 2);
@@ -205,7 +208,7 @@ TEST(a_recovery_begins_without_hosts_and_holds_each_task)
 						  scenario_host(s, "host1")->node_id,
 						  "00",
 						  .wall_ns = state->time_ns };
-	const struct pass turn = { .state = state, .arena = &s->arena };
+	const struct pass pass = { .state = state, .arena = &s->arena };
 	const uint64_t index = state->applied;
 	struct errmsg msg = { "" };
 
@@ -220,7 +223,7 @@ TEST(a_recovery_begins_without_hosts_and_holds_each_task)
 	for (struct map_entry *e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 
-		CHECK(!state_node(state, t->node_id) && restore_holds_find(&turn, t).why);
+		CHECK(!state_node(state, t->node_id) && restore_holds_find(&pass, t).why);
 	}
 	scenario_free(s);
 }
@@ -413,11 +416,12 @@ static void check_kept_database(enum offsite_from from)
 	CHECK_INT(recovery_begin(state, &request, NULL), 0);
 	settle_offsite_loop(s, model_copy(&s->arena, &node_table, state_node(state, id)));
 	struct repository *r = repository_edit(&s->arena, state, "service-wiki");
-	struct pass turn = { .state = state, .arena = &s->arena };
-	struct backup_pass k = { nullptr, &turn, state, &s->arena, .plan = repository_plan(state) };
+	struct pass pass = { .state = state, .arena = &s->arena };
+	struct backup_pass backups = { nullptr, &pass, state, &s->arena,
+				       .plan = repository_plan(state) };
 
 	CHECK(r->job && repository_find_request(r, RESTIC_DUMP, "wiki"));
-	restore_steps_take_result(&k, r, &found);
+	restore_steps_take_result(&backups, r, &found);
 	const struct restore_request *w = repository_find_request(r, RESTIC_VOLUME, "pages");
 
 	CHECK(!repository_find_request(r, RESTIC_DUMP, "wiki"));
@@ -457,11 +461,12 @@ TEST(a_recovery_fetches_the_earlier_image_but_can_do_without_it)
 	struct txn txn;
 
 	txn_init(&txn, state->time_ns);
-	struct backup_pass k = { .turn = &(struct pass){ state, .arena = &s->arena, .txn = &txn },
-				 .state = state,
-				 .arena = &s->arena,
-				 .plan = repository_plan(state),
-				 .covered = coverage_all(&s->arena, state) };
+	struct backup_pass backups = { .pass = &(struct pass){ state, .arena = &s->arena,
+							       .txn = &txn },
+				       .state = state,
+				       .arena = &s->arena,
+				       .plan = repository_plan(state),
+				       .covered = coverage_all(&s->arena, state) };
 	const struct list requests = r->requests;
 
 	CHECK_INT(requests.count, 2);
@@ -471,9 +476,9 @@ TEST(a_recovery_fetches_the_earlier_image_but_can_do_without_it)
 		r->requests = (struct list){ w, 1 };
 		r->restore = (struct offsite_restore){ .phase = RESTORE_SWITCHING };
 		r->job = &(struct offsite_job){ .order.parts = { &w->part, 1 } };
-		restore_steps_take_result(&k, r, &(struct restic_report){ .err = "damaged" });
+		restore_steps_take_result(&backups, r, &(struct restic_report){ .err = "damaged" });
 		r->job = NULL;
-		restore_steps_next(&k, r);
+		restore_steps_next(&backups, r);
 		CHECK_INT(r->requests.count, strstr(r->restore_err, "earlier image") ? 0 : 1);
 	}
 	txn_done(&txn);
@@ -488,7 +493,7 @@ TEST(a_dump_holds_all_services_but_those_that_its_database_starts_after)
 	static const char *after[] = { "second:completed", "first" };
 	struct scenario *s = new_saved_swarm();
 	struct state *state = &s->sim->checks.shadow;
-	const struct pass turn = { .state = state, .arena = &s->arena };
+	const struct pass pass = { .state = state, .arena = &s->arena };
 	struct state_tasks it;
 
 	for (int i = 1; i < 4; i++)
@@ -509,7 +514,7 @@ TEST(a_dump_holds_all_services_but_those_that_its_database_starts_after)
 	for (int i = 0; i < 4; i++) {
 		const struct service *each = state_find_name(state, OBJECT_SERVICE, order[i]);
 
-		CHECK_INT(restore_holds_find(&turn, state_service_tasks(state, each->meta.id, &it))
+		CHECK_INT(restore_holds_find(&pass, state_service_tasks(state, each->meta.id, &it))
 					  .why != NULL,
 			  i == 3);
 	}

@@ -124,29 +124,32 @@ static void toggle_fleeting_stack(struct years *y)
 
 /* Asks for each part of each listed backup by its time. The shop must return as a whole. */
 static void restore_listed_backup(struct years *y, const struct repository *r,
-				  const struct offsite_snapshot *n)
+				  const struct offsite_snapshot *snapshot)
 {
 	const int is_shop = strcmp(r->name, "stack-shop") == 0 || r->plan;
-	struct restore_query q = { is_shop ? "" : n->names.items[0], is_shop ? "shop" : "", "",
-				   .at_ns = n->run_at };
+	struct restore_query q = { is_shop ? "" : snapshot->names.items[0], is_shop ? "shop" : "",
+				   "", .at_ns = snapshot->run_at };
 	struct errmsg msg = { "" };
 	struct restore_plan choice = { 0 };
 
-	CHECK(bucket_has_part(y->s, n->id,
-			      &(struct restic_part){ n->kind, .name = *n->names.items }));
-	if (r->plan && n->run_at < repository_plan(y->state)->since)
+	CHECK(bucket_has_part(
+		y->s, snapshot->id,
+		&(struct restic_part){ snapshot->kind, .name = *snapshot->names.items }));
+	if (r->plan && snapshot->run_at < repository_plan(y->state)->since)
 		return;
 	q.from = OFFSITE_FROM_EITHER; /* so the dump must be there, too */
 	(void)restore_plan_build(&y->scratch, y->state, &q, &choice, &msg);
 	CHECK_STR(msg.text, "");
 	CHECK_INT(choice.repository->requests.count, is_shop ? 3 : 1);
 	for (uint32_t i = 0; i < choice.repository->requests.count; i++) {
-		const struct restore_request *w =
+		const struct restore_request *request =
 			LIST_AT(&choice.repository->requests, struct restore_request, i);
 		const struct offsite_snapshot *own =
-			repository_newest(choice.repository, w->part.kind, w->part.name, n->run_at);
+			repository_newest(choice.repository, request->part.kind, request->part.name,
+					  snapshot->run_at);
 
-		CHECK(bucket_has_part(y->s, w->snapshot, &w->part) && own->run_at == n->run_at);
+		CHECK(bucket_has_part(y->s, request->snapshot, &request->part) &&
+		      own->run_at == snapshot->run_at);
 	}
 }
 

@@ -351,11 +351,11 @@ static const struct container_mount *find_guest_with_data(struct job_volumes *vo
 	if (cover && (cover->may_be_disk || strcmp(cover->bind, real) != 0))
 		return cover;
 	for (uint32_t i = 0; i < all.count; i++) {
-		const struct container_mount *g = LIST_AT(&all, struct container_mount, i);
+		const struct container_mount *m = LIST_AT(&all, struct container_mount, i);
 
-		if (host_path_is_within(g->path, real) &&
-		    volume_users_write_to_mount(volumes->job, g))
-			return g;
+		if (host_path_is_within(m->path, real) &&
+		    volume_users_write_to_mount(volumes->job, m))
+			return m;
 	}
 	return NULL;
 }
@@ -365,24 +365,24 @@ static void note_unread_volume(struct job_volumes *volumes, const struct transfe
 			       const struct restic_part *part, struct restic_report *report)
 {
 	struct arena *a = &volumes->job->arena;
-	const struct container_mount *g =
+	const struct container_mount *m =
 		*part->name == '/' ? find_guest_with_data(volumes, part->name) : NULL;
 
-	if (!g && *part->name == '/' && capture_lacks_wal(part->name)) {
+	if (!m && *part->name == '/' && capture_lacks_wal(part->name)) {
 		report->unmounted = strings_with(a, &report->unmounted, part->name);
 		report->doubts =
 			labels_with(a, &report->doubts, part->name, "it " SQLITE_FILE_HAS_WAL);
 		return;
 	}
-	if (g || is_disk_absent(volumes, x, part))
+	if (m || is_disk_absent(volumes, x, part))
 		report->unmounted = strings_with(a, &report->unmounted, part->name);
-	if (g)
+	if (m)
 		report->doubts =
 			labels_with(a, &report->doubts, part->name,
 				    arena_printf(a,
 						 "its data may be in %s, which is treated as a "
 						 "container's mount: see 'swarmbox health'",
-						 g->path));
+						 m->path));
 }
 
 /* Reads the parts, unless an earlier snapshot step has read them. Returns restic's mounts, which

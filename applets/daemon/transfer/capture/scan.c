@@ -272,10 +272,10 @@ static int is_assumed_entry(const struct walk *w, uint32_t known)
 static int keep_hidden_tree(struct walk *w, int fd, const char *file, const char *name,
 			    uint32_t known)
 {
-	const struct container_mount *g = container_mounts_find(w->capture->job, fd, file);
+	const struct container_mount *m = container_mounts_find(w->capture->job, fd, file);
 	struct manifest_entry e = { 0 };
 
-	if (!g)
+	if (!m)
 		return 0;
 	if (known != HASH_INDEX_NONE)
 		e = manifest_index_entry(w->scan->base, known);
@@ -283,7 +283,7 @@ static int keep_hidden_tree(struct walk *w, int fd, const char *file, const char
 		manifest_append(&w->scan->out, manifest_index_tree(w->scan->base, known));
 	} else {
 		const struct volume_file f = {
-			.st = { .st_mode = S_IFDIR | g->mode, .st_uid = g->uid, .st_gid = g->gid },
+			.st = { .st_mode = S_IFDIR | m->mode, .st_uid = m->uid, .st_gid = m->gid },
 			.depth = w->depth,
 		};
 

@@ -230,12 +230,12 @@ static int visit_source(void *context, const struct dir_entry *e)
 
 	if (e->error == ENOENT && e->depth)
 		return 0;
-	const struct container_mount *g = container_mounts_find(v->job, e->folder_fd, e->name);
+	const struct container_mount *m = container_mounts_find(v->job, e->folder_fd, e->name);
 
-	if (g && !e->depth)
+	if (m && !e->depth)
 		job_fail(ERR_UNSUPPORTED, "a container's mount hides %s: unmount it first",
-			 g->path);
-	const bool is_skipped = g || strcmp(e->name, OLD_DATA_FOLDER) == 0;
+			 m->path);
+	const bool is_skipped = m || strcmp(e->name, OLD_DATA_FOLDER) == 0;
 
 	if (is_skipped && !e->error && e->fd >= 0)
 		close(e->fd);

@@ -85,7 +85,7 @@ static enum engine_store_kind kind_of_engine(const struct json *info)
 	return json_get(info, "BuildahVersion") ? ENGINE_STORE_PODMAN : ENGINE_STORE_CLASSIC;
 }
 
-void engine_store_init(struct engine_store *d, struct job *job)
+void engine_store_init(struct engine_store *store, struct job *job)
 {
 	const struct json *info = runner_ask(&job->runner, "/%s", "info", 0);
 	struct arena *a = &job->arena;
@@ -93,33 +93,33 @@ void engine_store_init(struct engine_store *d, struct job *job)
 	const char *layers = arena_printf(a, "%s/%s", root, json_text(a, info, "Driver"));
 	const char *archives = arena_printf(a, "%s/tmp", root);
 
-	*d = (struct engine_store){ .job = job, .kind = kind_of_engine(info) };
-	if (d->kind == ENGINE_STORE_PODMAN)
+	*store = (struct engine_store){ .job = job, .kind = kind_of_engine(info) };
+	if (store->kind == ENGINE_STORE_PODMAN)
 		archives = "/var/tmp";
-	else if (d->kind == ENGINE_STORE_CONTAINERD && has_system_containerd(job, info))
+	else if (store->kind == ENGINE_STORE_CONTAINERD && has_system_containerd(job, info))
 		archives = layers = read_containerd_root(job);
-	else if (d->kind == ENGINE_STORE_CONTAINERD)
+	else if (store->kind == ENGINE_STORE_CONTAINERD)
 		archives = layers = arena_printf(a, "%s/containerd", root);
-	d->layers = open_store_disk(job, layers, root);
-	d->archives = open_store_disk(job, archives, root);
-	d->lock_fd = job_check(open(job->folder, O_RDONLY | O_CLOEXEC), job->folder);
+	store->layers = open_store_disk(job, layers, root);
+	store->archives = open_store_disk(job, archives, root);
+	store->lock_fd = job_check(open(job->folder, O_RDONLY | O_CLOEXEC), job->folder);
 }
 
-void engine_store_done(struct engine_store *d)
+void engine_store_done(struct engine_store *store)
 {
-	close(d->layers.fd);
-	close(d->archives.fd);
-	close(d->lock_fd);
+	close(store->layers.fd);
+	close(store->archives.fd);
+	close(store->lock_fd);
 }
 
-void engine_store_begin_turn(const struct engine_store *d)
+void engine_store_begin_turn(const struct engine_store *store)
 {
-	job_check(flock(d->lock_fd, LOCK_EX), d->job->folder);
+	job_check(flock(store->lock_fd, LOCK_EX), store->job->folder);
 }
 
-void engine_store_end_turn(const struct engine_store *d)
+void engine_store_end_turn(const struct engine_store *store)
 {
-	job_check(flock(d->lock_fd, LOCK_UN), d->job->folder);
+	job_check(flock(store->lock_fd, LOCK_UN), store->job->folder);
 }
 
 /* Compares disks by their size, because the subvolumes of btrfs have ids of their own. */
@@ -143,30 +143,33 @@ static void require_store_room(struct job *job, struct engine_store_disk disk, u
 }
 
 /* Podman stores the request, then the archive without its compression, and then each layer. */
-void engine_store_require_load(const struct engine_store *d, struct image_totals cargo)
+void engine_store_require_load(const struct engine_store *store, struct image_totals totals)
 {
-	const uint64_t archive =
-		d->kind == ENGINE_STORE_PODMAN ? 2 * cargo.size + cargo.unpacked : cargo.size;
-	const uint64_t files = cargo.unpacked + cargo.unpacked / BLOCKS_PART;
+	const uint64_t archive = store->kind == ENGINE_STORE_PODMAN ?
+					 2 * totals.size + totals.unpacked :
+					 totals.size;
+	const uint64_t files = totals.unpacked + totals.unpacked / BLOCKS_PART;
 
-	require_store_room(d->job, d->layers,
-			   is_same_disk(d->layers.fd, d->archives.fd) ? files + archive : files);
-	require_store_room(d->job, d->archives, archive);
+	require_store_room(store->job, store->layers,
+			   is_same_disk(store->layers.fd, store->archives.fd) ? files + archive :
+										files);
+	require_store_room(store->job, store->archives, archive);
 }
 
 /* Only containerd's store exports without a temporary copy. Podman makes two. */
-uint64_t engine_store_require_export(const struct engine_store *d, const char *id, int other_fd)
+uint64_t engine_store_require_export(const struct engine_store *store, const char *id, int other_fd)
 {
 	uint64_t bytes = 0;
 
-	if (d->kind == ENGINE_STORE_CONTAINERD)
+	if (store->kind == ENGINE_STORE_CONTAINERD)
 		return 0;
-	const struct json *about = runner_ask(&d->job->runner, "/images/%s/json", id, 0);
+	const struct json *about = runner_ask(&store->job->runner, "/images/%s/json", id, 0);
 
 	(void)json_to_u64(json_get(about, "Size"), &bytes); /* else the export fails */
-	bytes += d->kind == ENGINE_STORE_PODMAN ? bytes : bytes / 10; /* Size lacks tar's heads */
-	require_store_room(d->job, d->archives, bytes);
-	return is_same_disk(d->archives.fd, other_fd) ? bytes : 0;
+	bytes += store->kind == ENGINE_STORE_PODMAN ? bytes :
+						      bytes / 10; /* Size lacks tar's heads */
+	require_store_room(store->job, store->archives, bytes);
+	return is_same_disk(store->archives.fd, other_fd) ? bytes : 0;
 }
 
 /* ---- archives ---- */

@@ -24,18 +24,19 @@ struct engine_store {
 };
 
 /* Opens the disks, so call it before the job is confined. */
-void engine_store_init(struct engine_store *d, struct job *job);
-void engine_store_done(struct engine_store *d);
+void engine_store_init(struct engine_store *store, struct job *job);
+void engine_store_done(struct engine_store *store);
 /* These lock and unlock the engine's store (a turn). A node exports or unpacks one image at a time,
  * so that two jobs never rely on the same free space. Never wait for another node during a turn.
  * engine_store_done also ends the turn. */
-void engine_store_begin_turn(const struct engine_store *d);
-void engine_store_end_turn(const struct engine_store *d);
+void engine_store_begin_turn(const struct engine_store *store);
+void engine_store_end_turn(const struct engine_store *store);
 /* Fails with ERR_FULL unless the engine can load these layers. */
-void engine_store_require_load(const struct engine_store *d, struct image_totals cargo);
+void engine_store_require_load(const struct engine_store *store, struct image_totals totals);
 /* Fails with ERR_FULL unless the engine has space to export the image. Returns how many bytes the
  * export uses on other_fd's disk. */
-uint64_t engine_store_require_export(const struct engine_store *d, const char *id, int other_fd);
+uint64_t engine_store_require_export(const struct engine_store *store, const char *id,
+				     int other_fd);
 
 /* Returns the engine's description of the image, or NULL after any failure. */
 const struct json *engine_store_inspect(struct job *job, const char *id);

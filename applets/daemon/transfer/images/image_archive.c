@@ -80,7 +80,7 @@ static struct image_totals measure_whole_archive(struct job *job, int fd)
 {
 	const struct json *about = describe_archived_image(job, fd);
 	const char *config = json_text(&job->arena, about, "Config");
-	struct image_totals cargo = { 0 };
+	struct image_totals totals = { 0 };
 
 	/* only checks that it exists */
 	(void)seek_archived_file(job, fd, *config ? config : "a configuration");
@@ -88,11 +88,11 @@ static struct image_totals measure_whole_archive(struct job *job, int fd)
 		const struct image_blob blob =
 			measure_archived_layer(job, fd, arena_str(&job->arena, json_string(l)));
 
-		cargo.size += blob.size;
-		cargo.unpacked += blob.unpacked;
+		totals.size += blob.size;
+		totals.unpacked += blob.unpacked;
 	}
 	(void)lseek(fd, 0, SEEK_SET);
-	return cargo;
+	return totals;
 }
 
 void image_archive_require_whole(struct job *job, int fd)
@@ -105,14 +105,14 @@ void image_archive_save(struct job *job, const char *image, int fd)
 {
 	const char zeros[2 * TAR_BLOCK] = { 0 };
 	char end[sizeof(zeros)];
-	struct engine_store d;
+	struct engine_store store;
 
-	engine_store_init(&d, job);
-	engine_store_begin_turn(&d);
-	(void)engine_store_require_export(&d, image,
+	engine_store_init(&store, job);
+	engine_store_begin_turn(&store);
+	(void)engine_store_require_export(&store, image,
 					  fd); /* each write checks our own file's room */
 	runner_ask(&job->runner, "/images/%s/get", image, fd);
-	engine_store_done(&d);
+	engine_store_done(&store);
 	if (pread(fd, end, sizeof(end), lseek(fd, 0, SEEK_END) - (off_t)sizeof(end)) !=
 		    sizeof(end) ||
 	    !slice_same(end, zeros, sizeof(end)))
@@ -131,14 +131,14 @@ static int give_archived_piece(void *fd, struct buf *out, struct errmsg *msg)
 
 void image_archive_load(struct job *job, int fd)
 {
-	struct engine_store d;
+	struct engine_store store;
 
-	engine_store_init(&d, job);
-	engine_store_begin_turn(&d);
-	engine_store_require_load(&d, measure_whole_archive(job, fd));
+	engine_store_init(&store, job);
+	engine_store_begin_turn(&store);
+	engine_store_require_load(&store, measure_whole_archive(job, fd));
 	const char *error = engine_store_load(job, give_archived_piece, &fd);
 
 	if (error)
 		job_fail(ERR_IO, "the engine says: %s", error);
-	engine_store_done(&d);
+	engine_store_done(&store);
 }

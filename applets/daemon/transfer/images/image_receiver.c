@@ -171,23 +171,23 @@ static int reuse_exported_blobs(struct job *job, const char *id, struct image_of
 /* Marks the layers that the engine can reuse. Returns the engine's id of the offered image if the
  * search finds it, or else NULL. A layer from a worker is reused only if this engine confirms it,
  * because a worker's digests and sizes may be false. */
-static const char *reuse_layers(const struct engine_store *d, struct image_offer *o)
+static const char *reuse_layers(const struct engine_store *store, struct image_offer *o)
 {
-	const struct list bases = list_bases(d->job, o);
-	const int is_trusted =
-		!d->job->order.what->peer || transfer_as_image(d->job->order.what)->is_trusted;
+	const struct list bases = list_bases(store->job, o);
+	const int is_trusted = !store->job->order.what->peer ||
+			       transfer_as_image(store->job->order.what)->is_trusted;
 	uint32_t common = 0;
 
 	for (uint32_t n = 0; n < bases.count; n++) {
 		const struct base *b = LIST_AT(&bases, struct base, n);
 
 		common = b->common > common ? b->common : common;
-		for (uint32_t i = 0; i < o->count && d->kind == ENGINE_STORE_PODMAN && is_trusted;
-		     i++)
+		for (uint32_t i = 0;
+		     i < o->count && store->kind == ENGINE_STORE_PODMAN && is_trusted; i++)
 			o->layers[i].travels &= !b->has[i];
 	}
 	o->common = common;
-	if (o->needs_layout && common && !(is_trusted && has_senders_blobs(d->job, o, common)))
+	if (o->needs_layout && common && !(is_trusted && has_senders_blobs(store->job, o, common)))
 		common = 0;
 	for (uint32_t i = 0; i < common; i++)
 		o->layers[i].travels = 0;
@@ -196,64 +196,67 @@ static const char *reuse_layers(const struct engine_store *d, struct image_offer
 
 		if (!b)
 			break;
-		if (reuse_exported_blobs(d->job, b->id, o))
+		if (reuse_exported_blobs(store->job, b->id, o))
 			return b->id;
 		*b = (struct base){ 0 };
 	}
 	return NULL;
 }
 
-int image_receiver_plan(const struct engine_store *d, struct image_offer *o, int reuses)
+int image_receiver_plan(const struct engine_store *store, struct image_offer *o, int reuses)
 {
-	const char *id = engine_store_find(d->job, OWN_TAG_CONFIG, o->digest);
+	const char *id = engine_store_find(store->job, OWN_TAG_CONFIG, o->digest);
 
-	o->needs_layout = d->kind == ENGINE_STORE_CONTAINERD;
+	o->needs_layout = store->kind == ENGINE_STORE_CONTAINERD;
 	for (struct image_layer *l = o->layers; l < o->layers + o->count; l++) {
 		l->travels = 1;
 		if (!*l->blob.digest)
 			o->needs_layout = 0;
 	}
 	/* Without a layout, containerd's store needs each layer's file. */
-	if (!id && reuses && (o->needs_layout || d->kind != ENGINE_STORE_CONTAINERD))
-		id = reuse_layers(d, o);
+	if (!id && reuses && (o->needs_layout || store->kind != ENGINE_STORE_CONTAINERD))
+		id = reuse_layers(store, o);
 	if (id)
-		engine_store_tag(d->job, id, engine_store_name(d->job, OWN_TAG_CONFIG, o->digest));
+		engine_store_tag(store->job, id,
+				 engine_store_name(store->job, OWN_TAG_CONFIG, o->digest));
 	else
-		engine_store_require_load(d, image_offer_totals(o));
+		engine_store_require_load(store, image_offer_totals(o));
 	return !id;
 }
 
-int image_receiver_settle(const struct engine_store *d, const struct image_offer *o, int is_loaded)
+int image_receiver_settle(const struct engine_store *store, const struct image_offer *o,
+			  int is_loaded)
 {
-	const char *name = engine_store_name(d->job, OWN_TAG_LOADING, o->digest);
-	const int is_whole =
-		is_loaded && (d->kind != ENGINE_STORE_CONTAINERD || has_all_blobs(d->job, name));
+	const char *name = engine_store_name(store->job, OWN_TAG_LOADING, o->digest);
+	const int is_whole = is_loaded && (store->kind != ENGINE_STORE_CONTAINERD ||
+					   has_all_blobs(store->job, name));
 
 	if (is_whole)
-		engine_store_tag(d->job, name,
-				 engine_store_name(d->job, OWN_TAG_CONFIG, o->digest));
-	engine_store_untag(d->job, name);
+		engine_store_tag(store->job, name,
+				 engine_store_name(store->job, OWN_TAG_CONFIG, o->digest));
+	engine_store_untag(store->job, name);
 	return is_whole;
 }
 
 /* ---- a client ---- */
 
-static void answer_offer(const struct engine_store *d, const struct json *offer, uint64_t step,
+static void answer_offer(const struct engine_store *store, const struct json *offer, uint64_t step,
 			 const char *name, struct json_writer *w)
 {
 	struct image_offer o;
 	struct errmsg why;
 
-	if (image_offer_read(&d->job->arena, offer, &o, &why) < 0)
+	if (image_offer_read(&store->job->arena, offer, &o, &why) < 0)
 		job_fail(ERR_INVALID, "%s", why.text);
-	const int is_whole =
-		step != IMAGE_OFFER_NEW && image_receiver_settle(d, &o, step == IMAGE_OFFER_LOADED);
+	const int is_whole = step != IMAGE_OFFER_NEW &&
+			     image_receiver_settle(store, &o, step == IMAGE_OFFER_LOADED);
 
-	if (!is_whole && image_receiver_plan(d, &o, step == IMAGE_OFFER_NEW)) {
+	if (!is_whole && image_receiver_plan(store, &o, step == IMAGE_OFFER_NEW)) {
 		json_write_key(w, "Offer");
 		image_offer_write(w, &o);
 	} else {
-		engine_store_tag(d->job, engine_store_name(d->job, OWN_TAG_CONFIG, o.digest), name);
+		engine_store_tag(store->job,
+				 engine_store_name(store->job, OWN_TAG_CONFIG, o.digest), name);
 	}
 }
 
@@ -263,11 +266,11 @@ void image_receiver_answer_client(struct job *job)
 	const struct json *request;
 	struct json_writer w;
 	struct buf answer;
-	struct engine_store d;
+	struct engine_store store;
 	uint64_t step;
 
 	alarm(ENGINE_STORE_IMAGE_MAX_S);
-	engine_store_init(&d, job);
+	engine_store_init(&store, job);
 	rights_load_image(job);
 	if (json_parse(a, slice_of(job->order.request), &request, NULL) < 0 ||
 	    json_to_u64(json_get(request, "Step"), &step) < 0 || step > IMAGE_OFFER_REFUSED ||
@@ -278,7 +281,7 @@ void image_receiver_answer_client(struct job *job)
 	buf_init(&answer, JSON_TEXT_MAX);
 	json_begin(&w, &answer);
 	json_open_object(&w);
-	answer_offer(&d, json_get(request, "Offer"), step, name, &w);
+	answer_offer(&store, json_get(request, "Offer"), step, name, &w);
 	json_close_object(&w);
 	job->note = arena_str(a, buf_slice(&answer));
 	buf_done(&answer);

@@ -25,19 +25,19 @@ static int pass_exported_piece(void *fd, struct slice bytes)
 static _Noreturn void serve_exports(struct job *job, const char *id, int fds[SPOOL_ROUNDS])
 {
 	struct errmsg ignored;
-	struct engine_store d;
+	struct engine_store store;
 	char byte;
 
 	job_fail_through(NULL, NULL);
 	alarm(ENGINE_STORE_IMAGE_MAX_S);
-	engine_store_init(&d, job);
+	engine_store_init(&store, job);
 	rights_load_image(job);
 	for (int i = 0; i < SPOOL_ROUNDS && read(fds[i], &byte, 1) == 1; i++) {
-		engine_store_begin_turn(&d);
-		(void)engine_store_require_export(&d, id, -1); /* there is no other disk */
+		engine_store_begin_turn(&store);
+		(void)engine_store_require_export(&store, id, -1); /* there is no other disk */
 		/* The parent notices what is missing. */
 		(void)engine_store_export(job, id, pass_exported_piece, &fds[i], &ignored);
-		engine_store_end_turn(&d);
+		engine_store_end_turn(&store);
 		close(fds[i]);
 	}
 	_exit(0);
@@ -68,19 +68,19 @@ static void start_exporter(struct spool *s, const char *id)
 void spool_init(struct spool *s, struct job *job, const char *id)
 {
 	struct errmsg why;
-	struct engine_store d;
+	struct engine_store store;
 
 	*s = (struct spool){ .job = job };
 	start_exporter(s, id);
 	s->fd = job_check(open(".", O_RDWR | O_TMPFILE, 0600), job->folder);
-	engine_store_init(&d, job);
-	engine_store_begin_turn(&d);
-	s->export_bytes = engine_store_require_export(&d, id, s->fd);
+	engine_store_init(&store, job);
+	engine_store_begin_turn(&store);
+	s->export_bytes = engine_store_require_export(&store, id, s->fd);
 	rights_save_image(job);
 	image_export_init(&s->export, &job->arena);
 	const int err = engine_store_describe(job, id, &s->export, &s->offer, &why);
 
-	engine_store_done(&d);
+	engine_store_done(&store);
 	if (err < 0)
 		job_fail(err, "%s", why.text);
 	image_export_add_manifests(&s->export, &s->offer);

@@ -96,21 +96,21 @@ static void add_mounts_of_note(struct job *job, const struct container_mounts_no
 	for (uint32_t i = 0; i < rows->count; i++) {
 		const struct table_row *row = LIST_AT(rows, struct table_row, i);
 		const int is_under = host_path_is_within(note->source, row->mount.path);
-		struct container_mount g = note->folder;
+		struct container_mount m = note->folder;
 
 		if (strstr(note->keys, row->key)) {
 			under_count += (uint64_t)is_under;
 		} else if (host_path_is_within(row->mount.path, note->source) &&
 			   (is_under || !row->mount.may_be_disk)) {
-			g.bind = note->source;
-			g.may_be_disk = row->mount.may_be_disk;
-			g.path = arena_str(&job->arena, slice_of(row->mount.path));
-			g.mount_id = row->mount.mount_id;
-			g.device = row->mount.device;
-			g.identity = is_under ? g.identity : 0;
+			m.bind = note->source;
+			m.may_be_disk = row->mount.may_be_disk;
+			m.path = arena_str(&job->arena, slice_of(row->mount.path));
+			m.mount_id = row->mount.mount_id;
+			m.device = row->mount.device;
+			m.identity = is_under ? m.identity : 0;
 			found->items =
-				arena_grow(&job->arena, found->items, found->count, sizeof(g));
-			*LIST_AT(found, struct container_mount, found->count++) = g;
+				arena_grow(&job->arena, found->items, found->count, sizeof(m));
+			*LIST_AT(found, struct container_mount, found->count++) = m;
 		} else {
 			is_void |= is_under;
 		}
@@ -203,13 +203,13 @@ const struct container_mount *container_mounts_find(struct job *job, int fd, con
 		return NULL;
 	memcpy(&mount_id, (const char *)&st + MOUNT_ID_AT, sizeof(mount_id));
 	for (uint32_t i = 0; i < job->container_mounts.found.count; i++) {
-		const struct container_mount *g =
+		const struct container_mount *m =
 			LIST_AT(&job->container_mounts.found, struct container_mount, i);
 
 		if (st.stx_mask & HAS_MOUNT_ID ?
-			    g->mount_id == mount_id :
-			    g->device == makedev(st.stx_dev_major, st.stx_dev_minor))
-			return g;
+			    m->mount_id == mount_id :
+			    m->device == makedev(st.stx_dev_major, st.stx_dev_minor))
+			return m;
 	}
 	return NULL;
 }

@@ -26,54 +26,54 @@ static uint32_t tag_of_key(uint64_t key)
 	return tag ? tag : 1;
 }
 
-static struct hash_index_slot *slot_of_probe(const struct hash_index *l, uint32_t tag,
+static struct hash_index_slot *slot_of_probe(const struct hash_index *hashes, uint32_t tag,
 					     uint32_t probes)
 {
-	uint32_t at = (uint32_t)(((uint64_t)tag * l->capacity) >> 32) + probes;
+	uint32_t at = (uint32_t)(((uint64_t)tag * hashes->capacity) >> 32) + probes;
 
-	return &l->slots[at < l->capacity ? at : at - l->capacity];
+	return &hashes->slots[at < hashes->capacity ? at : at - hashes->capacity];
 }
 
-static void fill_free_slot(struct hash_index *l, struct hash_index_slot item)
+static void fill_free_slot(struct hash_index *hashes, struct hash_index_slot item)
 {
 	uint32_t probes = 0;
 
-	while (slot_of_probe(l, item.tag, probes)->tag)
+	while (slot_of_probe(hashes, item.tag, probes)->tag)
 		probes++;
-	*slot_of_probe(l, item.tag, probes) = item;
-	l->count++;
+	*slot_of_probe(hashes, item.tag, probes) = item;
+	hashes->count++;
 }
 
-void hash_index_done(struct hash_index *l)
+void hash_index_done(struct hash_index *hashes)
 {
-	mem_free(l->slots);
-	*l = (struct hash_index){ 0 };
+	mem_free(hashes->slots);
+	*hashes = (struct hash_index){ 0 };
 }
 
-void hash_index_add(struct hash_index *l, uint64_t key, uint32_t position)
+void hash_index_add(struct hash_index *hashes, uint64_t key, uint32_t position)
 {
-	if (l->count >= l->capacity / 4 * 3) {
-		struct hash_index old = *l;
+	if (hashes->count >= hashes->capacity / 4 * 3) {
+		struct hash_index old = *hashes;
 
 		assert(old.capacity < SLOTS_MAX);
-		*l = (struct hash_index){ .capacity = old.capacity ? old.capacity / 2 * 3 :
-								     FIRST_SLOTS };
-		l->slots = mem_new(l->capacity * sizeof(*l->slots));
+		*hashes = (struct hash_index){ .capacity = old.capacity ? old.capacity / 2 * 3 :
+									  FIRST_SLOTS };
+		hashes->slots = mem_new(hashes->capacity * sizeof(*hashes->slots));
 		for (uint32_t i = 0; i < old.capacity; i++) {
 			if (old.slots[i].tag)
-				fill_free_slot(l, old.slots[i]);
+				fill_free_slot(hashes, old.slots[i]);
 		}
 		hash_index_done(&old);
 	}
-	fill_free_slot(l, (struct hash_index_slot){ tag_of_key(key), position });
+	fill_free_slot(hashes, (struct hash_index_slot){ tag_of_key(key), position });
 }
 
-uint32_t hash_index_next(const struct hash_index *l, uint64_t key, uint32_t *probes)
+uint32_t hash_index_next(const struct hash_index *hashes, uint64_t key, uint32_t *probes)
 {
 	uint32_t tag = tag_of_key(key);
 
-	while (*probes < l->capacity) {
-		const struct hash_index_slot *slot = slot_of_probe(l, tag, (*probes)++);
+	while (*probes < hashes->capacity) {
+		const struct hash_index_slot *slot = slot_of_probe(hashes, tag, (*probes)++);
 
 		if (!slot->tag)
 			break;

@@ -18,9 +18,9 @@ struct hash_index {
 /* Keeps another node from choosing keys that collide. Call it while all tables are empty. */
 void hash_index_seed(uint64_t random);
 /* Frees the memory, and leaves the table empty. */
-void hash_index_done(struct hash_index *l);
+void hash_index_done(struct hash_index *hashes);
 /* Adds a position, also if the key has one. The caller limits the count to less than 2^30. */
-void hash_index_add(struct hash_index *l, uint64_t key, uint32_t position);
+void hash_index_add(struct hash_index *hashes, uint64_t key, uint32_t position);
 /* Returns the key's next candidate, or HASH_INDEX_NONE. *probes is 0 for the first one. */
-uint32_t hash_index_next(const struct hash_index *l, uint64_t key, uint32_t *probes);
+uint32_t hash_index_next(const struct hash_index *hashes, uint64_t key, uint32_t *probes);
 #endif

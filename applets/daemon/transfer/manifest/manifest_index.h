@@ -20,19 +20,19 @@ struct manifest_index {
 
 /* The manifest must outlive the index. 0, or ERR_CORRUPT; call manifest_index_done in both
  * cases. */
-[[nodiscard]] int manifest_index_init(struct manifest_index *o, struct slice manifest);
-void manifest_index_done(struct manifest_index *o);
+[[nodiscard]] int manifest_index_init(struct manifest_index *entries, struct slice manifest);
+void manifest_index_done(struct manifest_index *entries);
 /* Returns an entry, which points into the manifest. */
-struct manifest_entry manifest_index_entry(const struct manifest_index *o, uint32_t number);
+struct manifest_entry manifest_index_entry(const struct manifest_index *entries, uint32_t number);
 /* Returns the bytes of an entry, and of all entries below it. */
-struct slice manifest_index_tree(const struct manifest_index *o, uint32_t number);
+struct slice manifest_index_tree(const struct manifest_index *entries, uint32_t number);
 /* Returns the number of that volume's own entry, or HASH_INDEX_NONE. */
-uint32_t manifest_index_volume(const struct manifest_index *o, const char *name);
+uint32_t manifest_index_volume(const struct manifest_index *entries, const char *name);
 /* Returns the number of the volume's first entry with that inode, and that entry; or
  * HASH_INDEX_NONE. `volume` is a result of manifest_index_volume. */
-uint32_t manifest_index_find(const struct manifest_index *o, uint32_t volume, uint64_t inode,
+uint32_t manifest_index_find(const struct manifest_index *entries, uint32_t volume, uint64_t inode,
 			     struct manifest_entry *e);
 /* Sets is_chosen for all entries without a stamp, for the most recently changed of the others (at
  * most `most` folders and `most` files), and for the parent folders of all chosen entries. */
-void manifest_index_choose(struct manifest_index *o, int64_t now_ns, uint32_t most);
+void manifest_index_choose(struct manifest_index *entries, int64_t now_ns, uint32_t most);
 #endif

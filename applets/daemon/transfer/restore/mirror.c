@@ -35,19 +35,19 @@ struct mirror {
 };
 
 /* Makes the entry the current one. */
-static struct tree_level *enter_tree_level(struct mirror *t, const struct manifest_entry *e)
+static struct tree_level *enter_tree_level(struct mirror *mirror, const struct manifest_entry *e)
 {
-	struct tree_level *l = &t->levels[e->numbers[ENTRY_DEPTH]];
+	struct tree_level *l = &mirror->levels[e->numbers[ENTRY_DEPTH]];
 
 	l->entry = *e;
-	if (l > t->levels) {
+	if (l > mirror->levels) {
 		l->path_length = l[-1].path_length + 1 + e->name.len;
-		if (l->path_length >= sizeof(t->path))
+		if (l->path_length >= sizeof(mirror->path))
 			job_fail(ERR_LIMIT, "a path is too long");
-		t->path[l[-1].path_length] = '/';
-		memcpy(t->path + l[-1].path_length + 1, e->name.data, e->name.len);
+		mirror->path[l[-1].path_length] = '/';
+		memcpy(mirror->path + l[-1].path_length + 1, e->name.data, e->name.len);
 	}
-	t->path[l->path_length] = '\0';
+	mirror->path[l->path_length] = '\0';
 	return l;
 }
 
@@ -55,18 +55,18 @@ static struct tree_level *enter_tree_level(struct mirror *t, const struct manife
 
 /* Returns true if `old`, which is entry number n and has the inode of l's entry, also has its
  * path. */
-static bool has_same_path(const struct mirror *t, const struct tree_level *l,
+static bool has_same_path(const struct mirror *mirror, const struct tree_level *l,
 			  const struct manifest_entry *old, uint32_t n)
 {
 	if (old->numbers[ENTRY_DEPTH] != l->entry.numbers[ENTRY_DEPTH])
 		return false;
 	if (!slice_equal(old->name, l->entry.name))
 		return false;
-	if (l == t->levels)
+	if (l == mirror->levels)
 		return true;
 	/* The entry must be inside the kept parent folder. If no parent was kept, `kept` is
 	 * HASH_INDEX_NONE, which no number exceeds. */
-	return n > l[-1].kept && n < t->old.nodes[l[-1].kept].end;
+	return n > l[-1].kept && n < mirror->old.nodes[l[-1].kept].end;
 }
 
 /* Returns true if writing blocks and metadata can turn one entry into the other. */
@@ -81,97 +81,97 @@ static bool may_update_in_place(const struct manifest_entry *old, const struct m
 	return !S_ISLNK(e->numbers[ENTRY_MODE]) || slice_equal(old->data, e->data);
 }
 
-static void find_kept_entry(const struct mirror *t, struct tree_level *l)
+static void find_kept_entry(const struct mirror *mirror, struct tree_level *l)
 {
 	struct manifest_entry old;
-	const uint32_t n =
-		manifest_index_find(&t->old, t->volume, l->entry.numbers[ENTRY_INODE], &old);
-	const bool stays = n != HASH_INDEX_NONE && has_same_path(t, l, &old, n) &&
+	const uint32_t n = manifest_index_find(&mirror->old, mirror->volume,
+					       l->entry.numbers[ENTRY_INODE], &old);
+	const bool stays = n != HASH_INDEX_NONE && has_same_path(mirror, l, &old, n) &&
 			   may_update_in_place(&old, &l->entry);
 
 	l->kept = stays ? n : HASH_INDEX_NONE;
 	l->old = stays ? old : (struct manifest_entry){};
 }
 
-static void remove_outdated(struct mirror *t, struct manifest_reader r)
+static void remove_outdated(struct mirror *mirror, struct manifest_reader r)
 {
 	struct manifest_entry e;
 	struct stat st;
 
 	for (int n = 0; blocks_next(&r, &e) && (e.numbers[ENTRY_DEPTH] || !n); n = 1) {
-		struct tree_level *l = enter_tree_level(t, &e);
+		struct tree_level *l = enter_tree_level(mirror, &e);
 
-		find_kept_entry(t, l);
-		if (l->kept != HASH_INDEX_NONE && t->old.nodes[l->kept].is_chosen++)
+		find_kept_entry(mirror, l);
+		if (l->kept != HASH_INDEX_NONE && mirror->old.nodes[l->kept].is_chosen++)
 			job_fail(ERR_CORRUPT, "invalid manifest");
 	}
-	for (uint32_t i = t->volume; i < t->old.nodes[t->volume].end;) {
-		const struct manifest_index_node *node = &t->old.nodes[i];
+	for (uint32_t i = mirror->volume; i < mirror->old.nodes[mirror->volume].end;) {
+		const struct manifest_index_node *node = &mirror->old.nodes[i];
 
-		e = manifest_index_entry(&t->old, i);
-		enter_tree_level(t, &e);
+		e = manifest_index_entry(&mirror->old, i);
+		enter_tree_level(mirror, &e);
 		i = node->is_chosen ? i + 1 : node->end;
-		if (node->is_chosen || unlink(t->path) == 0)
+		if (node->is_chosen || unlink(mirror->path) == 0)
 			continue;
-		job_remove_tree(t->path);
-		if (lstat(t->path, &st) == 0)
-			job_fail(ERR_IO, "%s cannot be removed", t->path);
+		job_remove_tree(mirror->path);
+		if (lstat(mirror->path, &st) == 0)
+			job_fail(ERR_IO, "%s cannot be removed", mirror->path);
 	}
 }
 
 /* ---- content ---- */
 
 /* Leaves holes for new blocks of zeros. */
-static void write_tree_file(struct mirror *t, const struct tree_level *l)
+static void write_tree_file(struct mirror *mirror, const struct tree_level *l)
 {
 	const struct slice hashes = l->entry.data, old = l->old.data;
 	const int flags = l->kept == HASH_INDEX_NONE ? O_CREAT | O_EXCL : O_NOFOLLOW;
-	const int fd = job_check(open(t->path, O_WRONLY | flags, 0600), t->path);
+	const int fd = job_check(open(mirror->path, O_WRONLY | flags, 0600), mirror->path);
 	off_t position = 0;
 
 	for (size_t at = 0; at < hashes.len; at += SHA256_LEN) {
-		const char *present = at < old.len ? old.data + at : t->zeros_hash;
+		const char *present = at < old.len ? old.data + at : mirror->zeros_hash;
 		const off_t offset = (off_t)(at / SHA256_LEN) * MANIFEST_BLOCK;
 
 		mem_passed(SHA256_LEN);
 		if (present && memcmp(present, hashes.data + at, SHA256_LEN) == 0)
 			continue;
-		const struct slice block = blocks_read(t->blocks, hashes.data + at);
+		const struct slice block = blocks_read(mirror->blocks, hashes.data + at);
 
 		if (at >= old.len && block.len && !*block.data &&
 		    memcmp(block.data, block.data + 1, block.len - 1) == 0) {
-			t->zeros_hash = hashes.data + at;
+			mirror->zeros_hash = hashes.data + at;
 			continue;
 		}
 		if (position != offset && lseek(fd, offset, SEEK_SET) < 0)
-			job_check(-1, t->path);
-		job_write(t->blocks->job, fd, block);
+			job_check(-1, mirror->path);
+		job_write(mirror->blocks->job, fd, block);
 		position = offset + (off_t)block.len;
 		if (position % MIRROR_WRITE_BEHIND_BYTES == 0)
 			(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 	}
 	if (old.len || (uint64_t)position != l->entry.numbers[ENTRY_SIZE])
-		job_check(ftruncate(fd, (off_t)l->entry.numbers[ENTRY_SIZE]), t->path);
+		job_check(ftruncate(fd, (off_t)l->entry.numbers[ENTRY_SIZE]), mirror->path);
 	close(fd);
 }
 
 /* Returns 1 if the entry has become a further name of a file. */
-static int link_tree_file(struct mirror *t, const struct tree_level *l)
+static int link_tree_file(struct mirror *mirror, const struct tree_level *l)
 {
 	uint8_t key[SHA256_LEN];
 	const struct slice file = manifest_link_key(&l->entry, key);
 
-	if (!file.len || t->pool >= 0)
+	if (!file.len || mirror->pool >= 0)
 		return 0;
-	struct append_map_entry *first = append_map_add(&t->links, file);
+	struct append_map_entry *first = append_map_add(&mirror->links, file);
 
 	if (!first->value) {
-		first->value = append_map_copy(&t->links, slice_of(t->path));
+		first->value = append_map_copy(&mirror->links, slice_of(mirror->path));
 		return 0;
 	}
 	if (l->kept != HASH_INDEX_NONE)
-		job_check(unlink(t->path), t->path);
-	job_check(link(first->value, t->path), t->path);
+		job_check(unlink(mirror->path), mirror->path);
+	job_check(link(first->value, mirror->path), mirror->path);
 	return 1;
 }
 
@@ -196,16 +196,16 @@ void mirror_drop_acls(const char *path)
 	(void)lremovexattr(path, "system.posix_acl_default");
 }
 
-static void create_tree_entry(struct mirror *t, const struct tree_level *l)
+static void create_tree_entry(struct mirror *mirror, const struct tree_level *l)
 {
 	if (!S_ISREG(l->entry.numbers[ENTRY_MODE]))
-		mirror_create_node(t->path, &l->entry);
-	else if (t->pool >= 0)
-		staging_pool_link(t->pool, &l->entry, t->path);
+		mirror_create_node(mirror->path, &l->entry);
+	else if (mirror->pool >= 0)
+		staging_pool_link(mirror->pool, &l->entry, mirror->path);
 	else
-		write_tree_file(t, l);
-	if (l == t->levels || l[-1].old.attributes.len)
-		mirror_drop_acls(t->path);
+		write_tree_file(mirror, l);
+	if (l == mirror->levels || l[-1].old.attributes.len)
+		mirror_drop_acls(mirror->path);
 }
 
 /* ---- metadata ---- */
@@ -278,38 +278,39 @@ const char *mirror_set_metadata(struct job *job, const char *path, const struct 
 }
 
 /* A backup's staging copy has the manifest's ids. */
-static void set_metadata(struct mirror *t, const struct tree_level *l)
+static void set_metadata(struct mirror *mirror, const struct tree_level *l)
 {
-	const char *warning = apply_metadata(t->blocks->job, t->path, &l->entry, t->pool < 0);
+	const char *warning =
+		apply_metadata(mirror->blocks->job, mirror->path, &l->entry, mirror->pool < 0);
 
-	t->warning = t->warning ? t->warning : warning;
+	mirror->warning = mirror->warning ? mirror->warning : warning;
 }
 
 /* Returns 1 if the entry needs no writing. An entry with attributes is written again, so that the
  * last job reports any warning. In a staging copy that would make restic read the file again, so
  * the stamp decides there: only a stamp proves that staging_pool_file has not touched the file. */
-static int is_entry_unchanged(const struct mirror *t, const struct tree_level *l)
+static int is_entry_unchanged(const struct mirror *mirror, const struct tree_level *l)
 {
 	const uint64_t stamp = l->entry.numbers[ENTRY_STAMP];
 
 	return memcmp(l->entry.numbers, l->old.numbers, ENTRY_LINKS * sizeof(uint64_t)) == 0 &&
 	       manifest_equal(l->entry.data, l->old.data) &&
-	       (t->pool < 0 ? !l->entry.attributes.len :
-			      stamp && stamp == l->old.numbers[ENTRY_STAMP]);
+	       (mirror->pool < 0 ? !l->entry.attributes.len :
+				   stamp && stamp == l->old.numbers[ENTRY_STAMP]);
 }
 
-static void finish_tree_folder(struct mirror *t, const struct tree_level *l)
+static void finish_tree_folder(struct mirror *mirror, const struct tree_level *l)
 {
 	struct stat st;
 
-	t->path[l->path_length] = '\0';
-	if (t->pool < 0 || !is_entry_unchanged(t, l) || lstat(t->path, &st) < 0 ||
+	mirror->path[l->path_length] = '\0';
+	if (mirror->pool < 0 || !is_entry_unchanged(mirror, l) || lstat(mirror->path, &st) < 0 ||
 	    (uint64_t)st.st_mtim.tv_sec != l->entry.numbers[ENTRY_MTIME_S])
-		set_metadata(t, l);
+		set_metadata(mirror, l);
 }
 
 /* A folder gets its metadata after its content, which would change or inherit it. */
-static void write_tree_entries(struct mirror *t, struct manifest_reader r)
+static void write_tree_entries(struct mirror *mirror, struct manifest_reader r)
 {
 	struct manifest_entry e;
 	uint64_t open_count = 0;
@@ -317,49 +318,52 @@ static void write_tree_entries(struct mirror *t, struct manifest_reader r)
 
 	for (int n = 0; blocks_next(&r, &e) && (e.numbers[ENTRY_DEPTH] || !n); n = 1) {
 		while (open_count > e.numbers[ENTRY_DEPTH])
-			finish_tree_folder(t, &t->levels[--open_count]);
-		struct tree_level *l = enter_tree_level(t, &e);
+			finish_tree_folder(mirror, &mirror->levels[--open_count]);
+		struct tree_level *l = enter_tree_level(mirror, &e);
 		const int is_folder = S_ISDIR(e.numbers[ENTRY_MODE]);
 
-		find_kept_entry(t, l);
-		if (!is_folder && (link_tree_file(t, l) || is_entry_unchanged(t, l)))
+		find_kept_entry(mirror, l);
+		if (!is_folder && (link_tree_file(mirror, l) || is_entry_unchanged(mirror, l)))
 			continue;
 		if (l->kept == HASH_INDEX_NONE)
-			create_tree_entry(t, l);
-		else if (S_ISREG(e.numbers[ENTRY_MODE]) && t->pool < 0)
-			write_tree_file(t, l);
+			create_tree_entry(mirror, l);
+		else if (S_ISREG(e.numbers[ENTRY_MODE]) && mirror->pool < 0)
+			write_tree_file(mirror, l);
 		if (fd < 0)
-			fd = job_check(open(t->path, O_RDONLY), t->path);
-		job_check_room(t->blocks->job, fd); /* an empty file takes an inode */
+			fd = job_check(open(mirror->path, O_RDONLY), mirror->path);
+		job_check_room(mirror->blocks->job, fd); /* an empty file takes an inode */
 		if (is_folder)
 			open_count++;
 		else
-			set_metadata(t, l);
+			set_metadata(mirror, l);
 	}
 	while (open_count)
-		finish_tree_folder(t, &t->levels[--open_count]);
-	manifest_index_done(&t->old); /* or the sync would write its memory to the disk */
-	append_map_done(&t->links);
+		finish_tree_folder(mirror, &mirror->levels[--open_count]);
+	manifest_index_done(&mirror->old); /* or the sync would write its memory to the disk */
+	append_map_done(&mirror->links);
 	if (fd < 0) /* the volume is a single file, and has not changed */
-		fd = job_check(open(t->path, O_RDONLY), t->path);
-	job_check(syncfs(fd), t->path);
+		fd = job_check(open(mirror->path, O_RDONLY), mirror->path);
+	job_check(syncfs(fd), mirror->path);
 	close(fd);
 }
 
 const char *mirror_write(struct blocks *blocks, const char *root, struct manifest_reader from,
 			 struct slice old, int pool)
 {
-	struct mirror t = { .blocks = blocks, .pool = pool, .levels[0].path_length = strlen(root) };
+	struct mirror mirror = { .blocks = blocks,
+				 .pool = pool,
+				 .levels[0].path_length = strlen(root) };
 	struct manifest_reader first = from;
 	struct manifest_entry volume;
 
-	if (snprintf(t.path, sizeof(t.path), "%s", root) >= PATH_MAX)
+	if (snprintf(mirror.path, sizeof(mirror.path), "%s", root) >= PATH_MAX)
 		job_fail(ERR_LIMIT, "a path is too long");
-	if (!blocks_next(&first, &volume) || manifest_index_init(&t.old, old) < 0)
+	if (!blocks_next(&first, &volume) || manifest_index_init(&mirror.old, old) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
-	t.volume = manifest_index_volume(&t.old, arena_str(&blocks->job->arena, volume.name));
-	if (t.volume != HASH_INDEX_NONE)
-		remove_outdated(&t, from);
-	write_tree_entries(&t, from);
-	return t.warning;
+	mirror.volume =
+		manifest_index_volume(&mirror.old, arena_str(&blocks->job->arena, volume.name));
+	if (mirror.volume != HASH_INDEX_NONE)
+		remove_outdated(&mirror, from);
+	write_tree_entries(&mirror, from);
+	return mirror.warning;
 }

@@ -87,14 +87,14 @@ struct job_volume job_volumes_read(struct job_volumes *volumes, const struct jso
 
 void job_volumes_refuse_container_mount(struct job *job, const char *folder)
 {
-	const struct container_mount *g = container_mounts_find(job, AT_FDCWD, folder);
+	const struct container_mount *m = container_mounts_find(job, AT_FDCWD, folder);
 
-	g = g ? g : container_mounts_find_within(job, file_resolve(&job->arena, folder));
-	if (g)
+	m = m ? m : container_mounts_find_within(job, file_resolve(&job->arena, folder));
+	if (m)
 		job_fail(ERR_UNSUPPORTED,
 			 "a container has mounted %s, so its folder can neither move nor be "
 			 "replaced: stop that service first, and unmount what it leaves there",
-			 g->path);
+			 m->path);
 }
 
 void job_volumes_refuse_mount(const struct job_volume *v)

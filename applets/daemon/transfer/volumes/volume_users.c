@@ -93,11 +93,11 @@ static int is_backup_declined(const struct json *labels, const char *target)
 }
 
 /* Returns 1 for the bind of the container that has made the mount, or of a dependent. */
-static int expects_mount(struct arena *a, const struct json *mount, const struct container_mount *g)
+static int expects_mount(struct arena *a, const struct json *mount, const struct container_mount *m)
 {
 	const char *propagation = json_text(a, mount, "Propagation");
 
-	return !g->may_be_disk && (strcmp(json_text(a, mount, "Source"), g->bind) == 0 ||
+	return !m->may_be_disk && (strcmp(json_text(a, mount, "Source"), m->bind) == 0 ||
 				   strstr(propagation, "shared") || strstr(propagation, "slave"));
 }
 
@@ -124,12 +124,12 @@ static int writes_to_mount(struct job *job, const struct json *container,
 	return 0;
 }
 
-int volume_users_write_to_mount(struct job *job, const struct container_mount *g)
+int volume_users_write_to_mount(struct job *job, const struct container_mount *m)
 {
 	const struct json *all = runner_ask(&job->runner, "/containers/json?all=%s", "0", 0);
 
 	for (const struct json *c = json_first(all); c; c = json_next(c)) {
-		if (writes_to_mount(job, c, g))
+		if (writes_to_mount(job, c, m))
 			return 1;
 	}
 	return 0;

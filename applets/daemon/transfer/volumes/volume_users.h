@@ -18,5 +18,5 @@ int volume_users_binds(struct job *job, const struct json *container, const char
 void volume_users_expect_mounts(struct job *job, const struct json *container);
 /* Returns 1 if a running task has write access on or in the mount, and has not opted out of backups
  * for it. A bind that expects a container's mount counts only if the mount may be a disk. */
-int volume_users_write_to_mount(struct job *job, const struct container_mount *g);
+int volume_users_write_to_mount(struct job *job, const struct container_mount *m);
 #endif

@@ -23,18 +23,18 @@ struct adaptive_gzip {
 	int64_t credit_us; /* the time left for compression; negative if overspent */
 };
 
-void adaptive_gzip_init(struct adaptive_gzip *q);
-void adaptive_gzip_done(struct adaptive_gzip *q);
+void adaptive_gzip_init(struct adaptive_gzip *gzip);
+void adaptive_gzip_done(struct adaptive_gzip *gzip);
 /* Returns true if it has replaced *piece by its compressed form, which must then be sent, and is
  * valid until the next call. */
-bool adaptive_gzip_piece(struct adaptive_gzip *q, struct slice *piece);
+bool adaptive_gzip_piece(struct adaptive_gzip *gzip, struct slice *piece);
 /* Records a sent piece, compressed or not: its size on the link, the CPU time of
  * adaptive_gzip_piece, and the time that sending took. */
-void adaptive_gzip_note_sent(struct adaptive_gzip *q, size_t size_bytes, uint64_t used_us,
+void adaptive_gzip_note_sent(struct adaptive_gzip *gzip, size_t size_bytes, uint64_t used_us,
 			     uint64_t took_us);
 /* Replaces a compressed piece by its content, which is valid until the next call. Returns 0, or
  * ERR_CORRUPT if the piece is damaged or unpacks to more than ADAPTIVE_GZIP_PIECE_MAX or
  * max_bytes. */
-[[nodiscard]] int adaptive_gzip_undo(struct adaptive_gzip *q, size_t max_bytes,
+[[nodiscard]] int adaptive_gzip_undo(struct adaptive_gzip *gzip, size_t max_bytes,
 				     struct slice *piece);
 #endif

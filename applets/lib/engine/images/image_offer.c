@@ -169,17 +169,17 @@ void image_offer_measure(struct image_blob *blob, uint64_t at, struct slice data
 
 struct image_totals image_offer_totals(const struct image_offer *o)
 {
-	struct image_totals cargo = { 0 };
+	struct image_totals totals = { 0 };
 
 	for (const struct image_layer *l = o->layers; l < o->layers + o->count; l++) {
 		if (l->travels || l >= o->layers + o->common)
-			cargo.unpacked += l->blob.unpacked;
+			totals.unpacked += l->blob.unpacked;
 		if (!l->travels)
 			continue;
-		cargo.count++;
-		cargo.size += l->blob.size;
+		totals.count++;
+		totals.size += l->blob.size;
 	}
-	return cargo;
+	return totals;
 }
 
 /* ---- the archive ---- */

@@ -32,18 +32,18 @@ static struct offsite_plan limit_plan(struct call *c, const struct offsite_plan 
 	};
 
 	for (uint32_t i = 0; i < plan->test_results.count; i++) {
-		const struct offsite_test_result *v =
+		const struct offsite_test_result *result =
 			LIST_AT(&plan->test_results, struct offsite_test_result, i);
 
-		if (backup_status_is_readable(&c->author.stacks, v->repository))
+		if (backup_status_is_readable(&c->author.stacks, result->repository))
 			*(struct offsite_test_result *)repository_append(
-				c->turn->arena, &shown.test_results, sizeof(*v)) = *v;
+				c->turn->arena, &shown.test_results, sizeof(*result)) = *result;
 	}
 	return shown;
 }
 
-static const char *describe_backup_job(const struct api_context *turn, const struct repository *r,
-				       const struct list *all)
+static const char *describe_backup_job(const struct api_context *context,
+				       const struct repository *r, const struct list *all)
 {
 	static const char *const verbs[] = {
 		[RESTIC_INIT] = "opening",	[RESTIC_SAVE] = "saving",
@@ -58,104 +58,107 @@ static const char *describe_backup_job(const struct api_context *turn, const str
 
 	const char *what =
 		order->parts.count ?
-			coverage_title(turn->arena, p, coverage_find(all, p->kind, p->name)) :
-			arena_printf(turn->arena, "repository %s", r->name);
+			coverage_title(context->arena, p, coverage_find(all, p->kind, p->name)) :
+			arena_printf(context->arena, "repository %s", r->name);
 
 	if (order->verb == RESTIC_COPY)
-		what = arena_printf(turn->arena, "%s%s", p->name,
+		what = arena_printf(context->arena, "%s%s", p->name,
 				    order->inside ? order->inside : "");
 	if (order->verb == RESTIC_TAIL)
 		what = "the last log lines of the test start";
 	if (order->verb == RESTIC_LOAD && strcmp(p->name, p->target) != 0)
-		what = arena_printf(turn->arena, "%s into %s", what, p->target);
+		what = arena_printf(context->arena, "%s into %s", what, p->target);
 	if (order->parts.count > 1)
-		what = arena_printf(turn->arena, "%s and %u more", what, order->parts.count - 1);
+		what = arena_printf(context->arena, "%s and %u more", what, order->parts.count - 1);
 	const int is_dry_run = order->parts.count && p->is_dry_run;
 
-	return arena_printf(turn->arena, "%s %s on %s",
+	return arena_printf(context->arena, "%s %s on %s",
 			    is_dry_run ? "checking the place of" : verbs[order->verb], what,
-			    node_query_name(turn->state, r->job->node_id));
+			    node_query_name(context->state, r->job->node_id));
 }
 
 /* Returns what a restore waits for between its jobs, or "". */
-static const char *describe_restore(const struct api_context *turn, const struct repository *r)
+static const char *describe_restore(const struct api_context *context, const struct repository *r)
 {
 	const struct restore_request *dump = NULL;
 
 	if (r->restore.awaits_services)
-		return arena_printf(turn->arena, "waiting for the services of %s", r->name);
+		return arena_printf(context->arena, "waiting for the services of %s", r->name);
 	if (r->restore.phase == RESTORE_REVERTING)
-		return arena_printf(turn->arena, "putting back the previous data of %s", r->name);
+		return arena_printf(context->arena, "putting back the previous data of %s",
+				    r->name);
 	for (uint32_t i = 0; i < r->requests.count && r->restore.phase == RESTORE_SWITCHING; i++) {
-		const struct restore_request *w = LIST_AT(&r->requests, struct restore_request, i);
+		const struct restore_request *request =
+			LIST_AT(&r->requests, struct restore_request, i);
 
-		if (w->stage == OFFSITE_RESTORED || w->part.kind == RESTIC_OWN_IMAGE)
+		if (request->stage == OFFSITE_RESTORED || request->part.kind == RESTIC_OWN_IMAGE)
 			continue;
-		if (w->part.kind == RESTIC_VOLUME)
+		if (request->part.kind == RESTIC_VOLUME)
 			return offsite_is_restore_test(r->name) ?
 				       "" :
 				       "putting the data in place, while its services are stopped";
-		dump = dump ? dump : w;
+		dump = dump ? dump : request;
 	}
 	if (!dump)
 		return "";
 	const char *db = offsite_is_restore_test(r->name) ? dump->part.name : offsite_target(dump);
 	const char *text =
-		arena_printf(turn->arena, "waiting until %s %s%s", db,
+		arena_printf(context->arena, "waiting until %s %s%s", db,
 			     dump->is_spare ? "runs on its volumes" : "can load its dump",
 			     dump->is_fallback ? ", as it did not start on its volumes" : "");
 
-	if (offsite_is_restore_test(r->name) || turn->wall_ns < r->restore_at + SLOW_NS ||
-	    coverage_task(turn->state, state_find_name(turn->state, OBJECT_SERVICE, db), 1))
+	if (offsite_is_restore_test(r->name) || context->wall_ns < r->restore_at + SLOW_NS ||
+	    coverage_task(context->state, state_find_name(context->state, OBJECT_SERVICE, db), 1))
 		return text;
-	return arena_printf(turn->arena,
+	return arena_printf(context->arena,
 			    "%s; it is not up: see 'swarmbox service logs %s', or give up with "
 			    "'swarmbox offsite cancel'",
 			    text, db);
 }
 
-const char *backup_status_restore_error(const struct api_context *turn, const struct repository *r)
+const char *backup_status_restore_error(const struct api_context *context,
+					const struct repository *r)
 {
-	const struct offsite_plan *plan = repository_plan(turn->state);
+	const struct offsite_plan *plan = repository_plan(context->state);
 
 	if (!r->restore_err || offsite_is_restore_test(r->name) ||
-	    (!r->requests.count && turn->wall_ns >= r->restore_at + OFFSITE_SHOWN_NS))
+	    (!r->requests.count && context->wall_ns >= r->restore_at + OFFSITE_SHOWN_NS))
 		return "";
 	if (r->restore.phase != RESTORE_STUCK || repository_is_recovering(plan, r))
 		return r->restore_err;
-	return arena_printf(turn->arena,
+	return arena_printf(context->arena,
 			    "%s; the services wait, as they have no data to go back to: restore "
 			    "again, perhaps with --at, or start them as they are with 'swarmbox "
 			    "offsite cancel'",
 			    r->restore_err);
 }
 
-struct strings backup_status_restore_warnings(const struct api_context *turn,
+struct strings backup_status_restore_warnings(const struct api_context *context,
 					      const struct repository *r)
 {
-	const int is_recent = turn->wall_ns < r->restore_at + WARNED_NS;
+	const int is_recent = context->wall_ns < r->restore_at + WARNED_NS;
 
 	return is_recent && r->restore.phase == RESTORE_FETCHING ? r->restore_warnings :
 								   (struct strings){ 0 };
 }
 
-static struct offsite_repository_status describe_repository(const struct api_context *turn,
+static struct offsite_repository_status describe_repository(const struct api_context *context,
 							    const struct repository *r,
 							    const struct list *all)
 {
-	const struct restic_report *report = backup_jobs_last_report(turn->offsite, r);
+	const struct restic_report *report = backup_jobs_last_report(context->offsite, r);
 	const char *activity =
-		r->job ? describe_backup_job(turn, r, all) : describe_restore(turn, r);
-	const struct strings warnings = backup_status_restore_warnings(turn, r);
-	const struct state *s = turn->state;
-	struct arena *a = turn->arena;
+		r->job ? describe_backup_job(context, r, all) : describe_restore(context, r);
+	const struct strings warnings = backup_status_restore_warnings(context, r);
+	const struct state *s = context->state;
+	struct arena *a = context->arena;
 
 	return (struct offsite_repository_status){
 		.name = r->name,
 		.activity = volume_alias_rewrite(a, s, activity),
 		.progress = report && report->progress ? report->progress : "",
 		.restoring = r->requests.count + (r->restore.awaits_services != 0),
-		.restore_err = volume_alias_rewrite(a, s, backup_status_restore_error(turn, r)),
+		.restore_err = volume_alias_rewrite(a, s, backup_status_restore_error(context, r)),
 		.err = r->err ? volume_alias_rewrite(a, s, r->err) : "",
 		.is_reverting = r->restore.phase == RESTORE_REVERTING,
 		.warnings = volume_alias_rewrite_all(a, s, &warnings),

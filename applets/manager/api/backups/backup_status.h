@@ -15,8 +15,9 @@
 /* Returns 1 if a login that is limited to these stacks may see the repository. */
 int backup_status_is_readable(const struct strings *stacks, const char *repository);
 /* Returns the error of a failed restore, with its consequences, or "". */
-const char *backup_status_restore_error(const struct api_context *turn, const struct repository *r);
+const char *backup_status_restore_error(const struct api_context *context,
+					const struct repository *r);
 /* Returns the warnings of a restore that has succeeded. */
-struct strings backup_status_restore_warnings(const struct api_context *turn,
+struct strings backup_status_restore_warnings(const struct api_context *context,
 					      const struct repository *r);
 #endif

@@ -31,16 +31,16 @@ static void add_line(struct notes *x, const char *text)
 /* ---- services ---- */
 
 static bool is_stopped_by(struct arena *a, const struct state *state, const struct service *s,
-			  const struct restore_plan *chosen, const struct restore_request *w)
+			  const struct restore_plan *chosen, const struct restore_request *request)
 {
 	const bool is_own = strcmp(coverage_repository(a, s), chosen->repository->name) == 0;
 
-	if (w->part.kind == RESTIC_DUMP)
+	if (request->part.kind == RESTIC_DUMP)
 		return is_own;
-	const char *path = bind_volume_path(a, state, NULL, w->part.target);
+	const char *path = bind_volume_path(a, state, NULL, request->part.target);
 	const struct task first = mounted_slot_task(s, 1);
 
-	return mounted_by_service(a, s, w->part.target, NULL) ||
+	return mounted_by_service(a, s, request->part.target, NULL) ||
 	       (is_own && path && bind_volume_has_path(a, state, &first, path));
 }
 
@@ -190,10 +190,10 @@ static void note_newer_backups(struct notes *x, int64_t at_ns)
 	for (uint32_t i = 0; i < run->parts.count; i++) {
 		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
 		const struct restic_part part = { p->kind, .name = p->name };
-		const struct offsite_snapshot *n =
+		const struct offsite_snapshot *snapshot =
 			repository_newest(x->chosen->repository, p->kind, p->name, at_ns);
 
-		if (n && n->run_at > run->run_at)
+		if (snapshot && snapshot->run_at > run->run_at)
 			add_line(x,
 				 arena_printf(x->arena,
 					      "%s was saved again after the project or stack was "
@@ -249,11 +249,11 @@ void restore_notes_ask_about_passwords(struct arena *a, const struct state *stat
 	if (!has_comparison(query, chosen))
 		return;
 	for (uint32_t i = 0; i < chosen->requests.count; i++) {
-		const struct restore_request *w =
+		const struct restore_request *request =
 			LIST_AT(&chosen->requests, struct restore_request, i);
 
-		if (w->part.kind == RESTIC_VOLUME)
-			volumes = strings_with(a, &volumes, w->part.target);
+		if (request->part.kind == RESTIC_VOLUME)
+			volumes = strings_with(a, &volumes, request->part.target);
 	}
 	const struct settings_comparison both = compare_with_run(a, state, query, chosen);
 	const struct strings risks = saved_settings_find_risks(&both, &volumes);
@@ -285,16 +285,19 @@ struct strings restore_notes_list(struct arena *a, const struct state *state,
 
 /* ---- old data ---- */
 
-static struct last_backup find_backup(const struct state *state, const struct restore_request *w)
+static struct last_backup find_backup(const struct state *state,
+				      const struct restore_request *request)
 {
 	for (struct map_entry *e = state_first(state, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct list *all = &((const struct repository *)state_entry(e))->snapshots;
 
 		for (uint32_t i = 0; i < all->count; i++) {
-			const struct offsite_snapshot *n = LIST_AT(all, struct offsite_snapshot, i);
+			const struct offsite_snapshot *snapshot =
+				LIST_AT(all, struct offsite_snapshot, i);
 
-			if (slice_is(slice_of(w->snapshot), n->id))
-				return (struct last_backup){ NULL, n->run_at, n->node_id };
+			if (slice_is(slice_of(request->snapshot), snapshot->id))
+				return (struct last_backup){ NULL, snapshot->run_at,
+							     snapshot->node_id };
 		}
 	}
 	return (struct last_backup){ 0 };
@@ -302,13 +305,14 @@ static struct last_backup find_backup(const struct state *state, const struct re
 
 /* Returns the volumes whose content the request replaces. */
 static struct strings list_replaced(struct arena *a, const struct state *state,
-				    const struct restore_request *w)
+				    const struct restore_request *request)
 {
-	if (w->part.kind == RESTIC_VOLUME)
-		return strings_with(a, &(struct strings){ 0 }, w->part.target);
-	const struct service *s = w->part.kind == RESTIC_DUMP && !w->is_spare ?
-					  state_find_name(state, OBJECT_SERVICE, w->part.target) :
-					  NULL;
+	if (request->part.kind == RESTIC_VOLUME)
+		return strings_with(a, &(struct strings){ 0 }, request->part.target);
+	const struct service *s =
+		request->part.kind == RESTIC_DUMP && !request->is_spare ?
+			state_find_name(state, OBJECT_SERVICE, request->part.target) :
+			NULL;
 
 	return s ? dumps_emptied(a, state, s) : (struct strings){ 0 };
 }
@@ -334,9 +338,9 @@ void restore_notes_ask_about_old_data(struct arena *a, const struct state *state
 				      struct restore_plan *chosen)
 {
 	for (uint32_t i = 0; i < chosen->requests.count; i++) {
-		const struct restore_request *w =
+		const struct restore_request *request =
 			LIST_AT(&chosen->requests, struct restore_request, i);
-		const struct strings names = list_replaced(a, state, w);
+		const struct strings names = list_replaced(a, state, request);
 
 		for (uint32_t n = 0; n < names.count; n++) {
 			const struct volume *v = state_volume(state, names.items[n]);
@@ -344,7 +348,7 @@ void restore_notes_ask_about_old_data(struct arena *a, const struct state *state
 			if (!v || (volume_home(v) && !holder_is_lost(state, volume_home(v))))
 				continue;
 			const struct volume_holder *h =
-				last_backup_find_newer(state, v, find_backup(state, w));
+				last_backup_find_newer(state, v, find_backup(state, request));
 
 			if (!h)
 				continue;

@@ -18,9 +18,9 @@
 #include "applets/lib/model/settings.h"
 #include "applets/manager/backups/coverage.h"
 
-const struct route_records *deploy_routes_records(const struct api_context *turn)
+const struct route_records *deploy_routes_records(const struct api_context *context)
 {
-	return turn->dispatch ? &turn->dispatch->netmap.routes : NULL;
+	return context->dispatch ? &context->dispatch->netmap.routes : NULL;
 }
 
 static const struct route_cache *find_route_cache(const struct call *c)

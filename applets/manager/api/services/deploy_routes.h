@@ -42,7 +42,7 @@ void deploy_routes_of_rollback(struct call *c, struct service *service);
  * omitted. */
 void deploy_routes_choose_traefik(struct call *c, struct cluster_spec *swarm);
 /* Returns the leader's records of the routes, or NULL on another manager. */
-const struct route_records *deploy_routes_records(const struct api_context *turn);
+const struct route_records *deploy_routes_records(const struct api_context *context);
 /* Returns routing_shared for the call's state. The result is cached in the call. */
 const struct traefik_shared *deploy_routes_shared(struct call *c);
 /* Returns claims_settle for the call's state, cached in the call. A leader has usually computed the

@@ -33,11 +33,11 @@ struct job_outcome {
 	int64_t next_ns; /* the next scheduled time by the host's clock, in Unix ns, or 0 */
 };
 
-struct job_outcome job_outcome_of(const struct api_context *turn, const struct service *s);
-/* Returns the member "SwarmboxJob" of the API as JSON text, in the turn's arena; or the empty slice
- * for a service without a report. */
-struct slice job_outcome_json(const struct api_context *turn, const struct service *s);
+struct job_outcome job_outcome_of(const struct api_context *context, const struct service *s);
+/* Returns the member "SwarmboxJob" of the API as JSON text, in the API context's arena; or the
+ * empty slice for a service without a report. */
+struct slice job_outcome_json(const struct api_context *context, const struct service *s);
 /* Writes the member "job" of the page's view, unless the service has no report. */
-void job_outcome_put_row(const struct api_context *turn, const struct service *s,
+void job_outcome_put_row(const struct api_context *context, const struct service *s,
 			 struct json_writer *w);
 #endif

@@ -66,17 +66,17 @@ static int is_awaited_by_update(const struct service *s, const struct task *t)
 static int keeps_update(const struct call *c, const struct service *before,
 			const struct service *after)
 {
-	struct pass look = { .state = c->before ? c->before : c->turn->state,
+	struct pass pass = { .state = c->before ? c->before : c->turn->state,
 			     .arena = c->turn->arena };
-	const struct service_pass sc = { .turn = &look, .service = after };
+	const struct service_pass sc = { .turn = &pass, .service = after };
 	struct state_tasks it;
 
 	if (!before->update_status)
 		return 0;
-	for (const struct task *t = state_service_tasks(look.state, before->meta.id, &it); t;
+	for (const struct task *t = state_service_tasks(pass.state, before->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (is_awaited_by_update(before, t) && !task_is_dirty(&sc, t) &&
-		    !task_is_dirty(&(struct service_pass){ .turn = &look, .service = before }, t))
+		    !task_is_dirty(&(struct service_pass){ .turn = &pass, .service = before }, t))
 			return 1;
 	}
 	return 0;

@@ -88,15 +88,15 @@ const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
 	return refuse_set(a, s, v, to, &(struct strings){});
 }
 
-static const char *refuse_project(struct pass *view, const struct project_data *data,
+static const char *refuse_project(struct pass *pass, const struct project_data *data,
 				  const struct node *to, const char *emptied)
 {
-	const char *why = move_check_find_obstacle(view, data, to->meta.id, emptied);
-	const struct list volumes = move_check_list_volumes(view, data, to->meta.id);
+	const char *why = move_check_find_obstacle(pass, data, to->meta.id, emptied);
+	const struct list volumes = move_check_list_volumes(pass, data, to->meta.id);
 	struct strings checked = {};
 
 	for (uint32_t i = 0; i < volumes.count && !why; i++)
-		why = refuse_set(view->arena, view->state,
+		why = refuse_set(pass->arena, pass->state,
 				 *LIST_AT(&volumes, const struct volume *, i), to, &checked);
 	return why;
 }
@@ -104,19 +104,19 @@ static const char *refuse_project(struct pass *view, const struct project_data *
 const char *move_targets_refuse(struct call *c, const struct move_search *search,
 				const struct node *to)
 {
-	struct pass *view = placement_view(c);
-	const char *why = move_targets_refuse_node(view->arena, to);
+	struct pass *pass = placement_view(c);
+	const char *why = move_targets_refuse_node(pass->arena, to);
 
 	if (!why && search->data)
-		why = refuse_project(view, search->data, to, search->emptied);
+		why = refuse_project(pass, search->data, to, search->emptied);
 	for (uint32_t i = 0; i < search->companions.count && !why; i++)
-		why = refuse_project(view,
+		why = refuse_project(pass,
 				     *LIST_AT(&search->companions, const struct project_data *, i),
 				     to, search->emptied);
 	for (uint32_t i = 0; i < search->volumes.count && !why; i++)
 		why = move_targets_refuse_volume(
-			view->arena, view->state,
-			state_volume(view->state, search->volumes.items[i]), to);
+			pass->arena, pass->state,
+			state_volume(pass->state, search->volumes.items[i]), to);
 	return why;
 }
 

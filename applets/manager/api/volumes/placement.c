@@ -12,20 +12,20 @@ struct pass *placement_view(struct call *c)
 	return c->placement;
 }
 
-struct failover_site placement_site(const struct api_context *turn, struct pass *view)
+struct failover_site placement_site(const struct api_context *context, struct pass *pass)
 {
 	struct failover_site site = {
-		.turn = view,
-		.images = turn->dispatch ? turn->dispatch->transfers.pushed : NULL,
+		.pass = pass,
+		.images = context->dispatch ? context->dispatch->transfers.pushed : NULL,
 	};
 
-	for (uint32_t i = 0; i < turn->manager_count; i++) {
-		const struct api_manager *m = &turn->managers[i];
+	for (uint32_t i = 0; i < context->manager_count; i++) {
+		const struct api_manager *m = &context->managers[i];
 
 		site.voter_count += m->votes != 0;
 		if (m->votes && m->reachable)
 			site.reachable_voters =
-				strings_with(view->arena, &site.reachable_voters, m->node_id);
+				strings_with(pass->arena, &site.reachable_voters, m->node_id);
 	}
 	return site;
 }

@@ -7,8 +7,8 @@
 
 /* Returns the view of the state that affinity.h needs. It is created once for each request. */
 struct pass *placement_view(struct call *c);
-/* Returns the input for a failover forecast, with that view. It is valid until the turn ends. */
-struct failover_site placement_site(const struct api_context *turn, struct pass *view);
+/* Returns the input for a failover forecast, with that pass. It is valid until the step ends. */
+struct failover_site placement_site(const struct api_context *context, struct pass *pass);
 /* Returns the member "SwarmboxPlacement" as JSON text, in the call's arena; or the empty slice for
  * a service without settings that depend on the host. */
 struct slice placement_member(struct call *c, const struct service *s);

@@ -15,16 +15,16 @@
 
 static struct pass writing_turn(struct call *c)
 {
-	struct pass turn = *placement_view(c);
+	struct pass pass = *placement_view(c);
 
-	turn.txn = c->turn->txn;
-	return turn;
+	pass.txn = c->turn->txn;
+	return pass;
 }
 
 static enum api_outcome cancel_move(struct call *c, const char *name,
 				    const struct project_data *data)
 {
-	struct pass turn = writing_turn(c);
+	struct pass pass = writing_turn(c);
 
 	if (!data || !data->move)
 		return fail(c, 409, "project %s is not moving", name);
@@ -35,27 +35,27 @@ static enum api_outcome cancel_move(struct call *c, const char *name,
 				    "host. Move it back afterwards",
 				    name);
 	}
-	project_moves_undo(&turn, data, "the move was cancelled");
+	project_moves_undo(&pass, data, "the move was cancelled");
 	return reply_later(c, 200, NULL);
 }
 
 /* Adds the services that move to the answer's target, and their settings that depend on the
  * host. */
-static void add_services(struct pass *view, const struct project_data *data,
+static void add_services(struct pass *pass, const struct project_data *data,
 			 struct move_answer *out)
 {
 	struct need_answer *needs =
-		arena_array(view->arena, data->service_count + 1, sizeof(*needs));
+		arena_array(pass->arena, data->service_count + 1, sizeof(*needs));
 
 	out->needs.items = needs;
 	for (uint32_t i = 0; i < data->service_count; i++) {
 		const struct service *s = data->services[i];
 		struct affinity_report report;
 
-		if (!move_check_takes_service(view, s, out->node_id) ||
-		    !affinity_report(view, s, &report))
+		if (!move_check_takes_service(pass, s, out->node_id) ||
+		    !affinity_report(pass, s, &report))
 			continue;
-		out->services = strings_with(view->arena, &out->services, s->spec.name);
+		out->services = strings_with(pass->arena, &out->services, s->spec.name);
 		if (report.host_need)
 			needs[out->needs.count++] =
 				(struct need_answer){ s->spec.name, report.host_need };
@@ -63,18 +63,18 @@ static void add_services(struct pass *view, const struct project_data *data,
 }
 
 /* Adds the volumes that move to the answer's target. */
-static void add_volumes(struct pass *view, const struct project_data *data, struct move_answer *out)
+static void add_volumes(struct pass *pass, const struct project_data *data, struct move_answer *out)
 {
-	const struct list volumes = move_check_list_volumes(view, data, out->node_id);
+	const struct list volumes = move_check_list_volumes(pass, data, out->node_id);
 
 	for (uint32_t i = 0; i < volumes.count; i++) {
 		const struct volume *v = *LIST_AT(&volumes, const struct volume *, i);
 
 		if (persistent_is_tie(v->name))
 			continue;
-		out->volumes = strings_with(view->arena, &out->volumes, v->name);
+		out->volumes = strings_with(pass->arena, &out->volumes, v->name);
 		out->keeps_old_data |=
-			holder_has_unmerged_data(view->state, v, volume_holder(v, out->node_id));
+			holder_has_unmerged_data(pass->state, v, volume_holder(v, out->node_id));
 	}
 	strings_sort(&out->volumes);
 }
@@ -151,10 +151,10 @@ enum api_outcome project_move_answer(struct call *c, const struct project_move_r
 	if (!to || why)
 		return fail(c, 409, "project %s cannot move, and nothing has stopped: %s", name,
 			    why);
-	struct pass turn = writing_turn(c);
+	struct pass pass = writing_turn(c);
 
 	if (!request->is_dry_run)
-		project_moves_begin(&turn, name, data, to->meta.id);
+		project_moves_begin(&pass, name, data, to->meta.id);
 	return reply_with_target(c, name, data, to);
 }
 
@@ -210,9 +210,9 @@ enum api_outcome project_move_post_home(struct call *c)
 	if (!request.specs.count || request.specs.count > TXN_CHANGES_MAX)
 		return fail(c, 400, "a project must have 1 to %d services", TXN_CHANGES_MAX);
 	resolve_networks(c->turn->state, &request.specs);
-	struct pass turn = { c->turn->state, .arena = c->turn->arena, .wall_ns = c->turn->wall_ns,
+	struct pass pass = { c->turn->state, .arena = c->turn->arena, .wall_ns = c->turn->wall_ns,
 			     .txn = http_query_bool(c->query, "try") ? NULL : c->turn->txn };
-	const struct home_answer home = project_home_answer(&turn, c->ref, &request);
+	const struct home_answer home = project_home_answer(&pass, c->ref, &request);
 
 	body_begin(&b);
 	json_open_object(&b.w);
@@ -232,28 +232,28 @@ enum api_outcome project_move_post_home(struct call *c)
 
 /* ---- the progress ---- */
 
-static const char *describe_step(struct pass *view, const struct project_data *data,
-				 const struct live_migration *d)
+static const char *describe_step(struct pass *pass, const struct project_data *data,
+				 const struct live_migration *migration)
 {
-	const char *host = node_query_name(view->state, d->to);
+	const char *host = node_query_name(pass->state, migration->to);
 
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		const struct volume *v = data->parts[i].volume;
 
 		if (v->arrival)
-			return arena_printf(view->arena, "unpacking its data on %s", host);
+			return arena_printf(pass->arena, "unpacking its data on %s", host);
 		if (v->move && v->move->copy.err)
-			return arena_printf(view->arena, "a copy has failed, trying again: %s",
+			return arena_printf(pass->arena, "a copy has failed, trying again: %s",
 					    v->move->copy.err);
 	}
-	switch (d->phase) {
+	switch (migration->phase) {
 	case LIVE_MIGRATION_BLOCKED:
 	case LIVE_MIGRATION_PREPARING:
-		return arena_printf(view->arena, "preparing its containers on %s%s", host,
-				    d->has_data ? ", and copying its data" : "");
+		return arena_printf(pass->arena, "preparing its containers on %s%s", host,
+				    migration->has_data ? ", and copying its data" : "");
 	case LIVE_MIGRATION_SWITCHING:
-		return d->has_data ? "stopping its services, and copying the last changes" :
-				     "replacing its containers";
+		return migration->has_data ? "stopping its services, and copying the last changes" :
+					     "replacing its containers";
 	case LIVE_MIGRATION_ARRIVED:
 		break;
 	}
@@ -263,20 +263,20 @@ static const char *describe_step(struct pass *view, const struct project_data *d
 enum api_outcome project_move_read(struct call *c)
 {
 	const struct project_record *r = state_project(c->turn->state, c->ref);
-	struct pass *view = placement_view(c);
+	struct pass *pass = placement_view(c);
 	struct body b;
 
 	if (!r || !r->move)
 		return fail(c, 404, "project %.80s has no move", c->ref);
-	struct project_data *data = project_data_find(view, c->ref);
+	struct project_data *data = project_data_find(pass, c->ref);
 	struct move_progress progress = { .state = r->move->state,
 					  .node_id = r->move->to,
-					  .host = node_query_name(view->state, r->move->to),
-					  .err = volume_alias_rewrite(view->arena, view->state,
+					  .host = node_query_name(pass->state, r->move->to),
+					  .err = volume_alias_rewrite(pass->arena, pass->state,
 								      r->move->err) };
 
 	if (data && data->move)
-		progress.step = describe_step(view, data, live_migration_of_project(view, data));
+		progress.step = describe_step(pass, data, live_migration_of_project(pass, data));
 	body_begin(&b);
 	model_encode(&b.w, &move_answer_progress_table, MODEL_API, &progress);
 	return body_send(c, 200, &b);

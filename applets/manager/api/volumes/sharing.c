@@ -430,10 +430,10 @@ static const char *find_common_volume(struct sharing *sh, const struct service *
 
 static int is_project_copied(struct sharing *sh, const struct service *s)
 {
-	struct pass view = { sh->after, .arena = sh->arena };
-	const struct project_data *data = project_data_of_service(&view, s);
+	struct pass pass = { sh->after, .arena = sh->arena };
+	const struct project_data *data = project_data_of_service(&pass, s);
 
-	return data && data->is_copied && !project_data_is_placed(&view, s);
+	return data && data->is_copied && !project_data_is_placed(&pass, s);
 }
 
 static void warn_of_common_host(struct sharing *sh, const struct service *s)
@@ -562,8 +562,8 @@ static const char *warn_of_start_first(struct sharing *sh, const struct service 
 				    "%s stops first despite start-first, because two servers would "
 				    "damage its database in %s",
 				    s->spec.name, database_mount_find(&s->spec)->target);
-	const struct pass view = { .state = sh->after, .arena = sh->arena };
-	const char *shared = sole_writer_volume_of_service(&view, s);
+	const struct pass pass = { .state = sh->after, .arena = sh->arena };
+	const char *shared = sole_writer_volume_of_service(&pass, s);
 
 	if (shared)
 		return arena_printf(sh->arena,
@@ -571,7 +571,7 @@ static const char *warn_of_start_first(struct sharing *sh, const struct service 
 				    "network volume %s: if two of its containers may share that "
 				    "volume, give it the container label " KEEP_LABEL "=false",
 				    s->spec.name, shared);
-	if (!replace_may_start_first(&view, s, &group))
+	if (!replace_may_start_first(&pass, s, &group))
 		return NULL;
 	return arena_printf(sh->arena,
 			    "with start-first, two containers of %s write to %s during %s: "

@@ -179,13 +179,13 @@ static bool request_part(struct call *c, struct sequence_part *part, struct repo
 		     part->other_user);
 		return false;
 	}
-	struct restore_request *w =
+	struct restore_request *request =
 		repository_request(c->turn->arena, r, &wanted,
 				   &(struct offsite_snapshot){ staged, .node_id = part->node_id });
 
-	w->stage = OFFSITE_STAGED;
-	w->folder = is_trial ? "" : archive_find_staged(c, staged);
-	return w->folder != nullptr;
+	request->stage = OFFSITE_STAGED;
+	request->folder = is_trial ? "" : archive_find_staged(c, staged);
+	return request->folder != nullptr;
 }
 
 /* Returns false after replying with an error. */

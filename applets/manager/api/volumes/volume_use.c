@@ -135,9 +135,9 @@ struct set_result volume_use_ask(struct arena *a, const struct state *s, struct 
 
 /* A waiting task's error comes first: the scheduler uses the same function, and also knows why a
  * node cannot take the task. */
-const char *volume_use_reason(struct pass *view, const struct volume *v)
+const char *volume_use_reason(struct pass *pass, const struct volume *v)
 {
-	const struct state *s = view->state;
+	const struct state *s = pass->state;
 	const struct task *t = volume_use_waiter(s, v);
 
 	if (t && t->status.err)
@@ -145,7 +145,7 @@ const char *volume_use_reason(struct pass *view, const struct volume *v)
 	if (volume_home(v) && v->holders.count == 1 && !holder_is_lost(s, volume_home(v)) &&
 	    !volume_lacks_files(v))
 		return NULL; /* the usual case, without loading the set */
-	return set_store_ask(view, (struct set_event){ SET_WAIT, .volume = v->name }).wait;
+	return set_store_ask(pass, (struct set_event){ SET_WAIT, .volume = v->name }).wait;
 }
 
 const char *volume_use_by_hand(struct arena *a, const struct state *s, const struct volume *v)

@@ -33,7 +33,7 @@ const struct task *volume_use_waiter(const struct state *s, const struct volume 
 /* Returns the answer of the volume's set to an event, and stores nothing. */
 struct set_result volume_use_ask(struct arena *a, const struct state *s, struct set_event event);
 /* Returns why tasks wait for the volume, or would, and what the user can do; or NULL. */
-const char *volume_use_reason(struct pass *view, const struct volume *v);
+const char *volume_use_reason(struct pass *pass, const struct volume *v);
 /* Returns volume_advise_move for the volume's set if a member of the set cannot move; else NULL. */
 const char *volume_use_by_hand(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns 1 if the holder has data that no task will use again. */

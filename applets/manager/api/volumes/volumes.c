@@ -30,11 +30,11 @@ const struct volume *volumes_find(struct call *c)
 
 const struct volume *volumes_submit(struct call *c, struct set_event event)
 {
-	struct pass turn = { c->turn->state, .arena = c->turn->arena, .wall_ns = c->turn->wall_ns,
+	struct pass pass = { c->turn->state, .arena = c->turn->arena, .wall_ns = c->turn->wall_ns,
 			     .txn = c->turn->txn };
 
 	event.volume = c->ref;
-	const struct set_result result = set_store_command(&turn, event);
+	const struct set_result result = set_store_command(&pass, event);
 
 	if (!result.refusal)
 		return result.member;
@@ -51,23 +51,23 @@ static int stores_volume(const struct node *n, const struct volume *v)
 
 void volumes_order_measuring(struct call *c, const struct volume *v)
 {
-	const struct api_context *turn = c->turn;
+	const struct api_context *context = c->turn;
 
-	if (!turn->dispatch || !http_query_bool(c->query, "measure"))
+	if (!context->dispatch || !http_query_bool(c->query, "measure"))
 		return;
-	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE);
-	     e && effects_room(turn->fx) > EFFECTS_MAX / 4; e = map_next(e)) {
+	for (struct map_entry *e = state_first(context->state, OBJECT_NODE);
+	     e && effects_room(context->fx) > EFFECTS_MAX / 4; e = map_next(e)) {
 		const struct node *n = state_entry(e);
-		struct address session = assignments_session(turn->dispatch, n->meta.id);
+		struct address session = assignments_session(context->dispatch, n->meta.id);
 
 		if (session.id && n->status.state == NODE_READY && (!v || stores_volume(n, v)) &&
-		    sizes_ask(&c->api->sizes, n->meta.id, turn->now_ms))
-			order_node(
-				turn->fx, session,
-				&(struct session_order){
-					.measure_volumes = 1,
-					.measure_logs = node_query_level(turn->state, n->meta.id) >=
-							SIZES_LOGS_LEVEL });
+		    sizes_ask(&c->api->sizes, n->meta.id, context->now_ms))
+			order_node(context->fx, session,
+				   &(struct session_order){
+					   .measure_volumes = 1,
+					   .measure_logs =
+						   node_query_level(context->state, n->meta.id) >=
+						   SIZES_LOGS_LEVEL });
 	}
 }
 

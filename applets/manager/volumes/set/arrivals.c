@@ -26,7 +26,7 @@ void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_co
 	}
 	members_begin_generation(x, nullptr);
 	members_note_failure(x, nullptr);
-	effects_log(x->event->turn->fx, LOG_INFO, "volume %s moves to %s", x->set->members[0]->name,
+	effects_log(x->event->pass->fx, LOG_INFO, "volume %s moves to %s", x->set->members[0]->name,
 		    node_query_name(x->state, copy.peer));
 }
 

@@ -38,35 +38,35 @@ static int is_of_kin(const struct state *s, const struct service *other,
 	return is_kin;
 }
 
-static void add_to_kin(struct pass *turn, struct kin *k, const struct task *t,
+static void add_to_kin(struct pass *pass, struct kin *k, const struct task *t,
 		       const struct node *home)
 {
-	const struct list all = pinned_volumes(turn->arena, turn->state, t);
+	const struct list all = pinned_volumes(pass->arena, pass->state, t);
 	const struct volume *v =
-		all.count ? state_volume(turn->state, LIST_AT(&all, struct mounted, 0)->name) :
+		all.count ? state_volume(pass->state, LIST_AT(&all, struct mounted, 0)->name) :
 			    nullptr;
 
 	if (!v || !volume_home(v) || volume_home(v) != volume_holder(v, home->meta.id))
 		return;
-	k->tasks = arena_grow(turn->arena, k->tasks, k->count, sizeof(struct task *));
+	k->tasks = arena_grow(pass->arena, k->tasks, k->count, sizeof(struct task *));
 	k->tasks[k->count++] = t;
-	k->has_changed |= turn->txn && txn_touches(turn->txn, OBJECT_VOLUME, v->meta.id);
+	k->has_changed |= pass->txn && txn_touches(pass->txn, OBJECT_VOLUME, v->meta.id);
 	if (v->copy && v->copy->peer)
-		k->peers = strings_with(turn->arena, &k->peers, v->copy->peer);
+		k->peers = strings_with(pass->arena, &k->peers, v->copy->peer);
 }
 
-static int is_copied_service(struct pass *turn, const struct service *s)
+static int is_copied_service(struct pass *pass, const struct service *s)
 {
-	const struct project_data *data = project_data_of_service(turn, s);
+	const struct project_data *data = project_data_of_service(pass, s);
 
 	return settings_of_service(&s->spec).copy_every_ns ||
-	       (data && data->is_copied && !project_data_is_placed(turn, s));
+	       (data && data->is_copied && !project_data_is_placed(pass, s));
 }
 
-static struct kin find_kin(struct pass *turn, const struct node *home,
+static struct kin find_kin(struct pass *pass, const struct node *home,
 			   const struct task *const *tasks, uint32_t count)
 {
-	const struct state *s = turn->state;
+	const struct state *s = pass->state;
 	struct kin k = { .count = 0 };
 	struct state_tasks it;
 	int has_project = 0;
@@ -77,39 +77,39 @@ static struct kin find_kin(struct pass *turn, const struct node *home,
 	     e = map_next(e)) {
 		const struct service *other = state_entry(e);
 
-		if (!is_of_kin(s, other, tasks, count) || !is_copied_service(turn, other))
+		if (!is_of_kin(s, other, tasks, count) || !is_copied_service(pass, other))
 			continue;
 		for (const struct task *t = state_service_tasks(s, other->meta.id, &it); t;
 		     t = state_tasks_next(&it)) {
 			if (task_is_active(t))
-				add_to_kin(turn, &k, t, home);
+				add_to_kin(pass, &k, t, home);
 		}
 	}
 	return k;
 }
 
-int copy_peer_must_wait(struct pass *turn, const struct node *home, const struct task *const *tasks,
+int copy_peer_must_wait(struct pass *pass, const struct node *home, const struct task *const *tasks,
 			uint32_t count)
 {
-	return find_kin(turn, home, tasks, count).has_changed;
+	return find_kin(pass, home, tasks, count).has_changed;
 }
 
-int copy_peer_must_change(const struct pass *turn, const struct task_spec *spec, int64_t wait_ns,
+int copy_peer_must_change(const struct pass *pass, const struct task_spec *spec, int64_t wait_ns,
 			  const struct volume_copy *copy, int64_t *wake_ns)
 {
-	const struct node *n = state_node(turn->state, copy->peer);
+	const struct node *n = state_node(pass->state, copy->peer);
 
 	if (!n)
 		return 1;
 	const int64_t until = time_after(n->meta.updated_at, wait_ns);
 
-	if (!node_query_fits(turn->state, spec, n) || !n->description.transfer_port)
+	if (!node_query_fits(pass->state, spec, n) || !n->description.transfer_port)
 		return 1;
 	if (n->status.state != NODE_DOWN)
 		return n->spec.availability == AVAILABILITY_DRAIN;
-	if (turn->wall_ns < until)
+	if (pass->wall_ns < until)
 		*wake_ns = until;
-	return turn->wall_ns >= until;
+	return pass->wall_ns >= until;
 }
 
 /* Returns 1 if the node may keep the copy. It can read the data, and may have to run the tasks, so

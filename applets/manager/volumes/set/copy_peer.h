@@ -5,11 +5,11 @@
 
 /* Returns 1 if the copy needs another node. If its node is down, it is given wait_ns to return;
  * until then, *wake_ns is set to the end of that time. */
-int copy_peer_must_change(const struct pass *turn, const struct task_spec *spec, int64_t wait_ns,
+int copy_peer_must_change(const struct pass *pass, const struct task_spec *spec, int64_t wait_ns,
 			  const struct volume_copy *copy, int64_t *wake_ns);
 /* Returns 1 if another set of the tasks' project may have chosen its copy's node in this pass. The
  * next pass can then choose the same node. */
-int copy_peer_must_wait(struct pass *turn, const struct node *home, const struct task *const *tasks,
+int copy_peer_must_wait(struct pass *pass, const struct node *home, const struct task *const *tasks,
 			uint32_t count);
 /* Chooses a peer among the rated nodes, or says in copy->err why no node fits. The constraints of
  * the tasks count, too. The sets of one project and one home prefer the same peer. */

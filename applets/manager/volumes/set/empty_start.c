@@ -151,7 +151,7 @@ static bool is_mounted(const struct set_step *x, const struct volume *v)
 		if (!group_has_volume(&t->group_volumes, v->name))
 			return true;
 	}
-	return mount_users_find(x->event->turn, v->name) != nullptr;
+	return mount_users_find(x->event->pass, v->name) != nullptr;
 }
 
 static bool must_give_up(const struct set_step *x, const struct volume *v,

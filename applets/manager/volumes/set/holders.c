@@ -23,7 +23,7 @@
 
 /* One node's report about one volume, beside what the swarm has known. */
 struct listing {
-	struct pass *turn;
+	struct pass *pass;
 	const struct volume *volume;
 	struct volume_holder known; /* for a new holder, only its node_id is set */
 	const struct session_holding *listed; /* nullptr if the node lacks the volume */
@@ -45,7 +45,7 @@ enum listing_kind {
 	LISTING_MISSING, /* the data is gone, older or replaced: tasks must wait */
 };
 
-static bool is_counted_on(struct pass *turn, const struct volume *v, const struct volume_holder *h)
+static bool is_counted_on(struct pass *pass, const struct volume *v, const struct volume_holder *h)
 {
 	if (h->standing == HOLDER_HOME)
 		return true;
@@ -57,7 +57,7 @@ static bool is_counted_on(struct pass *turn, const struct volume *v, const struc
 	/* Without a home, marked data may become the home of a service that exists. */
 	if (h->standing == HOLDER_UNSORTED && h->generation && !v->is_released)
 		return true;
-	return holder_is_awaited(turn->arena, turn->state, v, h);
+	return holder_is_awaited(pass->arena, pass->state, v, h);
 }
 
 /* Returns the holding, unless the node lists a folder only to say that its disk is missing. */
@@ -78,7 +78,7 @@ static struct listing read_listing(const struct volume *v, const struct set_even
 {
 	const struct volume_holder *known = volume_holder(v, e->node_id);
 	struct listing l = {
-		.turn = e->turn,
+		.pass = e->pass,
 		.volume = v,
 		.known = known ? *known : (struct volume_holder){ .node_id = e->node_id },
 		.listed = find_mounted(e->holding),
@@ -88,7 +88,7 @@ static struct listing read_listing(const struct volume *v, const struct set_even
 
 	l.mark = volume_mark_of_holding(l.listed);
 	l.is_off_disk = is_off_disk(&l.known, e);
-	l.is_counted_on = is_counted_on(e->turn, v, &l.known);
+	l.is_counted_on = is_counted_on(e->pass, v, &l.known);
 	return l;
 }
 
@@ -159,7 +159,7 @@ static bool is_deleted_by_user(const struct listing *l)
 		return false;
 	/* A missing folder may have been carried to another host, so a task must not start without
 	 * it. */
-	if (l->is_folder && holder_is_awaited(l->turn->arena, l->turn->state, l->volume, &l->known))
+	if (l->is_folder && holder_is_awaited(l->pass->arena, l->pass->state, l->volume, &l->known))
 		return false;
 	/* The swarm itself is replacing the content. */
 	if (l->volume->arrival)
@@ -199,7 +199,7 @@ static enum listing_kind classify_listing(const struct listing *l)
 	if (known->standing == HOLDER_HOME)
 		return LISTING_NOT_CREATED;
 	/* On any other node, a task that is on its way creates it, too. */
-	if (!known->is_seen && pinned_writer(l->turn->state, l->volume, known->node_id))
+	if (!known->is_seen && pinned_writer(l->pass->state, l->volume, known->node_id))
 		return LISTING_NOT_CREATED;
 	return LISTING_ABSENT;
 }
@@ -529,7 +529,7 @@ static bool is_worth_remembering(const struct set_step *x, const struct volume *
 	if (has_present_holder(s, v))
 		return false;
 	/* Without the last holder, tasks that need an existing volume would get an empty one. */
-	return required_volumes_is_needed(x->arena, s, v) || mount_users_strand(x->event->turn, v);
+	return required_volumes_is_needed(x->arena, s, v) || mount_users_strand(x->event->pass, v);
 }
 
 /* Processes a node's report about the order to delete. Returns true if the node is no longer a
@@ -710,7 +710,7 @@ static enum home_kind classify_home(const struct set_step *x, const struct volum
 	/* Nodes list folders and anonymous volumes only when asked, so only a task or a move shows
 	 * that the guess was wrong. */
 	if (persistent_path(v->name) || volume_name_is_anonymous(v->name))
-		return folder_origin_is_mistaken(x->event->turn, v, cannot_move) ?
+		return folder_origin_is_mistaken(x->event->pass, v, cannot_move) ?
 			       HOME_GUESSED_WRONGLY :
 			       HOME_WANTED;
 	if (cannot_move)

@@ -61,7 +61,7 @@ static void follow_marks(struct set_step *x, struct volume *v)
 	if (!v->generation && pinned_is_in_use(x->state, v))
 		return;
 	if (newest != volume_home(v) && v->generation)
-		effects_log(x->event->turn->fx, LOG_WARNING,
+		effects_log(x->event->pass->fx, LOG_WARNING,
 			    "volume %s: %s has newer data than the managers knew of, and is its "
 			    "home now",
 			    v->name, newest->host);
@@ -418,8 +418,8 @@ static void remove_spent_tie(struct set_step *x, struct volume *v)
 
 static void follow_origin(struct set_step *x, struct volume *v)
 {
-	struct pass *turn = x->event->turn;
-	const struct service *user = mount_users_find(turn, v->name);
+	struct pass *pass = x->event->pass;
+	const struct service *user = mount_users_find(pass, v->name);
 
 	if (!user) {
 		if (folder_origin_is_spent(x->state, v))
@@ -431,7 +431,7 @@ static void follow_origin(struct set_step *x, struct volume *v)
 	/* A node that has yet to report may have newer data. */
 	if (x->event->awaited)
 		return;
-	const char *node_id = folder_origin_first_home(turn, user, v);
+	const char *node_id = folder_origin_first_home(pass, user, v);
 
 	if (node_id)
 		elect_home(x, v, node_id);

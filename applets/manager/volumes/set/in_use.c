@@ -93,11 +93,11 @@ static void note_active_task(struct set_step *x, struct volume *v, const struct 
 /* Updates is_released for a volume without a task that should run. */
 static void follow_services(struct set_step *x, struct volume *v)
 {
-	const struct service *user = mount_users_find(x->event->turn, v->name);
+	const struct service *user = mount_users_find(x->event->pass, v->name);
 
 	if (!user) {
 		/* A service that mounts that name by another driver would strand the data. */
-		v->is_released = !mount_users_strand(x->event->turn, v);
+		v->is_released = !mount_users_strand(x->event->pass, v);
 		return;
 	}
 	/* The service's first task is about to come, and is_claimed_by then decides. */

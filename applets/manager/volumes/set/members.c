@@ -233,7 +233,7 @@ void members_note_loss(struct set_step *x, struct volume *v, int cause, int64_t 
 	time_format(copied_at, time);
 	if (copied_at)
 		start = arena_printf(x->arena, "from its copy of %.19sZ", time);
-	effects_log(x->event->turn->fx, LOG_WARNING,
+	effects_log(x->event->pass->fx, LOG_WARNING,
 		    "volume %s continues without its data on %s: it starts %s", v->name,
 		    host ? host : "its node", start);
 }
@@ -252,7 +252,7 @@ void members_note_failure(struct set_step *x, const char *err)
 		x->set->members[i]->failed_at = err ? x->wall_ns : 0;
 	}
 	if (err)
-		effects_log(x->event->turn->fx, LOG_WARNING, "volume %s: %s",
+		effects_log(x->event->pass->fx, LOG_WARNING, "volume %s: %s",
 			    x->set->members[0]->name, err);
 }
 

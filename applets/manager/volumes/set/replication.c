@@ -277,7 +277,7 @@ static bool may_keep_peer(const struct set_step *x, const struct task *next, int
 	const struct volume_set *set = x->set;
 	const char *peer = set->copy->peer;
 
-	if (copy_peer_must_change(x->event->turn, &next->spec, set->policy.wait_ns, set->copy,
+	if (copy_peer_must_change(x->event->pass, &next->spec, set->policy.wait_ns, set->copy,
 				  wake_ns))
 		return false;
 	/* A copy on the home would be lost with it. */
@@ -311,7 +311,7 @@ static void choose_peer(struct set_step *x, const struct task *next)
 	struct placing all;
 
 	replication_retire(x);
-	placing_init(&all, x->event->turn);
+	placing_init(&all, x->event->pass);
 	choose_with_room(x, &all, next, ROOM_ENOUGH);
 	/* A recent copy is worth having, even if the operator must make room for its failover. */
 	if (!set->copy->peer || find_room(x, set->copy->peer) == ROOM_NONE)
@@ -333,7 +333,7 @@ static void keep_peer(struct set_step *x)
 	next.spec = *pinned_spec(x->state, &next);
 	if (may_keep_peer(x, &next, &wake_ns))
 		set_step_wake(x, wake_ns);
-	else if (copy_peer_must_wait(x->event->turn, members_home(x), set->tasks,
+	else if (copy_peer_must_wait(x->event->pass, members_home(x), set->tasks,
 				     set->policy.copier_count))
 		x->result.wake_ns = x->wall_ns;
 	else

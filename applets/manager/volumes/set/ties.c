@@ -73,7 +73,7 @@ void ties_check(struct set_step *x, struct volume *v)
 	if (!end_ns || !set_step_is_due(x, end_ns))
 		return;
 	v->needs_files = false;
-	effects_log(x->event->turn->fx, LOG_WARNING, "volume %s continues without its files on %s",
+	effects_log(x->event->pass->fx, LOG_WARNING, "volume %s continues without its files on %s",
 		    v->name, holder_hostname(x->state, home));
 }
 

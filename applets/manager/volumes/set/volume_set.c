@@ -310,10 +310,10 @@ static void run_step(struct set_step *x)
 
 struct set_result volume_set_step(const struct volume_set *set, const struct set_event *event)
 {
-	const struct pass *turn = event->turn;
+	const struct pass *pass = event->pass;
 	struct volume_set asked = *set;
-	struct set_step x = { event,	     turn->state, turn->arena,
-			      turn->wall_ns, &asked,	  .old_home = members_home_id(set) };
+	struct set_step x = { event,	     pass->state, pass->arena,
+			      pass->wall_ns, &asked,	  .old_home = members_home_id(set) };
 
 	if (!event->fault)
 		set_assert_run(&x, run_step);

@@ -146,7 +146,7 @@ enum set_event_kind {
 
 struct set_event {
 	enum set_event_kind kind;
-	struct pass *turn; /* the time, the state, the arena for the result, and the log */
+	struct pass *pass; /* the time, the state, the arena for the result, and the log */
 	const char *volume; /* the member's name */
 	const char *node_id;
 	const struct task *task;
@@ -196,7 +196,7 @@ struct lost_home {
 	bool fails_over; /* the next check begins the failover */
 };
 
-/* The result of a step. All of it is in the turn's arena, or borrowed from the set. */
+/* The result of a step. All of it is in the pass's arena, or borrowed from the set. */
 struct set_result {
 	const struct volume_set *next;
 	const struct volume *member; /* the event's volume, in that set or in a parted one */

@@ -139,7 +139,7 @@ const char *wait_reason_explain_lost(const struct set_step *x, const struct volu
 	const char *first =
 		is_up ? "mount its disk" :
 			wait_reason_advise_return(x->state, h->node_id,
-						  x->wall_ns - x->event->turn->ahead_ns);
+						  x->wall_ns - x->event->pass->ahead_ns);
 	const char *last = advise_forget(x, v, &f);
 
 	if (is_up && vanished_is_holder(h))
@@ -185,7 +185,7 @@ static const char *explain_unfit(const struct set_step *x, const struct volume_s
 	struct arena *a = x->arena;
 	const struct node *n = state_node(x->state, h->node_id);
 	const char *move =
-		project_data_advise_move(x->event->turn, set->members, set->count, v, "NODE");
+		project_data_advise_move(x->event->pass, set->members, set->count, v, "NODE");
 	const char *why;
 
 	if (n->spec.availability != AVAILABILITY_ACTIVE)
@@ -350,7 +350,7 @@ static const char *explain_apart(const struct set_step *x, const struct set_resu
 				     host, volume_argument(x->arena, found.barred->name), host);
 	return arena_printf(x->arena, MOUNTS_AWAITED "%s, but its volume %s is on %s: %s%s", host,
 			    moves->member->name, holder_hostname(x->state, moves->target), first,
-			    project_data_advise_move(x->event->turn, moves->next->members,
+			    project_data_advise_move(x->event->pass, moves->next->members,
 						     moves->next->count, moves->member,
 						     found.weight & UNFIT ? "NODE" : host));
 }

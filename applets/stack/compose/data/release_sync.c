@@ -751,16 +751,16 @@ static int request_for_adopters(const struct release_plan *r, enum desired_actio
 				struct errmsg *msg)
 {
 	struct project *p = r->project;
-	struct dependency_order w = { .project = p,
-				      .kind = kind,
-				      .is_final = kind == DESIRED_STOP };
+	struct dependency_order order = { .project = p,
+					  .kind = kind,
+					  .is_final = kind == DESIRED_STOP };
 
-	w.is_temporary = r->options->no_start <= 0;
-	w.goes_on = kind == DESIRED_START;
+	order.is_temporary = r->options->no_start <= 0;
+	order.goes_on = kind == DESIRED_START;
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
 		if (uses_adopted_data(r, s) && !project_is_stopped(s))
-			dependency_order_add(&w, s);
-	return dependency_order_finish(&w, msg);
+			dependency_order_add(&order, s);
+	return dependency_order_finish(&order, msg);
 }
 
 static bool is_on_node(const struct bind_root *root, const struct node_sync *s)

@@ -182,11 +182,11 @@ static int load_chosen_layers(struct image_push *s, const struct json *choice, s
 	memcpy(s->plan.layers, s->offer.layers, s->offer.count * sizeof(*s->plan.layers));
 	if (image_offer_adopt(a, choice, &s->plan, msg) < 0)
 		return ERR_CORRUPT;
-	const struct image_totals cargo = image_offer_totals(&s->plan);
+	const struct image_totals totals = image_offer_totals(&s->plan);
 
 	if (!s->quiet)
 		cli_printf(s->cli, CLI_ERR, "Sending %s to the manager: %u of %u layers, %s\n",
-			   s->name, cargo.count, s->plan.count, volume_show_size(a, cargo.size));
+			   s->name, totals.count, s->plan.count, volume_show_size(a, totals.size));
 	s->picker = (struct image_picker){ .offer = &s->plan };
 	tar_read_init(&s->picker.tar);
 	const int step = load_archive(s, msg);

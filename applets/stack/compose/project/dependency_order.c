@@ -112,20 +112,20 @@ int dependency_order_applies_to(const struct service *s)
 	return s->job_status || in_place_is_set(&s->spec.task_template);
 }
 
-void dependency_order_add(struct dependency_order *w, const struct service *s)
+void dependency_order_add(struct dependency_order *order, const struct service *s)
 {
-	struct list *all = &w->entries;
+	struct list *all = &order->entries;
 
-	all->items = arena_grow(w->project->cli->arena, all->items, all->count,
+	all->items = arena_grow(order->project->cli->arena, all->items, all->count,
 				sizeof(struct order_entry));
 	*LIST_AT(all, struct order_entry, all->count++) = (struct order_entry){ .service = s };
 }
 
-int dependency_order_is_open(const struct dependency_order *w, const struct service *s)
+int dependency_order_is_open(const struct dependency_order *order, const struct service *s)
 {
-	const struct order_entry *all = w->entries.items;
+	const struct order_entry *all = order->entries.items;
 
-	for (uint32_t i = 0; i < w->entries.count; i++)
+	for (uint32_t i = 0; i < order->entries.count; i++)
 		if (strcmp(all[i].service->meta.id, s->meta.id) == 0)
 			return all[i].state != ENTRY_DONE;
 	return 0;
@@ -144,15 +144,15 @@ static bool stands_for_unstopped(const struct list *tasks, const struct service 
 	return false;
 }
 
-static void tell_of_entry(const struct dependency_order *w, const struct order_entry *e,
+static void tell_of_entry(const struct dependency_order *order, const struct order_entry *e,
 			  const struct list *tasks, const char *event)
 {
 	for (const struct task *t = NULL;
-	     project_next_current(tasks, e->service, &t) && !w->is_silent;) {
-		if (w->kind == DESIRED_STOP && stands_for_unstopped(tasks, e->service, t))
+	     project_next_current(tasks, e->service, &t) && !order->is_silent;) {
+		if (order->kind == DESIRED_STOP && stands_for_unstopped(tasks, e->service, t))
 			continue;
 		if (task_is_active(t) && !strings_have(&e->running, t->meta.id))
-			project_tell_task(w->project, e->service, t, event);
+			project_tell_task(order->project, e->service, t, event);
 	}
 }
 
@@ -217,14 +217,14 @@ static int check_dependency(const struct project *p, const struct service *s, in
 }
 
 /* Returns 1 if this command has only just started a container that has no health check. */
-static int is_unsettled(const struct dependency_order *w, const struct order_entry *e,
+static int is_unsettled(const struct dependency_order *order, const struct order_entry *e,
 			const struct list *tasks)
 {
 	const struct task *last = e ? project_last_task(tasks, e->service) : NULL;
 
 	return last && last->status.run && last->status.run->health == HEALTH_STATUS_NONE &&
 	       !strings_have(&e->running, last->meta.id) &&
-	       w->project->cli->now_ms(w->project->cli) < e->moved_ms + CONDITION_SETTLE_MS;
+	       order->project->cli->now_ms(order->project->cli) < e->moved_ms + CONDITION_SETTLE_MS;
 }
 
 /* Returns an error if the dependency's update has paused before it could replace a task. */
@@ -257,25 +257,26 @@ static bool has_entry_failed(const struct order_entry *e)
 	return e->state == ENTRY_FAILED || e->state == ENTRY_PASSED_OVER;
 }
 
-static void put_off_failure(struct dependency_order *w, const struct errmsg *msg)
+static void put_off_failure(struct dependency_order *order, const struct errmsg *msg)
 {
-	struct arena *a = w->project->cli->arena;
+	struct arena *a = order->project->cli->arena;
 
-	if (!strings_have(&w->failures, msg->text))
-		w->failures = strings_with(a, &w->failures, arena_str(a, slice_of(msg->text)));
+	if (!strings_have(&order->failures, msg->text))
+		order->failures =
+			strings_with(a, &order->failures, arena_str(a, slice_of(msg->text)));
 }
 
 /* Returns true if s gets its request even though a service that goes first has failed. A stop
  * always continues: the user may be about to switch the host off. Under Compose, only `restart:
  * true` makes a restart depend on another. */
-static bool can_do_without(const struct dependency_order *w, const struct service *s,
+static bool can_do_without(const struct dependency_order *order, const struct service *s,
 			   const struct service *forerunner)
 {
-	if (w->kind == DESIRED_STOP)
+	if (order->kind == DESIRED_STOP)
 		return true;
 	if (project_labels_is_optional(&s->spec, forerunner->spec.name))
 		return true;
-	return w->kind == DESIRED_RESTART && !project_restarts_with(s, forerunner);
+	return order->kind == DESIRED_RESTART && !project_restarts_with(s, forerunner);
 }
 
 /* One item of a service's depends_on. */
@@ -287,16 +288,16 @@ struct dependency {
 };
 
 /* Looks up an item of e's start order, which is "NAME" or "NAME:completed". */
-static struct dependency find_dependency(const struct dependency_order *w,
+static struct dependency find_dependency(const struct dependency_order *order,
 					 const struct order_entry *e, const char *item)
 {
-	const struct order_entry *all = w->entries.items;
+	const struct order_entry *all = order->entries.items;
 	struct slice how = slice_of(item);
 	const struct slice name = slice_cut(&how, ':');
-	const struct declared_service *d = project_find(w->project, item);
+	const struct declared_service *d = project_find(order->project, item);
 	struct dependency on = { .is_declared = d != nullptr, .must_complete = how.len > 0 };
 
-	for (uint32_t i = 0; i < w->entries.count; i++)
+	for (uint32_t i = 0; i < order->entries.count; i++)
 		if (slice_is(name, all[i].service->spec.name))
 			on.entry = &all[i];
 	/* Wait only for services that the command applies to. */
@@ -311,16 +312,16 @@ static struct dependency find_dependency(const struct dependency_order *w,
 		return (struct dependency){};
 	/* Do not wait for a service whose failure is reported, or that a rollback has marked
 	 * done. */
-	if (on.entry ? has_entry_failed(on.entry) : project_is_settled(w->project, on.service))
+	if (on.entry ? has_entry_failed(on.entry) : project_is_settled(order->project, on.service))
 		return (struct dependency){};
 	return on;
 }
 
 /* Returns 1 if the entry can go on as far as this dependency is concerned, else 0 or an error. */
-static int check_condition(struct dependency_order *w, const struct order_entry *e,
+static int check_condition(struct dependency_order *order, const struct order_entry *e,
 			   const struct dependency *on, struct order_look *look, struct errmsg *msg)
 {
-	const struct project *p = w->project;
+	const struct project *p = order->project;
 	const int holds =
 		on->is_declared ?
 			check_newest_tasks(look, on->service, on->must_complete, msg) :
@@ -329,9 +330,9 @@ static int check_condition(struct dependency_order *w, const struct order_entry 
 	if (holds == 0)
 		return 0;
 	if (holds > 0) {
-		if (!on->must_complete && is_unsettled(w, on->entry, &look->tasks))
+		if (!on->must_complete && is_unsettled(order, on->entry, &look->tasks))
 			return 0;
-		tell_of_entry(w, &(struct order_entry){ .service = on->service }, &look->tasks,
+		tell_of_entry(order, &(struct order_entry){ .service = on->service }, &look->tasks,
 			      on->must_complete ? "Exited" : "Healthy");
 		return 1;
 	}
@@ -340,21 +341,21 @@ static int check_condition(struct dependency_order *w, const struct order_entry 
 		cli_printf(p->cli, CLI_ERR, "warning: optional %s\n", msg->text);
 		return 1;
 	}
-	if (w->goes_on && can_do_without(w, e->service, on->service)) {
-		put_off_failure(w, msg);
+	if (order->goes_on && can_do_without(order, e->service, on->service)) {
+		put_off_failure(order, msg);
 		return 1;
 	}
 	return holds;
 }
 
 /* Like check_condition, for all of the entry's dependencies. */
-static int check_conditions(struct dependency_order *w, struct order_entry *e,
+static int check_conditions(struct dependency_order *order, struct order_entry *e,
 			    struct order_look *look, struct errmsg *msg)
 {
 	for (; e->met < e->service->start_after.count; e->met++) {
 		const struct dependency on =
-			find_dependency(w, e, e->service->start_after.items[e->met]);
-		const int result = on.service ? check_condition(w, e, &on, look, msg) : 1;
+			find_dependency(order, e, e->service->start_after.items[e->met]);
+		const int result = on.service ? check_condition(order, e, &on, look, msg) : 1;
 
 		if (result <= 0)
 			return result;
@@ -376,23 +377,23 @@ int dependency_order_is_hopeless(const struct project *p, const struct service *
 	return check_dependency(p, d->stored, strchr(entry, ':') != NULL, tasks, msg) < 0;
 }
 
-static bool is_forerunner(const struct dependency_order *w, const struct order_entry *first,
+static bool is_forerunner(const struct dependency_order *order, const struct order_entry *first,
 			  const struct order_entry *second)
 {
-	return w->kind == DESIRED_STOP ? project_depends_on(first->service, second->service) :
-					 project_depends_on(second->service, first->service);
+	return order->kind == DESIRED_STOP ? project_depends_on(first->service, second->service) :
+					     project_depends_on(second->service, first->service);
 }
 
 /* Returns an entry that must go before e, and is still open or has failed; or NULL. */
-static const struct order_entry *find_open_forerunner(const struct dependency_order *w,
+static const struct order_entry *find_open_forerunner(const struct dependency_order *order,
 						      const struct order_entry *e)
 {
-	const struct order_entry *all = w->entries.items;
+	const struct order_entry *all = order->entries.items;
 
-	for (const struct order_entry *o = all; o < all + w->entries.count; o++) {
-		if (o->state == ENTRY_DONE || !is_forerunner(w, o, e))
+	for (const struct order_entry *o = all; o < all + order->entries.count; o++) {
+		if (o->state == ENTRY_DONE || !is_forerunner(order, o, e))
 			continue;
-		if (!has_entry_failed(o) || !can_do_without(w, e->service, o->service))
+		if (!has_entry_failed(o) || !can_do_without(order, e->service, o->service))
 			return o;
 	}
 	return NULL;
@@ -400,28 +401,28 @@ static const struct order_entry *find_open_forerunner(const struct dependency_or
 
 /* ---- sending ---- */
 
-static void make_entry_due(const struct dependency_order *w, struct order_entry *e,
+static void make_entry_due(const struct dependency_order *order, struct order_entry *e,
 			   const struct list *tasks)
 {
 	static const char *const events[] = { "Starting", "Stopping", "Restarting" };
-	struct cli *cli = w->project->cli;
+	struct cli *cli = order->project->cli;
 
 	for (const struct task *t = NULL; project_next_task(tasks, e->service, &t);)
-		if (w->kind == DESIRED_START && !project_is_resting(t) &&
+		if (order->kind == DESIRED_START && !project_is_resting(t) &&
 		    !start_outcome_is_refused(t))
 			e->running = strings_with(cli->arena, &e->running, t->meta.id);
 	set_entry_state(e, ENTRY_DUE);
 	e->moved_ms = cli->now_ms(cli);
 	e->looked_ms = e->sent_ms = e->moved_ms;
-	tell_of_entry(w, e, tasks, events[w->kind]);
+	tell_of_entry(order, e, tasks, events[order->kind]);
 }
 
 /* Returns true if the deploy has already requested the start, as it does for a one-off service that
  * runs again. */
-static bool is_start_deployed(const struct dependency_order *w, const struct service *s)
+static bool is_start_deployed(const struct dependency_order *order, const struct service *s)
 {
 	const struct declared_service *d =
-		w->kind == DESIRED_START ? project_find(w->project, s->spec.name) : NULL;
+		order->kind == DESIRED_START ? project_find(order->project, s->spec.name) : NULL;
 
 	return d && d->details->is_rerun;
 }
@@ -441,24 +442,27 @@ static int note_sent_entry(struct order_entry *e, struct order_look *look, struc
 	return 0;
 }
 
-static int send_due_entries(struct dependency_order *w, struct order_look *look, struct errmsg *msg)
+static int send_due_entries(struct dependency_order *order, struct order_look *look,
+			    struct errmsg *msg)
 {
-	struct order_entry *const all = w->entries.items, *const end = all + w->entries.count;
+	struct order_entry *const all = order->entries.items, *const end =
+								      all + order->entries.count;
 	struct strings ids = {
-		(const char **)arena_array(&look->arena, w->entries.count, sizeof(char *)), 0
+		(const char **)arena_array(&look->arena, order->entries.count, sizeof(char *)), 0
 	};
 
 	for (const struct order_entry *e = all; e < end; e++) {
 		if (e->state != ENTRY_DUE)
 			continue;
 		if (!dependency_order_applies_to(e->service) &&
-		    project_scale(w->project->cli, e->service, 0, false, msg) < 0)
+		    project_scale(order->project->cli, e->service, 0, false, msg) < 0)
 			return ERR_IO;
-		if (dependency_order_applies_to(e->service) && !is_start_deployed(w, e->service))
+		if (dependency_order_applies_to(e->service) &&
+		    !is_start_deployed(order, e->service))
 			ids.items[ids.count++] = e->service->meta.id;
 	}
-	const struct state_request request = { w->project->cli, w->kind, w->timeout,
-					       w->is_temporary, w->renewed };
+	const struct state_request request = { order->project->cli, order->kind, order->timeout,
+					       order->is_temporary, order->renewed };
 
 	if (state_request_send(&request, ids, msg) < 0)
 		return ERR_IO;
@@ -476,14 +480,14 @@ static int has_carried_out(const struct order_entry *e, const struct task *t)
 	return t->status.run && t->status.run->fulfilled >= e->serial;
 }
 
-static int is_still_stopping(const struct dependency_order *w, const struct order_entry *e,
+static int is_still_stopping(const struct dependency_order *order, const struct order_entry *e,
 			     const struct task *t)
 {
 	if (!in_place_is_set(&t->spec))
 		return task_occupies_node(t) && t->desired_state != TASK_SHUTDOWN && !e->serial;
 	if (!task_is_active(t) || !task_occupies_node(t))
 		return 0;
-	return !has_carried_out(e, t) && (t->status.run || (!w->is_final && !t->status.err));
+	return !has_carried_out(e, t) && (t->status.run || (!order->is_final && !t->status.err));
 }
 
 /* Returns 1 if the task's error says what it waits for. */
@@ -526,15 +530,15 @@ static const struct node *find_absent_node(struct order_look *look, const struct
 }
 
 /* Returns ERR_UNAVAILABLE. */
-static int fail_with_node(const struct dependency_order *w, const struct service *s,
+static int fail_with_node(const struct dependency_order *order, const struct service *s,
 			  const struct task *t, const struct node *n, struct errmsg *msg)
 {
-	const bool is_stop = w->kind == DESIRED_STOP;
+	const bool is_stop = order->kind == DESIRED_STOP;
 
 	return errmsg_set(msg, ERR_UNAVAILABLE,
 			  "%s %s, as %sits node %s does not answer. It %s when the node is back; "
 			  "see 'swarmbox health'",
-			  project_container_name(w->project, s, t),
+			  project_container_name(order->project, s, t),
 			  is_stop ? "may still run" : "has not started",
 			  n->status.state == NODE_DISCONNECTED ? "the engine of " : "",
 			  n->description.hostname, is_stop ? "stops" : "starts");
@@ -551,22 +555,22 @@ static const struct node *find_hopeless_node(struct order_look *look, const stru
 }
 
 /* Ends the stop of a service whose last task t is on an absent node. Returns 1 or an error. */
-static int give_up_stop(const struct dependency_order *w, struct order_entry *e,
+static int give_up_stop(const struct dependency_order *order, struct order_entry *e,
 			struct order_look *look, const struct task *t, struct errmsg *msg)
 {
 	e->is_unconfirmed = true;
-	return w->precedes_removal ?
+	return order->precedes_removal ?
 		       1 :
-		       fail_with_node(w, e->service, t, find_absent_node(look, t), msg);
+		       fail_with_node(order, e->service, t, find_absent_node(look, t), msg);
 }
 
 /* How far a task is with the stop, start or restart that was sent. */
 enum task_progress { PROGRESS_DONE, PROGRESS_UNDER_WAY, PROGRESS_STUCK, PROGRESS_FAILED };
 
-static enum task_progress find_stop_progress(const struct dependency_order *w,
+static enum task_progress find_stop_progress(const struct dependency_order *order,
 					     const struct order_entry *e, const struct task *t)
 {
-	if (!is_still_stopping(w, e, t))
+	if (!is_still_stopping(order, e, t))
 		return PROGRESS_DONE;
 	return t->status.causes & CAUSE_STOP_HANGS ? PROGRESS_STUCK : PROGRESS_UNDER_WAY;
 }
@@ -586,10 +590,10 @@ static enum task_progress find_start_progress(const struct order_entry *e, const
 }
 
 /* Gives up on a stuck task, or prints once what it waits for. `stuck` is NULL if there is none. */
-static int check_stuck_task(const struct dependency_order *w, struct order_entry *e,
+static int check_stuck_task(const struct dependency_order *order, struct order_entry *e,
 			    struct order_look *look, const struct task *stuck, struct errmsg *msg)
 {
-	const uint64_t now_ms = w->project->cli->now_ms(w->project->cli);
+	const uint64_t now_ms = order->project->cli->now_ms(order->project->cli);
 
 	/* Another container's grace period may take long, but it ends. */
 	if (!stuck || causes_await_timely_stop(stuck->status.causes)) {
@@ -599,11 +603,11 @@ static int check_stuck_task(const struct dependency_order *w, struct order_entry
 		const struct node *absent =
 			task_is_active(stuck) ? find_absent_node(look, stuck) : NULL;
 
-		return absent ? fail_with_node(w, e->service, stuck, absent, msg) :
-				fail_with_task(w->project, e->service, stuck, msg);
+		return absent ? fail_with_node(order, e->service, stuck, absent, msg) :
+				fail_with_task(order->project, e->service, stuck, msg);
 	}
 	if (stuck && is_waiting_for_others(stuck) && !e->has_told_wait) {
-		cli_printf(w->project->cli, CLI_ERR, "%s: waiting: %s\n", e->service->spec.name,
+		cli_printf(order->project->cli, CLI_ERR, "%s: waiting: %s\n", e->service->spec.name,
 			   stuck->status.err);
 		e->has_told_wait = 1;
 	}
@@ -611,12 +615,12 @@ static int check_stuck_task(const struct dependency_order *w, struct order_entry
 }
 
 /* Returns 1 if all tasks have carried out the entry's request, 0 if not yet, or an error. */
-static int check_sent_entry(const struct dependency_order *w, struct order_entry *e,
+static int check_sent_entry(const struct dependency_order *order, struct order_entry *e,
 			    struct order_look *look, struct errmsg *msg)
 {
 	const struct service *s = e->service;
 	const struct task *last = project_last_task(&look->tasks, s), *stuck = nullptr;
-	const uint64_t now_ms = w->project->cli->now_ms(w->project->cli);
+	const uint64_t now_ms = order->project->cli->now_ms(order->project->cli);
 	const bool looks_at_nodes = now_ms >= e->looked_ms + NODE_LOOK_MS;
 	const struct task *cut_off = nullptr; /* it cannot stop, because its node is absent */
 	int is_done = 1;
@@ -624,17 +628,17 @@ static int check_sent_entry(const struct dependency_order *w, struct order_entry
 	if (looks_at_nodes)
 		e->looked_ms = now_ms;
 	for (const struct task *t = nullptr; project_next_task(&look->tasks, s, &t);) {
-		if (has_carried_out(e, t) && project_check_hooks(w->project, s, t, msg) < 0)
+		if (has_carried_out(e, t) && project_check_hooks(order->project, s, t, msg) < 0)
 			return ERR_IO;
-		const enum task_progress progress = w->kind == DESIRED_STOP ?
-							    find_stop_progress(w, e, t) :
+		const enum task_progress progress = order->kind == DESIRED_STOP ?
+							    find_stop_progress(order, e, t) :
 							    find_start_progress(e, t, last);
 
 		switch (progress) {
 		case PROGRESS_DONE:
 			continue;
 		case PROGRESS_FAILED:
-			return fail_with_task(w->project, s, t, msg);
+			return fail_with_task(order->project, s, t, msg);
 		case PROGRESS_STUCK:
 			stuck = t;
 			break;
@@ -643,14 +647,14 @@ static int check_sent_entry(const struct dependency_order *w, struct order_entry
 		}
 		if (looks_at_nodes)
 			tell_of_absent_node(look, e, t);
-		if (looks_at_nodes && w->kind == DESIRED_STOP && find_hopeless_node(look, e, t))
+		if (looks_at_nodes && order->kind == DESIRED_STOP && find_hopeless_node(look, e, t))
 			cut_off = t;
 		else
 			is_done = 0;
 	}
 	if (is_done && cut_off)
-		return give_up_stop(w, e, look, cut_off, msg);
-	const int err = check_stuck_task(w, e, look, stuck, msg);
+		return give_up_stop(order, e, look, cut_off, msg);
+	const int err = check_stuck_task(order, e, look, stuck, msg);
 
 	return err < 0 ? err : is_done;
 }
@@ -665,7 +669,7 @@ static int is_node_given_up(struct order_look *look, const struct task *t)
 }
 
 /* Like check_sent_entry, for the stop of a job. */
-static int check_job_stop(const struct dependency_order *w, struct order_entry *e,
+static int check_job_stop(const struct dependency_order *order, struct order_entry *e,
 			  struct order_look *look, struct errmsg *msg)
 {
 	const struct task *cut_off = NULL;
@@ -677,19 +681,19 @@ static int check_job_stop(const struct dependency_order *w, struct order_entry *
 			return 0;
 		cut_off = t;
 	}
-	return cut_off ? give_up_stop(w, e, look, cut_off, msg) : 1;
+	return cut_off ? give_up_stop(order, e, look, cut_off, msg) : 1;
 }
 
 /* Like check_sent_entry, for a job. A job has started once the first task of its run has. */
-static int check_job_entry(const struct dependency_order *w, struct order_entry *e,
+static int check_job_entry(const struct dependency_order *order, struct order_entry *e,
 			   struct order_look *look, struct errmsg *msg)
 {
 	const struct service *job = e->service;
-	struct cli *cli = w->project->cli;
+	struct cli *cli = order->project->cli;
 	const struct task *stuck = NULL;
 
-	if (w->kind == DESIRED_STOP)
-		return check_job_stop(w, e, look, msg);
+	if (order->kind == DESIRED_STOP)
+		return check_job_stop(order, e, look, msg);
 	if (settings_of_service(&job->spec).schedule.is_set)
 		return 1;
 	for (const struct task *t = NULL; project_next_task(&look->tasks, job, &t);) {
@@ -698,7 +702,7 @@ static int check_job_entry(const struct dependency_order *w, struct order_entry 
 		if (task_has_begun(t))
 			return 1;
 		if (task_is_dead(t))
-			return fail_with_task(w->project, job, t, msg);
+			return fail_with_task(order->project, job, t, msg);
 		if (t->status.err && !causes_await_timely_stop(t->status.causes))
 			stuck = t;
 		else
@@ -707,36 +711,36 @@ static int check_job_entry(const struct dependency_order *w, struct order_entry 
 	if (cli->now_ms(cli) < e->moved_ms + WAITING_STALL_MS)
 		return 0;
 	if (stuck)
-		return fail_with_task(w->project, job, stuck, msg);
+		return fail_with_task(order->project, job, stuck, msg);
 	return errmsg_set(msg, ERR_IO, "job %s gets no task: see 'swarmbox health'",
-			  project_key_of(w->project, job));
+			  project_key_of(order->project, job));
 }
 
 /* Returns 1 if a sent request is still open, else 0 or an error. */
-static int review_sent_entries(struct dependency_order *w, struct order_look *look,
+static int review_sent_entries(struct dependency_order *order, struct order_look *look,
 			       struct errmsg *msg)
 {
-	struct order_entry *const all = w->entries.items;
+	struct order_entry *const all = order->entries.items;
 	int is_busy = 0;
 
-	for (struct order_entry *e = all; e < all + w->entries.count; e++) {
+	for (struct order_entry *e = all; e < all + order->entries.count; e++) {
 		int result = 1;
 
 		if (e->state != ENTRY_SENT)
 			continue;
-		if (!w->project->is_dry)
-			result = e->service->job_status ? check_job_entry(w, e, look, msg) :
-							  check_sent_entry(w, e, look, msg);
-		if (result < 0 && !w->goes_on)
+		if (!order->project->is_dry)
+			result = e->service->job_status ? check_job_entry(order, e, look, msg) :
+							  check_sent_entry(order, e, look, msg);
+		if (result < 0 && !order->goes_on)
 			return result;
 		if (result < 0) {
 			set_entry_state(e, ENTRY_FAILED);
-			put_off_failure(w, msg);
+			put_off_failure(order, msg);
 		} else if (result > 0) {
 			set_entry_state(e, ENTRY_DONE);
 			if (!e->is_unconfirmed)
-				tell_of_entry(w, e, &look->tasks,
-					      w->kind == DESIRED_STOP ? "Stopped" : "Started");
+				tell_of_entry(order, e, &look->tasks,
+					      order->kind == DESIRED_STOP ? "Stopped" : "Started");
 		}
 		is_busy |= result == 0;
 	}
@@ -745,15 +749,15 @@ static int review_sent_entries(struct dependency_order *w, struct order_look *lo
 
 /* Marks the entries whose turn has come as due. is_busy is true if a sent request is still open.
  * Returns 1 if the command needs another step, else 0 or an error. */
-static int review_waiting_entries(struct dependency_order *w, struct order_look *look, bool is_busy,
-				  struct errmsg *msg)
+static int review_waiting_entries(struct dependency_order *order, struct order_look *look,
+				  bool is_busy, struct errmsg *msg)
 {
-	struct order_entry *const all = w->entries.items, *blocked = NULL;
+	struct order_entry *const all = order->entries.items, *blocked = NULL;
 
-	for (struct order_entry *e = all; e < all + w->entries.count; e++) {
+	for (struct order_entry *e = all; e < all + order->entries.count; e++) {
 		if (e->state != ENTRY_WAITS)
 			continue;
-		const struct order_entry *forerunner = find_open_forerunner(w, e);
+		const struct order_entry *forerunner = find_open_forerunner(order, e);
 
 		if (forerunner && !has_entry_failed(forerunner)) {
 			blocked = e;
@@ -765,32 +769,33 @@ static int review_waiting_entries(struct dependency_order *w, struct order_look 
 			e->obstacle = forerunner->service;
 			continue;
 		}
-		const bool has_conditions = !w->project->is_dry && w->kind != DESIRED_STOP;
-		const int result = has_conditions ? check_conditions(w, e, look, msg) : 1;
+		const bool has_conditions = !order->project->is_dry && order->kind != DESIRED_STOP;
+		const int result = has_conditions ? check_conditions(order, e, look, msg) : 1;
 
-		if (result < 0 && !w->goes_on)
+		if (result < 0 && !order->goes_on)
 			return result;
 		if (result < 0) {
 			set_entry_state(e, ENTRY_PASSED_OVER);
-			put_off_failure(w, msg);
+			put_off_failure(order, msg);
 		} else if (result > 0) {
-			make_entry_due(w, e, &look->tasks);
+			make_entry_due(order, e, &look->tasks);
 		}
 	}
 	/* Break a cycle: services of different deploys may wait for each other. */
 	if (blocked && !is_busy)
-		make_entry_due(w, blocked, &look->tasks);
+		make_entry_due(order, blocked, &look->tasks);
 	return is_busy || blocked;
 }
 
-static int step_with_tasks(struct dependency_order *w, struct order_look *look, struct errmsg *msg)
+static int step_with_tasks(struct dependency_order *order, struct order_look *look,
+			   struct errmsg *msg)
 {
-	int result = review_sent_entries(w, look, msg);
+	int result = review_sent_entries(order, look, msg);
 
 	if (result >= 0)
-		result = review_waiting_entries(w, look, result > 0, msg);
+		result = review_waiting_entries(order, look, result > 0, msg);
 	/* A failed dependency does not hold back the services that have been told to start. */
-	const int err = send_due_entries(w, look, result < 0 ? &(struct errmsg){ "" } : msg);
+	const int err = send_due_entries(order, look, result < 0 ? &(struct errmsg){ "" } : msg);
 
 	if (result < 0 || err < 0)
 		return result < 0 ? result : err;
@@ -798,80 +803,81 @@ static int step_with_tasks(struct dependency_order *w, struct order_look *look, 
 }
 
 /* Prints the services whose request was never sent, and empties the list. */
-static void end_order(struct dependency_order *w)
+static void end_order(struct dependency_order *order)
 {
 	static const char *const participles[] = { "started", "stopped", "restarted" };
-	const struct order_entry *all = w->entries.items;
-	const struct project *p = w->project;
+	const struct order_entry *all = order->entries.items;
+	const struct project *p = order->project;
 
-	for (uint32_t i = 0; i < w->entries.count && w->goes_on; i++) {
+	for (uint32_t i = 0; i < order->entries.count && order->goes_on; i++) {
 		const struct order_entry *e = &all[i];
 
 		if (e->state != ENTRY_WAITS && e->state != ENTRY_PASSED_OVER)
 			continue;
 		cli_printf(p->cli, CLI_ERR, "warning: %s was not %s", project_key_of(p, e->service),
-			   participles[w->kind]);
+			   participles[order->kind]);
 		if (e->obstacle)
 			cli_printf(p->cli, CLI_ERR, ", because %s must be %s first",
-				   project_key_of(p, e->obstacle), participles[w->kind]);
+				   project_key_of(p, e->obstacle), participles[order->kind]);
 		cli_printf(p->cli, CLI_ERR, "\n");
 	}
-	w->entries.count = 0;
+	order->entries.count = 0;
 }
 
-int dependency_order_step(struct dependency_order *w, struct errmsg *msg)
+int dependency_order_step(struct dependency_order *order, struct errmsg *msg)
 {
-	struct order_look look = { .project = w->project };
+	struct order_look look = { .project = order->project };
 
-	if (!w->entries.count)
+	if (!order->entries.count)
 		return 1;
 	/* After a deploy, a task with an older spec must not represent its service. */
 	const enum project_which which =
-		w->project->count && w->kind == DESIRED_START ? TASKS_SERVING : TASKS_ALL;
+		order->project->count && order->kind == DESIRED_START ? TASKS_SERVING : TASKS_ALL;
 
 	/* Only after a deploy may a request depend on a service without an entry. */
-	const struct order_entry *first = w->entries.items;
+	const struct order_entry *first = order->entries.items;
 	const struct service *only =
-		w->entries.count == 1 && !w->project->count ? first->service : NULL;
+		order->entries.count == 1 && !order->project->count ? first->service : NULL;
 
 	arena_init(&look.arena);
-	int result = project_tasks_of(w->project, only, &look.arena, which, &look.tasks, msg);
+	int result = project_tasks_of(order->project, only, &look.arena, which, &look.tasks, msg);
 
 	if (result == 0)
-		result = step_with_tasks(w, &look, msg);
+		result = step_with_tasks(order, &look, msg);
 	arena_done(&look.arena);
 	if (result != 0)
-		end_order(w);
+		end_order(order);
 	return result;
 }
 
 static int look_at_order(void *context, struct arena *unused, struct errmsg *msg)
 {
-	struct dependency_order *w = context;
-	const int result = dependency_order_step(w, msg);
+	struct dependency_order *order = context;
+	const int result = dependency_order_step(order, msg);
 
 	(void)unused;
-	if (result == 0 && w->limit_ms &&
-	    w->project->cli->now_ms(w->project->cli) >= w->begin_ms + w->limit_ms)
+	if (result == 0 && order->limit_ms &&
+	    order->project->cli->now_ms(order->project->cli) >= order->begin_ms + order->limit_ms)
 		return errmsg_set(msg, ERR_TIMEOUT, "the services have not started in time");
 	return result;
 }
 
-int dependency_order_finish(struct dependency_order *w, struct errmsg *msg)
+int dependency_order_finish(struct dependency_order *order, struct errmsg *msg)
 {
-	const struct waiting_loop loop = { w->project->cli, look_at_order, w, .is_eager = 1,
-					   .task_count =
-						   w->kind == DESIRED_STOP ? w->entries.count : 0 };
+	const struct waiting_loop loop = { order->project->cli, look_at_order, order, .is_eager = 1,
+					   .task_count = order->kind == DESIRED_STOP ?
+								 order->entries.count :
+								 0 };
 
-	w->begin_ms = loop.cli->now_ms(loop.cli);
+	order->begin_ms = loop.cli->now_ms(loop.cli);
 	const int result = waiting_run(&loop, msg);
 
-	if (w->goes_on) /* also after Ctrl-C or the limit */
-		end_order(w);
-	for (uint32_t i = 0; i < w->failures.count; i++) {
-		if (result > 0 && i + 1 == w->failures.count)
-			return errmsg_set(msg, ERR_IO, "%s", w->failures.items[i]);
-		(void)cli_fail(loop.cli, "%s", w->failures.items[i]); /* an error follows */
+	if (order->goes_on) /* also after Ctrl-C or the limit */
+		end_order(order);
+	for (uint32_t i = 0; i < order->failures.count; i++) {
+		if (result > 0 && i + 1 == order->failures.count)
+			return errmsg_set(msg, ERR_IO, "%s", order->failures.items[i]);
+		(void)cli_fail(loop.cli, "%s", order->failures.items[i]); /* an error follows */
 	}
 	if (result == 0)
 		return errmsg_set(msg, ERR_UNAVAILABLE,

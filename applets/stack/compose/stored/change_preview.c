@@ -46,59 +46,60 @@ static void add_object_change(struct arena *a, struct list *all, struct object_c
 	*LIST_AT(all, struct object_change, all->count++) = change;
 }
 
-static void add_other_object(struct change_preview *v, const char *kind, const char *name,
+static void add_other_object(struct change_preview *preview, const char *kind, const char *name,
 			     enum preview_action action)
 {
-	const struct object_change change = { kind, shorten_name(v->project, name),
+	const struct object_change change = { kind, shorten_name(preview->project, name),
 					      .action = action };
 
-	add_object_change(v->project->cli->arena, &v->others, change);
+	add_object_change(preview->project->cli->arena, &preview->others, change);
 }
 
-void change_preview_add_network(struct change_preview *v, const char *name)
+void change_preview_add_network(struct change_preview *preview, const char *name)
 {
-	add_other_object(v, "network", name, PREVIEW_CREATE);
+	add_other_object(preview, "network", name, PREVIEW_CREATE);
 }
 
-static int check_planned_service(struct change_preview *v, const struct service *s,
+static int check_planned_service(struct change_preview *preview, const struct service *s,
 				 struct errmsg *msg)
 {
 	if (!s->spec.name || !s->spec.task_template.container_spec)
 		return errmsg_set(msg, ERR_INVALID, "the plan has no valid service");
-	v->planned.items =
-		arena_grow(v->project->cli->arena, v->planned.items, v->planned.count, sizeof(*s));
-	*LIST_AT(&v->planned, struct service, v->planned.count++) = *s;
+	preview->planned.items = arena_grow(preview->project->cli->arena, preview->planned.items,
+					    preview->planned.count, sizeof(*s));
+	*LIST_AT(&preview->planned, struct service, preview->planned.count++) = *s;
 	return 0;
 }
 
-int change_preview_add_service(struct change_preview *v, const struct json *service,
+int change_preview_add_service(struct change_preview *preview, const struct json *service,
 			       struct errmsg *msg)
 {
 	struct service s;
 
-	if (model_decode(v->project->cli->arena, &service_table, MODEL_API, service, &s, msg) < 0)
+	if (model_decode(preview->project->cli->arena, &service_table, MODEL_API, service, &s,
+			 msg) < 0)
 		return ERR_INVALID;
-	return check_planned_service(v, &s, msg);
+	return check_planned_service(preview, &s, msg);
 }
 
-static int add_service_step(struct change_preview *v, const struct plan_step *step,
+static int add_service_step(struct change_preview *preview, const struct plan_step *step,
 			    struct errmsg *msg)
 {
-	struct arena *a = v->project->cli->arena;
+	struct arena *a = preview->project->cli->arena;
 	struct service s = { .start_after = step->after, .start_only = step->started };
 	const struct json *body = nullptr;
 
 	if (json_parse(a, step->body, &body, msg) < 0 ||
 	    model_decode(a, &service_spec_table, MODEL_API, body, &s.spec, msg) < 0)
 		return ERR_INVALID;
-	return check_planned_service(v, &s, msg);
+	return check_planned_service(preview, &s, msg);
 }
 
 /* Notes a secret or config that gets new content. Those that carry a bind's files are shown only
  * under their services. */
-static void add_payload_step(struct change_preview *v, const struct plan_step *step)
+static void add_payload_step(struct change_preview *preview, const struct plan_step *step)
 {
-	const struct project *p = v->project;
+	const struct project *p = preview->project;
 	const struct payload_spec *want = step->payload;
 	const struct payload *have = objects_find_named(&p->state.payloads[step->kind], want->name);
 	const bool is_renewed =
@@ -107,12 +108,12 @@ static void add_payload_step(struct change_preview *v, const struct plan_step *s
 				 !slice_equal(slice_of(have->spec.data), slice_of(want->data)));
 
 	if (is_renewed)
-		v->renewed = strings_with(p->cli->arena, &v->renewed, want->name);
+		preview->renewed = strings_with(p->cli->arena, &preview->renewed, want->name);
 }
 
-static void add_network_changes(struct change_preview *v)
+static void add_network_changes(struct change_preview *preview)
 {
-	const struct project *p = v->project;
+	const struct project *p = preview->project;
 	const struct stack stack = project_chosen_stack(p);
 
 	OBJECTS_EACH(network_spec, want, &stack.networks) {
@@ -121,26 +122,28 @@ static void add_network_changes(struct change_preview *v)
 		while (n && !slice_is(json_string(json_get(n, "Name")), want->name))
 			n = json_next(n);
 		if (!n)
-			add_other_object(v, "network", want->name, PREVIEW_CREATE);
+			add_other_object(preview, "network", want->name, PREVIEW_CREATE);
 		else if (strings_have(&p->replaced, json_text(p->cli->arena, n, "Id")))
-			add_other_object(v, "network", want->name, PREVIEW_REPLACE);
+			add_other_object(preview, "network", want->name, PREVIEW_REPLACE);
 	}
 }
 
-int change_preview_add_plan(struct change_preview *v, const struct plan *plan, struct errmsg *msg)
+int change_preview_add_plan(struct change_preview *preview, const struct plan *plan,
+			    struct errmsg *msg)
 {
-	const struct project *p = v->project;
+	const struct project *p = preview->project;
 
 	OBJECTS_EACH(plan_step, step, &plan->steps) {
 		if (step->payload)
-			add_payload_step(v, step);
-		else if (step->service && add_service_step(v, step, msg) < 0)
+			add_payload_step(preview, step);
+		else if (step->service && add_service_step(preview, step, msg) < 0)
 			return ERR_INVALID;
 	}
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
 		if (strings_have(&plan->services, s->meta.id))
-			v->removed = strings_with(p->cli->arena, &v->removed, s->spec.name);
-	add_network_changes(v);
+			preview->removed =
+				strings_with(p->cli->arena, &preview->removed, s->spec.name);
+	add_network_changes(preview);
 	return 0;
 }
 
@@ -210,30 +213,31 @@ static void add_content_change(struct arena *a, struct list *keys, const char *k
 }
 
 /* Returns true if a secret or config gets new content. For a rollback, a changed id shows this. */
-static bool has_other_content(const struct change_preview *v, const struct list *had,
+static bool has_other_content(const struct change_preview *preview, const struct list *had,
 			      const struct payload_reference *r)
 {
 	OBJECTS_EACH(payload_reference, old, had)
 		if (strcmp(old->name, r->name) == 0)
-			return strings_have(&v->renewed, r->name) ||
+			return strings_have(&preview->renewed, r->name) ||
 			       (slice_of(r->id).len && !slice_is(slice_of(old->id), r->id));
 	return false;
 }
 
-static void add_renewed_payloads(const struct change_preview *v, const struct container_spec *old,
-				 const struct container_spec *c, struct list *keys)
+static void add_renewed_payloads(const struct change_preview *preview,
+				 const struct container_spec *old, const struct container_spec *c,
+				 struct list *keys)
 {
-	const struct project *p = v->project;
+	const struct project *p = preview->project;
 	struct arena *a = p->cli->arena;
 
 	OBJECTS_EACH(payload_reference, r, &c->configs)
-		if (has_other_content(v, &old->configs, r))
+		if (has_other_content(preview, &old->configs, r))
 			add_content_change(
 				a, keys, arena_printf(a, "configs[%s]", shorten_name(p, r->name)));
 	OBJECTS_EACH(payload_reference, r, &c->secrets) {
 		const char *in_tree = projected_path_of(c, r);
 
-		if (!has_other_content(v, &old->secrets, r))
+		if (!has_other_content(preview, &old->secrets, r))
 			continue;
 		add_content_change(
 			a, keys,
@@ -267,26 +271,27 @@ static void add_renewed_files(struct arena *a, const struct container_spec *old,
 
 /* ---- the comparison ---- */
 
-static const struct service *find_planned(const struct change_preview *v, const char *name)
+static const struct service *find_planned(const struct change_preview *preview, const char *name)
 {
-	OBJECTS_EACH(service, s, &v->planned)
+	OBJECTS_EACH(service, s, &preview->planned)
 		if (strcmp(s->spec.name, name) == 0)
 			return s;
 	return nullptr;
 }
 
 /* Gives the project the services that it would have. */
-static void apply_planned_services(const struct change_preview *v, struct project *after)
+static void apply_planned_services(const struct change_preview *preview, struct project *after)
 {
-	const struct project *p = v->project;
+	const struct project *p = preview->project;
 
-	after->services = arena_array(p->cli->arena, p->service_count + v->planned.count + 1,
+	after->services = arena_array(p->cli->arena, p->service_count + preview->planned.count + 1,
 				      sizeof(*p->services));
 	after->service_count = 0;
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
-		if (!find_planned(v, s->spec.name) && !strings_have(&v->removed, s->spec.name))
+		if (!find_planned(preview, s->spec.name) &&
+		    !strings_have(&preview->removed, s->spec.name))
 			after->services[after->service_count++] = *s;
-	OBJECTS_EACH(service, s, &v->planned) {
+	OBJECTS_EACH(service, s, &preview->planned) {
 		const struct service *stored = objects_find_named(&p->state.services, s->spec.name);
 
 		after->services[after->service_count] = *s;
@@ -413,24 +418,24 @@ static bool has_volume(const struct project *p, const char *name)
  * and a network only after the deploy has succeeded. */
 static void compare_declarations(struct comparison *x)
 {
-	struct change_preview *v = x->preview;
-	const struct project *p = v->project;
+	struct change_preview *preview = x->preview;
+	const struct project *p = preview->project;
 
 	for (const struct tree *e = tree_items(x->after.file, "volumes"); e; e = e->next)
 		if (!has_declaration(&x->before, "volumes", e) && !tree_is_true(e, "external") &&
 		    !has_volume(p, tree_text(e, "name")))
-			add_other_object(v, "volume", e->key, PREVIEW_CREATE);
+			add_other_object(preview, "volume", e->key, PREVIEW_CREATE);
 	for (const struct tree *e = tree_items(x->before.file, "volumes"); e; e = e->next)
 		if (!has_declaration(&x->after, "volumes", e))
-			add_other_object(v, "volume", e->key, PREVIEW_REMOVE);
+			add_other_object(preview, "volume", e->key, PREVIEW_REMOVE);
 	for (const struct tree *e = tree_items(x->before.file, "networks"); e; e = e->next)
 		if (!has_declaration(&x->after, "networks", e))
-			add_other_object(v, "network", e->key, PREVIEW_REMOVE);
+			add_other_object(preview, "network", e->key, PREVIEW_REMOVE);
 }
 
 static int compare_versions(struct comparison *x, struct errmsg *msg)
 {
-	const struct change_preview *v = x->preview;
+	const struct change_preview *preview = x->preview;
 	const struct project *before = &x->before.project, *after = &x->after.project;
 	struct arena *a = before->cli->arena;
 	struct errmsg why = { "" };
@@ -439,12 +444,12 @@ static int compare_versions(struct comparison *x, struct errmsg *msg)
 
 	if (err < 0 && err != ERR_NOT_FOUND)
 		return errmsg_set(msg, err, "%s", why.text);
-	apply_planned_services(v, &x->after.project);
+	apply_planned_services(preview, &x->after.project);
 	if (describe_version(&x->before, &x->secrets, msg) < 0 ||
 	    describe_version(&x->after, &x->secrets, msg) < 0)
 		return ERR_INVALID;
 	for (uint32_t i = 0; i < after->count; i++)
-		if (find_planned(v, after->declared[i].spec->name))
+		if (find_planned(preview, after->declared[i].spec->name))
 			compare_service(x, &after->declared[i]);
 	for (uint32_t i = 0; i < before->count; i++) {
 		const struct declared_service *d = &before->declared[i];
@@ -455,7 +460,7 @@ static int compare_versions(struct comparison *x, struct errmsg *msg)
 								  .action = PREVIEW_REMOVE });
 	}
 	compare_declarations(x);
-	OBJECTS_EACH(object_change, other, &v->others)
+	OBJECTS_EACH(object_change, other, &preview->others)
 		add_object_change(a, &x->changes, *other);
 	return 0;
 }
@@ -518,22 +523,23 @@ static void write_change_as_json(const struct object_change *c, struct buf *out)
 	buf_add_char(out, '\n');
 }
 
-int change_preview_print(struct change_preview *v, struct errmsg *msg)
+int change_preview_print(struct change_preview *preview, struct errmsg *msg)
 {
-	struct comparison x = { v, .before.project = *v->project, .after.project = *v->project };
-	struct cli real = v->project->edge->plain;
+	struct comparison x = { preview, .before.project = *preview->project,
+				.after.project = *preview->project };
+	struct cli real = preview->project->edge->plain;
 	struct buf out;
 
 	if (compare_versions(&x, msg) < 0)
 		return ERR_INVALID;
 	buf_init(&out, CLI_TEXT_MAX);
 	OBJECTS_EACH(object_change, c, &x.changes) {
-		if (v->is_json)
+		if (preview->is_json)
 			write_change_as_json(c, &out);
 		else
 			write_change_as_text(c, &out);
 	}
-	if (!x.changes.count && !v->is_json)
+	if (!x.changes.count && !preview->is_json)
 		buf_add_str(&out, "No service, network or volume would change.\n");
 	cli_write(&real, CLI_OUT, &out);
 	buf_done(&out);

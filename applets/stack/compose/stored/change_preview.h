@@ -23,13 +23,13 @@ struct change_preview {
 /* Returns why a command cannot take this --format, or NULL. format may be NULL. */
 [[nodiscard]] const char *change_preview_refuse_format(const char *format, bool is_dry);
 /* Adds a service as the API writes one, with "Spec" and its start order. */
-[[nodiscard]] int change_preview_add_service(struct change_preview *v, const struct json *service,
-					     struct errmsg *msg);
+[[nodiscard]] int change_preview_add_service(struct change_preview *preview,
+					     const struct json *service, struct errmsg *msg);
 /* Adds all that a deploy would do. The plan has passed send_comparisons. */
-[[nodiscard]] int change_preview_add_plan(struct change_preview *v, const struct plan *plan,
+[[nodiscard]] int change_preview_add_plan(struct change_preview *preview, const struct plan *plan,
 					  struct errmsg *msg);
 /* Adds a network that a rollback would create. */
-void change_preview_add_network(struct change_preview *v, const char *name);
+void change_preview_add_network(struct change_preview *preview, const char *name);
 /* Prints the changes on standard output, also while the project is muted. */
-[[nodiscard]] int change_preview_print(struct change_preview *v, struct errmsg *msg);
+[[nodiscard]] int change_preview_print(struct change_preview *preview, struct errmsg *msg);
 #endif

@@ -19,11 +19,11 @@ static struct trip send_over_link(uint64_t link_rate, uint64_t zlib_rate)
 {
 	uint64_t now_us = 0, drained_us = 0;
 	struct trip trip = { 0 };
-	struct adaptive_gzip q;
+	struct adaptive_gzip gzip;
 
-	adaptive_gzip_init(&q);
+	adaptive_gzip_init(&gzip);
 	for (int i = 0; i < PIECES; i++) {
-		const bool is_squeezed = adaptive_gzip_piece(&q, &(struct slice){ text, 1 });
+		const bool is_squeezed = adaptive_gzip_piece(&gzip, &(struct slice){ text, 1 });
 		const size_t size =
 			is_squeezed ? ADAPTIVE_GZIP_PIECE_MAX / 2 : ADAPTIVE_GZIP_PIECE_MAX;
 		const uint64_t used_us = is_squeezed ? ADAPTIVE_GZIP_PIECE_MAX / zlib_rate : 0;
@@ -35,10 +35,10 @@ static struct trip send_over_link(uint64_t link_rate, uint64_t zlib_rate)
 		if (drained_us - now_us > full_us) /* Linux wakes a writer when a third is free */
 			waited_us = drained_us - now_us - full_us * 2 / 3;
 		now_us += waited_us;
-		adaptive_gzip_note_sent(&q, size, used_us, waited_us);
+		adaptive_gzip_note_sent(&gzip, size, used_us, waited_us);
 		trip.squeezed += is_squeezed;
 	}
-	adaptive_gzip_done(&q);
+	adaptive_gzip_done(&gzip);
 	trip.took_us = drained_us;
 	return trip;
 }
@@ -90,7 +90,7 @@ TEST(compressed_pieces_arrive_whole_between_plain_ones)
 static int undo_forged_piece(size_t size, size_t max, const char *junk)
 {
 	struct gzip *g = gzip_new(GZIP_QUICK);
-	struct adaptive_gzip q;
+	struct adaptive_gzip gzip;
 	struct buf packed;
 
 	buf_init(&packed, 2 * sizeof(text));
@@ -98,10 +98,10 @@ static int undo_forged_piece(size_t size, size_t max, const char *junk)
 	buf_add_str(&packed, junk);
 	struct slice piece = buf_slice(&packed);
 
-	adaptive_gzip_init(&q);
-	const int err = adaptive_gzip_undo(&q, max, &piece);
+	adaptive_gzip_init(&gzip);
+	const int err = adaptive_gzip_undo(&gzip, max, &piece);
 
-	adaptive_gzip_done(&q);
+	adaptive_gzip_done(&gzip);
 	buf_done(&packed);
 	gzip_free(g);
 	return err;

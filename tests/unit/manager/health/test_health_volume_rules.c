@@ -15,15 +15,15 @@ static struct api_fake f;
  * of the fixture's old swarm. */
 static const char *problems_at(int64_t seconds)
 {
-	struct api_context turn = api_fake_turn(&f);
+	struct api_context context = api_fake_turn(&f);
 	const struct event_request request = { .id = 1,
 					       .method = SLICE("GET"),
 					       .target = SLICE("/swarm/health") };
 	const struct json *root = NULL;
 	const char *text = "";
 
-	turn.wall_ns = seconds * SECOND_NS;
-	if (api_request(&f.api, &turn, &request) != API_REPLIED ||
+	context.wall_ns = seconds * SECOND_NS;
+	if (api_request(&f.api, &context, &request) != API_REPLIED ||
 	    json_parse(&f.arena, f.fx.items[0].reply.body, &root, NULL) < 0)
 		return "no answer";
 	for (const struct json *p = json_first(json_get(root, "problems")); p; p = json_next(p)) {

@@ -49,7 +49,7 @@ static void lead_once(struct state *s, uint32_t *changes)
 	for (uint32_t entries = 0; !is_done; entries++) {
 		const uint32_t level = state_level(s);
 		struct txn txn;
-		struct pass turn = {
+		struct pass pass = {
 			.state = s,
 			.rng = &rng,
 			.arena = &a,
@@ -60,9 +60,9 @@ static void lead_once(struct state *s, uint32_t *changes)
 
 		CHECK(entries < ENTRIES_MAX);
 		effects_init(&fx);
-		txn_init(&txn, turn.wall_ns);
+		txn_init(&txn, pass.wall_ns);
 		txn_limit(&txn, s);
-		is_done = migrate_run(&at, &turn);
+		is_done = migrate_run(&at, &pass);
 		if (txn.count)
 			apply_changes(s, &txn);
 		if (state_level(s) == level)

@@ -41,11 +41,12 @@ static struct repository *edit_saved(const char *name)
 
 static void add_snapshot(struct repository *r, int kind, const char *name, int64_t run_at)
 {
-	struct offsite_snapshot *n = repository_append(&scratch, &r->snapshots, sizeof(*n));
+	struct offsite_snapshot *snapshot =
+		repository_append(&scratch, &r->snapshots, sizeof(*snapshot));
 
-	*n = (struct offsite_snapshot){ arena_printf(&scratch, "%s@%jd", name, run_at), kind,
-					.run_at = run_at };
-	n->names = strings_with(&scratch, &n->names, name);
+	*snapshot = (struct offsite_snapshot){ arena_printf(&scratch, "%s@%jd", name, run_at), kind,
+					       .run_at = run_at };
+	snapshot->names = strings_with(&scratch, &snapshot->names, name);
 }
 
 /* Adds a run as 0.4 has stored it, which has saved only that volume of NOTES. */
@@ -72,15 +73,15 @@ static int64_t restored_time(int64_t at_ns, const char *volume)
 
 	if (restore_plan_build(&scratch, &saved, &q, &choice, &msg) < 0)
 		return -1;
-	const struct restore_request *w =
+	const struct restore_request *request =
 		repository_find_request(choice.repository, RESTIC_VOLUME, volume);
 
-	for (uint32_t i = 0; w && i < r->snapshots.count; i++) {
-		const struct offsite_snapshot *n =
+	for (uint32_t i = 0; request && i < r->snapshots.count; i++) {
+		const struct offsite_snapshot *snapshot =
 			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
 
-		if (slice_is(slice_of(n->id), w->snapshot))
-			return n->run_at;
+		if (slice_is(slice_of(snapshot->id), request->snapshot))
+			return snapshot->run_at;
 	}
 	return 0;
 }

@@ -59,8 +59,8 @@ static const char *manager_id(void)
 
 static void check_tasks_stay(const struct service *s)
 {
-	struct pass turn = { .state = &state, .arena = &arena };
-	const struct service_pass sc = { .turn = &turn, .service = s };
+	struct pass pass = { .state = &state, .arena = &arena };
+	const struct service_pass sc = { .turn = &pass, .service = s };
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(&state, s->meta.id, &it); t;

@@ -40,12 +40,12 @@ TEST(a_nodes_displaced_paths_are_limited_in_number_and_size)
 static void read_lists(struct world *w, uint32_t room)
 {
 	struct txn txn;
-	struct pass turn = { &w->state, &w->rng, &w->arena, w->now_ns, .txn = &txn, .fx = &w->fx };
+	struct pass pass = { &w->state, &w->rng, &w->arena, w->now_ns, .txn = &txn, .fx = &w->fx };
 
 	txn_init(&txn, w->now_ns);
 	for (uint32_t i = room; i < TXN_CHANGES_MAX; i++)
 		txn_remove(&txn, OBJECT_TASK, arena_printf(&w->arena, "t%u", i), 1);
-	(void)inventory_run(&w->control.volumes, &turn);
+	(void)inventory_run(&w->control.volumes, &pass);
 	txn_done(&txn);
 }
 

@@ -220,10 +220,10 @@ TEST(health_judges_only_some_services_in_a_step)
 {
 	struct world *w = begin_crowded_world(0, false);
 	static const struct manager_config config = { .node_id = "n1" };
-	struct api_context turn = { .state = &w->state, .arena = &w->arena, .ready = 1 };
+	struct api_context context = { .state = &w->state, .arena = &w->arena, .ready = 1 };
 	struct view_health health;
 	struct api api;
-	struct call call = { .api = &api, .turn = &turn };
+	struct call call = { .api = &api, .turn = &context };
 	int steps = 0;
 
 	api_init(&api, &config);

@@ -30,7 +30,7 @@ static struct {
 struct play {
 	struct small_swarm *w;
 	struct arena *arena;
-	struct pass turn;
+	struct pass pass;
 	struct draft draft;
 	struct txn txn;
 };
@@ -155,7 +155,7 @@ static void begin_pass(struct play *p)
 	effects_reset(&leader.fx);
 	draft_begin(&p->draft, &leader.state);
 	p->txn = (struct txn){ .draft = &p->draft };
-	p->turn = (struct pass){ &leader.state, .arena = &leader.scratch, .wall_ns = p->w->wall_ns,
+	p->pass = (struct pass){ &leader.state, .arena = &leader.scratch, .wall_ns = p->w->wall_ns,
 				 .txn = &p->txn, .fx = &leader.fx };
 }
 
@@ -184,14 +184,14 @@ static int end_pass(struct play *p)
 static int submit_event(struct play *p, int volume, struct set_event event)
 {
 	begin_pass(p);
-	const struct set_event known = inventory_event(&leader.control, &p->turn, event.kind, NULL);
+	const struct set_event known = inventory_event(&leader.control, &p->pass, event.kind, NULL);
 
 	event.volume = small_volume_names[volume];
 	event.era = known.era;
 	event.awaited = known.awaited;
 	event.reports = known.reports;
 	event.queue = known.queue;
-	(void)set_store_command(&p->turn, event);
+	(void)set_store_command(&p->pass, event);
 	return end_pass(p);
 }
 
@@ -286,8 +286,8 @@ static int report_volumes(struct play *p, int h)
 		const struct session_holding in = { small_volume_names[v], d->generation,
 						    !d->content,	   .step = d->step,
 						    .is_behind = 1,	   .line = d->line };
-		struct pass turn = { &leader.state, .arena = &leader.scratch };
-		const struct set_event event = { SET_HOLDING, &turn, .node_id = small_host_names[h],
+		struct pass pass = { &leader.state, .arena = &leader.scratch };
+		const struct set_event event = { SET_HOLDING, &pass, .node_id = small_host_names[h],
 						 .holding = d->exists ? &in : NULL };
 
 		if (stored ? !holders_agree(stored, &event) : d->exists)
@@ -305,13 +305,13 @@ static int report_volumes(struct play *p, int h)
 /* Returns the orders of both volumes: struct set_order, in the move's arena. */
 static struct list list_orders(struct play *p)
 {
-	struct pass turn = { &leader.state, .arena = p->arena };
+	struct pass pass = { &leader.state, .arena = p->arena };
 	struct list all = { 0 };
 
 	small_swarm_return(p->w);
 	for (int v = 0; v < SMALL_VOLUMES; v++) {
 		const struct set_result r = set_store_ask(
-			&turn, (struct set_event){ SET_ORDERS, .volume = small_volume_names[v],
+			&pass, (struct set_event){ SET_ORDERS, .volume = small_volume_names[v],
 						   .era = p->w->era });
 
 		for (uint32_t i = 0; i < r.orders.count; i++) {
@@ -510,7 +510,7 @@ static int tend_task(struct play *p)
 	}
 	const struct list volumes = pinned_volumes(&leader.scratch, &leader.state, &t);
 
-	placing_init(&all, &p->turn);
+	placing_init(&all, &p->pass);
 	placing_group(&all, &t);
 	const struct pinning choice = pinning_place(&leader.control, &all, &t, &volumes);
 	const int host = choice.node ? host_of(choice.node->node->meta.id) : SMALL_NOWHERE;

@@ -19,9 +19,9 @@ TEST(a_holder_gets_the_name_that_its_host_has_told_together_with_its_volumes)
 	arena_init(&a);
 	state_init(&state);
 	CHECK(!state_install(&state, object_copy(&a, OBJECT_NODE, &n)));
-	struct pass turn = { &state, .arena = &a };
+	struct pass pass = { &state, .arena = &a };
 	const struct set_result r = volume_set_step(
-		&set, &(struct set_event){ SET_CHECK, &turn, "data", .era = 1, .reports = &none });
+		&set, &(struct set_event){ SET_CHECK, &pass, "data", .era = 1, .reports = &none });
 
 	CHECK_STR(volume_holder(r.member, "node")->host, "host1");
 	CHECK(state_take(&state, OBJECT_NODE, "node"));
@@ -42,8 +42,8 @@ static void check_with_report(const struct node *home, const struct volume_set *
 	state_init(&state);
 	CHECK(!state_install(&state, object_copy(&a, OBJECT_NODE, home)));
 	job_reports_add(&reports, "id", "peer", r, 0, 0);
-	struct pass turn = { &state, .arena = &a };
-	const struct set_event check = { SET_CHECK, &turn, "data", .era = 1, .reports = &reports };
+	struct pass pass = { &state, .arena = &a };
+	const struct set_event check = { SET_CHECK, &pass, "data", .era = 1, .reports = &reports };
 
 	*copy = *volume_set_step(set, &check).next->copy;
 	job_reports_done(&reports);

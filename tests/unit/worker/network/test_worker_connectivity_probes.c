@@ -69,26 +69,27 @@ static const char *play_rounds(int count)
 	return lines;
 }
 
-static enum probe_outcome accept_each_try(const struct connectivity_probe *t)
+static enum probe_outcome accept_each_try(const struct connectivity_probe *probe)
 {
-	(void)t;
+	(void)probe;
 	return PROBE_ACCEPTED;
 }
 
-static enum probe_outcome refuse_each_try(const struct connectivity_probe *t)
+static enum probe_outcome refuse_each_try(const struct connectivity_probe *probe)
 {
-	(void)t;
+	(void)probe;
 	return PROBE_REFUSED;
 }
 
-static enum probe_outcome drop_at_third_host(const struct connectivity_probe *t)
+static enum probe_outcome drop_at_third_host(const struct connectivity_probe *probe)
 {
-	return ip_v4(t->address) == HOST(3) && t->port == 8080 ? PROBE_UNANSWERED : PROBE_ACCEPTED;
+	return ip_v4(probe->address) == HOST(3) && probe->port == 8080 ? PROBE_UNANSWERED :
+									 PROBE_ACCEPTED;
 }
 
-static enum probe_outcome reset_at_third_host(const struct connectivity_probe *t)
+static enum probe_outcome reset_at_third_host(const struct connectivity_probe *probe)
 {
-	return ip_v4(t->address) == HOST(3) ? PROBE_REFUSED : PROBE_ACCEPTED;
+	return ip_v4(probe->address) == HOST(3) ? PROBE_REFUSED : PROBE_ACCEPTED;
 }
 
 TEST(a_port_is_a_problem_from_its_second_failure_until_it_works)
@@ -143,9 +144,9 @@ TEST(a_closed_port_of_a_route_is_a_problem)
 	end_rounds();
 }
 
-static enum probe_outcome drop_each_try(const struct connectivity_probe *t)
+static enum probe_outcome drop_each_try(const struct connectivity_probe *probe)
 {
-	(void)t;
+	(void)probe;
 	return PROBE_UNANSWERED;
 }
 
@@ -308,9 +309,9 @@ TEST(a_silent_path_is_named_whatever_its_networks_were_made_for)
 	}
 }
 
-static enum probe_outcome drop_all_at_third_host(const struct connectivity_probe *t)
+static enum probe_outcome drop_all_at_third_host(const struct connectivity_probe *probe)
 {
-	return ip_v4(t->address) == HOST(3) ? PROBE_UNANSWERED : PROBE_ACCEPTED;
+	return ip_v4(probe->address) == HOST(3) ? PROBE_UNANSWERED : PROBE_ACCEPTED;
 }
 
 TEST(ports_behind_nat_count_only_if_the_router_forwards_the_cluster_port)
@@ -413,16 +414,16 @@ static unsigned own_questions;
 
 /* Imitates conntrack on a busy host, where each answer arrives before the next query is sent. The
  * peer's task is dead, so each round repeats the peer's probe before this node's. */
-static enum probe_outcome answer_as_busy_host(const struct connectivity_probe *t)
+static enum probe_outcome answer_as_busy_host(const struct connectivity_probe *probe)
 {
-	if (t->kind != PROBE_NAME)
+	if (probe->kind != PROBE_NAME)
 		return PROBE_UNANSWERED;
-	if (!t->vxlan_id) {
-		answered_port = t->from_port;
+	if (!probe->vxlan_id) {
+		answered_port = probe->from_port;
 		return PROBE_ACCEPTED;
 	}
 	own_questions++;
-	return t->from_port == answered_port ? PROBE_UNANSWERED : PROBE_ACCEPTED;
+	return probe->from_port == answered_port ? PROBE_UNANSWERED : PROBE_ACCEPTED;
 }
 
 TEST(a_node_asks_its_own_dns_in_an_encrypted_network_at_the_tunnels_port)

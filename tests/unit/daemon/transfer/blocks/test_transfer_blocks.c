@@ -386,7 +386,7 @@ static void add_outlined(struct buf *out, uint64_t depth, uint64_t mode, uint64_
 TEST(an_outline_keeps_volumes_apart_and_chooses_recent_entries_with_their_folders)
 {
 	struct manifest_entry e;
-	struct manifest_index o;
+	struct manifest_index entries;
 	struct buf out;
 	char chosen[9] = "";
 
@@ -400,15 +400,15 @@ TEST(an_outline_keeps_volumes_apart_and_chooses_recent_entries_with_their_folder
 	add_outlined(&out, 0, S_IFDIR, 1, 2);
 	add_outlined(&out, 1, S_IFREG, 3, 0);
 	add_outlined(&out, 1, S_IFREG, 6, 1);
-	CHECK_INT(manifest_index_init(&o, buf_slice(&out)), 0);
-	CHECK_INT(manifest_index_volume(&o, "second"), 5);
-	CHECK_INT(manifest_index_find(&o, 0, 3, &e), 2);
-	CHECK_INT(manifest_index_find(&o, 5, 3, &e), 6);
-	CHECK_INT(manifest_index_find(&o, 5, 4, &e), HASH_INDEX_NONE);
-	manifest_index_choose(&o, 1000, 1);
-	for (uint32_t i = 0; i < o.count; i++)
-		chosen[i] = o.nodes[i].is_chosen ? 'x' : '.';
-	manifest_index_done(&o);
+	CHECK_INT(manifest_index_init(&entries, buf_slice(&out)), 0);
+	CHECK_INT(manifest_index_volume(&entries, "second"), 5);
+	CHECK_INT(manifest_index_find(&entries, 0, 3, &e), 2);
+	CHECK_INT(manifest_index_find(&entries, 5, 3, &e), 6);
+	CHECK_INT(manifest_index_find(&entries, 5, 4, &e), HASH_INDEX_NONE);
+	manifest_index_choose(&entries, 1000, 1);
+	for (uint32_t i = 0; i < entries.count; i++)
+		chosen[i] = entries.nodes[i].is_chosen ? 'x' : '.';
+	manifest_index_done(&entries);
 	buf_done(&out);
 	CHECK_STR(chosen, "xxx..xx.");
 }
