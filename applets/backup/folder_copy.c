@@ -26,7 +26,7 @@ const struct sealed_kind folder_copy_kind = {
 
 /* ---- the table ---- */
 
-static int is_numbered_name(const char *name, const char *prefix)
+static bool is_numbered_name(const char *name, const char *prefix)
 {
 	size_t n = strlen(prefix);
 
@@ -34,8 +34,8 @@ static int is_numbered_name(const char *name, const char *prefix)
 	       strspn(name + n, "0123456789abcdef") == NUMBER_DIGITS;
 }
 
-/* Returns 1 if file i may follow the files before it. */
-static int has_expected_name(const struct folder_copy *c, uint32_t i)
+/* Returns true if file i may follow the files before it. */
+static bool has_expected_name(const struct folder_copy *c, uint32_t i)
 {
 	static const char *const parts[COPIED_PARTS] = { "node.json", "identity", "key" };
 	const char *name = c->files[i].name;

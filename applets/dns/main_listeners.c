@@ -80,26 +80,26 @@ static void tell_closed(const struct dns_listener *l, const char *name, int err,
 	log_printf(LOG_ERROR, "dns: cannot listen at %s: %s%s", name, why->text, advice.text);
 }
 
-/* Returns 1 if the listener needs another attempt. */
-static int open_listener(struct dns_listener *l, const char *name)
+/* Returns true if the listener needs another attempt. */
+static bool open_listener(struct dns_listener *l, const char *name)
 {
 	struct errmsg why = { { 0 } };
 	int err;
 
 	if (l->udp.events && l->tcp.events)
-		return 0;
+		return false;
 	if (loop_now_ms(&l->app->loop) < l->not_before_ms)
-		return 1;
+		return true;
 	err = open_dns_socket(l, &l->udp, &why);
 	if (err == 0)
 		err = open_dns_socket(l, &l->tcp, &why);
 	if (err == 0) {
 		log_printf(LOG_INFO, "dns: listens at %s", name);
 		(void)helper_problem_clear(PROBLEM_DNS_PORT, name);
-		return 0;
+		return false;
 	}
 	tell_closed(l, name, err, &why);
-	return 1;
+	return true;
 }
 
 void dns_open_listeners(struct dns_app *app)

@@ -13,19 +13,19 @@ enum { MARK_LEN = 16, TOKEN_LEN = 32 }; /* hex digits */
 /* Member of "Driver": a hash of the secret that created the machine's objects. */
 #define SECRET_MARK "SecretMark"
 
-int cloud_has_id(const struct machine *m, const struct cloud_object *o)
+bool cloud_has_id(const struct machine *m, const struct cloud_object *o)
 {
 	return driver_number(m, o->id_key) || *driver_text(m, o->id_key);
 }
 
-static int is_object_pending(const struct machine *m, const struct cloud_object *o)
+static bool is_object_pending(const struct machine *m, const struct cloud_object *o)
 {
 	if (o->old_sign && !tree_find(tree_find(m->config, "Driver"), o->pending_key))
 		return *driver_text(m, o->old_sign) != 0;
 	return driver_number(m, o->pending_key) != 0;
 }
 
-int cloud_may_exist(const struct machine *m, const struct cloud_object *o)
+bool cloud_may_exist(const struct machine *m, const struct cloud_object *o)
 {
 	return (cloud_has_id(m, o) || is_object_pending(m, o)) &&
 	       !(o->is_borrowed && o->is_borrowed(m));
@@ -68,7 +68,7 @@ static struct slice key_material(const char *line)
 	return slice_trim(slice_cut(&rest, ' '));
 }
 
-int cloud_is_same_key(const char *a, const char *b)
+bool cloud_is_same_key(const char *a, const char *b)
 {
 	return key_material(a).len && slice_equal(key_material(a), key_material(b));
 }
@@ -256,7 +256,7 @@ static int find_witness_key(struct machine *m, struct errmsg *msg)
 	return cloud->find_key(m, msg);
 }
 
-int cloud_has_objects(const struct machine *m)
+bool cloud_has_objects(const struct machine *m)
 {
 	const struct cloud *cloud = m->driver->cloud;
 

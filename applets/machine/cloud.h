@@ -66,13 +66,13 @@ struct cloud {
 	int page_size;
 };
 
-/* Returns 1 if the config has the object's id. */
-int cloud_has_id(const struct machine *m, const struct cloud_object *o);
-/* Returns 1 if the provider has the object, or may have it, and `rm` must delete it. */
-int cloud_may_exist(const struct machine *m, const struct cloud_object *o);
-/* Returns 1 if cloud_may_exist is true for the server or the key; 0 for a driver without a
+/* Returns true if the config has the object's id. */
+bool cloud_has_id(const struct machine *m, const struct cloud_object *o);
+/* Returns true if the provider has the object, or may have it, and `rm` must delete it. */
+bool cloud_may_exist(const struct machine *m, const struct cloud_object *o);
+/* Returns true if cloud_may_exist is true for the server or the key; false for a driver without a
  * cloud. */
-int cloud_has_objects(const struct machine *m);
+bool cloud_has_objects(const struct machine *m);
 /* Returns "droplet 9", or "droplet NAME" without an id, in m's arena. */
 const char *cloud_describe(const struct machine *m, const struct cloud_object *o);
 
@@ -83,7 +83,7 @@ const char *cloud_request_token(struct machine *m, const char *key);
  * missing object. */
 [[nodiscard]] int cloud_public_key(struct machine *m, const char **text, struct errmsg *msg);
 /* Compares two lines of public keys without their comments, which providers change. */
-int cloud_is_same_key(const char *a, const char *b);
+bool cloud_is_same_key(const char *a, const char *b);
 
 /* Repeats the step while it returns ERR_NOT_FOUND and the machine's objects are new. */
 [[nodiscard]] int cloud_insist(struct machine *m, cloud_step step, struct errmsg *msg);

@@ -169,7 +169,7 @@ static const char *variable_for(struct cli *cli, const struct machine *m, const 
 	return value;
 }
 
-static int saves_secrets(const struct cli *cli)
+static bool saves_secrets(const struct cli *cli)
 {
 	const struct create_options *o = cli->options;
 

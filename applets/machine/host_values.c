@@ -53,7 +53,7 @@ int host_values_take(struct machine *m, const struct setting *s, struct strings 
 	return 0;
 }
 
-static int is_same_host(const struct machine *a, const struct machine *b)
+static bool is_same_host(const struct machine *a, const struct machine *b)
 {
 	const char *address = driver_text(a, MACHINE_ADDRESS);
 

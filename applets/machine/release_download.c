@@ -20,7 +20,7 @@ static const char *find_release_name(struct arena *a, struct release_build build
 	return NULL;
 }
 
-static int fits_host(struct slice binary, struct release_build build)
+static bool fits_host(struct slice binary, struct release_build build)
 {
 	return version_runs_on(binary, slice_of(build.processor)) &&
 	       (version_has_openssl(binary) != 0) == (build.wanted == BUILD_OPENSSL);
@@ -53,14 +53,14 @@ int release_download_check(struct world *w, struct arena *a, struct strings give
 	return err < 0 ? errmsg_prefix(msg, ERR_INVALID, "--swarm-binary") : 0;
 }
 
-/* Returns 1 if the folder's SHA256SUMS has another sum for this file: a broken download. */
-static int differs_from_sums(struct machine *m, const char *folder, const char *name,
-			     struct slice content)
+/* Returns true if the folder's SHA256SUMS has another sum for this file: a broken download. */
+static bool differs_from_sums(struct machine *m, const char *folder, const char *name,
+			      struct slice content)
 {
 	uint8_t hash[SHA256_LEN];
 	char sum[SHA256_HEX];
 	struct buf sums;
-	int differs = 0;
+	bool differs = false;
 
 	sha256(content, hash);
 	sha256_hex(hash, sum);

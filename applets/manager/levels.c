@@ -106,7 +106,7 @@ void levels_tell(struct step *s, uint64_t peer)
 					  .status = (int)level_asked(s->m) });
 }
 
-int levels_need_snapshot(const struct manager *m)
+bool levels_need_snapshot(const struct manager *m)
 {
 	return m->levels.ahead > log_level(m) && m->raft.snapshot_index < m->levels.ahead_index;
 }
@@ -154,12 +154,12 @@ uint32_t levels_of_member(const struct manager *m, uint64_t id, const char *node
 	return level;
 }
 
-int levels_follows(const struct manager *m, uint64_t id)
+bool levels_follows(const struct manager *m, uint64_t id)
 {
 	return level_of_peer(m, id) >= level_to_follow(m);
 }
 
-int levels_may_send(const struct manager *m, const struct raft_message *message)
+bool levels_may_send(const struct manager *m, const struct raft_message *message)
 {
 	switch (message->type) {
 	case RAFT_VOTE:
@@ -174,7 +174,7 @@ int levels_may_send(const struct manager *m, const struct raft_message *message)
 	case RAFT_OUTDATED:
 		break;
 	}
-	return 1;
+	return true;
 }
 
 void levels_told(struct step *s, const struct peer_message *message)

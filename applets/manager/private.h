@@ -414,17 +414,17 @@ void idle_copies_told(struct step *s, const struct peer_message *message);
 /* Returns the level of a member's binary; 0: it is not connected. A node that has lost its log, and
  * is too old to become a member again, counts under its old id. */
 uint32_t levels_of_member(const struct manager *m, uint64_t id, const char *node_id);
-/* Returns 1 if that manager is connected and understands all of our log. */
-int levels_follows(const struct manager *m, uint64_t id);
-int levels_may_send(const struct manager *m, const struct raft_message *message);
+/* Returns true if that manager is connected and understands all of our log. */
+bool levels_follows(const struct manager *m, uint64_t id);
+bool levels_may_send(const struct manager *m, const struct raft_message *message);
 /* Returns the level that this binary lacks to take part in the swarm; 0: none. */
 uint32_t levels_lacking(const struct manager *m);
 /* To be called for each record of our log, in order. */
 void levels_note_record(struct manager *m, struct slice record);
 /* To be called before the leader's snapshot is stored completely. */
 void levels_note_snapshot(struct step *s, const struct state *incoming);
-/* Returns 1 if only a replaced entry keeps the data folder above the log's level. */
-int levels_need_snapshot(const struct manager *m);
+/* Returns true if only a replaced entry keeps the data folder above the log's level. */
+bool levels_need_snapshot(const struct manager *m);
 /* Tells the driver and the other managers if the log's level has changed. To be called before
  * records are written, and after each step. */
 void levels_mark(struct step *s);

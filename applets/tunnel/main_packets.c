@@ -82,7 +82,7 @@ static void send_runs(struct packets *p)
 	p->out_bytes = 0;
 }
 
-static int continues_run(const struct packets_run *run, const union sock_address *to, size_t n)
+static bool continues_run(const struct packets_run *run, const union sock_address *to, size_t n)
 {
 	size_t bytes = run->bytes.iov_len;
 

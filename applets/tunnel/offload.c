@@ -224,7 +224,7 @@ int offload_split(uint8_t *frame, size_t n, const struct offload_sink *sink)
 	return 0;
 }
 
-static int is_whole_datagram(const uint8_t *packet, size_t n)
+static bool is_whole_datagram(const uint8_t *packet, size_t n)
 {
 	return n > OUTER_BYTES && packet[0] == IPV4_PLAIN && packet[IPV4_PROTOCOL] == IPV4_UDP &&
 	       !(get_be16(packet + IPV4_FRAGMENT) & IPV4_FRAGMENT_BITS) &&

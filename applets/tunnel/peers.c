@@ -154,7 +154,7 @@ static void set_peer(struct tunnel *t, const struct netmap_node *node, struct ip
 		contact_peer(t, p, now_ms);
 }
 
-static int lists_key(const struct netmap_node *node, const struct noise_key *wanted)
+static bool lists_key(const struct netmap_node *node, const struct noise_key *wanted)
 {
 	struct noise_key key;
 	uint32_t nearby;

@@ -26,12 +26,12 @@ unsigned typos_count(struct slice typed, struct slice name)
 	return row[typed.len];
 }
 
-static int has_swapped_letters(struct slice a, struct slice b)
+static bool has_swapped_letters(struct slice a, struct slice b)
 {
 	size_t i = 0;
 
 	if (a.len != b.len)
-		return 0;
+		return false;
 	while (i < a.len && a.data[i] == b.data[i])
 		i++;
 	return i + 2 <= a.len && a.data[i] == b.data[i + 1] && a.data[i + 1] == b.data[i] &&

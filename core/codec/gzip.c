@@ -131,7 +131,7 @@ int gzip_reader_next(struct gzip_reader *r, struct slice *in, char *out, uint32_
 	return (int)(size - r->z.avail_out);
 }
 
-int gzip_reader_is_whole(const struct gzip_reader *r)
+bool gzip_reader_is_whole(const struct gzip_reader *r)
 {
 	return r->is_whole;
 }

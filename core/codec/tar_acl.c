@@ -36,11 +36,11 @@ static struct acl_rule acl_rule_at(struct slice value, size_t at)
 	return (struct acl_rule){ both & 0xffff, both >> 16, bytes_get_u32(value.data + at + 4) };
 }
 
-int tar_acl_build(struct slice value, struct buf *text)
+bool tar_acl_build(struct slice value, struct buf *text)
 {
 	if (value.len <= ACL_HEAD || value.len % ACL_RULE != ACL_HEAD ||
 	    bytes_get_u32(value.data) != ACL_VERSION)
-		return 0;
+		return false;
 	for (size_t at = ACL_HEAD; at < value.len; at += ACL_RULE) {
 		struct acl_rule rule = acl_rule_at(value, at);
 		unsigned i = 0;
@@ -48,7 +48,7 @@ int tar_acl_build(struct slice value, struct buf *text)
 		while (i < TAGS && rule.tag != 1U << i)
 			i++;
 		if (i == TAGS)
-			return 0;
+			return false;
 		buf_printf(text, "%s%s:", at > ACL_HEAD ? "," : "", tag_words[i]);
 		if (rule.tag & (TAG_USER | TAG_GROUP))
 			buf_add_u64(text, rule.id);
@@ -56,7 +56,7 @@ int tar_acl_build(struct slice value, struct buf *text)
 		for (i = 0; i < 3; i++)
 			buf_add(text, rule.rights & 4U >> i ? &right_letters[i] : "-", 1);
 	}
-	return 1;
+	return true;
 }
 
 /* Reads "user:NAME:rw-". bsdtar adds ":ID". */

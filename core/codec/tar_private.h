@@ -32,8 +32,8 @@ static inline uint64_t tar_padding_of(uint64_t size)
 	return (TAR_BLOCK - size % TAR_BLOCK) % TAR_BLOCK;
 }
 
-/* Appends the text (acl(5)) of an attribute's value. Returns 0 if the value is no ACL. */
-[[nodiscard]] int tar_acl_build(struct slice value, struct buf *text);
+/* Appends the text (acl(5)) of an attribute's value. Returns false if the value is no ACL. */
+[[nodiscard]] bool tar_acl_build(struct slice value, struct buf *text);
 /* Converts an ACL's text to the attribute's value. Returns ERR_CORRUPT, or ERR_UNSUPPORTED for a
  * name without its number. */
 [[nodiscard]] int tar_acl_parse(struct arena *a, struct slice text, struct slice *value);

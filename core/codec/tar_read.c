@@ -92,7 +92,7 @@ static int refuse_foreign(struct slice start, struct errmsg *msg)
 
 /* ---- fields ---- */
 
-static int is_all_zeros(struct slice s)
+static bool is_all_zeros(struct slice s)
 {
 	return !s.len || (!s.data[0] && memcmp(s.data, s.data + 1, s.len - 1) == 0);
 }
@@ -135,17 +135,17 @@ static int parse_tar_size(const char *field, size_t size, uint64_t max, uint64_t
 	return 1;
 }
 
-static int has_nonzero_digit(const char *field, size_t size)
+static bool has_nonzero_digit(const char *field, size_t size)
 {
 	for (size_t i = 0; i < size; i++) {
 		if (field[i] >= '1' && field[i] <= '7')
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Some old programs add the bytes as signed numbers. */
-static int has_right_checksum(const struct tar_header *h)
+static bool has_right_checksum(const struct tar_header *h)
 {
 	struct tar_header blank = *h; /* without branches, the compiler adds many bytes at once */
 	const unsigned char *bytes = (const unsigned char *)&blank;

@@ -59,13 +59,13 @@ static void put_tar_time(struct tar_header *h, const struct tar_entry *e, struct
 	add_pax_record(records, SLICE("mtime"), slice_of(text));
 }
 
-static int has_high_byte(struct slice text)
+static bool has_high_byte(struct slice text)
 {
 	for (size_t i = 0; i < text.len; i++) {
 		if (text.data[i] & 0x80)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the length of the prefix, if the path fits the header only with one; else 0. */

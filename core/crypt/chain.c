@@ -86,7 +86,7 @@ struct slice chain_find_list(struct slice der, enum chain_extension number)
 
 /* ---- what BearSSL does not check ---- */
 
-static int shows_address(struct slice der, const struct chain_host *host)
+static bool shows_address(struct slice der, const struct chain_host *host)
 {
 	struct slice names = chain_find_list(der, CHAIN_NAMES);
 	struct slice wanted = { (const char *)host->address, host->address_len };
@@ -96,23 +96,23 @@ static int shows_address(struct slice der, const struct chain_host *host)
 		struct slice name = next_any(&names, &tag);
 
 		if (tag == DER_ADDRESS && slice_equal(name, wanted))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int has_server_usage(struct slice usages)
+static bool has_server_usage(struct slice usages)
 {
 	struct slice oid;
 
 	while (der_next(&usages, DER_OID, &oid) == 0)
 		if (slice_is(oid, "\x2b\6\1\5\5\7\3\1")) /* id-kp-serverAuth */
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* RFC 5280, 4.2.1.10: a domain with all names below it, or an address and its mask. */
-static int is_in_subtree(const struct chain_host *host, struct slice base)
+static bool is_in_subtree(const struct chain_host *host, struct slice base)
 {
 	struct slice name = slice_of(host->name);
 	size_t n = host->address_len;
@@ -123,15 +123,15 @@ static int is_in_subtree(const struct chain_host *host, struct slice base)
 		name.len -= name.len && name.data[name.len - 1] == '.';
 		at = name.len - base.len;
 		if (name.len < base.len || !slice_same_nocase(name.data + at, base.data, base.len))
-			return 0;
+			return false;
 		return at == 0 || base.len == 0 || base.data[0] == '.' || name.data[at - 1] == '.';
 	}
 	if (base.len != 2 * n)
-		return 0;
+		return false;
 	for (size_t i = 0; i < n; i++)
 		if ((host->address[i] ^ (uint8_t)base.data[i]) & (uint8_t)base.data[n + i])
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* ERR_DENIED: the constraints exclude the host. ERR_UNSUPPORTED: they allow it, but also restrict

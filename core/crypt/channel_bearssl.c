@@ -308,9 +308,9 @@ static struct bear *new_bear(void)
 }
 
 /* This and the next two functions are weak symbols, so that channel_openssl.c can replace them. */
-__attribute__((weak)) int channel_has_openssl(void)
+__attribute__((weak)) bool channel_has_openssl(void)
 {
-	return 0;
+	return false;
 }
 
 __attribute__((weak)) struct tls_channel *channel_accept(const struct site_config *c)

@@ -230,7 +230,7 @@ static const struct converted *convert_certificate(struct site_cert *cert)
 }
 
 /* In TLS 1.2 the cipher suite names the kind of key. */
-static int has_suite_for(SSL *ssl, int kind)
+static bool has_suite_for(SSL *ssl, int kind)
 {
 	const STACK_OF(SSL_CIPHER) *suites = SSL_get_client_ciphers(ssl);
 
@@ -239,9 +239,9 @@ static int has_suite_for(SSL *ssl, int kind)
 
 		if (SSL_CIPHER_get_auth_nid(suite) == kind && SSL_CIPHER_is_aead(suite) &&
 		    SSL_CIPHER_get_kx_nid(suite) == NID_kx_ecdhe)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static struct site_hello read_served_hello(SSL *ssl)
@@ -517,7 +517,7 @@ static void end_served(struct tls_channel *c)
 	mem_wipe(s, sizeof(*s));
 }
 
-static int has_fast_aes(void)
+static bool has_fast_aes(void)
 {
 #ifdef __aarch64__
 	return (getauxval(AT_HWCAP) & ARM64_HAS_AES) != 0;
@@ -594,9 +594,9 @@ static const BIO_METHOD *start_openssl(void)
 	return method;
 }
 
-int channel_has_openssl(void)
+bool channel_has_openssl(void)
 {
-	return 1;
+	return true;
 }
 
 static struct served *new_served(const BIO_METHOD *method, SSL_CTX *context)
@@ -646,11 +646,11 @@ static SSL_CTX *find_calling_context(void)
 	return x;
 }
 
-/* Returns 0 if the certificate or its key cannot be used. */
-static int show_own_identity(SSL *ssl, const struct web_config *config)
+/* Returns false if the certificate or its key cannot be used. */
+static bool show_own_identity(SSL *ssl, const struct web_config *config)
 {
 	struct web_identity own = { .count = 0 };
-	int is_set = web_read_identity(&own, config->cert, config->key, NULL) == 0;
+	bool is_set = web_read_identity(&own, config->cert, config->key, NULL) == 0;
 
 	if (is_set) {
 		struct converted *c = convert_identity(&own);

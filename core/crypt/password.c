@@ -88,11 +88,11 @@ static void write_crypt(const char *password, const char *hash, struct buf *out)
 	mem_free(data);
 }
 
-int password_matches(const char *password, const char *hash)
+bool password_matches(const char *password, const char *hash)
 {
 	struct slice known = slice_of(hash);
 	struct buf own;
-	int is_same;
+	bool is_same;
 
 	buf_init(&own, PASSWORD_HASH_MAX + 1);
 	if (slice_has_prefix(known, APR1))

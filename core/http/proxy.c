@@ -10,12 +10,12 @@ enum { HTTP_PORT = 80, HTTPS_PORT = 443 };
 
 static const char always_direct[] = "localhost,127.0.0.0/8,::1,169.254.0.0/16,fe80::/10";
 
-static int is_visible_ascii(struct slice text)
+static bool is_visible_ascii(struct slice text)
 {
 	for (size_t i = 0; i < text.len; i++)
 		if (text.data[i] <= ' ' || text.data[i] > '~')
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* Splits "name", "name:port" or "[IPv6]:port". *port is unchanged if the text has no port. */
@@ -56,7 +56,7 @@ int proxy_split_url(struct arena *a, const char *url, struct proxy_url *out, str
 /* ---- exceptions ---- */
 
 /* subnet: "10.0.0.0/8", or one address. */
-static int is_in_subnet(struct ip address, struct slice subnet)
+static bool is_in_subnet(struct ip address, struct slice subnet)
 {
 	struct ip_subnet parsed;
 
@@ -70,7 +70,7 @@ static struct slice without_last_dot(struct slice name)
 	return name;
 }
 
-static int is_in_domain(struct slice name, struct slice domain)
+static bool is_in_domain(struct slice name, struct slice domain)
 {
 	size_t at;
 
@@ -81,13 +81,13 @@ static int is_in_domain(struct slice name, struct slice domain)
 	name = without_last_dot(name);
 	domain = without_last_dot(domain);
 	if (!domain.len || name.len < domain.len)
-		return 0;
+		return false;
 	at = name.len - domain.len;
 	return (at == 0 || name.data[at - 1] == '.') &&
 	       slice_same_nocase(name.data + at, domain.data, domain.len);
 }
 
-static int is_exception(struct slice entry, const struct proxy_url *to)
+static bool is_exception(struct slice entry, const struct proxy_url *to)
 {
 	struct ip address;
 	int is_address = ip_parse(slice_of(to->name), &address) == 0;
@@ -95,19 +95,19 @@ static int is_exception(struct slice entry, const struct proxy_url *to)
 	struct slice name;
 
 	if (slice_is(entry, "*") || (is_address && is_in_subnet(address, entry)))
-		return 1;
+		return true;
 	if (split_name_and_port(entry, &name, &port) < 0 || port != to->port)
-		return 0;
+		return false;
 	return is_address ? is_in_subnet(address, name) : is_in_domain(slice_of(to->name), name);
 }
 
-int proxy_is_excepted(struct slice list, const struct proxy_url *to)
+bool proxy_is_excepted(struct slice list, const struct proxy_url *to)
 {
 	while (list.len)
 		for (struct slice part = slice_cut(&list, ','); part.len;)
 			if (is_exception(slice_trim(slice_cut(&part, ' ')), to))
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
 /* ---- the proxy ---- */

@@ -61,7 +61,7 @@ static uint32_t permitted_capabilities(void)
 	return syscall(SYS_capget, &head, sets) < 0 ? 0 : sets[0].permitted;
 }
 
-int sandbox_may_signal(void)
+bool sandbox_may_signal(void)
 {
 	return (permitted_capabilities() & 1U << CAP_KILL) != 0;
 }
@@ -107,8 +107,8 @@ enum {
 	MAY_ALL = (1 << 14) - 1,
 };
 
-/* Returns 1 if the ruleset has the folder, or the folder does not exist. */
-static int allow_folder(int ruleset, const struct sandbox_folder *folder)
+/* Returns true if the ruleset has the folder, or the folder does not exist. */
+static bool allow_folder(int ruleset, const struct sandbox_folder *folder)
 {
 	static const uint64_t allowed[] = {
 		[SANDBOX_READ] = MAY_READ,
@@ -124,7 +124,7 @@ static int allow_folder(int ruleset, const struct sandbox_folder *folder)
 	long result;
 
 	if (rule.fd < 0)
-		return 1;
+		return true;
 	(void)fstat(rule.fd, &st); /* on failure, the path gets no rule */
 	if (S_ISREG(st.st_mode))
 		/* the kernel refuses other rights for a file */

@@ -36,6 +36,6 @@ void gzip_reader_free(struct gzip_reader *r);
  * Returns their number, or ERR_CORRUPT. After a full `out`, more may come without further input. */
 [[nodiscard]] int gzip_reader_next(struct gzip_reader *r, struct slice *in, char *out,
 				   uint32_t size);
-/* Returns 1 if the input so far ends with a whole member. */
-int gzip_reader_is_whole(const struct gzip_reader *r);
+/* Returns true if the input so far ends with a whole member. */
+bool gzip_reader_is_whole(const struct gzip_reader *r);
 #endif

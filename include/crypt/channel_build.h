@@ -2,6 +2,6 @@
 #ifndef SB_CRYPT_CHANNEL_BUILD_H
 #define SB_CRYPT_CHANNEL_BUILD_H
 
-/* Returns 1 if this binary's channels use OpenSSL. */
-int channel_has_openssl(void);
+/* Returns true if this binary's channels use OpenSSL. */
+bool channel_has_openssl(void);
 #endif

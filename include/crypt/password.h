@@ -7,7 +7,7 @@ enum {
 	PASSWORD_HASH_MAX = 127, /* SHA-512 crypt with its rounds has 121 */
 };
 
-/* Returns 1 if the hash is the password's: bcrypt, apr1, {SHA}, or another form of crypt(3). May
+/* Returns true if the hash is the password's: bcrypt, apr1, {SHA}, or another form of crypt(3). May
  * take seconds, and may run in any thread. */
-int password_matches(const char *password, const char *hash);
+bool password_matches(const char *password, const char *hash);
 #endif

@@ -33,11 +33,11 @@ struct proxy {
 				  struct errmsg *msg);
 
 /*
- * Returns 1 if a list like NO_PROXY's has the server. Commas or blanks separate its entries: "*",
- * a domain with all names below it (also as ".domain" or "*.domain"), an address, or a subnet. A
- * domain or an address may have a port. Names are not resolved.
+ * Returns true if a list like NO_PROXY's has the server. Commas or blanks separate its entries:
+ * "*", a domain with all names below it (also as ".domain" or "*.domain"), an address, or a subnet.
+ * A domain or an address may have a port. Names are not resolved.
  */
-int proxy_is_excepted(struct slice list, const struct proxy_url *to);
+bool proxy_is_excepted(struct slice list, const struct proxy_url *to);
 
 /*
  * Chooses the way to a server. variable: returns an environment variable, or NULL. "localhost",

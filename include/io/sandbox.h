@@ -46,8 +46,8 @@ struct sandbox_folder {
 void sandbox_enter(void);
 /* Changes user and group. The capabilities stay until sandbox_confine. */
 void sandbox_become(enum sandbox_user user);
-/* Returns 1 if this process, and so its parent, may send signals to another user's processes. */
-int sandbox_may_signal(void);
+/* Returns true if this process, and so its parent, may send signals to another user's processes. */
+bool sandbox_may_signal(void);
 /* Limits this process to the files below these folders, and skips a folder that is missing. Use it
  * for a process that needs more than one folder. It takes effect with Landlock of Linux 5.19. */
 void sandbox_limit_files(const struct sandbox_folder *folders, size_t count);

@@ -43,8 +43,8 @@ static void check_as_http1(struct owner *o)
 	http1_scratch_done(&scratch);
 }
 
-/* Returns 0 if lb refuses the message. */
-static int pass_fuzzed_piece(struct owner *o, struct http_piece *piece)
+/* Returns false if lb refuses the message. */
+static bool pass_fuzzed_piece(struct owner *o, struct http_piece *piece)
 {
 	struct http_message *head = piece->head;
 	char host[ROUTE_HOST_MAX];
@@ -52,7 +52,7 @@ static int pass_fuzzed_piece(struct owner *o, struct http_piece *piece)
 	if (head && o->is_response && head->status < 200)
 		return head->status != 101;
 	if (head && !o->is_response && rewrite_read_target(head, host) < 0)
-		return 0;
+		return false;
 	if (head) {
 		(void)rewrite_fields(head, 0);
 		o->is_chunked = head->has_body && !head->has_length;
@@ -69,7 +69,7 @@ static int pass_fuzzed_piece(struct owner *o, struct http_piece *piece)
 	if (piece->is_last)
 		check_as_http1(o);
 	o->is_done = piece->is_last;
-	return 1;
+	return true;
 }
 
 static void end_fuzzed_stream(struct owner *o, enum stream_end how)

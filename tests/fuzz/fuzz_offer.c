@@ -5,7 +5,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static int has_even_blocks(void *context, struct slice hashes)
+static bool has_even_blocks(void *context, struct slice hashes)
 {
 	(void)context;
 	return !hashes.len || *hashes.data % 2 == 0;

@@ -10,7 +10,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static int is_read_again(const struct named_port *p, struct ip address, const char *state)
+static bool is_read_again(const struct named_port *p, struct ip address, const char *state)
 {
 	struct named_port again;
 	struct ip address_again;

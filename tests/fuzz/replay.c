@@ -23,18 +23,18 @@ static fuzzer_entry *fuzzer_of(const char *path)
 
 /* Runs the file's fuzzer on it. The buffer has the input's exact size, so that the sanitizer
  * detects a read beyond it. */
-static int is_replayed(const char *path)
+static bool is_replayed(const char *path)
 {
 	fuzzer_entry *fuzzer = fuzzer_of(path);
 	struct stat status;
 	FILE *file = fuzzer && stat(path, &status) == 0 ? fopen(path, "rb") : NULL;
 
 	if (!file)
-		return 0;
+		return false;
 
 	size_t size = (size_t)status.st_size;
 	uint8_t *data = mem_new(size);
-	int is_read = fread(data, 1, size, file) == size;
+	bool is_read = fread(data, 1, size, file) == size;
 
 	(void)fclose(file);
 	if (is_read)

@@ -7,13 +7,13 @@
 #include "scenario.h"
 #include "witness.h"
 
-static int is_anyone_joining(const struct sim *sim)
+static bool is_anyone_joining(const struct sim *sim)
 {
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		if (host->used && !host->exited && !host->identity.enrolled)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void backups_done(struct sim *sim)
@@ -23,7 +23,7 @@ void backups_done(struct sim *sim)
 	mem_free(sim->backup);
 }
 
-int backups_take(struct sim *sim)
+bool backups_take(struct sim *sim)
 {
 	struct host *host = seen_leader(sim);
 	uint64_t count = sim->checks.committed_count;
@@ -32,7 +32,7 @@ int backups_take(struct sim *sim)
 	if (!host || !host->ready || is_anyone_joining(sim) || host->store.storage.failed ||
 	    seen_end(&host->log) != count || host->log.durable_entries != count ||
 	    host->applied != count)
-		return 0;
+		return false;
 	sim_trace(sim, "==== a backup of %s, up to entry %ju", host->name, count);
 	if (!sim->backup)
 		sim->backup = mem_new(sizeof(*b));
@@ -42,7 +42,7 @@ int backups_take(struct sim *sim)
 	b->entries = count;
 	b->at_us = sim->now_us;
 	b->level = host->store.level;
-	return 1;
+	return true;
 }
 
 /* ---- the checks ---- */
@@ -117,14 +117,14 @@ static void leave_at_once(struct host *host)
 		engine_free(host, host->engine.containers);
 }
 
-int backups_restore(struct sim *sim)
+bool backups_restore(struct sim *sim)
 {
 	const struct backup *b = sim->backup;
 	struct host *first = b ? b->host : NULL;
 
 	if (!first || first->exited || first->to_leave || !nodes_is_manager(first) ||
 	    is_anyone_joining(sim))
-		return 0;
+		return false;
 	sim_trace(sim, "==== the backup is restored");
 	sim->marks[MARK_RESTORED]++;
 	host_crash(first, 0, "to be restored");
@@ -147,7 +147,7 @@ int backups_restore(struct sim *sim)
 		host->dead = 0;
 	}
 	witness_restored(sim, b->at_us); /* the managers have not heard from those hosts */
-	return 1;
+	return true;
 }
 
 struct host *backups_rejoin(struct host *old)

@@ -63,7 +63,7 @@ static struct save *add_save(struct sim *sim, struct bucket *b, const struct res
 }
 
 /* A dump is fetched before its service has a task on that node. */
-static int is_dump_for_service(struct host *host, const struct restic_order *order)
+static bool is_dump_for_service(struct host *host, const struct restic_order *order)
 {
 	const struct restic_part *part = order->parts.items;
 
@@ -119,7 +119,7 @@ static const struct container *find_running(const struct host *host, const char 
 	return c;
 }
 
-static int is_too_large(const struct bucket *b, const struct restic_part *part)
+static bool is_too_large(const struct bucket *b, const struct restic_part *part)
 {
 	return !part->is_live && slice_is(slice_of(b->huge_folder), part->name);
 }
@@ -271,15 +271,15 @@ static int load_staged_dump(struct host *host, const struct bucket *b, const str
 	return b->has_truncated_dumps ? ERR_CORRUPT : 0;
 }
 
-static int is_listed_state(const struct sim *sim, const struct save *n)
+static bool is_listed_state(const struct sim *sim, const struct save *n)
 {
 	const struct list *all = &repository_find(&sim->checks.shadow, OFFSITE_STATE)->snapshots;
 
 	for (uint32_t i = 0; i < all->count; i++) {
 		if (strcmp(LIST_AT(all, struct offsite_snapshot, i)->id, n->id) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void prune_save(struct sim *sim, struct bucket *b, struct save *n)
@@ -310,7 +310,7 @@ static struct slice folder_of_order(const struct restic_order *order)
 	return folder;
 }
 
-static int is_in_repository(const struct save *n, const struct restic_order *order)
+static bool is_in_repository(const struct save *n, const struct restic_order *order)
 {
 	return n && !n->is_gone && strcmp(n->order->repository, order->repository) == 0 &&
 	       slice_equal(folder_of_order(n->order), folder_of_order(order));
@@ -415,7 +415,7 @@ void bucket_change_dumps(struct scenario *s, char *const *args)
 		errmsg_set(&s->error, 0, "dumps cannot be %s", args[0]);
 }
 
-int bucket_is_hanging(const struct sim *sim, const struct transfer *x)
+bool bucket_is_hanging(const struct sim *sim, const struct transfer *x)
 {
 	const struct restic_part *part = x->backup ? x->backup->parts.items : NULL;
 
@@ -448,12 +448,12 @@ void bucket_change_format(struct scenario *s, char *const *args)
 	need_bucket(s)->upgraded_image = arena_str(&s->arena, slice_of(args[0]));
 }
 
-int bucket_is_unreadable(const struct host *host, const struct container *c)
+bool bucket_is_unreadable(const struct host *host, const struct container *c)
 {
 	struct scenario *s = host->sim->scenario;
 
 	if (!s || !c->volume_count || !slice_is(slice_of(need_bucket(s)->upgraded_image), c->image))
-		return 0;
+		return false;
 	const struct write *first = contents_find(host, c->volumes[0])->last;
 
 	while (first && first->before)
@@ -469,7 +469,7 @@ void bucket_permit_deletion(struct scenario *s, const char *name)
 	*all = strings_with(&s->arena, all, arena_printf(&s->arena, "service-%s", name));
 }
 
-int bucket_has_part(struct scenario *s, const char *id, const struct restic_part *part)
+bool bucket_has_part(struct scenario *s, const char *id, const struct restic_part *part)
 {
 	const struct save *n = find_save(need_bucket(s), id);
 
@@ -477,9 +477,9 @@ int bucket_has_part(struct scenario *s, const char *id, const struct restic_part
 		const struct restic_part *saved = LIST_AT(&n->order->parts, struct restic_part, i);
 
 		if (saved->kind == part->kind && strcmp(saved->name, part->name) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 uint32_t bucket_count(struct scenario *s)

@@ -13,8 +13,8 @@
 /* The step "dumps are whole, hanging, failing or truncated". Loading a truncated dump fails after
  * it has written a part. */
 void bucket_change_dumps(struct scenario *s, char *const *args);
-/* Returns 1 if the job is a dump that does not end yet. */
-int bucket_is_hanging(const struct sim *sim, const struct transfer *x);
+/* Returns true if the job is a dump that does not end yet. */
+bool bucket_is_hanging(const struct sim *sim, const struct transfer *x);
 /* The step "volume * is too busy to capture": each job with this volume fails, until the step names
  * another volume. */
 void bucket_make_busy(struct scenario *s, char *const *args);
@@ -25,11 +25,11 @@ void bucket_declare_volume(struct scenario *s, char *const *args);
 const char *bucket_image_volume(const struct sim *sim);
 /* "containers of * cannot read restored files", like a database's next major version. */
 void bucket_change_format(struct scenario *s, char *const *args);
-int bucket_is_unreadable(const struct host *host, const struct container *c);
+bool bucket_is_unreadable(const struct host *host, const struct container *c);
 /* The operator gives up the backups of that stack or service. */
 void bucket_permit_deletion(struct scenario *s, const char *name);
-/* Returns 1 if the snapshot with that id exists, and has the part. */
-int bucket_has_part(struct scenario *s, const char *id, const struct restic_part *part);
+/* Returns true if the snapshot with that id exists, and has the part. */
+bool bucket_has_part(struct scenario *s, const char *id, const struct restic_part *part);
 /* Returns how many snapshots exist. */
 uint32_t bucket_count(struct scenario *s);
 /* The steps "the bucket is working, full, damaged, half-damaged (not the state), emptied or pruned"

@@ -79,7 +79,7 @@ static void add_wish(struct arena *a, struct needy *n, struct strings *list, str
 	n->wishes = arena_printf(a, "%s %.*s", n->wishes, SLICE_ARGS(text));
 }
 
-static int joins_nobody(const struct service_spec *spec, uint64_t replicas)
+static bool joins_nobody(const struct service_spec *spec, uint64_t replicas)
 {
 	const struct placement *p = spec->task_template.placement;
 	const struct list *ports = spec->endpoint_spec ? &spec->endpoint_spec->ports : NULL;
@@ -140,23 +140,23 @@ static void read_wishes(struct arena *a, struct needy *n, const struct service_s
 	n->wishes = arena_printf(a, "%s %d %d", n->wishes, n->needs_host, n->needs_network);
 }
 
-static int lies_within(const char *path, const char *folder)
+static bool lies_within(const char *path, const char *folder)
 {
 	const size_t n = strlen(folder);
 
 	return strncmp(path, folder, n) == 0 && (!path[n] || (*path == '/' && path[n] == '/'));
 }
 
-static int have_in_common(const struct strings *a, const struct strings *b)
+static bool have_in_common(const struct strings *a, const struct strings *b)
 {
 	for (uint32_t i = 0; i < a->count; i++) {
 		for (uint32_t k = 0; k < b->count; k++) {
 			if (lies_within(a->items[i], b->items[k]) ||
 			    lies_within(b->items[k], a->items[i]))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 static void merge_needy_parties(struct sim *sim, int from, int to)
@@ -187,7 +187,7 @@ static unsigned bit_of(const struct host *host)
 	return host ? 1U << host->number : 0;
 }
 
-static int is_one_host(unsigned hosts)
+static bool is_one_host(unsigned hosts)
 {
 	return hosts && !(hosts & (hosts - 1));
 }
@@ -309,13 +309,13 @@ static void set_needed(struct sim *sim, struct needy *n, const struct host *host
 	n->needed_us = sim->now_us;
 }
 
-static int may_hold(const struct sim *sim, const struct needy *n, const struct host *host)
+static bool may_hold(const struct sim *sim, const struct needy *n, const struct host *host)
 {
 	return n->needs_host && !n->data.count && !check_affinity_is_lifted(host) &&
 	       state_node(&sim->checks.shadow, host->node_id);
 }
 
-int check_affinity_is_lifted(const struct host *host)
+bool check_affinity_is_lifted(const struct host *host)
 {
 	return host->sim->needs && (host->sim->needs->lifted & bit_of(host));
 }
@@ -341,8 +341,8 @@ static uint64_t placed_us_of(const struct sim *sim, const char *task_id)
 	return t ? t->at_us : 0;
 }
 
-static int runs_older_template(const struct sim *sim, const struct needy *n,
-			       const struct host *host)
+static bool runs_older_template(const struct sim *sim, const struct needy *n,
+				const struct host *host)
 {
 	const struct container *c = host->engine.containers;
 
@@ -413,7 +413,7 @@ static void set_parted(struct sim *sim, int party, int is_parted)
 	}
 }
 
-int check_affinity_is_parted(const struct sim *sim, const char *service_id)
+bool check_affinity_is_parted(const struct sim *sim, const char *service_id)
 {
 	const struct needy *n = find_needy(sim, service_id);
 
@@ -427,7 +427,7 @@ const char *check_affinity_whole(const struct sim *sim, const char *service_id)
 	return n ? n->project : NULL;
 }
 
-int check_affinity_has_neighbours(const struct sim *sim, const char *service_id)
+bool check_affinity_has_neighbours(const struct sim *sim, const char *service_id)
 {
 	const struct needy *own = find_needy(sim, service_id), *n = first_needy(sim);
 
@@ -443,21 +443,21 @@ int *check_affinity_split_s(struct sim *sim, const char *service_id)
 	return n ? &n->split_s : NULL;
 }
 
-int check_affinity_was_held(const struct sim *sim, const char *service_id)
+bool check_affinity_was_held(const struct sim *sim, const char *service_id)
 {
 	const struct needy *n = find_needy(sim, service_id);
 
 	return n && n->was_held;
 }
 
-int check_affinity_was_freed(const struct sim *sim, const struct task *t)
+bool check_affinity_was_freed(const struct sim *sim, const struct task *t)
 {
 	const struct needy *n = find_needy(sim, t->service_id);
 
 	return n && n->freed_us > placed_us_of(sim, t->meta.id);
 }
 
-static int has_copied_data(const struct sim *sim, const struct needy *n)
+static bool has_copied_data(const struct sim *sim, const struct needy *n)
 {
 	int is_copied = n->asks_for_copies;
 
@@ -466,7 +466,7 @@ static int has_copied_data(const struct sim *sim, const struct needy *n)
 	return n->data.count && is_copied;
 }
 
-static int has_several_copies(const struct sim *sim, int party)
+static bool has_several_copies(const struct sim *sim, int party)
 {
 	int copies = 0, has_constraint = 0;
 
@@ -632,7 +632,7 @@ static void note_needy_service(struct sim *sim, const struct change *change)
 		set_parted(sim, n->party, 1);
 }
 
-static int needs_host_with_stranger(const struct sim *sim, const struct needy *n)
+static bool needs_host_with_stranger(const struct sim *sim, const struct needy *n)
 {
 	const struct needy *o = first_needy(sim);
 

@@ -37,21 +37,21 @@ void check_affinity_look(struct sim *sim);
 void check_affinity_asked(struct sim *sim, struct slice target);
 void check_affinity_changed(struct sim *sim, const struct change *change);
 void check_affinity_start(struct host *host, const struct container *c);
-/* Returns 1 if one of the last three exceptions above applies to the service. */
-int check_affinity_is_parted(const struct sim *sim, const char *service_id);
+/* Returns true if one of the last three exceptions above applies to the service. */
+bool check_affinity_is_parted(const struct sim *sim, const char *service_id);
 /* Returns the service's project if that project is placed as a unit, or else NULL. */
 const char *check_affinity_whole(const struct sim *sim, const char *service_id);
-int check_affinity_has_neighbours(const struct sim *sim, const char *service_id);
+bool check_affinity_has_neighbours(const struct sim *sim, const char *service_id);
 /* Returns a counter for check_wholes.c that lives as long as the service, or NULL if the service
  * has no needs. */
 int *check_affinity_split_s(struct sim *sim, const char *service_id);
-/* Returns 1 if the service or a neighbour has needed its host at some time. */
-int check_affinity_was_held(const struct sim *sim, const char *service_id);
-/* Returns 1 if a user has changed or removed a neighbour that needed its host, since the task was
- * placed. */
-int check_affinity_was_freed(const struct sim *sim, const struct task *t);
-/* Returns 1 during a drain that has lifted the needs of the host. */
-int check_affinity_is_lifted(const struct host *host);
+/* Returns true if the service or a neighbour has needed its host at some time. */
+bool check_affinity_was_held(const struct sim *sim, const char *service_id);
+/* Returns true if a user has changed or removed a neighbour that needed its host, since the task
+ * was placed. */
+bool check_affinity_was_freed(const struct sim *sim, const struct task *t);
+/* Returns true during a drain that has lifted the needs of the host. */
+bool check_affinity_is_lifted(const struct host *host);
 /* Returns a bit for each host on which a container of the service runs, or of its neighbours. */
 unsigned check_affinity_hosts(const struct sim *sim, const char *service_id);
 unsigned check_affinity_neighbour_hosts(const struct sim *sim, const char *service_id);

@@ -50,7 +50,7 @@ static const struct json *ask_leader_problems(struct sim *sim, struct arena *a)
 	return json_get(root, "problems");
 }
 
-static int problem_has(const struct json *p, const char *key, const char *value)
+static bool problem_has(const struct json *p, const char *key, const char *value)
 {
 	return slice_is(json_string(json_get(p, key)), value);
 }
@@ -71,7 +71,7 @@ static uint64_t count_working(struct sim *sim, const struct service *s)
 	return count;
 }
 
-static int has_successor(const struct state *state, const struct task *t)
+static bool has_successor(const struct state *state, const struct task *t)
 {
 	struct state_tasks it;
 
@@ -79,9 +79,9 @@ static int has_successor(const struct state *state, const struct task *t)
 	     o = state_tasks_next(&it)) {
 		if (o->slot == t->slot && o->meta.created_at > t->meta.created_at &&
 		    (t->slot || strcmp(o->node_id, t->node_id) == 0))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static uint64_t count_fit_nodes(const struct state *state)
@@ -115,7 +115,7 @@ static uint64_t count_wanted(const struct state *state, const struct service *s)
 	return count;
 }
 
-static int is_rolling_out(const struct service *s)
+static bool is_rolling_out(const struct service *s)
 {
 	return s->update_status && (s->update_status->state == UPDATE_UPDATING ||
 				    s->update_status->state == UPDATE_ROLLBACK_STARTED);
@@ -126,8 +126,8 @@ static int64_t patience_s_of(const struct service *s)
 	return settings_of_service(&s->spec).alert_after_ns / SECOND_NS;
 }
 
-/* Returns 1 if an engine keeps the end or pause of a service's container from its worker. */
-static int is_end_withheld(struct sim *sim, const struct service *s)
+/* Returns true if an engine keeps the end or pause of a service's container from its worker. */
+static bool is_end_withheld(struct sim *sim, const struct service *s)
 {
 	struct state_tasks it;
 
@@ -140,16 +140,16 @@ static int is_end_withheld(struct sim *sim, const struct service *s)
 
 		if (host && task_is_active(t) && id && !engine_find(host, slice_of(id)) &&
 		    engine_withholds(host, id))
-			return 1;
+			return true;
 	}
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		for (const struct container *c = host->engine.containers; c; c = c->next) {
 			if ((c->state == EXITED || c->is_paused) &&
 			    strcmp(c->service, s->meta.id) == 0 && engine_withholds(host, c->id))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 /* Returns how long the leader may need to learn of a change. Runs about volumes partition and
@@ -292,8 +292,8 @@ void check_health_linger(struct sim *sim)
 	sim_pass(sim, (uint64_t)wait_s * SECOND);
 }
 
-/* Returns 1 if the id is a volume's, and its home has left the swarm: no node can copy it. */
-static int has_home_left(struct sim *sim, const char *id)
+/* Returns true if the id is a volume's, and its home has left the swarm: no node can copy it. */
+static bool has_home_left(struct sim *sim, const char *id)
 {
 	const struct volume_holder *home =
 		volume_home(state_find(&sim->checks.shadow, OBJECT_VOLUME, id));
@@ -302,8 +302,8 @@ static int has_home_left(struct sim *sim, const char *id)
 	return host && host->exited;
 }
 
-/* Returns 1 if tasks were allowed to use a volume of this name on several hosts. */
-static int has_rival_data(const struct sim *sim, const char *id)
+/* Returns true if tasks were allowed to use a volume of this name on several hosts. */
+static bool has_rival_data(const struct sim *sim, const char *id)
 {
 	const struct volume *v = state_find(&sim->checks.shadow, OBJECT_VOLUME, id);
 	int count = 0;
@@ -316,9 +316,9 @@ static int has_rival_data(const struct sim *sim, const char *id)
 	return count > 1;
 }
 
-/* Returns 1 if a task runs on other data than its volume's home has. That data gets no copy until
- * the operator chooses it. s may be NULL. */
-static int runs_on_rival_data(struct sim *sim, struct arena *a, const struct service *s)
+/* Returns true if a task runs on other data than its volume's home has. That data gets no copy
+ * until the operator chooses it. s may be NULL. */
+static bool runs_on_rival_data(struct sim *sim, struct arena *a, const struct service *s)
 {
 	const struct state *state = &sim->checks.shadow;
 	struct state_tasks it;
@@ -334,22 +334,22 @@ static int runs_on_rival_data(struct sim *sim, struct arena *a, const struct ser
 
 			if (home && strcmp(home->node_id, t->node_id) != 0 &&
 			    has_rival_data(sim, id))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if a stopped volume cannot get a last copy: data that has gone or was set back is not
- * copied. */
-static int lacks_last_copy(struct sim *sim, const struct volume *v)
+/* Returns true if a stopped volume cannot get a last copy: data that has gone or was set back is
+ * not copied. */
+static bool lacks_last_copy(struct sim *sim, const struct volume *v)
 {
 	return has_home_left(sim, v->meta.id) || check_volumes_is_behind(sim, v);
 }
 
-/* Returns 1 for a problem that healing the faults does not remove, and that the simulated users do
- * not fix. */
-static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *p)
+/* Returns true for a problem that healing the faults does not remove, and that the simulated users
+ * do not fix. */
+static bool is_lasting_fact(struct sim *sim, struct arena *a, const struct json *p)
 {
 	const struct state *state = &sim->checks.shadow;
 	const struct service *s = state_service(state, json_text(a, p, "object"));
@@ -365,7 +365,7 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 	if (problem_has(p, "rule", "neighbours"))
 		return check_affinity_is_parted(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "project-copy")) /* it follows from the operator's files */
-		return 1;
+		return true;
 	/* This follows from the operator's files, or from where the data is. The drill checks that
 	 * the forecast is right. */
 	if (problem_has(p, "rule", "failover"))
@@ -386,7 +386,7 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 		       has_home_left(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "volume-choice") && sim->plan.has_volumes &&
 	    check_volumes_is_behind(sim, v))
-		return 1; /* the choice is between data and a disk that may return */
+		return true; /* the choice is between data and a disk that may return */
 	/* The managers note which data is newer only from level 2 on, and if tasks follow it. */
 	if (problem_has(p, "rule", "volume-choice"))
 		return (sim->plan.is_mixed || sim->plan.has_volumes) &&

@@ -26,14 +26,14 @@ void check_restarts_entry(struct sim *sim, const struct change *change,
 		sim_fail(sim, "the restarts of task %s flood the log", t->meta.id);
 }
 
-/* Returns 1 if the constraint demands a site that only the task's autonomous node has. */
-static int is_label_of_one_node(const struct state *state, const char *constraint,
-				const struct task *t)
+/* Returns true if the constraint demands a site that only the task's autonomous node has. */
+static bool is_label_of_one_node(const struct state *state, const char *constraint,
+				 const struct task *t)
 {
 	const char *const prefix = "node.labels.site==";
 
 	if (!slice_has_prefix(slice_of(constraint), prefix))
-		return 0;
+		return false;
 	const char *value = constraint + strlen(prefix);
 
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
@@ -42,14 +42,14 @@ static int is_label_of_one_node(const struct state *state, const char *constrain
 		if (slice_is(slice_of(labels_get(&n->spec.labels, "site")), value) !=
 		    (slice_is(e->key, t->node_id) &&
 		     node_is_autonomous(n, &state_cluster(state)->spec)))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-/* Returns 1 if the managers have always been free to replace the task elsewhere. After a user's
+/* Returns true if the managers have always been free to replace the task elsewhere. After a user's
  * change, its node may not have heard of that. */
-static int has_been_movable(struct sim *sim, const struct task *t)
+static bool has_been_movable(struct sim *sim, const struct task *t)
 {
 	const struct state *state = &sim->checks.shadow;
 	const struct service *s = state_service(state, t->service_id);
@@ -57,12 +57,12 @@ static int has_been_movable(struct sim *sim, const struct task *t)
 
 	if (!s || !t->slot || s->spec_version != t->spec_version ||
 	    group_find(&sim->data, state, s).count || check_affinity_was_held(sim, t->service_id))
-		return 0;
+		return false;
 	for (uint32_t i = 0; p && i < p->constraints.count; i++) {
 		if (strstr(p->constraints.items[i], "node.hostname==") ||
 		    strstr(p->constraints.items[i], "node.id==") ||
 		    is_label_of_one_node(state, p->constraints.items[i], t))
-			return 0;
+			return false;
 	}
 	return !mounted_has_any(t) || labels_get(&s->spec.labels, COPY_LABEL) ||
 	       labels_get(&s->spec.labels, VOLUME_WAIT_LABEL) ||
@@ -80,7 +80,7 @@ static void disown_unanswered(struct host *host, struct slice known)
 			c->state == RUNNING && c->life == host->life && !strstr(lines, c->id);
 }
 
-static int has_engine_failed(const struct event *ev)
+static bool has_engine_failed(const struct event *ev)
 {
 	return ev->kind == EVENT_ENGINE_REPLY &&
 	       (ev->engine_reply.status == 0 || ev->engine_reply.status >= 500);

@@ -13,16 +13,16 @@ static struct slice key_of_version(struct sim *sim, const char *id, const struct
 				     c->env.count ? c->env.items[0] : ""));
 }
 
-static int runs_its_spec(const struct state *state, const struct service *s)
+static bool runs_its_spec(const struct state *state, const struct service *s)
 {
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (t->spec_version == s->spec_version && task_is_active(t) && in_place_is_well(t))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void check_new_spec(struct sim *sim, const struct service *old, const struct service *s)

@@ -12,16 +12,16 @@ struct host *check_volumes_host(struct sim *sim, const char *node_id)
 	return NULL;
 }
 
-int check_volumes_is_alive(const struct sim *sim, const struct volume_holder *h)
+bool check_volumes_is_alive(const struct sim *sim, const struct volume_holder *h)
 {
 	for (const struct host *host = sim->hosts; h && host < sim->hosts + HOSTS; host++) {
 		if (!host->exited && strcmp(host->node_id, h->node_id) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int check_volumes_is_behind(struct sim *sim, const struct volume *v)
+bool check_volumes_is_behind(struct sim *sim, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 	const struct content *c =
@@ -121,7 +121,7 @@ void check_volumes_changed(struct sim *sim, const struct change *change)
 
 /* ---- once the faults have ended ---- */
 
-static int knows_holdings(const struct host *host, char why[256])
+static bool knows_holdings(const struct host *host, char why[256])
 {
 	for (struct map_entry *e = map_first(&host->volumes); e; e = map_next(e)) {
 		const struct content *volume = e->value;
@@ -132,13 +132,13 @@ static int knows_holdings(const struct host *host, char why[256])
 		    (h->generation > volume->mark && !volume_is_missing(h) && !v->is_released)) {
 			check_explain(why, "the swarm does not know volume %s of %s", volume->name,
 				      host->name);
-			return 0;
+			return false;
 		}
 	}
-	return 1;
+	return true;
 }
 
-static int has_settled_volume(struct sim *sim, const struct volume *v, char why[256])
+static bool has_settled_volume(struct sim *sim, const struct volume *v, char why[256])
 {
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
@@ -148,22 +148,22 @@ static int has_settled_volume(struct sim *sim, const struct volume *v, char why[
 			      h->node_id);
 		if (host && !host->exited &&
 		    (h->standing == HOLDER_DOOMED || (h->is_seen && !contents_find(host, v->name))))
-			return 0;
+			return false;
 	}
 	check_explain(why, "volume %s is still on its way", v->name);
 	return v->is_released || (!v->move && !v->arrival);
 }
 
-int check_volumes_settled(struct sim *sim, char why[256])
+bool check_volumes_settled(struct sim *sim, char why[256])
 {
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		if (host->used && !host->exited && !knows_holdings(host, why))
-			return 0;
+			return false;
 	}
 	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_VOLUME); e;
 	     e = map_next(e)) {
 		if (!has_settled_volume(sim, state_entry(e), why))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }

@@ -8,13 +8,13 @@
 void check_volumes_changed(struct sim *sim, const struct change *change);
 /* Returns the node's machine, or NULL. */
 struct host *check_volumes_host(struct sim *sim, const char *node_id);
-/* Returns 1 if the disk of the volume's home lacks the mark that the managers know. */
-int check_volumes_is_behind(struct sim *sim, const struct volume *v);
-/* Returns 1 if the holder's machine is still a node. h may be NULL. */
-int check_volumes_is_alive(const struct sim *sim, const struct volume_holder *h);
+/* Returns true if the disk of the volume's home lacks the mark that the managers know. */
+bool check_volumes_is_behind(struct sim *sim, const struct volume *v);
+/* Returns true if the holder's machine is still a node. h may be NULL. */
+bool check_volumes_is_alive(const struct sim *sim, const struct volume_holder *h);
 /* Returns the copy that `volume ls` shows, which may be the former one; NULL: v is not copied. */
 const struct volume_copy *check_volumes_last_copy(const struct volume *v);
-/* Returns 1 if the swarm knows each volume of its members, and has finished all moves; else
+/* Returns true if the swarm knows each volume of its members, and has finished all moves; else
  * explains in why. */
-int check_volumes_settled(struct sim *sim, char why[256]);
+bool check_volumes_settled(struct sim *sim, char why[256]);
 #endif

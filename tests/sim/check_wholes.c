@@ -21,7 +21,7 @@ static const char *project_of_single(const struct sim *sim, const struct service
 	return check_affinity_whole(sim, s->meta.id);
 }
 
-static int is_single_of(const struct sim *sim, const struct service *s, const char *project)
+static bool is_single_of(const struct sim *sim, const struct service *s, const char *project)
 {
 	return slice_is(slice_of(project_of_single(sim, s)), project);
 }
@@ -42,13 +42,13 @@ static unsigned find_working_hosts(const struct sim *sim)
 	return hosts;
 }
 
-static int is_project_split(const struct sim *sim, const char *project)
+static bool is_project_split(const struct sim *sim, const char *project)
 {
 	const struct project_record *r = state_project(&sim->checks.shadow, project);
 	unsigned hosts = 0;
 
 	if (r && r->move && r->move->state == PROJECT_MOVING) /* the move reunites it */
-		return 0;
+		return false;
 	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_SERVICE); e;
 	     e = map_next(e)) {
 		const struct service *s = state_entry(e);
@@ -60,14 +60,14 @@ static int is_project_split(const struct sim *sim, const char *project)
 	return (hosts & (hosts - 1)) != 0;
 }
 
-/* Returns 1 if the leader's `health` does not report the split project. Returns 0 if no leader
- * answers. */
-static int is_project_hidden(struct sim *sim, const char *project)
+/* Returns true if the leader's `health` does not report the split project. Returns false if no
+ * leader answers. */
+static bool is_project_hidden(struct sim *sim, const char *project)
 {
 	struct buf health;
 
 	buf_init(&health, HEALTH_MAX);
-	int is_hidden = health_of_leader(sim, &health);
+	bool is_hidden = health_of_leader(sim, &health);
 	const struct json *root = NULL;
 	struct arena a;
 
@@ -80,7 +80,7 @@ static int is_project_hidden(struct sim *sim, const char *project)
 		if (!strstr(rule, "copy") &&
 		    slice_is(slice_of(check_affinity_whole(sim, json_text(&a, p, "object"))),
 			     project))
-			is_hidden = 0;
+			is_hidden = false;
 	}
 	arena_done(&a);
 	buf_done(&health);
@@ -111,37 +111,37 @@ void check_wholes_look(struct sim *sim)
 
 /* ---- the order of stops ---- */
 
-static int depends_on(const struct service *s, const struct service *dependency)
+static bool depends_on(const struct service *s, const struct service *dependency)
 {
 	for (uint32_t i = 0; i < s->start_after.count; i++) {
 		struct slice entry = slice_of(s->start_after.items[i]);
 
 		if (slice_is(slice_cut(&entry, ':'), dependency->spec.name))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int must_leave(const struct sim *sim, const char *project, const struct task *t)
+static bool must_leave(const struct sim *sim, const char *project, const struct task *t)
 {
 	const struct project_record *r = state_project(&sim->checks.shadow, project);
 	const struct node *n = state_node(&sim->checks.shadow, t->node_id);
 
 	if (!n || n->status.state != NODE_READY)
-		return 0;
+		return false;
 	if (r && r->move && r->move->state == PROJECT_MOVING)
 		return strcmp(r->move->to, t->node_id) != 0;
 	return n->spec.availability == AVAILABILITY_DRAIN;
 }
 
-static int has_served_calmly(const struct sim *sim, const struct container *c)
+static bool has_served_calmly(const struct sim *sim, const struct container *c)
 {
 	return c->state == RUNNING && c->started_us + CALM_US < sim->now_us && !c->hangs &&
 	       (c->health == NO_CHECK || c->health == HEALTHY);
 }
 
-/* Returns 1 if the task's container serves, and no other of its service. */
-static int serves_alone(const struct sim *sim, const struct host *host, const struct task *t)
+/* Returns true if the task's container serves, and no other of its service. */
+static bool serves_alone(const struct sim *sim, const struct host *host, const struct task *t)
 {
 	const struct container *c = host->engine.containers;
 

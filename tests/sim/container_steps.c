@@ -74,7 +74,7 @@ static void act_on_container(struct host *host, struct container *c, const char 
 	}
 }
 
-static int suits_action(const struct container *c, const char *what)
+static bool suits_action(const struct container *c, const char *what)
 {
 	if (strcmp(what, "recreated") == 0)
 		return c->is_hidden;

@@ -2,7 +2,7 @@
 #include "content.h"
 #include <string.h>
 
-int content_includes(const struct write *content, const struct write *wanted)
+bool content_includes(const struct write *content, const struct write *wanted)
 {
 	while (wanted && content && content != wanted && content->at_us >= wanted->at_us)
 		content = content->before;
@@ -18,11 +18,11 @@ const struct content *content_in_copy(const struct content_copy *copy, const cha
 	return NULL;
 }
 
-int content_is_written_by(const struct container *c, const char *name)
+bool content_is_written_by(const struct container *c, const char *name)
 {
 	for (int i = 0; c->state == RUNNING && i < c->volume_count; i++) {
 		if (!c->is_read_only[i] && strcmp(c->volumes[i], name) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }

@@ -51,10 +51,10 @@ struct content_copy {
 	uint32_t count;
 };
 
-/* Returns 1 if `content` has the write `wanted`. Both may be NULL. */
-int content_includes(const struct write *content, const struct write *wanted);
+/* Returns true if `content` has the write `wanted`. Both may be NULL. */
+bool content_includes(const struct write *content, const struct write *wanted);
 /* Returns the copy's volume of that name, or NULL. copy may be NULL. */
 const struct content *content_in_copy(const struct content_copy *copy, const char *name);
-/* Returns 1 if the container runs, and may write to that volume. */
-int content_is_written_by(const struct container *c, const char *name);
+/* Returns true if the container runs, and may write to that volume. */
+bool content_is_written_by(const struct container *c, const char *name);
 #endif

@@ -38,22 +38,22 @@ struct content_copy *contents_copy(const struct host *host, const char *folder)
 	return host && folder ? map_get(&host->copies, slice_of(folder)) : NULL;
 }
 
-static int mounts_content(const struct container *c, const char *name)
+static bool mounts_content(const struct container *c, const char *name)
 {
 	for (int i = 0; i < c->volume_count; i++) {
 		if (strcmp(c->volumes[i], name) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int contents_are_used(const struct host *host, const char *name, int runs)
+bool contents_are_used(const struct host *host, const char *name, int runs)
 {
 	for (const struct container *c = host->engine.containers; c; c = c->next) {
 		if ((!runs || c->state == RUNNING) && mounts_content(c, name))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 const char *contents_root(struct arena *a, const char *name)
@@ -63,14 +63,14 @@ const char *contents_root(struct arena *a, const char *name)
 	return arena_printf(a, "/var/lib/docker/volumes/%s/_data", name);
 }
 
-int contents_have_files(const struct host *host, const char *name)
+bool contents_have_files(const struct host *host, const char *name)
 {
 	const struct memfs *fs = computers_disk(host);
 
 	return fs && memfs_has_content(fs, contents_root(&host->sim->data, name));
 }
 
-int contents_is_file(const struct host *host, const char *name)
+bool contents_is_file(const struct host *host, const char *name)
 {
 	return *name == '/' && computers_disk(host) && memfs_read(computers_disk(host), name);
 }
@@ -143,10 +143,10 @@ void contents_fill(struct host *host, const char *name)
 	add_write(host, NULL, contents_create(host, name), 1);
 }
 
-int contents_prune(struct host *host, const char *name)
+bool contents_prune(struct host *host, const char *name)
 {
 	if (host->engine.away || !contents_find(host, name) || contents_are_used(host, name, 1))
-		return 0;
+		return false;
 	for (struct container *c = host->engine.containers, *next; c; c = next) {
 		next = c->next;
 		if (!mounts_content(c, name))
@@ -155,7 +155,7 @@ int contents_prune(struct host *host, const char *name)
 		engine_free(host, c);
 	}
 	contents_remove(host, name);
-	return 1;
+	return true;
 }
 
 int contents_delete(struct host *host, const char *name)

@@ -16,15 +16,16 @@ void contents_done(struct sim *sim);
  * NULL. */
 struct content *contents_find(const struct host *host, const char *name);
 struct content_copy *contents_copy(const struct host *host, const char *folder);
-/* Returns 1 if a container of the host mounts the volume. runs: only running containers count. */
-int contents_are_used(const struct host *host, const char *name, int runs);
+/* Returns true if a container of the host mounts the volume. runs: only running containers
+ * count. */
+bool contents_are_used(const struct host *host, const char *name, int runs);
 
 /* Returns the path of a volume's or folder's files (compose/memfs.h), in a or borrowed. */
 const char *contents_root(struct arena *a, const char *name);
-/* Returns 1 if that path, or a tie's, has files on the host. */
-int contents_have_files(const struct host *host, const char *name);
-/* Returns 1 if the host has a single file at the path that is this name. */
-int contents_is_file(const struct host *host, const char *name);
+/* Returns true if that path, or a tie's, has files on the host. */
+bool contents_have_files(const struct host *host, const char *name);
+/* Returns true if the host has a single file at the path that is this name. */
+bool contents_is_file(const struct host *host, const char *name);
 /* A job finds the folders that its order names, if the host has them. */
 void contents_notice(struct host *host, const struct transfer *x);
 /* Gives the volume the files of `copied`, which may be NULL. */
@@ -35,8 +36,8 @@ struct content *contents_create(struct host *host, const char *name);
 void contents_remove(struct host *host, const char *name);
 /* Somebody outside the swarm fills a volume. */
 void contents_fill(struct host *host, const char *name);
-/* As `docker system prune --volumes`, for one volume. Returns 0 if a container runs on it. */
-int contents_prune(struct host *host, const char *name);
+/* As `docker system prune --volumes`, for one volume. Returns false if a container runs on it. */
+bool contents_prune(struct host *host, const char *name);
 /* Like contents_prune, but tells the judge that the operator has deleted the volume. */
 int contents_delete(struct host *host, const char *name);
 /* Records the writes of a container that starts. */

@@ -93,14 +93,14 @@ static void write_flat_health(struct sim *sim, struct arena *a, struct slice tex
 	json_close_object(&w);
 }
 
-int health_of_leader(struct sim *sim, struct buf *out)
+bool health_of_leader(struct sim *sim, struct buf *out)
 {
 	struct api_context context;
 	struct manager *m = begin_leaders_turn(sim, &context);
 	struct arena a;
 
 	if (!m)
-		return 0;
+		return false;
 	arena_init(&a);
 	context.arena = &a;
 	struct buf whole;
@@ -110,10 +110,10 @@ int health_of_leader(struct sim *sim, struct buf *out)
 	write_flat_health(sim, &a, buf_slice(&whole), out);
 	buf_done(&whole);
 	arena_done(&a);
-	return 1;
+	return true;
 }
 
-int health_predicts_failover(struct sim *sim, const char *volume)
+bool health_predicts_failover(struct sim *sim, const char *volume)
 {
 	struct api_context context;
 	struct manager *m = begin_leaders_turn(sim, &context);
@@ -121,12 +121,12 @@ int health_predicts_failover(struct sim *sim, const char *volume)
 	struct arena a;
 
 	if (!volume_home(v))
-		return 0;
+		return false;
 	arena_init(&a);
 	context.arena = &a;
 	struct call c = { .api = &m->api, .turn = &context };
 	const struct failover_site site = placement_site(&context, placement_view(&c));
-	const int is_predicted =
+	const bool is_predicted =
 		failover_forecast_find(&site, v, NULL).verdict == FORECAST_FAILS_OVER;
 
 	arena_done(&a);

@@ -4,10 +4,11 @@
 #include "contents.h"
 
 /* Appends the answer to GET /swarm/health, with the details of each project's entry in its place.
- * Returns 0 if no leader answers. */
-[[nodiscard]] int health_of_leader(struct sim *sim, struct buf *out);
-/* Returns 1 if a leader answers, and says that the volume would fail over if its home were lost. */
-int health_predicts_failover(struct sim *sim, const char *volume);
+ * Returns false if no leader answers. */
+[[nodiscard]] bool health_of_leader(struct sim *sim, struct buf *out);
+/* Returns true if a leader answers, and says that the volume would fail over if its home were
+ * lost. */
+bool health_predicts_failover(struct sim *sim, const char *volume);
 /* Like health_of_leader, for a manager that knows only the committed state. */
 void health_of_committed(struct sim *sim, struct buf *out);
 #endif

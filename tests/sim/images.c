@@ -171,33 +171,33 @@ void images_done(struct host *host)
 	host->engine.store = NULL;
 }
 
-int images_use(struct host *host, struct container *c, struct slice name)
+bool images_use(struct host *host, struct container *c, struct slice name)
 {
 	const struct stored_image *image = find_stored_image(host, name);
 
 	if (!image)
-		return 0;
+		return false;
 	c->image_version = image->version;
 	c->app = image->app;
 	if (image->is_broken)
 		snprintf(c->image, sizeof(c->image), "broken");
-	return 1;
+	return true;
 }
 
-int images_has_had(const struct host *host, struct slice name)
+bool images_has_had(const struct host *host, struct slice name)
 {
 	const int app = app_of_name(name);
 
 	return host->engine.store && app >= 0 && (host->engine.store->apps >> app & 1);
 }
 
-static int is_image_used(const struct host *host, const struct stored_image *image)
+static bool is_image_used(const struct host *host, const struct stored_image *image)
 {
 	for (const struct container *c = host->engine.containers; c; c = c->next) {
 		if (c->app == image->app && c->image_version == image->version)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- the engine's API ---- */
@@ -337,7 +337,7 @@ static int ask_sim_registry(struct host *host, struct slice target, struct arena
 	return pull_stored_image(host, name, digest, out);
 }
 
-int images_is_call(struct slice target)
+bool images_is_call(struct slice target)
 {
 	return slice_has_prefix(target, "/images/") || slice_has_prefix(target, "/distribution/") ||
 	       slice_has_prefix(target, "/containers/json?all=1&filters=%7B%22ancestor");

@@ -13,17 +13,17 @@ struct transfer;
 
 void images_init(struct host *host);
 void images_done(struct host *host);
-int images_is_call(struct slice target);
+bool images_is_call(struct slice target);
 /* Sets whether a user has a container of each image on this host. */
 void images_set_used(struct host *host, int is_used);
 /* Carries out a request about images. Returns its status. */
 int images_call(struct host *host, const struct call_seen *request, struct buf *out);
 /* Returns how long a pull takes. */
 uint64_t images_pull_us(struct sim *sim);
-/* Sets the image of a new container. Returns 0 if the engine has no such image. */
-[[nodiscard]] int images_use(struct host *host, struct container *c, struct slice name);
-/* Returns 1 if the engine has ever had a version of the named app. */
-int images_has_had(const struct host *host, struct slice name);
+/* Sets the image of a new container. Returns false if the engine has no such image. */
+[[nodiscard]] bool images_use(struct host *host, struct container *c, struct slice name);
+/* Returns true if the engine has ever had a version of the named app. */
+bool images_has_had(const struct host *host, struct slice name);
 /* Does what a transfer's job does. Returns its error. */
 [[nodiscard]] int images_transfer(struct host *from, struct host *to, const struct transfer *x);
 /* Builds the version N that a line "ENV VERSION=N" in the Dockerfile gives, from 1 to 99. The same

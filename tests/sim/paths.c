@@ -47,19 +47,19 @@ void paths_check(struct host *host, const struct effect_check *x)
 	arena_done(&a);
 }
 
-int paths_are_as_chosen(const struct host *host, const struct netmap *record, char why[256])
+bool paths_are_as_chosen(const struct host *host, const struct netmap *record, char why[256])
 {
 	const struct cluster *cluster = state_cluster(&host->sim->checks.shadow);
 
 	if (!slice_is(slice_of(labels_get(&cluster->spec.labels, ENCRYPTION_LABEL)), "true"))
-		return 1;
+		return true;
 	for (uint32_t i = 0; i < record->network_count; i++) {
 		check_explain(why, "%s sends the network %s in clear text", host->name,
 			      record->networks[i].name);
 		if (!record->networks[i].encrypted)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 void paths_close(struct scenario *s, char *const *args)

@@ -10,7 +10,7 @@ struct scenario;
 /* Answers EFFECT_CHECK, as daemon/doctor does for the paths. */
 void paths_check(struct host *host, const struct effect_check *x);
 /* The invariant of a settled swarm: if it encrypts, no host has a plain network. */
-int paths_are_as_chosen(const struct host *host, const struct netmap *record, char why[256]);
+bool paths_are_as_chosen(const struct host *host, const struct netmap *record, char why[256]);
 
 /* Steps of scenarios: "HOST closes the PATH path", "HOST opens all paths", and "the machines show
  * their paths". */

@@ -72,7 +72,7 @@ void project_users_plan(struct sim *sim)
 	}
 }
 
-static int is_one_of(struct sim *sim, uint64_t of)
+static bool is_one_of(struct sim *sim, uint64_t of)
 {
 	return rng_chance(&sim->rng, 1, of);
 }
@@ -102,12 +102,12 @@ static const struct service *find_member(const struct sim *sim, int member)
 	return state_find_name(&sim->checks.shadow, OBJECT_SERVICE, member_names[member]);
 }
 
-static int is_same_project(int a, int b)
+static bool is_same_project(int a, int b)
 {
 	return *member_names[a] == *member_names[b];
 }
 
-int project_users_is_job(const struct container *c)
+bool project_users_is_job(const struct container *c)
 {
 	return slice_has_prefix(slice_of(c->name), member_names[SHOP_JOB]);
 }
@@ -492,7 +492,7 @@ static void wait_for_rest(struct sim *sim)
 }
 
 /* or_staged: also counts a replacement task beside which the old task still runs. */
-static int has_waiting_task(const struct sim *sim, const struct service *s, int or_staged)
+static bool has_waiting_task(const struct sim *sim, const struct service *s, int or_staged)
 {
 	struct state_tasks it;
 
@@ -501,9 +501,9 @@ static int has_waiting_task(const struct sim *sim, const struct service *s, int 
 	     t; t = state_tasks_next(&it)) {
 		if ((task_is_active(t) || (or_staged && t->replaces)) &&
 		    t->status.state < TASK_ASSIGNED)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void project_users_rest(struct sim *sim)
@@ -525,14 +525,14 @@ void project_users_rest(struct sim *sim)
 	followed_us = sim->now_us;
 }
 
-static int needs_its_host(const struct shape *s)
+static bool needs_its_host(const struct shape *s)
 {
 	return s->need && *s->need != 'e';
 }
 
-/* Returns 1 if the operator has done something for a service that waits. A service with neither a
- * constraint nor a neighbour elsewhere must run without that. */
-static int take_way_out(struct sim *sim, int member)
+/* Returns true if the operator has done something for a service that waits. A service with neither
+ * a constraint nor a neighbour elsewhere must run without that. */
+static bool take_way_out(struct sim *sim, int member)
 {
 	const unsigned hosts =
 		check_affinity_neighbour_hosts(sim, find_member(sim, member)->meta.id);
@@ -613,24 +613,24 @@ void project_users_answer(struct sim *sim, const char *warning)
 /* ---- the drill ---- */
 
 /* Lost requests leave the stored specs behind the operator's files. */
-static int has_need(const struct service *s, const char *kind)
+static bool has_need(const struct service *s, const char *kind)
 {
 	const char *needs = s ? labels_get(&s->spec.labels, NEEDS_LABEL) : NULL;
 
 	for (struct slice rest = slice_of(needs); rest.len;) {
 		if (slice_has_prefix(slice_cut(&rest, '\n'), kind))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int has_constraint(const struct service *s)
+static bool has_constraint(const struct service *s)
 {
 	return s->spec.task_template.placement &&
 	       s->spec.task_template.placement->constraints.count;
 }
 
-static int is_free_single(const struct sim *sim, int member)
+static bool is_free_single(const struct sim *sim, int member)
 {
 	const struct service *s = find_member(sim, member);
 
@@ -679,7 +679,7 @@ static void gather_projects(struct sim *sim)
 	}
 }
 
-static int is_copied(const struct sim *sim, int member)
+static bool is_copied(const struct sim *sim, int member)
 {
 	int has_copy = shapes[member].has_copy;
 
@@ -708,8 +708,8 @@ static unsigned find_survivors(const struct sim *sim, const struct host *host)
 	return survivors;
 }
 
-/* Returns 1 if the member's project has data, and no label shortens the wait for its home. */
-static int may_await_home(const struct sim *sim, int member)
+/* Returns true if the member's project has data, and no label shortens the wait for its home. */
+static bool may_await_home(const struct sim *sim, int member)
 {
 	int has_data = 0, has_copy = 0;
 

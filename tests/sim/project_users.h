@@ -7,8 +7,8 @@
 /* Makes this a run about projects. */
 void project_users_plan(struct sim *sim);
 void project_users_start(struct sim *sim);
-/* Returns 1 if the container is of the projects' job. */
-int project_users_is_job(const struct container *c);
+/* Returns true if the container is of the projects' job. */
+bool project_users_is_job(const struct container *c);
 /* Phase 2, before the operator acts: checks that the swarm comes to rest, and that `health` names
  * each service whose task waits. */
 void project_users_rest(struct sim *sim);

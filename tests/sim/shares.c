@@ -20,7 +20,7 @@ static struct container *container_with_serial(const struct host *host, uint64_t
 	return c;
 }
 
-int shares_create(struct host *host, struct container *c, const struct json *config)
+bool shares_create(struct host *host, struct container *c, const struct json *config)
 {
 	for (int kind = 0; kind < SHARE_VOLUMES; kind++) {
 		struct slice mode = json_string(json_get(config, mode_keys[kind]));
@@ -30,7 +30,7 @@ int shares_create(struct host *host, struct container *c, const struct json *con
 			continue;
 		owner = engine_find(host, mode);
 		if (!owner)
-			return 0;
+			return false;
 		c->owners[kind] = owner->serial;
 	}
 	for (const struct json *e = json_first(json_get(config, "VolumesFrom")); e;
@@ -39,7 +39,7 @@ int shares_create(struct host *host, struct container *c, const struct json *con
 		const struct container *owner = engine_find(host, slice_cut(&mode, ':'));
 
 		if (!owner)
-			return 0;
+			return false;
 		for (int i = 0; i < owner->volume_count && c->volume_count < CONTAINER_VOLUMES &&
 				!slice_is(mode, "ro");
 		     i++) {
@@ -48,19 +48,19 @@ int shares_create(struct host *host, struct container *c, const struct json *con
 			memcpy(c->volumes[c->volume_count++], owner->volumes[i], TEXT);
 		}
 	}
-	return 1;
+	return true;
 }
 
 /* A backup may be from before the task was assigned. Then only the owner's service is known. */
-static int is_right_owner(struct sim *sim, const struct task *t, const struct share *s,
-			  const struct container *owner)
+static bool is_right_owner(struct sim *sim, const struct task *t, const struct share *s,
+			   const struct container *owner)
 {
 	if (t->node_id || !sim->checks.restored_ns)
 		return strings_have(&t->owners, owner->task);
 	return slice_has_prefix(slice_of(owner->name), arena_printf(&sim->data, "%s.", s->owner));
 }
 
-int shares_start(struct host *host, struct container *c)
+bool shares_start(struct host *host, struct container *c)
 {
 	struct sim *sim = host->sim;
 	const struct task *t = state_task(&sim->checks.shadow, c->task);
@@ -70,7 +70,7 @@ int shares_start(struct host *host, struct container *c)
 		const struct container *owner = container_with_serial(host, c->owners[kind]);
 
 		if (c->owners[kind] && (!owner || owner->state != RUNNING))
-			return 0;
+			return false;
 		c->owner_pids[kind] = owner ? shares_pid(owner) : 0;
 	}
 	for (uint32_t i = 0; t && i < wanted.count; i++) {
@@ -84,16 +84,16 @@ int shares_start(struct host *host, struct container *c)
 				 s->owner);
 		sim->marks[MARK_GUEST]++;
 	}
-	return 1;
+	return true;
 }
 
-static int is_guest_of(const struct container *c, const struct container *owner)
+static bool is_guest_of(const struct container *c, const struct container *owner)
 {
 	for (int kind = 0; kind < SHARE_VOLUMES; kind++) {
 		if (c->owners[kind] == owner->serial)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void shares_inspected(struct host *host, const struct container *owner)
@@ -127,20 +127,20 @@ uint64_t shares_pid(const struct container *c)
 	return CONTAINER_PID + c->serial + c->restarts * RESTART_PIDS;
 }
 
-static int has_dead_namespace(const struct host *host, const struct container *c)
+static bool has_dead_namespace(const struct host *host, const struct container *c)
 {
 	for (int kind = 0; kind < SHARE_VOLUMES; kind++) {
 		const struct container *owner = container_with_serial(host, c->owners[kind]);
 
 		if (c->owners[kind] &&
 		    (!owner || owner->state != RUNNING || shares_pid(owner) != c->owner_pids[kind]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): an owner is older than its guest */
-int shares_is_orphan(struct host *host, const struct container *c)
+bool shares_is_orphan(struct host *host, const struct container *c)
 {
 	for (int kind = 0; kind < SHARE_VOLUMES; kind++) {
 		const struct container *owner = container_with_serial(host, c->owners[kind]);
@@ -149,7 +149,7 @@ int shares_is_orphan(struct host *host, const struct container *c)
 
 		if (owner && (!t || !task_is_active(t) || owner->health == UNHEALTHY || t->wish ||
 			      owner->disowned || shares_is_orphan(host, owner)))
-			return 1;
+			return true;
 	}
 	return c->is_in_doubt || has_dead_namespace(host, c);
 }
@@ -174,7 +174,7 @@ void shares_check_placed(struct sim *sim, const struct task *t)
 	}
 }
 
-int shares_have_settled(struct sim *sim, char why[256])
+bool shares_have_settled(struct sim *sim, char why[256])
 {
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		for (const struct container *c = host->exited ? NULL : host->engine.containers; c;
@@ -182,8 +182,8 @@ int shares_have_settled(struct sim *sim, char why[256])
 			if (c->state != RUNNING || !has_dead_namespace(host, c))
 				continue;
 			check_explain(why, "container %s runs in a dead namespace", c->name);
-			return 0;
+			return false;
 		}
 	}
-	return 1;
+	return true;
 }

@@ -4,11 +4,12 @@
 #define SB_SIM_SHARES_H
 #include "sim.h"
 
-/* Reads the HostConfig of a new container. Returns 0 if a container that it names is missing. */
-[[nodiscard]] int shares_create(struct host *host, struct container *c, const struct json *config);
-/* Before a start: returns 0 if the container of a namespace does not run. Fails the run if the
+/* Reads the HostConfig of a new container. Returns false if a container that it names is
+ * missing. */
+[[nodiscard]] bool shares_create(struct host *host, struct container *c, const struct json *config);
+/* Before a start: returns false if the container of a namespace does not run. Fails the run if the
  * container would not be in the namespaces that its task asks for. */
-[[nodiscard]] int shares_start(struct host *host, struct container *c);
+[[nodiscard]] bool shares_start(struct host *host, struct container *c);
 /* As `docker restart`, but so fast that the worker never sees the container stopped. */
 void shares_restart(struct host *host, struct container *c);
 /* The worker learns of a container's process. If the managers know another, it cannot order that
@@ -16,10 +17,10 @@ void shares_restart(struct host *host, struct container *c);
 void shares_inspected(struct host *host, const struct container *owner);
 /* Returns the process id of a running container. */
 uint64_t shares_pid(const struct container *c);
-/* Returns 1 if a namespace of the container has ended, or is about to. */
-int shares_is_orphan(struct host *host, const struct container *c);
+/* Returns true if a namespace of the container has ended, or is about to. */
+bool shares_is_orphan(struct host *host, const struct container *c);
 /* Checks a task that has got its node: its owners must be there, in its slot. */
 void shares_check_placed(struct sim *sim, const struct task *t);
-/* Returns 1 if each running guest is in the namespaces of a container that runs. */
-int shares_have_settled(struct sim *sim, char why[256]);
+/* Returns true if each running guest is in the namespaces of a container that runs. */
+bool shares_have_settled(struct sim *sim, char why[256]);
 #endif

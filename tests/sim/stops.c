@@ -30,7 +30,7 @@ static void kill_in_vain(struct sim *sim, struct happening *h)
 	h->host->engine.is_overdue = 0;
 }
 
-int stops_signal(struct host *host, struct container *c, uint64_t grace_us)
+bool stops_signal(struct host *host, struct container *c, uint64_t grace_us)
 {
 	struct sim *sim = host->sim;
 	struct happening *end;
@@ -47,7 +47,7 @@ int stops_signal(struct host *host, struct container *c, uint64_t grace_us)
 		const int code = grace_us && rng_chance(&sim->rng, 1, 2) ? TERMINATED_EXIT : 0;
 
 		engine_ended(host, c, grace_us ? code : KILLED_EXIT);
-		return 1;
+		return true;
 	}
 	if (!c->hangs || !host->engine.is_overdue)
 		engine_event(host, c, "kill");
@@ -60,12 +60,12 @@ int stops_signal(struct host *host, struct container *c, uint64_t grace_us)
 		engine_event(host, c, "unpause");
 	c->is_paused = 0;
 	if (c->hangs && !c->stop_us)
-		return 0;
+		return false;
 	end = sim_at_host(host, 1, c->hangs || c->stop_us < grace_us ? c->stop_us : grace_us,
 			  end_slow_stop, NULL);
 	end->id = c->serial;
 	end->more = c->starts;
-	return 0;
+	return false;
 }
 
 void stops_release(struct host *host)
@@ -93,7 +93,7 @@ void stops_start_forgotten(struct sim *sim)
 }
 
 /* A project's containers have their image's id, so a service's name chooses them. */
-static int is_of_image_or_service(const struct container *c, const char *word)
+static bool is_of_image_or_service(const struct container *c, const char *word)
 {
 	struct slice name = slice_of(c->name);
 

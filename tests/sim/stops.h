@@ -9,8 +9,8 @@
 
 enum { STOPS_KILL_WAIT_US = 12 * SECOND }; /* how long Docker waits for its kill to take effect */
 
-/* Tells a running container to end, and kills it after grace_us. Returns 1 if it has ended. */
-int stops_signal(struct host *host, struct container *c, uint64_t grace_us);
+/* Tells a running container to end, and kills it after grace_us. Returns true if it has ended. */
+bool stops_signal(struct host *host, struct container *c, uint64_t grace_us);
 /* The host's containers hang no longer: those that were told to end do so. */
 void stops_release(struct host *host);
 /* Runs `docker start` for each container that the known fault forgotten-stop has left down, so that

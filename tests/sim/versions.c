@@ -129,13 +129,13 @@ void versions_install(struct host *host, uint32_t level)
 }
 
 /* A manager that restarts forgets what another's disk had: it must first tell that manager. */
-static int is_set_back_untold(const struct sim *sim)
+static bool is_set_back_untold(const struct sim *sim)
 {
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		if (host->damaged == SET_BACK && sim->now_us < sim->calm_us)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void end_trial(struct sim *sim, struct happening *h)
@@ -256,18 +256,18 @@ void versions_end(struct sim *sim)
 		upgrade_rest(sim, NULL);
 }
 
-int versions_have_settled(const struct sim *sim, char why[256])
+bool versions_have_settled(const struct sim *sim, char why[256])
 {
 	if (state_level(&sim->checks.shadow) < LEVEL_OWN) {
 		check_explain(why, "the swarm's level has not risen");
-		return 0;
+		return false;
 	}
 	/* The users of project_users.c stand in for `up`, but write no project's record. */
 	if (!sim->plan.has_projects && !migrations_find_nothing(sim)) {
 		check_explain(why, "a migration takes today's data for old");
-		return 0;
+		return false;
 	}
-	return 1;
+	return true;
 }
 
 /* ---- steps of scenarios ---- */

@@ -16,9 +16,9 @@ void versions_mix(struct sim *sim, uint32_t level);
 void versions_start(struct sim *sim);
 /* Starts phase 2: the operator upgrades all hosts, and releases the level. */
 void versions_end(struct sim *sim);
-/* Returns 1 if the swarm has the level that its hosts allow, and its data today's shape; else
+/* Returns true if the swarm has the level that its hosts allow, and its data today's shape; else
  * explains in why. */
-int versions_have_settled(const struct sim *sim, char why[256]);
+bool versions_have_settled(const struct sim *sim, char why[256]);
 /* Restores the tables. */
 void versions_done(void);
 

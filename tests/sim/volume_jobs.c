@@ -42,7 +42,7 @@ static int files_of_tie(const struct host *host, const struct content *c)
 	return c->last || contents_have_files(host, c->name) ? TIE_FILLED : TIE_BARE;
 }
 
-int volume_jobs_lack_files(const struct host *host, const struct transfer *x)
+bool volume_jobs_lack_files(const struct host *host, const struct transfer *x)
 {
 	const struct strings filled = transfer_filled(x);
 
@@ -50,18 +50,18 @@ int volume_jobs_lack_files(const struct host *host, const struct transfer *x)
 		const struct content *c = contents_find(host, filled.items[i]);
 
 		if ((!c || !c->last) && !contents_have_files(host, filled.items[i]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int has_older_mark(const struct host *host, const struct transfer *x)
+static bool has_older_mark(const struct host *host, const struct transfer *x)
 {
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		if (!lineage_allows(x, whole_mark(host, x->volumes.items[i])))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void advance_marks(struct host *host, const struct transfer *x, struct content_copy *sent)
@@ -75,26 +75,26 @@ static void advance_marks(struct host *host, const struct transfer *x, struct co
 	sent->step = sent->count == x->volumes.count ? lineage_copy_step(highest) : 0;
 }
 
-static int has_newer_mark(const struct host *host, const struct effect_transfer *job)
+static bool has_newer_mark(const struct host *host, const struct effect_transfer *job)
 {
 	const struct transfer *x = job->what;
 
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		if (mark_of_content(host, x->volumes.items[i]) > x->generation)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int has_newer_copy(const struct host *host, const struct effect_transfer *job)
+static bool has_newer_copy(const struct host *host, const struct effect_transfer *job)
 {
 	const struct content_copy *copy = contents_copy(host, job->what->slot);
 
 	return copy && copy->generation > job->what->generation;
 }
 
-/* Returns 1 if the engine has lost a volume that a copy has. */
-static int has_lost_content(const struct host *host, const struct transfer *x)
+/* Returns true if the engine has lost a volume that a copy has. */
+static bool has_lost_content(const struct host *host, const struct transfer *x)
 {
 	const struct content_copy *own = contents_copy(host, x->slot);
 	int is_current = own && own->generation == x->generation;
@@ -105,9 +105,9 @@ static int has_lost_content(const struct host *host, const struct transfer *x)
 		if (!mark_of_content(host, name) &&
 		    (is_current ? content_in_copy(own, name) != NULL :
 				  transfer_as_copy(x)->is_copied))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
@@ -253,8 +253,8 @@ static int check_marks(struct host *host, const struct transfer *x)
 	return 0;
 }
 
-/* Returns 1 if the volume is a single file, which then exists. */
-static int keep_single_file(struct host *host, const struct transfer *x, const char *name)
+/* Returns true if the volume is a single file, which then exists. */
+static bool keep_single_file(struct host *host, const struct transfer *x, const char *name)
 {
 	const struct volume_mark *known = x->marks.items;
 

@@ -70,22 +70,22 @@ static int has_habit(const struct sim *sim, enum habit habit)
 	return (int)(sim->plan.habits >> habit & 1);
 }
 
-static int does_sometimes(struct sim *sim, enum habit habit, uint64_t of)
+static bool does_sometimes(struct sim *sim, enum habit habit, uint64_t of)
 {
 	return sim->faults && has_habit(sim, habit) && rng_chance(&sim->rng, 1, of);
 }
 
-static int has_groups(const struct sim *sim)
+static bool has_groups(const struct sim *sim)
 {
 	return has_habit(sim, HABIT_SHARES) && sim->seed % 3 == 0;
 }
 
-static int has_folder(const struct sim *sim)
+static bool has_folder(const struct sim *sim)
 {
 	return has_habit(sim, HABIT_FOLDER) && !sim->plan.is_mixed && !has_groups(sim);
 }
 
-static int keeps_replicas_together(const struct sim *sim, int keeper)
+static bool keeps_replicas_together(const struct sim *sim, int keeper)
 {
 	return has_habit(sim, HABIT_TOGETHER) && has_habit(sim, HABIT_REPLICAS) &&
 	       !sim->plan.is_mixed && !has_groups(sim) && keeper != SLOTS;

@@ -42,7 +42,7 @@ const char *witness_excuse_text(enum excuse excuse)
 	return texts[excuse];
 }
 
-static int is_known_fault(struct sim *sim, const char *name)
+static bool is_known_fault(struct sim *sim, const char *name)
 {
 	struct buf *list = &sim->witness->text;
 	struct errmsg msg = { "" };
@@ -54,9 +54,9 @@ static int is_known_fault(struct sim *sim, const char *name)
 		struct slice line = slice_cut(&rest, '\n');
 
 		if (slice_is(slice_word(&line), name))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void hear_verdict(void *context, enum excuse excuse, const char *text)
@@ -87,25 +87,25 @@ static const char *show_health(void *context)
 	return buf_str(&sim->witness->text);
 }
 
-static int has_had_image(void *context, const char *name)
+static bool has_had_image(void *context, const char *name)
 {
 	struct sim *sim = context;
 
 	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		if (images_has_had(host, slice_of(name)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- the world ---- */
 
-static int is_way_cut(const struct host *a, const struct host *b)
+static bool is_way_cut(const struct host *a, const struct host *b)
 {
 	return a->sim->cut[a->number][b->number] || a->sim->cut[b->number][a->number];
 }
 
-static int reaches_leader(const struct host *host, const struct host *leader)
+static bool reaches_leader(const struct host *host, const struct host *leader)
 {
 	const struct host *relay = host->is_worker ? host->agent.at : host;
 
@@ -214,7 +214,7 @@ void witness_mishap(struct host *host)
 	m->broken_us = m->troubled_us = host->sim->now_us;
 }
 
-int witness_was_troubled(const struct host *host, uint64_t within_us)
+bool witness_was_troubled(const struct host *host, uint64_t within_us)
 {
 	return host->sim->witness->world.machines[host->number].troubled_us + within_us >
 	       host->sim->now_us;
@@ -288,7 +288,7 @@ void witness_restored(struct sim *sim, uint64_t backup_us)
 	witness_look(sim);
 }
 
-int witness_is_settled(struct sim *sim, char why[256])
+bool witness_is_settled(struct sim *sim, char why[256])
 {
 	const char *amiss = judge_find_unsettled(witness_look(sim));
 

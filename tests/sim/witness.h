@@ -26,11 +26,11 @@ void witness_changed(struct sim *sim, const struct change *change);
 void witness_restored(struct sim *sim, uint64_t backup_us);
 /* Notes that a call to the host's engine, or a job, fails or hangs. */
 void witness_mishap(struct host *host);
-/* Returns 1 if the host, or its way to the leader, has failed within that time. */
-int witness_was_troubled(const struct host *host, uint64_t within_us);
+/* Returns true if the host, or its way to the leader, has failed within that time. */
+bool witness_was_troubled(const struct host *host, uint64_t within_us);
 
-/* Returns 1 if the judge finds nothing amiss in a swarm without faults; else fills why. */
-int witness_is_settled(struct sim *sim, char why[256]);
+/* Returns true if the judge finds nothing amiss in a swarm without faults; else fills why. */
+bool witness_is_settled(struct sim *sim, char why[256]);
 /* Returns an excuse's text, or a known fault's name. */
 const char *witness_excuse_text(enum excuse excuse);
 #endif

@@ -40,25 +40,25 @@ struct returning {
 	struct recovery_request request;
 };
 
-static int is_age_given(const struct returning *r)
+static bool is_age_given(const struct returning *r)
 {
 	int64_t age_ns = 0;
 
 	return r->options->at && duration_parse(slice_of(r->options->at), &age_ns) == 0;
 }
 
-/* Returns 1 if --at is an age, and some backup is dated in the future. A swarm's time stays ahead
- * once its clock has been ahead. */
-static int is_age_misleading(const struct returning *r, const struct list *origins)
+/* Returns true if --at is an age, and some backup is dated in the future. A swarm's time stays
+ * ahead once its clock has been ahead. */
+static bool is_age_misleading(const struct returning *r, const struct list *origins)
 {
 	if (!is_age_given(r))
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < origins->count; i++) {
 		if (LIST_AT(origins, struct restic_origin, i)->run_at >
 		    r->cli->wall_ns(r->cli) + CLOCKS_APART_NS)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static int choose_saved_state(struct returning *r, int64_t at_ns, struct errmsg *msg)

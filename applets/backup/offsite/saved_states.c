@@ -3,7 +3,7 @@
 #include "base/timefmt.h"
 #include "applets/lib/model/backup_origin.h"
 
-static int is_queried_state(const struct saved_states_query *q, const struct restic_origin *o)
+static bool is_queried_state(const struct saved_states_query *q, const struct restic_origin *o)
 {
 	const int is_listed = !q->is_age && o->run_at / SECOND_NS == q->at_ns / SECOND_NS;
 
@@ -11,13 +11,13 @@ static int is_queried_state(const struct saved_states_query *q, const struct res
 	       (!q->writer || strcmp(q->writer, backup_origin_name(o)) == 0);
 }
 
-static int has_same_writer(const struct restic_origin *a, const struct restic_origin *b)
+static bool has_same_writer(const struct restic_origin *a, const struct restic_origin *b)
 {
 	return strcmp(backup_origin_name(a), backup_origin_name(b)) == 0;
 }
 
-/* Returns 1 if the state matches, and no later one of its writer does. */
-static int is_last_of_writer(const struct saved_states_query *q, uint32_t index)
+/* Returns true if the state matches, and no later one of its writer does. */
+static bool is_last_of_writer(const struct saved_states_query *q, uint32_t index)
 {
 	const struct restic_origin *all = q->origins.items, *o = &all[index];
 
@@ -26,21 +26,21 @@ static int is_last_of_writer(const struct saved_states_query *q, uint32_t index)
 			all[i].run_at > o->run_at || (all[i].run_at == o->run_at && i > index);
 
 		if (is_later && has_same_writer(&all[i], o) && is_queried_state(q, &all[i]))
-			return 0;
+			return false;
 	}
 	return is_queried_state(q, o);
 }
 
-static int is_state_taken_over(const struct saved_states_query *q, const struct restic_origin *o)
+static bool is_state_taken_over(const struct saved_states_query *q, const struct restic_origin *o)
 {
 	const struct restic_origin *all = q->origins.items;
 
 	for (uint32_t i = 0; i < q->origins.count; i++) {
 		if (!has_same_writer(&all[i], o) && is_queried_state(q, &all[i]) &&
 		    backup_origin_is_accepted(&all[i].accepted, o))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int saved_states_choose(const struct saved_states_query *q, uint32_t *index, struct errmsg *msg)

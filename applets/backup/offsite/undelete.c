@@ -44,10 +44,10 @@ static struct plan_step *add_request(struct undelete *x, const char *noun, const
 	return step;
 }
 
-/* Returns 1 if the object neither exists nor is in the plan yet. all: the API's list of the swarm's
- * objects of that kind. */
-static int must_create(struct undelete *x, const struct json *all, const char *path,
-		       const char *name)
+/* Returns true if the object neither exists nor is in the plan yet. all: the API's list of the
+ * swarm's objects of that kind. */
+static bool must_create(struct undelete *x, const struct json *all, const char *path,
+			const char *name)
 {
 	const char *key = arena_printf(x->cli->arena, "%s %s", path, name);
 
@@ -56,12 +56,12 @@ static int must_create(struct undelete *x, const struct json *all, const char *p
 		const struct json *spec = json_get(e, "Spec") ? json_get(e, "Spec") : e;
 
 		if (slice_is_nocase(json_string(json_get(spec, "Name")), name))
-			return 0;
+			return false;
 	}
 	if (strings_have(&x->created, key))
-		return 0;
+		return false;
 	x->created = strings_with(x->cli->arena, &x->created, key);
-	return 1;
+	return true;
 }
 
 static int add_payloads(struct undelete *x, enum payload_kind kind, const struct list *payloads,
@@ -89,7 +89,7 @@ static int add_payloads(struct undelete *x, enum payload_kind kind, const struct
 	return err;
 }
 
-static int is_subnet_taken(const struct json *networks, const struct network_spec *spec)
+static bool is_subnet_taken(const struct json *networks, const struct network_spec *spec)
 {
 	for (const struct json *n = json_first(networks); n; n = json_next(n)) {
 		const struct json *ranges = json_get(json_get(n, "IPAM"), "Config");
@@ -100,10 +100,10 @@ static int is_subnet_taken(const struct json *networks, const struct network_spe
 
 			if (subnet &&
 			    slice_is(json_string(json_get(json_first(ranges), "Subnet")), subnet))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 static int add_networks(struct undelete *x, const struct list *networks, struct errmsg *msg)
@@ -141,10 +141,10 @@ static const char *join_names(struct arena *a, const struct strings *names)
 	return text;
 }
 
-/* Returns 1 if the network belonged to the service's project, but the existing network of that name
- * does not. */
-static int has_changed_owner(const struct undelete *x, const struct network_spec *saved,
-			     const struct service_spec *s)
+/* Returns true if the network belonged to the service's project, but the existing network of that
+ * name does not. */
+static bool has_changed_owner(const struct undelete *x, const struct network_spec *saved,
+			      const struct service_spec *s)
 {
 	const char *stack = objects_label(&s->labels, STACK_LABEL);
 
@@ -153,7 +153,7 @@ static int has_changed_owner(const struct undelete *x, const struct network_spec
 			return strcmp(objects_label(&saved->labels, STACK_LABEL), stack) == 0 &&
 			       !slice_is(json_string(json_get(json_get(n, "Labels"), STACK_LABEL)),
 					 stack);
-	return 0;
+	return false;
 }
 
 static void add_service(struct undelete *x, const struct list *networks, struct service *s)

@@ -81,7 +81,7 @@ static struct author name_local_client(struct authors *all, struct arena *a,
 				.name = arena_printf(a, "uid-%u@%s", (unsigned)peer->uid, host) };
 }
 
-static int has_socket_path(int fd)
+static bool has_socket_path(int fd)
 {
 	struct sockaddr_un address;
 	socklen_t size = sizeof(address);

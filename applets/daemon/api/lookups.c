@@ -59,7 +59,7 @@ struct slice lookups_omitted(struct slice method, struct slice target, struct sl
 	return slice_is(path, "update") ? service : SLICE("");
 }
 
-int lookups_is_outage(int status)
+bool lookups_is_outage(int status)
 {
 	return !status || status == 429 || status >= 500;
 }

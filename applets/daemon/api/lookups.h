@@ -39,9 +39,9 @@ void lookups_begin(struct lookups *l, const char *image, uint64_t now_ms);
 /* Returns the name of the service if the request is an update by a client that omits the lookup
  * (Docker 29 or later, by its User-Agent). Otherwise returns an empty slice. */
 struct slice lookups_omitted(struct slice method, struct slice target, struct slice agent);
-/* Returns 1 if the engine's HTTP status (0 for no answer) means that the registry is unavailable. A
- * refused login or an unknown name is not an outage. */
-int lookups_is_outage(int status);
+/* Returns true if the engine's HTTP status (0 for no answer) means that the registry is
+ * unavailable. A refused login or an unknown name is not an outage. */
+bool lookups_is_outage(int status);
 /* Records the engine's HTTP status for the lookup of this image. */
 void lookups_end(struct lookups *l, const char *image, int status, uint64_t now_ms);
 /* Forgets the failed lookups of the images that appear in a request's body, because a failure

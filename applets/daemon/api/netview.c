@@ -112,15 +112,15 @@ static struct slice end_view_text(struct arena *a, struct view_text *t)
 	return text;
 }
 
-/* Writes the key of a member, and its value unless the key is `changed`. Returns 1 if the caller
+/* Writes the key of a member, and its value unless the key is `changed`. Returns true if the caller
  * must write the value. */
-static int copy_unless(struct json_writer *w, const struct json *member, const char *changed)
+static bool copy_unless(struct json_writer *w, const struct json *member, const char *changed)
 {
 	json_write_key_slice(w, json_key(member));
 	if (slice_is(json_key(member), changed))
-		return 1;
+		return true;
 	json_write_node(w, member);
-	return 0;
+	return false;
 }
 
 /* ---- requests ---- */
@@ -654,8 +654,8 @@ static void write_viewed_network(const struct netview *v, struct json_writer *w,
 	json_close_object(w);
 }
 
-/* Returns 1 without such a filter, or if one of its values is the text, or a part of it. */
-static int fits_filter(const struct json *filter, struct slice text, int may_be_part)
+/* Returns true without such a filter, or if one of its values is the text, or a part of it. */
+static bool fits_filter(const struct json *filter, struct slice text, int may_be_part)
 {
 	for (const struct json *e = json_first(filter); e; e = json_next(e)) {
 		struct slice value = value_of_filter(filter, e);
@@ -663,7 +663,7 @@ static int fits_filter(const struct json *filter, struct slice text, int may_be_
 		if (slice_equal(value, text) ||
 		    (may_be_part && text.len && value.len &&
 		     memmem(text.data, text.len, value.data, value.len)))
-			return 1;
+			return true;
 	}
 	return !json_first(filter);
 }
@@ -673,8 +673,8 @@ static struct slice scope_of_network(const struct json *network)
 	return id_in_label(network).len ? SLICE("swarm") : json_string(json_get(network, "Scope"));
 }
 
-static int passes_identity_filters(const struct netview *v, const struct json *filters,
-				   const struct json *network)
+static bool passes_identity_filters(const struct netview *v, const struct json *filters,
+				    const struct json *network)
 {
 	struct slice id = id_in_swarm(v, network);
 

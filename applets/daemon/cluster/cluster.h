@@ -71,9 +71,10 @@ struct manager_contacts {
 void contacts_keep_managers(struct manager_contacts *m, const struct manager_address *managers,
 			    uint32_t count);
 void contacts_done(struct manager_contacts *m);
-/* Saves the other managers' addresses for the next start. Returns 1 if they were not known yet. */
-int links_remember(struct manager_contacts *m, const struct manager_address *managers,
-		   uint32_t count);
+/* Saves the other managers' addresses for the next start. Returns true if they were not known
+ * yet. */
+bool links_remember(struct manager_contacts *m, const struct manager_address *managers,
+		    uint32_t count);
 
 /* ---- links.c ---- */
 

@@ -57,8 +57,8 @@ void contacts_done(struct manager_contacts *m)
 	m->manager_count = 0;
 }
 
-int links_remember(struct manager_contacts *m, const struct manager_address *managers,
-		   uint32_t count)
+bool links_remember(struct manager_contacts *m, const struct manager_address *managers,
+		    uint32_t count)
 {
 	struct daemon_config *c = m->config;
 	struct errmsg msg = { { 0 } };
@@ -77,12 +77,12 @@ int links_remember(struct manager_contacts *m, const struct manager_address *man
 	}
 	if ((has_left_out && !others.count) || strings_equal(&others, &c->node.contacts)) {
 		arena_done(&a);
-		return 0;
+		return false;
 	}
 	c->node.contacts = others;
 	arena_done(&m->saved_arena);
 	m->saved_arena = a;
 	if (own_node_save(m->node, &msg) < 0)
 		log_printf(LOG_ERROR, "%s", msg.text);
-	return 1;
+	return true;
 }

@@ -49,8 +49,8 @@ static const char *ask_selinux(struct arena *a, const char *name, const char *pr
 }
 
 /* The answer begins with the allowed permissions as a hexadecimal number. Its bits count from 1. */
-static int is_denied_by_selinux(struct arena *a, const char *process, const char *file,
-				const char *permission)
+static bool is_denied_by_selinux(struct arena *a, const char *process, const char *file,
+				 const char *permission)
 {
 	const char *name = arena_printf(a, "class/file/perms/%s", permission);
 	const char *answer = ask_selinux(a, "access", process, file);
@@ -59,14 +59,14 @@ static int is_denied_by_selinux(struct arena *a, const char *process, const char
 
 	if (!digits || slice_to_u64(slice_of(read_selinux_file(a, name)), 32, &number) < 0 ||
 	    !number)
-		return 0;
+		return false;
 	const uint64_t bit = number - 1;
 	const int digit = bit / 4 < digits ? answer[digits - 1 - bit / 4] : '0';
 
 	return !((digit <= '9' ? digit - '0' : digit - 'a' + 10) & 1 << bit % 4);
 }
 
-static int is_mount_denied(struct arena *a, const char *process, const char *path, int writes)
+static bool is_mount_denied(struct arena *a, const char *process, const char *path, int writes)
 {
 	char label[SELINUX_TEXT_MAX] = "";
 

@@ -39,7 +39,7 @@ const struct json *daemon_client_json(const char *path, struct arena *a, const c
 	return json_parse(a, body, &root, NULL) == 0 ? root : NULL;
 }
 
-int daemon_client_has_node(const char *path, struct arena *a)
+bool daemon_client_has_node(const char *path, struct arena *a)
 {
 	const struct json *swarm =
 		json_get(daemon_client_json(path, a, "/info?scope=swarm"), "Swarm");
@@ -47,7 +47,7 @@ int daemon_client_has_node(const char *path, struct arena *a)
 	return json_string(json_get(swarm, "NodeID")).len > 0;
 }
 
-int daemon_client_is_older(const char *path, struct arena *a)
+bool daemon_client_is_older(const char *path, struct arena *a)
 {
 	const struct json *info = daemon_client_json(path, a, "/info?scope=swarm");
 
@@ -85,7 +85,7 @@ int daemon_client_get(const char *path, struct arena *a, const char *target, str
 	return daemon_client_ask(path, a, &request, PING_MS, answer, msg);
 }
 
-int daemon_client_is_served(const char *path)
+bool daemon_client_is_served(const char *path)
 {
 	int fd = sock_connect_unix(path, NULL);
 

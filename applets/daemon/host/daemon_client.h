@@ -4,9 +4,9 @@
 #include "base/arena.h"
 #include "base/err.h"
 
-/* Returns 1 if a program answers at this unix socket, unless it is only the standby process that
+/* Returns true if a program answers at this unix socket, unless it is only the standby process that
  * keeps the socket open while no daemon runs. */
-int daemon_client_is_served(const char *path);
+bool daemon_client_is_served(const char *path);
 /* The daemon holds (file_hold) this file in its runtime folder, wherever its socket is. Those of
  * 0.6 and before do not. */
 #define DAEMON_ALIVE_PATH "%s/daemon.alive"
@@ -21,11 +21,11 @@ struct json;
 				    struct slice *answer, struct errmsg *msg);
 /* Returns the answer to a GET, in a; NULL after any failure. */
 const struct json *daemon_client_json(const char *path, struct arena *a, const char *target);
-/* Returns 1 if the daemon answers, and is in a swarm. */
-int daemon_client_has_node(const char *path, struct arena *a);
-/* Returns 1 if the daemon answers but reports no level, so its binary is older than
+/* Returns true if the daemon answers, and is in a swarm. */
+bool daemon_client_has_node(const char *path, struct arena *a);
+/* Returns true if the daemon answers but reports no level, so its binary is older than
  * LEVEL_OLDEST. */
-int daemon_client_is_older(const char *path, struct arena *a);
+bool daemon_client_is_older(const char *path, struct arena *a);
 /* Waits until the daemon's node has a leader. ERR_UNAVAILABLE with the node's error, ERR_TIMEOUT,
  * or an error of daemon_client_get. */
 [[nodiscard]] int daemon_client_await_leader(const char *path, struct arena *a, struct errmsg *msg);

@@ -34,9 +34,9 @@ static void add_device_name(struct device_list *l, const char *name)
 		append_path(l->arena, &l->names, name);
 }
 
-/* Returns 0 if the folder cannot be read. */
-static int visit_entries(struct device_list *l, const char *folder,
-			 void (*visit)(struct device_list *l, const char *path, int is_folder))
+/* Returns false if the folder cannot be read. */
+static bool visit_entries(struct device_list *l, const char *folder,
+			  void (*visit)(struct device_list *l, const char *path, int is_folder))
 {
 	struct dir d = dir_open(arena_printf(l->arena, "%s%s", l->root, folder));
 

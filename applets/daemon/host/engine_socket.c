@@ -28,15 +28,15 @@ static void set_engine_socket(struct daemon_config *c, const char *path, enum en
 	docker_socket_follow(c, docker_socket_is_ours(c));
 }
 
-/* Returns 1 if the path leads to a socket that comes later in the list. The node then stores the
+/* Returns true if the path leads to a socket that comes later in the list. The node then stores the
  * later path, because installing Docker replaces the link. */
-static int is_link_to_later(const char *path, size_t index)
+static bool is_link_to_later(const char *path, size_t index)
 {
 	for (size_t i = index + 1; i < USUAL_SOCKETS; i++) {
 		if (same_file(path, usual_sockets[i]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void engine_socket_search(struct daemon_config *c)
@@ -54,8 +54,9 @@ void engine_socket_search(struct daemon_config *c)
 	set_engine_socket(c, DAEMON_DOCKER_SOCKET, ORIGIN_NONE);
 }
 
-/* Returns 1 if the folder has a node that has run here. A restored one may be on another host. */
-static int has_settled_node(const char *data_dir, struct arena *a)
+/* Returns true if the folder has a node that has run here. A restored one may be on another
+ * host. */
+static bool has_settled_node(const char *data_dir, struct arena *a)
 {
 	struct manager_config node = { 0 };
 	int founder = 0;

@@ -34,7 +34,7 @@ struct command_run {
 	struct loop_timer limit;
 };
 
-int command_runs_wants(const struct event_request *request)
+bool command_runs_wants(const struct event_request *request)
 {
 	struct slice query = request->target, path = slice_cut(&query, '?'), name;
 

@@ -23,12 +23,12 @@ struct command_runs {
 	struct command_run *open[COMMAND_RUNS_MAX]; /* private */
 };
 
-/* Returns 1 for these requests:
+/* Returns true for these requests:
  *
  *	POST /swarm/projects/NAME/compose?do=restart, stop or start, and perhaps &service=KEY
  *	POST /swarm/nodes/ID/availability?do=active or drain, and perhaps &move-volumes=1
  */
-int command_runs_wants(const struct event_request *request);
+bool command_runs_wants(const struct event_request *request);
 /* Answers such a request with {"Output"} when the command has ended. After a failure, the status is
  * 409, and "message" has the error. With ?dry-run, the command changes nothing; a drain then prints
  * lines of JSON. */

@@ -63,7 +63,7 @@ size_t managing_node_count(const struct managing *m)
 	return manager_state(m->manager)->objects[OBJECT_NODE].count;
 }
 
-int managing_is_ready(const struct managing *m)
+bool managing_is_ready(const struct managing *m)
 {
 	if (m->node->founder)
 		return manager_is_ready(m->manager) &&

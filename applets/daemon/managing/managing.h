@@ -36,9 +36,9 @@ const struct raft *managing_raft(const struct managing *m);
 /* Returns this node in the swarm's state, until the next step; or NULL. */
 const struct node *managing_own_node(const struct managing *m);
 size_t managing_node_count(const struct managing *m);
-/* Returns 1 if the node can serve. A client that has created a swarm may use or update the node at
- * once, so the agent's first report must be stored by then. */
-int managing_is_ready(const struct managing *m);
+/* Returns true if the node can serve. A client that has created a swarm may use or update the node
+ * at once, so the agent's first report must be stored by then. */
+bool managing_is_ready(const struct managing *m);
 /* Sets or clears the problem that the swarm's time is ahead of this manager's clock. Does nothing
  * on a worker. */
 void managing_review_time(const struct managing *m, struct problems *problems);
@@ -59,8 +59,8 @@ struct engine_route managing_reach(const struct managing *m, struct arena *a,
 
 /* These forward to the manager's api_serves_client and api_adds_engine. */
 int managing_serves(struct slice method, struct slice target);
-int managing_adds_engine(struct arena *a, struct slice method, struct slice target,
-			 struct slice *asked);
+bool managing_adds_engine(struct arena *a, struct slice method, struct slice target,
+			  struct slice *asked);
 /* As api_request, for a node that is locked or in no swarm. */
 [[nodiscard]] enum api_outcome managing_request(const struct manager_config *node,
 						struct api_context *context,

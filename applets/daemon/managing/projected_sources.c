@@ -38,13 +38,13 @@ struct watched {
 
 /* ---- has the source changed? ---- */
 
-static int has_sent_content(const struct watched *w, const char *path, uint32_t index)
+static bool has_sent_content(const struct watched *w, const char *path, uint32_t index)
 {
 	const struct list *secrets = &w->service->spec.task_template.container_spec->secrets;
 	const struct payload *p = state_find(w->state, OBJECT_SECRET,
 					     LIST_AT(secrets, struct payload_reference, index)->id);
 	struct buf now, sent;
-	int is_same;
+	bool is_same;
 
 	buf_init(&now, SECRET_DATA_MAX);
 	buf_init(&sent, SECRET_DATA_MAX);
@@ -78,9 +78,9 @@ static const struct projected_entry *find_sent_entry(const struct list *all,
 	return NULL;
 }
 
-/* Returns 1 if the source differs from the copy. A missing source counts as unchanged, because only
- * the copy is left. */
-static int has_source_changed(const struct watched *w)
+/* Returns true if the source differs from the copy. A missing source counts as unchanged, because
+ * only the copy is left. */
+static bool has_source_changed(const struct watched *w)
 {
 	const struct list all =
 		projected_list(w->arena, w->service->spec.task_template.container_spec);
@@ -89,7 +89,7 @@ static int has_source_changed(const struct watched *w)
 	struct stat s;
 
 	if (!bind || stat(w->source, &s) < 0)
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct projected_entry *e = LIST_AT(&all, struct projected_entry, i);
 		const char *path;
@@ -101,11 +101,11 @@ static int has_source_changed(const struct watched *w)
 		sent++;
 		path = arena_printf(w->arena, "%s%s", w->source, e->path + strlen(bind->path));
 		if (stat(path, &s) < 0)
-			return 1;
+			return true;
 		if (e->kind == PROJECTED_FOLDER)
 			present += count_source_names(path);
 		else if (!S_ISREG(s.st_mode) || !has_sent_content(w, path, e->number))
-			return 1;
+			return true;
 	}
 	return present != sent;
 }
@@ -150,7 +150,7 @@ static bool has_mount_in_source(const struct watched *w)
 	return false;
 }
 
-static int is_source_usable(const struct watched *w, const char *copy)
+static bool is_source_usable(const struct watched *w, const char *copy)
 {
 	const struct update_status *update = w->service->update_status;
 	struct stat source, sent;
@@ -158,12 +158,12 @@ static int is_source_usable(const struct watched *w, const char *copy)
 
 	if (host_root_check(w->source, NULL) < 0 || stat(w->source, &source) < 0 ||
 	    stat(copy, &sent) < 0 || (source.st_mode & S_IFMT) != (sent.st_mode & S_IFMT))
-		return 0;
+		return false;
 	if (S_ISDIR(source.st_mode) && has_mount_in_source(w))
-		return 0;
+		return false;
 	if (getxattr(w->source, "security.selinux", label, sizeof(label) - 1) > 0 &&
 	    !strstr(label, ":container_file_t:"))
-		return 0;
+		return false;
 	return !update || update->state < UPDATE_ROLLBACK_STARTED || !has_source_changed(w);
 }
 
@@ -255,8 +255,8 @@ static void restart_emptied_task(const struct watched *w, const struct task *t,
 }
 
 /* Updates the link of a task on this node, and restarts the task if its folder was deleted. Returns
- * 1 if the task runs and does not read the source itself. */
-static int tend_local_reader(const struct watched *w, const struct task *t, struct map *restarted)
+ * true if the task runs and does not read the source itself. */
+static bool tend_local_reader(const struct watched *w, const struct task *t, struct map *restarted)
 {
 	const struct list all = projected_list(w->arena, t->spec.container_spec);
 	const struct projected_entry *bind = find_sent_entry(&all, PROJECTED_BIND, w->target);
@@ -267,7 +267,7 @@ static int tend_local_reader(const struct watched *w, const struct task *t, stru
 	if (bind)
 		point_bind_link(w, slice_of(t->meta.id), bind);
 	if (!root)
-		return 0;
+		return false;
 	/* A deleted file stays readable, but a deleted folder is empty. */
 	if (strstr(root, "//deleted") && find_sent_entry(&all, PROJECTED_FOLDER, w->target) &&
 	    !settings_of_container(t->spec.container_spec).is_one_off)
@@ -276,11 +276,11 @@ static int tend_local_reader(const struct watched *w, const struct task *t, stru
 	       (root[1] && !slice_is(slice_of(strrchr(root, '/')), strrchr(real, '/')));
 }
 
-/* Returns 1 if a task reads a copy. */
-static int tend_source_readers(const struct watched *w, struct map *restarted)
+/* Returns true if a task reads a copy. */
+static bool tend_source_readers(const struct watched *w, struct map *restarted)
 {
 	struct state_tasks it;
-	int has_copy = 0;
+	bool has_copy = false;
 
 	for (const struct task *t = state_service_tasks(w->state, w->service->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
@@ -289,7 +289,7 @@ static int tend_source_readers(const struct watched *w, struct map *restarted)
 		if (strcmp(t->node_id, w->sources->managing->config->node.node_id) == 0)
 			has_copy |= tend_local_reader(w, t, restarted);
 		else
-			has_copy = 1;
+			has_copy = true;
 	}
 	return has_copy;
 }

@@ -92,7 +92,7 @@ static uint64_t revision_in(const struct json *object, const char *name)
 	return number;
 }
 
-static int is_revision_open(const struct json *revision)
+static bool is_revision_open(const struct json *revision)
 {
 	struct slice outcome = json_string(json_get(revision, "Outcome"));
 
@@ -320,7 +320,7 @@ static int read_release_form(struct release *r, struct slice form, struct errmsg
 	return errmsg_set(msg, ERR_INVALID, "too many parameters: set fewer images at once");
 }
 
-int releases_wants(const struct releases *all, const struct event_request *request)
+bool releases_wants(const struct releases *all, const struct event_request *request)
 {
 	struct slice query = request->target, path = slice_cut(&query, '?'), stack;
 

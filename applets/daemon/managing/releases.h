@@ -25,8 +25,8 @@ struct releases {
 /* Prepares a zeroed struct, once the manager is ready. */
 void releases_start(struct releases *all, struct loop *loop, struct managing *managing);
 void releases_done(struct releases *all);
-/* Returns 1 if a request at the API's socket is for releases_take. */
-int releases_wants(const struct releases *all, const struct event_request *request);
+/* Returns true if a request at the API's socket is for releases_take. */
+bool releases_wants(const struct releases *all, const struct event_request *request);
 /* Answers POST /swarm/stacks/STACK/images or rollback, possibly later. Parameters come from the
  * query or a form; only the documented ones are accepted. */
 void releases_take(struct releases *all, struct api_server *server,

@@ -9,8 +9,8 @@ int managing_serves(struct slice method, struct slice target)
 	return api_serves_client(method, target);
 }
 
-int managing_adds_engine(struct arena *a, struct slice method, struct slice target,
-			 struct slice *asked)
+bool managing_adds_engine(struct arena *a, struct slice method, struct slice target,
+			  struct slice *asked)
 {
 	return api_adds_engine(a, method, target, asked);
 }

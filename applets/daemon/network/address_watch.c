@@ -30,7 +30,7 @@ static void await_address(struct address_watch *a, const char *named)
 	}
 }
 
-int address_watch_follow(struct address_watch *a)
+bool address_watch_follow(struct address_watch *a)
 {
 	struct daemon_config *c = a->config;
 	struct errmsg msg = { { 0 } };
@@ -39,7 +39,7 @@ int address_watch_follow(struct address_watch *a)
 	char text[IP_TEXT_MAX];
 	const char *awaited = address_awaited(&c->node, text);
 	const char *former = c->node.advertise_addr;
-	int has_moved = address_follow(a->arena, &c->node, now - since >= ADDRESS_WAIT_MS);
+	bool has_moved = address_follow(a->arena, &c->node, now - since >= ADDRESS_WAIT_MS);
 
 	if (has_moved)
 		log_printf(LOG_INFO, "this node's address is now %s", c->node.advertise_addr);

@@ -86,10 +86,10 @@ static int keep_settings(struct daemon_firewall *f)
 	return result;
 }
 
-static int file_has_text(const char *path, const char *text)
+static bool file_has_text(const char *path, const char *text)
 {
 	struct buf content;
-	int has;
+	bool has;
 
 	buf_init(&content, RULES_MAX);
 	has = file_read(path, content.max, &content, NULL) == 0 && strstr(buf_str(&content), text);
@@ -98,7 +98,7 @@ static int file_has_text(const char *path, const char *text)
 }
 
 /* A raw socket's port is its protocol, and VRRP has 112. */
-static int has_vrrp_socket(void)
+static bool has_vrrp_socket(void)
 {
 	return file_has_text("/proc/net/raw", ":0070 ");
 }
@@ -126,9 +126,9 @@ static uint64_t measure_legacy_filter(void)
 	return (uint64_t)info.bytes << 32 | (uint64_t)info.last[2] << 1 | 1;
 }
 
-/* Counts a poll, and returns 1 if a failing ip6tables should be retried: at the polls 1, 2, 4, 8
+/* Counts a poll, and returns true if a failing ip6tables should be retried: at the polls 1, 2, 4, 8
  * and so on. */
-static int is_ip6tables_due(struct daemon_firewall *f)
+static bool is_ip6tables_due(struct daemon_firewall *f)
 {
 	unsigned *looks = &f->ipv6_looks;
 
@@ -181,8 +181,8 @@ static void open_docker_table(struct daemon_firewall *f, enum ip_family family)
 	buf_done(&listed);
 }
 
-/* Returns 1 if some program has rules that only iptables can open. */
-static int needs_iptables(const struct daemon_firewall *f)
+/* Returns true if some program has rules that only iptables can open. */
+static bool needs_iptables(const struct daemon_firewall *f)
 {
 	struct netlink_message first;
 	struct nft_listed rule;

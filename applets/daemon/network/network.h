@@ -132,8 +132,8 @@ struct address_watch {
 
 /* Calls adverts_restore for this host (adverts.h). */
 void address_watch_restore_routes(const struct address_watch *a);
-/* Adopts and saves a changed address of this host. Returns 1 if the node has a new address. */
-int address_watch_follow(struct address_watch *a);
+/* Adopts and saves a changed address of this host. Returns true if the node has a new address. */
+bool address_watch_follow(struct address_watch *a);
 /* From now on, restarts the node when its address changes. */
 void address_watch_start(struct address_watch *a);
 void address_watch_stop(struct address_watch *a);

@@ -46,9 +46,9 @@ static void add_socket_tables(uint64_t pid, struct buf *out)
 	buf_done(&counts);
 }
 
-/* Returns 1 if the port refuses. The kernel holds back the handshake's last packet, and sends a
+/* Returns true if the port refuses. The kernel holds back the handshake's last packet, and sends a
  * reset instead, so the program accepts nothing. */
-static int is_handshake_refused(uint32_t address, uint16_t port)
+static bool is_handshake_refused(uint32_t address, uint16_t port)
 {
 	const struct sockaddr_in to = { .sin_family = AF_INET,
 					.sin_port = htons(port),
@@ -58,7 +58,7 @@ static int is_handshake_refused(uint32_t address, uint16_t port)
 	int error = 0;
 
 	if (fd < 0)
-		return 0;
+		return false;
 	if (setsockopt(fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &(int){ 1 }, sizeof(int)) < 0 ||
 	    setsockopt(fd, SOL_SOCKET, SO_LINGER, &resets, sizeof(resets)) < 0 ||
 	    connect(fd, (const struct sockaddr *)&to, sizeof(to)) < 0)

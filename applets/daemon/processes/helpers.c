@@ -25,7 +25,7 @@ static bool may_have_standby(const struct helpers *h)
 	return h->config->api_path[0] == '/' && !getenv(HOST_ROOT_IN_IMAGE) && !h->is_trial_boot;
 }
 
-int helpers_is_api_new(const struct helpers *h, int has_listener)
+bool helpers_is_api_new(const struct helpers *h, int has_listener)
 {
 	char note[STANDBY_PATH_MAX];
 

@@ -35,9 +35,9 @@ struct helpers {
 	bool is_trial_boot; /* this is the test run of a new binary (program.h) */
 };
 
-/* Returns 1 if running containers may have mounted an earlier API socket that no longer works.
+/* Returns true if running containers may have mounted an earlier API socket that no longer works.
  * has_listener means that this process inherited the API's socket from before a restart. */
-int helpers_is_api_new(const struct helpers *h, int has_listener);
+bool helpers_is_api_new(const struct helpers *h, int has_listener);
 /* Records when the worker has replaced all containers that mounted an earlier API socket. */
 void helpers_check_api(struct helpers *h);
 /* Listens with the standby's socket, or else with a new socket. Errors of api_server_listen. */

@@ -37,16 +37,16 @@
 enum { NICEST = 19 };
 enum { MOUNT_LOOK_MS = 100 }; /* a dead mount answers at once, and all starts wait for the list */
 
-/* Returns 1 if the managers rely on this node's data for the volume. */
-static int is_volume_kept(const struct job *job, const char *name)
+/* Returns true if the managers rely on this node's data for the volume. */
+static bool is_volume_kept(const struct job *job, const char *name)
 {
 	const struct list *marks = &job->order.what->marks;
 
 	for (uint32_t i = 0; i < marks->count; i++) {
 		if (strcmp(LIST_AT(marks, struct volume_mark, i)->name, name) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void add_content(struct job *job, struct list *contents, struct session_content content,
@@ -205,11 +205,11 @@ static uint64_t digest_of_volume(struct job *job, const struct json *about)
 	return volume_digest(&driver);
 }
 
-/* Returns 1 if the inventory includes the volume. Anonymous volumes and the node's own volume are
- * left out unless the swarm tracks them: an engine may have thousands that no service needs, and
- * the swarm would offer to remove the node's own. */
-static int is_volume_listed(struct job_volumes *volumes, const char *name, const struct json *about,
-			    const char *own)
+/* Returns true if the inventory includes the volume. Anonymous volumes and the node's own volume
+ * are left out unless the swarm tracks them: an engine may have thousands that no service needs,
+ * and the swarm would offer to remove the node's own. */
+static bool is_volume_listed(struct job_volumes *volumes, const char *name,
+			     const struct json *about, const char *own)
 {
 	if (!volume_name_is_anonymous(name) && strcmp(name, own) != 0)
 		return volume_name_is_valid(name);

@@ -168,8 +168,8 @@ static struct slice read_job_order(struct job *job, struct order_head *head)
 	return (struct slice){ rest, len };
 }
 
-/* Reads `count` writers from *rest. Returns 0 if it has fewer. */
-static int take_writers(struct job *job, uint32_t count, struct slice *rest)
+/* Reads `count` writers from *rest. Returns false if it has fewer. */
+static bool take_writers(struct job *job, uint32_t count, struct slice *rest)
 {
 	struct effect_transfer *order = &job->order;
 	struct volume_writer *all = NULL;
@@ -179,18 +179,18 @@ static int take_writers(struct job *job, uint32_t count, struct slice *rest)
 	for (uint32_t i = 0; i < count; i++) {
 		if (!manifest_cut_string(rest, &id) || !manifest_cut_string(rest, &pid) ||
 		    pid.len != sizeof(all->pid))
-			return 0;
+			return false;
 		all = arena_grow(&job->arena, all, i, sizeof(*all));
 		all[i].container = arena_str(&job->arena, id);
 		memcpy(&all[i].pid, pid.data, pid.len);
 	}
 	order->writers = all;
 	order->writer_count = count;
-	return 1;
+	return true;
 }
 
-/* Fills the job and its peer. Returns 0 if the order is invalid. */
-static int take_order(struct job_run *run, struct order_head *head, struct slice rest)
+/* Fills the job and its peer. Returns false if the order is invalid. */
+static bool take_order(struct job_run *run, struct order_head *head, struct slice rest)
 {
 	struct job *job = &run->job;
 	struct peer_connection *peer = &run->peer;
@@ -203,12 +203,12 @@ static int take_order(struct job_run *run, struct order_head *head, struct slice
 
 	for (int i = 0; i < TEXTS; i++) {
 		if (!manifest_cut_string(&rest, &text))
-			return 0;
+			return false;
 		texts[i] = arena_str(a, text);
 	}
 	if (model_parse(a, &transfer_message_table, MODEL_STORE, slice_of(texts[TEXT_TRANSFER]),
 			&message, NULL) < 0)
-		return 0;
+		return false;
 	*what = transfer_from_message(&message);
 	job->order = (struct effect_transfer){
 		.what = what,
@@ -217,7 +217,7 @@ static int take_order(struct job_run *run, struct order_head *head, struct slice
 		.engine_dir = texts[TEXT_ENGINE_DIR],
 	};
 	if (!take_writers(&run->job, head->writer_count, &rest))
-		return 0;
+		return false;
 	job->folder = texts[TEXT_FOLDER];
 	job->frozen_link = texts[TEXT_FROZEN_LINK];
 	job->runner.engine_path = texts[TEXT_ENGINE_PATH];
@@ -232,7 +232,7 @@ static int take_order(struct job_run *run, struct order_head *head, struct slice
 		peer->tls = arena_new(a, sizeof(*peer->tls));
 		tls_move_in(peer->tls, &head->connection, arena_new(a, TLS_BUFFER_FULL));
 	}
-	return 1;
+	return true;
 }
 
 const struct command launch_commands[] = {

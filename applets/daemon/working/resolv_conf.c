@@ -43,14 +43,14 @@ struct slice resolv_conf_engine_path(struct slice arguments)
 	return path.len ? path : SLICE("/etc/docker/daemon.json");
 }
 
-int resolv_conf_engine_limits_logs(struct slice arguments, struct slice config)
+bool resolv_conf_engine_limits_logs(struct slice arguments, struct slice config)
 {
 	const struct json *root;
 	struct arena a;
 
 	arena_init(&a);
-	int has_limit = json_parse(&a, config, &root, NULL) == 0 &&
-			json_get(json_get(root, "log-opts"), "max-size");
+	bool has_limit = json_parse(&a, config, &root, NULL) == 0 &&
+			 json_get(json_get(root, "log-opts"), "max-size");
 
 	arena_done(&a);
 	while (arguments.len && !has_limit)

@@ -8,8 +8,8 @@
 /* Appends the settings of Docker's engine. arguments: those of dockerd, each ended by a NUL.
  * config: the text of its daemon.json. Either may be empty or malformed, and then adds nothing. */
 void resolv_conf_of_engine(struct slice arguments, struct slice config, struct buf *out);
-/* Returns 1 if the engine's arguments or daemon.json set a maximum size for logs. */
-int resolv_conf_engine_limits_logs(struct slice arguments, struct slice config);
+/* Returns true if the engine's arguments or daemon.json set a maximum size for logs. */
+bool resolv_conf_engine_limits_logs(struct slice arguments, struct slice config);
 /* Returns the IP families, as bits, for which the engine's arguments or daemon.json turn off its
  * firewall rules. "iptables" counts for both, since engines before 27 write no rules for IPv6 by
  * default. */

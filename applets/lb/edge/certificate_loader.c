@@ -141,7 +141,7 @@ static int load_certificate(struct lb_app *app, struct map *old, const struct lb
 	return err;
 }
 
-static int has_loaded_certificate(const struct lb_app *app, const char *name)
+static bool has_loaded_certificate(const struct lb_app *app, const char *name)
 {
 	const struct lb_certificate *c = map_get(&app->certificates, slice_of(name));
 
@@ -219,7 +219,7 @@ int lb_load_certificates(struct lb_app *app, struct errmsg *msg)
 	return failed ? ERR_INVALID : 0;
 }
 
-int lb_has_certificate(const struct lb_app *app, struct lb_listen at)
+bool lb_has_certificate(const struct lb_app *app, struct lb_listen at)
 {
 	return site_certificates_choose(&app->certificates, at, &(struct site_hello){ 0 }, 0) !=
 	       NULL;

@@ -184,8 +184,8 @@ int lb_read_secret(struct lb_app *app, const char *name, int is_acme, struct buf
 /* Loads the certificates that have changed. A damaged one does not replace a good one. Returns the
  * last error, with msg. */
 int lb_load_certificates(struct lb_app *app, struct errmsg *msg);
-/* Returns 1 if a route of that port has a certificate. */
-int lb_has_certificate(const struct lb_app *app, struct lb_listen at);
+/* Returns true if a route of that port has a certificate. */
+bool lb_has_certificate(const struct lb_app *app, struct lb_listen at);
 /* Returns true if one of the pool's routes has require-tls13. */
 bool lb_requires_tls13(const struct lb_pool *p);
 /* Begins the server's side of TLS, with the certificates of the client's port. Borrows c. */

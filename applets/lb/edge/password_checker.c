@@ -165,14 +165,14 @@ int lb_load_users(struct lb_app *app, struct errmsg *msg)
 	return err;
 }
 
-/* Returns 1 if this node only sends the route's clients to HTTPS, and so needs no secret. */
-static int is_only_redirected(const struct lb_app *app, const struct lb_route *route)
+/* Returns true if this node only sends the route's clients to HTTPS, and so needs no secret. */
+static bool is_only_redirected(const struct lb_app *app, const struct lb_route *route)
 {
 	for (uint32_t i = 0; i < route->listen_count; i++)
 		if (route->listens[i].kind == LB_HTTPS ?
 			    lb_has_certificate(app, route->listens[i]) :
 			    !route->set.certificate.count || route->set.redirect == OPTION_NO)
-			return 0;
+			return false;
 	return !route->trust.count; /* a trusted proxy's HTTPS is not redirected */
 }
 

@@ -276,12 +276,12 @@ void exchange_refuse(struct lb_exchange *x, enum lb_reason reason)
 
 /* ---- to the backend ---- */
 
-static int is_repeatable(const struct lb_exchange *x)
+static bool is_repeatable(const struct lb_exchange *x)
 {
 	return x->has_all_sent && rewrite_is_idempotent(message_part(&x->request, HTTP_METHOD));
 }
 
-int exchange_needs_new_connection(const struct lb_exchange *x)
+bool exchange_needs_new_connection(const struct lb_exchange *x)
 {
 	return x->tries >= SHARED_TRIES_MAX;
 }
@@ -314,8 +314,8 @@ static size_t weigh_unread_body(const struct lb_exchange *x)
 		       UNREAD_BODY_MAX;
 }
 
-/* Tries the next backend. Returns 0 if the request waits in the queue. */
-static int choose_backend(struct lb_exchange *x)
+/* Tries the next backend. Returns false if the request waits in the queue. */
+static bool choose_backend(struct lb_exchange *x)
 {
 	struct lb_pool *p = x->pool;
 	int err;
@@ -328,17 +328,17 @@ static int choose_backend(struct lb_exchange *x)
 	x->waiter.may_be_held = !x->sends && x->failure != LB_BACKEND_TLS;
 	x->backend = queue_pick(p, &x->waiter, &x->choice);
 	if (x->waiter.is_queued)
-		return 0;
+		return false;
 	if (!x->backend) {
 		exchange_refuse(x, exchange_reason_of_queue(&x->waiter, x->failure));
-		return 1;
+		return true;
 	}
 	struct http_message *head = &x->request;
 	enum lb_reason refusal = x->has_hooks ? exchange_hooks_attempt(x, &head) : LB_FINE;
 
 	if (refusal) {
 		exchange_refuse(x, refusal);
-		return 1;
+		return true;
 	}
 	err = x->caller.host->connect(x, x->tries || x->waiter.is_probe ? 0 : age_ms, &x->upstream);
 	x->tries++;
@@ -356,7 +356,7 @@ static int choose_backend(struct lb_exchange *x)
 		leave_backend(x, STREAM_ABORT);
 		x->failure = LB_UNREACHABLE;
 	}
-	return 1;
+	return true;
 }
 
 /* What a failed try says about its backend. */
@@ -540,23 +540,23 @@ static int pass_request_body(struct lb_exchange *x)
 	return 1;
 }
 
-/* Returns 1 if the head is the final one. */
-static int take_backend_head(struct lb_exchange *x, const struct http_piece *piece)
+/* Returns true if the head is the final one. */
+static bool take_backend_head(struct lb_exchange *x, const struct http_piece *piece)
 {
 	struct http_message *head = piece->head;
 
 	if (head->status == 101 && (!message_part(&x->request, HTTP_UPGRADE).len ||
 				    !message_part(head, HTTP_UPGRADE).len)) {
 		fail_try(x, LB_BAD_RESPONSE);
-		return 0;
+		return false;
 	}
 	x->seen |= rewrite_fields(head, 1) & ~(unsigned)REWRITE_GRPC;
 	if (head->status >= 200 || head->status == 101) {
 		pool_answered(x->pool, x->backend, head->status, x->now_ms);
-		return 1;
+		return true;
 	}
 	x->caller.stream->kind->write(x->caller.stream, piece);
-	return 0;
+	return false;
 }
 
 static int pass_response(struct lb_exchange *x)

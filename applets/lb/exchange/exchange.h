@@ -166,9 +166,9 @@ void exchange_begin(struct lb_exchange *x, const struct exchange_caller *caller,
 /* Advances the exchange by a few steps. Returns the time for the next call, which may be now_ms, or
  * 0 if the exchange is over. */
 uint64_t exchange_run(struct lb_exchange *x, uint64_t now_ms);
-/* For `connect`: returns 1 if this attempt must not share an open HTTP/2 connection. A server that
- * limits its streams still accepts the first stream of a new connection. */
-int exchange_needs_new_connection(const struct lb_exchange *x);
+/* For `connect`: returns true if this attempt must not share an open HTTP/2 connection. A server
+ * that limits its streams still accepts the first stream of a new connection. */
+bool exchange_needs_new_connection(const struct lb_exchange *x);
 /* Returns about how many heap bytes the exchange and its streams to backends hold. */
 size_t exchange_weigh(const struct lb_exchange *x, size_t (*weigh_upstream)(struct http_stream *s));
 /* Returns the reason for a request or connection that the queue has turned away. failure: that of

@@ -2,7 +2,7 @@
 #include "applets/lb/exchange/exchange_hooks.h"
 #include "applets/lb/routing/normal_path.h"
 
-int exchange_hooks_may_apply(const struct lb_pool *p, enum lb_kind kind)
+bool exchange_hooks_may_apply(const struct lb_pool *p, enum lb_kind kind)
 {
 	const struct lb_settings *s = &p->route->set;
 
@@ -11,32 +11,32 @@ int exchange_hooks_may_apply(const struct lb_pool *p, enum lb_kind kind)
 	       (kind != LB_HTTPS && s->listen_tls.count);
 }
 
-/* Returns 1 if the normal form drops a segment of the path, or decodes a character. */
-static int is_path_shortened(struct slice path)
+/* Returns true if the normal form drops a segment of the path, or decodes a character. */
+static bool is_path_shortened(struct slice path)
 {
 	while (path.len) {
 		size_t len = path.len;
 
 		if (normal_cut(&path, NORMAL_ENCODED) < NORMAL_CODE && len - path.len > 1)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if a backend that reads the path literally may serve something that the rules did not
- * admit. lb does not know the rules of forward-auth. `prefix` is the part that the route matched,
- * in normal form. */
-static int may_pass_literally(const struct lb_pool *p, struct slice sent, struct slice prefix)
+/* Returns true if a backend that reads the path literally may serve something that the rules did
+ * not admit. lb does not know the rules of forward-auth. `prefix` is the part that the route
+ * matched, in normal form. */
+static bool may_pass_literally(const struct lb_pool *p, struct slice sent, struct slice prefix)
 {
 	const struct lb_rules *rules = &p->route->rules;
 
 	if (p->guard && p->guard->route->set.forward_auth && is_path_shortened(sent))
-		return 1;
+		return true;
 	for (uint32_t i = 0; i < rules->condition_count; i++) {
 		const struct lb_condition *c = &rules->conditions[i];
 
 		if (c->part == WHEN_PATH && pattern_matches(c->pattern, sent) != !c->is_negated)
-			return 1;
+			return true;
 	}
 	return p->route->is_router &&
 	       (sent.len < prefix.len || memcmp(sent.data, prefix.data, prefix.len) != 0);

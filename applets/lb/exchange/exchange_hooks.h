@@ -27,8 +27,8 @@ struct lb_middleware {
 	void (*end)(struct lb_exchange *x);
 };
 
-/* Returns 0 if no middleware applies to the pool's requests on this kind of port. */
-int exchange_hooks_may_apply(const struct lb_pool *p, enum lb_kind kind);
+/* Returns false if no middleware applies to the pool's requests on this kind of port. */
+bool exchange_hooks_may_apply(const struct lb_pool *p, enum lb_kind kind);
 /* Replaces the path of a routed request by its normal form, if the client's spelling could bypass a
  * rule at the backend. Returns LB_FINE, or why the request is refused. */
 [[nodiscard]] enum lb_reason exchange_hooks_normalise_path(struct lb_exchange *x);

@@ -228,10 +228,10 @@ static void write_http1_upgrade(const struct http_message *m, struct buf *out)
 	buf_add_slice(out, message_part(m, HTTP_UPGRADE));
 }
 
-int http1_write_request(const struct http_message *m, struct buf *out)
+bool http1_write_request(const struct http_message *m, struct buf *out)
 {
 	struct slice authority = message_part(m, HTTP_AUTHORITY);
-	int is_chunked = m->has_body && !m->has_length;
+	bool is_chunked = m->has_body && !m->has_length;
 
 	buf_add_slice(out, message_part(m, HTTP_METHOD));
 	ADD(out, " ");

@@ -52,8 +52,8 @@ void http1_read_tunnel(struct http1_reader *r);
 [[nodiscard]] int http1_read_body(struct http1_reader *r, struct slice *in, struct http1_scratch *s,
 				  struct http_piece *piece);
 
-/* Appends a request's head. Returns 1 if the body needs chunks. */
-int http1_write_request(const struct http_message *m, struct buf *out);
+/* Appends a request's head. Returns true if the body needs chunks. */
+bool http1_write_request(const struct http_message *m, struct buf *out);
 /* Appends a response's head. connection: the value of that header, or NULL. */
 void http1_write_response(const struct http_message *m, int is_chunked, const char *connection,
 			  struct buf *out);

@@ -298,7 +298,7 @@ static int on_h2_fields_begin(nghttp2_session *session, const nghttp2_frame *fra
 	return 0;
 }
 
-static int is_reading_too_much(const struct http2 *h)
+static bool is_reading_too_much(const struct http2 *h)
 {
 	return h->reading_bytes > MESSAGE_HEAD_MAX || h->reading_fields > MESSAGE_FIELDS_MAX;
 }
@@ -350,7 +350,7 @@ static int on_h2_field(nghttp2_session *session, const nghttp2_frame *frame, ngh
 }
 
 /* nghttp2 treats a status from 000 to 099 as a final one. */
-static int has_wrong_status(const struct http2 *h, const struct http2_stream *s)
+static bool has_wrong_status(const struct http2 *h, const struct http2_stream *s)
 {
 	return !h->config.is_server && !s->is_in_begun && h->reading.status < 100;
 }
@@ -792,7 +792,7 @@ static void tell_h2_error(struct http2 *h, struct buf *out)
 	h->has_told_error = 1;
 }
 
-int http2_produce(struct http2 *h, struct buf *out, size_t enough)
+bool http2_produce(struct http2 *h, struct buf *out, size_t enough)
 {
 	h->out = out;
 	h->enough = enough;
@@ -923,13 +923,13 @@ int http2_feed(struct http2 *h, struct slice bytes, uint64_t now_ms)
 	return h->error;
 }
 
-int http2_is_over(const struct http2 *h)
+bool http2_is_over(const struct http2 *h)
 {
 	return h->error ||
 	       (!nghttp2_session_want_read(h->session) && !nghttp2_session_want_write(h->session));
 }
 
-int http2_is_idle(const struct http2 *h)
+bool http2_is_idle(const struct http2 *h)
 {
 	return !h->first;
 }
@@ -1022,7 +1022,7 @@ size_t http2_weigh(const struct http2 *h, size_t (*weigh_owner)(const void *owne
 	return bytes;
 }
 
-int http2_has_new(const struct http2 *h)
+bool http2_has_new(const struct http2 *h)
 {
 	return h->first_new != NULL;
 }

@@ -61,13 +61,13 @@ void http2_free(struct http2 *h, int error);
 /* Takes all received bytes. ERR_INVALID: not HTTP/2, or against its rules. ERR_LIMIT: a flood.
  * After an error, produce once more, and close. */
 [[nodiscard]] int http2_feed(struct http2 *h, struct slice bytes, uint64_t now_ms);
-/* Appends frames, until `out` has at least `enough` bytes or none waits. Returns 1 if some have
+/* Appends frames, until `out` has at least `enough` bytes or none waits. Returns true if some have
  * data. */
-int http2_produce(struct http2 *h, struct buf *out, size_t enough);
-/* Returns 1 if the connection has nothing left to do, and must be closed. */
-int http2_is_over(const struct http2 *h);
-/* Returns 1 if it has no stream, also no finished one with bytes left to send. */
-int http2_is_idle(const struct http2 *h);
+bool http2_produce(struct http2 *h, struct buf *out, size_t enough);
+/* Returns true if the connection has nothing left to do, and must be closed. */
+bool http2_is_over(const struct http2 *h);
+/* Returns true if it has no stream, also no finished one with bytes left to send. */
+bool http2_is_idle(const struct http2 *h);
 /* Returns the number of streams with an owner, and the owner of one of them or NULL. */
 uint32_t http2_owned(const struct http2 *h);
 void *http2_find_owner(const struct http2 *h);
@@ -75,8 +75,8 @@ void *http2_find_owner(const struct http2 *h);
 size_t http2_weigh_stream(const struct http_stream *stream);
 size_t http2_weigh(const struct http2 *h, size_t (*weigh_owner)(const void *owner));
 
-/* A server: returns 1 if a request waits for http2_accept. */
-int http2_has_new(const struct http2 *h);
+/* A server: returns true if a request waits for http2_accept. */
+bool http2_has_new(const struct http2 *h);
 /* A server: returns the stream of the next new request, with its first piece, or NULL. The request
  * has its authority in the field "host". *is_too_large: the head exceeds the limits of message.h,
  * and is incomplete. */

@@ -82,7 +82,7 @@ void message_set_part(struct http_message *m, enum http_part part, struct slice 
 	m->parts[part].len = (uint32_t)text.len;
 }
 
-int message_next(const struct http_message *m, struct http_field *f)
+bool message_next(const struct http_message *m, struct http_field *f)
 {
 	while (f->next < m->bytes.len) {
 		const char *record = m->bytes.data + f->next;
@@ -94,10 +94,10 @@ int message_next(const struct http_message *m, struct http_field *f)
 		if (sizes.name) {
 			f->name = (struct slice){ record + sizeof(sizes), sizes.name };
 			f->value = (struct slice){ f->name.data + sizes.name, sizes.value };
-			return 1;
+			return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 struct slice message_find(const struct http_message *m, const char *name)

@@ -84,8 +84,9 @@ void message_join_part(struct http_message *m, enum http_part part, struct slice
 		       struct slice second);
 void message_set_part(struct http_message *m, enum http_part part, struct slice text);
 
-/* Moves f to the next field. Returns 0 at the end. Fields may be added and dropped meanwhile. */
-int message_next(const struct http_message *m, struct http_field *f);
+/* Moves f to the next field. Returns false at the end. Fields may be added and dropped
+ * meanwhile. */
+bool message_next(const struct http_message *m, struct http_field *f);
 /* Returns the value of the first field with that name, in any case; (NULL, 0) without one. */
 struct slice message_find(const struct http_message *m, const char *name);
 /* Appends a field; name must not be empty. */

@@ -191,12 +191,12 @@ void access_by_password(struct lb_exchange *x)
 
 /* ---- forward authentication ---- */
 
-static int is_listed_field(const struct strings *names, struct slice name)
+static bool is_listed_field(const struct strings *names, struct slice name)
 {
 	for (uint32_t i = 0; i < names->count; i++)
 		if (rewrite_is_same_name(name, slice_of(names->items[i])))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Builds the request for the forward-auth server. The server decides by these fields, so lb sets
@@ -257,14 +257,14 @@ static int is_verdict_field(const struct lb_route *route, struct slice name, str
 		       pattern_matches(names->items->pattern, buf_slice(scratch));
 }
 
-static int is_listed_cookie(const struct strings *names, struct slice value)
+static bool is_listed_cookie(const struct strings *names, struct slice value)
 {
 	struct slice name = slice_trim(slice_cut(&value, '='));
 
 	for (uint32_t i = 0; i < names->count; i++)
 		if (slice_is(name, names->items[i]) || strcmp(names->items[i], "*") == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void take_consent(struct lb_exchange *x, const struct lb_route *route)

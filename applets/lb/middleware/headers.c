@@ -8,12 +8,12 @@
 
 enum { COMPRESS_MIN = 1024 };
 
-static int has_list_token(const struct http_message *m, const char *name, const char *token)
+static bool has_list_token(const struct http_message *m, const char *name, const char *token)
 {
 	for (struct http_field f = { 0 }; message_next(m, &f);)
 		if (slice_is_nocase(f.name, name) && http_list_has(f.value, token))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void add_vary(struct http_message *head, const char *name)
@@ -73,12 +73,12 @@ enum lb_reason headers_attempt(struct lb_exchange *x, struct http_message *copy)
 
 /* ---- CORS ---- */
 
-static int has_origin_list(const struct lb_settings *s)
+static bool has_origin_list(const struct lb_settings *s)
 {
 	return s->cors_origin.count || s->cors_origin_regex.count;
 }
 
-static int has_cors(const struct lb_settings *s)
+static bool has_cors(const struct lb_settings *s)
 {
 	return has_origin_list(s) || s->cors_method.count || s->cors_header.count ||
 	       s->cors_expose.count || s->cors_credentials > 0 || s->cors_max_age.given;
@@ -169,7 +169,7 @@ void headers_response(struct lb_exchange *x, struct http_message *head)
 /* ---- gzip ---- */
 
 /* RFC 9110 12.5.3. */
-static int is_gzip_accepted(const struct http_message *request)
+static bool is_gzip_accepted(const struct http_message *request)
 {
 	int by_name = -1, by_star = 0;
 
@@ -207,7 +207,7 @@ void headers_note_request(struct lb_exchange *x)
 }
 
 /* A '*' in a listed type stands for any text. */
-static int is_listed_type(const struct strings *types, struct slice type)
+static bool is_listed_type(const struct strings *types, struct slice type)
 {
 	for (uint32_t i = 0; i < types->count; i++) {
 		struct slice end = slice_of(types->items[i]), start = slice_cut(&end, '*');
@@ -215,12 +215,12 @@ static int is_listed_type(const struct strings *types, struct slice type)
 		if ((end.data ? type.len >= start.len + end.len : type.len == start.len) &&
 		    slice_same_nocase(type.data, start.data, start.len) &&
 		    slice_same_nocase(type.data + type.len - end.len, end.data, end.len))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int is_compressible(const struct lb_settings *s, const struct http_message *head)
+static bool is_compressible(const struct lb_settings *s, const struct http_message *head)
 {
 	static const char *texts[] = {
 		"text/*",	    "application/*json", "application/*xml", "application/*script",
@@ -239,8 +239,8 @@ static int is_compressible(const struct lb_settings *s, const struct http_messag
 	       !has_list_token(head, "cache-control", "no-transform");
 }
 
-/* Returns 1 if a header field (a range or a digest) refers to the uncompressed bytes. */
-static int has_byte_field(const struct http_message *head)
+/* Returns true if a header field (a range or a digest) refers to the uncompressed bytes. */
+static bool has_byte_field(const struct http_message *head)
 {
 	return message_find(head, "content-range").len || message_find(head, "content-md5").len ||
 	       message_find(head, "content-digest").len || message_find(head, "repr-digest").len;

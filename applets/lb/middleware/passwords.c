@@ -133,7 +133,7 @@ void passwords_prepare(struct lb_passwords *passwords, const struct lb_settings 
 			       LOGIN_NEW;
 }
 
-int passwords_are_equal(const struct lb_login *a, const struct lb_login *b)
+bool passwords_are_equal(const struct lb_login *a, const struct lb_login *b)
 {
 	return mem_equal_secret(a->digest, b->digest, SHA256_LEN);
 }
@@ -177,13 +177,13 @@ void passwords_cancel(struct lb_passwords *passwords, struct lb_login *login)
 	login->state = LOGIN_NEW;
 }
 
-int passwords_next(struct lb_passwords *passwords, struct lb_login *copy)
+bool passwords_next(struct lb_passwords *passwords, struct lb_login *copy)
 {
 	if (!passwords->first)
-		return 0;
+		return false;
 	*copy = *passwords->first;
 	passwords->turn = copy->turn;
-	return 1;
+	return true;
 }
 
 void passwords_finish(struct lb_passwords *passwords, const struct lb_login *copy, int is_match)

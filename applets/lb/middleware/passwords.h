@@ -60,14 +60,14 @@ const char *passwords_find_missing(const struct lb_passwords *passwords,
 /* Fills in a login for "USER:PASSWORD". Its state is LOGIN_NEW unless the result is known. */
 void passwords_prepare(struct lb_passwords *passwords, const struct lb_settings *s,
 		       struct slice credentials, struct lb_login *login);
-/* Returns 1 if both are for the same user, password and hash. */
-int passwords_are_equal(const struct lb_login *a, const struct lb_login *b);
+/* Returns true if both are for the same user, password and hash. */
+bool passwords_are_equal(const struct lb_login *a, const struct lb_login *b);
 /* Queues a login, and borrows it until its state changes or passwords_cancel. ERR_DENIED: its
  * client has too many waiting. ERR_LIMIT: the queue is full. */
 [[nodiscard]] int passwords_add(struct lb_passwords *passwords, struct lb_login *login);
 void passwords_cancel(struct lb_passwords *passwords, struct lb_login *login);
-/* Copies the login whose turn it is. Returns 0 if the queue is empty. */
-int passwords_next(struct lb_passwords *passwords, struct lb_login *copy);
+/* Copies the login whose turn it is. Returns false if the queue is empty. */
+bool passwords_next(struct lb_passwords *passwords, struct lb_login *copy);
 /* Gives the result of password_matches to all logins that equal the copy. */
 void passwords_finish(struct lb_passwords *passwords, const struct lb_login *copy, int is_match);
 #endif

@@ -43,8 +43,8 @@ uint64_t rate_count(struct lb_rates *rates, uint64_t key, const struct lb_limit 
 	return 0;
 }
 
-int rate_is_exceeded(struct lb_rates *rates, const struct lb_pool *pool, uint32_t source,
-		     uint64_t now_ms)
+bool rate_is_exceeded(struct lb_rates *rates, const struct lb_pool *pool, uint32_t source,
+		      uint64_t now_ms)
 {
 	uint64_t rate = (uint64_t)pool->route->set.client_rate.value;
 

@@ -87,8 +87,8 @@ const struct lb_auth_server *auth_servers_update(struct map *servers, const stru
 	return p;
 }
 
-static int has_common_alias(const struct lb_auth_server *p, const struct lb_auth_server *asker,
-			    struct slice name)
+static bool has_common_alias(const struct lb_auth_server *p, const struct lb_auth_server *asker,
+			     struct slice name)
 {
 	for (uint32_t i = 0; asker && i < p->aliases.count; i++) {
 		struct slice alias = slice_of(p->aliases.items[i]),
@@ -97,9 +97,9 @@ static int has_common_alias(const struct lb_auth_server *p, const struct lb_auth
 		for (uint32_t k = 0; slice_is_nocase(name, alias.data) && k < asker->networks.count;
 		     k++)
 			if (slice_is(network, asker->networks.items[k]))
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
 const struct lb_auth_server *auth_servers_find(const struct map *servers, const char *asker_id,
@@ -139,7 +139,8 @@ static uint16_t port_of_target(const struct lb_route *route, const struct lb_aut
 	return (uint16_t)route->set.port.value;
 }
 
-static int is_refusing_target(struct lb_route *route, const struct lb_auth_server *peer, uint32_t i)
+static bool is_refusing_target(struct lb_route *route, const struct lb_auth_server *peer,
+			       uint32_t i)
 {
 	return peer->refused_ports[i] &&
 	       http_list_has(slice_of(peer->refused_ports[i]),

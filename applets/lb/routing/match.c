@@ -237,7 +237,7 @@ static int match_paths(const struct strings *paths, unsigned how, struct lb_ques
 	return best;
 }
 
-static int has_match(struct lb_question *q, const struct pattern *p, struct slice text)
+static bool has_match(struct lb_question *q, const struct pattern *p, struct slice text)
 {
 	int found = q->is_too_costly ? ERR_LIMIT : pattern_matches(p, text);
 
@@ -245,10 +245,10 @@ static int has_match(struct lb_question *q, const struct pattern *p, struct slic
 	return found > 0;
 }
 
-static int match_path_pattern(const struct lb_condition *c, struct lb_question *q,
-			      enum match_reading reading)
+static bool match_path_pattern(const struct lb_condition *c, struct lb_question *q,
+			       enum match_reading reading)
 {
-	int is_possibly = reading == MATCH_POSSIBLY;
+	bool is_possibly = reading == MATCH_POSSIBLY;
 	const struct pattern *p = is_possibly ? c->any_case : c->pattern;
 
 	read_question_path(q);
@@ -263,12 +263,12 @@ static int match_path_pattern(const struct lb_condition *c, struct lb_question *
 			return is_possibly;
 		if (is_possibly && i != USUAL && path.len > 1 && path.data[path.len - 1] == '/' &&
 		    has_match(q, p, (struct slice){ path.data, path.len - 1 }))
-			return 1;
+			return true;
 	}
 	return !is_possibly;
 }
 
-static int match_header_pattern(const struct lb_condition *c, struct lb_question *q)
+static bool match_header_pattern(const struct lb_condition *c, struct lb_question *q)
 {
 	int count = 0;
 
@@ -277,12 +277,12 @@ static int match_header_pattern(const struct lb_condition *c, struct lb_question
 			continue;
 		q->is_too_costly |= ++count > VALUES_MAX;
 		if (has_match(q, c->pattern, f.value))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int match_query_pattern(const struct lb_condition *c, struct lb_question *q)
+static bool match_query_pattern(const struct lb_condition *c, struct lb_question *q)
 {
 	struct slice rest = message_part(q->request, HTTP_TARGET), name, value;
 	int count = 0;
@@ -295,13 +295,13 @@ static int match_query_pattern(const struct lb_condition *c, struct lb_question 
 			continue;
 		q->is_too_costly |= ++count > VALUES_MAX;
 		if (has_match(q, c->pattern, value))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int match_condition(const struct lb_condition *c, struct lb_question *q,
-			   enum match_reading reading)
+static bool match_condition(const struct lb_condition *c, struct lb_question *q,
+			    enum match_reading reading)
 {
 	switch (c->part) {
 	case WHEN_HOST:
@@ -319,33 +319,33 @@ static int match_condition(const struct lb_condition *c, struct lb_question *q,
 	case WHEN_CLIENT:
 		return q->from && origin_is_in(q->from, c->clients);
 	}
-	return 0;
+	return false;
 }
 
-static int has_route_header(const struct http_message *request, struct slice value)
+static bool has_route_header(const struct http_message *request, struct slice value)
 {
 	struct slice name = slice_cut(&value, ':');
 
 	for (struct http_field f = { 0 }; message_next(request, &f);)
 		if (f.name.len == name.len && slice_same_nocase(f.name.data, name.data, name.len) &&
 		    slice_equal(f.value, slice_trim(value)))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-int match_port(const struct lb_route *route, struct lb_listen at)
+bool match_port(const struct lb_route *route, struct lb_listen at)
 {
 	for (const struct lb_listen *l = route->listens; l < route->listens + route->listen_count;
 	     l++)
 		if (l->port == at.port && l->kind == at.kind && ip_equal(l->address, at.address))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-int match_place(const struct lb_route *route, struct lb_question *q, enum match_reading reading)
+bool match_place(const struct lb_route *route, struct lb_question *q, enum match_reading reading)
 {
 	const struct lb_settings *s = &route->set;
-	int fits = match_port(route, q->at);
+	bool fits = match_port(route, q->at);
 
 	if (fits && (s->path.count || s->exact_path.count))
 		fits = match_paths(&s->path, 0, q, reading) >= 0 ||
@@ -360,7 +360,7 @@ int match_place(const struct lb_route *route, struct lb_question *q, enum match_
 }
 
 /* Case counts here: else "!path ^/api" would refuse "/API-guide", and "!path [A-Z]" every word. */
-int match_may_exclude(const struct lb_route *route, struct lb_question *q)
+bool match_may_exclude(const struct lb_route *route, struct lb_question *q)
 {
 	for (uint32_t i = 0; i < route->rules.condition_count; i++) {
 		const struct lb_condition *c = &route->rules.conditions[i];
@@ -371,9 +371,9 @@ int match_may_exclude(const struct lb_route *route, struct lb_question *q)
 		for (int k = EARLY_PARAMETERS; k < READINGS; k++)
 			if (q->has_parent || (!slice_equal(q->readings[k], q->readings[USUAL]) &&
 					      has_match(q, c->pattern, q->readings[k])))
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
 int64_t match_route(const struct lb_route *route, struct lb_question *q, enum match_reading reading,

@@ -44,15 +44,15 @@ struct lb_question {
  * Sets *prefix_len to the length of the matched part of the path. */
 int64_t match_route(const struct lb_route *route, struct lb_question *q, enum match_reading reading,
 		    size_t *prefix_len);
-/* Returns 1 if the route has the request's port, host and path, whatever its other conditions and
- * its excluded paths say. The host list is not looked at. */
-int match_place(const struct lb_route *route, struct lb_question *q, enum match_reading reading);
-/* Returns 1 if a server may take an oddly spelt path for an excluded path. */
-int match_may_exclude(const struct lb_route *route, struct lb_question *q);
+/* Returns true if the route has the request's port, host and path, whatever its other conditions
+ * and its excluded paths say. The host list is not looked at. */
+bool match_place(const struct lb_route *route, struct lb_question *q, enum match_reading reading);
+/* Returns true if a server may take an oddly spelt path for an excluded path. */
+bool match_may_exclude(const struct lb_route *route, struct lb_question *q);
 void match_done(struct lb_question *q);
 /* Returns the length of the longest prefix that matches the path in its usual reading, or -1. A
  * prefix matches whole segments, unless its last character is '*'. */
 int match_prefixes(const struct strings *prefixes, struct slice path);
-/* Returns 1 if the route listens there. */
-int match_port(const struct lb_route *route, struct lb_listen at);
+/* Returns true if the route listens there. */
+bool match_port(const struct lb_route *route, struct lb_listen at);
 #endif

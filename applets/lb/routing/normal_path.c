@@ -3,17 +3,17 @@
 #include "base/ascii.h"
 #include "http/url.h"
 
-static int is_unreserved_char(int c)
+static bool is_unreserved_char(int c)
 {
 	return ascii_is_alnum((char)c) || c == '-' || c == '.' || c == '_' || c == '~';
 }
 
-static int is_reserved_char(int c)
+static bool is_reserved_char(int c)
 {
 	return c && strchr("/:?#[]@!$&'()*+,;=", c);
 }
 
-static int begins_with_code(struct slice path)
+static bool begins_with_code(struct slice path)
 {
 	return path.len > 2 && *path.data == '%' && http_hex_value(path.data[1]) >= 0 &&
 	       http_hex_value(path.data[2]) >= 0;
@@ -50,16 +50,16 @@ int normal_cut(struct slice *path, enum normal_form form)
 	return c;
 }
 
-/* Returns 1 for the usual paths, which are the same in every form. */
-static int is_plain_path(struct slice path)
+/* Returns true for the usual paths, which are the same in every form. */
+static bool is_plain_path(struct slice path)
 {
 	for (size_t i = 0; i < path.len; i++) {
 		char c = path.data[i];
 
 		if (c == '/' || c == '.' ? i && path.data[i - 1] == '/' : !is_unreserved_char(c))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 struct slice normal_path(struct arena *a, struct slice path, enum normal_form form)
@@ -85,13 +85,13 @@ struct slice normal_path(struct arena *a, struct slice path, enum normal_form fo
 	return (struct slice){ text, n };
 }
 
-int normal_is_disputed(struct slice path)
+bool normal_is_disputed(struct slice path)
 {
 	int before = 0, last = 0;
 
 	while (path.len) {
 		if (*path.data == '%' && !begins_with_code(path))
-			return 1;
+			return true;
 		before = last;
 		last = cut_one_char(&path, NORMAL_DECODED);
 	}

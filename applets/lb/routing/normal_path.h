@@ -28,7 +28,7 @@ enum { NORMAL_CODE = 256 }; /* is added to a character that the form encodes */
 int normal_cut(struct slice *path, enum normal_form form);
 /* Returns the path in that form: `path` itself, or a text in a. */
 struct slice normal_path(struct arena *a, struct slice path, enum normal_form form);
-/* Returns 1 if proxies disagree about the path's normal form: it ends with the segment ".", or has
- * a '%' without two hex digits. */
-int normal_is_disputed(struct slice path);
+/* Returns true if proxies disagree about the path's normal form: it ends with the segment ".", or
+ * has a '%' without two hex digits. */
+bool normal_is_disputed(struct slice path);
 #endif

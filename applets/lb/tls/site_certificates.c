@@ -5,12 +5,12 @@
 
 enum { WARNING_MAX_S = 30 * 86400, CLOCK_SLACK_S = 3600 };
 
-static int is_at_port(const struct lb_certificate *c, struct lb_listen at)
+static bool is_at_port(const struct lb_certificate *c, struct lb_listen at)
 {
 	for (uint32_t i = 0; i < c->port_count; i++)
 		if (c->ports[i].port == at.port && ip_equal(c->ports[i].address, at.address))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 void site_certificates_add_route(struct lb_certificate *c, const struct lb_route *route)
@@ -71,18 +71,18 @@ bool site_certificates_serves_name(const struct lb_route *route, struct lb_liste
 	return has_port && has_name;
 }
 
-static int is_host_covered(const struct map *all, struct lb_listen at, const char *host)
+static bool is_host_covered(const struct map *all, struct lb_listen at, const char *host)
 {
 	/* A client sends no address as a server name (RFC 6066 3). */
 	if (strchr(host, ':') || !host[strspn(host, "0123456789.")])
-		return 1;
+		return true;
 	for (struct map_entry *e = map_first(all); e; e = map_next(e)) {
 		const struct lb_certificate *c = e->value;
 
 		if (c->cert && is_at_port(c, at) && site_cert_covers(c->cert, slice_of(host)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void site_certificates_note_missing(const struct map *all, const struct lb_route *route)

@@ -18,16 +18,16 @@ static struct objects list_selected_tasks(struct cli *cli, const struct strings 
 	return tasks;
 }
 
-static int has_container_on(const struct objects *tasks, uint64_t slot, const struct node *n)
+static bool has_container_on(const struct objects *tasks, uint64_t slot, const struct node *n)
 {
 	OBJECTS_EACH(task, t, tasks) {
 		const struct container_status *c = t->status.container_status;
 
 		if (c && slice_of(c->container_id).len && (!slot || t->slot == slot) &&
 		    slice_is(slice_of(t->node_id), n->meta.id))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns 0, or ERR_UNAVAILABLE with a list of all absent nodes in msg. */

@@ -70,7 +70,7 @@ struct author author_read(struct arena *a, struct slice query)
 	return author;
 }
 
-int author_is_person(const char *name, const char *person)
+bool author_is_person(const char *name, const char *person)
 {
 	const char *host = name ? strrchr(name, '@') : NULL;
 

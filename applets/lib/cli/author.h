@@ -44,8 +44,8 @@ struct slice author_mark(struct arena *a, const struct author *author, struct sl
 struct author author_read(struct arena *a, struct slice query);
 /* Parses the value of a level header or parameter. Returns 0 if it is not a number. */
 uint32_t author_parse_level(struct slice text);
-/* Returns 1 if name equals person, or is PERSON@HOST. name may be NULL. */
-int author_is_person(const char *name, const char *person);
+/* Returns true if name equals person, or is PERSON@HOST. name may be NULL. */
+bool author_is_person(const char *name, const char *person);
 /* Returns "NAME", or "NAME (claims to be CLAIMED)". claimed may be NULL or empty. */
 const char *author_describe(struct arena *a, const char *name, const char *claimed);
 /* Returns the name that a command claims for its user, or NULL. */

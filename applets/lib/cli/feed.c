@@ -3,7 +3,7 @@
 #include "applets/lib/cli/stream.h"
 #include "applets/lib/model/session.h"
 
-int feed_is_raw(struct arena *a, struct slice line)
+bool feed_is_raw(struct arena *a, struct slice line)
 {
 	const struct json *first = NULL;
 

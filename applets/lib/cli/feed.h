@@ -17,9 +17,9 @@ struct feed {
 	struct errmsg why; /* output: the reason for a failure */
 };
 
-/* Returns 1 if the first line of a command's answer says that the input needs no base64 on its way
- * to the node. */
-int feed_is_raw(struct arena *a, struct slice line);
+/* Returns true if the first line of a command's answer says that the input needs no base64 on its
+ * way to the node. */
+bool feed_is_raw(struct arena *a, struct slice line);
 /* Sends all input, and then signals its end. Returns ERR_NOT_FOUND if the remote command has ended;
  * its output shows why. Other errors are those of cli_call or of the stream. All set f->why. */
 [[nodiscard]] int feed_run(struct feed *f);

@@ -72,12 +72,12 @@ static bool is_needed_by(const struct volume_answer *v, const struct task *t)
 	return false;
 }
 
-int node_volumes_holds(const struct node_volumes *s, const struct task *t)
+bool node_volumes_holds(const struct node_volumes *s, const struct task *t)
 {
 	OBJECTS_EACH(volume_answer, v, &s->volumes)
 		if (is_needed_on(v, s->node_id) && is_needed_by(v, t))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 bool node_volumes_holds_project(const struct node_volumes *s, const struct task *t)

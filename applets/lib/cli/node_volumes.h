@@ -21,8 +21,8 @@ struct node_volumes {
 /* Reads the node's volumes into a. 0, or an error of cli_get. */
 [[nodiscard]] int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
 				    struct node_volumes *out, struct errmsg *msg);
-/* Returns 1 if the task needs a volume that is still on the node. */
-int node_volumes_holds(const struct node_volumes *s, const struct task *t);
+/* Returns true if the task needs a volume that is still on the node. */
+bool node_volumes_holds(const struct node_volumes *s, const struct task *t);
 /* Returns true if the task needs a volume that is still on the node and moves with a project. */
 bool node_volumes_holds_project(const struct node_volumes *s, const struct task *t);
 /* Prints a line on stderr for each volume in `count`, or for its project, with the command that

@@ -161,7 +161,7 @@ const char *objects_label(const struct labels *labels, const char *key)
 	return value ? value : "";
 }
 
-int objects_is_usable(const struct node *n)
+bool objects_is_usable(const struct node *n)
 {
 	return n->status.state == NODE_READY && n->spec.availability == AVAILABILITY_ACTIVE;
 }

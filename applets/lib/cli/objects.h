@@ -63,6 +63,6 @@ const void *objects_find_named(const struct objects *all, const char *name);
 
 /* Returns the value of a label, or "". */
 const char *objects_label(const struct labels *labels, const char *key);
-/* Returns 1 if the node is ready and active, so that it gets new tasks. */
-int objects_is_usable(const struct node *n);
+/* Returns true if the node is ready and active, so that it gets new tasks. */
+bool objects_is_usable(const struct node *n);
 #endif

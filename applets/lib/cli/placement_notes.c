@@ -25,13 +25,13 @@ const char *placement_notes_hold(struct arena *a, const struct json *service)
 	return arena_printf(a, "%s%s%s", json_text(a, p, "Hold"), *way_out ? "; " : "", way_out);
 }
 
-int placement_notes_is_needed(const struct objects *all, const char *node_id)
+bool placement_notes_is_needed(const struct objects *all, const char *node_id)
 {
 	OBJECTS_EACH(service, s, all)
 		if (json_is_true(json_get(placement_of(all, s), "HasNeighbours")) &&
 		    slice_is(json_string(json_get(placement_of(all, s), "NeededNodeID")), node_id))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void warn_of_lost_need(struct cli *cli, const char *name, const struct json *placement)

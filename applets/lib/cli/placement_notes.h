@@ -17,8 +17,9 @@ struct objects placement_notes_read(struct cli *cli);
 /* Returns the members Hold and WayOut of the service's placement as "Hold; WayOut", in a. Returns
  * "" if the service has no placement. */
 const char *placement_notes_hold(struct arena *a, const struct json *service);
-/* Returns 1 if that node is required by a service that must share its host with other services. */
-int placement_notes_is_needed(const struct objects *all, const char *node_id);
+/* Returns true if that node is required by a service that must share its host with other
+ * services. */
+bool placement_notes_is_needed(const struct objects *all, const char *node_id);
 /* Warns of each service with a host-dependent setting that is about to leave the node which
  * satisfies that setting. all: read before the change. node_id: the node, or NULL for any. names:
  * the services that leave, or NULL for all. */

@@ -91,8 +91,8 @@ static bool is_read_of_node(const char *target)
 	       http_path_match(path, "/nodes/{}/images/{}/json", parts);
 }
 
-/* Returns 1 if the manager answers from a state that the leader has confirmed. */
-static int is_read_of_state(const char *path)
+/* Returns true if the manager answers from a state that the leader has confirmed. */
+static bool is_read_of_state(const char *path)
 {
 	static const char *const starts[] = { "/services", "/tasks",	"/secrets",
 					      "/configs",  "/networks", "/swarm/stacks/" };

@@ -14,14 +14,14 @@ void progress_copy_line(char out[ERRMSG_MAX], const char *text)
 	snprintf(out, ERRMSG_MAX, "%.*s", (int)strcspn(text ? text : "", "\r\n"), text ? text : "");
 }
 
-static int is_scheduled_job(const struct service *s)
+static bool is_scheduled_job(const struct service *s)
 {
 	return settings_of_service(&s->spec).schedule.is_set && s->job_status;
 }
 
-/* Returns 1 if the change at changed_ns has not started a run, which the service's schedule will
+/* Returns true if the change at changed_ns has not started a run, which the service's schedule will
  * start later. */
-static int runs_later(const struct service *s, int64_t changed_ns)
+static bool runs_later(const struct service *s, int64_t changed_ns)
 {
 	return is_scheduled_job(s) &&
 	       (!s->job_status->iteration || s->job_status->last_execution < changed_ns);
@@ -63,7 +63,7 @@ static void note_slot_error(struct arena *a, const struct condition *c, struct p
 }
 
 /* A command waits through the restart delay of a prepared replacement, but not of a failed task. */
-static int is_slot_moving(const struct condition *c)
+static bool is_slot_moving(const struct condition *c)
 {
 	if (c->is == SLOT_RESTARTING || c->is == SLOT_PUT_OFF)
 		return c->task->status.state == TASK_READY;

@@ -102,9 +102,9 @@ static int open_cli_stream(const char *path, enum cli_stream_mode mode, uint64_t
 	return 0;
 }
 
-/* Returns 1 if a call that has failed is worth another try. Another program may have made the
+/* Returns true if a call that has failed is worth another try. Another program may have made the
  * descriptor non-blocking. */
-static int may_try_again(short events)
+static bool may_try_again(short events)
 {
 	return errno == EINTR ||
 	       (errno == EAGAIN && poll(&(struct pollfd){ stream->fd, events, 0 }, 1, -1) > 0);

@@ -2,7 +2,7 @@
 #include "applets/lib/cli/wording.h"
 #include "applets/lib/cli/cli.h"
 
-int wording_is_compose(const struct cli *cli)
+bool wording_is_compose(const struct cli *cli)
 {
 	return slice_has_prefix(slice_of(cli->path), "swarmbox compose ");
 }

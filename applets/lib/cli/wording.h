@@ -8,8 +8,8 @@
 
 struct cli;
 
-/* Returns 1 in a command of `swarmbox compose`. */
-int wording_is_compose(const struct cli *cli);
+/* Returns true in a command of `swarmbox compose`. */
+bool wording_is_compose(const struct cli *cli);
 /* Returns "swarmbox stack history shop", or "swarmbox compose -p shop history", which is right in
  * any folder. */
 const char *wording_command(const struct cli *cli, const char *stack, const char *verb);

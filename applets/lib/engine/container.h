@@ -42,9 +42,9 @@ void container_mac_bytes(uint64_t number, uint8_t mac[6]);
 void container_mac_format(uint64_t number, char mac[CONTAINER_MAC_TEXT]);
 /* Parses "02:11:11:11:11:11". Returns 0 for another text. */
 uint64_t container_mac_parse(struct slice text);
-/* Returns 1 if a container with that address ("10.0.1.3/24") can have this MAC address in place of
- * the derived one: it is for one interface, and no node or address of the subnet has it. */
-int container_mac_is_free(uint64_t number, const char *address);
+/* Returns true if a container with that address ("10.0.1.3/24") can have this MAC address in place
+ * of the derived one: it is for one interface, and no node or address of the subnet has it. */
+bool container_mac_is_free(uint64_t number, const char *address);
 /* Returns 1 if the error of a request to connect says that the container is connected already. */
 int container_was_connected(int status, const char *error);
 /* Connects a created container to one more network, with the address that the manager chose. */

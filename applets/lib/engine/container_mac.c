@@ -60,7 +60,7 @@ uint64_t container_mac_parse(struct slice text)
 	return number;
 }
 
-int container_mac_is_free(uint64_t number, const char *address_text)
+bool container_mac_is_free(uint64_t number, const char *address_text)
 {
 	struct slice length = slice_of(address_text);
 	uint64_t prefix = number >> 32;
@@ -69,7 +69,7 @@ int container_mac_is_free(uint64_t number, const char *address_text)
 
 	if (ipv4_parse(slice_cut(&length, '/'), &address) < 0 ||
 	    slice_to_u64(length, 32, &bits) < 0)
-		return 0;
+		return false;
 	if (prefix == DERIVED_PREFIX)
 		return (number ^ container_mac_derived(address)) >> (32 - bits) != 0;
 	/* The lowest bit of the first byte marks a multicast address. */

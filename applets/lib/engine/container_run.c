@@ -134,7 +134,7 @@ static void put_run_option(struct arena *a, struct json_writer *w, enum run_id i
 }
 
 /* Docker's clients apply this option themselves: the engine does not know it. */
-static int unmasks_paths(const char *option)
+static bool unmasks_paths(const char *option)
 {
 	return strcmp(option, "systempaths=unconfined") == 0 ||
 	       strcmp(option, "systempaths:unconfined") == 0;

@@ -106,8 +106,8 @@ static struct slice find_file_arguments(struct slice words, struct slice *verb)
 		       SLICE("");
 }
 
-/* Skips the lines of the instruction's heredocs. Returns 0 if the end of one is in doubt. */
-static int skip_heredocs(struct dockerfile_reader *r, struct slice instruction)
+/* Skips the lines of the instruction's heredocs. Returns false if the end of one is in doubt. */
+static bool skip_heredocs(struct dockerfile_reader *r, struct slice instruction)
 {
 	struct slice verb;
 	struct slice rest = find_heredoc(find_file_arguments(instruction, &verb));
@@ -128,13 +128,13 @@ static int skip_heredocs(struct dockerfile_reader *r, struct slice instruction)
 			is_ended = slice_equal(slice_cut(&line, '\r'), end);
 		}
 		if (!is_ended)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-/* Returns 1 if a source is a git repository. The classic builder would download its web page. */
-static int has_git_source(struct slice words)
+/* Returns true if a source is a git repository. The classic builder would download its web page. */
+static bool has_git_source(struct slice words)
 {
 	while (words.len) {
 		struct slice word = slice_word(&words);
@@ -146,12 +146,12 @@ static int has_git_source(struct slice words)
 		word = slice_cut(&word, '?');
 		if (slice_has_prefix(word, "git@") || slice_has_prefix(word, "git://") ||
 		    slice_has_prefix(word, "ssh://"))
-			return 1;
+			return true;
 		if ((slice_has_prefix(word, "http://") || slice_has_prefix(word, "https://")) &&
 		    slice_is(slice_skip(word, word.len - strlen(".git")), ".git"))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the instruction's first feature that needs BuildKit, or the empty slice. */
@@ -177,17 +177,17 @@ static struct slice find_new_feature(struct slice words, enum dockerfile_builder
 									     SLICE("");
 }
 
-/* Returns 1 for Docker's own frontend. Any other frontend may have a language of its own. */
-static int is_dockers_syntax(struct slice image)
+/* Returns true for Docker's own frontend. Any other frontend may have a language of its own. */
+static bool is_dockers_syntax(struct slice image)
 {
 	for (; image.len; (void)slice_cut(&image, '/')) {
 		if (slice_has_prefix(image, "docker/dockerfile"))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int is_dockers_instruction(struct slice words)
+static bool is_dockers_instruction(struct slice words)
 {
 	static const char *const verbs[] = { "add",	    "arg",    "cmd",	    "copy",
 					     "entrypoint",  "env",    "expose",	    "from",
@@ -195,7 +195,7 @@ static int is_dockers_instruction(struct slice words)
 					     "run",	    "shell",  "stopsignal", "user",
 					     "volume",	    "workdir" };
 	const struct slice verb = slice_word(&words);
-	int is_known = !verb.len;
+	bool is_known = !verb.len;
 
 	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
 		is_known |= slice_is_nocase(verb, verbs[i]);
@@ -251,7 +251,7 @@ static struct slice find_stage_name(struct slice words)
 	return slice_word(&words);
 }
 
-static int is_target_stage(struct slice words, const char *target)
+static bool is_target_stage(struct slice words, const char *target)
 {
 	return target && *target && slice_is_nocase(find_stage_name(words), target);
 }

@@ -24,13 +24,13 @@ static const struct service_spec *find_on_side(const struct list *side, const ch
 	return NULL;
 }
 
-static int may_have_data(const struct mount *m)
+static bool may_have_data(const struct mount *m)
 {
 	return m && !m->read_only && slice_of(m->source).len && !projects_version_of(m->source).len;
 }
 
-/* Returns 1 if the service mounts the source, or a folder that contains it. */
-static int mounts_source(const struct service_spec *s, const char *source)
+/* Returns true if the service mounts the source, or a folder that contains it. */
+static bool mounts_source(const struct service_spec *s, const char *source)
 {
 	const struct list *mounts = &s->task_template.container_spec->mounts;
 
@@ -40,18 +40,18 @@ static int mounts_source(const struct service_spec *s, const char *source)
 		if (slice_is(slice_of(own), source) ||
 		    (persistent_path(own) && own[1] && *source == '/' &&
 		     host_path_is_within(source, own)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int is_mounted_on_side(const struct list *side, const char *source)
+static bool is_mounted_on_side(const struct list *side, const char *source)
 {
 	for (uint32_t i = 0; i < side->count; i++) {
 		if (mounts_source(LIST_AT(side, struct service_spec, i), source))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the service's mount at that target if its data is new to the stack, else NULL: an import
@@ -108,8 +108,8 @@ const char *dropped_data_advise(struct arena *a, const char *name)
 			    volume_argument(a, name));
 }
 
-/* Returns 1 if the user has asked for a new anonymous volume, with `up -V`. */
-static int is_mount_renewed(const struct service_spec *s, const struct mount *had)
+/* Returns true if the user has asked for a new anonymous volume, with `up -V`. */
+static bool is_mount_renewed(const struct service_spec *s, const struct mount *had)
 {
 	const struct mount *m = persistent_find_mount(s->task_template.container_spec, had->target);
 

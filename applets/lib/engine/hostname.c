@@ -5,28 +5,28 @@
 #include "applets/lib/model/run.h"
 #include "applets/lib/model/share.h"
 
-/* Returns 1 if the container has the name of its host, or of another container. */
-static int borrows_hostname(struct arena *a, const struct task_spec *spec)
+/* Returns true if the container has the name of its host, or of another container. */
+static bool borrows_hostname(struct arena *a, const struct task_spec *spec)
 {
 	for (uint32_t i = 0; i < spec->networks.count; i++) {
 		if (strcmp(LIST_AT(&spec->networks, struct network_target, i)->target, "host") == 0)
-			return 1;
+			return true;
 	}
 	return share_network_owner(spec->container_spec) ||
 	       run_get(a, &spec->container_spec->labels, RUN_UTS).count;
 }
 
-/* Returns 1 if the container mounts the engine's socket. Such programs assume that their host name
- * is their container's id. */
-static int mounts_engine_socket(const struct container_spec *c)
+/* Returns true if the container mounts the engine's socket. Such programs assume that their host
+ * name is their container's id. */
+static bool mounts_engine_socket(const struct container_spec *c)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const char *target = LIST_AT(&c->mounts, struct mount, i)->target;
 
 		if (target && slice_is(slice_of(strrchr(target, '/')), "/docker.sock"))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 const char *hostname_label(struct arena *a, const struct task *t)

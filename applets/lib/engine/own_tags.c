@@ -15,11 +15,11 @@ static const char *const kind_names[] = {
 	[OWN_TAG_LOADING] = "loading", [OWN_TAG_PULLED] = "pulled", [OWN_TAG_LENT] = "lent",
 };
 
-static int is_hex_digest(struct slice hex)
+static bool is_hex_digest(struct slice hex)
 {
 	for (size_t i = 0; i < hex.len; i++) {
 		if (!hex.data[i] || !strchr("0123456789abcdef", hex.data[i]))
-			return 0;
+			return false;
 	}
 	return hex.len == SHA256_HEX - 1;
 }
@@ -77,14 +77,14 @@ const char *own_tags_of_need(struct arena *a, const struct container_spec *spec)
 	return pushed || !spec || !spec->image ? pushed : own_tags_of_pull(a, spec->image);
 }
 
-int own_tags_trusts_workers(const struct task_spec *task)
+bool own_tags_trusts_workers(const struct task_spec *task)
 {
 	const struct container_spec *spec = task->container_spec;
 	const struct privileges *p = spec->privileges;
 
 	for (uint32_t i = 0; i < task->networks.count; i++) {
 		if (strcmp(LIST_AT(&task->networks, struct network_target, i)->target, "host") == 0)
-			return 0;
+			return false;
 	}
 	for (uint32_t i = 0; i < spec->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&spec->mounts, struct mount, i);
@@ -93,14 +93,14 @@ int own_tags_trusts_workers(const struct task_spec *task)
 
 		if (!slice_is(slice_of(m->type), "tmpfs") &&
 		    (!slice_is(slice_of(m->type), "volume") || (d && d->options.count)))
-			return 0;
+			return false;
 	}
 	for (uint32_t i = 0; i < spec->labels.count; i++) {
 		const struct slice key = slice_of(spec->labels.items[i].key);
 
 		if (slice_has_prefix(key, "swarmbox.run.") ||
 		    slice_has_prefix(key, "swarmbox.share.") || slice_is(key, HOOKS_LABEL))
-			return 0;
+			return false;
 	}
 	return !spec->capability_add.count && !(p && (p->selinux || p->seccomp || p->apparmor));
 }

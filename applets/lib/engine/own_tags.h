@@ -38,9 +38,9 @@ const char *own_tags_of_pull(struct arena *a, const char *name);
 /* Returns the key by which a prune recognises the spec's image: that of its pushed id, or else of
  * its pull. NULL: spec is NULL, or has no image. */
 const char *own_tags_of_need(struct arena *a, const struct container_spec *spec);
-/* Returns 1 if a node may accept the spec's image from a worker. No node can check such an image
+/* Returns true if a node may accept the spec's image from a worker. No node can check such an image
  * against its registry's digest, so the container must have no privileges on its host. */
-int own_tags_trusts_workers(const struct task_spec *task);
+bool own_tags_trusts_workers(const struct task_spec *task);
 /* Returns the key of OWN_TAG_LENT, in a. It depends on the service and on own_tags_trusts_workers,
  * so that an image from a worker is used for nothing else. */
 const char *own_tags_of_loan(struct arena *a, const char *service_id, const struct task_spec *task);

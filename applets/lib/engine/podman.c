@@ -109,7 +109,7 @@ static void fit_mounts(struct arena *a, const struct template_values *values,
 /* ---- the health check ---- */
 
 /* Before 5.8, Podman joins the words of a check, and splits them again at white space. */
-static int splits_checks(const char *version)
+static bool splits_checks(const char *version)
 {
 	struct slice rest = slice_of(version);
 	uint64_t major = 0, minor = 0;
@@ -167,7 +167,7 @@ void podman_fit(struct arena *a, struct task *t, const struct template_node *nod
 
 /* ---- volumes ---- */
 
-int podman_needs_volume(const struct mount *m)
+bool podman_needs_volume(const struct mount *m)
 {
 	const struct volume_options *o = m->volume_options;
 

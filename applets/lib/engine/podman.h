@@ -16,9 +16,9 @@
  * version: Podman's, such as "5.4.2"; may be NULL. */
 void podman_fit(struct arena *a, struct task *t, const struct template_node *node,
 		const char *version);
-/* Returns 1 if the mount gives a named volume a driver, options or labels. Podman would create the
- * volume without them. */
-int podman_needs_volume(const struct mount *m);
+/* Returns true if the mount gives a named volume a driver, options or labels. Podman would create
+ * the volume without them. */
+bool podman_needs_volume(const struct mount *m);
 /* Builds POST /volumes/create for such a mount. The answer is 201, also if the volume exists.
  * 0; ERR_INVALID (a template) or ERR_LIMIT (body size) with msg. */
 [[nodiscard]] int podman_volume_request(struct arena *a, const struct task *t,

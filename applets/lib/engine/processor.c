@@ -57,12 +57,12 @@ uint32_t processor_emulated(struct slice entry)
 	return set;
 }
 
-int processor_runs(const char *host, uint32_t emulated, const char *wanted)
+bool processor_runs(const char *host, uint32_t emulated, const char *wanted)
 {
 	const struct processor *own = find_processor(host), *other = find_processor(wanted);
 
 	if (!own || !other)
-		return 1;
+		return true;
 	return strcmp(own->name, other->name) == 0 || strcmp(own->also, other->name) == 0 ||
 	       (emulated >> (other - processors) & 1);
 }

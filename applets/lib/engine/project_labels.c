@@ -17,7 +17,7 @@ struct labels project_labels_passed(const struct labels *service)
 	return passed;
 }
 
-int project_labels_is_one_off(const struct labels *labels)
+bool project_labels_is_one_off(const struct labels *labels)
 {
 	return slice_is(slice_of(labels_get(labels, PROJECT_ONE_OFF_LABEL)), "True");
 }
@@ -99,7 +99,7 @@ const char *project_labels_name_of_container(struct arena *a, const struct json 
 	return project_labels_name_of_task(a, &t);
 }
 
-int project_labels_may_name(const struct service *s, const char *name)
+bool project_labels_may_name(const struct service *s, const char *name)
 {
 	const char *project = labels_get(&s->spec.labels, PROJECT_NAME_LABEL);
 	const char *fixed = fixed_container_name(&s->spec.labels, s->spec.name);
@@ -108,7 +108,7 @@ int project_labels_may_name(const struct service *s, const char *name)
 	       (slice_has_prefix(slice_of(name), project) || slice_is(slice_of(fixed), name));
 }
 
-int project_labels_is_optional(const struct service_spec *spec, const char *name)
+bool project_labels_is_optional(const struct service_spec *spec, const char *name)
 {
 	return http_list_has(slice_of(labels_get(&spec->labels, PROJECT_OPTIONAL_LABEL)), name);
 }

@@ -59,10 +59,10 @@ const char *project_labels_name_of_task(struct arena *a, const struct task *t);
  * from its image. */
 const char *project_labels_name_of_container(struct arena *a, const struct json *labels,
 					     struct slice name);
-/* Returns 0 if no container of the service can have this name. */
-int project_labels_may_name(const struct service *s, const char *name);
-/* Returns 1 if these are the labels of a one-off from `compose run`. */
-int project_labels_is_one_off(const struct labels *labels);
-/* Returns 1 if PROJECT_OPTIONAL_LABEL has the name. */
-int project_labels_is_optional(const struct service_spec *spec, const char *name);
+/* Returns false if no container of the service can have this name. */
+bool project_labels_may_name(const struct service *s, const char *name);
+/* Returns true if these are the labels of a one-off from `compose run`. */
+bool project_labels_is_one_off(const struct labels *labels);
+/* Returns true if PROJECT_OPTIONAL_LABEL has the name. */
+bool project_labels_is_optional(const struct service_spec *spec, const char *name);
 #endif

@@ -31,7 +31,7 @@ static struct slice find_network_mark(const struct service_spec *spec, const cha
 	return SLICE("");
 }
 
-int shared_network_is_joined(const struct service_spec *spec, const char *name)
+bool shared_network_is_joined(const struct service_spec *spec, const char *name)
 {
 	return slice_is(find_network_mark(spec, name), SHARED_NETWORK_JOINED);
 }

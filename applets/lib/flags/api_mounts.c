@@ -6,31 +6,31 @@
 
 #define DOCKERS_SOCKET "/var/run/docker.sock"
 
-int api_mounts_is_socket(const struct mount *m)
+bool api_mounts_is_socket(const struct mount *m)
 {
 	struct slice rest = slice_of(m->source), name = rest;
 
 	if (!slice_has_prefix(rest, "/"))
-		return 0;
+		return false;
 	while (rest.len)
 		name = slice_cut(&rest, '/');
 	return slice_has_prefix(name, "docker.sock") || slice_is(name, "podman.sock") ||
 	       slice_is(name, "balena-engine.sock") || slice_is(name, "swarmbox-engine.sock");
 }
 
-int api_mounts_is_redirected(const struct container_spec *spec, const struct mount *m)
+bool api_mounts_is_redirected(const struct container_spec *spec, const struct mount *m)
 {
 	return api_mounts_is_socket(m) && (slice_is(slice_of(m->source), DOCKERS_SOCKET) ||
 					   settings_of_container(spec).only_reads_api);
 }
 
-int api_mounts_exist(const struct container_spec *spec)
+bool api_mounts_exist(const struct container_spec *spec)
 {
 	for (uint32_t i = 0; spec && i < spec->mounts.count; i++) {
 		if (api_mounts_is_redirected(spec, LIST_AT(&spec->mounts, struct mount, i)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void api_mounts_redirect(struct container_spec *spec, const char *full_path,
@@ -48,26 +48,26 @@ void api_mounts_redirect(struct container_spec *spec, const char *full_path,
 	}
 }
 
-static int is_sockets_folder(struct arena *a, const char *source)
+static bool is_sockets_folder(struct arena *a, const char *source)
 {
 	struct slice path = slice_of(source);
 
 	if (!slice_has_prefix(path, "/") ||
 	    http_path_normal(a, slice_of(arena_printf(a, "%s/x", source)), &path) < 0)
-		return 0;
+		return false;
 	if (slice_has_prefix(path, "/var/run/"))
 		path = slice_after(path, "/var");
 	return slice_is(path, "/x") || slice_is(path, "/run/x") ||
 	       slice_is(path, "/run/swarmbox/x") || slice_is(path, "/run/podman/x");
 }
 
-static int key_has(const char *text, const char *word)
+static bool key_has(const char *text, const char *word)
 {
 	for (size_t left = strlen(text); left >= strlen(word); left--, text++) {
 		if (slice_same_nocase(text, word, strlen(word)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Refuses a misspelt SOCKET_LABEL, because the container would get full access to the API. Other

@@ -3,12 +3,12 @@
 #define SB_APPLETS_SPEC_API_MOUNTS_H
 #include "applets/lib/model/service.h"
 
-/* Returns 1 for a bind of the socket of swarmbox or of an engine. */
-int api_mounts_is_socket(const struct mount *m);
-/* Returns 1 if the bind's source is replaced by one of swarmbox's sockets. */
-int api_mounts_is_redirected(const struct container_spec *spec, const struct mount *m);
-/* Returns 1 if the container gets one of swarmbox's sockets. spec may be NULL. */
-int api_mounts_exist(const struct container_spec *spec);
+/* Returns true for a bind of the socket of swarmbox or of an engine. */
+bool api_mounts_is_socket(const struct mount *m);
+/* Returns true if the bind's source is replaced by one of swarmbox's sockets. */
+bool api_mounts_is_redirected(const struct container_spec *spec, const struct mount *m);
+/* Returns true if the container gets one of swarmbox's sockets. spec may be NULL. */
+bool api_mounts_exist(const struct container_spec *spec);
 /* Replaces the sources of socket binds by this node's paths, which it borrows. With SOCKET_LABEL,
  * each bind of a socket of swarmbox or of an engine gets reading_path. Without that label, only
  * Docker's usual path is replaced. */

@@ -63,7 +63,7 @@ static void need_host(struct finding *f, const char *key, const char *value)
 #define NAMES_OF_HOST	  "host-gateway host.docker.internal gateway.docker.internal"
 #define NAMES_OF_LOOPBACK "localhost localhost.localdomain ip6-localhost 0.0.0.0"
 
-static int is_projects_gateway(const struct finding *f, struct ip address)
+static bool is_projects_gateway(const struct finding *f, struct ip address)
 {
 	for (uint32_t i = 0; i < f->project->networks.count; i++) {
 		const struct network_spec *n =
@@ -81,16 +81,16 @@ static int is_projects_gateway(const struct finding *f, struct ip address)
 			(void)ip_parse(slice_of(c->gateway),
 				       &subnet.first); /* else the first address */
 			if (ip_equal(subnet.first, address))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 for the usual gateway of an engine's bridge. Docker's pools are 172.17-31.0.0/16 and
+/* Returns true for the usual gateway of an engine's bridge. Docker's pools are 172.17-31.0.0/16 and
  * 192.168.0.0/16 in parts of /20, and Podman's is 10.89.0.0/16. 192.168.0.1 is excluded, because it
  * is usually a router. */
-static int is_bridges_gateway(struct ip address)
+static bool is_bridges_gateway(struct ip address)
 {
 	const uint8_t *b = address.bytes + IPV4_AT;
 
@@ -99,14 +99,14 @@ static int is_bridges_gateway(struct ip address)
 		(b[0] == 192 && b[1] == 168 && b[2] && b[2] % 16 == 0));
 }
 
-/* Returns 1 if a name or an address without a port refers to the container's host. The loopback
+/* Returns true if a name or an address without a port refers to the container's host. The loopback
  * address does not, because each container has its own. */
-static int is_host_itself(const struct finding *f, struct slice host)
+static bool is_host_itself(const struct finding *f, struct slice host)
 {
 	struct ip address;
 
 	if (words_have(NAMES_OF_HOST " " DEFAULT_GATEWAYS, host))
-		return 1;
+		return true;
 	return ip_parse(slice_cut(&host, '%'), &address) == 0 &&
 	       (ip_is_link_local(address) || is_bridges_gateway(address) ||
 		is_projects_gateway(f, address));
@@ -128,7 +128,7 @@ static struct slice cut_address(struct slice *rest, struct slice *host)
 	return word;
 }
 
-static int is_daemons_host(const struct finding *f, struct slice host)
+static bool is_daemons_host(const struct finding *f, struct slice host)
 {
 	struct ip address;
 
@@ -136,9 +136,9 @@ static int is_daemons_host(const struct finding *f, struct slice host)
 	       (ip_parse(host, &address) == 0 && ip_is_loopback(address));
 }
 
-/* Returns 1 for ":PORT", by which a daemon means its own host. Only a whole value matches: within a
- * longer one, it may be part of a password. */
-static int is_port_alone(struct slice value)
+/* Returns true for ":PORT", by which a daemon means its own host. Only a whole value matches:
+ * within a longer one, it may be part of a password. */
+static bool is_port_alone(struct slice value)
 {
 	uint64_t port;
 
@@ -313,7 +313,7 @@ static void judge_hooks(struct finding *f)
 #define LOCAL_PLUGINS "btrfs buttervolume lvm zfs"
 #define REMOTE_TYPES  "nfs nfs4 cifs smb3 ceph glusterfs"
 
-static int is_listed_path(const char *path, const char *list)
+static bool is_listed_path(const char *path, const char *list)
 {
 	for (struct slice rest = slice_of(list); rest.len;) {
 		const struct slice one = slice_cut(&rest, ' ');
@@ -321,18 +321,18 @@ static int is_listed_path(const char *path, const char *list)
 
 		if (strncmp(path, one.data, n) == 0 &&
 		    (!path[n] || (n < one.len && path[n] == '/')))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the path is the folder of one volume that does not belong to the project. */
-static int is_strangers_volume(const struct finding *f, const char *path)
+/* Returns true if the path is the folder of one volume that does not belong to the project. */
+static bool is_strangers_volume(const struct finding *f, const char *path)
 {
 	struct slice rest = slice_of(strstr(path, "/volumes/"));
 
 	if (!rest.len)
-		return 0;
+		return false;
 	rest = slice_skip(rest, strlen("/volumes/"));
 	const struct slice name = slice_cut(&rest, '/');
 
@@ -389,13 +389,13 @@ static void judge_bind(struct finding *f, const struct mount *m, const struct la
 	judge_path(f, m, m->source, is_persistent, describe_mount(f->arena, written, m));
 }
 
-static int is_local_plugin(struct arena *a, const char *name)
+static bool is_local_plugin(struct arena *a, const char *name)
 {
 	for (struct slice rest = SLICE(LOCAL_PLUGINS); rest.len;) {
 		if (strstr(name, arena_str(a, slice_cut(&rest, ' '))))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Adds the needs of a volume with a driver. A plain volume needs nothing here, because the managers
@@ -453,7 +453,7 @@ static void judge_mounts(struct finding *f)
 
 /* ---- the options of model/run.h ---- */
 
-static int is_harmless_value(enum run_id id, struct slice value)
+static bool is_harmless_value(enum run_id id, struct slice value)
 {
 	if (id != RUN_SECURITY)
 		return words_have("false none private shareable", value);

@@ -7,7 +7,7 @@
 static const char *const kind_names[AFFINITY_KINDS] = { "nothing", "host", "network", "neighbours",
 							"engine" };
 
-int affinity_label_is_set(const struct service_spec *spec)
+bool affinity_label_is_set(const struct service_spec *spec)
 {
 	return labels_get(&spec->labels, NEEDS_LABEL) != NULL;
 }

@@ -38,8 +38,8 @@ struct affinity_need {
 	const char *text; /* "KEY: VALUE", as in the file */
 };
 
-/* Returns 1 if the spec has the label. */
-int affinity_label_is_set(const struct service_spec *spec);
+/* Returns true if the spec has the label. */
+bool affinity_label_is_set(const struct service_spec *spec);
 /* Returns the spec's struct affinity_need, without AFFINITY_NOTHING; in a. An unknown kind counts
  * as AFFINITY_HOST. */
 struct list affinity_label_read(struct arena *a, const struct service_spec *spec);

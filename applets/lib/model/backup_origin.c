@@ -11,14 +11,14 @@ const char *backup_origin_name(const struct restic_origin *o)
 	return o->writer ? o->writer : BACKUP_ORIGIN_UNNAMED;
 }
 
-static int is_run_up_to(const struct restic_origin *o, const char *time)
+static bool is_run_up_to(const struct restic_origin *o, const char *time)
 {
 	int64_t last_ns = 0;
 
 	return time && time_parse(slice_of(time), &last_ns) == 0 && o->run_at <= last_ns;
 }
 
-int backup_origin_is_accepted(const struct labels *accepted, const struct restic_origin *o)
+bool backup_origin_is_accepted(const struct labels *accepted, const struct restic_origin *o)
 {
 	const char *unnamed = labels_get(accepted, BACKUP_ORIGIN_UNNAMED);
 

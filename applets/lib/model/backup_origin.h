@@ -30,8 +30,8 @@ enum {
 
 /* Returns the writer, or BACKUP_ORIGIN_UNNAMED. */
 const char *backup_origin_name(const struct restic_origin *o);
-/* Returns 1 if `accepted`, as in struct restic_origin, includes that backup. */
-int backup_origin_is_accepted(const struct labels *accepted, const struct restic_origin *o);
+/* Returns true if `accepted`, as in struct restic_origin, includes that backup. */
+bool backup_origin_is_accepted(const struct labels *accepted, const struct restic_origin *o);
 /* Marks that backup and its writer's earlier ones as accepted. Does nothing if a new writer would
  * exceed BACKUP_ORIGIN_WRITERS_MAX. */
 void backup_origin_accept(struct arena *a, struct labels *accepted, const struct restic_origin *o);

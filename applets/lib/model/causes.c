@@ -1,7 +1,7 @@
 /* Implements causes.h. */
 #include "applets/lib/model/causes.h"
 
-int causes_await_timely_stop(uint64_t causes)
+bool causes_await_timely_stop(uint64_t causes)
 {
 	return (causes & CAUSE_WRITER_AWAITED) && !(causes & CAUSE_STOP_HANGS);
 }

@@ -58,9 +58,9 @@ enum cause {
 #define PLACING_MAX_REPLICAS "max replicas per node limit exceed"
 #define PLACING_HOST_PORT    "host-mode port already in use"
 
-/* Returns 1 if a task waits for a container to stop, and that container is still within its grace
- * period. Such a wait is not a stall. */
-int causes_await_timely_stop(uint64_t causes);
+/* Returns true if a task waits for a container to stop, and that container is still within its
+ * grace period. Such a wait is not a stall. */
+bool causes_await_timely_stop(uint64_t causes);
 /* Returns the causes to store, without the bits that this binary does not know. If only unknown
  * bits are set, returns CAUSE_OTHER. */
 uint64_t causes_to_store(uint64_t causes);

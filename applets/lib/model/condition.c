@@ -5,21 +5,21 @@
 #include "base/timefmt.h"
 #include "applets/lib/model/container_state.h"
 
-int condition_has_long_delay(const struct task *t)
+bool condition_has_long_delay(const struct task *t)
 {
 	const struct restart_policy *p = t->spec.restart_policy;
 
 	return p && p->delay && *p->delay / MS_NS > CONDITION_DELAY_MS;
 }
 
-/* Returns 1 if the task is active or staged. Uses only public fields, because the API does not show
- * staging, and clients and managers must agree. */
-static int is_meant_to_run(const struct task *t)
+/* Returns true if the task is active or staged. Uses only public fields, because the API does not
+ * show staging, and clients and managers must agree. */
+static bool is_meant_to_run(const struct task *t)
 {
 	return task_is_active(t) || (t->replaces && t->desired_state == TASK_READY);
 }
 
-static int has_exited_well(const struct task *t)
+static bool has_exited_well(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
@@ -28,7 +28,7 @@ static int has_exited_well(const struct task *t)
 	return t->status.state == TASK_COMPLETE;
 }
 
-int condition_end_is_meant(const struct task *t)
+bool condition_end_is_meant(const struct task *t)
 {
 	return has_exited_well(t) && condition_has_long_delay(t);
 }
@@ -107,14 +107,14 @@ enum refusal_stage condition_of_port(const struct task *t)
 }
 
 /* Unlike condition_of_port, this also considers the refusal of a task that is about to stop. */
-int condition_is_serving(const struct task *t)
+bool condition_is_serving(const struct task *t)
 {
 	const struct task_refusal *refusal = t->status.refusal;
 
 	return in_place_is_well(t) && (!refusal || refusal->stage < REFUSAL_AWAITED);
 }
 
-int condition_may_recover(const struct task *t)
+bool condition_may_recover(const struct task *t)
 {
 	return in_place_is_set(&t->spec) &&
 	       (condition_of_task(t) == SLOT_UNHEALTHY || condition_of_port(t) == REFUSAL_OVERDUE);
@@ -122,17 +122,17 @@ int condition_may_recover(const struct task *t)
 
 /* ---- slots ---- */
 
-int condition_shares_slot(const struct task *a, const struct task *b)
+bool condition_shares_slot(const struct task *a, const struct task *b)
 {
 	return a->slot == b->slot &&
 	       slice_equal(slice_of(a->service_id), slice_of(b->service_id)) &&
 	       (a->slot || slice_equal(slice_of(a->node_id), slice_of(b->node_id)));
 }
 
-/* Returns 1 if t is the restart of `ended`. The API does not show a task's start time. But a
+/* Returns true if t is the restart of `ended`. The API does not show a task's start time. But a
  * restart shuts its predecessor down in the change that creates it, whereas tasks that ended before
  * an update were shut down earlier. */
-static int is_restart_of(const struct task *t, const struct task *ended)
+static bool is_restart_of(const struct task *t, const struct task *ended)
 {
 	return t->desired_state == TASK_READY && !task_is_active(ended) &&
 	       task_ended_by_itself(ended) && ended->meta.updated_at >= t->meta.created_at;
@@ -194,7 +194,7 @@ static int rank_in_slot(const struct task *t)
 	return condition_is_serving(t) ? 4 : in_place_is_well(t) ? 3 : 2;
 }
 
-int condition_is_newer(const struct task *t, const struct task *other)
+bool condition_is_newer(const struct task *t, const struct task *other)
 {
 	return !other || t->meta.created_at > other->meta.created_at;
 }
@@ -210,7 +210,7 @@ static enum claim claim_of_task(const struct task *t)
 	return t->status.state == TASK_RUNNING ? CLAIM_ESTABLISHED : CLAIM_WANTED;
 }
 
-static int keeps_its_slot(const struct task *older, const struct task *newer)
+static bool keeps_its_slot(const struct task *older, const struct task *newer)
 {
 	const enum claim claim = claim_of_task(older);
 
@@ -226,22 +226,22 @@ static int keeps_its_slot(const struct task *older, const struct task *newer)
 }
 
 /* holder may be NULL. */
-static int takes_slot_from(const struct task *t, const struct task *holder)
+static bool takes_slot_from(const struct task *t, const struct task *holder)
 {
 	if (!condition_is_newer(t, holder))
 		return keeps_its_slot(t, holder);
 	return !holder || !keeps_its_slot(holder, t);
 }
 
-static int has_task_container(const struct task *t)
+static bool has_task_container(const struct task *t)
 {
 	return t->status.container_status && slice_of(t->status.container_status->container_id).len;
 }
 
-/* Returns 1 if another task serves while the incumbent does not. This can last: while a third
+/* Returns true if another task serves while the incumbent does not. This can last: while a third
  * release fails, the second may serve and the first be down. The newest task is excluded, because
  * without a health check it seems to serve between crashes. */
-static int is_incumbent_relieved(const struct condition *c)
+static bool is_incumbent_relieved(const struct condition *c)
 {
 	return c->task != c->wanted && task_is_active(c->task) && condition_is_serving(c->task) &&
 	       !condition_is_serving(c->incumbent) &&
@@ -346,7 +346,7 @@ const char *condition_reason(struct arena *a, const struct condition *c)
 
 /* The task history may be too short to hold all failures, so this also counts the quick failures
  * that the scheduler has recorded. */
-int condition_has_failed(const struct condition *c)
+bool condition_has_failed(const struct condition *c)
 {
 	const struct list *earlier = c->failed ? &c->failed->failures : &(struct list){ 0 };
 	uint64_t in_a_row = 1;
@@ -357,15 +357,15 @@ int condition_has_failed(const struct condition *c)
 	       c->failures >= CONDITION_FAILURES || in_a_row >= CONDITION_FAILURES;
 }
 
-int condition_has_broken_down(const struct task *t)
+bool condition_has_broken_down(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
 	if (task_ended_by_itself(t) || (run && run->health == HEALTH_STATUS_UNHEALTHY) ||
 	    condition_of_port(t) == REFUSAL_OVERDUE)
-		return 1;
+		return true;
 	if (!run || !run->restarts)
-		return 0;
+		return false;
 	if (!t->running_at)
 		return run->restarts >= CONDITION_FAILURES;
 	return run->health != HEALTH_STATUS_HEALTHY || run->ended_at >= t->running_at;

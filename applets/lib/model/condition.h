@@ -92,19 +92,19 @@ void condition_add(struct conditions *all, const struct task *t);
 /* Adds a task to one slot's condition, like condition_add. *c must begin zeroed; in an empty slot,
  * all tasks are NULL. */
 void condition_add_to_slot(struct condition *c, const struct task *t, int64_t since_ns);
-/* Returns 1 if both are tasks of the same replica; in a global service, of the same node. */
-int condition_shares_slot(const struct task *a, const struct task *b);
-/* Returns 1 if t was created after the other task, or if that is NULL. */
-int condition_is_newer(const struct task *t, const struct task *other);
+/* Returns true if both are tasks of the same replica; in a global service, of the same node. */
+bool condition_shares_slot(const struct task *a, const struct task *b);
+/* Returns true if t was created after the other task, or if that is NULL. */
+bool condition_is_newer(const struct task *t, const struct task *other);
 /* Returns the condition of a slot that has only this task. */
 enum condition_kind condition_of_task(const struct task *t);
 /* Returns how a ready task answers its routes; REFUSAL_NONE for any other task. */
 enum refusal_stage condition_of_port(const struct task *t);
-/* Returns 1 if the task runs and is healthy (in_place_is_well), and none of its ports is awaited or
- * overdue. */
-int condition_is_serving(const struct task *t);
-/* Returns 1 if the task has failed its check or its port, but its container runs on. */
-int condition_may_recover(const struct task *t);
+/* Returns true if the task runs and is healthy (in_place_is_well), and none of its ports is awaited
+ * or overdue. */
+bool condition_is_serving(const struct task *t);
+/* Returns true if the task has failed its check or its port, but its container runs on. */
+bool condition_may_recover(const struct task *t);
 
 /* Returns why the task does not run, or how it has last failed; NULL if that is unknown. In the
  * arena, or borrowed. */
@@ -112,15 +112,15 @@ const char *condition_reason_of_task(struct arena *a, const struct task *t);
 /* Returns what blocks the slot now, or else its last failure; NULL if unknown. In the arena, or
  * borrowed. */
 const char *condition_reason(struct arena *a, const struct condition *c);
-/* Returns 1 if the slot is unhealthy, has failed for good, or has failed again and again. */
-int condition_has_failed(const struct condition *c);
-/* Returns 1 if the task has ended by itself, or would have if it did not restart in place, or if
+/* Returns true if the slot is unhealthy, has failed for good, or has failed again and again. */
+bool condition_has_failed(const struct condition *c);
+/* Returns true if the task has ended by itself, or would have if it did not restart in place, or if
  * its port is overdue. Some restarts are tolerated before the task is first healthy, because its
  * peers may be starting too. */
-int condition_has_broken_down(const struct task *t);
-/* Returns 1 if the task's last exit was intended: it has exited with 0, and has a long restart
+bool condition_has_broken_down(const struct task *t);
+/* Returns true if the task's last exit was intended: it has exited with 0, and has a long restart
  * delay. */
-int condition_end_is_meant(const struct task *t);
+bool condition_end_is_meant(const struct task *t);
 /* Returns since when a ready task has run without a restart, in the swarm's ns. The API does not
  * show that time. */
 int64_t condition_ready_since(const struct task *t);
@@ -130,6 +130,6 @@ int64_t condition_serving_since(const struct task *t);
 /* Returns the ended task among `tasks` that t is waiting to restart, or NULL. Returns t itself if
  * it restarts in place. */
 const struct task *condition_find_ended(const struct task *tasks, size_t n, const struct task *t);
-/* Returns 1 if the task's restart delay is longer than CONDITION_DELAY_MS. */
-int condition_has_long_delay(const struct task *t);
+/* Returns true if the task's restart delay is longer than CONDITION_DELAY_MS. */
+bool condition_has_long_delay(const struct task *t);
 #endif

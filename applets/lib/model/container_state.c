@@ -2,7 +2,7 @@
 #include "applets/lib/model/container_state.h"
 #include "applets/lib/model/settings.h"
 
-int container_state_is_up(const struct task *t)
+bool container_state_is_up(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 

@@ -6,8 +6,8 @@
 #define SB_APPLETS_LIB_MODEL_CONTAINER_STATE_H
 #include "applets/lib/model/task.h"
 
-/* Returns 1 if the task restarts in place and its program exists: healthy, or not, or paused. */
-int container_state_is_up(const struct task *t);
+/* Returns true if the task restarts in place and its program exists: healthy, or not, or paused. */
+bool container_state_is_up(const struct task *t);
 /* Returns the name of the task's observed state. For a container that restarts in place, the result
  * may also be "created", "unhealthy", "paused", "restarting", "waiting", "exited" or "stopped". */
 const char *container_state_word(const struct task *t);

@@ -2,66 +2,67 @@
 #include "applets/lib/model/devices.h"
 #include <string.h>
 
-static int is_within_path(struct slice path, struct slice folder)
+static bool is_within_path(struct slice path, struct slice folder)
 {
 	return path.len >= folder.len && slice_same(path.data, folder.data, folder.len) &&
 	       (path.len == folder.len || path.data[folder.len] == '/');
 }
 
-static int is_numbered_device(struct slice name, const char *prefix)
+static bool is_numbered_device(struct slice name, const char *prefix)
 {
 	return slice_has_prefix(name, prefix) &&
 	       slice_to_u64(slice_after(name, prefix), UINT32_MAX, &(uint64_t){ 0 }) == 0;
 }
 
-int devices_is_listed(struct slice path)
+bool devices_is_listed(struct slice path)
 {
 	static const char omitted[] = "block char cpu fd hugepages mqueue pts shm";
 	struct slice rest = path, top;
 
 	if (!slice_has_prefix(path, "/dev/") || is_numbered_device(path, "/dev/tty") ||
 	    slice_has_prefix(path, "/dev/vcs"))
-		return 0;
+		return false;
 	for (rest = slice_skip(path, 1); rest.data;) {
 		struct slice part = slice_cut(&rest, '/');
 
 		if (!part.len || part.data[0] == '.')
-			return 0;
+			return false;
 	}
 	rest = slice_after(path, "/dev/");
 	top = slice_cut(&rest, '/');
 	for (rest = SLICE(omitted); rest.len;) {
 		if (slice_equal(slice_cut(&rest, ' '), top))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-int devices_has(const struct node_description *node, struct slice name)
+bool devices_has(const struct node_description *node, struct slice name)
 {
 	int is_path = slice_has_prefix(name, "/");
 
 	while (is_path && name.len > 1 && name.data[name.len - 1] == '/')
 		name.len--;
 	if (is_path && !devices_is_listed(name))
-		return 1;
+		return true;
 	for (uint32_t i = 0; i < node->devices.count; i++) {
 		struct slice have = slice_of(node->devices.items[i]);
 
 		/* A listed path may be a link to a folder. */
 		if (is_within_path(have, name) || is_within_path(name, have) ||
 		    slice_is(have, DEVICES_MORE))
-			return 1;
+			return true;
 	}
 	for (uint32_t i = 0; i < node->engine_devices.count; i++) {
 		if (slice_is(name, node->engine_devices.items[i]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the node has a GPU of this driver ("": any), but the list does not say how many. */
-static int has_uncounted_gpu(const struct node_description *node, const char *driver)
+/* Returns true if the node has a GPU of this driver ("": any), but the list does not say how
+ * many. */
+static bool has_uncounted_gpu(const struct node_description *node, const char *driver)
 {
 	static const struct {
 		const char *driver, *path;
@@ -75,12 +76,12 @@ static int has_uncounted_gpu(const struct node_description *node, const char *dr
 	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++) {
 		if ((!*driver || strcmp(driver, signs[i].driver) == 0) &&
 		    devices_has(node, slice_of(signs[i].path)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int has_nvidia_gpus(const struct node_description *node, const struct run_gpus *gpus)
+static bool has_nvidia_gpus(const struct node_description *node, const struct run_gpus *gpus)
 {
 	uint64_t count = 0, uuids = 0, index;
 
@@ -95,30 +96,30 @@ static int has_nvidia_gpus(const struct node_description *node, const struct run
 		if (slice_to_u64(id, UINT32_MAX, &index) == 0 ?
 			    index >= count :
 			    uuids && slice_has_prefix(id, "GPU-") && !devices_has(node, id))
-			return 0;
+			return false;
 	}
 	return count && gpus->count <= (int64_t)count;
 }
 
-int devices_has_gpus(const struct node_description *node, const struct run_gpus *gpus)
+bool devices_has_gpus(const struct node_description *node, const struct run_gpus *gpus)
 {
 	const char *driver = gpus->driver;
 
 	if (strcmp(driver, "cdi") == 0) {
 		for (uint32_t i = 0; i < gpus->ids.count; i++) {
 			if (!devices_has(node, slice_of(gpus->ids.items[i])))
-				return 0;
+				return false;
 		}
-		return 1;
+		return true;
 	}
 	if ((!gpus->count && !gpus->ids.count) || has_uncounted_gpu(node, driver))
-		return 1;
+		return true;
 	if (strcmp(driver, "nvidia") == 0 || (!*driver && strings_have(&gpus->capabilities, "gpu")))
 		return has_nvidia_gpus(node, gpus);
 	return strcmp(driver, "amd") != 0;
 }
 
-int devices_has_runtime(const struct node_description *node, const char *name)
+bool devices_has_runtime(const struct node_description *node, const char *name)
 {
 	/* Docker also accepts a containerd shim that it does not list: "io.containerd.kata.v2". */
 	return !node->runtimes.count || strings_have(&node->runtimes, name) || strchr(name, '.');

@@ -16,13 +16,14 @@ enum { DEVICES_BYTES_MAX = 24 << 10 };
 #define DEVICES_MORE   "..." /* marks a list as incomplete */
 #define DEVICES_NVIDIA "/dev/nvidia" /* the number of a GPU follows */
 
-/* Returns 1 if this kind of path appears in a node's list. Lists omit paths outside /dev, paths
+/* Returns true if this kind of path appears in a node's list. Lists omit paths outside /dev, paths
  * that come and go with processes, and the virtual consoles. */
-int devices_is_listed(struct slice path);
-/* Returns 1 if the node may have this path, a device below it, or this CDI name. */
-int devices_has(const struct node_description *node, struct slice name);
-/* Returns 1 if the node may have these GPUs. Tasks share GPUs, so others' requests do not count. */
-int devices_has_gpus(const struct node_description *node, const struct run_gpus *gpus);
-/* Returns 1 if the node's engine may have this runtime. */
-int devices_has_runtime(const struct node_description *node, const char *name);
+bool devices_is_listed(struct slice path);
+/* Returns true if the node may have this path, a device below it, or this CDI name. */
+bool devices_has(const struct node_description *node, struct slice name);
+/* Returns true if the node may have these GPUs. Tasks share GPUs, so others' requests do not
+ * count. */
+bool devices_has_gpus(const struct node_description *node, const struct run_gpus *gpus);
+/* Returns true if the node's engine may have this runtime. */
+bool devices_has_runtime(const struct node_description *node, const char *name);
 #endif

@@ -18,7 +18,7 @@ struct place {
 };
 
 /* NOLINTNEXTLINE(misc-no-recursion): at most JSON_DEPTH_MAX deep */
-static int asks_for_nothing(const struct json *node)
+static bool asks_for_nothing(const struct json *node)
 {
 	int64_t number = 0;
 
@@ -26,7 +26,7 @@ static int asks_for_nothing(const struct json *node)
 		return json_to_i64(node, &number) == 0 && number == 0;
 	for (const struct json *inner = json_first(node); inner; inner = json_next(inner)) {
 		if (!asks_for_nothing(inner))
-			return 0;
+			return false;
 	}
 	return !json_is_true(node) && !json_string(node).len;
 }
@@ -48,10 +48,10 @@ static const char *path_of_place(struct arena *a, const struct place *at)
 	return path;
 }
 
-static int has_meaning(const struct field *f, const struct place *member)
+static bool has_meaning(const struct field *f, const struct place *member)
 {
 	if (!f || (f->flags & FIELD_INTERNAL))
-		return 0;
+		return false;
 	if (f->flags & FIELD_TOLERANT)
 		return json_to_i64(member->node, &(int64_t){ 0 }) == 0;
 	return !member->is_exact || slice_is(json_key(member->node), f->name);

@@ -38,7 +38,7 @@ static const struct field task_run_fields[] = {
 const struct table task_run_table = { "TaskRun", sizeof(struct task_run), TABLE_NO_EXTRA,
 				      task_run_fields };
 
-int in_place_is_set(const struct task_spec *spec)
+bool in_place_is_set(const struct task_spec *spec)
 {
 	const struct container_spec *c = spec->container_spec;
 
@@ -46,7 +46,7 @@ int in_place_is_set(const struct task_spec *spec)
 	       settings_of_container(c).restart_way == RESTART_IN_PLACE;
 }
 
-int in_place_never_repeats(const struct task_spec *spec)
+bool in_place_never_repeats(const struct task_spec *spec)
 {
 	const struct container_spec *c = spec->container_spec;
 
@@ -60,7 +60,7 @@ const struct desired_container *in_place_newer_state(const struct desired_contai
 	return !a || (b && b->serial > a->serial) ? b : a;
 }
 
-int in_place_is_pending(const struct task *t)
+bool in_place_is_pending(const struct task *t)
 {
 	return t->wish && (!t->status.run || t->status.run->fulfilled < t->wish->serial);
 }
@@ -76,18 +76,18 @@ bool in_place_awaits_start(const struct task *t)
 	       in_place_is_pending(t) && !in_place_is_stopped(t);
 }
 
-int in_place_is_stopped(const struct task *t)
+bool in_place_is_stopped(const struct task *t)
 {
 	return t->wish && t->wish->kind == DESIRED_STOP;
 }
 
-int in_place_has_ended(const struct task *t)
+bool in_place_has_ended(const struct task *t)
 {
 	return t->status.run && t->status.run->activity == ACTIVITY_ENDED &&
 	       (!in_place_is_pending(t) || in_place_is_stopped(t));
 }
 
-int in_place_is_well(const struct task *t)
+bool in_place_is_well(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 

@@ -77,31 +77,31 @@ extern const char *const desired_action_names[], *const activity_names[],
 struct task;
 struct task_spec;
 
-/* Returns 1 if the tasks of this spec restart in place (RESTART_LABEL). */
-int in_place_is_set(const struct task_spec *spec);
-/* Returns 1 if only a user may repeat the program of this spec (RESTART_NEVER_LABEL), whatever has
- * ended it. The spec need not restart in place. */
-int in_place_never_repeats(const struct task_spec *spec);
-/* Returns 1 if the managers have shut down a task with RESTART_NEVER_LABEL before its program ended
- * by itself. */
-int in_place_is_cut_short(const struct task *t);
+/* Returns true if the tasks of this spec restart in place (RESTART_LABEL). */
+bool in_place_is_set(const struct task_spec *spec);
+/* Returns true if only a user may repeat the program of this spec (RESTART_NEVER_LABEL), whatever
+ * has ended it. The spec need not restart in place. */
+bool in_place_never_repeats(const struct task_spec *spec);
+/* Returns true if the managers have shut down a task with RESTART_NEVER_LABEL before its program
+ * ended by itself. */
+bool in_place_is_cut_short(const struct task *t);
 /* Returns b if it is newer, else a. Either may be NULL. */
 const struct desired_container *in_place_newer_state(const struct desired_container *a,
 						     const struct desired_container *b);
-/* Returns 1 if the task has a desired state that its node has yet to carry out. */
-int in_place_is_pending(const struct task *t);
+/* Returns true if the task has a desired state that its node has yet to carry out. */
+bool in_place_is_pending(const struct task *t);
 /* Returns true if its node has yet to carry out a stop or a restart. */
 bool in_place_must_halt(const struct task *t);
 /* Returns true if the container is down only until its node carries out a user's start or restart.
  * That is not a crash, although the activity is the same as after one. */
 bool in_place_awaits_start(const struct task *t);
-/* Returns 1 if the task's last desired state is to stop. */
-int in_place_is_stopped(const struct task *t);
-/* Returns 1 if the task's container has ended for good, and no desired state starts it again. */
-int in_place_has_ended(const struct task *t);
-/* Returns 1 if the task stays down until a user starts or replaces it. */
-int in_place_is_at_rest(const struct task *t);
-/* Returns 1 if the task's container runs now, and is healthy or has no check. The task need not
+/* Returns true if the task's last desired state is to stop. */
+bool in_place_is_stopped(const struct task *t);
+/* Returns true if the task's container has ended for good, and no desired state starts it again. */
+bool in_place_has_ended(const struct task *t);
+/* Returns true if the task stays down until a user starts or replaces it. */
+bool in_place_is_at_rest(const struct task *t);
+/* Returns true if the task's container runs now, and is healthy or has no check. The task need not
  * restart in place. */
-int in_place_is_well(const struct task *t);
+bool in_place_is_well(const struct task *t);
 #endif

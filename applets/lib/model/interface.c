@@ -10,12 +10,12 @@
 
 enum { VLAN_ID_MAX = 4094 };
 
-int interface_is_direct_driver(const char *driver)
+bool interface_is_direct_driver(const char *driver)
 {
 	return driver && (strcmp(driver, "macvlan") == 0 || strcmp(driver, "ipvlan") == 0);
 }
 
-int interface_is_local(const struct network_target *target)
+bool interface_is_local(const struct network_target *target)
 {
 	return target->driver_opts.count && settings_of_interface(&target->driver_opts).is_local;
 }
@@ -27,7 +27,7 @@ const char *interface_address(const struct network_target *target)
 		       target->address;
 }
 
-int interface_is_fixed(const struct task_spec *spec)
+bool interface_is_fixed(const struct task_spec *spec)
 {
 	const struct network_target *all = spec->networks.items;
 
@@ -37,12 +37,12 @@ int interface_is_fixed(const struct task_spec *spec)
 		const struct settings set = settings_of_interface(&all[i].driver_opts);
 
 		if (set.ip || set.ip6 || set.mac_address || set.link_local_ips)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int interface_has_parent(const struct node_description *node, const struct network_spec *network)
+bool interface_has_parent(const struct node_description *node, const struct network_spec *network)
 {
 	const struct slice parent =
 		slice_of(labels_get(&network->options, INTERFACE_PARENT_OPTION));
@@ -56,8 +56,8 @@ int interface_has_parent(const struct node_description *node, const struct netwo
 	for (uint32_t i = 0; i < node->interfaces.count; i++)
 		if (slice_is(parent, node->interfaces.items[i]) ||
 		    (is_creatable && slice_is(trunk, node->interfaces.items[i])))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 const char *interface_option(struct arena *a, const char *field)
@@ -68,19 +68,19 @@ const char *interface_option(struct arena *a, const char *field)
 	return s ? s->name : NULL;
 }
 
-/* Returns 1 for six pairs of hex digits that form a unicast address. The lowest bit of the first
+/* Returns true for six pairs of hex digits that form a unicast address. The lowest bit of the first
  * byte marks multicast. */
-static int is_unicast_mac(const char *text)
+static bool is_unicast_mac(const char *text)
 {
 	enum { MAC_TEXT_LEN = 17 };
 
 	if (strlen(text) != MAC_TEXT_LEN || !text[strspn(text, "0:-")] ||
 	    !strchr("02468aceACE", text[1]))
-		return 0;
+		return false;
 	for (int i = 0; i < MAC_TEXT_LEN; i++)
 		if (!strchr(i % 3 == 2 ? ":-" : "0123456789abcdefABCDEF", text[i]))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* Parses an address without brackets. The engine gets the text unchanged, and does not accept
@@ -91,16 +91,16 @@ static int parse_plain(struct slice text, struct ip *out)
 }
 
 /* 169.254.0.0/16 and fe80::/10 */
-static int are_link_local(struct slice list)
+static bool are_link_local(struct slice list)
 {
 	do {
 		struct ip a;
 
 		if (parse_plain(slice_cut(&list, ','), &a) < 0 ||
 		    (ip_v4(a) >> 16 != 0xa9fe && !ip_is_link_local(a)))
-			return 0;
+			return false;
 	} while (list.data);
-	return 1;
+	return true;
 }
 
 /* Returns a description of the expected value, or NULL if the value is valid. */

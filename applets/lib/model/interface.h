@@ -19,17 +19,17 @@ struct task_spec;
 #define INTERFACE_PARENT_OPTION "parent"
 #define INTERFACE_NAME_OPTION	"com.docker.network.endpoint.ifname"
 
-/* Returns 1 for macvlan and ipvlan. driver may be NULL. */
-int interface_is_direct_driver(const char *driver);
-/* Returns 1 if the target is the name of a local network. */
-int interface_is_local(const struct network_target *target);
+/* Returns true for macvlan and ipvlan. driver may be NULL. */
+bool interface_is_direct_driver(const char *driver);
+/* Returns true if the target is the name of a local network. */
+bool interface_is_local(const struct network_target *target);
 /* Returns the IPv4 address that a user has chosen, or NULL. */
 const char *interface_address(const struct network_target *target);
-/* Returns 1 if the spec has an address of any kind that two tasks cannot share. */
-int interface_is_fixed(const struct task_spec *spec);
-/* Returns 1 if the node has the parent of a direct network. Docker itself creates a VLAN such as
+/* Returns true if the spec has an address of any kind that two tasks cannot share. */
+bool interface_is_fixed(const struct task_spec *spec);
+/* Returns true if the node has the parent of a direct network. Docker itself creates a VLAN such as
  * eth0.10; Podman does not. */
-int interface_has_parent(const struct node_description *node, const struct network_spec *network);
+bool interface_has_parent(const struct node_description *node, const struct network_spec *network);
 /* Returns the option for a field of `docker run --network`, such as "ip"; or NULL. */
 const char *interface_option(struct arena *a, const char *field);
 /* Checks the text of one option. 0, also for an unknown option; or ERR_INVALID with msg. */

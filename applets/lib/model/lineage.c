@@ -14,19 +14,19 @@ static const struct field mark_fields[] = {
 const struct table volume_mark_table = { "VolumeMark", sizeof(struct volume_mark), TABLE_NO_EXTRA,
 					 mark_fields };
 
-int lineage_descends(struct volume_mark found, struct volume_mark known)
+bool lineage_descends(struct volume_mark found, struct volume_mark known)
 {
 	int is_mark_enough = found.generation && !found.identity;
 
 	if (known.identity > LINEAGE_NO_FOLDER && found.identity != known.identity &&
 	    !is_mark_enough)
-		return 0;
+		return false;
 	if (found.generation != known.generation)
 		return found.generation > known.generation;
 	return found.step >= known.step;
 }
 
-int lineage_allows(const struct transfer *x, struct volume_mark found)
+bool lineage_allows(const struct transfer *x, struct volume_mark found)
 {
 	const bool sends_copy = x->action == TRANSFER_SEND && transfer_is_copy(x);
 	const struct volume_mark copy = {
@@ -38,11 +38,11 @@ int lineage_allows(const struct transfer *x, struct volume_mark found)
 		const struct volume_mark *known = LIST_AT(&x->marks, struct volume_mark, i);
 
 		if (slice_is(slice_of(known->name), found.name) && !lineage_descends(found, *known))
-			return 0;
+			return false;
 	}
 	if (copy.step)
 		return lineage_descends(found, copy);
-	return 1;
+	return true;
 }
 
 /* Restored managers may not know the newest lineage, so a mark never returns to an earlier one. */

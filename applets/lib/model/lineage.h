@@ -35,13 +35,13 @@ struct volume_mark {
 
 extern const struct table volume_mark_table;
 
-/* Returns 1 if the data with the mark `found` includes all writes of the data with the mark
+/* Returns true if the data with the mark `found` includes all writes of the data with the mark
  * `known`. */
-int lineage_descends(struct volume_mark found, struct volume_mark known);
+bool lineage_descends(struct volume_mark found, struct volume_mark known);
 struct transfer;
-/* Returns 1 if a transfer job may use a volume with this mark. The mark must descend from the one
- * in the job's order, and for a sender also from that of the receiver's copy. */
-int lineage_allows(const struct transfer *x, struct volume_mark found);
+/* Returns true if a transfer job may use a volume with this mark. The mark must descend from the
+ * one in the job's order, and for a sender also from that of the receiver's copy. */
+bool lineage_allows(const struct transfer *x, struct volume_mark found);
 /* Returns the lineage that a job writes when it raises the mark `found` of that volume. */
 uint64_t lineage_next(const struct transfer *x, struct volume_mark found);
 /* Adds a mark to a list that only this function has filled. */

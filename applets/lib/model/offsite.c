@@ -318,7 +318,7 @@ const char *offsite_target(const struct restore_request *request)
 	return request->part.target ? request->part.target : request->part.name;
 }
 
-int offsite_is_restore_test(const char *name)
+bool offsite_is_restore_test(const char *name)
 {
 	const struct slice text = slice_of(name);
 

@@ -344,8 +344,9 @@ enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *result
 struct offsite_span offsite_last_swarm_run(const struct offsite_plan *plan);
 /* Returns the volume or the service that a request is for. */
 const char *offsite_target(const struct restore_request *request);
-/* Returns 1 for the name of RESTORE_TEST_SERVICE, of one of its volumes, or of its repository. */
-int offsite_is_restore_test(const char *name);
+/* Returns true for the name of RESTORE_TEST_SERVICE, of one of its volumes, or of its
+ * repository. */
+bool offsite_is_restore_test(const char *name);
 /* Returns a repository's password, in a. The state's repository uses the recovery key itself. The
  * other passwords do not reveal the key. */
 const char *offsite_password(struct arena *a, const char *key, const char *repository);

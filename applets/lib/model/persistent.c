@@ -19,22 +19,22 @@ static struct slice without_end_slashes(const char *path)
 	return s;
 }
 
-/* Returns 1 if the path is in its canonical form, so that a folder has only one name. */
-static int is_canonical_path(struct slice path)
+/* Returns true if the path is in its canonical form, so that a folder has only one name. */
+static bool is_canonical_path(struct slice path)
 {
 	if (path.len > VOLUME_NAME_MAX || !slice_has_prefix(path, "/") || strstr(path.data, "{{"))
-		return 0;
+		return false;
 	for (size_t i = 0; i < path.len; i++) {
 		if (slice_control(slice_skip(path, i)))
-			return 0;
+			return false;
 	}
 	for (struct slice rest = slice_skip(path, 1); rest.data;) {
 		const struct slice part = slice_cut(&rest, '/');
 
 		if (!part.len || slice_is(part, ".") || slice_is(part, ".."))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 const char *persistent_path(const char *name)
@@ -46,12 +46,12 @@ const char *persistent_path(const char *name)
 	return is_canonical_path(slice_of(path)) ? path : NULL;
 }
 
-int persistent_is_tie(const char *name)
+bool persistent_is_tie(const char *name)
 {
 	return persistent_path(name) && *name != '/';
 }
 
-int persistent_name_is_valid(const char *name)
+bool persistent_name_is_valid(const char *name)
 {
 	return volume_name_is_valid(name) || volume_name_is_anonymous(name) ||
 	       persistent_path(name);
@@ -59,12 +59,12 @@ int persistent_name_is_valid(const char *name)
 
 /* ---- folders ---- */
 
-static int is_path_bind(const struct mount *m)
+static bool is_path_bind(const struct mount *m)
 {
 	return slice_is(slice_of(m->type), "bind") && slice_has_prefix(slice_of(m->source), "/");
 }
 
-static int is_data_bind(const struct mount *m)
+static bool is_data_bind(const struct mount *m)
 {
 	return is_path_bind(m) && !m->read_only &&
 	       is_canonical_path(without_end_slashes(m->source)) &&
@@ -78,32 +78,32 @@ const char *persistent_bind_name(struct arena *a, const struct mount *m)
 	return is_data_bind(m) ? arena_str(a, without_end_slashes(m->source)) : NULL;
 }
 
-int persistent_has_bind(const struct container_spec *c, const char *path)
+bool persistent_has_bind(const struct container_spec *c, const char *path)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
 		if (is_path_bind(m) && host_path_is_within(m->source, path))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int persistent_has_folders(const struct container_spec *c)
+bool persistent_has_folders(const struct container_spec *c)
 {
 	if (!c || !persistent_has_bind(c, "/"))
-		return 0;
+		return false;
 	const struct settings set = settings_of_container(c);
 
 	for (uint32_t i = 0; i < c->mounts.count && set.keeps_data; i++) {
 		if (is_data_bind(LIST_AT(&c->mounts, struct mount, i)))
-			return 1;
+			return true;
 	}
 	return set.folders_text != NULL;
 }
 
-/* Returns 1 if the folder moves as a part of another of the container's folders. */
-static int is_inner_folder(const struct container_spec *c, const char *name)
+/* Returns true if the folder moves as a part of another of the container's folders. */
+static bool is_inner_folder(const struct container_spec *c, const char *name)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
@@ -111,9 +111,9 @@ static int is_inner_folder(const struct container_spec *c, const char *name)
 
 		if (outer.len && strncmp(name, outer.data, outer.len) == 0 &&
 		    name[outer.len] == '/' && is_data_bind(m))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 struct labels persistent_folders(struct arena *a, const struct container_spec *c)
@@ -155,13 +155,13 @@ void persistent_add_folder(struct arena *a, struct container_spec *c, const char
 				before ? arena_printf(a, "%s\n%s", before, line) : line);
 }
 
-static int asks_only_creation(const struct bind_options *o)
+static bool asks_only_creation(const struct bind_options *o)
 {
 	return o->create_mountpoint && !slice_of(o->propagation).len && !o->non_recursive &&
 	       !o->read_only_non_recursive && !o->read_only_force_recursive;
 }
 
-int persistent_creates_source(struct arena *a, const struct labels *labels, const struct mount *m)
+bool persistent_creates_source(struct arena *a, const struct labels *labels, const struct mount *m)
 {
 	struct mount only = *m;
 	const struct container_spec c = { .labels = *labels, .mounts = { &only, 1 } };
@@ -169,10 +169,10 @@ int persistent_creates_source(struct arena *a, const struct labels *labels, cons
 	/* An empty folder must not be mistaken for a release's files, for example after a
 	 * restore. */
 	if (projects_version_of(m->source).len)
-		return 0;
+		return false;
 	if (!is_path_bind(m) || strchr(m->source, ':') || !m->target || strchr(m->target, ':') ||
 	    !settings_of_container(&c).folders_text)
-		return 0;
+		return false;
 	if (m->bind_options) /* so that engines before Docker 23 create it, too */
 		return asks_only_creation(m->bind_options);
 	const struct labels all = persistent_folders(a, &c);
@@ -183,43 +183,43 @@ int persistent_creates_source(struct arena *a, const struct labels *labels, cons
 
 /* ---- anonymous volumes ---- */
 
-static int is_volume_type(const struct mount *m)
+static bool is_volume_type(const struct mount *m)
 {
 	return !slice_of(m->type).len || strcmp(m->type, "volume") == 0;
 }
 
-int persistent_is_nameless(const struct mount *m)
+bool persistent_is_nameless(const struct mount *m)
 {
 	const struct volume_options *o = m->volume_options;
 
 	return is_volume_type(m) && !slice_of(m->source).len && !(o && o->driver);
 }
 
-int persistent_is_of_image(const struct mount *m)
+bool persistent_is_of_image(const struct mount *m)
 {
 	return m->volume_options && labels_get(&m->volume_options->labels, PERSISTENT_IMAGE_LABEL);
 }
 
 #define OTHER_SLOTS "{{if ne " SLOT_TEMPLATE " \""
 
-int persistent_is_anonymous(const struct mount *m)
+bool persistent_is_anonymous(const struct mount *m)
 {
 	const struct volume_options *o = m->volume_options;
 
 	if (!is_volume_type(m) || !m->source)
-		return 0;
+		return false;
 	/* An external volume has options, but with no member set. */
 	return strstr(m->source, OTHER_SLOTS) ||
 	       ((volume_name_is_anonymous(m->source) || strstr(m->source, ANONYMOUS_PART)) &&
 		(!o || o->no_copy || persistent_is_of_image(m)));
 }
 
-int persistent_looks_anonymous(const char *name)
+bool persistent_looks_anonymous(const char *name)
 {
 	enum { ENGINE_NAME_LEN = 64 };
 
 	if (strchr(name, '/'))
-		return 0;
+		return false;
 	return strstr(name, ANONYMOUS_PART) ||
 	       (strcspn(name, ".") == ENGINE_NAME_LEN &&
 		strspn(name, "0123456789abcdef") == ENGINE_NAME_LEN);
@@ -315,7 +315,7 @@ const char *persistent_key(struct arena *a, const struct task *t, const char *na
 	return slice_of(labels_get(&folders, name)).len ? labels_get(&folders, name) : NULL;
 }
 
-int persistent_wants_warning(const struct service_spec *spec)
+bool persistent_wants_warning(const struct service_spec *spec)
 {
 	const struct service_mode *mode = &spec->mode;
 
@@ -326,36 +326,36 @@ int persistent_wants_warning(const struct service_spec *spec)
 	       !labels_get(&spec->task_template.container_spec->labels, KEEP_LABEL);
 }
 
-int persistent_has_slot_volume(const struct container_spec *c)
+bool persistent_has_slot_volume(const struct container_spec *c)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
 		if (m->source && strstr(m->source, SLOT_TEMPLATE) && !persistent_is_anonymous(m))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- replicas ---- */
 
-static int has_ports_of_host(const struct service_spec *spec)
+static bool has_ports_of_host(const struct service_spec *spec)
 {
 	const struct list *networks = &spec->task_template.networks;
 
 	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count; i++) {
 		if (LIST_AT(&spec->endpoint_spec->ports, struct port_config, i)->publish_mode ==
 		    PUBLISH_HOST)
-			return 1;
+			return true;
 	}
 	for (uint32_t i = 0; i < networks->count; i++) {
 		if (slice_is(slice_of(LIST_AT(networks, struct network_target, i)->target), "host"))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int persistent_needs_spread(const struct service_spec *spec)
+bool persistent_needs_spread(const struct service_spec *spec)
 {
 	const struct placement *p = spec->task_template.placement;
 	const struct container_spec *c = spec->task_template.container_spec;
@@ -365,7 +365,7 @@ int persistent_needs_spread(const struct service_spec *spec)
 	       persistent_is_declined(c);
 }
 
-int persistent_is_data_volume(const struct mount *m)
+bool persistent_is_data_volume(const struct mount *m)
 {
 	const struct driver_config *d = m->volume_options ? m->volume_options->driver : NULL;
 
@@ -374,11 +374,11 @@ int persistent_is_data_volume(const struct mount *m)
 		volume_is_local(slice_of(d->name), slice_of(labels_get(&d->options, "device"))));
 }
 
-int persistent_stays_together(const struct service_spec *spec, const char *name)
+bool persistent_stays_together(const struct service_spec *spec, const char *name)
 {
 	for (struct slice rest = slice_of(labels_get(&spec->labels, TOGETHER_LABEL)); rest.len;) {
 		if (slice_is(slice_cut(&rest, ','), name) && !persistent_needs_spread(spec))
-			return 1;
+			return true;
 	}
 	return persistent_has_folders(spec->task_template.container_spec);
 }
@@ -399,24 +399,24 @@ const char *persistent_find_constraint(const struct service_spec *had,
 	return NULL;
 }
 
-int persistent_is_declined(const struct container_spec *c)
+bool persistent_is_declined(const struct container_spec *c)
 {
 	return labels_get(&c->labels, KEEP_LABEL) && !settings_of_container(c).keeps_data;
 }
 
-static int may_inherit(const struct service_spec *spec)
+static bool may_inherit(const struct service_spec *spec)
 {
 	return !labels_get(&spec->labels, PERSISTENT_COMPOSE_LABEL) &&
 	       !persistent_is_declined(spec->task_template.container_spec);
 }
 
-/* Returns 1 if the path is the project's folder with that key. */
-static int is_same_in_project(const char *path, const char *key, const char *checkout)
+/* Returns true if the path is the project's folder with that key. */
+static bool is_same_in_project(const char *path, const char *key, const char *checkout)
 {
 	const char *own = key ? strstr(key, ":./") : NULL;
 
 	if (!own || strlen(own + 2) > strlen(path))
-		return 0;
+		return false;
 	const struct slice front = { path, strlen(path) - strlen(own + 2) };
 
 	return strcmp(path + front.len, own + 2) == 0 && (!checkout || slice_is(front, checkout));

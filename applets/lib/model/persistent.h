@@ -40,31 +40,31 @@
 
 /* Returns the path in the name of a folder or tie; NULL for any other text, and for NULL. */
 const char *persistent_path(const char *name);
-int persistent_is_tie(const char *name);
-/* Returns 1 for the name of a volume of any kind. name may be NULL. */
-int persistent_name_is_valid(const char *name);
+bool persistent_is_tie(const char *name);
+/* Returns true for the name of a volume of any kind. name may be NULL. */
+bool persistent_name_is_valid(const char *name);
 
 /* Returns the name of the folder if the mount is a bind that may have data, else NULL. */
 const char *persistent_bind_name(struct arena *a, const struct mount *m);
-/* Returns 1 if the container binds that path, or something below it. */
-int persistent_has_bind(const struct container_spec *c, const char *path);
-/* Returns 1 if persistent_folders would return any entry. c may be NULL for both functions. */
-int persistent_has_folders(const struct container_spec *c);
+/* Returns true if the container binds that path, or something below it. */
+bool persistent_has_bind(const struct container_spec *c, const char *path);
+/* Returns true if persistent_folders would return any entry. c may be NULL for both functions. */
+bool persistent_has_folders(const struct container_spec *c);
 /* Returns the container's folders and ties: name -> key, or "". */
 struct labels persistent_folders(struct arena *a, const struct container_spec *c);
 /* Adds a line to FOLDERS_LABEL, unless it has that name. */
 void persistent_add_folder(struct arena *a, struct container_spec *c, const char *name,
 			   const char *key);
-/* Returns 1 if the engine should create the bind's missing source, as it does for Compose. */
-int persistent_creates_source(struct arena *a, const struct labels *labels, const struct mount *m);
+/* Returns true if the engine should create the bind's missing source, as it does for Compose. */
+bool persistent_creates_source(struct arena *a, const struct labels *labels, const struct mount *m);
 
-/* These return 1 for an anonymous volume that has no name yet, that has a name, and that the image
- * declares, respectively. */
-int persistent_is_nameless(const struct mount *m);
-int persistent_is_anonymous(const struct mount *m);
-int persistent_is_of_image(const struct mount *m);
-/* Returns 1 if the name has the form of an anonymous volume's, also with a replica's slot. */
-int persistent_looks_anonymous(const char *name);
+/* These return true for an anonymous volume that has no name yet, that has a name, and that the
+ * image declares, respectively. */
+bool persistent_is_nameless(const struct mount *m);
+bool persistent_is_anonymous(const struct mount *m);
+bool persistent_is_of_image(const struct mount *m);
+/* Returns true if the name has the form of an anonymous volume's, also with a replica's slot. */
+bool persistent_looks_anonymous(const char *name);
 /* Returns the container's mount at that target, or NULL. */
 struct mount *persistent_find_mount(const struct container_spec *c, const char *target);
 void persistent_add_mount(struct arena *a, struct container_spec *c, const struct mount *m);
@@ -85,21 +85,22 @@ const char *persistent_anonymous_owner(struct arena *a, const struct volume *v);
 const char *persistent_for_slots(struct arena *a, const char *name, uint64_t slot);
 /* Returns the key of the task's volume with this name, or NULL. */
 const char *persistent_key(struct arena *a, const struct task *t, const char *name);
-/* Returns 1 if KEEP_LABEL is false. */
-int persistent_is_declined(const struct container_spec *c);
-/* Returns 1 for a service with one replica and without KEEP_LABEL. */
-int persistent_wants_warning(const struct service_spec *spec);
-/* Returns 1 if the user has asked for a volume for each slot. */
-int persistent_has_slot_volume(const struct container_spec *c);
+/* Returns true if KEEP_LABEL is false. */
+bool persistent_is_declined(const struct container_spec *c);
+/* Returns true for a service with one replica and without KEEP_LABEL. */
+bool persistent_wants_warning(const struct service_spec *spec);
+/* Returns true if the user has asked for a volume for each slot. */
+bool persistent_has_slot_volume(const struct container_spec *c);
 
-/* Returns 1 if the service's tasks must not be gathered on one host: it is global, has ports of
+/* Returns true if the service's tasks must not be gathered on one host: it is global, has ports of
  * the host, spreads its replicas, has a volume for each slot, or its KEEP_LABEL is false. */
-int persistent_needs_spread(const struct service_spec *spec);
-/* Returns 1 for a named volume on a host's disk. It counts as data even if no task writes to it. */
-int persistent_is_data_volume(const struct mount *m);
-/* Returns 1 if all of the service's replicas must run on the host of this volume: because of a
+bool persistent_needs_spread(const struct service_spec *spec);
+/* Returns true for a named volume on a host's disk. It counts as data even if no task writes to
+ * it. */
+bool persistent_is_data_volume(const struct mount *m);
+/* Returns true if all of the service's replicas must run on the host of this volume: because of a
  * folder, or because the comma-separated TOGETHER_LABEL lists the volume. */
-int persistent_stays_together(const struct service_spec *spec, const char *name);
+bool persistent_stays_together(const struct service_spec *spec, const char *name);
 
 /* Returns the constraint of `had` that names a node's id and that `spec` lacks, or NULL. */
 const char *persistent_find_constraint(const struct service_spec *had,

@@ -110,7 +110,7 @@ bool projects_has_only_home(const struct project_record *r)
 	return (r->home || r->given_images.count) && model_equal(&project_record_table, r, &blank);
 }
 
-int projects_name_is_valid(const char *name)
+bool projects_name_is_valid(const char *name)
 {
 	return name && name_is_valid(slice_of(name));
 }
@@ -120,7 +120,7 @@ const char *projects_folder(struct arena *a, const char *name, const char *below
 	return arena_printf(a, PROJECTS_FOLDER "/%s%s", name, below);
 }
 
-int projects_is_own(const char *path)
+bool projects_is_own(const char *path)
 {
 	return slice_has_prefix(slice_of(path), PROJECTS_FOLDER "/");
 }
@@ -145,7 +145,7 @@ bool projects_owns_data(const char *name)
 	return host_path_is_within(below, "/" PROJECTS_WRITTEN) || projects_is_releases(name);
 }
 
-int projects_is_releases(const char *name)
+bool projects_is_releases(const char *name)
 {
 	return projects_is_own(name) &&
 	       slice_is(slice_of(strchr(name + strlen(PROJECTS_FOLDER "/"), '/')),

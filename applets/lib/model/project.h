@@ -147,20 +147,20 @@ extern const struct table project_record_table, project_move_table, home_request
 /* Returns true if the record has nothing but its home and given images. Such a record is hidden
  * from clients, which would mistake it for the record of an earlier `up`. */
 bool projects_has_only_home(const struct project_record *r);
-/* Returns 1 if the project name is usable as a folder name. */
-int projects_name_is_valid(const char *name);
+/* Returns true if the project name is usable as a folder name. */
+bool projects_name_is_valid(const char *name);
 /* Returns the path of the project's own folder, followed by `below`; in a. */
 const char *projects_folder(struct arena *a, const char *name, const char *below);
-/* Returns 1 if the path lies in the own folder of any project. path may be NULL. */
-int projects_is_own(const char *path);
+/* Returns true if the path lies in the own folder of any project. path may be NULL. */
+bool projects_is_own(const char *path);
 /* Returns true for the name of a volume whose files belong to the swarm, like those of a named
  * volume: a writable folder in a project's own folder, or its `releases`. The swarm replaces and
  * deletes these without regard for a user's work. name may be NULL. */
 bool projects_owns_data(const char *name);
 /* Returns the project in whose own folder the path lies, borrowed; or the empty slice. */
 struct slice projects_name_in(const char *path);
-/* Returns 1 for the volume `releases` of any project. name may be NULL. */
-int projects_is_releases(const char *name);
+/* Returns true for the volume `releases` of any project. name may be NULL. */
+bool projects_is_releases(const char *name);
 /* Returns the version in which the path lies, borrowed; or the empty slice. path may be NULL. */
 struct slice projects_version_of(const char *path);
 /* Returns when an `up` last changed the record, in Unix ns. */

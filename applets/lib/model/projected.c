@@ -4,7 +4,7 @@
 #include <string.h>
 #include "applets/lib/model/settings.h"
 
-static int is_tree_path(struct slice path)
+static bool is_tree_path(struct slice path)
 {
 	unsigned count = 0;
 
@@ -12,7 +12,7 @@ static int is_tree_path(struct slice path)
 		struct slice name = slice_cut(&path, '/');
 
 		if (!name.len || slice_is(name, ".") || slice_is(name, ".."))
-			return 0;
+			return false;
 	}
 	return count > 1;
 }

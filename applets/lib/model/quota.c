@@ -13,7 +13,7 @@ void quota_count(struct quota *s, struct asker holder)
 	s->by_process += is_of_group && holder.process && holder.process == s->asker.process;
 }
 
-int quota_has_room(const struct quota *s, uint32_t places)
+bool quota_has_room(const struct quota *s, uint32_t places)
 {
 	const uint32_t left = s->taken < places ? places - s->taken : 0;
 

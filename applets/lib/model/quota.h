@@ -28,6 +28,6 @@ struct quota {
 
 /* Counts a place that is taken. */
 void quota_count(struct quota *s, struct asker holder);
-/* Returns 1 if the asker may take one more place in a table of this size. */
-int quota_has_room(const struct quota *s, uint32_t places);
+/* Returns true if the asker may take one more place in a table of this size. */
+bool quota_has_room(const struct quota *s, uint32_t places);
 #endif

@@ -43,20 +43,20 @@ const struct table release_entry_table = { "ReleaseEntry", sizeof(struct release
 
 /* ---- the decision ---- */
 
-int release_is_file(const char *digest)
+bool release_is_file(const char *digest)
 {
 	return digest && (*digest == RELEASE_FILE || *digest == RELEASE_PROGRAM);
 }
 
-int release_is_same(const char *a, const char *b)
+bool release_is_same(const char *a, const char *b)
 {
 	if (release_is_file(a) && release_is_file(b))
 		return strcmp(a + 1, b + 1) == 0;
 	return a && b && strcmp(a, b) == 0;
 }
 
-/* Returns 1 if a release has brought that content. */
-static int is_from_release(const struct release_entry *e, const char *digest)
+/* Returns true if a release has brought that content. */
+static bool is_from_release(const struct release_entry *e, const char *digest)
 {
 	for (struct slice rest = slice_of(e->earlier); rest.len;) {
 		const struct slice one = slice_cut(&rest, ' ');
@@ -64,7 +64,7 @@ static int is_from_release(const struct release_entry *e, const char *digest)
 		if (slice_is(one, digest) ||
 		    (release_is_file(digest) && release_is_file(one.data) &&
 		     slice_is(slice_skip(one, 1), digest + 1)))
-			return 1;
+			return true;
 	}
 	return release_is_same(digest, e->last) || release_is_same(digest, e->next);
 }
@@ -88,7 +88,7 @@ static enum release_step decide_in_place(const struct release_entry *e, const ch
 	return strcmp(present, e->next) == 0 ? RELEASE_LEAVE : RELEASE_WRITE;
 }
 
-static int is_version(const char *path)
+static bool is_version(const char *path)
 {
 	return slice_has_prefix(slice_of(path), PROJECTS_RELEASES "/");
 }
@@ -123,8 +123,8 @@ static enum release_step decide_move(const struct release_entry *e, const char *
 	return !at_path || release_is_same(at_path, e->next) ? RELEASE_CARRY : RELEASE_OBSTACLE;
 }
 
-/* Returns 1 if the file at `from` is as an `up` has left it, which need not be the last one. */
-static int is_untouched(const struct release_entry *e, const char *at_from)
+/* Returns true if the file at `from` is as an `up` has left it, which need not be the last one. */
+static bool is_untouched(const struct release_entry *e, const char *at_from)
 {
 	struct label only = { e->name, at_from };
 	struct slice from = slice_of(e->from);
@@ -172,7 +172,7 @@ enum release_step release_overrule(const struct release_entry *e, const char *at
 }
 
 /* The format is in docs/spec.md of git-lfs. The second URL is that of its first versions. */
-int release_is_pointer(struct slice content)
+bool release_is_pointer(struct slice content)
 {
 	const struct slice first = slice_trim(slice_cut(&content, '\n'));
 	int has_id = 0, has_size = 0;
@@ -180,7 +180,7 @@ int release_is_pointer(struct slice content)
 	if (first.len + content.len >= POINTER_MAX ||
 	    !(slice_is(first, "version https://git-lfs.github.com/spec/v1") ||
 	      slice_is(first, "version https://hawser.github.com/spec/v1")))
-		return 0;
+		return false;
 	while (content.len) {
 		const struct slice line = slice_cut(&content, '\n');
 
@@ -190,28 +190,28 @@ int release_is_pointer(struct slice content)
 	return has_id && has_size;
 }
 
-static int stays_below(const char *path)
+static bool stays_below(const char *path)
 {
 	for (struct slice rest = slice_of(path); rest.data;) {
 		const struct slice part = slice_cut(&rest, '/');
 
 		if (!part.len || slice_is(part, ".") || slice_is(part, ".."))
-			return 0;
+			return false;
 	}
 	return slice_of(path).len > 0;
 }
 
-int release_entry_is_valid(const struct release_entry *e)
+bool release_entry_is_valid(const struct release_entry *e)
 {
 	if (!e->name || !stays_below(e->path) || e->size > RELEASE_BYTES_MAX)
-		return 0;
+		return false;
 	if (e->from && (!e->next || (*e->from != '/' && !stays_below(e->from))))
-		return 0;
+		return false;
 	if (e->top && (!stays_below(e->top) || !slice_has_prefix(slice_of(e->path), e->top) ||
 		       !strchr("/", e->path[strlen(e->top)])))
-		return 0;
+		return false;
 	if (release_is_file(e->next))
-		return 1;
+		return true;
 	if (e->next && *e->next == RELEASE_LINK)
 		return !e->has_bytes && slice_of(e->target).len > 0;
 	return !e->has_bytes && (!e->next || *e->next == RELEASE_FOLDER);

@@ -92,14 +92,14 @@ enum release_step release_decide(const struct release_entry *e, const char *at_p
  * aside. */
 enum release_step release_overrule(const struct release_entry *e, const char *at_path,
 				   const char *at_from);
-/* Returns 1 if the content is a complete Git LFS pointer file. */
-int release_is_pointer(struct slice content);
-/* Returns 1 for the digest of a file or a program. digest may be NULL. */
-int release_is_file(const char *digest);
-/* Returns 1 if both digests are set and equal, ignoring the execute permission. */
-int release_is_same(const char *a, const char *b);
-/* Returns 1 if no path of the entry leaves the folder, and its other members fit together. */
-int release_entry_is_valid(const struct release_entry *e);
+/* Returns true if the content is a complete Git LFS pointer file. */
+bool release_is_pointer(struct slice content);
+/* Returns true for the digest of a file or a program. digest may be NULL. */
+bool release_is_file(const char *digest);
+/* Returns true if both digests are set and equal, ignoring the execute permission. */
+bool release_is_same(const char *a, const char *b);
+/* Returns true if no path of the entry leaves the folder, and its other members fit together. */
+bool release_entry_is_valid(const struct release_entry *e);
 
 /* Hashes bytes that come in any pieces. Begins zeroed. */
 struct release_hash {

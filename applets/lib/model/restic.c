@@ -85,7 +85,7 @@ static const struct field restic_report_fields[] = {
 const struct table restic_report_table = { "ResticReport", sizeof(struct restic_report),
 					   TABLE_NO_EXTRA, restic_report_fields };
 
-int restic_is_restore(int verb)
+bool restic_is_restore(int verb)
 {
 	return verb == RESTIC_FETCH || verb == RESTIC_COPY;
 }

@@ -137,8 +137,8 @@ struct restic_report {
 	struct strings occupied; /* RESTIC_FETCH: those of the part's `vacant` that have data */
 };
 
-/* Returns 1 for a verb for which restic writes a snapshot's files. */
-int restic_is_restore(int verb);
+/* Returns true for a verb for which restic writes a snapshot's files. */
+bool restic_is_restore(int verb);
 /* Returns the part's path in a snapshot. */
 const char *restic_path(struct arena *a, const struct restic_part *part);
 

@@ -13,22 +13,22 @@ enum { LIST_BYTES_MAX = 4 << 20 }; /* more than a request to the API may have */
 
 const struct run_option run_options[RUN_IDS] = { RUN_OPTIONS(OF_FLAG, OF_ONE, OF_MANY) };
 
-static int is_made_of(struct slice text, const char *letters)
+static bool is_made_of(struct slice text, const char *letters)
 {
 	for (size_t i = 0; i < text.len; i++) {
 		if (!strchr(letters, text.data[i]))
-			return 0;
+			return false;
 	}
 	return text.len > 0;
 }
 
-static int is_among_words(struct slice word, const char *words)
+static bool is_among_words(struct slice word, const char *words)
 {
 	for (struct slice rest = slice_of(words); rest.len;) {
 		if (slice_equal(slice_cut(&rest, ' '), word))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the length of the text in front of the last colon; without a colon, of the whole text. */
@@ -58,7 +58,7 @@ int run_parse_mask(struct slice value, int64_t *out)
 	return 0;
 }
 
-static int is_cdi_name(struct slice name)
+static bool is_cdi_name(struct slice name)
 {
 	struct slice kind = slice_cut(&name, '='), vendor = slice_cut(&kind, '/');
 
@@ -177,7 +177,7 @@ int run_parse_ports(struct slice value, struct run_ports *out)
 	return 0;
 }
 
-static int is_device_rule(struct slice rule)
+static bool is_device_rule(struct slice rule)
 {
 	struct slice type = slice_cut(&rule, ' '), minor = slice_cut(&rule, ' ');
 	struct slice major = slice_cut(&minor, ':');
@@ -199,7 +199,7 @@ struct slice run_profile_path(const char *value)
 		       text;
 }
 
-static int is_security_option(const char *value)
+static bool is_security_option(const char *value)
 {
 	size_t n = strcspn(value, "=:");
 
@@ -209,11 +209,11 @@ static int is_security_option(const char *value)
 	return n && value[n + 1] && !run_profile_path(value).len;
 }
 
-static int is_platform_name(struct slice text)
+static bool is_platform_name(struct slice text)
 {
 	for (int i = 0; i < 3 && text.data; i++) {
 		if (!is_made_of(slice_cut(&text, '/'), "abcdefghijklmnopqrstuvwxyz0123456789_-."))
-			return 0;
+			return false;
 	}
 	return !text.data;
 }
@@ -375,13 +375,13 @@ struct labels run_set(struct arena *a, const struct labels *labels, enum run_id 
 	return labels_with(a, labels, run_label_of(a, id), text);
 }
 
-int run_is_used(const struct labels *labels)
+bool run_is_used(const struct labels *labels)
 {
 	for (uint32_t i = 0; i < labels->count; i++) {
 		if (strncmp(labels->items[i].key, RUN_PREFIX, strlen(RUN_PREFIX)) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int run_check_label(const char *key, const char *value, struct errmsg *msg)

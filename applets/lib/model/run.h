@@ -111,8 +111,8 @@ struct strings run_get(struct arena *a, const struct labels *labels, enum run_id
 /* Returns a copy of the labels in which the option has these values; without any, it is absent. */
 struct labels run_set(struct arena *a, const struct labels *labels, enum run_id id,
 		      const struct strings *values);
-/* Returns 1 if some label begins with RUN_PREFIX. */
-int run_is_used(const struct labels *labels);
+/* Returns true if some label begins with RUN_PREFIX. */
+bool run_is_used(const struct labels *labels);
 /* Returns the part of a value that identifies it among the option's values, such as a tmpfs'
  * path. */
 struct slice run_key(enum run_id id, const char *value);

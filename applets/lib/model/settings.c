@@ -284,7 +284,7 @@ const struct label_setting settings_table[] = {
 	{ .name = NULL },
 };
 
-static int is_own_label(const char *key)
+static bool is_own_label(const char *key)
 {
 	return key[0] == OWN_PREFIX[0] && strncmp(key, OWN_PREFIX, strlen(OWN_PREFIX)) == 0;
 }
@@ -397,7 +397,7 @@ uint8_t settings_level(const struct label_setting *s, const char *value)
 	return s->choice_levels[choice] ? s->choice_levels[choice] : s->level;
 }
 
-static int is_text_type(enum setting_type type)
+static bool is_text_type(enum setting_type type)
 {
 	return type >= SETTING_TEXT && type <= SETTING_URL;
 }
@@ -550,7 +550,7 @@ struct settings settings_of_swarm(const struct cluster_spec *spec)
 
 /* ---- what is wrong ---- */
 
-int settings_resembles(struct slice typed, const char *word)
+bool settings_resembles(struct slice typed, const char *word)
 {
 	return typos_count(typed, slice_of(word)) <= TYPOS_MAX;
 }
@@ -654,9 +654,9 @@ static int check_setting_value(const struct label_setting *s, const char *value,
 			  why.text);
 }
 
-/* Returns 1 if the stored labels have the same wrong value, and it was as wrong there. */
-static int is_stored_mistake(const struct label_setting *s, const char *value,
-			     const struct labels *stored)
+/* Returns true if the stored labels have the same wrong value, and it was as wrong there. */
+static bool is_stored_mistake(const struct label_setting *s, const char *value,
+			      const struct labels *stored)
 {
 	const char *old = stored ? labels_get(stored, s->name) : NULL;
 
@@ -686,15 +686,15 @@ int settings_check(const struct labels *labels, enum setting_place place,
 	return 0;
 }
 
-/* Returns 1 if the key's prefix is "swarmbox" with at most one typo. Two typos would match the
+/* Returns true if the key's prefix is "swarmbox" with at most one typo. Two typos would match the
  * labels of other programs. */
-static int resembles_own_label(const char *key)
+static bool resembles_own_label(const char *key)
 {
 	struct slice rest = slice_of(key);
 	struct typos prefix = { .typed = slice_cut(&rest, '.') };
 
 	if (prefix.typed.len + 1 < strlen("swarmbox")) /* as "com", which most labels have */
-		return 0;
+		return false;
 	typos_offer(&prefix, SLICE("swarmbox"));
 	return is_own_label(key) || (rest.len && prefix.nearest.len && prefix.cost <= 1);
 }

@@ -284,8 +284,8 @@ uint32_t settings_heartbeat_ms(const struct cluster *cluster, const struct node 
 const struct label_setting *settings_find(const char *key, unsigned places);
 /* Returns the level that a label with this value needs; 0: LEVEL_OLDEST has it. */
 uint8_t settings_level(const struct label_setting *s, const char *value);
-/* Returns 1 if the text is that word, in any case and with at most two wrong letters. */
-int settings_resembles(struct slice typed, const char *word);
+/* Returns true if the text is that word, in any case and with at most two wrong letters. */
+bool settings_resembles(struct slice typed, const char *word);
 
 /* Checks labels for the API. Returns 0, or ERR_INVALID with msg for a wrong value, and for an
  * unknown label of a service. stored: the labels that are being replaced, or NULL; a label that is

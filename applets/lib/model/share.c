@@ -22,15 +22,15 @@ static struct share_texts read_share_texts(const struct container_spec *c)
 				       slice_of(set.shared_ipc), slice_of(set.shared_volumes) } };
 }
 
-int share_has_any(const struct container_spec *c)
+bool share_has_any(const struct container_spec *c)
 {
 	const struct share_texts texts = read_share_texts(c);
 
 	for (int kind = 0; kind < SHARE_KINDS; kind++) {
 		if (texts.of[kind].len)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 const char *share_network_owner(const struct container_spec *c)
@@ -69,20 +69,20 @@ struct list share_list(struct arena *a, const struct container_spec *c)
 	return (struct list){ all, count };
 }
 
-int share_is_of(const struct share *share, const char *service)
+bool share_is_of(const struct share *share, const char *service)
 {
 	return service && slice_is_nocase(slice_of(share->owner), service);
 }
 
-int share_needs_running(const struct list *shares, const char *service)
+bool share_needs_running(const struct list *shares, const char *service)
 {
 	for (uint32_t i = 0; i < shares->count; i++) {
 		const struct share *s = LIST_AT(shares, struct share, i);
 
 		if (s->kind != SHARE_VOLUMES && share_is_of(s, service))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns what the engines refuse for a container in the network of another, or NULL. */

@@ -23,17 +23,17 @@ struct share {
 	int is_read_only; /* only for SHARE_VOLUMES */
 };
 
-/* Returns 1 if the spec has a swarmbox.share.* label. c may be NULL, as in the next two
+/* Returns true if the spec has a swarmbox.share.* label. c may be NULL, as in the next two
  * functions. */
-int share_has_any(const struct container_spec *c);
+bool share_has_any(const struct container_spec *c);
 /* Returns the name of the service whose network the containers share, or NULL. */
 const char *share_network_owner(const struct container_spec *c);
 /* Returns the spec's struct share in the order of their kinds, at most SHARE_GROUP_MAX; in a. */
 struct list share_list(struct arena *a, const struct container_spec *c);
-/* Returns 1 if the share's owner has this name. Service names are compared ignoring case. */
-int share_is_of(const struct share *share, const char *service);
-/* Returns 1 if one of the shares is a namespace of this service. */
-int share_needs_running(const struct list *shares, const char *service);
+/* Returns true if the share's owner has this name. Service names are compared ignoring case. */
+bool share_is_of(const struct share *share, const char *service);
+/* Returns true if one of the shares is a namespace of this service. */
+bool share_needs_running(const struct list *shares, const char *service);
 /* Returns 0, or ERR_INVALID with msg for a wrong label, and for a setting that a container in the
  * network of another cannot have. a: scratch memory. */
 [[nodiscard]] int share_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg);

@@ -103,7 +103,7 @@ static struct labels list_changes(struct arena *a, struct labels from, struct la
 }
 
 /* Either digest may be NULL. */
-static int is_same_content(const char *a, const char *b)
+static bool is_same_content(const char *a, const char *b)
 {
 	return (!a && !b) || release_is_same(a, b);
 }
@@ -182,16 +182,16 @@ static const char *write_list(const struct tracked *t, struct labels files)
 	return name;
 }
 
-/* Returns 0 if the list is missing or damaged. name may be NULL. */
-static int read_list(const struct tracked *t, const char *name, struct labels *files)
+/* Returns false if the list is missing or damaged. name may be NULL. */
+static bool read_list(const struct tracked *t, const char *name, struct labels *files)
 {
 	struct tracked_folder list;
 
 	if (!name || model_parse(t->arena, &tracked_folder_table, MODEL_STORE,
 				 t->disk->read(t, name), &list, NULL) < 0)
-		return 0;
+		return false;
 	*files = list.next;
-	return 1;
+	return true;
 }
 
 static void put_list_first(struct tracked *t, const char *name)
@@ -262,14 +262,14 @@ static void recognise_files(struct tracked *t, struct labels files)
 	t->present = apply_changes(t->arena, t->present, found);
 }
 
-/* Returns 0 if there is no present list. */
-static int read_present(struct tracked *t)
+/* Returns false if there is no present list. */
+static bool read_present(struct tracked *t)
 {
 	struct labels files;
 
 	if (!read_list(t, t->state.present, &t->present)) {
 		t->state = (struct tracked_state){ 0 };
-		return 0;
+		return false;
 	}
 	if (read_list(t, t->state.pending, &files))
 		recognise_files(t, files);
@@ -277,11 +277,12 @@ static int read_present(struct tracked *t)
 		if (read_list(t, t->state.lists.items[i], &files))
 			recognise_files(t, files);
 	}
-	return 1;
+	return true;
 }
 
-/* Removes from *versions those that the list `files` provides. Returns 0 if it provides none. */
-static int take_versions(struct arena *a, struct labels files, struct strings *versions)
+/* Removes from *versions those that the list `files` provides. Returns false if it provides
+ * none. */
+static bool take_versions(struct arena *a, struct labels files, struct strings *versions)
 {
 	const struct strings all = *versions;
 
@@ -308,13 +309,13 @@ static void keep_present(const struct tracked *t, struct labels changes)
 	}
 }
 
-static int is_bound_folder(const struct tracked *t, const char *path)
+static bool is_bound_folder(const struct tracked *t, const char *path)
 {
 	for (uint32_t i = 0; i < t->folder->versions.count; i++) {
 		if (strcmp(tracked_bind(t->arena, t->folder->versions.items[i]), path) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Removes the folders above a removed file that are now empty, as git does in a checkout. */
@@ -379,8 +380,8 @@ static enum file_step choose_file_step(const struct tracked *t, struct label wan
 	return FILE_CHANGES;
 }
 
-/* Returns 0 if the path keeps the file of another release. */
-static int change_file(struct tracked *t, struct label f, struct labels wanted)
+/* Returns false if the path keeps the file of another release. */
+static bool change_file(struct tracked *t, struct label f, struct labels wanted)
 {
 	const char *on_disk = t->disk->look(t, f.key);
 
@@ -394,22 +395,22 @@ static int change_file(struct tracked *t, struct label f, struct labels wanted)
 		break;
 	case FILE_CHANGES:
 		if (!t->disk->put(t, f, on_disk))
-			return 0;
+			return false;
 		if (!f.value)
 			remove_empty_folders(t, f.key, wanted);
 		break;
 	}
-	return 1;
+	return true;
 }
 
-/* Returns 0 if the lists are equal. */
-static int change_files(struct tracked *t, struct labels wanted)
+/* Returns false if the lists are equal. */
+static bool change_files(struct tracked *t, struct labels wanted)
 {
 	const struct labels changes = list_changes(t->arena, t->present, wanted, ".");
 	struct labels done = { 0 };
 
 	if (!changes.count)
-		return 0;
+		return false;
 	keep_present(t, changes);
 	t->state.left.count = 0;
 	save_state(t, write_list(t, wanted));
@@ -418,26 +419,26 @@ static int change_files(struct tracked *t, struct labels wanted)
 			append_file(t->arena, &done, f->key, f->value);
 	}
 	t->present = apply_changes(t->arena, t->present, done);
-	return 1;
+	return true;
 }
 
-/* Finds the last synced list that has a wanted version of the bind. Returns 0 if none has. */
-static int find_list(const struct tracked *t, const char *bind, struct labels *files)
+/* Finds the last synced list that has a wanted version of the bind. Returns false if none has. */
+static bool find_list(const struct tracked *t, const char *bind, struct labels *files)
 {
 	for (uint32_t i = 0; i < t->state.lists.count; i++) {
 		if (read_list(t, t->state.lists.items[i], files) &&
 		    strings_have(&t->folder->versions, tracked_version(t->arena, bind, files)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 0 if the object store lacks a version, whose bind then keeps its files. */
-static int find_wanted(const struct tracked *t, struct labels *wanted)
+/* Returns false if the object store lacks a version, whose bind then keeps its files. */
+static bool find_wanted(const struct tracked *t, struct labels *wanted)
 {
 	struct arena *a = t->arena;
 	struct labels files;
-	int is_whole = 1;
+	bool is_whole = true;
 
 	*wanted = t->present;
 	for (uint32_t i = t->folder->versions.count; i-- > 0;) { /* "./a/b=" sorts before "./a=" */
@@ -446,7 +447,7 @@ static int find_wanted(const struct tracked *t, struct labels *wanted)
 		if (find_list(t, bind, &files))
 			*wanted = apply_changes(a, *wanted, list_changes(a, *wanted, files, bind));
 		else
-			is_whole = 0;
+			is_whole = false;
 	}
 	return is_whole;
 }

@@ -146,12 +146,12 @@ void volume_id(const char *name, char id[ID_LEN + 1])
 	id[ID_LEN] = '\0';
 }
 
-int volume_name_is_anonymous(const char *name)
+bool volume_name_is_anonymous(const char *name)
 {
 	return name && strlen(name) == ANONYMOUS_LEN && !name[strspn(name, "0123456789abcdef")];
 }
 
-int volume_name_is_valid(const char *name)
+bool volume_name_is_valid(const char *name)
 {
 	static const char allowed[] = "_.-0123456789abcdefghijklmnopqrstuvwxyz"
 				      "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -163,7 +163,7 @@ int volume_name_is_valid(const char *name)
 
 /* The local driver keeps the data elsewhere if it mounts a device outside the host's own tree:
  * ":/export" (NFS), "//host/share" (CIFS), "tmpfs". */
-int volume_is_local(struct slice driver, struct slice device)
+bool volume_is_local(struct slice driver, struct slice device)
 {
 	return (!driver.len || slice_is(driver, "local")) &&
 	       (!device.len || (*device.data == '/' && !slice_has_prefix(device, "//")));
@@ -232,12 +232,12 @@ uint64_t volume_digest(const struct driver_config *driver)
 	return (sum >> DIGEST_SHIFT) + 1;
 }
 
-int volume_is_declared(const struct mount *m)
+bool volume_is_declared(const struct mount *m)
 {
 	return m->volume_options && labels_get(&m->volume_options->labels, VOLUME_STACK_LABEL);
 }
 
-int volume_is_external(const struct container_spec *c, const struct mount *m)
+bool volume_is_external(const struct container_spec *c, const struct mount *m)
 {
 	const struct volume_options *o = m->volume_options;
 
@@ -287,7 +287,7 @@ struct volume_holder *volume_source(const struct volume *v)
 	return anys == 1 ? any : NULL;
 }
 
-int volume_shares_copy(const struct volume *a, const struct volume *b)
+bool volume_shares_copy(const struct volume *a, const struct volume *b)
 {
 	return strings_equal(&a->set, &b->set) &&
 	       slice_equal(slice_of(a->folder), slice_of(b->folder)) &&
@@ -295,7 +295,7 @@ int volume_shares_copy(const struct volume *a, const struct volume *b)
 				     a->copy == b->copy);
 }
 
-int volume_find_is_newer(const struct volume_find *a, const struct volume_find *b)
+bool volume_find_is_newer(const struct volume_find *a, const struct volume_find *b)
 {
 	if (!b || a->generation != b->generation)
 		return !b || a->generation > b->generation;
@@ -304,7 +304,7 @@ int volume_find_is_newer(const struct volume_find *a, const struct volume_find *
 	return a->is_own != b->is_own ? a->is_own : a->copied_at > b->copied_at;
 }
 
-int volume_unpacks_import(const struct volume *v)
+bool volume_unpacks_import(const struct volume *v)
 {
 	return v->import && v->arrival && slice_is(slice_of(v->arrival->folder), v->import);
 }
@@ -325,7 +325,7 @@ static const struct volume_holder *find_file_holder(const struct volume *v)
 	return NULL;
 }
 
-int volume_is_file(const struct volume *v)
+bool volume_is_file(const struct volume *v)
 {
 	return find_file_holder(v) != NULL;
 }
@@ -391,29 +391,29 @@ struct volume_mark volume_mark_of_holding(const struct session_holding *in)
 		    (struct volume_mark){ 0 };
 }
 
-int volume_is_missing(const struct volume_holder *h)
+bool volume_is_missing(const struct volume_holder *h)
 {
 	return h && h->err && h->standing < HOLDER_LEFT;
 }
 
-int volume_lacks_files(const struct volume *v)
+bool volume_lacks_files(const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 
 	return home && v->needs_files && home->files >= TIE_BARE;
 }
 
-int volume_may_be_newer(const struct volume_holder *h)
+bool volume_may_be_newer(const struct volume_holder *h)
 {
 	return h->standing == HOLDER_UNSORTED && !h->is_empty && !h->is_shared;
 }
 
-int volume_is_blank(const struct volume_holder *h)
+bool volume_is_blank(const struct volume_holder *h)
 {
 	return h->is_empty && !h->generation;
 }
 
-int volume_is_shared(const struct volume *v)
+bool volume_is_shared(const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v), *all = v ? v->holders.items : NULL;
 	int is_shared = 0;
@@ -422,7 +422,7 @@ int volume_is_shared(const struct volume *v)
 		return home->is_shared;
 	for (uint32_t i = 0; all && i < v->holders.count; i++) {
 		if (volume_may_be_newer(&all[i]))
-			return 0;
+			return false;
 		is_shared |= all[i].is_shared;
 	}
 	return is_shared && !home;

@@ -206,39 +206,39 @@ extern const char *const holder_standing_names[], *const tie_files_names[];
 
 /* Writes the id of the volume with this name. */
 void volume_id(const char *name, char id[ID_LEN + 1]);
-/* Returns 1 for a name such as the engines give to anonymous volumes. Nodes list these only if
+/* Returns true for a name such as the engines give to anonymous volumes. Nodes list these only if
  * a service mounts them. name may be NULL. */
-int volume_name_is_anonymous(const char *name);
-/* Returns 1 for a name that the engines accept, and that is not that of an anonymous volume. */
-int volume_name_is_valid(const char *name);
-/* Returns 1 if a volume with this driver and this option `device` has its data on its host. Either
- * may be empty. */
-int volume_is_local(struct slice driver, struct slice device);
+bool volume_name_is_anonymous(const char *name);
+/* Returns true for a name that the engines accept, and that is not that of an anonymous volume. */
+bool volume_name_is_valid(const char *name);
+/* Returns true if a volume with this driver and this option `device` has its data on its host.
+ * Either may be empty. */
+bool volume_is_local(struct slice driver, struct slice device);
 /* Returns the host's folder that the local driver binds with these options, or NULL; borrowed. */
 const char *volume_bind_device(const struct labels *options);
 /* Returns a number other than 0 for a driver with its options, which may contain a password. It is
  * the same for a mount, and for what any engine says of the volume that this mount has created. */
 uint64_t volume_digest(const struct driver_config *driver);
-/* These return 1 if a compose file declares the volume as its own, and as `external`, respectively.
- * The API has no member for that, but our client and Docker's give the stack's label only to a
- * file's own volumes. */
-int volume_is_declared(const struct mount *m);
-int volume_is_external(const struct container_spec *c, const struct mount *m);
+/* These return true if a compose file declares the volume as its own, and as `external`,
+ * respectively. The API has no member for that, but our client and Docker's give the stack's label
+ * only to a file's own volumes. */
+bool volume_is_declared(const struct mount *m);
+bool volume_is_external(const struct container_spec *c, const struct mount *m);
 /* Return the holder with HOLDER_HOME, and that of a node; or NULL. v may be NULL. */
 struct volume_holder *volume_home(const struct volume *v);
 struct volume_holder *volume_holder(const struct volume *v, const char *node_id);
 /* Returns the home; without a home, the only holder that could become it; else NULL. v may be
  * NULL. */
 struct volume_holder *volume_source(const struct volume *v);
-/* Returns 1 if two records name the same copy of the same volumes, or both none. */
-int volume_shares_copy(const struct volume *a, const struct volume *b);
-/* Returns 1 if a has newer content than b, as far as the swarm can tell. b may be NULL. */
-int volume_find_is_newer(const struct volume_find *a, const struct volume_find *b);
-/* Returns 1 if v's arrival unpacks its import. */
-int volume_unpacks_import(const struct volume *v);
-/* Returns 1 if the volume is a path at which its host has a single file, even a special one. Until
- * a new home has reported, the other hosts' reports decide. */
-int volume_is_file(const struct volume *v);
+/* Returns true if two records name the same copy of the same volumes, or both none. */
+bool volume_shares_copy(const struct volume *a, const struct volume *b);
+/* Returns true if a has newer content than b, as far as the swarm can tell. b may be NULL. */
+bool volume_find_is_newer(const struct volume_find *a, const struct volume_find *b);
+/* Returns true if v's arrival unpacks its import. */
+bool volume_unpacks_import(const struct volume *v);
+/* Returns true if the volume is a path at which its host has a single file, even a special one.
+ * Until a new home has reported, the other hosts' reports decide. */
+bool volume_is_file(const struct volume *v);
 /* Returns why neither a move nor an import can replace the volume, as in "is a socket"; or NULL. */
 const char *volume_fixed_kind(const struct volume *v);
 /* Returns the name as a word for a shell, in a command that a message names; in a. */
@@ -252,15 +252,15 @@ struct volume_mark volume_mark(const struct volume *v, const struct volume_holde
 struct session_holding;
 /* Returns the mark in a node's report; zeros for NULL. */
 struct volume_mark volume_mark_of_holding(const struct session_holding *in);
-/* Returns 1 if the holder's node lacks the data that the swarm relies on. h may be NULL. */
-int volume_is_missing(const struct volume_holder *h);
-/* Returns 1 for a tie whose home has no files, although its tasks need some. v may be NULL. */
-int volume_lacks_files(const struct volume *v);
-/* Returns 1 if the holder may have newer data than the home: the operator must choose. */
-int volume_may_be_newer(const struct volume_holder *h);
-/* Returns 1 if the holder is known to be empty. After a task has run there, the last report may be
- * too old to tell. */
-int volume_is_blank(const struct volume_holder *h);
-/* Returns 1 if the data is not on any one host, so that tasks may run anywhere. */
-int volume_is_shared(const struct volume *v);
+/* Returns true if the holder's node lacks the data that the swarm relies on. h may be NULL. */
+bool volume_is_missing(const struct volume_holder *h);
+/* Returns true for a tie whose home has no files, although its tasks need some. v may be NULL. */
+bool volume_lacks_files(const struct volume *v);
+/* Returns true if the holder may have newer data than the home: the operator must choose. */
+bool volume_may_be_newer(const struct volume_holder *h);
+/* Returns true if the holder is known to be empty. After a task has run there, the last report may
+ * be too old to tell. */
+bool volume_is_blank(const struct volume_holder *h);
+/* Returns true if the data is not on any one host, so that tasks may run anywhere. */
+bool volume_is_shared(const struct volume *v);
 #endif

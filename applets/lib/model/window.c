@@ -24,22 +24,22 @@ void window_adapt(struct window *w, uint32_t pieces, uint64_t took_ms)
 	w->size = fitting < WINDOW_MIN ? WINDOW_MIN : fitting < most ? (uint32_t)fitting : most;
 }
 
-static int has_member(struct slice message, const char *start)
+static bool has_member(struct slice message, const char *start)
 {
 	return memmem(message.data, PIECE_HEAD_BYTES, start, strlen(start)) != NULL;
 }
 
-int window_is_piece(struct slice message)
+bool window_is_piece(struct slice message)
 {
 	if (message.len <= PIECE_HEAD_BYTES)
-		return 0;
+		return false;
 	const int is_command =
 		has_member(message, "\"Output\":{") || has_member(message, "\"Exec\":{");
 
 	if (memchr(message.data, '\0', PIECE_HEAD_BYTES)) /* see session_add_bytes */
 		return is_command || has_member(message, "\"Log\":{");
 	if (!is_command)
-		return 0;
+		return false;
 	const struct slice data = slice_skip(message, PIECE_HEAD_BYTES);
 
 	return !memchr(data.data, ',', data.len) && !memchr(data.data, '\\', data.len);

@@ -26,6 +26,6 @@ struct window {
 
 /* Adapts the window, given that this many full pieces took took_ms. */
 void window_adapt(struct window *w, uint32_t pieces, uint64_t took_ms);
-/* Returns 1 for a session's message that is little more than the data of one piece. */
-int window_is_piece(struct slice message);
+/* Returns true for a session's message that is little more than the data of one piece. */
+bool window_is_piece(struct slice message);
 #endif

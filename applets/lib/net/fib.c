@@ -33,7 +33,7 @@ int fib_parse(const struct netlink_message *message, struct fib_route *out, int 
 	return 0;
 }
 
-int fib_overlaps(const struct fib_route *route, uint32_t subnet, uint32_t bits)
+bool fib_overlaps(const struct fib_route *route, uint32_t subnet, uint32_t bits)
 {
 	uint32_t common = route->bits < bits ? route->bits : bits;
 

@@ -21,8 +21,8 @@ void fib_list(struct buf *out);
  * reports its removal. 0, or ERR_INVALID: the message is about something else. */
 [[nodiscard]] int fib_parse(const struct netlink_message *message, struct fib_route *out,
 			    int *is_gone);
-/* Returns 1 if the route has an address in common with the subnet. */
-int fib_overlaps(const struct fib_route *route, uint32_t subnet, uint32_t bits);
+/* Returns true if the route has an address in common with the subnet. */
+bool fib_overlaps(const struct fib_route *route, uint32_t subnet, uint32_t bits);
 
 /* These add and remove a route to one address, which is also the route's next hop on that
  * interface. The route is in the table "local", so no routing rule of a VPN comes before it. */

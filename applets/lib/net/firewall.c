@@ -23,30 +23,30 @@ static struct slice find_value_after(struct slice line, const char *text, char e
 	return rest.len ? slice_cut(&rest, end) : rest;
 }
 
-static int line_has(struct slice line, const char *text)
+static bool line_has(struct slice line, const char *text)
 {
 	return find_value_after(line, text, ' ').data != NULL;
 }
 
 /* range: "80", or "80-90" with that separator. */
-static int is_in_port_range(struct slice range, char separator, uint16_t port)
+static bool is_in_port_range(struct slice range, char separator, uint16_t port)
 {
 	uint64_t first, last;
 
 	if (slice_to_u64(slice_cut(&range, separator), UINT16_MAX, &first) < 0)
-		return 0;
+		return false;
 	if (slice_to_u64(range, UINT16_MAX, &last) < 0)
 		last = first;
 	return first <= port && port <= last;
 }
 
-static int is_protocol_of(struct slice name, const struct firewall_port *port)
+static bool is_protocol_of(struct slice name, const struct firewall_port *port)
 {
 	return slice_is(name, port->protocol) || (!port->number && slice_is(name, "112"));
 }
 
 /* A firewall's name for an interface may end with "+", which stands for any rest. */
-static int names_interface(struct slice pattern, struct slice interface)
+static bool names_interface(struct slice pattern, struct slice interface)
 {
 	if (pattern.len && pattern.data[pattern.len - 1] == '+') {
 		pattern.len--;
@@ -58,8 +58,9 @@ static int names_interface(struct slice pattern, struct slice interface)
 
 /* ---- ufw ---- */
 
-/* Returns 1 if the rule opens the port. clients: the interface on which clients arrive. */
-static int ufw_rule_opens(struct slice rule, const struct firewall_port *port, struct slice clients)
+/* Returns true if the rule opens the port. clients: the interface on which clients arrive. */
+static bool ufw_rule_opens(struct slice rule, const struct firewall_port *port,
+			   struct slice clients)
 {
 	struct slice interface = find_value_after(rule, " -i ", ' ');
 	struct slice target = find_value_after(rule, " -j ", ' ');
@@ -70,16 +71,16 @@ static int ufw_rule_opens(struct slice rule, const struct firewall_port *port, s
 		ports = find_value_after(rule, " --dports ", ' ');
 	if ((!slice_is(target, "ACCEPT") && !slice_is(target, "ufw-user-limit-accept")) ||
 	    (protocol.data && !is_protocol_of(protocol, port)))
-		return 0;
+		return false;
 	if (!ports.data)
 		return port->is_for_nodes ||
 		       (!line_has(rule, " -s ") &&
 			(!interface.data || names_interface(interface, clients)));
 	while (ports.len) {
 		if (is_in_port_range(slice_cut(&ports, ','), ':', port->number))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- firewalld ---- */
@@ -90,8 +91,8 @@ struct firewalld_view {
 	struct slice zones, services;
 };
 
-/* Returns 0 if the rules have no such text. */
-static int read_firewalld(struct slice rules, struct firewalld_view *view)
+/* Returns false if the rules have no such text. */
+static bool read_firewalld(struct slice rules, struct firewalld_view *view)
 {
 	while (rules.len) {
 		struct slice words = slice_cut(&rules, '\n');
@@ -105,9 +106,9 @@ static int read_firewalld(struct slice rules, struct firewalld_view *view)
 		while (view->services.len && !slice_has_prefix(view->services, SERVICE_MARK))
 			(void)slice_cut(&view->services, '\n');
 		view->zones.len -= view->services.len;
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Takes the first zone from the list: its name, and the indented lines below that. */
@@ -149,7 +150,7 @@ static struct slice zone_for_port(const struct firewalld_view *view,
 }
 
 /* Reads a service's element, or a rich rule: both name their values alike. */
-static int firewalld_element_opens(struct slice line, const struct firewall_port *port)
+static bool firewalld_element_opens(struct slice line, const struct firewall_port *port)
 {
 	struct slice whole = find_value_after(line, "protocol value=\"", '"');
 
@@ -160,8 +161,8 @@ static int firewalld_element_opens(struct slice line, const struct firewall_port
 	       is_in_port_range(find_value_after(line, " port=\"", '"'), '-', port->number);
 }
 
-static int firewalld_service_opens(const struct firewalld_view *view, struct slice name,
-				   const struct firewall_port *port)
+static bool firewalld_service_opens(const struct firewalld_view *view, struct slice name,
+				    const struct firewall_port *port)
 {
 	int is_inside = 0;
 
@@ -171,32 +172,32 @@ static int firewalld_service_opens(const struct firewalld_view *view, struct sli
 		if (slice_has_prefix(line, SERVICE_MARK))
 			is_inside = slice_equal(find_value_after(line, SERVICE_MARK, ' '), name);
 		else if (is_inside && firewalld_element_opens(line, port))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the rule has "accept" outside quotes; a quoted log prefix may contain that word
+/* Returns true if the rule has "accept" outside quotes; a quoted log prefix may contain that word
  * too. */
-static int rich_rule_accepts(struct slice rule)
+static bool rich_rule_accepts(struct slice rule)
 {
 	while (rule.len) {
 		if (line_has(slice_cut(&rule, '"'), " accept"))
-			return 1;
+			return true;
 		(void)slice_cut(&rule, '"');
 	}
-	return 0;
+	return false;
 }
 
-static int rich_rule_opens(const struct firewalld_view *view, struct slice rule,
-			   const struct firewall_port *port)
+static bool rich_rule_opens(const struct firewalld_view *view, struct slice rule,
+			    const struct firewall_port *port)
 {
 	struct slice service = find_value_after(rule, " service name=\"", '"');
 	struct slice source = find_value_after(rule, " source ", ' ');
 
 	if (!rich_rule_accepts(rule) || line_has(rule, " icmp-type ") ||
 	    line_has(rule, port->family == IP_V4 ? " family=\"ipv6\"" : " family=\"ipv4\""))
-		return 0;
+		return false;
 	if (service.data)
 		return firewalld_service_opens(view, service, port);
 	if (line_has(rule, " port=\"") || line_has(rule, " protocol value=\""))
@@ -204,8 +205,8 @@ static int rich_rule_opens(const struct firewalld_view *view, struct slice rule,
 	return port->is_for_nodes || !source.data || slice_is(source, "NOT");
 }
 
-static int firewalld_line_opens(const struct firewalld_view *view, struct slice line,
-				const struct firewall_port *port)
+static bool firewalld_line_opens(const struct firewalld_view *view, struct slice line,
+				 const struct firewall_port *port)
 {
 	struct slice words = line, key = slice_cut(&words, ' ');
 
@@ -219,12 +220,12 @@ static int firewalld_line_opens(const struct firewalld_view *view, struct slice 
 		    (slice_is(key, "protocols:") && is_protocol_of(first, port)) ||
 		    (slice_is(key, "ports:") && is_protocol_of(protocol, port) &&
 		     is_in_port_range(first, '-', port->number)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int firewalld_opens(const struct firewalld_view *view, const struct firewall_port *port)
+static bool firewalld_opens(const struct firewalld_view *view, const struct firewall_port *port)
 {
 	struct slice own = zone_for_port(view, port), name;
 
@@ -236,10 +237,10 @@ static int firewalld_opens(const struct firewalld_view *view, const struct firew
 			continue;
 		while (zone.len) {
 			if (firewalld_line_opens(view, slice_trim(slice_cut(&zone, '\n')), port))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 enum firewall_kind firewall_closes(struct slice rules, const struct firewall_port *port)
@@ -278,7 +279,7 @@ struct slice firewall_other_zone(struct slice rules, const struct firewall_port 
 	return slice_equal(zone, view.default_zone) ? SLICE("") : zone;
 }
 
-int firewall_has_vrrp_user(struct slice rules)
+bool firewall_has_vrrp_user(struct slice rules)
 {
 	return find_value_after(rules, FIREWALL_VRRP_USER, '\n').data != NULL;
 }

@@ -41,7 +41,7 @@ struct firewall_port {
 enum firewall_kind firewall_closes(struct slice rules, const struct firewall_port *port);
 /* Returns the zone of firewalld in which to open the port; empty: the default zone. */
 struct slice firewall_other_zone(struct slice rules, const struct firewall_port *port);
-int firewall_has_vrrp_user(struct slice rules);
+bool firewall_has_vrrp_user(struct slice rules);
 
 /* Appends a transaction that makes each of Docker's chains first accept the connections that we
  * translate; appends nothing if all have that rule. Those chains would drop them, and a drop in any

@@ -8,7 +8,7 @@
 	"name,mode,host,port,weight,backup,backend-protocol,backend-ca,backend-name," \
 	"backend-verify,request-header,request-header-secret," ROUTE_GUEST "," ROUTE_ASKER
 
-static int is_below_prefix(const char *path, struct slice prefix)
+static bool is_below_prefix(const char *path, struct slice prefix)
 {
 	char last = prefix.data[prefix.len - 1];
 
@@ -17,10 +17,10 @@ static int is_below_prefix(const char *path, struct slice prefix)
 	       (last == '*' || strchr("/*", path[prefix.len]));
 }
 
-int guest_route_has_path_within(const struct lb_settings *inner, const struct lb_settings *outer)
+bool guest_route_has_path_within(const struct lb_settings *inner, const struct lb_settings *outer)
 {
 	uint32_t count = inner->path.count + inner->exact_path.count;
-	int has = !outer->path.count && !outer->exact_path.count;
+	bool has = !outer->path.count && !outer->exact_path.count;
 
 	for (uint32_t i = 0; i < count + !count; i++) {
 		const char *path = i < inner->path.count ? inner->path.items[i] : "/";
@@ -34,22 +34,22 @@ int guest_route_has_path_within(const struct lb_settings *inner, const struct lb
 	return has;
 }
 
-int guest_route_shares_port(const struct lb_route *a, const struct lb_route *b)
+bool guest_route_shares_port(const struct lb_route *a, const struct lb_route *b)
 {
 	for (uint32_t i = 0; i < a->listen_count; i++)
 		for (uint32_t k = 0; k < b->listen_count; k++)
 			if (route_is_same_socket(a->listens[i], b->listens[k]))
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
-int guest_route_overlaps(const struct lb_route *a, const struct lb_route *b)
+bool guest_route_overlaps(const struct lb_route *a, const struct lb_route *b)
 {
 	return guest_route_shares_port(a, b) && (guest_route_has_path_within(&a->set, &b->set) ||
 						 guest_route_has_path_within(&b->set, &a->set));
 }
 
-int guest_route_may_win(const struct lb_route *guest, const struct lb_route *owner)
+bool guest_route_may_win(const struct lb_route *guest, const struct lb_route *owner)
 {
 	struct option_number own = guest->set.priority, other = owner->set.priority;
 
@@ -58,10 +58,10 @@ int guest_route_may_win(const struct lb_route *guest, const struct lb_route *own
 	return guest->set.passthrough > 0 || guest_route_has_path_within(&guest->set, &owner->set);
 }
 
-int guest_route_takes_host(const struct lb_route *route, const char *host)
+bool guest_route_takes_host(const struct lb_route *route, const char *host)
 {
 	const char *domain = host + strcspn(host, ".");
-	int takes = !route->set.host.count;
+	bool takes = !route->set.host.count;
 
 	for (uint32_t i = 0; i < route->set.host.count; i++)
 		takes |= *route->set.host.items[i] == '*' &&
@@ -142,18 +142,18 @@ static struct labels list_route_lines(struct arena *a, const struct lb_route *ro
 	return lines;
 }
 
-/* Returns 1 if the lines include `text`, which is a whole line or the name of a family. */
-static int has_route_line(const struct labels *lines, const char *text)
+/* Returns true if the lines include `text`, which is a whole line or the name of a family. */
+static bool has_route_line(const struct labels *lines, const char *text)
 {
 	for (uint32_t i = 0; i < lines->count; i++)
 		if (strcmp(lines->items[i].key, text) == 0 ||
 		    strcmp(lines->items[i].value, text) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-int guest_route_lacks_guards(struct arena *a, const struct lb_route *guest,
-			     const struct lb_route *owner)
+bool guest_route_lacks_guards(struct arena *a, const struct lb_route *guest,
+			      const struct lb_route *owner)
 {
 	struct labels own = list_route_lines(a, guest), owners = list_route_lines(a, owner);
 	/* Except in Traefik's routers, the same address may mean another server. */
@@ -161,7 +161,7 @@ int guest_route_lacks_guards(struct arena *a, const struct lb_route *guest,
 
 	if (slice_has_prefix(slice_of(guest->set.redirect_scheme), "https") &&
 	    !guest->set.listen_tls.count)
-		return 0;
+		return false;
 	for (const struct label *l = owners.items; l < owners.items + owners.count; l++)
 		lacks |= is_for_each_request(l->key) && !has_route_line(&own, l->value);
 	return lacks || (owner->rules.protection &&
@@ -195,14 +195,14 @@ static void remove_owners_headers(const struct strings *lines, struct buf *out)
 	}
 }
 
-/* Returns 1 if the guest must use the owner's certificate. A port serves the best of its
+/* Returns true if the guest must use the owner's certificate. A port serves the best of its
  * certificates for a name, also to the owner's clients. */
-static int needs_owners_certificate(const struct lb_settings *guest,
-				    const struct lb_settings *owner)
+static bool needs_owners_certificate(const struct lb_settings *guest,
+				     const struct lb_settings *owner)
 {
 	for (uint32_t i = 0; i < guest->host.count && guest->certificate.count; i++)
 		if (!strings_have(&owner->host, guest->host.items[i]))
-			return 0;
+			return false;
 	return owner->certificate.count > 0;
 }
 
@@ -352,14 +352,14 @@ static bool is_wanted_family(const struct inheritance *inheritance, const char *
 	return !http_list_has(slice_of(inheritance->heir->dropped), family);
 }
 
-static int takes_owners_tls(const struct inheritance *inheritance)
+static bool takes_owners_tls(const struct inheritance *inheritance)
 {
 	const struct lb_route *route = inheritance->heir->route;
 
 	if (!inheritance->owner->set.certificate.count || route->set.certificate.count)
-		return 0;
+		return false;
 	if (!is_wanted_family(inheritance, "certificate"))
-		return 0;
+		return false;
 	return guest_route_shares_port(route, inheritance->owner) ||
 	       !has_route_line(&inheritance->own, "listen");
 }
@@ -384,12 +384,13 @@ static int is_inherited_family(const struct inheritance *inheritance, const char
 	return is_for_each_request(family);
 }
 
-static int has_whole_family(const struct labels *lines, const struct labels *of, const char *family)
+static bool has_whole_family(const struct labels *lines, const struct labels *of,
+			     const char *family)
 {
 	for (const struct label *l = of->items; l < of->items + of->count; l++)
 		if (strcmp(l->key, family) == 0 && !has_route_line(lines, l->value))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 static void note_inherited_family(const struct inheritance *inheritance, const char *family)
@@ -399,9 +400,9 @@ static void note_inherited_family(const struct inheritance *inheritance, const c
 			strings_with(inheritance->arena, &inheritance->heir->inherited, family);
 }
 
-/* Adds one of the owner's lines to the heir. Returns 0 if the heir has inherited different
+/* Adds one of the owner's lines to the heir. Returns false if the heir has inherited different
  * protection of that family from another owner. */
-static int inherit_line(struct inheritance *inheritance, const struct label *l)
+static bool inherit_line(struct inheritance *inheritance, const struct label *l)
 {
 	const int has_family = has_route_line(&inheritance->has, l->key);
 
@@ -409,26 +410,26 @@ static int inherit_line(struct inheritance *inheritance, const struct label *l)
 		return has_whole_family(&inheritance->has, &inheritance->owners, l->key) &&
 		       has_whole_family(&inheritance->owners, &inheritance->has, l->key);
 	if (has_route_line(&inheritance->has, l->value))
-		return 1;
+		return true;
 	if (restrictions_is_lower(slice_of(l->key), &inheritance->owner->set,
 				  &inheritance->heir->route->set))
 		buf_printf(&inheritance->after, "%s\n", l->value);
 	else if (!has_family || is_family_of(l->key, RESTRICTION_ADDS_UP))
 		buf_printf(&inheritance->before, "%s\n", l->value);
 	else
-		return 1;
+		return true;
 	note_inherited_family(inheritance, l->key);
-	return 1;
+	return true;
 }
 
-static int has_header_line(const struct strings *lines, const char *line)
+static bool has_header_line(const struct strings *lines, const char *line)
 {
 	const size_t len = strcspn(line, ":");
 
 	for (uint32_t i = 0; i < lines->count; i++)
 		if (strncasecmp(lines->items[i], line, len) == 0 && lines->items[i][len] == ':')
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void inherit_header_removals(struct inheritance *inheritance, const struct strings *lines)

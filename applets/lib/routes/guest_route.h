@@ -28,21 +28,21 @@ struct inheriting_route {
 	struct strings inherited;
 };
 
-/* Returns 1 if `outer` matches one of the paths of `inner`. */
-int guest_route_has_path_within(const struct lb_settings *inner, const struct lb_settings *outer);
-/* Returns 1 if the routes have a port in common. */
-int guest_route_shares_port(const struct lb_route *a, const struct lb_route *b);
-/* Returns 1 if the routes have a port and a path in common. Other conditions are ignored. */
-int guest_route_overlaps(const struct lb_route *a, const struct lb_route *b);
-/* Returns 1 if the guest may win requests of a route that it overlaps at one host. */
-int guest_route_may_win(const struct lb_route *guest, const struct lb_route *owner);
-/* Returns 1 if the route matches a host that it does not list, for example by a wildcard or a
+/* Returns true if `outer` matches one of the paths of `inner`. */
+bool guest_route_has_path_within(const struct lb_settings *inner, const struct lb_settings *outer);
+/* Returns true if the routes have a port in common. */
+bool guest_route_shares_port(const struct lb_route *a, const struct lb_route *b);
+/* Returns true if the routes have a port and a path in common. Other conditions are ignored. */
+bool guest_route_overlaps(const struct lb_route *a, const struct lb_route *b);
+/* Returns true if the guest may win requests of a route that it overlaps at one host. */
+bool guest_route_may_win(const struct lb_route *guest, const struct lb_route *owner);
+/* Returns true if the route matches a host that it does not list, for example by a wildcard or a
  * pattern. */
-int guest_route_takes_host(const struct lb_route *route, const char *host);
-/* Returns 1 if the guest would serve the owner's requests without one of the owner's access
+bool guest_route_takes_host(const struct lb_route *route, const char *host);
+/* Returns true if the guest would serve the owner's requests without one of the owner's access
  * rules. */
-int guest_route_lacks_guards(struct arena *a, const struct lb_route *guest,
-			     const struct lb_route *owner);
+bool guest_route_lacks_guards(struct arena *a, const struct lb_route *guest,
+			      const struct lb_route *owner);
 /* For two routes that order the same certificate: returns the guest's text with the owner's
  * authority and DNS provider, in a; NULL if that makes no difference. */
 const char *guest_route_adapt_orders(struct arena *a, const struct lb_route *guest,

@@ -11,23 +11,23 @@ enum {
 	USER_MAX = 255, /* as in htpasswd */
 };
 
-static int has_hash_digits(struct slice text, size_t count, const char *others)
+static bool has_hash_digits(struct slice text, size_t count, const char *others)
 {
 	for (size_t i = 0; i < text.len; i++)
 		if (!ascii_is_alnum(text.data[i]) && text.data[i] != others[0] &&
 		    text.data[i] != others[1])
-			return 0;
+			return false;
 	return text.len == count;
 }
 
-static int is_salted_hash(struct slice rest, size_t salt_max, size_t digits)
+static bool is_salted_hash(struct slice rest, size_t salt_max, size_t digits)
 {
 	struct slice salt = slice_cut(&rest, '$');
 
 	return salt.len <= salt_max && has_hash_digits(rest, digits, "./");
 }
 
-static int is_known_hash(struct slice rest)
+static bool is_known_hash(struct slice rest)
 {
 	struct slice form;
 	uint64_t work;
@@ -47,7 +47,7 @@ static int is_known_hash(struct slice rest)
 		       work >= COST_MIN && has_hash_digits(rest, 53, "./");
 	if (slice_has_prefix(rest, "rounds=") &&
 	    slice_to_u64(slice_after(slice_cut(&rest, '$'), "rounds="), ROUNDS_MAX, &work) < 0)
-		return 0;
+		return false;
 	return (slice_is(form, "5") && is_salted_hash(rest, 16, 43)) ||
 	       (slice_is(form, "6") && is_salted_hash(rest, 16, 86));
 }

@@ -18,15 +18,15 @@ static struct slice family_of_setting(struct slice key)
 	return r && r->traits & RESTRICTION_PROTECTS ? slice_of(r->name) : key;
 }
 
-static int is_guard_setting(struct slice key, struct slice value)
+static bool is_guard_setting(struct slice key, struct slice value)
 {
 	if (restrictions_has_trait(key, RESTRICTION_GUARDS))
-		return 1;
+		return true;
 	return slice_is(key, "when") &&
 	       (slice_has_prefix(value, "!") || slice_has_prefix(value, "client"));
 }
 
-static int is_guard_label(const struct label *l)
+static bool is_guard_label(const struct label *l)
 {
 	return is_guard_setting(slice_of(strrchr(l->key, '.') + 1), slice_trim(slice_of(l->value)));
 }
@@ -64,7 +64,7 @@ const char *label_join_route_name(struct arena *a, const struct service_spec *sp
 			  spec->name;
 }
 
-int label_join_is_for_routers(const struct label_join *j, const char *prefix)
+bool label_join_is_for_routers(const struct label_join *j, const char *prefix)
 {
 	return slice_has_prefix(slice_of(prefix), LABEL_JOIN_FIRST) &&
 	       traefik_labels_need_ingress(j->spec) && !count_choosing_labels(j, prefix) &&
@@ -86,35 +86,35 @@ static struct slice find_text_setting(const char *text, const char *setting)
 	return (struct slice){ 0 };
 }
 
-/* Returns 1 if the setting turns requests away. In a router, that includes a redirect, and a
+/* Returns true if the setting turns requests away. In a router, that includes a redirect, and a
  * condition on anything but host and path. */
-static int is_router_guard(struct slice key, struct slice value)
+static bool is_router_guard(struct slice key, struct slice value)
 {
 	if (slice_is(key, "when"))
 		return !slice_has_prefix(value, "host ") && !slice_has_prefix(value, "path ");
 	return is_guard_setting(key, value) || slice_is(key, "redirect-regex");
 }
 
-static int has_text_guard(const char *text)
+static bool has_text_guard(const char *text)
 {
 	for (struct slice rest = slice_of(text); rest.len;) {
 		struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
 
 		if (is_router_guard(key, value))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int has_text_protection(const char *text)
+static bool has_text_protection(const char *text)
 {
 	for (const struct restriction *r = restrictions_table; r->name; r++)
 		if (r->traits & RESTRICTION_PROTECTS && find_text_setting(text, r->name).data)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static int is_router_text(const char *text)
+static bool is_router_text(const char *text)
 {
 	return !find_text_setting(text, "mode").data;
 }
@@ -139,9 +139,9 @@ static const char *keep_text_hosts(struct arena *a, const char *text, const char
 	return find_text_setting(kept, "host").data ? kept : NULL;
 }
 
-/* Returns 1 if the route may compete with routers for requests. A route with its own port and no
+/* Returns true if the route may compete with routers for requests. A route with its own port and no
  * host does not: it is like a published port. */
-static int may_meet_routers(const struct lb_route *route)
+static bool may_meet_routers(const struct lb_route *route)
 {
 	int may = route->set.host.count > 0;
 
@@ -217,8 +217,8 @@ static void lend_group(const struct label_join *j, const char *prefix, int of_gu
 }
 
 /* Applies the group's access rules to a router at the group's hosts. A router that also has other
- * hosts becomes two routes. Returns 1 if the router has one of the group's hosts. */
-static int lend_at_hosts(const struct label_join *j, const char *prefix, uint32_t router)
+ * hosts becomes two routes. Returns true if the router has one of the group's hosts. */
+static bool lend_at_hosts(const struct label_join *j, const char *prefix, uint32_t router)
 {
 	const char *hosts = labels_get(&j->all, arena_printf(j->arena, "%shost", prefix));
 	struct strings *texts = &j->out->texts;
@@ -227,20 +227,20 @@ static int lend_at_hosts(const struct label_join *j, const char *prefix, uint32_
 	const char *guarded = common;
 
 	if (!common)
-		return 0;
+		return false;
 	lend_group(j, prefix, 1, &guarded);
 	if (guarded == common)
-		return 1;
+		return true;
 	texts->items[router] = others ? others : guarded;
 	if (!others)
-		return 1;
+		return true;
 	struct slice name = find_text_setting(guarded, "name");
 	const char *end = name.data + name.len - strlen(LABELLED_TRAEFIK);
 
 	*texts = strings_with(j->arena, texts,
 			      arena_printf(j->arena, "%.*s.hosts%u%s", (int)(end - guarded),
 					   guarded, texts->count, end));
-	return 1;
+	return true;
 }
 
 /* Applies the group to the routers that it is meant for. A group that selects only hosts also
@@ -272,15 +272,15 @@ static int lend_to_routers(const struct label_join *j, const char *prefix)
 	return is_taken;
 }
 
-/* Returns 1 if the route may match a host of a router that lb refuses. lb does not know the access
- * rules of such a router. */
-static int may_replace_closed_router(const struct label_join *j, const char *text)
+/* Returns true if the route may match a host of a router that lb refuses. lb does not know the
+ * access rules of such a router. */
+static bool may_replace_closed_router(const struct label_join *j, const char *text)
 {
 	struct lb_route *route = NULL;
-	int may = 0;
+	bool may = false;
 
 	if (route_parse(text, &route, NULL) < 0)
-		return 1;
+		return true;
 	struct traefik_rule own = { &(struct traefik_match){ .hosts = route->set.host }, 1 }, rule;
 
 	for (uint32_t i = 0; may_meet_routers(route) && service_labels_at(j->spec, i); i++) {
@@ -295,10 +295,10 @@ static int may_replace_closed_router(const struct label_join *j, const char *tex
 	return may;
 }
 
-/* Returns 1 if the group's own route is served. Beside protected routers, a route for every host
+/* Returns true if the group's own route is served. Beside protected routers, a route for every host
  * and path would bypass them. */
-static int judge_own_route(const struct label_join *j, const char *prefix, const char *text,
-			   int has_guarded_router)
+static bool judge_own_route(const struct label_join *j, const char *prefix, const char *text,
+			    int has_guarded_router)
 {
 	if (label_join_is_for_routers(j, prefix))
 		return !j->is_joined && !has_guarded_router;
@@ -309,10 +309,10 @@ static int judge_own_route(const struct label_join *j, const char *prefix, const
 						"route %.*s is closed, because lb refuses "
 						"Traefik's routers",
 						SLICE_ARGS(name)));
-		return 0;
+		return false;
 	}
 	if (!has_guarded_router || has_text_protection(text))
-		return 1;
+		return true;
 	if (find_text_setting(text, "host").data || strstr(text, "\nlisten") ||
 	    strstr(text, "\npassthrough") || strstr(text, "\nexact-path=") ||
 	    strstr(text, "\nwhen=") || (path.len > 1 && !slice_is(path, "/*"))) {
@@ -320,26 +320,26 @@ static int judge_own_route(const struct label_join *j, const char *prefix, const
 						"route %.*s has the access rules of Traefik's "
 						"routers only at their hosts and paths",
 						SLICE_ARGS(name)));
-		return 1;
+		return true;
 	}
 	errmsg_set(&j->out->refusal, 0,
 		   "route %.*s would bypass the access rules of Traefik's routers: give it a host, "
 		   "or an access rule of its own",
 		   SLICE_ARGS(name));
-	return 0;
+	return false;
 }
 
-/* Returns 1 if a router leads to that port of the tasks, without any access rule. */
-static int has_open_router_to(const struct label_join *j, const char *port)
+/* Returns true if a router leads to that port of the tasks, without any access rule. */
+static bool has_open_router_to(const struct label_join *j, const char *port)
 {
 	for (uint32_t i = 0; i < j->out->texts.count; i++) {
 		const char *text = j->out->texts.items[i];
 
 		if (is_router_text(text) && !has_text_guard(text) &&
 		    slice_is(find_text_setting(text, "port"), port))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* What has become of a group of labels. */
@@ -486,12 +486,12 @@ static enum overlap find_route_overlap(const char *own_text, const char *router_
 	return overlap;
 }
 
-/* Adds a router's access rules to a route. Returns 0 if they conflict with the route's. */
-static int borrow_router_guards(struct arena *a, const char **text, const char *router)
+/* Adds a router's access rules to a route. Returns false if they conflict with the route's. */
+static bool borrow_router_guards(struct arena *a, const char **text, const char *router)
 {
 	struct lb_route *route = NULL;
 	struct buf both;
-	int fits = 1;
+	bool fits = true;
 
 	buf_init(&both, 2 * (size_t)LABELLED_TEXT_MAX);
 	buf_add_str(&both, *text);
@@ -513,20 +513,20 @@ static int borrow_router_guards(struct arena *a, const char **text, const char *
 	return fits;
 }
 
-static int is_passthrough_for_host(const char *text)
+static bool is_passthrough_for_host(const char *text)
 {
 	struct lb_route *route = NULL;
-	int is_so = route_parse(text, &route, NULL) == 0 && route->set.passthrough > 0 &&
-		    route->set.host.count;
+	bool is_so = route_parse(text, &route, NULL) == 0 && route->set.passthrough > 0 &&
+		     route->set.host.count;
 
 	route_free(route);
 	return is_so;
 }
 
 /* Gives a route the access rules of the routers that contain it. Where the route lacks them, lb
- * gives it no request. Returns 0 if lb cannot enforce that, because the route passes TLS
+ * gives it no request. Returns false if lb cannot enforce that, because the route passes TLS
  * through. */
-static int guard_own_route(const struct label_join *j, const char **text)
+static bool guard_own_route(const struct label_join *j, const char **text)
 {
 	for (uint32_t i = 0; i < j->out->texts.count; i++) {
 		const char *router = j->out->texts.items[i];
@@ -552,9 +552,9 @@ static int guard_own_route(const struct label_join *j, const char **text)
 				"deny: use only one kind of labels for their host",
 				SLICE_ARGS(name), SLICE_ARGS(other));
 		if (is_passthrough_for_host(*text))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 void label_join_apply(struct label_join *j, const struct strings *prefixes)

@@ -39,9 +39,9 @@ struct label_join {
 /* Returns the name of the group's own route, in a. */
 const char *label_join_route_name(struct arena *a, const struct service_spec *spec,
 				  const char *prefix);
-/* Returns 1 if the group selects no requests. Its settings are then meant for Traefik's routers:
+/* Returns true if the group selects no requests. Its settings are then meant for Traefik's routers:
  * for all, or for the router with the group's name. */
-int label_join_is_for_routers(const struct label_join *j, const char *prefix);
+bool label_join_is_for_routers(const struct label_join *j, const char *prefix);
 /* Applies the groups to the routes in j->out, and adds notes about the labels that do not apply. */
 void label_join_apply(struct label_join *j, const struct strings *prefixes);
 #endif

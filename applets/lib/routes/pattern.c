@@ -107,9 +107,9 @@ static void add_byte_range(const struct compilation *c, uint8_t *set, int first,
 	}
 }
 
-/* Adds a class such as "alpha" or "d". Returns 0 if it does not exist. */
-static int add_named_class(const struct compilation *c, uint8_t *set, struct slice name,
-			   int is_negated)
+/* Adds a class such as "alpha" or "d". Returns false if it does not exist. */
+static bool add_named_class(const struct compilation *c, uint8_t *set, struct slice name,
+			    int is_negated)
 {
 	static const char classes[][2][9] = {
 		{ "d", "09" },		 { "w", "09AZaz__" },	 { "s", "\t\n\f\r  " },
@@ -129,9 +129,9 @@ static int add_named_class(const struct compilation *c, uint8_t *set, struct sli
 			add_byte_range(c, own, range[0], range[1]);
 		for (int k = 0; k < SET_BYTES; k++)
 			set[k] |= is_negated ? (uint8_t)~own[k] : own[k];
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 static int read_hex_escape(struct compilation *c)
@@ -473,7 +473,7 @@ static void push_way_back(struct pattern_search *s, int32_t pc, int32_t at)
 	s->ways[s->way_count++] = (struct way_back){ pc, at };
 }
 
-static int is_at_place(struct slice text, size_t at, int place)
+static bool is_at_place(struct slice text, size_t at, int place)
 {
 	int before, after;
 

@@ -43,7 +43,7 @@ static const struct {
 	{ "header_down.", "" },
 };
 
-static int has_key_words(struct slice key, struct slice words)
+static bool has_key_words(struct slice key, struct slice words)
 {
 	int is_open = words.data[words.len - 1] == '.';
 
@@ -51,16 +51,16 @@ static int has_key_words(struct slice key, struct slice words)
 	/* Most keys differ in their end. */
 	if (!is_open && (key.len < words.len ||
 			 ascii_lower(key.data[key.len - 1]) != words.data[words.len - 1]))
-		return 0;
+		return false;
 	for (; key.len >= words.len; (void)slice_cut(&key, '.'))
 		if ((key.len == words.len || (is_open && key.data[words.len] == '.')) &&
 		    slice_same_nocase(key.data, words.data, words.len))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Ignores case and blanks, as Traefik's rules do. */
-static int has_value_part(struct slice value, const char *part)
+static bool has_value_part(struct slice value, const char *part)
 {
 	const char *wanted = part;
 
@@ -75,21 +75,21 @@ static int has_value_part(struct slice value, const char *part)
 	return !*wanted;
 }
 
-/* Returns 1 for a URL or a path that has a user or a query. */
-static int is_url_with_credential(struct slice value)
+/* Returns true for a URL or a path that has a user or a query. */
+static bool is_url_with_credential(struct slice value)
 {
 	struct slice scheme = slice_cut(&value, '/');
 
 	if (!value.len || slice_find(scheme, ' ') < scheme.len ||
 	    (scheme.len && scheme.data[scheme.len - 1] != ':'))
-		return 0;
+		return false;
 	if (slice_find(value, '?') < value.len)
-		return 1;
+		return true;
 	value = slice_skip(value, 1);
 	return scheme.len && slice_find(value, '@') < slice_find(value, '/');
 }
 
-int redact_is_due(struct slice key, struct slice value)
+bool redact_is_due(struct slice key, struct slice value)
 {
 	/* Users choose the name in "traefik.http.routers.NAME.", which may be one of the words. */
 	for (int words = slice_has_prefix(key, "traefik.http.") ? 4 : 0; words; words--)
@@ -97,7 +97,7 @@ int redact_is_due(struct slice key, struct slice value)
 	for (size_t i = 0; value.len && i < sizeof(hidden_rows) / sizeof(*hidden_rows); i++)
 		if (has_key_words(key, slice_of(hidden_rows[i].key)) &&
 		    has_value_part(value, hidden_rows[i].value))
-			return 1;
+			return true;
 	return is_url_with_credential(slice_trim(value)) && !has_value_part(key, "regex") &&
 	       !has_key_words(key, SLICE("replace-path"));
 }
@@ -130,16 +130,16 @@ struct labels redact_labels(struct arena *a, const struct labels *labels)
 	return (struct labels){ items, labels->count };
 }
 
-static int has_hidden_setting(const struct netmap *record)
+static bool has_hidden_setting(const struct netmap *record)
 {
 	for (uint32_t i = 0; i < record->route_count; i++)
 		for (struct slice rest = slice_of(record->routes[i]); rest.len;) {
 			struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
 
 			if (redact_is_due(key, value))
-				return 1;
+				return true;
 		}
-	return 0;
+	return false;
 }
 
 void redact_netmap(struct slice lines, struct buf *out)

@@ -10,8 +10,8 @@
 /* With this parameter, the service catalog hides the values. */
 #define HIDDEN_PARAMETER "hidden"
 
-/* Returns 1 if the value of this label, or of this setting of a route, may have a credential. */
-int redact_is_due(struct slice key, struct slice value);
+/* Returns true if the value of this label, or of this setting of a route, may have a credential. */
+bool redact_is_due(struct slice key, struct slice value);
 /* Returns the labels with "(hidden)" for each such value, in a. Borrows the other texts. */
 struct labels redact_labels(struct arena *a, const struct labels *labels);
 /* Appends lines of the netmap, without the routes of the services that have such a setting. */

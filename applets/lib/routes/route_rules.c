@@ -9,13 +9,13 @@
 
 #define AT(member) offsetof(struct lb_settings, member)
 
-/* Returns 1 if the text is ASCII, without blanks and without these characters. */
-static int is_url_part(struct slice text, const char *excluded)
+/* Returns true if the text is ASCII, without blanks and without these characters. */
+static bool is_url_part(struct slice text, const char *excluded)
 {
 	for (size_t i = 0; i < text.len; i++)
 		if ((uint8_t)text.data[i] <= ' ' || (uint8_t)text.data[i] > '~' ||
 		    strchr(excluded, text.data[i]))
-			return 0;
+			return false;
 	return text.len > 0;
 }
 
@@ -129,8 +129,8 @@ static const char *take_pattern(struct lb_route *r, struct lb_patterns *to, stru
 	return NULL;
 }
 
-/* Reads the end of a redirect's line. Returns 0 if it has another word. */
-static int read_permanence(struct slice rest, int *is_permanent)
+/* Reads the end of a redirect's line. Returns false if it has another word. */
+static bool read_permanence(struct slice rest, int *is_permanent)
 {
 	rest = slice_trim(rest);
 	*is_permanent = slice_is(rest, "permanent");

@@ -17,12 +17,12 @@ const char *subjects_find(const struct strings *names, const char *host)
 	return wildcard;
 }
 
-int subjects_need_http(const struct lb_settings *s)
+bool subjects_need_http(const struct lb_settings *s)
 {
 	return strings_have(&s->certificate, ROUTE_ACME) && !s->acme_dns;
 }
 
-int subjects_spare_port(const struct lb_route *r, const struct lb_listen *at)
+bool subjects_spare_port(const struct lb_route *r, const struct lb_listen *at)
 {
 	return at->kind == LB_HTTP && r->subjects.count && r->set.acme_dns &&
 	       r->set.redirect != OPTION_NO;

@@ -16,10 +16,10 @@
 [[nodiscard]] int subjects_complete(struct lb_route *r, struct errmsg *msg);
 /* Returns the name or wildcard in the list whose certificate is valid for the host, or NULL. */
 const char *subjects_find(const struct strings *names, const char *host);
-/* Returns 1 if an authority must reach the route at port 80. */
-int subjects_need_http(const struct lb_settings *s);
-/* Returns 1 if the route's port may stay closed: it only redirects, and DNS proves the names. */
-int subjects_spare_port(const struct lb_route *r, const struct lb_listen *at);
+/* Returns true if an authority must reach the route at port 80. */
+bool subjects_need_http(const struct lb_settings *s);
+/* Returns true if the route's port may stay closed: it only redirects, and DNS proves the names. */
+bool subjects_spare_port(const struct lb_route *r, const struct lb_listen *at);
 /* Returns the secret or file that acme-dns names, or NULL. */
 const char *subjects_dns_secret(const struct lb_settings *s);
 /* Returns the secret with the default chain of a Traefik router that has subjects, in a; or NULL.

@@ -149,7 +149,7 @@ static void provide_outside_image(const struct runner *runner, const char *image
 }
 
 /* Asks without a login, which the hosts of a recovery may lack. */
-int tool_is_in_registry(const struct runner *runner, const char *image)
+bool tool_is_in_registry(const struct runner *runner, const char *image)
 {
 	const struct json *parts = json_get(runner_ask(runner, "/%s", "version", 0), "Components");
 	const int is_podman =
@@ -157,7 +157,7 @@ int tool_is_in_registry(const struct runner *runner, const char *image)
 	const struct json *about = runner_ask(runner, "/images/%s/json", image, 0);
 
 	if (!about)
-		return 0;
+		return false;
 	const enum image_store store = is_podman ? IMAGE_STORE_PODMAN : IMAGE_STORE_DOCKER;
 	const struct image found = image_describe(runner->arena, about, image, store);
 	int status = 0;

@@ -40,5 +40,5 @@ void tool_deadline(uint64_t ms);
  * be -1. Without an input, the command stops when the job ends for any reason. */
 void tool_exec(const struct runner *runner, const char *task_id, const char *command, int input_fd,
 	       int output_fd);
-int tool_is_in_registry(const struct runner *runner, const char *image);
+bool tool_is_in_registry(const struct runner *runner, const char *image);
 #endif

@@ -69,8 +69,8 @@ int amazon_choice_sold_out(struct machine *m, struct errmsg *msg)
 	return ERR_FULL;
 }
 
-/* Returns 1 if the subnet is in the user's zone: "a", or "us-east-1a". */
-static int is_in_wanted_zone(struct machine *m, const struct tree *subnet)
+/* Returns true if the subnet is in the user's zone: "a", or "us-east-1a". */
+static bool is_in_wanted_zone(struct machine *m, const struct tree *subnet)
 {
 	const char *zone = driver_text(m, "Zone"), *has = tree_text(subnet, "availabilityZone");
 
@@ -78,13 +78,13 @@ static int is_in_wanted_zone(struct machine *m, const struct tree *subnet)
 	       strcmp(has, arena_printf(m->arena, "%s%s", driver_text(m, "Region"), zone)) == 0;
 }
 
-static int lacks_ipv4(const struct tree *subnet)
+static bool lacks_ipv4(const struct tree *subnet)
 {
 	return strcmp(tree_text(subnet, "ipv6Native"), "true") == 0;
 }
 
-/* Returns 1 if the subnet has addresses of the family in which the machine is reached. */
-static int has_wanted_family(struct machine *m, const struct tree *subnet)
+/* Returns true if the subnet has addresses of the family in which the machine is reached. */
+static bool has_wanted_family(struct machine *m, const struct tree *subnet)
 {
 	if (!driver_flag(m, AMAZON_BY_IPV6))
 		return !lacks_ipv4(subnet);

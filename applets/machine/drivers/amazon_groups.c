@@ -46,7 +46,7 @@ static struct strings wanted_group_names(struct machine *m)
 }
 
 /* No group's name may begin like an id. */
-static int is_group_id(const char *name)
+static bool is_group_id(const char *name)
 {
 	return strncmp(name, "sg-", 3) == 0;
 }
@@ -142,28 +142,28 @@ static enum admission admission_to(const struct tree *group, int64_t port, enum 
 	return widest;
 }
 
-static int has_rule_for(const struct machine *m, const struct tree *group, int64_t port)
+static bool has_rule_for(const struct machine *m, const struct tree *group, int64_t port)
 {
 	return admission_to(group, port, family_of_machine(m)) != ADMITS_NONE;
 }
 
 /* If the owner has restricted a port in one IP family, it is not opened to everyone in the
  * other. */
-static int may_open_port(const struct machine *m, const struct tree *group, int64_t port)
+static bool may_open_port(const struct machine *m, const struct tree *group, int64_t port)
 {
 	enum ip_family other = family_of_machine(m) == IP_V4 ? IP_V6 : IP_V4;
 
 	return !has_rule_for(m, group, port) && admission_to(group, port, other) != ADMITS_SOME;
 }
 
-static int has_members_rule(const struct tree *group)
+static bool has_members_rule(const struct tree *group)
 {
 	for (const struct tree *t = tree_items(group, "ipPermissions"); t; t = t->next)
 		for (const struct tree *peer = tree_items(t, "groups"); peer; peer = peer->next)
 			if (strcmp(tree_text(t, "ipProtocol"), "-1") == 0 &&
 			    strcmp(tree_text(peer, "groupId"), tree_text(group, "groupId")) == 0)
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
 /* Appends rule n, which opens a range of ports to everyone. If range is NULL, the rule opens all
@@ -221,8 +221,8 @@ static int open_usual_ports(struct machine *m, const struct tree *group, struct 
 	return err == ERR_EXISTS ? 0 : err;
 }
 
-/* Returns 1 for a group that `create` has made, but whose ports it has not opened yet. */
-static int is_unfinished_group(const struct tree *group)
+/* Returns true for a group that `create` has made, but whose ports it has not opened yet. */
+static bool is_unfinished_group(const struct tree *group)
 {
 	return strcmp(tree_text(group, "groupDescription"), DESCRIPTION) == 0 &&
 	       !tree_items(group, "ipPermissions");

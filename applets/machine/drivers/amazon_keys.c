@@ -112,13 +112,13 @@ static struct slice cut_section_word(struct slice *rest)
 	return word;
 }
 
-static int is_section_named(struct slice line, struct slice name)
+static bool is_section_named(struct slice line, struct slice name)
 {
 	line = slice_skip(line, 1);
 	line = slice_trim(slice_cut(&line, ']'));
 	while (line.len && name.len)
 		if (!slice_equal(cut_section_word(&line), cut_section_word(&name)))
-			return 0;
+			return false;
 	return !line.len && !name.len;
 }
 
@@ -344,15 +344,15 @@ static const char *ask_metadata(struct machine *m, const char *method, const cha
 	return NULL;
 }
 
-/* Returns 1 on an EC2 host. Elsewhere the metadata address belongs to another cloud's service, or
- * the request would time out. */
-static int is_host_of_ec2(struct machine *m)
+/* Returns true on an EC2 host. Elsewhere the metadata address belongs to another cloud's service,
+ * or the request would time out. */
+static bool is_host_of_ec2(struct machine *m)
 {
 	static const char *const signs[][2] = {
 		{ "/sys/devices/virtual/dmi/id/sys_vendor", "Amazon EC2" },
 		{ "/sys/hypervisor/uuid", "ec2" },
 	};
-	int found = 0;
+	bool found = false;
 
 	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs) && !found; i++) {
 		struct buf text;
@@ -365,11 +365,11 @@ static int is_host_of_ec2(struct machine *m)
 	return found;
 }
 
-static int is_plain_word(const char *text)
+static bool is_plain_word(const char *text)
 {
 	for (const char *c = text; c && *c; c++)
 		if (*c <= ' ' || *c > '~')
-			return 0;
+			return false;
 	return text && *text;
 }
 
@@ -590,7 +590,7 @@ int amazon_keys_find(struct machine *m, struct amazon_keys *keys, struct errmsg 
 	return 0;
 }
 
-static int has_other_keys(struct machine *m, const struct amazon_keys *refused)
+static bool has_other_keys(struct machine *m, const struct amazon_keys *refused)
 {
 	struct amazon_keys keys;
 
@@ -600,12 +600,12 @@ static int has_other_keys(struct machine *m, const struct amazon_keys *refused)
 		strcmp(keys.token, refused->token) != 0 || strcmp(keys.id, refused->id) != 0);
 }
 
-int amazon_keys_renew(struct machine *m, const struct amazon_keys *refused)
+bool amazon_keys_renew(struct machine *m, const struct amazon_keys *refused)
 {
 	if (has_other_keys(m, refused))
-		return 1;
+		return true;
 	if (m->is_saved_secret_refused)
-		return 0;
+		return false;
 	m->is_saved_secret_refused = 1;
 	return has_other_keys(m, refused);
 }

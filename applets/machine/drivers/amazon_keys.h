@@ -27,9 +27,9 @@ struct amazon_keys {
 /* Finds the credentials, and remembers them in m->secrets. ERR_NOT_FOUND: no source has any.
  * ERR_DENIED: a source is incomplete or fails; msg names it. */
 [[nodiscard]] int amazon_keys_find(struct machine *m, struct amazon_keys *keys, struct errmsg *msg);
-/* Forgets credentials that Amazon has refused. Returns 1 if a new search finds others: temporary
+/* Forgets credentials that Amazon has refused. Returns true if a new search finds others: temporary
  * keys expire, and saved ones are revoked. */
-[[nodiscard]] int amazon_keys_renew(struct machine *m, const struct amazon_keys *refused);
+[[nodiscard]] bool amazon_keys_renew(struct machine *m, const struct amazon_keys *refused);
 
 /* Finds a setting such as "region" in the profile $AWS_PROFILE, or "default"; "" if it is not set.
  * ERR_DENIED with msg: a file cannot be read, or the named profile does not exist. */

@@ -95,7 +95,7 @@ void audit_mention(struct call *c, const char *result)
 }
 
 /* A node outside a swarm has no audit log. */
-static int has_audit_log(const struct api_context *context)
+static bool has_audit_log(const struct api_context *context)
 {
 	return context->state != NULL;
 }
@@ -114,20 +114,20 @@ void audit_change(struct call *c)
 		audit_print(context->fx, context->arena, entry);
 }
 
-int audit_admit(struct call *c, const char *result)
+bool audit_admit(struct call *c, const char *result)
 {
 	struct api_context *context = c->turn;
 
 	if (context->recording == RECORDING_DONE)
-		return 1;
+		return true;
 	context->audit = make_entry(c, result);
 	if (context->recording == RECORDING_DUE && has_audit_log(context))
-		return 0;
+		return false;
 	audit_print(context->fx, context->arena, context->audit);
-	return 1;
+	return true;
 }
 
-int audit_is_repeated(const struct call *c)
+bool audit_is_repeated(const struct call *c)
 {
 	const struct audit_log *log = &c->turn->state->audit;
 	const struct audit_entry *own = make_entry(c, "");
@@ -141,9 +141,9 @@ int audit_is_repeated(const struct call *c)
 		while (same < AUDIT_RESULT && strcmp(e.texts[same], own->texts[same]) == 0)
 			same++;
 		if (same == AUDIT_RESULT)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 enum api_outcome audit_note(struct call *c)
@@ -170,17 +170,17 @@ struct audit_query {
 	uint64_t next, end; /* the range of entry numbers still to list; `end` is excluded */
 };
 
-static int has_listed_author(const struct filters *f, const struct audit_entry *e)
+static bool has_listed_author(const struct filters *f, const struct audit_entry *e)
 {
 	for (uint32_t i = 0; i < f->count; i++)
 		if (strcmp(f->items[i].key, "author") == 0 &&
 		    (author_is_person(e->texts[AUDIT_AUTHOR], f->items[i].value) ||
 		     (*f->items[i].value && !strcmp(e->texts[AUDIT_CLAIMED], f->items[i].value))))
-			return 1;
+			return true;
 	return !filters_have(f, "author");
 }
 
-static int is_entry_listed(const struct audit_query *q, const struct audit_entry *e)
+static bool is_entry_listed(const struct audit_query *q, const struct audit_entry *e)
 {
 	const struct filters *f = &q->filters;
 

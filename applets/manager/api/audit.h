@@ -32,12 +32,12 @@ void audit_add_detail(struct call *c, const char *name);
 void audit_add_labels(struct call *c, const struct labels *old, const struct labels *now);
 /* Adds the entry to the transaction of an accepted change. */
 void audit_change(struct call *c);
-/* Call this after all checks, just before an action that has no transaction. Returns 1 if the
+/* Call this after all checks, just before an action that has no transaction. Returns true if the
  * handler may go on. Otherwise the entry must be committed first: the handler must return
  * API_RECORD, without having done anything. */
-[[nodiscard]] int audit_admit(struct call *c, const char *result);
-/* Returns 1 if the log already has the same event by the same author, from the last hour. */
-int audit_is_repeated(const struct call *c);
+[[nodiscard]] bool audit_admit(struct call *c, const char *result);
+/* Returns true if the log already has the same event by the same author, from the last hour. */
+bool audit_is_repeated(const struct call *c);
 /* Writes the audit event only to this node's log, and at a limited rate. */
 void audit_mention(struct call *c, const char *result);
 /* Writes an entry to this node's log. a: scratch memory. */

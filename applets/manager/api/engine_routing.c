@@ -12,15 +12,15 @@
 
 enum { SHORT_ID_LEN = 12 }; /* as `docker ps` prints ids */
 
-static int is_id_prefix(struct slice text)
+static bool is_id_prefix(struct slice text)
 {
 	for (size_t i = 0; i < text.len; i++)
 		if (http_hex_value(text.data[i]) < 0)
-			return 0;
+			return false;
 	return text.len >= SHORT_ID_LEN;
 }
 
-static int is_full_id(struct slice text)
+static bool is_full_id(struct slice text)
 {
 	return text.len == ENGINE_ROUTING_ID_LEN && is_id_prefix(text);
 }
@@ -114,9 +114,9 @@ static struct claimants find_id_claims(const struct state *state, const char *pr
 	return found;
 }
 
-/* Returns 1 if a request with this verb may be forwarded to another node. Renames and updates may
- * not, because the managers own a container's name and settings. The verb "" is a removal. */
-static int is_passed_verb(struct slice verb)
+/* Returns true if a request with this verb may be forwarded to another node. Renames and updates
+ * may not, because the managers own a container's name and settings. The verb "" is a removal. */
+static bool is_passed_verb(struct slice verb)
 {
 	static const char *const verbs[] = { "",       "archive", "attach", "changes", "exec",
 					     "export", "json",	  "kill",   "logs",    "pause",
@@ -125,8 +125,8 @@ static int is_passed_verb(struct slice verb)
 
 	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
 		if (slice_is(verb, verbs[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Returns the audit log's action for a request about a container, or NULL if it only reads. */
@@ -415,19 +415,19 @@ static struct slice name_before_json(struct slice text)
 	return (struct slice){ text.data, slice_is(slice_skip(text, len), "/json") ? len : 0 };
 }
 
-/* Returns 1 if the request inspects an image: by its id, or on a manager also by its name. Also
- * returns 1 for an export by id. */
-static int inspects_nodes_image(struct arena *a, const struct state *state, struct slice path)
+/* Returns true if the request inspects an image: by its id, or on a manager also by its name. Also
+ * returns true for an export by id. */
+static bool inspects_nodes_image(struct arena *a, const struct state *state, struct slice path)
 {
 	struct slice parts[3];
 
 	if (http_path_match(path, "/nodes/{}/images/{}/json", parts) && is_full_id(parts[1]))
-		return 1;
+		return true;
 	if (http_path_match(path, "/nodes/{}/images/{}/get", parts)) /* needs the id's prefix */
 		return slice_has_prefix(parts[1], "sha256:") &&
 		       is_full_id(slice_after(parts[1], "sha256:"));
 	if (!http_path_match(path, "/nodes/{}/images/{}/...", parts))
-		return 0;
+		return false;
 	const struct node *n = state_node(state, arena_str(a, parts[0]));
 	struct slice name = slice_skip(path, (size_t)(parts[1].data - path.data));
 

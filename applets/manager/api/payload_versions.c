@@ -7,7 +7,7 @@
 #include "applets/lib/model/volume.h"
 #include "applets/manager/state/former_contents.h"
 
-int payload_versions_is_of_stack(const struct payload *p, const struct service *s)
+bool payload_versions_is_of_stack(const struct payload *p, const struct service *s)
 {
 	const char *stack = labels_get(&p->spec.labels, VOLUME_STACK_LABEL);
 
@@ -30,18 +30,18 @@ static void salt_payload_digest(struct slice salt, struct slice digest, char sal
 	sha256_hex(hash, salted);
 }
 
-static int is_same_digest(struct slice a, const char *b)
+static bool is_same_digest(struct slice a, const char *b)
 {
 	return a.len == strlen(b) && mem_equal_secret(a.data, b, a.len);
 }
 
-static int has_superseded_digest(const struct payload *p, struct slice digest)
+static bool has_superseded_digest(const struct payload *p, struct slice digest)
 {
 	struct slice stored = slice_of(p->superseded);
 	char salted[SHA256_HEX];
 
 	if (!stored.len)
-		return 0;
+		return false;
 	salt_payload_digest(slice_cut(&stored, ':'), digest, salted);
 	return is_same_digest(stored, salted);
 }
@@ -60,18 +60,18 @@ const char *payload_versions_supersede(struct call *c, const struct payload *old
 	return arena_printf(c->turn->arena, "%s:%s", old->meta.id, salted);
 }
 
-int payload_versions_is_superseded(const struct payload *p, const char *data)
+bool payload_versions_is_superseded(const struct payload *p, const char *data)
 {
 	char digest[SHA256_HEX];
 
 	if (!p->superseded)
-		return 0;
+		return false;
 	digest_payload_data(data, digest);
 	return has_superseded_digest(p, slice_of(digest));
 }
 
-/* Returns 1 if a later version has this data, and a rollback has given its name back to p. */
-static int was_rolled_back(const struct call *c, const struct payload *p, struct slice digest)
+/* Returns true if a later version has this data, and a rollback has given its name back to p. */
+static bool was_rolled_back(const struct call *c, const struct payload *p, struct slice digest)
 {
 	for (struct map_entry *e = state_first(c->turn->state, c->kind); e; e = map_next(e)) {
 		const struct payload *later = state_entry(e);
@@ -85,9 +85,9 @@ static int was_rolled_back(const struct call *c, const struct payload *p, struct
 			continue;
 		digest_payload_data(later->spec.data, its);
 		if (is_same_digest(digest, its))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static const char *read_source_hash(struct call *c, const char *parameter)

@@ -13,12 +13,12 @@
 
 enum { PAYLOAD_COMPARED_MAX = 16 << 20 }; /* the most bytes that are hashed for one request */
 
-/* Returns 1 if the service is in the object's stack. */
-int payload_versions_is_of_stack(const struct payload *p, const struct service *s);
+/* Returns true if the service is in the object's stack. */
+bool payload_versions_is_of_stack(const struct payload *p, const struct service *s);
 /* Returns the value of the field `superseded` for the object that replaces `old`, or NULL. */
 const char *payload_versions_supersede(struct call *c, const struct payload *old);
-/* Returns 1 if a rotation by hand has superseded this data, which may be NULL. */
-int payload_versions_is_superseded(const struct payload *p, const char *data);
+/* Returns true if a rotation by hand has superseded this data, which may be NULL. */
+bool payload_versions_is_superseded(const struct payload *p, const char *data);
 /* Fills in `former`, `sender` and `file` of an object that receives its name by this request. */
 void payload_versions_note_source(struct call *c, struct payload *p);
 

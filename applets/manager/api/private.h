@@ -268,8 +268,8 @@ struct service_counts {
 	uint64_t stopped;	/* other replicas that a user has stopped */
 	uint64_t due;		/* slots that should run now, also those not created yet */
 };
-/* Returns 1 for a global task whose node has joined, but never reported: it is not due yet. */
-int service_task_is_early(const struct state *state, const struct task *t);
+/* Returns true for a global task whose node has joined, but never reported: it is not due yet. */
+bool service_task_is_early(const struct state *state, const struct task *t);
 /* Returns the service's slots with the tasks of all its specs, but only of a job's last run. */
 struct conditions service_slots(struct arena *a, const struct state *state,
 				const struct service *s);

@@ -67,7 +67,7 @@ const char *scope_name_of(enum object_kind kind, const void *object)
 	return ((const struct payload *)object)->spec.name;
 }
 
-int scope_allows(const struct strings *stacks, const char *stack)
+bool scope_allows(const struct strings *stacks, const char *stack)
 {
 	return !stacks->count || (stack && strings_have(stacks, stack));
 }

@@ -14,8 +14,9 @@ struct call;
 const char *scope_stack_of(const struct state *s, enum object_kind kind, const void *object);
 /* Returns the name of a service, network, volume, secret or config; borrowed. */
 const char *scope_name_of(enum object_kind kind, const void *object);
-/* Returns 1 if an author with these stacks may reach what belongs to `stack`, which may be NULL. */
-int scope_allows(const struct strings *stacks, const char *stack);
+/* Returns true if an author with these stacks may reach what belongs to `stack`, which may be
+ * NULL. */
+bool scope_allows(const struct strings *stacks, const char *stack);
 /* Applies scope_allows to the call's author. Returns 0, or -1 after replying with an error. */
 [[nodiscard]] int scope_check(struct call *c, const char *stack);
 /* Returns a copy of the stacks, in a. */

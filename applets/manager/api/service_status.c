@@ -11,7 +11,7 @@ const char *service_mode_name(const struct service *s)
 				   "global-job";
 }
 
-int service_task_is_early(const struct state *state, const struct task *t)
+bool service_task_is_early(const struct state *state, const struct task *t)
 {
 	const struct node *n =
 		!t->slot && t->status.state < TASK_ASSIGNED ? state_node(state, t->node_id) : NULL;
@@ -19,9 +19,9 @@ int service_task_is_early(const struct state *state, const struct task *t)
 	return n && n->status.state == NODE_UNKNOWN;
 }
 
-/* Returns 1 if a slot that has neither completed nor been stopped should run. A global service
+/* Returns true if a slot that has neither completed nor been stopped should run. A global service
  * should also run on a node where its task has failed permanently. */
-static int is_slot_due(const struct state *state, const struct condition *c)
+static bool is_slot_due(const struct state *state, const struct condition *c)
 {
 	const struct node *node = c->task->slot ? NULL : state_node(state, c->task->node_id);
 

@@ -31,12 +31,12 @@ enum {
 	FILE_MODE_MAX = 0777,
 };
 
-static int is_given(const char *text)
+static bool is_given(const char *text)
 {
 	return text && *text;
 }
 
-static int is_other_than(const char *text, const char *word)
+static bool is_other_than(const char *text, const char *word)
 {
 	return is_given(text) && strcmp(text, word) != 0;
 }
@@ -324,14 +324,15 @@ static void warn_of_networks(struct call *c, const struct service_spec *spec)
 	map_done(&seen);
 }
 
-/* Returns 1 if nodes reach each other at this port, so that a service would get their packets. */
-static int is_port_of_swarm(const struct call *c, const struct port_config *p)
+/* Returns true if nodes reach each other at this port, so that a service would get their
+ * packets. */
+static bool is_port_of_swarm(const struct call *c, const struct port_config *p)
 {
 	uint64_t data_path = state_cluster(c->turn->state)->data_path_port;
 	struct ip address;
 
 	if (ip_parse(slice_of(p->host_ip), &address) == 0 && ip_is_loopback(address))
-		return 0;
+		return false;
 	if (p->protocol == PROTOCOL_UDP)
 		return p->published_port == (data_path ? data_path : VXLAN_PORT) ||
 		       p->published_port == TUNNEL_PORT || p->published_port == TUNNEL_VXLAN_PORT;
@@ -340,9 +341,9 @@ static int is_port_of_swarm(const struct call *c, const struct port_config *p)
 
 		if (ip_parse_port(slice_of(c->turn->managers[i].addr), &address, &port) == 0 &&
 		    port == p->published_port)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void warn_of_ports(struct call *c, const struct service_spec *spec)

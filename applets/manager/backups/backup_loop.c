@@ -292,14 +292,14 @@ static void step_repository(struct backup_pass *backups, struct repository *r)
 		advance_plan(backups, r);
 }
 
-/* Returns 0 if the transaction is full. */
-static int run_repository(struct backup_pass *backups, const char *name)
+/* Returns false if the transaction is full. */
+static bool run_repository(struct backup_pass *backups, const char *name)
 {
 	const struct repository *stored = repository_find(backups->state, name);
 	struct repository *r = repository_edit(backups->arena, backups->state, name);
 
 	if (!txn_has_room(backups->pass->txn, 3))
-		return 0;
+		return false;
 	if (backups->plan->era != backups->control->era)
 		enter_era(backups, r);
 	else
@@ -311,7 +311,7 @@ static int run_repository(struct backup_pass *backups, const char *name)
 	} else if (!stored || !model_equal(&repository_table, stored, r)) {
 		txn_put(backups->pass->txn, OBJECT_REPOSITORY, r);
 	}
-	return 1;
+	return true;
 }
 
 /* Returns when the next run or verification begins, or 0 if there is work now. */

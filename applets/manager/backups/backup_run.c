@@ -158,7 +158,7 @@ static struct part_source check_part_source(const struct backup_pass *backups,
 
 /* ---- saves ---- */
 
-static int is_to_be_saved(const struct repository *r, const struct covered *c)
+static bool is_to_be_saved(const struct repository *r, const struct covered *c)
 {
 	return !c->omission && strcmp(c->repository, r->name) == 0;
 }
@@ -354,27 +354,27 @@ static void begin_single_save(struct backup_pass *backups, struct repository *r,
 	backup_jobs_begin(backups, r, next->node_id, order);
 }
 
-/* Returns 1 if the database is starting, e.g. after a deploy or a restore, and can soon be
+/* Returns true if the database is starting, e.g. after a deploy or a restore, and can soon be
  * dumped. */
-static int awaits_database(const struct backup_pass *backups, const struct covered *c)
+static bool awaits_database(const struct backup_pass *backups, const struct covered *c)
 {
 	struct state_tasks it;
 
 	if (c->part.kind != RESTIC_DUMP ||
 	    backups->pass->wall_ns > backups->plan->run_at + PATIENCE_NS ||
 	    coverage_task(backups->state, c->service, 1))
-		return 0;
+		return false;
 	for (const struct task *t = state_service_tasks(backups->state, c->service->meta.id, &it);
 	     t; t = state_tasks_next(&it)) {
 		const enum condition_kind is = condition_of_task(t);
 
 		if (is == SLOT_PREPARED || is == SLOT_STARTING)
-			return 1;
+			return true;
 		/* A task that has only just begun to wait may get its node at once. */
 		if (is == SLOT_WAITING && backups->pass->wall_ns < t->meta.updated_at + SETTLING_NS)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* What becomes of a part that the run has yet to close. */
@@ -477,13 +477,13 @@ static int64_t find_capture_time(const struct backup_pass *backups, const struct
 
 /* Splits a failed job. A large or busy database must not keep the job's other volumes from being
  * saved, and must not be excused for an error of those volumes. The same holds for a folder outside
- * the project. Returns 1 if the job mixed such parts with others. Such parts then have the node in
- * `asked`, and get their own jobs. */
-static int set_groups_apart(struct backup_pass *backups, struct repository *r)
+ * the project. Returns true if the job mixed such parts with others. Such parts then have the node
+ * in `asked`, and get their own jobs. */
+static bool set_groups_apart(struct backup_pass *backups, struct repository *r)
 {
 	const struct restic_part *parts = r->job->order.parts.items;
 	const char *first = NULL;
-	int is_shared = 0;
+	bool is_shared = false;
 
 	for (uint32_t i = 0; i < r->job->order.parts.count; i++) {
 		const char *group = name_group(
@@ -498,8 +498,9 @@ static int set_groups_apart(struct backup_pass *backups, struct repository *r)
 	return is_shared;
 }
 
-/* Returns 1 if the volume's last snapshot is known to have files, which needs its captured_at. */
-static int was_saved_with_files(const struct repository *r, const char *name)
+/* Returns true if the volume's last snapshot is known to have files, which needs its
+ * captured_at. */
+static bool was_saved_with_files(const struct repository *r, const char *name)
 {
 	const struct offsite_snapshot *last = repository_newest(r, RESTIC_VOLUME, name, INT64_MAX);
 
@@ -510,7 +511,7 @@ static int was_saved_with_files(const struct repository *r, const char *name)
 		if (p && run->run_at == last->run_at)
 			return !p->is_empty;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the error for a folder that was read live. Its snapshot can be restored, but the run is

@@ -62,13 +62,13 @@ static struct part_users find_part_users(const struct backup_pass *backups, cons
 	return p;
 }
 
-static int is_dependent(const struct part_users *p, const struct part_users *on)
+static bool is_dependent(const struct part_users *p, const struct part_users *on)
 {
 	for (uint32_t i = 0; i < on->users.count; i++) {
 		if (strings_have(&p->needs, on->users.items[i]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns, for each part, 1 if another step has yet to capture a part that it depends on. */

@@ -75,12 +75,12 @@ struct list coverage_services(struct arena *a, const struct state *state, const 
 	return all;
 }
 
-static int has_run_on_node(const struct state *state, const struct task *t)
+static bool has_run_on_node(const struct state *state, const struct task *t)
 {
 	return pinned_has_started(t) && state_node(state, t->node_id);
 }
 
-static int is_well_on_node(const struct state *state, const struct task *t)
+static bool is_well_on_node(const struct state *state, const struct task *t)
 {
 	return task_is_active(t) && in_place_is_well(t) && state_node(state, t->node_id);
 }
@@ -101,7 +101,7 @@ bool coverage_fits_one_host(const struct state *s, const struct task_spec *spec)
 	return count < 2;
 }
 
-static int is_of_project(const struct service *s)
+static bool is_of_project(const struct service *s)
 {
 	return labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) != NULL;
 }
@@ -214,42 +214,42 @@ static void add_covered(struct coverage_scan *scan, struct covered c)
 
 /* ---- the data of a service ---- */
 
-static int is_in_label(const struct coverage_scan *scan, const char *list, const char *name,
-		       const char *source)
+static bool is_in_label(const struct coverage_scan *scan, const char *list, const char *name,
+			const char *source)
 {
 	return data_writers_is_listed(scan->arena, scan->service, list, name, source);
 }
 
-int coverage_has_shards(const struct service *s)
+bool coverage_has_shards(const struct service *s)
 {
 	return mounted_data(&s->spec.task_template) == DATA_OF_SLOT && s->spec.mode.replicated &&
 	       *s->spec.mode.replicated->replicas > 1;
 }
 
-/* Returns 1 if the service's dump can replace all of a volume or folder. For a folder, the service
- * must bind exactly the whole folder: anything else in it may be another program's, or have a
- * label. */
-static int is_within_dump(const struct coverage_scan *scan, const struct covered *c)
+/* Returns true if the service's dump can replace all of a volume or folder. For a folder, the
+ * service must bind exactly the whole folder: anything else in it may be another program's, or have
+ * a label. */
+static bool is_within_dump(const struct coverage_scan *scan, const struct covered *c)
 {
 	const struct list *mounts = &scan->service->spec.task_template.container_spec->mounts;
 	const struct volume *v = state_volume(scan->state, c->part.name);
-	int is_bound_whole = *c->part.name != '/';
+	bool is_bound_whole = *c->part.name != '/';
 
 	if (!scan->set.backup_dump || coverage_has_shards(scan->service))
-		return 0;
+		return false;
 	/* A load must be able to empty it, as a volume of its own. */
 	if (c->is_loose || c->is_only_read)
-		return 0;
+		return false;
 	if (v && volume_is_file(v))
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < mounts->count && *c->part.name == '/'; i++) {
 		const char *path =
 			persistent_bind_name(scan->arena, LIST_AT(mounts, struct mount, i));
 
 		if (path && strcmp(path, c->part.name) == 0)
-			is_bound_whole = 1;
+			is_bound_whole = true;
 		else if (path && host_path_is_within(path, c->part.name))
-			return 0;
+			return false;
 	}
 	return is_bound_whole;
 }
@@ -373,7 +373,7 @@ static enum omission judge_loose(const struct coverage_scan *scan, const struct 
 						   OMITS_UNTIL_DEPLOY;
 }
 
-static int is_in_memory(const struct driver_config *driver)
+static bool is_in_memory(const struct driver_config *driver)
 {
 	return slice_is(slice_of(labels_get(&driver->options, "type")), "tmpfs");
 }
@@ -566,13 +566,13 @@ static void scan_service(struct coverage_scan *scan, const struct service *s)
 
 /* ---- volumes without a service ---- */
 
-static int is_outside_folder(const struct volume *v)
+static bool is_outside_folder(const struct volume *v)
 {
 	return *v->name == '/' && data_writers_is_outside(v->key ? v->key : "");
 }
 
-/* Returns 1 if needs_whole_backup holds for a service of the repository. */
-static int has_present_rule(struct arena *a, const struct state *state, const char *repository)
+/* Returns true if needs_whole_backup holds for a service of the repository. */
+static bool has_present_rule(struct arena *a, const struct state *state, const char *repository)
 {
 	const struct list all = coverage_services(a, state, repository);
 
@@ -580,14 +580,14 @@ static int has_present_rule(struct arena *a, const struct state *state, const ch
 		const struct service *s = *LIST_AT(&all, const struct service *, i);
 
 		if (needs_whole_backup(s))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A volume is still saved after its last service is gone, until it is replaced or its node is
  * removed. */
-static int still_exists(const struct coverage_scan *scan, const struct volume *v)
+static bool still_exists(const struct coverage_scan *scan, const struct volume *v)
 {
 	return state_node(scan->state, volume_home(v)->node_id) &&
 	       !data_writers_have_replaced(scan->arena, scan->state, v);
@@ -625,8 +625,8 @@ static void scan_unused(struct coverage_scan *scan, const struct repository *r)
 	}
 }
 
-/* Returns 1 if the labels of the volume's former writers override the service that omits it. */
-static int may_overrule(const struct volume *v, const struct covered *known)
+/* Returns true if the labels of the volume's former writers override the service that omits it. */
+static bool may_overrule(const struct volume *v, const struct covered *known)
 {
 	if (known->omission == OMITS_UNUSED)
 		return v->writers.count > 0;
@@ -801,7 +801,7 @@ const struct covered *coverage_find(const struct list *all, int kind, const char
 	return c;
 }
 
-int coverage_is_saved(const struct list *all, const struct restic_part *part)
+bool coverage_is_saved(const struct list *all, const struct restic_part *part)
 {
 	const struct covered *c = coverage_find(all, part->kind, part->name);
 

@@ -68,8 +68,8 @@ struct covered {
 struct list coverage_all(struct arena *a, const struct state *s);
 /* Returns the entry of `all` with that kind and name, or NULL. */
 const struct covered *coverage_find(const struct list *all, int kind, const char *name);
-/* Returns 1 if the part is in `all`, and is not omitted. */
-int coverage_is_saved(const struct list *all, const struct restic_part *part);
+/* Returns true if the part is in `all`, and is not omitted. */
+bool coverage_is_saved(const struct list *all, const struct restic_part *part);
 /* Returns what the part's omission means for a run. */
 enum offsite_gap coverage_gap(struct arena *a, const struct state *s, const struct covered *c);
 
@@ -85,9 +85,9 @@ struct strings coverage_plain_data(struct arena *a, const struct state *state,
  * allow. */
 struct strings coverage_replaceable(struct arena *a, const struct state *state,
 				    const struct service *s);
-/* Returns 1 if the service's tasks have separate data, so that one task's dump cannot cover it
+/* Returns true if the service's tasks have separate data, so that one task's dump cannot cover it
  * all. */
-int coverage_has_shards(const struct service *s);
+bool coverage_has_shards(const struct service *s);
 
 /* Returns the names of the service and of all its direct and indirect dependencies. */
 struct strings coverage_dependencies(struct arena *a, const struct state *state,

@@ -3,15 +3,15 @@
 #include "applets/manager/backups/runs.h"
 #include "applets/manager/state/mounted.h"
 
-int dumps_can_load(const struct service *s)
+bool dumps_can_load(const struct service *s)
 {
 	if (!s || !data_writers_settings(s).backup_load)
-		return 0;
+		return false;
 	const struct replicated_mode *mode = s->spec.mode.replicated;
 
 	/* The load needs a task, and that task must have all of the service's data. */
 	if (mode && !*mode->replicas)
-		return 0;
+		return false;
 	return !coverage_has_shards(s);
 }
 

@@ -14,9 +14,9 @@
 
 #define DUMPS_CAVEAT "a dump may lack other databases, users and settings"
 
-/* Returns 1 if the service has a load command, and one task that has all its data. s may be
+/* Returns true if the service has a load command, and one task that has all its data. s may be
  * NULL. */
-int dumps_can_load(const struct service *s);
+bool dumps_can_load(const struct service *s);
 /* Returns the volumes that are emptied before the service's dump is loaded. */
 struct strings dumps_emptied(struct arena *a, const struct state *state, const struct service *s);
 /* Returns the emptied volumes that are PostgreSQL's data folder. PostgreSQL does not initialise a

@@ -45,7 +45,7 @@ static size_t measure_labels(const struct labels *all)
 	return bytes;
 }
 
-int maintenance_has_room(const struct repository *r)
+bool maintenance_has_room(const struct repository *r)
 {
 	size_t bytes = (size_t)r->expired.count * RESTIC_ID_LEN + measure_snapshots(&r->snapshots) +
 		       measure_snapshots(&r->elsewhere);
@@ -84,7 +84,7 @@ static int64_t count_shares(const struct offsite_plan *plan)
 	return shares < SHARES_MAX ? shares : SHARES_MAX;
 }
 
-static int has_new_snapshot(const struct backup_pass *backups, const struct repository *r)
+static bool has_new_snapshot(const struct backup_pass *backups, const struct repository *r)
 {
 	return r->snapshots.count &&
 	       LIST_AT(&r->snapshots, struct offsite_snapshot, r->snapshots.count - 1)->run_at ==
@@ -241,8 +241,8 @@ static bool needs_check(struct backup_pass *backups, const struct repository *r,
 	return pruned->expired.count > r->expired.count;
 }
 
-/* Returns 1 if a verification or another stack's restore reads from the repository. */
-static int is_being_read(const struct backup_pass *backups, const struct repository *r)
+/* Returns true if a verification or another stack's restore reads from the repository. */
+static bool is_being_read(const struct backup_pass *backups, const struct repository *r)
 {
 	const struct offsite_verification *v = backups->plan->verification;
 
@@ -252,7 +252,7 @@ static int is_being_read(const struct backup_pass *backups, const struct reposit
 
 		if (other->requests.count && !other->restore_err &&
 		    slice_is(slice_of(other->restore.source), r->name))
-			return 1;
+			return true;
 	}
 	return v && v->repositories.count && strcmp(v->repositories.items[0], r->name) == 0;
 }

@@ -19,6 +19,6 @@ void maintenance_step(struct backup_pass *backups, struct repository *r,
 /* Processes the result of r's job: a check or a sweep. */
 void maintenance_take_result(struct backup_pass *backups, struct repository *r,
 			     const struct restic_report *in);
-/* Returns 1 if the repository's object can list one more run. */
-int maintenance_has_room(const struct repository *r);
+/* Returns true if the repository's object can list one more run. */
+bool maintenance_has_room(const struct repository *r);
 #endif

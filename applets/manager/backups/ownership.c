@@ -35,12 +35,12 @@ enum ownership ownership_judge(const struct repository *r)
 
 /* ---- whose a backup is ---- */
 
-static int has_own_name(const struct offsite_plan *plan, const struct restic_origin *o)
+static bool has_own_name(const struct offsite_plan *plan, const struct restic_origin *o)
 {
 	return plan->writer && slice_is(slice_of(o->writer), plan->writer);
 }
 
-static int is_listed_run(const struct repository *r, const struct restic_origin *o)
+static bool is_listed_run(const struct repository *r, const struct restic_origin *o)
 {
 	const struct offsite_snapshot *snapshot =
 		repository_newest(r, RESTIC_STATE, OFFSITE_SWARM, o->run_at);
@@ -73,18 +73,18 @@ static const char *find_foreign_writer(const struct repository *r, const struct 
 	return nullptr;
 }
 
-/* Returns 1 if this swarm has saved at the destination, or if it is the current destination under
- * another address. After a recovery, `since` is just after the backup that was recovered. */
-static int is_familiar_destination(const struct repository *r, const struct list *origins)
+/* Returns true if this swarm has saved at the destination, or if it is the current destination
+ * under another address. After a recovery, `since` is just after the backup that was recovered. */
+static bool is_familiar_destination(const struct repository *r, const struct list *origins)
 {
 	for (uint32_t i = 0; i < origins->count; i++) {
 		const struct restic_origin *o = LIST_AT(origins, struct restic_origin, i);
 
 		if (has_own_name(r->plan, o) ||
 		    (o->run_at >= r->plan->since - 1 && is_listed_run(r, o)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- changes ---- */

@@ -360,8 +360,8 @@ static void rewrite_seal(struct rewriting *w)
 	apply_rewrite(w);
 }
 
-static int is_destination_fresh(const struct offsite_plan *plan,
-				const struct recovery_request *request)
+static bool is_destination_fresh(const struct offsite_plan *plan,
+				 const struct recovery_request *request)
 {
 	int64_t last_ns = plan->run_at;
 
@@ -438,11 +438,11 @@ const char *recovery_choose_node(const struct backup_pass *backups, const char *
 	return best;
 }
 
-/* Returns 1 if projects were deployed on that host. Their folders belong on a manager, where the
+/* Returns true if projects were deployed on that host. Their folders belong on a manager, where the
  * next `compose up` runs. */
-static int was_deploying_host(const struct backup_pass *backups, const struct offsite_host *h)
+static bool was_deploying_host(const struct backup_pass *backups, const struct offsite_host *h)
 {
-	int was = strcmp(h->id, LOST_MANAGER) == 0;
+	bool was = strcmp(h->id, LOST_MANAGER) == 0;
 
 	for (struct map_entry *e = state_first(backups->state, OBJECT_SERVICE); e && !was;
 	     e = map_next(e)) {
@@ -488,15 +488,15 @@ static const struct node *choose_heir(const struct backup_pass *backups, const s
 	return best;
 }
 
-/* Returns 1 if the object's change has found room in the transaction. */
-static int put_if_free(struct backup_pass *backups, enum object_kind kind,
-		       const struct meta *object)
+/* Returns true if the object's change has found room in the transaction. */
+static bool put_if_free(struct backup_pass *backups, enum object_kind kind,
+			const struct meta *object)
 {
 	if (txn_touches(backups->pass->txn, kind, object->id) ||
 	    !txn_has_room(backups->pass->txn, 2))
-		return 0;
+		return false;
 	txn_put(backups->pass->txn, kind, object);
-	return 1;
+	return true;
 }
 
 /* Chooses the host's heir. A node inherits the labels of at most one host. */
@@ -517,9 +517,9 @@ static void appoint_heir(struct backup_pass *backups, const struct list *hosts,
 		h->heir = n.meta.id;
 }
 
-/* Returns 1 if the service's constraint has the id of a lost node, and replaces it by the heir's
+/* Returns true if the service's constraint has the id of a lost node, and replaces it by the heir's
  * id. */
-static int pass_on_constraint(struct backup_pass *backups, const struct service *stored)
+static bool pass_on_constraint(struct backup_pass *backups, const struct service *stored)
 {
 	const struct placement *p = stored->spec.task_template.placement;
 
@@ -538,9 +538,9 @@ static int pass_on_constraint(struct backup_pass *backups, const struct service 
 			arena_printf(backups->arena, PERSISTENT_CONSTRAINT "%s", heir);
 		s->spec_version = 0;
 		(void)put_if_free(backups, OBJECT_SERVICE, &s->meta); /* or in the next pass */
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 const char *recovery_awaited_dump(struct arena *a, const struct state *state)
@@ -561,36 +561,36 @@ const char *recovery_awaited_dump(struct arena *a, const struct state *state)
 	return NULL;
 }
 
-/* Returns 1 for a tie, and for a volume with a host's own files that no backup brings back. */
-static int has_hosts_files(const struct backup_pass *backups, const struct volume *v)
+/* Returns true for a tie, and for a volume with a host's own files that no backup brings back. */
+static bool has_hosts_files(const struct backup_pass *backups, const struct volume *v)
 {
 	if (persistent_is_tie(v->name))
-		return 1;
+		return true;
 	for (struct map_entry *e = state_first(backups->state, OBJECT_REPOSITORY); e;
 	     e = map_next(e)) {
 		if (repository_find_request(state_entry(e), RESTIC_VOLUME, v->name))
-			return 0;
+			return false;
 	}
 	return bind_volume_is_of_host(backups->arena, backups->state, v->name);
 }
 
-/* Returns 1 if has_hosts_files holds for the volume, and it needs a new home. It has no files to
+/* Returns true if has_hosts_files holds for the volume, and it needs a new home. It has no files to
  * wait for, so it is assigned to the heir at once. */
-static int pass_on_tie(struct backup_pass *backups, const struct volume *stored)
+static bool pass_on_tie(struct backup_pass *backups, const struct volume *stored)
 {
 	const struct volume_holder *home = volume_home(stored);
 
 	if (!home || state_node(backups->state, home->node_id) || !has_hosts_files(backups, stored))
-		return 0;
+		return false;
 	const char *heir = recovery_choose_node(backups, home->node_id, NULL);
 
 	if (!heir)
-		return 0;
+		return false;
 	if (txn_has_room(backups->pass->txn, SET_MEMBERS_MAX)) /* else in the next pass */
 		(void)set_store_command(
 			backups->pass,
 			(struct set_event){ SET_INHERIT, .volume = stored->name, heir });
-	return 1;
+	return true;
 }
 
 /* Returns a host without an heir, or NULL. Hosts that were deployed from come first, because they

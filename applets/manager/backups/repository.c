@@ -186,7 +186,7 @@ static bool is_same_request(const struct restore_request *had,
 	       request->is_spare == (had->is_spare || had->is_fallback);
 }
 
-int repository_has_requests(const struct repository *r, const struct list *requests)
+bool repository_has_requests(const struct repository *r, const struct list *requests)
 {
 	for (uint32_t i = 0; i < requests->count; i++) {
 		const struct restore_request *request =
@@ -195,10 +195,10 @@ int repository_has_requests(const struct repository *r, const struct list *reque
 		if (!is_same_request(
 			    repository_find_request(r, request->part.kind, request->part.target),
 			    request))
-			return 0;
+			return false;
 	}
 	if (!r->requests.count)
-		return 0;
+		return false;
 	/* A restore that has failed is active only while it puts the previous data back. */
 	return !r->restore_err || r->restore.phase == RESTORE_REVERTING;
 }
@@ -226,29 +226,29 @@ bool repository_has_restore(const struct repository *r)
 	return r->requests.count || r->restore.awaits_services;
 }
 
-int repository_is_recovering(const struct offsite_plan *plan, const struct repository *r)
+bool repository_is_recovering(const struct offsite_plan *plan, const struct repository *r)
 {
 	return plan && plan->recovery && r->requests.count && !r->restore.is_requested;
 }
 
-int repository_is_advancing(const struct offsite_plan *plan, const struct repository *r)
+bool repository_is_advancing(const struct offsite_plan *plan, const struct repository *r)
 {
 	return repository_is_recovering(plan, r) && !r->restore_err && !r->restore.failures;
 }
 
-int repository_is_any_advancing(const struct state *s)
+bool repository_is_any_advancing(const struct state *s)
 {
 	const struct offsite_plan *plan = repository_plan(s);
 
 	if (!plan || !plan->recovery)
-		return 0;
+		return false;
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
 		if (repository_is_advancing(plan, state_entry(e)))
-			return 1;
+			return true;
 	return !plan->recovery->is_placed;
 }
 
-int repository_has_name(const struct repository *r, const char *name)
+bool repository_has_name(const struct repository *r, const char *name)
 {
 	for (uint32_t i = 0; i < r->snapshots.count; i++) {
 		const struct strings *all =
@@ -257,21 +257,21 @@ int repository_has_name(const struct repository *r, const char *name)
 		for (uint32_t n = 0; n < all->count; n++) {
 			if (*name == '/' ? host_path_is_within(name, all->items[n]) :
 					   strcmp(name, all->items[n]) == 0)
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
-int repository_has_failure(const struct repository *r, int64_t run_at)
+bool repository_has_failure(const struct repository *r, int64_t run_at)
 {
 	for (uint32_t i = 0; i < r->parts.count; i++) {
 		const struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
 
 		if (p->err && p->run_at == run_at)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int64_t repository_next_run(const struct offsite_settings *set, int64_t after_ns)

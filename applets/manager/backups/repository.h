@@ -46,8 +46,8 @@ void repository_drop_request(struct repository *r, int kind, const char *target)
 /* Returns the request for that volume, service or image, or NULL. */
 struct restore_request *repository_find_request(const struct repository *r, int kind,
 						const char *target);
-/* Returns 1 if the repository is already working on all of these struct restore_request. */
-int repository_has_requests(const struct repository *r, const struct list *requests);
+/* Returns true if the repository is already working on all of these struct restore_request. */
+bool repository_has_requests(const struct repository *r, const struct list *requests);
 /* Removes the requests for data that are not in `requests`: an earlier attempt may have chosen
  * another run. A recovery keeps its requests for volumes, or a task would wait for data that
  * nothing restores. */
@@ -55,17 +55,17 @@ void repository_drop_other_requests(const struct offsite_plan *plan, struct repo
 				    const struct list *requests);
 /* Returns true while a restore of the repository is running, or is stuck. */
 bool repository_has_restore(const struct repository *r);
-/* Returns 1 if the repository's requests are those of a recovery. plan may be NULL. */
-int repository_is_recovering(const struct offsite_plan *plan, const struct repository *r);
-/* Returns 1 if the repository's requests are those of a recovery, and have not failed so far. */
-int repository_is_advancing(const struct offsite_plan *plan, const struct repository *r);
-/* Returns 1 if repository_is_advancing holds for any repository, or the recovery has yet to choose
- * its nodes. */
-int repository_is_any_advancing(const struct state *s);
-/* Returns 1 if a snapshot has a part of that name, or a folder that contains that path. */
-int repository_has_name(const struct repository *r, const char *name);
-/* Returns 1 if a part has failed in the run of that time. */
-int repository_has_failure(const struct repository *r, int64_t run_at);
+/* Returns true if the repository's requests are those of a recovery. plan may be NULL. */
+bool repository_is_recovering(const struct offsite_plan *plan, const struct repository *r);
+/* Returns true if the repository's requests are those of a recovery, and have not failed so far. */
+bool repository_is_advancing(const struct offsite_plan *plan, const struct repository *r);
+/* Returns true if repository_is_advancing holds for any repository, or the recovery has yet to
+ * choose its nodes. */
+bool repository_is_any_advancing(const struct state *s);
+/* Returns true if a snapshot has a part of that name, or a folder that contains that path. */
+bool repository_has_name(const struct repository *r, const char *name);
+/* Returns true if a part has failed in the run of that time. */
+bool repository_has_failure(const struct repository *r, int64_t run_at);
 /* These functions return the schedule's first time after after_ns, or INT64_MAX if there is
  * none. */
 int64_t repository_next_verification(const struct offsite_settings *set, int64_t after_ns);

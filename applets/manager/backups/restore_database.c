@@ -174,8 +174,8 @@ int restore_database_choose_way(struct restore_planner *x, const struct offsite_
 	return 0;
 }
 
-int restore_database_is_passed_over(const struct restore_planner *x,
-				    const struct offsite_run_part *part, const char *target)
+bool restore_database_is_passed_over(const struct restore_planner *x,
+				     const struct offsite_run_part *part, const char *target)
 {
 	const struct covered *c = target ? coverage_find(&x->covered, part->kind, target) : NULL;
 

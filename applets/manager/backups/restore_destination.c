@@ -6,9 +6,9 @@
 #include "applets/lib/model/project.h"
 #include "applets/manager/backups/swaps.h"
 
-/* Returns 1 if a service of the stack can write to anything in that folder. */
-static int is_written_by_stack(struct arena *a, const struct state *state, const char *repository,
-			       const char *folder)
+/* Returns true if a service of the stack can write to anything in that folder. */
+static bool is_written_by_stack(struct arena *a, const struct state *state, const char *repository,
+				const char *folder)
 {
 	const struct list services = coverage_services(a, state, repository);
 
@@ -22,10 +22,10 @@ static int is_written_by_stack(struct arena *a, const struct state *state, const
 
 			if (path && (host_path_is_within(path, folder) ||
 				     host_path_is_within(folder, path)))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 bool restore_destination_is_release_folder(const struct restore_planner *x, const struct covered *c)

@@ -20,13 +20,13 @@ struct task_stake {
 	int awaits_volume, awaits_fetch;
 };
 
-static int is_needed_by(const struct pass *pass, const struct service *db, const struct service *s)
+static bool is_needed_by(const struct pass *pass, const struct service *db, const struct service *s)
 {
 	const struct strings before = coverage_dependencies(pass->arena, pass->state, db);
 	const struct group group = group_find(pass->arena, pass->state, db);
 
 	if (strings_have(&before, s->spec.name))
-		return 1;
+		return true;
 	for (uint32_t i = 0; i < group.count; i++) {
 		const struct strings of_member =
 			coverage_dependencies(pass->arena, pass->state, group.members[i].service);
@@ -35,20 +35,20 @@ static int is_needed_by(const struct pass *pass, const struct service *db, const
 		 * not need that member's dependencies. */
 		if (group.members[i].service == s || (strings_have(&of_member, s->spec.name) &&
 						      !strings_have(&of_member, db->spec.name)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the task mounts the target's folder, or a folder in it, under another name. For a
+/* Returns true if the task mounts the target's folder, or a folder in it, under another name. For a
  * task of another stack, it is the same folder only on the target's host. */
-static int uses_target_path(const struct pass *pass, const struct repository *r,
-			    const struct task *t, const char *target, int is_own)
+static bool uses_target_path(const struct pass *pass, const struct repository *r,
+			     const struct task *t, const char *target, int is_own)
 {
 	const struct volume_holder *home = volume_home(state_volume(pass->state, target));
 
 	if (!is_own && !(home && slice_is(slice_of(t->node_id), home->node_id)))
-		return 0;
+		return false;
 	const char *path = bind_volume_path(pass->arena, pass->state, r, target);
 
 	return path && bind_volume_has_path(pass->arena, pass->state, t, path);

@@ -160,7 +160,7 @@ int restore_name_find_part(const struct restore_planner *x, struct saved_part *o
 	return 0;
 }
 
-int restore_name_is_requested(const struct restore_planner *x, int kind, const char *target)
+bool restore_name_is_requested(const struct restore_planner *x, int kind, const char *target)
 {
 	return repository_find_request(&(struct repository){ .requests = x->requests }, kind,
 				       target) != NULL;

@@ -82,10 +82,10 @@ const char *restore_destination_find(const struct restore_planner *x, const stru
 					      const struct offsite_run *run,
 					      const struct offsite_run_part *dump,
 					      const char *target);
-/* Returns 1 for a part that is not needed: the dump of a database that gets its volumes, or a
+/* Returns true for a part that is not needed: the dump of a database that gets its volumes, or a
  * volume of a database that gets its dump. */
-int restore_database_is_passed_over(const struct restore_planner *x,
-				    const struct offsite_run_part *part, const char *target);
+bool restore_database_is_passed_over(const struct restore_planner *x,
+				     const struct offsite_run_part *part, const char *target);
 
 /* ---- restore_name.c: the restore of one named volume, folder or dump ---- */
 
@@ -94,7 +94,7 @@ struct saved_part restore_name_find_of_kind(const struct restore_planner *x, int
 /* Returns the innermost folder that has a backup and contains the path. */
 struct saved_part restore_name_find_outer_folder(const struct restore_planner *x, const char *path);
 [[nodiscard]] int restore_name_find_part(const struct restore_planner *x, struct saved_part *out);
-int restore_name_is_requested(const struct restore_planner *x, int kind, const char *target);
+bool restore_name_is_requested(const struct restore_planner *x, int kind, const char *target);
 [[nodiscard]] int restore_name_plan(struct restore_planner *x);
 
 /* ---- restore_stack.c: the restore of a whole stack ---- */

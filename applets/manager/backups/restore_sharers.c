@@ -68,7 +68,7 @@ static bool is_in_project(const struct restore_sharers *x, const char *name, con
 
 /* ---- other users ---- */
 
-static int has_started(const struct state *state, const struct task *t)
+static bool has_started(const struct state *state, const struct task *t)
 {
 	(void)state;
 	return pinned_has_started(t);
@@ -188,13 +188,13 @@ struct strings restore_sharers_explain(const struct restore_sharers *x, int kind
 	return lines;
 }
 
-int restore_sharers_is_mounted(const struct restore_sharers *x, const char *name)
+bool restore_sharers_is_mounted(const struct restore_sharers *x, const char *name)
 {
 	for (struct map_entry *e = state_first(x->state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
 		if (is_of_stack(s, x->stack) && is_user(x, s, name, *name == '/' ? name : NULL))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }

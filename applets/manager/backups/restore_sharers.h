@@ -21,6 +21,6 @@ struct restore_sharers {
  * for a volume or for a service's dump changes. kind: enum restic_kind. */
 struct strings restore_sharers_explain(const struct restore_sharers *x, int kind,
 				       const char *target);
-/* Returns 1 if a service of the stack mounts the volume or folder. */
-int restore_sharers_is_mounted(const struct restore_sharers *x, const char *name);
+/* Returns true if a service of the stack mounts the volume or folder. */
+bool restore_sharers_is_mounted(const struct restore_sharers *x, const char *name);
 #endif

@@ -628,10 +628,10 @@ static void judge_start(struct backup_pass *backups, struct repository *r,
 	}
 }
 
-/* Returns 1 while a database has yet to start on its volumes, or has just failed to. */
-static int await_starts(struct backup_pass *backups, struct repository *r)
+/* Returns true while a database has yet to start on its volumes, or has just failed to. */
+static bool await_starts(struct backup_pass *backups, struct repository *r)
 {
-	int is_open = 0;
+	bool is_open = false;
 
 	for (uint32_t i = 0; i < r->requests.count; i++) {
 		struct restore_request *request = LIST_AT(&r->requests, struct restore_request, i);
@@ -682,15 +682,15 @@ static struct restore_request *choose_next_dump(const struct backup_pass *backup
 
 /* ---- the phases ---- */
 
-static int is_only_for_rollback(const struct backup_pass *backups, const struct restic_part *part)
+static bool is_only_for_rollback(const struct backup_pass *backups, const struct restic_part *part)
 {
 	for (uint32_t i = 0; i < backups->covered.count; i++) {
 		const struct covered *c = LIST_AT(&backups->covered, struct covered, i);
 
 		if (!c->earlier && strcmp(c->part.name, part->name) == 0)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* Ends a restore whose data is in place. A recovery keeps retrying the images that its tasks
@@ -784,10 +784,10 @@ static void run_revert(struct backup_pass *backups, struct repository *r)
 
 /* ---- the steps ---- */
 
-int restore_steps_reopen(const struct state *s, struct repository *r)
+bool restore_steps_reopen(const struct state *s, struct repository *r)
 {
 	if (r->restore.is_staged)
-		return 0;
+		return false;
 	if (r->restore.phase == RESTORE_REVERTING && restore_volumes_is_blocked(s, r))
 		enter_stuck(r);
 	if (r->restore.phase == RESTORE_STUCK) {
@@ -795,30 +795,30 @@ int restore_steps_reopen(const struct state *s, struct repository *r)
 		r->restore.is_blank = 1;
 	}
 	if (r->restore.phase != RESTORE_FETCHING)
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < r->requests.count; i++)
 		LIST_AT(&r->requests, struct restore_request, i)->err = NULL;
 	r->restore_err = NULL;
-	return 1;
+	return true;
 }
 
-/* Returns 1 while a recovery pauses after a failure. */
-static int rest_or_reopen(struct backup_pass *backups, struct repository *r)
+/* Returns true while a recovery pauses after a failure. */
+static bool rest_or_reopen(struct backup_pass *backups, struct repository *r)
 {
 	const uint64_t failures = r->restore.failures ? r->restore.failures - 1 : 0;
 	const int64_t pause_ns = RETRY_NS << (failures < DOUBLINGS_MAX ? failures : DOUBLINGS_MAX);
 	const char *err = r->restore_err;
 
 	if (!repository_is_recovering(backups->plan, r) || !err)
-		return 0;
+		return false;
 	/* Volumes that are being replaced, or undone, cannot wait. */
 	if (r->restore.phase == RESTORE_SWITCHING || r->restore.phase == RESTORE_REVERTING)
-		return 0;
+		return false;
 	if (backups->pass->wall_ns < r->restore_at + pause_ns)
-		return 1;
+		return true;
 	(void)restore_steps_reopen(backups->state, r); /* it succeeds in these phases */
 	r->restore_err = err; /* the error stays until a step succeeds */
-	return 0;
+	return false;
 }
 
 void restore_steps_next(struct backup_pass *backups, struct repository *r)

@@ -39,8 +39,9 @@ void restore_steps_take_result(struct backup_pass *backups, struct repository *r
  * is refused, or NULL. */
 [[nodiscard]] const char *restore_steps_cancel(struct arena *a, const struct state *s,
 					       struct repository *r);
-/* Makes a failed restore ready for further requests. Returns 0 if the restore is still active. */
-[[nodiscard]] int restore_steps_reopen(const struct state *s, struct repository *r);
+/* Makes a failed restore ready for further requests. Returns false if the restore is still
+ * active. */
+[[nodiscard]] bool restore_steps_reopen(const struct state *s, struct repository *r);
 /* Ends the restore, although the state of its volumes is unknown. If the restore may have changed
  * them, their services stay stopped. */
 void restore_steps_abandon(struct repository *r);

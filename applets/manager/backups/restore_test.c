@@ -68,8 +68,8 @@ static const char *key_of_pass(const struct verifier *x)
 			    x->v->is_second ? " dump" : "");
 }
 
-/* Returns 1 during the test of a dump, if the test of the same service's volumes has passed. */
-static int has_first_test_passed(const struct verifier *x)
+/* Returns true during the test of a dump, if the test of the same service's volumes has passed. */
+static bool has_first_test_passed(const struct verifier *x)
 {
 	const struct list *all = &x->v->test_result.results;
 
@@ -239,16 +239,16 @@ static void take_copy(struct verifier *x, const struct restic_report *in)
 	}
 }
 
-static int has_saved_copy(const struct verifier *x, const struct restore_test_spec *t)
+static bool has_saved_copy(const struct verifier *x, const struct restore_test_spec *t)
 {
 	for (uint32_t i = 0; i < t->binds.count; i++) {
 		const struct restore_test_bind *b = LIST_AT(&t->binds, struct restore_test_bind, i);
 		const struct offsite_copy *copy = restore_test_spec_find_copy(x->v, b->source);
 
 		if (b->is_written && copy && copy->is_from_backup)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void deploy_test(struct verifier *x, const struct service *s,
@@ -306,31 +306,31 @@ static void prepare_test(struct verifier *x, const struct service *s,
 
 /* ---- the start ---- */
 
-/* Returns 1 if the original has ended by itself, too. An exit status of 0 is not enough: some
+/* Returns true if the original has ended by itself, too. An exit status of 0 is not enough: some
  * servers exit with 0 when they cannot read their data. */
-static int is_meant_to_end(const struct verifier *x, const struct service *s)
+static bool is_meant_to_end(const struct verifier *x, const struct service *s)
 {
 	const struct task *last = coverage_task(x->k->state, s, 0);
 
 	return last && (task_has_succeeded(last) || condition_has_long_delay(last));
 }
 
-/* Returns 1 if another service waits for s to complete. Such a one-time step may still have a
+/* Returns true if another service waits for s to complete. Such a one-time step may still have a
  * server's health check, e.g. from a shared block of its compose file. */
-static int is_awaited_to_end(const struct verifier *x, const struct service *s)
+static bool is_awaited_to_end(const struct verifier *x, const struct service *s)
 {
 	const struct list all = coverage_services(x->k->arena, x->k->state, x->source->name);
 	const char *entry = arena_printf(x->k->arena, "%s:completed", s->spec.name);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		if (strings_have(&(*LIST_AT(&all, const struct service *, i))->start_after, entry))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int has_passed_test(const struct verifier *x, const struct service *s,
-			   const struct restore_test_spec *test, const struct task *t)
+static bool has_passed_test(const struct verifier *x, const struct service *s,
+			    const struct restore_test_spec *test, const struct task *t)
 {
 	const struct health_config *check = t->spec.container_spec->healthcheck;
 	const int has_proof = (check && check->test.count > 1) ||
@@ -338,7 +338,7 @@ static int has_passed_test(const struct verifier *x, const struct service *s,
 
 	/* A job passes by its exit status. */
 	if (task_has_succeeded(t) && s->job_status)
-		return 1;
+		return true;
 	/* A one-time step passes by its exit status, too, unless it looks like a server and no
 	 * service waits for it to complete. */
 	if (task_has_succeeded(t))
@@ -348,8 +348,8 @@ static int has_passed_test(const struct verifier *x, const struct service *s,
 	       x->k->pass->wall_ns >= t->running_at + (has_proof ? SETTLE_NS : UNCHECKED_SETTLE_NS);
 }
 
-/* Returns 1 for a long-running service that writes data. */
-static int is_data_server(const struct verifier *x, const struct service *s)
+/* Returns true for a long-running service that writes data. */
+static bool is_data_server(const struct verifier *x, const struct service *s)
 {
 	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
 	int writes = data_writers_settings(s).backup_dump != NULL;
@@ -365,7 +365,7 @@ static int is_data_server(const struct verifier *x, const struct service *s)
 
 /* A reader or a one-time step, such as a chown, also works on a damaged database. So its test
  * verifies the stack only if the stack has no server. */
-static int can_verify_stack(const struct verifier *x, const struct service *s)
+static bool can_verify_stack(const struct verifier *x, const struct service *s)
 {
 	const struct list all = coverage_services(x->k->arena, x->k->state, x->source->name);
 	int has_server = 0;

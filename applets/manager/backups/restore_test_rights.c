@@ -12,7 +12,7 @@
 	"SETFCAP SETGID SETPCAP SETUID SYS_CHROOT" /* Docker's */
 
 /* Engines accept a name in any case, and with or without its prefix. */
-static int is_default_capability(struct arena *a, const char *name)
+static bool is_default_capability(struct arena *a, const char *name)
 {
 	for (struct slice rest = SLICE(DEFAULT_CAPABILITIES); rest.len;) {
 		const struct slice word = slice_word(&rest);
@@ -20,9 +20,9 @@ static int is_default_capability(struct arena *a, const char *name)
 
 		if (slice_is_nocase(slice_of(name), full) ||
 		    slice_is_nocase(slice_of(name), full + strlen("CAP_")))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the dropped default capabilities: after cap_add ALL, only these drops have an effect. */
@@ -80,7 +80,7 @@ static const char *copy_sysctls(struct arena *a, const struct container_spec *fr
 	return lacks;
 }
 
-static int is_own_confinement(const struct confinement *c)
+static bool is_own_confinement(const struct confinement *c)
 {
 	return c && slice_of(c->mode).len && strcmp(c->mode, "default") != 0;
 }

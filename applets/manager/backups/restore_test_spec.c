@@ -50,7 +50,7 @@ static void note_gap(struct test_builder *b, const char *what)
 /* ---- other services ---- */
 
 /* What a one-time step has done to saved data is in the backup, so the test does not lack it. */
-static int is_step_done(const struct test_builder *b, const struct service *step)
+static bool is_step_done(const struct test_builder *b, const struct service *step)
 {
 	const char *awaited = arena_printf(b->arena, "%s:completed", step->spec.name);
 
@@ -95,7 +95,7 @@ static void note_lacking_services(struct test_builder *b)
 
 /* ---- mounts ---- */
 
-static int gets_saved_files(const struct test_builder *b, const char *name)
+static bool gets_saved_files(const struct test_builder *b, const char *name)
 {
 	return runs_find_part(b->run, RESTIC_VOLUME, name) && !strings_have(&b->test.emptied, name);
 }
@@ -166,23 +166,23 @@ struct offsite_copy *restore_test_spec_find_copy(const struct offsite_verificati
 	return NULL;
 }
 
-/* Returns 1 for /etc/localtime and similar files, of which an image has its own version. */
-static int is_system_setting(const char *path)
+/* Returns true for /etc/localtime and similar files, of which an image has its own version. */
+static bool is_system_setting(const char *path)
 {
 	return host_path_is_of_system(path) &&
 	       (host_path_is_within(path, "/etc") || host_path_is_within(path, "/usr"));
 }
 
 /* If a restore empties nothing for the dump, any writable folder may have the database. */
-static int may_get_dump(const struct test_builder *b, const char *source)
+static bool may_get_dump(const struct test_builder *b, const char *source)
 {
 	const struct strings *emptied = &b->test.emptied;
 
 	return b->test.takes_dump && (!emptied->count || strings_have(emptied, source));
 }
 
-int restore_test_spec_is_too_large(const struct backup_pass *backups,
-				   const struct offsite_run_part *part)
+bool restore_test_spec_is_too_large(const struct backup_pass *backups,
+				    const struct offsite_run_part *part)
 {
 	const struct covered *c = coverage_find(&backups->covered, part->kind, part->name);
 

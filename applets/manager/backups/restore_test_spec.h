@@ -43,10 +43,10 @@ const char *restore_test_spec_node(const struct backup_pass *backups, const stru
 /* Returns the name under which a restore brings the part to the test, or NULL. */
 const char *restore_test_spec_target(const struct restore_test_spec *t, const struct service *s,
 				     const struct offsite_run_part *part);
-/* Returns 1 for a folder outside the project that is read live. It may be larger than the node's
+/* Returns true for a folder outside the project that is read live. It may be larger than the node's
  * disk, so a verification does not fetch it. */
-int restore_test_spec_is_too_large(const struct backup_pass *backups,
-				   const struct offsite_run_part *part);
+bool restore_test_spec_is_too_large(const struct backup_pass *backups,
+				    const struct offsite_run_part *part);
 /* Returns the verification's copy of a bind's source, or NULL. */
 struct offsite_copy *restore_test_spec_find_copy(const struct offsite_verification *v,
 						 const char *source);

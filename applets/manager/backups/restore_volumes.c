@@ -29,20 +29,22 @@ static const char *find_origin_of_copy(const struct backup_pass *backups,
 	return repository_stack(r->name);
 }
 
-static int is_volume_at(const struct restore_request *request, int stage)
+static bool is_volume_at(const struct restore_request *request, int stage)
 {
 	return request->part.kind == RESTIC_VOLUME && !request->part.is_only_checked &&
 	       request->stage == stage;
 }
 
-/* Returns 1 if the import that began after request->generation has given the volume new content. */
-static int has_new_content(const struct backup_pass *backups, const struct restore_request *request)
+/* Returns true if the import that began after request->generation has given the volume new
+ * content. */
+static bool has_new_content(const struct backup_pass *backups,
+			    const struct restore_request *request)
 {
 	const struct volume *v = state_volume(backups->state, request->part.target);
 	const struct volume_holder *home = volume_home(v);
 
 	if (!v || !home || strcmp(home->node_id, request->node_id) != 0)
-		return 0;
+		return false;
 	return v->lineage ? v->lineage > request->generation :
 			    !v->err && home->generation > request->generation;
 }
@@ -117,8 +119,8 @@ static struct import_outcome follow_imports(struct backup_pass *backups, struct 
 
 /* The import of an outer folder would replace the inner one, so the outer import comes first. A
  * volume that binds a folder is treated as being inside that folder. */
-static int awaits_outer_folder(const struct backup_pass *backups, const struct repository *r,
-			       const struct restore_request *request, int done)
+static bool awaits_outer_folder(const struct backup_pass *backups, const struct repository *r,
+				const struct restore_request *request, int done)
 {
 	const char *path =
 		bind_volume_path(backups->arena, backups->state, r, request->part.target);
@@ -136,9 +138,9 @@ static int awaits_outer_folder(const struct backup_pass *backups, const struct r
 			continue;
 		if (strcmp(path, around) != 0 ||
 		    strcmp(outer->part.target, request->part.target) < 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static struct import_outcome check_import(struct backup_pass *backups,
@@ -210,13 +212,13 @@ static struct import_outcome begin_imports(struct backup_pass *backups, struct r
 	return result;
 }
 
-static int has_volume_at(const struct repository *r, int stage)
+static bool has_volume_at(const struct repository *r, int stage)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
 		if (is_volume_at(LIST_AT(&r->requests, struct restore_request, i), stage))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 struct import_outcome restore_volumes_import(struct backup_pass *backups, struct repository *r)
@@ -232,17 +234,17 @@ struct import_outcome restore_volumes_import(struct backup_pass *backups, struct
 /* ---- the way back ---- */
 
 /* Restored files may stay if there was no former content. A half-loaded database must be undone. */
-static int must_revert(const struct restore_request *request)
+static bool must_revert(const struct restore_request *request)
 {
 	return is_volume_at(request, OFFSITE_RESTORED) &&
 	       (request->is_emptied || request->had_data || request->lost_home);
 }
 
-/* Returns 1 if the volume's set has accepted the event. */
-static int submit_if_free(struct backup_pass *backups, struct set_event event)
+/* Returns true if the volume's set has accepted the event. */
+static bool submit_if_free(struct backup_pass *backups, struct set_event event)
 {
 	if (!txn_has_room(backups->pass->txn, SET_MEMBERS_MAX + 1))
-		return 0;
+		return false;
 	const struct set_result result = set_store_command(backups->pass, event);
 
 	return result.next && !result.refusal;
@@ -337,8 +339,8 @@ static void begin_revert(struct backup_pass *backups, struct repository *r,
 }
 
 /* An outer folder's former content includes the former content of the inner one. */
-static int is_reverted_with_outer(const struct backup_pass *backups, const struct repository *r,
-				  const struct restore_request *request)
+static bool is_reverted_with_outer(const struct backup_pass *backups, const struct repository *r,
+				   const struct restore_request *request)
 {
 	return awaits_outer_folder(backups, r, request, -1);
 }
@@ -372,9 +374,9 @@ static void step_revert(struct backup_pass *backups, struct repository *r,
 		begin_revert(backups, r, request);
 }
 
-int restore_volumes_revert(struct backup_pass *backups, struct repository *r)
+bool restore_volumes_revert(struct backup_pass *backups, struct repository *r)
 {
-	int is_done = 1;
+	bool is_done = true;
 
 	assert(r->restore.phase == RESTORE_REVERTING);
 	(void)follow_imports(backups, r); /* the restore has its error already */
@@ -388,7 +390,7 @@ int restore_volumes_revert(struct backup_pass *backups, struct repository *r)
 	return is_done;
 }
 
-int restore_volumes_is_blocked(const struct state *s, const struct repository *r)
+bool restore_volumes_is_blocked(const struct state *s, const struct repository *r)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
 		const struct restore_request *request =
@@ -396,7 +398,7 @@ int restore_volumes_is_blocked(const struct state *s, const struct repository *r
 
 		if (must_revert(request) && !request->lost_home &&
 		    !node_query_is_up(s, request->node_id))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }

@@ -19,8 +19,8 @@ struct import_outcome {
 
 /* Follows the imports of r's volumes. If none is running, begins the imports that are staged. */
 struct import_outcome restore_volumes_import(struct backup_pass *backups, struct repository *r);
-/* Brings the former content of r's volumes back. Returns 1 when that is done. */
-int restore_volumes_revert(struct backup_pass *backups, struct repository *r);
-/* Returns 1 if restore_volumes_revert waits for a node that is down. */
-int restore_volumes_is_blocked(const struct state *s, const struct repository *r);
+/* Brings the former content of r's volumes back. Returns true when that is done. */
+bool restore_volumes_revert(struct backup_pass *backups, struct repository *r);
+/* Returns true if restore_volumes_revert waits for a node that is down. */
+bool restore_volumes_is_blocked(const struct state *s, const struct repository *r);
 #endif

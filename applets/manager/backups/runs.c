@@ -3,16 +3,16 @@
 #include <string.h>
 #include "base/timefmt.h"
 
-static int has_data_of_run(const struct list *snapshots, int64_t run_at)
+static bool has_data_of_run(const struct list *snapshots, int64_t run_at)
 {
 	for (uint32_t i = 0; i < snapshots->count; i++) {
 		const struct offsite_snapshot *snapshot =
 			LIST_AT(snapshots, struct offsite_snapshot, i);
 
 		if (snapshot->run_at == run_at && snapshot->kind != RESTIC_OWN_IMAGE)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 const struct offsite_run_part *runs_find_part(const struct offsite_run *run, int kind,
@@ -67,8 +67,8 @@ struct offsite_run runs_list_volumes(struct arena *a, const struct repository *r
 /* ---- choices ---- */
 
 /* A run is usable once it has saved something, and has finished saving this repository. */
-static int is_run_usable(const struct state *s, const struct repository *r,
-			 const struct offsite_run *run)
+static bool is_run_usable(const struct state *s, const struct repository *r,
+			  const struct offsite_run *run)
 {
 	const struct offsite_plan *plan = repository_plan(s);
 

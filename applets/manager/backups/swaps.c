@@ -43,44 +43,44 @@ static struct slice service_of_mount(const struct label *mount)
 	return (struct slice){ mount->key, strcspn(mount->key, ":") };
 }
 
-/* Returns 1 if the mount's service has that volume in the list, at any target. */
-static int has_same_volume(const struct labels *all, const struct label *mount)
+/* Returns true if the mount's service has that volume in the list, at any target. */
+static bool has_same_volume(const struct labels *all, const struct label *mount)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
 		if (slice_equal(service_of_mount(&all->items[i]), service_of_mount(mount)) &&
 		    strcmp(all->items[i].value, mount->value) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int has_service(const struct labels *all, struct slice name)
+static bool has_service(const struct labels *all, struct slice name)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
 		if (slice_equal(service_of_mount(&all->items[i]), name))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int swaps_has_volume(const struct labels *all, const char *name)
+bool swaps_has_volume(const struct labels *all, const char *name)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
 		if (strcmp(all->items[i].value, name) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int is_volume_of_run(const struct offsite_run *run, const char *name)
+static bool is_volume_of_run(const struct offsite_run *run, const char *name)
 {
 	for (uint32_t i = 0; i < run->parts.count; i++) {
 		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
 
 		if (p->kind == RESTIC_VOLUME && strcmp(p->name, name) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the saved volume that the restore puts into this one, or NULL. */
@@ -97,20 +97,20 @@ static const char *find_saved_name(const struct swaps_restore *x, const char *na
 	return NULL;
 }
 
-/* Returns 1 if the volume gets data from the time of the run. A volume that was unused at that time
- * has older data. name may be NULL. */
-static int is_set_back(const struct swaps_restore *x, const struct labels *then, const char *name)
+/* Returns true if the volume gets data from the time of the run. A volume that was unused at that
+ * time has older data. name may be NULL. */
+static bool is_set_back(const struct swaps_restore *x, const struct labels *then, const char *name)
 {
 	if (!name)
-		return 0;
+		return false;
 	const char *saved = find_saved_name(x, name) ? find_saved_name(x, name) : name;
 
 	return (swaps_has_volume(then, saved) && is_volume_of_run(x->run, saved)) ||
 	       strings_have(&x->emptied, name);
 }
 
-/* Returns 1 if the restore gives the volume any data. */
-static int is_filled(const struct swaps_restore *x, const char *name)
+/* Returns true if the restore gives the volume any data. */
+static bool is_filled(const struct swaps_restore *x, const char *name)
 {
 	return find_saved_name(x, name) || strings_have(&x->emptied, name);
 }

@@ -10,8 +10,8 @@
 
 /* Returns the present data_writers_mounts of the stack's services, for a run's record. */
 struct labels swaps_mounts(struct arena *a, const struct state *state, const char *stack);
-/* Returns 1 if such a list of mounts has the volume or folder. */
-int swaps_has_volume(const struct labels *all, const char *name);
+/* Returns true if such a list of mounts has the volume or folder. */
+bool swaps_has_volume(const struct labels *all, const char *name);
 
 /* A restore of a stack into itself. */
 struct swaps_restore {

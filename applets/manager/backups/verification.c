@@ -194,7 +194,7 @@ static void request_image_checks(struct verifier *x)
 
 /* ---- the steps ---- */
 
-static int has_data_to_save(const struct verifier *x)
+static bool has_data_to_save(const struct verifier *x)
 {
 	for (uint32_t i = 0; i < x->k->covered.count; i++) {
 		const struct covered *c = LIST_AT(&x->k->covered, struct covered, i);
@@ -202,9 +202,9 @@ static int has_data_to_save(const struct verifier *x)
 		if (c->part.kind <= RESTIC_DUMP && !c->omission &&
 		    strcmp(c->repository, x->source->name) == 0 &&
 		    !coverage_standing(x->k->state, c).is_needless)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the earlier test result's digests, for the services that still exist. */
@@ -333,17 +333,17 @@ static void begin_repository(struct verifier *x)
 	}
 }
 
-/* Returns 1 while a node that is up has a task of the test. */
-static int has_test_task(const struct verifier *x)
+/* Returns true while a node that is up has a task of the test. */
+static bool has_test_task(const struct verifier *x)
 {
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(x->k->state, x->v->service_id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (task_occupies_node(t) && node_query_is_up(x->k->state, t->node_id))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns a scratch volume that a node which is up has yet to delete, or NULL. */
@@ -370,8 +370,8 @@ static const struct volume *remove_scratch_volumes(struct backup_pass *backups)
 	return left;
 }
 
-/* Returns 1 when nothing of the test is left, or waiting is useless. */
-static int clean_up(struct verifier *x)
+/* Returns true when nothing of the test is left, or waiting is useless. */
+static bool clean_up(struct verifier *x)
 {
 	struct backup_pass *backups = x->k;
 	const struct service *s =
@@ -382,7 +382,7 @@ static int clean_up(struct verifier *x)
 	if (s && !txn_touches(backups->pass->txn, OBJECT_SERVICE, s->meta.id))
 		txn_remove(backups->pass->txn, OBJECT_SERVICE, s->meta.id, s->meta.version);
 	if (s || (x->v->service_id && has_test_task(x) && !is_late))
-		return 0;
+		return false;
 	const struct volume *left = remove_scratch_volumes(backups);
 
 	if (left && is_late && !x->v->test_result.err)
@@ -474,24 +474,24 @@ static void take_step(struct verifier *x)
 	}
 }
 
-/* Returns 1 if it has stored a change. */
-static int store_if_changed(struct backup_pass *backups, const struct repository *r)
+/* Returns true if it has stored a change. */
+static bool store_if_changed(struct backup_pass *backups, const struct repository *r)
 {
 	const struct repository *stored = repository_find(backups->state, r->name);
 
 	if (stored ? model_equal(&repository_table, stored, r) : !r->requests.count && !r->job)
-		return 0;
+		return false;
 	txn_put(backups->pass->txn, OBJECT_REPOSITORY, r);
-	return 1;
+	return true;
 }
 
-int verification_step(struct backup_pass *backups)
+bool verification_step(struct backup_pass *backups)
 {
 	const int is_due = !backups->plan->verification && !backups->plan->recovery &&
 			   verification_next(backups) <= backups->pass->wall_ns;
 
 	if ((!backups->plan->verification && !is_due) || !txn_has_room(backups->pass->txn, 4))
-		return 0;
+		return false;
 	struct repository *state = repository_edit(backups->arena, backups->state, OFFSITE_STATE);
 
 	if (is_due)

@@ -28,7 +28,7 @@ void verification_begin(struct arena *a, struct offsite_plan *plan, struct strin
 void verification_cancel(struct offsite_plan *plan, int64_t wall_ns);
 /* Returns when the next scheduled verification begins, or INT64_MAX if there is none. */
 int64_t verification_next(const struct backup_pass *backups);
-/* Takes the verification's next step, or begins it by its schedule. Returns 1 if that has changed
- * the state's repository or RESTORE_TEST_REPOSITORY. */
-int verification_step(struct backup_pass *backups);
+/* Takes the verification's next step, or begins it by its schedule. Returns true if that has
+ * changed the state's repository or RESTORE_TEST_REPOSITORY. */
+bool verification_step(struct backup_pass *backups);
 #endif

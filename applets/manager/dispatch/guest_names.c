@@ -70,12 +70,12 @@ void guest_names_done(struct guest_names *g)
 	map_done(&g->running);
 }
 
-int guest_names_all_run(const struct guest_names *g, const struct task *t)
+bool guest_names_all_run(const struct guest_names *g, const struct task *t)
 {
 	return !g->most || (uintptr_t)map_get(&g->running, slice_of(t->meta.id)) == g->most;
 }
 
-int guest_names_has_left(const struct service *old, const struct service *now)
+bool guest_names_has_left(const struct service *old, const struct service *now)
 {
 	const char *name = network_owner_name(old);
 

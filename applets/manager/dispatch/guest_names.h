@@ -20,11 +20,11 @@ struct guest_names {
 void guest_names_init(struct guest_names *g, struct arena *a, const struct state *s,
 		      const struct service *owner);
 void guest_names_done(struct guest_names *g);
-/* Returns 1 if no other task of the main service has more running sidecars than t. */
-int guest_names_all_run(const struct guest_names *g, const struct task *t);
-/* Returns 1 if a change has taken a sidecar out of its main container's network. now may be
+/* Returns true if no other task of the main service has more running sidecars than t. */
+bool guest_names_all_run(const struct guest_names *g, const struct task *t);
+/* Returns true if a change has taken a sidecar out of its main container's network. now may be
  * NULL. */
-int guest_names_has_left(const struct service *old, const struct service *now);
+bool guest_names_has_left(const struct service *old, const struct service *now);
 /* Returns the service whose netmap record contains the sidecar's names. Returns NULL if that
  * service does not exist, or if `guest` is NULL or not a sidecar. */
 const struct service *guest_names_find_owner(const struct state *s, const struct service *guest);

@@ -29,17 +29,17 @@ void route_records_done(struct route_records *r)
 	arena_done(&r->claims_arena);
 }
 
-static int is_apart_from_routes(const struct service *s)
+static bool is_apart_from_routes(const struct service *s)
 {
 	return !s || !labelled_affects_routes(&s->spec);
 }
 
-static int may_change_claims(const struct service *old, const struct service *new)
+static bool may_change_claims(const struct service *old, const struct service *new)
 {
 	if ((old || new) && is_apart_from_routes(old) && is_apart_from_routes(new))
-		return 0;
+		return false;
 	if (!old || !new)
-		return 1;
+		return true;
 	return old->claim_turn != new->claim_turn ||
 	       !traefik_labels_equal(&old->claims, &new->claims) ||
 	       !route_cache_is_same_version(old, new);
@@ -61,13 +61,13 @@ void route_records_note(struct route_records *r, const struct change *change)
 		(change->kind == OBJECT_SERVICE && may_change_claims(change->old, change->object));
 }
 
-static int has_claimed_port(const struct claims *all, const struct service *s)
+static bool has_claimed_port(const struct claims *all, const struct service *s)
 {
 	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 		if (claims_has_port(&all->ports,
 				    LIST_AT(&s->endpoint.ports, struct port_config, i)))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void renew_all_claims(struct route_records *r, const struct state *s, struct map *due)
@@ -159,7 +159,7 @@ void route_records_renew(struct route_records *r, const struct state *s, struct 
 	r->is_due = is_large;
 }
 
-static int is_awaited_route(const struct lb_route *route)
+static bool is_awaited_route(const struct lb_route *route)
 {
 	return !route_port(route, LB_UDP) && route->set.weight.value;
 }

@@ -68,7 +68,7 @@ static uint64_t chosen_mac(const struct task *t, uint32_t address)
 	return 0;
 }
 
-static int awaits_own_health(const struct task *t)
+static bool awaits_own_health(const struct task *t)
 {
 	if (t->status.run && t->status.run->started_at)
 		return container_state_is_up(t) && !in_place_is_well(t);
@@ -95,7 +95,7 @@ static uint64_t count_project_replicas(const struct service *s)
 	return mode && mode->replicas ? *mode->replicas : 0;
 }
 
-int task_names_is_single(const struct service *s)
+bool task_names_is_single(const struct service *s)
 {
 	return count_project_replicas(s) == 1;
 }

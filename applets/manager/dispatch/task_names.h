@@ -16,9 +16,9 @@ enum { TASK_NAMES_SHORT_ID = 12, TASK_NAMES_HOST_MAX = 64 };
  * which removes it from DNS and routes even if it is the service's last task. */
 void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
 		     struct netmap_task *to);
-/* Returns 1 for a project's service or job with one replica, once it has been deployed under the
+/* Returns true for a project's service or job with one replica, once it has been deployed under the
  * rules of NETMAP_SINGLE. */
-int task_names_is_single(const struct service *s);
+bool task_names_is_single(const struct service *s);
 /* Returns the alias that only the first of several replicas has, such as "shop-web-1"; NULL if all
  * aliases lead to the service. */
 const char *task_names_of_first(struct arena *a, const struct service *s);

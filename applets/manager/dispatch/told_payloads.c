@@ -71,8 +71,8 @@ size_t told_payloads_send(struct told_payloads *told, struct arena *a, struct re
 	return bytes;
 }
 
-int told_payloads_are_outdated(const struct told_payloads *told, const struct state *state,
-			       const struct task *t)
+bool told_payloads_are_outdated(const struct told_payloads *told, const struct state *state,
+				const struct task *t)
 {
 	for (uint32_t i = 0; i < count_references(t); i++) {
 		const struct payload *p = find_referenced(state, t, i);
@@ -83,9 +83,9 @@ int told_payloads_are_outdated(const struct told_payloads *told, const struct st
 		if (i < told->ids.count && strcmp(told->ids.items[i], p->meta.id) == 0)
 			continue;
 		if (!strings_have(&told->ids, p->meta.id))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void told_payloads_drop(struct told_payloads *told, struct recipient *session)

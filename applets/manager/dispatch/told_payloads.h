@@ -16,10 +16,10 @@ struct told_payloads {
  * allocated in `a`. */
 size_t told_payloads_send(struct told_payloads *told, struct arena *a, struct recipient *session,
 			  const struct state *state, const struct task *t, struct effects *fx);
-/* Returns 1 if a live task now refers to versions other than those sent
+/* Returns true if a live task now refers to versions other than those sent
  * (services/payload_renewal.h). */
-int told_payloads_are_outdated(const struct told_payloads *told, const struct state *state,
-			       const struct task *t);
+bool told_payloads_are_outdated(const struct told_payloads *told, const struct state *state,
+				const struct task *t);
 /* Releases the task's references to its secrets and configs. */
 void told_payloads_drop(struct told_payloads *told, struct recipient *session);
 #endif

@@ -9,9 +9,9 @@
 #define HOUR_NS	  (3600 * SECOND_NS) /* the delay that is tolerated for a backup */
 #define RUN_AGAIN ". 'swarmbox offsite run' tries again"
 
-/* Returns 1 if two scheduled runs have passed since the part's last backup. */
-static int is_backup_old(const struct offsite_plan *plan, const struct backup_standing *is,
-			 int64_t now)
+/* Returns true if two scheduled runs have passed since the part's last backup. */
+static bool is_backup_old(const struct offsite_plan *plan, const struct backup_standing *is,
+			  int64_t now)
 {
 	const int64_t last = is->saved_at ? is->saved_at : offsite_last_swarm_run(plan).run_at;
 

@@ -61,7 +61,7 @@ static int64_t measure_last_life_s(const struct task *old, const struct task *t)
 	return begin > 0 && run.ended_at > begin ? (run.ended_at - begin) / SECOND_NS : 0;
 }
 
-static int has_outlived_ends(const struct crash_series *s, int64_t life_s)
+static bool has_outlived_ends(const struct crash_series *s, int64_t life_s)
 {
 	return life_s > 2 * s->life_s + RECOVERED_S;
 }

@@ -32,8 +32,8 @@ static const char *find_lost_image(struct image_search *x, const struct service 
 			    SLICE_ARGS(image_version_short(c)));
 }
 
-/* Returns 1 just after a deploy, or while a first task is prepared, as after a recovery. */
-static int may_lack_report(const struct api_context *context, const struct service *s)
+/* Returns true just after a deploy, or while a first task is prepared, as after a recovery. */
+static bool may_lack_report(const struct api_context *context, const struct service *s)
 {
 	const int64_t since_ns = context->wall_ns - REPORTED_S * SECOND_NS;
 	struct state_tasks it;
@@ -42,7 +42,7 @@ static int may_lack_report(const struct api_context *context, const struct servi
 	     t = state_tasks_next(&it))
 		if (t->status.state < TASK_RUNNING && !t->failures.count &&
 		    t->meta.updated_at > since_ns)
-			return 1;
+			return true;
 	return s->meta.updated_at > since_ns;
 }
 

@@ -9,9 +9,9 @@
 #include "applets/manager/mounts/pinned.h"
 #include "applets/lib/model/settings.h"
 
-/* Returns 1 if the project has data that should be copied. Reads the services' mounts, because a
+/* Returns true if the project has data that should be copied. Reads the services' mounts, because a
  * volume joins the project's data only with its first task. */
-static int has_data_to_copy(struct pass *pass, const struct project_data *data)
+static bool has_data_to_copy(struct pass *pass, const struct project_data *data)
 {
 	for (uint32_t i = 0; i < data->service_count; i++) {
 		const struct service *s = data->services[i];
@@ -25,10 +25,10 @@ static int has_data_to_copy(struct pass *pass, const struct project_data *data)
 			if (!persistent_is_tie(m->name) &&
 			    mounted_is_pinned(pass->state, &s->spec, m) &&
 			    !project_data_is_spared(data, project_data_part(data, m->name)))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 static void add_peer(struct call *c, const struct node *peer, struct copied_part *out)

@@ -26,13 +26,13 @@ int64_t route_certificates_expiry_ms(const struct payload *secret)
 	return end_s * 1000;
 }
 
-static int is_host_in_secret(const struct payload *secret, const char *host)
+static bool is_host_in_secret(const struct payload *secret, const char *host)
 {
 	struct buf pem;
 
 	buf_init(&pem, KEYRING_SECRET_MAX);
-	const int covers = secret && base64_decode(slice_of(secret->spec.data), &pem) == 0 &&
-			   site_chain_covers(buf_slice(&pem), slice_of(host));
+	const bool covers = secret && base64_decode(slice_of(secret->spec.data), &pem) == 0 &&
+			    site_chain_covers(buf_slice(&pem), slice_of(host));
 
 	buf_wipe(&pem);
 	return covers;

@@ -147,9 +147,9 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 
 /* ---- Traefik's provider `docker`, which sees only the containers of its own host ---- */
 
-/* Returns 1 if an argument of the service begins with `option`, or an environment variable with
+/* Returns true if an argument of the service begins with `option`, or an environment variable with
  * `variable`. Ignores case. */
-static int has_traefik_setting(const struct service *s, const char *option, const char *variable)
+static bool has_traefik_setting(const struct service *s, const char *option, const char *variable)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
 	const struct strings *lists[] = { &c->command, &c->args, &c->env };
@@ -160,22 +160,22 @@ static int has_traefik_setting(const struct service *s, const char *option, cons
 		for (uint32_t k = 0; k < lists[i]->count; k++)
 			if (strlen(lists[i]->items[k]) >= strlen(start) &&
 			    slice_same_nocase(lists[i]->items[k], start, strlen(start)))
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if Traefik may use its provider `docker`. If its arguments and variables name no
+/* Returns true if Traefik may use its provider `docker`. If its arguments and variables name no
  * provider, they must be in a file that we cannot see. */
-static int may_read_containers(const struct service *traefik)
+static bool may_read_containers(const struct service *traefik)
 {
 	return has_traefik_setting(traefik, "--providers.docker", "TRAEFIK_PROVIDERS_DOCKER") ||
 	       !has_traefik_setting(traefik, "--providers.", "TRAEFIK_PROVIDERS_");
 }
 
-/* Returns 1 if only the service's containers have Traefik labels. Traefik's provider `swarm` would
- * read the service's own labels instead. */
-static int has_container_routers(const struct service *s)
+/* Returns true if only the service's containers have Traefik labels. Traefik's provider `swarm`
+ * would read the service's own labels instead. */
+static bool has_container_routers(const struct service *s)
 {
 	const struct service_spec inner = { .task_template = s->spec.task_template };
 	const struct service_spec outer = { .labels = s->spec.labels };

@@ -136,7 +136,7 @@ static void tell_finding(const struct evidence *e, enum severity severity, enum 
 	tell_with_step(e, severity, rule, text, reason, step);
 }
 
-static int is_overdue_since(const struct evidence *e, int64_t since_ns)
+static bool is_overdue_since(const struct evidence *e, int64_t since_ns)
 {
 	return e->look.wall_ns - since_ns >= e->settings.alert_after_ns;
 }
@@ -148,13 +148,13 @@ static int64_t later_time(int64_t a, int64_t b)
 
 /* ---- the tasks ---- */
 
-/* Returns 1 if the stored status may be outdated, as after a power cut. */
-static int is_task_unheard(const struct evidence *e, const struct task *t)
+/* Returns true if the stored status may be outdated, as after a power cut. */
+static bool is_task_unheard(const struct evidence *e, const struct task *t)
 {
 	const struct node *n = state_node(e->look.state, t->node_id);
 
 	if (!n || !e->look.sessions || !t->status.container_status)
-		return 0;
+		return false;
 	return n->status.state != NODE_READY ||
 	       !assignments_is_described(e->look.sessions, t->node_id) ||
 	       !assignments_is_confirmed(e->look.sessions, t);
@@ -173,10 +173,10 @@ static enum ailment ailment_of(const struct evidence *e, const struct task *t)
 	return is == SLOT_PAUSED ? AIL_PAUSED : is == SLOT_UNHEALTHY ? AIL_UNHEALTHY : AIL_STARTING;
 }
 
-/* Returns 1 if the task has refused connections for too long. The state stores only the time of the
- * last report, so an overdue port counts from the task's start. Otherwise its report would turn a
- * warning back into a notice. */
-static int is_refusal_late(const struct evidence *e, const struct task *t)
+/* Returns true if the task has refused connections for too long. The state stores only the time of
+ * the last report, so an overdue port counts from the task's start. Otherwise its report would turn
+ * a warning back into a notice. */
+static bool is_refusal_late(const struct evidence *e, const struct task *t)
 {
 	return is_overdue_since(e, condition_of_port(t) == REFUSAL_OVERDUE ? t->running_at :
 									     t->meta.updated_at);
@@ -232,8 +232,8 @@ static void note_reason(struct evidence *e, const struct condition *c, const str
 	}
 }
 
-/* Returns 1 if t has failed to replace a task that may now stay, as after an undone drain. */
-static int is_needless_replacement(const struct condition *c, const struct task *t)
+/* Returns true if t has failed to replace a task that may now stay, as after an undone drain. */
+static bool is_needless_replacement(const struct condition *c, const struct task *t)
 {
 	return task_is_dead(t) && !c->task->leaves_at && t->spec_version == c->task->spec_version &&
 	       condition_of_task(c->task) == SLOT_READY;
@@ -321,9 +321,9 @@ static const struct update_config *find_rollout(const struct service *s)
 	return given ? given : &usual;
 }
 
-/* Returns 1 if the rollout has made no progress for too long. Allows for the delay after each task,
- * and for the monitoring period of the last task. */
-static int has_rollout_stalled(const struct evidence *e, const struct update_config *c)
+/* Returns true if the rollout has made no progress for too long. Allows for the delay after each
+ * task, and for the monitoring period of the last task. */
+static bool has_rollout_stalled(const struct evidence *e, const struct update_config *c)
 {
 	const int64_t started_ns = e->service->update_status->started_at;
 	const int64_t watch_ns = later_time(time_after(c->delay, SECOND_NS),
@@ -439,7 +439,7 @@ static enum severity rate_missing_replicas(const struct evidence *e)
 	return SEVERITY_WARNING;
 }
 
-static int has_restarted_in_place(const struct task *t)
+static bool has_restarted_in_place(const struct task *t)
 {
 	return t->status.run && t->status.run->restarts && in_place_is_set(&t->spec);
 }
@@ -519,8 +519,8 @@ static const char *describe_stay(const struct evidence *e, const struct task *t,
 			    t->slot, monitor_node_name(n));
 }
 
-/* Returns 1 if the slot's task must leave its node, and has no replacement. */
-static int judge_leaver(const struct evidence *e, const struct condition *c)
+/* Returns true if the slot's task must leave its node, and has no replacement. */
+static bool judge_leaver(const struct evidence *e, const struct condition *c)
 {
 	const struct task *t = c->task;
 	const struct node *n = t->leaves_at ? state_node(e->look.state, t->node_id) : NULL;
@@ -530,7 +530,7 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 
 	if (!n || !task_is_active(t) ||
 	    !(has_failed || is_overdue_since(e, t->leaves_at - REPLACE_LEAVE_NS)))
-		return 0;
+		return false;
 	const struct live_migration *live_migration =
 		live_migration_of_service(e->out->view, e->service);
 
@@ -538,12 +538,12 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 		e->out->found(e->out->context, SEVERITY_WARNING, RULE_LEAVING,
 			      arena_printf(a, "%s: %s", describe_stay(e, t, n),
 					   live_migration->obstacle));
-		return 1;
+		return true;
 	}
 	if (eviction_awaits_target(a, e->look.state, t)) {
 		tell_with_step(e, SEVERITY_WARNING, RULE_LEAVING, describe_stay(e, t, n),
 			       "no other host is ready for its data", "See 'swarmbox volume ls'");
-		return 1;
+		return true;
 	}
 	time_format(t->leaves_at / SECOND_NS * SECOND_NS, at);
 	tell_finding(e, SEVERITY_WARNING, RULE_LEAVING,
@@ -552,7 +552,7 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 				  "it is allowed to stay on %s",
 				  e->name, t->slot, at, monitor_node_name(n)),
 		     has_failed ? condition_reason_of_task(a, c->failed) : describe_slow_start(e));
-	return 1;
+	return true;
 }
 
 /* Reports a service on an unreachable autonomous node. The managers cannot tell a lost link, which
@@ -569,9 +569,9 @@ static void tell_absence(const struct evidence *e)
 		"if only the link has failed, the node keeps running its tasks", HEALTH_CHECK_HOST);
 }
 
-/* Returns 1 if another program has recently recreated t's container, the node has stopped that
+/* Returns true if another program has recently recreated t's container, the node has stopped that
  * container, and no user has changed the service since. */
-static int had_twin_lately(const struct evidence *e, const struct task *t)
+static bool had_twin_lately(const struct evidence *e, const struct task *t)
 {
 	const struct desired_container *desired = e->service->wish;
 
@@ -667,8 +667,8 @@ static void judge_finished(struct evidence *e, const struct conditions *all)
 			       "it has a port or a route, but does not restart", step);
 }
 
-/* Returns 1 if missing replicas have been reported. */
-static int judge_replicas(const struct evidence *e)
+/* Returns true if missing replicas have been reported. */
+static bool judge_replicas(const struct evidence *e)
 {
 	const struct service_counts *n = &e->n;
 	struct arena *a = e->look.arena;
@@ -676,37 +676,37 @@ static int judge_replicas(const struct evidence *e)
 	/* An alert tracks one problem per rule, and that problem must not change with each
 	 * restart. */
 	if (e->first[AIL_LOOP] && !has_restarted_in_place(e->first[AIL_LOOP]))
-		return 1;
+		return true;
 	if (e->service->spec.mode.global && !n->due && !n->succeeded && !n->stopped && !e->absent)
 		tell_with_step(e, SEVERITY_NOTICE, RULE_REPLICAS,
 			       arena_printf(a, "service %s runs nowhere", e->name),
 			       "no node suits it", advise_placement(e));
 	if (n->well + e->explained >= n->due)
-		return 0;
+		return false;
 	tell_finding(e, rate_missing_replicas(e), RULE_REPLICAS,
 		     arena_printf(a, "service %s runs %ju of %ju replicas", e->name, n->running,
 				  n->due > n->desired ? n->due : n->desired),
 		     e->error);
-	return 1;
+	return true;
 }
 
 /* ---- jobs ---- */
 
-/* Reports the job and returns 1 if its last run has failed. A run that the schedule had to replace
- * counts as failed. */
-static int judge_job(const struct evidence *e)
+/* Reports the job and returns true if its last run has failed. A run that the schedule had to
+ * replace counts as failed. */
+static bool judge_job(const struct evidence *e)
 {
 	const struct job_outcome outcome = job_outcome_of(e->out->api_context, e->service);
 	const int is_replaced =
 		outcome.result == JOB_RESULT_STOPPED && outcome.state != JOB_STATE_IDLE;
 
 	if (outcome.result != JOB_RESULT_FAILED && !is_replaced)
-		return 0;
+		return false;
 	tell_finding(e, SEVERITY_WARNING, RULE_JOB,
 		     arena_printf(e->look.arena, "job %s has failed", e->name),
 		     is_replaced ? "its last run was stopped before its end" :
 				   outcome.task->status.err);
-	return 1;
+	return true;
 }
 
 /* Reports a missed run. It is only a notice if the operator lets the swarm skip missed runs. */

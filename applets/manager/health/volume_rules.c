@@ -49,9 +49,9 @@ static const char *give_copy_error(const struct volume_rules *r, const char *wor
 			    give_peer_reason(r, c->err));
 }
 
-/* Returns 1 if a move or an import is bringing one of the task's volumes and has not failed, or if
- * no node has reported that volume yet. */
-static int is_data_coming(const struct volume_rules *r, const struct task *t)
+/* Returns true if a move or an import is bringing one of the task's volumes and has not failed, or
+ * if no node has reported that volume yet. */
+static bool is_data_coming(const struct volume_rules *r, const struct task *t)
 {
 	const struct state *s = r->api_context->state;
 	const struct list all = pinned_volumes(r->api_context->arena, s, t);
@@ -62,17 +62,17 @@ static int is_data_coming(const struct volume_rules *r, const struct task *t)
 		const struct node *n = home ? state_node(s, home->node_id) : NULL;
 
 		if (!v || !v->holders.count)
-			return 1;
+			return true;
 		if (n && n->status.state == NODE_READY &&
 		    (v->move ? !v->move->copy.err : v->arrival || v->import))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if only some of the tasks that share t's volumes mount a tie (a host path without
+/* Returns true if only some of the tasks that share t's volumes mount a tie (a host path without
  * data). The other tasks fail over whatever the copy's node has at that path. */
-static int may_fail_over_in_part(const struct volume_rules *r, const struct task *t)
+static bool may_fail_over_in_part(const struct volume_rules *r, const struct task *t)
 {
 	const struct state *s = r->api_context->state;
 	struct arena *a = r->api_context->arena;
@@ -85,9 +85,9 @@ static int may_fail_over_in_part(const struct volume_rules *r, const struct task
 
 		if (tie && persistent_is_tie(tie->name) &&
 		    mount_users_do_without(a, s, &v->set, tie))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the first of the task's volumes that is copied and has a home, or NULL. */
@@ -162,9 +162,9 @@ static void judge_copy(const struct volume_rules *r, const char *project, const 
 		judge_failover(r, project, t);
 }
 
-/* Returns 1 if the service's data is copied with its project, which volume_rules_project checks
+/* Returns true if the service's data is copied with its project, which volume_rules_project checks
  * once. */
-static int is_copied_with_project(const struct volume_rules *r, const struct service *s)
+static bool is_copied_with_project(const struct volume_rules *r, const struct service *s)
 {
 	const struct project_data *data = project_data_of_service(r->view, s);
 	const struct list all =
@@ -174,9 +174,9 @@ static int is_copied_with_project(const struct volume_rules *r, const struct ser
 		const char *name = LIST_AT(&all, struct mounted, i)->name;
 
 		if (project_data_is_in_set(data, project_data_part(data, name)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void judge_task_copy(const struct volume_rules *r, const struct service *s,
@@ -355,14 +355,14 @@ static int64_t find_stop_time(const struct state *s, const struct volume *v)
 	return stopped_ns ? stopped_ns : v->meta.updated_at;
 }
 
-/* Returns 1 if the home lacks a volume of v's set. That has a warning of its own. */
-static int is_set_incomplete(const struct state *s, const struct volume *v)
+/* Returns true if the home lacks a volume of v's set. That has a warning of its own. */
+static bool is_set_incomplete(const struct state *s, const struct volume *v)
 {
 	for (uint32_t i = 0; i < v->set.count; i++) {
 		if (volume_is_missing(volume_home(state_volume(s, v->set.items[i]))))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void judge_last_copy(const struct volume_rules *r, const struct volume *v)
@@ -394,37 +394,39 @@ static void judge_replicas(const struct volume_rules *r, const struct volume *v)
 		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_LEFT, left);
 }
 
-/* Returns 1 if the volume's home is lost, but a task reports that it waits for something else. */
-static int is_loss_hidden(const struct volume_rules *r, const struct volume *v)
+/* Returns true if the volume's home is lost, but a task reports that it waits for something
+ * else. */
+static bool is_loss_hidden(const struct volume_rules *r, const struct volume *v)
 {
 	const struct state *s = r->api_context->state;
 	struct pinned_tasks it = { 0 };
 	const struct task *t;
 
 	if (!holder_is_lost(s, volume_home(v)))
-		return 0;
+		return false;
 	while ((t = pinned_next(r->api_context->arena, s, v->meta.id, &it))) {
 		if (!t->node_id && t->status.err && !autonomous_unreached(r->api_context, t))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the stack of a service with that name has services. Both names may contain "_". */
-static int is_stack_deployed(struct arena *a, const struct state *s, const char *service)
+/* Returns true if the stack of a service with that name has services. Both names may contain
+ * "_". */
+static bool is_stack_deployed(struct arena *a, const struct state *s, const char *service)
 {
 	for (const char *end = strchr(service, '_'); end; end = strchr(end + 1, '_')) {
 		if (revisions_has_services(s,
 					   arena_printf(a, "%.*s", (int)(end - service), service)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the service now has another anonymous volume at v's mount point, as after `up -V`.
- * Only the first replica's volume has the key that identifies the mount point. */
-static int is_renewed(struct arena *a, const struct state *state, const struct service *s,
-		      const struct volume *v)
+/* Returns true if the service now has another anonymous volume at v's mount point, as after `up
+ * -V`. Only the first replica's volume has the key that identifies the mount point. */
+static bool is_renewed(struct arena *a, const struct state *state, const struct service *s,
+		       const struct volume *v)
 {
 	const char *end = v->key ? NULL : strrchr(v->name, '.');
 	const struct volume *first =
@@ -439,9 +441,9 @@ static int is_renewed(struct arena *a, const struct state *state, const struct s
 		if (persistent_is_anonymous(m) &&
 		    (!key ||
 		     strcmp(key, persistent_anonymous_key(a, s->spec.name, m->target)) == 0))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Reports an anonymous volume that its service has left behind. No Compose file names it, so a user

@@ -50,10 +50,10 @@ static int64_t measure_last_run(const struct task *t)
 	return t->status.timestamp - (t->status.run ? t->status.run->started_at : t->running_at);
 }
 
-/* Returns 1 if the replica ran longer, and without a failure, on the node that it has left. The
+/* Returns true if the replica ran longer, and without a failure, on the node that it has left. The
  * duration matters: a version that crashes late may just have left that node before its crash. */
-static int has_run_better_before(struct pass *pass, const struct service *s,
-				 const struct task *failed)
+static bool has_run_better_before(struct pass *pass, const struct service *s,
+				  const struct task *failed)
 {
 	const struct service_pass sc = { .turn = pass, .service = s };
 	struct state_tasks it;
@@ -68,13 +68,13 @@ static int has_run_better_before(struct pass *pass, const struct service *s,
 		const int64_t left_ns = task_is_active(t) ? pass->wall_ns : failed->meta.created_at;
 
 		if (left_ns - t->running_at > measure_last_run(failed))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if a host is to blame for each slot that has had a failure. */
-static int is_fault_of_hosts(struct pass *pass, const struct service *s, int64_t since_ns)
+/* Returns true if a host is to blame for each slot that has had a failure. */
+static bool is_fault_of_hosts(struct pass *pass, const struct service *s, int64_t since_ns)
 {
 	const struct conditions all = last_good_slots(pass, s, since_ns);
 
@@ -84,9 +84,9 @@ static int is_fault_of_hosts(struct pass *pass, const struct service *s, int64_t
 		const struct task *failed = is_ill ? c->task : c->failed;
 
 		if (failed && !has_run_better_before(pass, s, failed))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 struct bake_status blame_bake_status(struct pass *pass, const struct service *s, int64_t since_ns)

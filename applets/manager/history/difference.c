@@ -111,7 +111,7 @@ static struct task_spec without_platforms(struct arena *a, struct task_spec task
 	return task;
 }
 
-int difference_is_release(const struct service_spec *a, const struct service_spec *b)
+bool difference_is_release(const struct service_spec *a, const struct service_spec *b)
 {
 	struct service_spec rest = *a;
 

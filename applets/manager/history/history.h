@@ -50,8 +50,8 @@ struct strings revision_log_list_skips(struct arena *a, const struct state *s,
 /* GET /swarm/stacks/NAME/history: the revisions, oldest first, each with "Images". */
 [[nodiscard]] enum api_outcome revision_log_list(struct call *c);
 
-/* Returns 1 if the specs differ in more than their replicas and forced updates. */
-int difference_is_release(const struct service_spec *a, const struct service_spec *b);
+/* Returns true if the specs differ in more than their replicas and forced updates. */
+bool difference_is_release(const struct service_spec *a, const struct service_spec *b);
 /* Returns true if a deploy has changed the service's own settings. Another checkout, a restart, and
  * a change of a service with which it restarts are not such changes. a: scratch memory.
  */

@@ -18,29 +18,29 @@
 #define JOIN_DEPLOYING_NS (15 * SECOND_NS)
 #define JOIN_ENDED_NS	  (2 * SECOND_NS)
 
-static int is_in_stack(const struct service *s, const char *stack)
+static bool is_in_stack(const struct service *s, const char *stack)
 {
 	return slice_is(slice_of(revisions_stack_of(s)), stack);
 }
 
-/* Returns 1 if the stack has a service after the transaction. */
-static int has_services_left(const struct api_context *context, const char *stack)
+/* Returns true if the stack has a service after the transaction. */
+static bool has_services_left(const struct api_context *context, const char *stack)
 {
 	struct stacks_cursor it;
 
 	for (struct map_entry *e = map_first(&context->txn->services); e; e = map_next(e))
 		if (is_in_stack(e->value, stack))
-			return 1;
+			return true;
 	for (const struct service *s = stacks_first(&context->state->stacks, stack, &it); s;
 	     s = stacks_next(&it))
 		if (is_in_stack(s, stack) &&
 		    !map_find(&context->txn->services, slice_of(s->meta.id)))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-/* Returns 1 if the leader or the client acts on the revision's outcome. */
-static int is_followed(const struct call *c, const struct revision *r)
+/* Returns true if the leader or the client acts on the revision's outcome. */
+static bool is_followed(const struct call *c, const struct revision *r)
 {
 	return r->rolls_back || (c->turn->is_batch && c->ref);
 }
@@ -84,18 +84,18 @@ static void describe_transaction(const struct call *c, const struct revision *la
 	map_done(&changes);
 }
 
-static int continues_deploy(const struct revision *last, const struct revision *r)
+static bool continues_deploy(const struct revision *last, const struct revision *r)
 {
 	int64_t pause_ns = last->outcome == REVISION_DEPLOYING ? JOIN_DEPLOYING_NS : JOIN_ENDED_NS;
 
 	if (!last->extended_at || !r->extended_at ||
 	    r->extended_at - last->extended_at > pause_ns || last->rolls_back != r->rolls_back ||
 	    !slice_is(slice_of(last->by), r->by) || last->changes.count >= TXN_CHANGES_MAX)
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < r->changes.count; i++)
 		if (labels_get(&last->changes, r->changes.items[i].key))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* Removes the revisions that r displaces, except its base, `good` and `stable`, which may be NULL.
@@ -110,25 +110,25 @@ static void remove_revisions(const struct api_context *context, const struct rev
 			txn_remove(context->txn, OBJECT_REVISION, old->meta.id, old->meta.version);
 }
 
-/* Returns 1 if the change asks for another run of the same settings. */
-static int asks_for_run(const struct service *old, const struct service *now)
+/* Returns true if the change asks for another run of the same settings. */
+static bool asks_for_run(const struct service *old, const struct service *now)
 {
 	if (now->spec.task_template.force_update != old->spec.task_template.force_update)
-		return 1;
+		return true;
 	if (!now->wish || now->wish->kind == DESIRED_STOP)
-		return 0;
+		return false;
 	return !old->wish || old->wish->serial != now->wish->serial;
 }
 
-/* Returns 1 if the request ends a rollback's exemption of that one-off service. For that, the
+/* Returns true if the request ends a rollback's exemption of that one-off service. For that, the
  * request must include the service. A batch writes the service even if it is unchanged
  * (router/batch.c). */
-static int ends_exemption(const struct call *c, const struct revision *r, const char *name)
+static bool ends_exemption(const struct call *c, const struct revision *r, const char *name)
 {
 	const struct service *old = state_find_name(c->turn->state, OBJECT_SERVICE, name);
 
 	if (!old || r->restores || labels_get(&r->changes, name))
-		return 1;
+		return true;
 	const struct service *now = map_get(&c->turn->txn->services, slice_of(old->meta.id));
 
 	return now && (c->turn->is_batch || asks_for_run(old, now));
@@ -219,7 +219,7 @@ int revision_log_check_origin(struct call *c)
 }
 
 /* A rollback reads no origin from the request: it has the origin of its target. */
-static int takes_origin(const struct api_context *context)
+static bool takes_origin(const struct api_context *context)
 {
 	return context->is_batch && !context->rollback;
 }

@@ -78,9 +78,10 @@ static const struct mount *find_other_shape(const struct mounts_rollback *x,
 	return NULL;
 }
 
-/* Returns 1 if the project has the former folder under another path than the present one, and has
- * not copied it elsewhere since. */
-static int is_other_folder(const struct mounts_rollback *x, const char *former, const char *present)
+/* Returns true if the project has the former folder under another path than the present one, and
+ * has not copied it elsewhere since. */
+static bool is_other_folder(const struct mounts_rollback *x, const char *former,
+			    const char *present)
 {
 	const struct state *s = x->call->turn->state;
 	const struct volume *v = state_volume(s, former);
@@ -89,14 +90,14 @@ static int is_other_folder(const struct mounts_rollback *x, const char *former, 
 	const struct slice key = slice_of(labels_get(&keys, present));
 
 	if (!v || !v->key || !key.len || slice_is(key, v->key))
-		return 0;
+		return false;
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *other = state_entry(e);
 
 		if (other != v && slice_is(slice_of(other->key), v->key))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* How a present mount relates to the revision's mounts. */
@@ -178,17 +179,17 @@ static int keep_mounted_data(const struct mounts_rollback *x, const struct mount
 
 /* ---- a release's files ---- */
 
-static int has_files_entry(struct slice label, struct slice entry)
+static bool has_files_entry(struct slice label, struct slice entry)
 {
 	while (label.len) {
 		if (slice_equal(slice_cut(&label, ','), entry))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the bind's node can roll its files back (model/tracked.h). */
-static int has_store(const struct mounts_rollback *x, const char *bind)
+/* Returns true if the bind's node can roll its files back (model/tracked.h). */
+static bool has_store(const struct mounts_rollback *x, const char *bind)
 {
 	const struct labels folders =
 		persistent_folders(x->arena, x->wanted->task_template.container_spec);
@@ -199,9 +200,9 @@ static int has_store(const struct mounts_rollback *x, const char *bind)
 			volume_home(state_volume(x->call->turn->state, name));
 
 		if (path && host_path_is_within(bind, path) && home && home->tracked.count)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Warns of each bind that cannot be rolled back, and whose entry in PROJECTS_FILES_LABEL
@@ -230,7 +231,7 @@ static void warn_of_left_files(const struct mounts_rollback *x, const struct lab
 	}
 }
 
-static int has_wanted_files(const struct mounts_rollback *x, const struct task_spec *spec)
+static bool has_wanted_files(const struct mounts_rollback *x, const struct task_spec *spec)
 {
 	const struct labels *wanted = &x->wanted->task_template.container_spec->labels;
 
@@ -239,8 +240,8 @@ static int has_wanted_files(const struct mounts_rollback *x, const struct task_s
 		slice_of(labels_get(wanted, PROJECTS_FILES_LABEL)));
 }
 
-/* Returns 1 if a task of the revision may have started on a later release's tracked files. */
-static int has_read_later_files(const struct mounts_rollback *x, const struct service *now)
+/* Returns true if a task of the revision may have started on a later release's tracked files. */
+static bool has_read_later_files(const struct mounts_rollback *x, const struct service *now)
 {
 	const struct state *s = x->call->turn->state;
 	const char *stack = revisions_stack_of(now);
@@ -248,7 +249,7 @@ static int has_read_later_files(const struct mounts_rollback *x, const struct se
 	struct state_tasks it;
 
 	if (!later || has_wanted_files(x, &now->spec.task_template))
-		return 0;
+		return false;
 	for (const struct task *t = state_service_tasks(s, now->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		const int64_t started_at =
@@ -256,9 +257,9 @@ static int has_read_later_files(const struct mounts_rollback *x, const struct se
 
 		if (task_is_active(t) && started_at > later->meta.created_at &&
 		    has_wanted_files(x, &t->spec))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A task of the revision may have outlived a failed update, and have seen that update's files. */

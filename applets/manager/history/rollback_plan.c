@@ -165,7 +165,7 @@ static void note_service_change(struct rollback *x, const struct service *now,
 		(struct rollback_change){ now, wanted };
 }
 
-static int belongs_to_target(const struct rollback *x, const struct labels *labels)
+static bool belongs_to_target(const struct rollback *x, const struct labels *labels)
 {
 	return slice_is(slice_of(labels_get(labels, VOLUME_STACK_LABEL)), x->target->stack);
 }
@@ -289,7 +289,7 @@ static void warn_of_network_settings(struct rollback *x, const struct network_sp
 				   "remove it and its services, and create them as they were");
 }
 
-static int is_in_network(const struct rollback *x, const struct network *n)
+static bool is_in_network(const struct rollback *x, const struct network *n)
 {
 	const struct shared_network shared = { n->meta.id, n->spec.name, "" };
 
@@ -298,9 +298,9 @@ static int is_in_network(const struct rollback *x, const struct network *n)
 		const struct service *s = state_entry(e);
 
 		if (belongs_to_target(x, &s->spec.labels) && shared_network_find(&s->spec, &shared))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* The name of a network that the revision declared may have passed to another owner. The stack
@@ -411,9 +411,9 @@ static int restore_network(struct rollback *x, struct service_spec *service,
 	return 0;
 }
 
-/* Returns 1 if a deploy after the target may have set the replicas, as opposed to mere scaling. A
- * revision that is no longer stored may have set them, but that doubt must not block a token. */
-static int has_deployed_replicas(const struct rollback *x, const char *name)
+/* Returns true if a deploy after the target may have set the replicas, as opposed to mere scaling.
+ * A revision that is no longer stored may have set them, but that doubt must not block a token. */
+static bool has_deployed_replicas(const struct rollback *x, const char *name)
 {
 	for (uint64_t n = x->target->number; n < x->newest->number; n++) {
 		const struct revision *r =
@@ -422,9 +422,9 @@ static int has_deployed_replicas(const struct rollback *x, const char *name)
 		if ((r->number != n + 1 && !*query_text(x->call, "only")) ||
 		    (r->services.count && !revisions_service(r, name)) || /* re-added later */
 		    slice_has_prefix(slice_of(labels_get(&r->changes, name)), "replicas"))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void keep_present_scale(struct rollback *x, const struct service_mode *now,
@@ -440,8 +440,8 @@ static void keep_present_scale(struct rollback *x, const struct service_mode *no
 	spec->mode = *now;
 }
 
-static int has_same_repository(const struct rollback *x, const struct service *a,
-			       const struct service *b)
+static bool has_same_repository(const struct rollback *x, const struct service *a,
+				const struct service *b)
 {
 	return a && b &&
 	       reference_is_same_repository(x->arena, a->spec.task_template.container_spec->image,

@@ -98,13 +98,13 @@ static struct evaluation begin_evaluation(struct pass *pass, const struct revisi
 							       NULL };
 }
 
-/* Returns 1 if another service of the revision needs s in order to start. With must_complete, it
+/* Returns true if another service of the revision needs s in order to start. With must_complete, it
  * looks for services that need s to complete, and otherwise for those that need s to keep
  * running. */
-static int is_required(const struct evaluation *x, const struct service *s, int must_complete)
+static bool is_required(const struct evaluation *x, const struct service *s, int must_complete)
 {
 	if (!x->dependencies.count)
-		return 0;
+		return false;
 	const struct dependency *all = x->dependencies.items;
 	const char *name = s->spec.name;
 	const struct dependency key = {
@@ -118,19 +118,19 @@ static int is_required(const struct evaluation *x, const struct service *s, int 
 	for (; w && w < all + x->dependencies.count && compare_dependencies(w, &key) == 0; w++)
 		if (!project_labels_is_optional(&w->service->spec, name) &&
 		    (must_complete || start_order_needs_server(w->service, name)))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static int is_prerequisite(const struct evaluation *x, const struct service *s)
+static bool is_prerequisite(const struct evaluation *x, const struct service *s)
 {
 	return task_may_succeed(s) && is_required(x, s, 1);
 }
 
-/* Returns 1 if a ready slot has run for the monitoring period, or the updater has watched it. After
- * repeated failures, the slot must run longer. */
-static int has_kept_running(const struct evaluation *x, const struct service *s,
-			    const struct condition *c)
+/* Returns true if a ready slot has run for the monitoring period, or the updater has watched it.
+ * After repeated failures, the slot must run longer. */
+static bool has_kept_running(const struct evaluation *x, const struct service *s,
+			     const struct condition *c)
 {
 	const int has_failed = condition_has_failed(c);
 	int64_t end_ns = time_after(condition_serving_since(c->task),
@@ -140,13 +140,14 @@ static int has_kept_running(const struct evaluation *x, const struct service *s,
 			   s->spec.update_config->failure_action == FAILURE_CONTINUE);
 
 	if (x->is_closing || (is_watched && !has_failed) || x->pass->wall_ns >= end_ns)
-		return 1;
+		return true;
 	judge_again_at(x->pass, end_ns);
-	return 0;
+	return false;
 }
 
-/* Returns 1 if an update leaves this task of an earlier spec, as on a paused node. */
-static int is_left_behind(const struct evaluation *x, const struct service *s, const struct task *t)
+/* Returns true if an update leaves this task of an earlier spec, as on a paused node. */
+static bool is_left_behind(const struct evaluation *x, const struct service *s,
+			   const struct task *t)
 {
 	const struct node *n = t->slot ? NULL : state_node(x->pass->state, t->node_id);
 
@@ -169,9 +170,9 @@ static enum refusal_stage judge_port(const struct evaluation *x, const struct se
 	return REFUSAL_AWAITED;
 }
 
-/* Returns 1 if a stop after the deploy only hides that the slot cannot run. Stopping a service
+/* Returns true if a stop after the deploy only hides that the slot cannot run. Stopping a service
  * never turns a failed revision into a success. */
-static int was_stopped_in_trouble(const struct evaluation *x, const struct condition *c)
+static bool was_stopped_in_trouble(const struct evaluation *x, const struct condition *c)
 {
 	return c->is == SLOT_STOPPED &&
 	       c->task->wish->serial > (uint64_t)(x->revision->meta.created_at / MS_NS) &&
@@ -266,14 +267,14 @@ static uint64_t tasks_to_succeed(const struct evaluation *x, const struct servic
 }
 
 /* Applies DEADLINE_LABEL to a new service or a job, which the updater does not watch. */
-static int is_start_overdue(const struct evaluation *x, const struct service *s,
-			    const struct tally *n)
+static bool is_start_overdue(const struct evaluation *x, const struct service *s,
+			     const struct tally *n)
 {
 	const int64_t deadline_ns = settings_of_service(&s->spec).deadline_ns;
 	const int64_t end_ns = time_after(n->moved_ns, deadline_ns);
 
 	if (!deadline_ns || n->running >= tasks_to_succeed(x, s))
-		return 0;
+		return false;
 	if (x->pass->wall_ns < end_ns)
 		judge_again_at(x->pass, end_ns);
 	return x->pass->wall_ns >= end_ns;
@@ -474,9 +475,9 @@ static struct revision judge_rollout(struct evaluation *x)
 
 /* ---- a success that bakes ---- */
 
-/* Returns 1 if a slot has yet to try the service's current spec, as on an autonomous node that is
- * absent or has just returned. */
-static int has_latecomers(struct pass *pass, const struct service *s)
+/* Returns true if a slot has yet to try the service's current spec, as on an autonomous node that
+ * is absent or has just returned. */
+static bool has_latecomers(struct pass *pass, const struct service *s)
 {
 	const struct service_pass sc = { .turn = pass, .service = s };
 	struct state_tasks it;
@@ -487,11 +488,11 @@ static int has_latecomers(struct pass *pass, const struct service *s)
 			autonomy_applies(pass->state, state_node(pass->state, t->node_id));
 
 		if (task_is_active(t) && t->status.state < TASK_READY && !in_place_is_stopped(t))
-			return 1;
+			return true;
 		if (is_autonomous && !task_is_dead(t) && task_is_dirty(&sc, t))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static struct bake_status find_bake_status(const struct evaluation *x, const struct service *wanted,
@@ -632,8 +633,8 @@ static struct revision judge_baking(struct evaluation *x)
 	return r;
 }
 
-/* Returns 1 if the revision has the service in this version. s may be NULL. */
-static int has_same_version(const struct revision *r, const struct service *s)
+/* Returns true if the revision has the service in this version. s may be NULL. */
+static bool has_same_version(const struct revision *r, const struct service *s)
 {
 	const struct service *recorded = s ? revisions_service(r, s->spec.name) : NULL;
 
@@ -680,22 +681,22 @@ static void withdraw_equal_revisions(const struct evaluation *x)
 		withdraw_if_equal(x, r);
 }
 
-/* Returns 1 if a deploy since r's withdrawal has changed the service or a dependency. That deploy
- * may be the cure, so the service's recovery says nothing about r. */
-static int is_corrected_since(const struct state *state, const struct revision *r,
-			      const struct service *s)
+/* Returns true if a deploy since r's withdrawal has changed the service or a dependency. That
+ * deploy may be the cure, so the service's recovery says nothing about r. */
+static bool is_corrected_since(const struct state *state, const struct revision *r,
+			       const struct service *s)
 {
 	for (const struct revision *later = revisions_next(state, r->stack, r->number); later;
 	     later = revisions_next(state, r->stack, later->number)) {
 		if (later->meta.created_at < r->meta.updated_at)
 			continue;
 		if (labels_get(&later->changes, s->spec.name))
-			return 1;
+			return true;
 		for (uint32_t i = 0; i < s->start_after.count; i++)
 			if (labels_get(&later->changes, s->start_after.items[i]))
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Gives an earlier revision its outcome back when all its culprits work again. */
@@ -828,8 +829,8 @@ void rollout_status_note(struct rollout_watch *w, const struct change *change)
 		w->is_current = 0;
 }
 
-/* Returns 1 if the revision must be undone now. */
-static int judge_newest_revision(struct pass *pass, const struct revision *r)
+/* Returns true if the revision must be undone now. */
+static bool judge_newest_revision(struct pass *pass, const struct revision *r)
 {
 	if (r->outcome == REVISION_FAILED && r->rolls_back) {
 		const int64_t due_ns = time_after(r->meta.updated_at, UNDO_DELAY_NS);
@@ -848,7 +849,7 @@ static int judge_newest_revision(struct pass *pass, const struct revision *r)
 	else if (r->outcome == REVISION_FAILED)
 		judge_former_success(pass, r);
 	withdraw_equal_revisions(&x);
-	return 0;
+	return false;
 }
 
 static void begin_look(struct rollout_watch *w, int64_t wall_ns)

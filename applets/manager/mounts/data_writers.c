@@ -26,8 +26,8 @@ struct settings data_writers_settings(const struct service *s)
 	return set;
 }
 
-int data_writers_is_listed(struct arena *a, const struct service *s, const char *list,
-			   const char *name, const char *source)
+bool data_writers_is_listed(struct arena *a, const struct service *s, const char *list,
+			    const char *name, const char *source)
 {
 	for (struct slice rest = slice_of(list); rest.len;) {
 		const char *word = arena_str(a, slice_trim(slice_cut(&rest, ',')));
@@ -35,13 +35,13 @@ int data_writers_is_listed(struct arena *a, const struct service *s, const char 
 			persistent_find_mount(s->spec.task_template.container_spec, word);
 
 		if (slice_is(slice_of(name), word) || (m && slice_is(slice_of(m->source), source)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int data_writers_accepts_live(struct arena *a, const struct service *s, const char *name,
-			      const char *source)
+bool data_writers_accepts_live(struct arena *a, const struct service *s, const char *name,
+			       const char *source)
 {
 	const struct settings set = data_writers_settings(s);
 
@@ -49,19 +49,19 @@ int data_writers_accepts_live(struct arena *a, const struct service *s, const ch
 	       data_writers_is_listed(a, s, set.backup_live, name, source);
 }
 
-int data_writers_is_outside(const char *key)
+bool data_writers_is_outside(const char *key)
 {
 	return key && !strstr(key, ":.");
 }
 
-int data_writers_lies_outside(struct arena *a, const struct state *state, const char *project,
-			      const char *name)
+bool data_writers_lies_outside(struct arena *a, const struct state *state, const char *project,
+			       const char *name)
 {
 	const struct project_record *record =
 		project && *name == '/' ? state_project(state, project) : NULL;
 
 	if (!record || !labels_get(&record->folders, arena_printf(a, "%s:%s", project, name)))
-		return 0;
+		return false;
 	/* The project's record keeps a folder's key even after the Compose file has moved to a
 	 * parent folder. */
 	return !record->checkout || !record->checkout[0] || !record->checkout[1] ||
@@ -69,7 +69,7 @@ int data_writers_lies_outside(struct arena *a, const struct state *state, const 
 }
 
 /* A recovery must not write these over the files of a new host. */
-int data_writers_is_hosts_path(const char *path)
+bool data_writers_is_hosts_path(const char *path)
 {
 	static const char *const parts[] = {
 		"/bin",		 "/boot",	 "/etc/fstab",	  "/etc/group",
@@ -81,7 +81,7 @@ int data_writers_is_hosts_path(const char *path)
 
 	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++) {
 		if (host_path_is_within(path, parts[i]) || host_path_is_within(parts[i], path))
-			return 1;
+			return true;
 	}
 	return host_path_is_of_system(path) || host_path_is_socket(path);
 }
@@ -121,7 +121,7 @@ struct labels data_writers_mounts(struct arena *a, const struct service *s, uint
 	return all;
 }
 
-int data_writers_can_write(struct arena *a, const struct service *s, const char *folder)
+bool data_writers_can_write(struct arena *a, const struct service *s, const char *folder)
 {
 	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
 
@@ -129,20 +129,20 @@ int data_writers_can_write(struct arena *a, const struct service *s, const char 
 		const char *path = persistent_bind_name(a, LIST_AT(mounts, struct mount, i));
 
 		if (path && host_path_is_within(path, folder))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int data_writers_has_other(struct arena *a, const struct state *state, const struct service *s,
-			   const char *name)
+bool data_writers_has_other(struct arena *a, const struct state *state, const struct service *s,
+			    const char *name)
 {
 	struct state_guests guests;
 
 	for (const struct service *g = state_guests(state, s->spec.name, &guests); g;
 	     g = state_guests_next(&guests)) {
 		if (labels_get(&g->spec.task_template.container_spec->labels, SHARE_VOLUMES_LABEL))
-			return 1;
+			return true;
 	}
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *other = state_entry(e);
@@ -156,9 +156,9 @@ int data_writers_has_other(struct arena *a, const struct state *state, const str
 		const struct mounted *m = mounted_find(&all, name);
 
 		if (!m || !m->mount->read_only)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- what a volume remembers ---- */
@@ -184,8 +184,8 @@ static enum writer_claim read_claim(struct arena *a, const struct service *s, co
 	return data_writers_accepts_live(a, s, name, source) ? CLAIM_LIVE : CLAIM_SAVED;
 }
 
-/* Returns 1 if the last run of backups has covered the volume. */
-static int is_in_backups(const struct state *state, const struct volume *v)
+/* Returns true if the last run of backups has covered the volume. */
+static bool is_in_backups(const struct state *state, const struct volume *v)
 {
 	for (struct map_entry *e = state_first(state, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
@@ -194,10 +194,10 @@ static int is_in_backups(const struct state *state, const struct volume *v)
 			const struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
 
 			if (p->kind == RESTIC_VOLUME && strcmp(p->name, v->name) == 0)
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 static void drop_absent_writers(struct arena *a, const struct state *state, struct volume *v)
@@ -250,7 +250,7 @@ void data_writers_note(struct arena *a, const struct state *state, const struct 
 	}
 }
 
-int data_writers_include(const struct volume *v, const struct service *s)
+bool data_writers_include(const struct volume *v, const struct service *s)
 {
 	const char *writer = labels_get(&s->spec.labels, PROJECT_SERVICE_LABEL);
 
@@ -279,21 +279,21 @@ const char *data_writers_project(struct arena *a, const struct volume *v)
 	return labels_get(&v->labels, PROJECT_NAME_LABEL);
 }
 
-int data_writers_has_project(const struct state *state, const char *project)
+bool data_writers_has_project(const struct state *state, const char *project)
 {
 	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
 		if (v->project && slice_is(slice_of(project), v->project))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int data_writers_have_replaced(struct arena *a, const struct state *state, const struct volume *v)
+bool data_writers_have_replaced(struct arena *a, const struct state *state, const struct volume *v)
 {
 	if (!v->key)
-		return 0;
+		return false;
 	struct slice key = slice_of(v->key);
 	const struct service *s =
 		state_find_name(state, OBJECT_SERVICE, arena_str(a, slice_cut(&key, ':')));
@@ -308,7 +308,7 @@ int data_writers_have_replaced(struct arena *a, const struct state *state, const
 		if (other != v && !persistent_is_tie(other->name) &&
 		    slice_is(slice_of(other->key), v->key) &&
 		    (!other->is_released || other->turn > v->turn))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }

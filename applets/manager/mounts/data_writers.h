@@ -24,42 +24,43 @@ enum writer_claim {
 
 /* Returns the service's backup settings, from its own labels or else from its container's. */
 struct settings data_writers_settings(const struct service *s);
-/* Returns 1 if `list`, a label's value or NULL, contains the volume's name or a path at which the
- * service mounts it. `source` is the source as written in the mount. */
-int data_writers_is_listed(struct arena *a, const struct service *s, const char *list,
-			   const char *name, const char *source);
-/* Returns 1 if the service's labels let restic read that data while it changes. */
-int data_writers_accepts_live(struct arena *a, const struct service *s, const char *name,
-			      const char *source);
-/* Returns 1 for the key (model/persistent.h) of a folder outside its project. key may be NULL. */
-int data_writers_is_outside(const char *key);
-/* Returns 1 for a folder outside the project, also if a link in its checkout leads there. project
- * may be NULL. */
-int data_writers_lies_outside(struct arena *a, const struct state *state, const char *project,
-			      const char *name);
-/* Returns 1 for a path that belongs to its host, although a service can write to it: a socket, a
+/* Returns true if `list`, a label's value or NULL, contains the volume's name or a path at which
+ * the service mounts it. `source` is the source as written in the mount. */
+bool data_writers_is_listed(struct arena *a, const struct service *s, const char *list,
+			    const char *name, const char *source);
+/* Returns true if the service's labels let restic read that data while it changes. */
+bool data_writers_accepts_live(struct arena *a, const struct service *s, const char *name,
+			       const char *source);
+/* Returns true for the key (model/persistent.h) of a folder outside its project. key may be
+ * NULL. */
+bool data_writers_is_outside(const char *key);
+/* Returns true for a folder outside the project, also if a link in its checkout leads there.
+ * project may be NULL. */
+bool data_writers_lies_outside(struct arena *a, const struct state *state, const char *project,
+			       const char *name);
+/* Returns true for a path that belongs to its host, although a service can write to it: a socket, a
  * part of the operating system, or a folder around such a part. */
-int data_writers_is_hosts_path(const char *path);
+bool data_writers_is_hosts_path(const char *path);
 /* Returns the writable mounts of the service's slot, as "SERVICE:TARGET" -> volume or folder. */
 struct labels data_writers_mounts(struct arena *a, const struct service *s, uint64_t slot);
-/* Returns 1 if the service has a writable bind at or below the folder. */
-int data_writers_can_write(struct arena *a, const struct service *s, const char *folder);
-/* Returns 1 if a lasting service other than s can write to the volume of that name. */
-int data_writers_has_other(struct arena *a, const struct state *state, const struct service *s,
-			   const char *name);
+/* Returns true if the service has a writable bind at or below the folder. */
+bool data_writers_can_write(struct arena *a, const struct service *s, const char *folder);
+/* Returns true if a lasting service other than s can write to the volume of that name. */
+bool data_writers_has_other(struct arena *a, const struct state *state, const struct service *s,
+			    const char *name);
 
 /* Adds the task's service to v->writers, if it belongs to a project and can write to v. */
 void data_writers_note(struct arena *a, const struct state *state, const struct task *t,
 		       struct volume *v);
-/* Returns 1 if the service is among v->writers. */
-int data_writers_include(const struct volume *v, const struct service *s);
+/* Returns true if the service is among v->writers. */
+bool data_writers_include(const struct volume *v, const struct service *s);
 /* Returns the claim that applies among those of the volume's writers. */
 enum writer_claim data_writers_claim(const struct volume *v);
 /* Returns the volume's project, or NULL. If it has no writers, its labels or its key are used. */
 const char *data_writers_project(struct arena *a, const struct volume *v);
-/* Returns 1 if any volume has writers of that project. */
-int data_writers_has_project(const struct state *state, const char *project);
-/* Returns 1 if an unused anonymous volume or folder has been replaced by another, as after `up
+/* Returns true if any volume has writers of that project. */
+bool data_writers_has_project(const struct state *state, const char *project);
+/* Returns true if an unused anonymous volume or folder has been replaced by another, as after `up
  * -V`. */
-int data_writers_have_replaced(struct arena *a, const struct state *state, const struct volume *v);
+bool data_writers_have_replaced(struct arena *a, const struct state *state, const struct volume *v);
 #endif

@@ -46,8 +46,8 @@ struct strings database_undeclared(struct arena *a, const struct state *state,
 	return paths;
 }
 
-int database_has_release_files(struct arena *a, const struct state *state, const struct service *s,
-			       const char *folder)
+bool database_has_release_files(struct arena *a, const struct state *state, const struct service *s,
+				const char *folder)
 {
 	const struct labels folders = persistent_folders(a, s->spec.task_template.container_spec);
 
@@ -86,20 +86,20 @@ static struct strings list_variable_paths(struct arena *a, const struct containe
 	return all;
 }
 
-static int is_below_any_path(const char *target, const struct strings *paths)
+static bool is_below_any_path(const char *target, const struct strings *paths)
 {
 	for (uint32_t i = 0; i < paths->count; i++) {
 		if (host_path_is_within(target, paths->items[i]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int overlaps_any_path(const char *target, const struct strings *paths)
+static bool overlaps_any_path(const char *target, const struct strings *paths)
 {
 	for (uint32_t i = 0; i < paths->count; i++) {
 		if (host_path_is_within(paths->items[i], target))
-			return 1;
+			return true;
 	}
 	return is_below_any_path(target, paths);
 }
@@ -150,13 +150,13 @@ static struct list list_written_mounts(struct arena *a, const struct state *stat
 	return (struct list){ all, count };
 }
 
-/* Returns 1 if files at that path go to the mount, and not to an undeclared volume within it. */
-static int is_path_in_mount(const char *path, const char *target, const struct strings *undeclared)
+/* Returns true if files at that path go to the mount, and not to an undeclared volume within it. */
+static bool is_path_in_mount(const char *path, const char *target, const struct strings *undeclared)
 {
 	for (uint32_t i = 0; i < undeclared->count; i++) {
 		if (host_path_is_within(path, undeclared->items[i]) &&
 		    host_path_is_within(undeclared->items[i], target))
-			return 0;
+			return false;
 	}
 	return host_path_is_within(path, target);
 }

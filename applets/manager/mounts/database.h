@@ -22,7 +22,7 @@ struct database database_find(struct arena *a, const struct state *state, const 
 /* Returns the paths at which the service's last container has a volume that its settings lack. */
 struct strings database_undeclared(struct arena *a, const struct state *state,
 				   const struct service *s);
-/* Returns 1 if a release of the service's project has files in that folder. */
-int database_has_release_files(struct arena *a, const struct state *state, const struct service *s,
-			       const char *folder);
+/* Returns true if a release of the service's project has files in that folder. */
+bool database_has_release_files(struct arena *a, const struct state *state, const struct service *s,
+				const char *folder);
 #endif

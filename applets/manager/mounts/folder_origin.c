@@ -49,21 +49,21 @@ const char *folder_origin_first_home(struct pass *pass, const struct service *s,
 	return n->meta.id;
 }
 
-int folder_origin_is_spent(const struct state *s, const struct volume *v)
+bool folder_origin_is_spent(const struct state *s, const struct volume *v)
 {
 	if (!persistent_is_tie(v->name))
-		return 0;
+		return false;
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *other = state_entry(e);
 
 		if (*other->name == '/' && other->key && volume_home(other) &&
 		    strncmp(other->key, v->name, strcspn(v->name, "/")) == 0)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-int folder_origin_is_superseded(const struct state *s, const struct volume *v)
+bool folder_origin_is_superseded(const struct state *s, const struct volume *v)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *other = state_entry(e);
@@ -72,13 +72,13 @@ int folder_origin_is_superseded(const struct state *s, const struct volume *v)
 		    slice_is(slice_of(other->key), v->key))
 			return v->is_released;
 	}
-	return 0;
+	return false;
 }
 
-int folder_origin_is_mistaken(struct pass *pass, const struct volume *v, int cannot_move)
+bool folder_origin_is_mistaken(struct pass *pass, const struct volume *v, int cannot_move)
 {
 	struct state_tasks it;
-	int is_rejected = 0;
+	bool is_rejected = false;
 
 	for (const struct task *t = state_volume_tasks(pass->state, v->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
@@ -86,7 +86,7 @@ int folder_origin_is_mistaken(struct pass *pass, const struct volume *v, int can
 
 		if ((pinned_has_started(t) && volume_holder(v, t->node_id) == volume_home(v)) ||
 		    (s && find_origin(pass, s, v->name)))
-			return 0;
+			return false;
 		is_rejected |= t->status.state == TASK_REJECTED || cannot_move;
 	}
 	return is_rejected;

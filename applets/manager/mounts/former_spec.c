@@ -8,7 +8,7 @@
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/tracked.h"
 
-int former_spec_has_other_version(const struct mount *now, const struct mount *former)
+bool former_spec_has_other_version(const struct mount *now, const struct mount *former)
 {
 	return former && !now->read_only && projects_version_of(former->source).len &&
 	       projects_version_of(now->source).len && strcmp(former->source, now->source) != 0 &&
@@ -24,30 +24,30 @@ const struct volume_holder *former_spec_home(struct arena *a, const struct state
 	return volume_home(state_volume(s, arena_str(a, volume)));
 }
 
-static int is_edited_file(struct arena *a, const struct state *s, const struct mount *now)
+static bool is_edited_file(struct arena *a, const struct state *s, const struct mount *now)
 {
 	const struct volume_holder *home = former_spec_home(a, s, now);
 
 	return home && strings_have(&home->edited, arena_str(a, projects_version_of(now->source)));
 }
 
-int former_spec_has_same_files(const struct service_spec *now, const struct service_spec *former)
+bool former_spec_has_same_files(const struct service_spec *now, const struct service_spec *former)
 {
 	const struct container_spec *a = former->task_template.container_spec;
 	const struct container_spec *b = now->task_template.container_spec;
 	const struct payload_reference *ours = a->secrets.items, *others = b->secrets.items;
 
 	if (a->secrets.count != b->secrets.count)
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < a->secrets.count; i++) {
 		if (projected_path_of(a, &ours[i]) && strcmp(ours[i].id, others[i].id) != 0)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-/* Returns 1 if a volume in this comma-separated list has data or tasks on several nodes. */
-static int has_split_volume(struct arena *a, const struct state *s, struct slice names)
+/* Returns true if a volume in this comma-separated list has data or tasks on several nodes. */
+static bool has_split_volume(struct arena *a, const struct state *s, struct slice names)
 {
 	struct strings nodes = { 0 };
 	struct state_tasks it;

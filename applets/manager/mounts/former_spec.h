@@ -12,13 +12,13 @@
 	"%s keeps the present %s, because a task has changed it: for the former one, run " \
 	"'swarmbox compose up --replace-host-files' with that release's files"
 
-/* Returns 1 if the mounts have two versions of one writable file. former may be NULL. */
-int former_spec_has_other_version(const struct mount *now, const struct mount *former);
+/* Returns true if the mounts have two versions of one writable file. former may be NULL. */
+bool former_spec_has_other_version(const struct mount *now, const struct mount *former);
 /* Returns the home of the volume that stores the mount's version of a file, or NULL. */
 const struct volume_holder *former_spec_home(struct arena *a, const struct state *s,
 					     const struct mount *now);
-/* Returns 1 if both specs have the same small read-only files (model/projected.h). */
-int former_spec_has_same_files(const struct service_spec *now, const struct service_spec *former);
+/* Returns true if both specs have the same small read-only files (model/projected.h). */
+bool former_spec_has_same_files(const struct service_spec *now, const struct service_spec *former);
 /* Replaces `former` with a deep copy in `a`, and adapts the copy: replicas stay together, a moved
  * checkout keeps its new paths, and tasks read the stored copies of checkout files that have
  * changed since. Returns the targets of the files that are not rolled back because a task has

@@ -22,7 +22,7 @@ struct volume_users {
 };
 
 /* A remote volume counts, too, because a node may still have local data under its name. */
-int mount_users_have_data(const struct service *s)
+bool mount_users_have_data(const struct service *s)
 {
 	return s && (mounted_data(&s->spec.task_template) != DATA_NONE ||
 		     required_volumes_has_remote(&s->spec.task_template));
@@ -134,13 +134,13 @@ struct list mount_users_tasks(struct pass *pass, const char *name)
 	return all;
 }
 
-int mount_users_strand(struct pass *pass, const struct volume *v)
+bool mount_users_strand(struct pass *pass, const struct volume *v)
 {
 	return required_volumes_strands(pass, &index_users(pass)->remote, v);
 }
 
-int mount_users_do_without(struct arena *a, const struct state *s, const struct strings *set,
-			   const struct volume *tie)
+bool mount_users_do_without(struct arena *a, const struct state *s, const struct strings *set,
+			    const struct volume *tie)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = state_volume(s, set->items[i]);
@@ -152,8 +152,8 @@ int mount_users_do_without(struct arena *a, const struct state *s, const struct 
 			const struct mounted *m = mounted_find(&all, tie->name);
 
 			if (!m || m->is_of_group)
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }

@@ -40,7 +40,7 @@ static const char *find_new_name(struct arena *a, const struct state *s,
 }
 
 /* The swarm forgets a vanished folder as soon as no service uses it. */
-static int is_folder_gone(const struct state *s, const char *name)
+static bool is_folder_gone(const struct state *s, const char *name)
 {
 	const struct volume_holder *home = volume_home(state_volume(s, name));
 

@@ -21,7 +21,7 @@ const struct volume *nested_overlap(const struct state *s, const struct volume *
 	return NULL;
 }
 
-int nested_is_within(const struct volume *inner, const struct volume *outer)
+bool nested_is_within(const struct volume *inner, const struct volume *outer)
 {
 	return *outer->name == '/' && host_path_is_within(inner->name, outer->name) &&
 	       strcmp(inner->name, outer->name) != 0;
@@ -46,20 +46,20 @@ const struct volume *nested_left_behind(const struct state *s, const struct volu
 	return NULL;
 }
 
-/* Returns 1 if one folder lies within the other, and their homes differ. */
-static int are_apart(const struct volume *inner, const struct volume *outer)
+/* Returns true if one folder lies within the other, and their homes differ. */
+static bool are_apart(const struct volume *inner, const struct volume *outer)
 {
 	return nested_is_within(inner, outer) && volume_home(inner) && volume_home(outer) &&
 	       strcmp(volume_home(inner)->node_id, volume_home(outer)->node_id) != 0;
 }
 
-static int are_of_one_project(const struct volume *a, const struct volume *b)
+static bool are_of_one_project(const struct volume *a, const struct volume *b)
 {
 	return a->key && b->key && strncmp(a->key, b->key, strcspn(a->key, ":") + 1) == 0;
 }
 
-/* Returns 1 if the outer folder has taken the inner one's data along. */
-static int is_carried_off(const struct volume *inner, const struct volume *outer)
+/* Returns true if the outer folder has taken the inner one's data along. */
+static bool is_carried_off(const struct volume *inner, const struct volume *outer)
 {
 	return are_of_one_project(inner, outer) && outer->generation > inner->generation &&
 	       volume_holder(outer, volume_home(inner)->node_id);
@@ -109,7 +109,7 @@ const struct volume *nested_newer(const struct state *s, const struct volume *v)
 	return NULL;
 }
 
-int nested_has_release_files(struct arena *a, const struct state *s, const char *key)
+bool nested_has_release_files(struct arena *a, const struct state *s, const char *key)
 {
 	struct slice path = slice_of(key);
 	const char *name = arena_str(a, slice_cut(&path, ':'));
@@ -117,7 +117,7 @@ int nested_has_release_files(struct arena *a, const struct state *s, const char 
 
 	for (uint32_t i = 0; project && i < project->files.count; i++) {
 		if (host_path_is_within(project->files.items[i].key, path.data))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }

@@ -7,8 +7,8 @@
 #define SB_APPLETS_MANAGER_MOUNTS_NESTED_H
 #include "applets/manager/state/state.h"
 
-/* Returns 1 for two folders of which the first lies below the second. */
-int nested_is_within(const struct volume *inner, const struct volume *outer);
+/* Returns true for two folders of which the first lies below the second. */
+bool nested_is_within(const struct volume *inner, const struct volume *outer);
 /* Returns a folder inside the tie that a move would leave behind: it is not in `moving`, and the
  * tie has no other files at its home. Otherwise returns NULL, also for a volume with a home that is
  * not a tie. */
@@ -27,6 +27,7 @@ const struct volume *nested_carrier(const struct state *s, const struct volume *
 /* Returns a folder of the same project with newer data of v on another node, or NULL. v may be
  * NULL. */
 const struct volume *nested_newer(const struct state *s, const struct volume *v);
-/* Returns 1 if a release has files in the folder with that key (model/persistent.h); 0 for NULL. */
-int nested_has_release_files(struct arena *a, const struct state *s, const char *key);
+/* Returns true if a release has files in the folder with that key (model/persistent.h); false for
+ * NULL. */
+bool nested_has_release_files(struct arena *a, const struct state *s, const char *key);
 #endif

@@ -102,17 +102,17 @@ static struct strings list_projects(struct pass *pass, const struct volume *v)
 	return all;
 }
 
-static int has_constraints(const struct service *s)
+static bool has_constraints(const struct service *s)
 {
 	const struct placement *p = s->spec.task_template.placement;
 
 	return p && p->constraints.count;
 }
 
-int project_data_is_placed(struct pass *pass, const struct service *s)
+bool project_data_is_placed(struct pass *pass, const struct service *s)
 {
 	const struct group group = group_find(pass->arena, pass->state, s);
-	int is_placed = has_constraints(s);
+	bool is_placed = has_constraints(s);
 
 	for (uint32_t i = 1; i < group.count; i++)
 		is_placed |= has_constraints(group.members[i].service);
@@ -152,13 +152,13 @@ static void add_uses(struct pass *pass, const struct service *s, struct list *us
 
 /* ---- the projects that share data ---- */
 
-static int has_use_of(const struct list *uses, const struct volume *v)
+static bool has_use_of(const struct list *uses, const struct volume *v)
 {
 	for (uint32_t i = 0; i < uses->count; i++) {
 		if (LIST_AT(uses, struct use, i)->volume == v)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Adds a project and its mounts. If `shared` is not NULL, the project is added only if it uses that
@@ -312,12 +312,12 @@ static int compare_uses(const void *left, const void *right)
 	return strcmp(a->service->spec.name, b->service->spec.name);
 }
 
-static int is_outside_folder(struct arena *a, const struct use *use)
+static bool is_outside_folder(struct arena *a, const struct use *use)
 {
 	const char *name = use->volume->name;
 
 	if (*name != '/' || projects_is_own(name))
-		return 0;
+		return false;
 	const struct labels folders =
 		persistent_folders(a, use->service->spec.task_template.container_spec);
 
@@ -436,60 +436,60 @@ const struct project_part *project_data_part(const struct project_data *data, co
 
 /* ---- the set ---- */
 
-int project_data_is_spared(const struct project_data *data, const struct project_part *part)
+bool project_data_is_spared(const struct project_data *data, const struct project_part *part)
 {
 	if (!part || part->kind == PART_COPIED || part->kind == PART_PLACED)
-		return 0;
+		return false;
 	return part->kind == PART_EXCLUDED || (data->is_copied && !data->is_too_large);
 }
 
-/* Returns 1 if the part is moving. Data that is created during a move goes along with the other
+/* Returns true if the part is moving. Data that is created during a move goes along with the other
  * data on its host. */
-static int is_part_moving(const struct project_data *data, const struct project_part *part)
+static bool is_part_moving(const struct project_data *data, const struct project_part *part)
 {
 	const struct volume *v = part->volume;
 
 	if (v->move || v->arrival)
-		return 1;
+		return true;
 	for (uint32_t i = 0; i < data->part_count && part->kind != PART_PLACED; i++) {
 		const struct volume *other = data->parts[i].volume;
 
 		if (other->move &&
 		    strcmp(volume_home(other)->node_id, volume_home(v)->node_id) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int is_plain_part(const struct project_part *part)
+static bool is_plain_part(const struct project_part *part)
 {
 	return part->kind == PART_COPIED || part->kind == PART_OUTSIDE;
 }
 
-/* Returns 1 if the part must join a move of another part. A service that must run beside another
+/* Returns true if the part must join a move of another part. A service that must run beside another
  * takes its volume along, and the rest of the project's data must not stay behind. */
-static int is_part_drawn_along(const struct project_data *data, const struct project_part *part)
+static bool is_part_drawn_along(const struct project_data *data, const struct project_part *part)
 {
 	const struct volume *v = part->volume;
 
 	if (!is_plain_part(part))
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		const struct volume *other = data->parts[i].volume;
 
 		if (is_plain_part(&data->parts[i]) && other->move && !other->move->is_automatic &&
 		    strcmp(volume_home(other)->node_id, volume_home(v)->node_id) == 0)
-			return 1;
+			return true;
 	}
 	return v->arrival && v->arrival->from;
 }
 
-int project_data_is_in_set(const struct project_data *data, const struct project_part *part)
+bool project_data_is_in_set(const struct project_data *data, const struct project_part *part)
 {
 	if (!part || data->is_too_large)
-		return 0;
+		return false;
 	if (data->is_copied && part->kind == PART_COPIED)
-		return 1;
+		return true;
 	return data->move ? is_part_moving(data, part) : is_part_drawn_along(data, part);
 }
 

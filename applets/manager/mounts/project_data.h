@@ -61,13 +61,13 @@ struct project_data *project_data_of_volume(struct pass *pass, const struct volu
 /* Returns the part with this name, or NULL. data may be NULL. */
 const struct project_part *project_data_part(const struct project_data *data, const char *name);
 
-/* Returns 1 if the service, or another member of its sidecar group, has a constraint. */
-int project_data_is_placed(struct pass *pass, const struct service *s);
-/* Returns 1 if the part must not be in any copy. part may be NULL. */
-int project_data_is_spared(const struct project_data *data, const struct project_part *part);
-/* Returns 1 if the part is now in the set that holds all the project's data on its host. part may
- * be NULL. */
-int project_data_is_in_set(const struct project_data *data, const struct project_part *part);
+/* Returns true if the service, or another member of its sidecar group, has a constraint. */
+bool project_data_is_placed(struct pass *pass, const struct service *s);
+/* Returns true if the part must not be in any copy. part may be NULL. */
+bool project_data_is_spared(const struct project_data *data, const struct project_part *part);
+/* Returns true if the part is now in the set that holds all the project's data on its host. part
+ * may be NULL. */
+bool project_data_is_in_set(const struct project_data *data, const struct project_part *part);
 /* Returns how long to wait for a lost home before a failover, or 0 without a copy. data may be
  * NULL. */
 int64_t project_data_wait_ns(const struct project_data *data);

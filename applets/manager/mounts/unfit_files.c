@@ -48,9 +48,9 @@ static struct strings list_recorded(struct arena *a, const struct state *s, cons
 	return all;
 }
 
-/* Returns 1 if a task on that node uses v and is not stopped. Without one, the node updates the
+/* Returns true if a task on that node uses v and is not stopped. Without one, the node updates the
  * files only at the next start. */
-static int has_unstopped_task(const struct state *s, const struct volume *v, const char *node_id)
+static bool has_unstopped_task(const struct state *s, const struct volume *v, const char *node_id)
 {
 	struct state_tasks it;
 
@@ -58,9 +58,9 @@ static int has_unstopped_task(const struct state *s, const struct volume *v, con
 	     t = state_tasks_next(&it)) {
 		if (task_occupies_node(t) && strcmp(t->node_id, node_id) == 0 &&
 		    condition_of_task(t) != SLOT_STOPPED && condition_of_task(t) != SLOT_HALTED)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 struct unfit_files unfit_files_of_volume(struct arena *a, const struct state *s,

@@ -1,13 +1,13 @@
 /* Implements vanished.h. */
 #include "applets/manager/mounts/vanished.h"
 
-int vanished_is_holder(const struct volume_holder *h)
+bool vanished_is_holder(const struct volume_holder *h)
 {
 	return volume_is_missing(h) && (slice_is(slice_of(h->err), VANISHED_GONE) ||
 					slice_is(slice_of(h->err), VANISHED_BARE));
 }
 
-int vanished_is_task(const struct volume *v, const struct task *t)
+bool vanished_is_task(const struct volume *v, const struct task *t)
 {
 	const struct volume_holder *home = volume_home(v);
 	const struct task_run *run = t->status.run;

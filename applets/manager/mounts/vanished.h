@@ -9,10 +9,10 @@
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/volume.h"
 
-/* Returns 1 if the holder's folder has vanished. h may be NULL. */
-int vanished_is_holder(const struct volume_holder *h);
+/* Returns true if the holder's folder has vanished. h may be NULL. */
+bool vanished_is_holder(const struct volume_holder *h);
 /* Returns a task that should run, and still runs on the vanished folder of v's home; or NULL. */
 const struct task *vanished_find_task(const struct state *s, const struct volume *v);
-/* Returns 1 if t should run, and still runs on the vanished folder of v's home. */
-int vanished_is_task(const struct volume *v, const struct task *t);
+/* Returns true if t should run, and still runs on the vanished folder of v's home. */
+bool vanished_is_task(const struct volume *v, const struct task *t);
 #endif

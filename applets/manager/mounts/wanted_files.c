@@ -55,7 +55,7 @@ static void add_gained(struct arena *a, const struct service *old, const struct 
 		*gained = strings_with(a, gained, had.items[i]);
 }
 
-static int is_version_within(struct arena *a, const char *inner, const char *outer)
+static bool is_version_within(struct arena *a, const char *inner, const char *outer)
 {
 	return host_path_is_within(tracked_bind(a, inner), tracked_bind(a, outer));
 }
@@ -133,7 +133,7 @@ static struct labels find_files(struct arena *a, const struct state *s, const ch
 	return files;
 }
 
-static int is_in_folder(struct arena *a, const char *version, const char *folder)
+static bool is_in_folder(struct arena *a, const char *version, const char *folder)
 {
 	const char *path = tracked_path(a, folder);
 
@@ -157,8 +157,8 @@ static struct labels find_mounted_files(struct arena *a, const struct state *s, 
 	return mounted;
 }
 
-int wanted_files_revise(struct arena *a, const struct state *s, const struct map *changed,
-			struct slice synced, struct revision *r)
+bool wanted_files_revise(struct arena *a, const struct state *s, const struct map *changed,
+			 struct slice synced, struct revision *r)
 {
 	const struct labels before = find_mounted_files(a, s, r->stack);
 	const struct revision *target =
@@ -181,7 +181,7 @@ int wanted_files_revise(struct arena *a, const struct state *s, const struct map
 	overlay_versions(a, &r->files, list_outermost(a, gained),
 			 is_rollback ? "" : arena_printf(a, "%ju", s->applied));
 	overlay_versions(a, &r->files, target ? list_versions(a, target->files) : named, "");
-	int differs = r->files.count != before.count;
+	bool differs = r->files.count != before.count;
 
 	for (uint32_t i = 0; i < before.count; i++)
 		differs |= !labels_get(&r->files, before.items[i].key);
@@ -195,7 +195,7 @@ const char *wanted_files_project(struct arena *a, const struct volume *v)
 	return arena_str(a, slice_cut(&below, '/'));
 }
 
-int wanted_files_is_replaced(struct arena *a, const struct state *s, const struct volume *v)
+bool wanted_files_is_replaced(struct arena *a, const struct state *s, const struct volume *v)
 {
 	const struct project_record *record = state_project(s, wanted_files_project(a, v));
 

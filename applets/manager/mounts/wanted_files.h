@@ -14,19 +14,19 @@
 /* Adds the versions of the spec's writable binds, if `compose up` has made the spec. */
 void wanted_files_of_spec(struct arena *a, const struct service_spec *spec,
 			  struct strings *versions);
-/* Sets the `files` of a new revision, and returns 1 if they differ from the current ones. `changed`
- * is the `services` of the revision's transaction. `synced` lists the versions that `up` has sent,
- * one per line. */
-int wanted_files_revise(struct arena *a, const struct state *s, const struct map *changed,
-			struct slice synced, struct revision *r);
+/* Sets the `files` of a new revision, and returns true if they differ from the current ones.
+ * `changed` is the `services` of the revision's transaction. `synced` lists the versions that `up`
+ * has sent, one per line. */
+bool wanted_files_revise(struct arena *a, const struct state *s, const struct map *changed,
+			 struct slice synced, struct revision *r);
 
 /* The next three functions need a volume that has a tracked_path. */
 
 /* Returns the name of the volume's project. */
 const char *wanted_files_project(struct arena *a, const struct volume *v);
-/* Returns 1 if a restore, an import or a failover has replaced the volume's data since the last
+/* Returns true if a restore, an import or a failover has replaced the volume's data since the last
  * `up`. */
-int wanted_files_is_replaced(struct arena *a, const struct state *s, const struct volume *v);
+bool wanted_files_is_replaced(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns the files that the volume should have. The result is empty unless a service binds the
  * folder. */
 struct tracked_folder wanted_files_find(struct arena *a, const struct state *s,

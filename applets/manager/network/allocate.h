@@ -100,6 +100,6 @@ struct ip netmap_cluster_address(const struct node *from, const struct node *to)
 
 /* Returns why a task with a fixed address cannot get a node yet, or NULL. */
 const char *fixed_address_must_wait(const struct pass *pass, const struct task *t);
-/* Returns 1 if a task's successor has got its fixed address, as after the loss of its node. */
-int fixed_address_is_succeeded(const struct state *s, const struct task *t);
+/* Returns true if a task's successor has got its fixed address, as after the loss of its node. */
+bool fixed_address_is_succeeded(const struct state *s, const struct task *t);
 #endif

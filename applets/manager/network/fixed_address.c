@@ -18,17 +18,17 @@ const char *fixed_address_must_wait(const struct pass *pass, const struct task *
 	return NULL;
 }
 
-int fixed_address_is_succeeded(const struct state *s, const struct task *t)
+bool fixed_address_is_succeeded(const struct state *s, const struct task *t)
 {
 	struct state_tasks it;
 
 	if (task_is_active(t) || !interface_is_fixed(&t->spec))
-		return 0;
+		return false;
 	for (const struct task *o = state_service_tasks(s, t->service_id, &it); o;
 	     o = state_tasks_next(&it))
 		if (task_occupies_node(o) && !o->replaces &&
 		    (task_is_active(o) || o->meta.created_at > t->meta.created_at) &&
 		    interface_is_fixed(&o->spec))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }

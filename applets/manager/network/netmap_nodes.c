@@ -4,18 +4,18 @@
 #include "applets/lib/net/netmap.h"
 #include "applets/lib/model/settings.h"
 
-/* Returns 1 for a node that has never connected. It may be left over from a failed join, and never
- * counts as down. */
-static int is_unmet(const struct node *n)
+/* Returns true for a node that has never connected. It may be left over from a failed join, and
+ * never counts as down. */
+static bool is_unmet(const struct node *n)
 {
 	return n->status.state == NODE_UNKNOWN && !n->description.engine.engine_version;
 }
 
-/* Returns 1 if a, rather than b, keeps the address that both claim. A node that is down or has
+/* Returns true if a, rather than b, keeps the address that both claim. A node that is down or has
  * never connected loses it, because its host may have been reinstalled as another node. Otherwise
  * the manager or the older node keeps it, since a process on its host may have a copy of another
  * node's identity. */
-static int has_better_claim(const struct node *a, const struct node *b)
+static bool has_better_claim(const struct node *a, const struct node *b)
 {
 	if ((a->status.state == NODE_DOWN) != (b->status.state == NODE_DOWN))
 		return b->status.state == NODE_DOWN;
@@ -26,10 +26,10 @@ static int has_better_claim(const struct node *a, const struct node *b)
 	return a->meta.created_at < b->meta.created_at;
 }
 
-/* Returns 1 if other hosts can reach a node there. An operator may set anything: with the broadcast
- * address, a node would have the MAC address of all virtual IPs (worker/network/overlay.c), and
- * with 127.0.0.1, every lb would connect to itself. */
-static int is_reachable_address(const struct node *node, struct ip address)
+/* Returns true if other hosts can reach a node there. An operator may set anything: with the
+ * broadcast address, a node would have the MAC address of all virtual IPs
+ * (worker/network/overlay.c), and with 127.0.0.1, every lb would connect to itself. */
+static bool is_reachable_address(const struct node *node, struct ip address)
 {
 	return ip_is_unicast(address) && !ip_is_link_local(address) &&
 	       (!ip_is_loopback(address) || node->spec.role == ROLE_MANAGER);

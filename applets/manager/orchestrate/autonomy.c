@@ -8,7 +8,8 @@
 #include "applets/manager/state/retained_specs.h"
 #include "applets/manager/pass/update_state.h"
 
-static int is_held_by_data(struct pass *pass, const struct service_spec *spec, const struct task *t)
+static bool is_held_by_data(struct pass *pass, const struct service_spec *spec,
+			    const struct task *t)
 {
 	const struct state *s = pass->state;
 	struct task next = *t;
@@ -16,7 +17,7 @@ static int is_held_by_data(struct pass *pass, const struct service_spec *spec, c
 
 	next.spec = spec->task_template;
 	if (!mounted_has_any(&next) || mounted_may_leave(s))
-		return 0;
+		return false;
 	const struct settings set = settings_of_service(spec);
 	const struct list all = mounted_by_task(pass->arena, &next);
 
@@ -27,7 +28,7 @@ static int is_held_by_data(struct pass *pass, const struct service_spec *spec, c
 		if (!mounted_is_pinned(s, spec, m) || !volume_home(v) || m->is_followed)
 			continue;
 		if (v->copy || v->former || v->move || v->arrival)
-			return 0;
+			return false;
 		/* Until a task has used a volume, the managers may choose another home. */
 		is_held |= strcmp(volume_home(v)->node_id, t->node_id) == 0 &&
 			   (!v->is_released || (t->running_at && !m->is_of_group));
@@ -35,15 +36,15 @@ static int is_held_by_data(struct pass *pass, const struct service_spec *spec, c
 	return is_held && !set.copy_every_ns && set.volume_wait_ns < 0;
 }
 
-int autonomy_applies(const struct state *s, const struct node *n)
+bool autonomy_applies(const struct state *s, const struct node *n)
 {
 	return n && state_cluster(s) && node_is_autonomous(n, &state_cluster(s)->spec);
 }
 
-/* Returns 1 if the spec's constraints, or the volumes of t, pin a task to the node. t may be
+/* Returns true if the spec's constraints, or the volumes of t, pin a task to the node. t may be
  * NULL. */
-static int is_pinned_by_spec(struct pass *pass, const struct service_spec *spec,
-			     const struct node *n, const struct task *t)
+static bool is_pinned_by_spec(struct pass *pass, const struct service_spec *spec,
+			      const struct node *n, const struct task *t)
 {
 	const struct placement *placement = spec->task_template.placement;
 
@@ -53,42 +54,42 @@ static int is_pinned_by_spec(struct pass *pass, const struct service_spec *spec,
 	       (t && is_held_by_data(pass, spec, t));
 }
 
-static int is_pinned_by_service(struct pass *pass, const struct service *s, const struct node *n,
-				const struct task *t)
+static bool is_pinned_by_service(struct pass *pass, const struct service *s, const struct node *n,
+				 const struct task *t)
 {
 	int may_return = update_state_of(s) == UPDATE_UPDATING ||
 			 (update_state_of(s) == UPDATE_PAUSED && s->good_version);
 	const struct service_spec *fallback = may_return ? retained_specs_fallback(s) : NULL;
 
 	if (affinity_holds(pass, s, n) && (!fallback || affinity_may_hold(pass->arena, fallback)))
-		return 1;
+		return true;
 	return is_pinned_by_spec(pass, &s->spec, n, t) &&
 	       (!fallback || is_pinned_by_spec(pass, fallback, n, t));
 }
 
-int autonomy_may_restart_alone(const struct service_pass *sc, const struct task *t)
+bool autonomy_may_restart_alone(const struct service_pass *sc, const struct task *t)
 {
 	const struct node *n = state_node(sc->turn->state, t->node_id);
 
 	if (!n || t->job_iteration)
-		return 0;
+		return false;
 	for (uint32_t i = 1; sc->group && i < sc->group->group.count; i++) {
 		const struct group_member *m = &sc->group->group.members[i];
 
 		if (group_tasks_is_counted(m) &&
 		    is_pinned_by_service(sc->turn, m->service, n, NULL))
-			return 1;
+			return true;
 	}
 	return !t->slot || is_pinned_by_service(sc->turn, sc->service, n, t);
 }
 
-int autonomy_is_absent(const struct state *s, const struct node *n)
+bool autonomy_is_absent(const struct state *s, const struct node *n)
 {
 	return n && n->status.state == NODE_DOWN && n->spec.availability != AVAILABILITY_DRAIN &&
 	       autonomy_applies(s, n);
 }
 
-static int has_any_active_task(const struct state *s, const char *service_id)
+static bool has_any_active_task(const struct state *s, const char *service_id)
 {
 	struct state_tasks it;
 	const struct task *t = state_service_tasks(s, service_id, &it);

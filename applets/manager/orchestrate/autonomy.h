@@ -17,11 +17,11 @@
 #include "applets/manager/pass/service_pass.h"
 
 /* Returns task.may_restart_alone for a task of the service. */
-int autonomy_may_restart_alone(const struct service_pass *sc, const struct task *t);
-/* The first function returns 1 for an autonomous node, and the second for an autonomous node that
- * is down. n may be NULL. */
-int autonomy_applies(const struct state *s, const struct node *n);
-int autonomy_is_absent(const struct state *s, const struct node *n);
+bool autonomy_may_restart_alone(const struct service_pass *sc, const struct task *t);
+/* The first function returns true for an autonomous node, and the second for an autonomous node
+ * that is down. n may be NULL. */
+bool autonomy_applies(const struct state *s, const struct node *n);
+bool autonomy_is_absent(const struct state *s, const struct node *n);
 /* Returns the absent autonomous node for which a task of the service waits, or NULL. Either the
  * task has no node yet and can run on no other, or it is global and no node runs its service.
  * Rollouts skip such a task. */

@@ -36,15 +36,15 @@ static void add_generic_need(struct arena *a, struct list *sum, const struct gen
 	*LIST_AT(sum, struct generic_resource, sum->count++) = more;
 }
 
-/* Adds t's reservations and host ports to `whole`. Returns 0 if another member uses one of these
- * ports. */
-static int add_member_needs(struct arena *a, struct task *whole, const struct task *t)
+/* Adds t's reservations and host ports to `whole`. Returns false if another member uses one of
+ * these ports. */
+static bool add_member_needs(struct arena *a, struct task *whole, const struct task *t)
 {
 	const struct resource_limits *r = task_reservations(t);
 	struct resource_limits *sum = whole->spec.resources->reservations;
 	uint64_t *most = &whole->spec.placement->max_replicas;
 	uint32_t before = whole->ports.count;
-	int fits = 1;
+	bool fits = true;
 
 	sum->nano_cpus = add_amount(sum->nano_cpus, r->nano_cpus);
 	sum->memory_bytes = add_amount(sum->memory_bytes, r->memory_bytes);
@@ -172,9 +172,9 @@ static const char *explain_owner(struct arena *a, const struct share *share,
 			    t->status.err ? t->status.err : "");
 }
 
-/* Returns 1 if the sidecar waits for its main container's health. Such a `depends_on` applies to
+/* Returns true if the sidecar waits for its main container's health. Such a `depends_on` applies to
  * each task of the main service, not only to its first. */
-static int must_be_healthy(const struct service *guest, const char *owner)
+static bool must_be_healthy(const struct service *guest, const char *owner)
 {
 	return strings_have(&guest->start_after, owner) && !strings_have(&guest->start_only, owner);
 }
@@ -221,21 +221,21 @@ static const struct task *find_other_root(const struct joining *j)
 	return NULL;
 }
 
-/* Returns 1 if this pass has changed a task on which the choice of node depends. */
-static int is_place_changing(const struct joining *j)
+/* Returns true if this pass has changed a task on which the choice of node depends. */
+static bool is_place_changing(const struct joining *j)
 {
 	for (const struct group_task *p = j->at.first; p != j->at.end; p++) {
 		if ((!p->member->shares.count ||
 		     strings_have(&j->task->owners, p->task->meta.id)) &&
 		    txn_touches(j->all->turn->txn, OBJECT_TASK, p->task->meta.id))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if room on the node may soon be free, because a task of this slot of the group is
+/* Returns true if room on the node may soon be free, because a task of this slot of the group is
  * ending there, was changed in this pass, or is replaced by the waiting task. */
-static int is_being_vacated(const struct joining *j, const char *node_id)
+static bool is_being_vacated(const struct joining *j, const char *node_id)
 {
 	const struct group_view *v = j->needs->view;
 
@@ -246,9 +246,9 @@ static int is_being_vacated(const struct joining *j, const char *node_id)
 		    (task_occupies_node(t) && strcmp(t->node_id, node_id) == 0 &&
 		     (!task_is_active(t) || p->member == v->group.members ||
 		      group_tasks_must_stop(v->pass, v, t))))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the node with the task's data, or NULL if any node will do. Sets *is_clear to 0 if the
@@ -274,8 +274,8 @@ static const char *find_data_node(const struct joining *j, int *is_clear)
 	return node_id;
 }
 
-/* Returns 1 if the task's spec is the one for which the roots choose their node. */
-static int has_current_spec(const struct joining *j)
+/* Returns true if the task's spec is the one for which the roots choose their node. */
+static bool has_current_spec(const struct joining *j)
 {
 	const struct service_pass sc = { .turn = j->all->turn,
 					 .service = j->needs->view->group.members->service };
@@ -283,39 +283,39 @@ static int has_current_spec(const struct joining *j)
 	return !task_is_dirty(&sc, j->task);
 }
 
-/* Returns 1 if a main container is a one-off. It gets no second task, so its sidecars could ask for
- * a move forever. */
-static int has_one_off_owner(const struct group *group)
+/* Returns true if a main container is a one-off. It gets no second task, so its sidecars could ask
+ * for a move forever. */
+static bool has_one_off_owner(const struct group *group)
 {
 	for (const struct group_member *m = group->members; m < group->members + group->count;
 	     m++) {
 		if (m->is_owner &&
 		    settings_of_container(m->service->spec.task_template.container_spec).is_one_off)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if these tasks of the group should move to another node. Narrows the candidates to the
- * nodes where all members fit. */
-static int has_better_node(const struct joining *j, const struct candidate *anchor,
-			   const char *data_node)
+/* Returns true if these tasks of the group should move to another node. Narrows the candidates to
+ * the nodes where all members fit. */
+static bool has_better_node(const struct joining *j, const struct candidate *anchor,
+			    const char *data_node)
 {
 	struct placing *all = j->all;
 
 	placing_narrow(all, &j->needs->whole, j->needs->unfit, NULL);
 	if (has_one_off_owner(&j->needs->view->group))
-		return 0;
+		return false;
 	if (!has_current_spec(j) || (anchor && anchor->node->status.state != NODE_DOWN &&
 				     (anchor->node->status.state != NODE_READY ||
 				      is_being_vacated(j, anchor->node->meta.id))))
-		return 0;
+		return false;
 	for (const struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
 		if (c->filter == FILTER_NONE && (c != anchor || j->is_apart) &&
 		    (!data_node || strcmp(data_node, c->node->meta.id) == 0))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static struct group_choice join_other_task(const struct joining *j)

@@ -3,12 +3,12 @@
 #include <string.h>
 #include "applets/manager/orchestrate/group_tasks.h"
 
-/* Returns 1 if all main services of the sidecar t have usable tasks, and one of these is new to
+/* Returns true if all main services of the sidecar t have usable tasks, and one of these is new to
  * t. */
-static int has_new_owner(const struct group_view *v, struct group_place at, const struct task *t)
+static bool has_new_owner(const struct group_view *v, struct group_place at, const struct task *t)
 {
 	const struct group_member *own = v->group.members;
-	int is_new = 0;
+	bool is_new = false;
 
 	for (uint32_t i = 0; i < v->group.count && t->owners.count; i++) {
 		const struct group_member *m = &v->group.members[i];
@@ -17,28 +17,28 @@ static int has_new_owner(const struct group_view *v, struct group_place at, cons
 		if (own->owners >> i & 1 &&
 		    !group_tasks_can_lend(o,
 					  share_needs_running(&own->shares, m->service->spec.name)))
-			return 0;
+			return false;
 		is_new |= o && !strings_have(&t->owners, o->meta.id);
 	}
 	return is_new;
 }
 
-/* Returns 1 if a sidecar has failed because the container of the ended task t was removed. */
-static int is_missed_by_guest(struct group_place at, const struct task *t)
+/* Returns true if a sidecar has failed because the container of the ended task t was removed. */
+static bool is_missed_by_guest(struct group_place at, const struct task *t)
 {
 	for (const struct group_task *p = at.first; p != at.end; p++) {
 		if (p->task->status.state == TASK_REJECTED &&
 		    (p->task->status.causes & CAUSE_OWNER_ENDED) &&
 		    strings_have(&p->task->owners, t->meta.id))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the group needs a new task in this slot, whatever the restart policy says. A sidecar
- * runs again for each new task of its main service. A main service that only provides volumes runs
- * again where its sidecars need them. */
-static int must_run_again(const struct service_pass *sc, const struct slot *slot)
+/* Returns true if the group needs a new task in this slot, whatever the restart policy says. A
+ * sidecar runs again for each new task of its main service. A main service that only provides
+ * volumes runs again where its sidecars need them. */
+static bool must_run_again(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct group_place at = group_tasks_place(sc->group, slot->number, slot->node_id);
 	const struct group_member *own = sc->group->group.members;
@@ -46,15 +46,15 @@ static int must_run_again(const struct service_pass *sc, const struct slot *slot
 
 	if (sc->service->job_status || slot_active(slot) ||
 	    (slot->node_id && node_fitness(sc->turn, slot->node_id) != NODE_FITS))
-		return 0;
+		return false;
 	return has_new_owner(sc->group, at, last) ||
 	       (own->is_owner && !own->must_run && group_tasks_has_left_container(last) &&
 		(group_tasks_is_asked_to_move(at, last) || is_missed_by_guest(at, last)));
 }
 
-/* Returns 1 if the task's node is the volume's home. If this pass has changed the volume, the next
- * pass decides. */
-static int is_home_of(struct service_pass *sc, const struct task *t, const char *name)
+/* Returns true if the task's node is the volume's home. If this pass has changed the volume, the
+ * next pass decides. */
+static bool is_home_of(struct service_pass *sc, const struct task *t, const char *name)
 {
 	const struct volume_holder *home = volume_home(state_volume(sc->turn->state, name));
 	char id[ID_LEN + 1];
@@ -63,7 +63,7 @@ static int is_home_of(struct service_pass *sc, const struct task *t, const char 
 	if (!txn_touches(sc->turn->txn, OBJECT_VOLUME, id))
 		return home && strcmp(home->node_id, t->node_id) == 0;
 	service_pass_wake(sc, sc->turn->wall_ns);
-	return 0;
+	return false;
 }
 
 /* Updates t's group_volumes. A task that has a node gains only volumes whose home is that node;
@@ -110,12 +110,13 @@ void group_slots_reconcile(struct service_pass *sc, struct slot *slot)
 	}
 }
 
-static int has_lead_slot(const struct group_view *v, const struct group_member *lead, uint64_t slot)
+static bool has_lead_slot(const struct group_view *v, const struct group_member *lead,
+			  uint64_t slot)
 {
 	return group_tasks_find(group_tasks_place(v, slot, NULL), lead) != NULL;
 }
 
-int group_slots_follow_lead(struct service_pass *sc)
+bool group_slots_follow_lead(struct service_pass *sc)
 {
 	const struct group_view *v = sc->group;
 	const struct group_member *lead;
@@ -124,7 +125,7 @@ int group_slots_follow_lead(struct service_pass *sc)
 
 	if (!v || !v->lead || v->lead == sc->service ||
 	    group_replicas(v->lead) != group_replicas(sc->service))
-		return 0;
+		return false;
 	lead = group_find_member(&v->group, v->lead->spec.name);
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
 		if (!sc->slots[i].busy && !has_lead_slot(v, lead, sc->slots[i].number))
@@ -142,5 +143,5 @@ int group_slots_follow_lead(struct service_pass *sc)
 		    service_pass_room(sc, 1))
 			slot_add_first(sc, &fresh);
 	}
-	return 1;
+	return true;
 }

@@ -9,7 +9,7 @@
 /* Starts a task in a slot that would not restart by itself, if the group needs it. Otherwise
  * updates the tasks' group_volumes. Call it before restart_slot. */
 void group_slots_reconcile(struct service_pass *sc, struct slot *slot);
-/* Gives a replicated service the same slot numbers as the group's lead service. Returns 0 if the
- * service must choose its own. */
-int group_slots_follow_lead(struct service_pass *sc);
+/* Gives a replicated service the same slot numbers as the group's lead service. Returns false if
+ * the service must choose its own. */
+bool group_slots_follow_lead(struct service_pass *sc);
 #endif

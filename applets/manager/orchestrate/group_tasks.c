@@ -26,7 +26,7 @@ static uint64_t find_first_slot(const struct state *s, const struct service *ser
 	return first;
 }
 
-static int is_older_service(const struct service *a, const struct service *b)
+static bool is_older_service(const struct service *a, const struct service *b)
 {
 	if (a->meta.created_at != b->meta.created_at)
 		return a->meta.created_at < b->meta.created_at;
@@ -158,26 +158,26 @@ const struct task *group_tasks_staged(const struct group_view *v, uint32_t membe
 		       NULL;
 }
 
-int group_tasks_is_counted(const struct group_member *m)
+bool group_tasks_is_counted(const struct group_member *m)
 {
 	return group_replicas(m->service) > 0;
 }
 
 /* ---- owners ---- */
 
-int group_tasks_has_left_container(const struct task *t)
+bool group_tasks_has_left_container(const struct task *t)
 {
 	return task_is_dead(t) && t->desired_state != TASK_REMOVE &&
 	       (t->running_at || task_has_begun(t));
 }
 
-int group_tasks_can_lend(const struct task *t, int must_run)
+bool group_tasks_can_lend(const struct task *t, int must_run)
 {
 	return t && ((task_is_active(t) && task_occupies_node(t)) ||
 		     (!must_run && group_tasks_has_left_container(t)));
 }
 
-static int has_replacement_task(const struct state *s, const struct task *t)
+static bool has_replacement_task(const struct state *s, const struct task *t)
 {
 	struct state_tasks it;
 
@@ -186,12 +186,12 @@ static int has_replacement_task(const struct state *s, const struct task *t)
 		if (o != t && o->slot == t->slot && o->desired_state != TASK_REMOVE &&
 		    !o->replaces && (t->slot || slice_is(slice_of(o->node_id), t->node_id)) &&
 		    (task_is_active(o) || o->meta.created_at > t->meta.created_at))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int has_lost_owner(struct pass *pass, const struct task *t)
+static bool has_lost_owner(struct pass *pass, const struct task *t)
 {
 	const struct list shares = share_list(pass->arena, t->spec.container_spec);
 
@@ -202,25 +202,25 @@ static int has_lost_owner(struct pass *pass, const struct task *t)
 			continue;
 		if (!o || !group_tasks_can_lend(o, share_needs_running(&shares, o->service_name)) ||
 		    (task_is_dead(o) && has_replacement_task(pass->state, o)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A task that is newer than the request was placed for the whole group. */
-int group_tasks_is_asked_to_move(struct group_place at, const struct task *t)
+bool group_tasks_is_asked_to_move(struct group_place at, const struct task *t)
 {
 	for (const struct group_task *p = at.first; p != at.end; p++) {
 		const struct task_status *asker = &p->task->status;
 
 		if (asker->state == TASK_PENDING && task_is_active(p->task) &&
 		    (asker->causes & CAUSE_GROUP_MOVES) && asker->timestamp >= t->meta.created_at)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int group_tasks_must_stop(struct pass *pass, const struct group_view *v, const struct task *t)
+bool group_tasks_must_stop(struct pass *pass, const struct group_view *v, const struct task *t)
 {
 	return task_occupies_node(t) &&
 	       ((t->owners.count && has_lost_owner(pass, t)) ||
@@ -299,7 +299,7 @@ enum local_data group_tasks_data(const struct service_pass *sc)
 	return most;
 }
 
-int group_tasks_is_at_home(const struct service_pass *sc, const struct slot *slot)
+bool group_tasks_is_at_home(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct group_place at = sc->group ? group_tasks_place(sc->group, slot->number, NULL) :
 						  (struct group_place){ NULL, NULL };
@@ -307,48 +307,48 @@ int group_tasks_is_at_home(const struct service_pass *sc, const struct slot *slo
 	for (const struct group_task *p = at.first; p != at.end; p++) {
 		if (task_is_active(p->task) &&
 		    holder_is_under_task(sc->turn->arena, sc->turn->state, p->task))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int group_tasks_fit_owners(const struct service_pass *sc, const struct node *n)
+bool group_tasks_fit_owners(const struct service_pass *sc, const struct node *n)
 {
 	for (uint32_t i = 1; sc->group && i < sc->group->group.count; i++) {
 		const struct group_member *all = sc->group->group.members;
 
 		if (all->needs >> i & 1 &&
 		    !node_query_fits(sc->turn->state, &all[i].service->spec.task_template, n))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* ---- updates ---- */
 
-/* Returns 1 if the sidecar has neither run nor exited by itself since the main container's task was
- * created. */
-static int is_guest_starting(struct pass *pass, struct group_place at,
-			     const struct group_member *guest, const struct task *owner)
+/* Returns true if the sidecar has neither run nor exited by itself since the main container's task
+ * was created. */
+static bool is_guest_starting(struct pass *pass, struct group_place at,
+			      const struct group_member *guest, const struct task *owner)
 {
 	const struct task *t = group_tasks_find(at, guest);
 
 	if (!t || !task_is_active(t) || in_place_is_stopped(t) || guest->service->job_status)
-		return 0;
+		return false;
 	for (const struct group_task *p = at.first; p != at.end; p++) {
 		if (p->member == guest && p->task->meta.created_at >= owner->meta.created_at &&
 		    (p->task->running_at || task_ended_by_itself(p->task)))
-			return 0;
+			return false;
 	}
 	return t->status.state != TASK_RUNNING || has_lost_owner(pass, t);
 }
 
-int group_tasks_are_starting(struct service_pass *sc, const struct task *t)
+bool group_tasks_are_starting(struct service_pass *sc, const struct task *t)
 {
 	int64_t until = time_after(t->running_at, GUESTS_WAIT_NS);
 
 	if (!sc->group || !group_tasks_can_lend(t, 1) || sc->turn->wall_ns >= until)
-		return 0;
+		return false;
 	for (uint32_t i = 1; i < sc->group->group.count; i++) {
 		const struct group_member *m = &sc->group->group.members[i];
 
@@ -356,36 +356,36 @@ int group_tasks_are_starting(struct service_pass *sc, const struct task *t)
 		    is_guest_starting(sc->turn, group_tasks_place(sc->group, t->slot, t->node_id),
 				      m, t)) {
 			service_pass_wake(sc, until);
-			return 1;
+			return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 /* A new main container would receive clients before its sidecars run, and two sidecars in one
  * network would need the same ports. */
-int group_tasks_stop_first(const struct group_member *m)
+bool group_tasks_stop_first(const struct group_member *m)
 {
 	return m->is_owner || share_network_owner(m->service->spec.task_template.container_spec);
 }
 
 /* ---- scaling ---- */
 
-int group_tasks_scale(struct pass *pass, const struct service *service, uint64_t replicas)
+bool group_tasks_scale(struct pass *pass, const struct service *service, uint64_t replicas)
 {
 	const struct group group = group_find(pass->arena, pass->state, service);
 	uint64_t followers = group_followers(&group, replicas, 0);
 
 	if (!txn_has_room(pass->txn, group.count + 1))
-		return 0;
+		return false;
 	for (uint32_t i = 1; i < group.count; i++) {
 		if (txn_touches(pass->txn, OBJECT_SERVICE, group.members[i].service->meta.id))
-			return 0;
+			return false;
 	}
 	for (uint32_t i = 1; i < group.count; i++) {
 		if (followers >> i & 1)
 			txn_put(pass->txn, OBJECT_SERVICE,
 				group_scaled(pass->arena, group.members[i].service, replicas));
 	}
-	return 1;
+	return true;
 }

@@ -51,17 +51,18 @@ const struct task *group_tasks_find(struct group_place at, const struct group_me
  * should run; or else NULL. A group_place omits staged tasks. `member` is an index into the
  * group. */
 const struct task *group_tasks_staged(const struct group_view *v, uint32_t member, uint64_t slot);
-/* Returns 1 if the task has ended, and has left a container whose volumes a sidecar can use. */
-int group_tasks_has_left_container(const struct task *t);
-/* Returns 1 if a task of the place finds no room beside t, and has asked the group to move. */
-int group_tasks_is_asked_to_move(struct group_place at, const struct task *t);
-/* Returns 1 if the main container's task t has a node, and a sidecar can join it. t may be NULL. */
-int group_tasks_can_lend(const struct task *t, int must_run);
-/* Returns 1 if a task must stop because its main container's task has ended, or because its group
- * moves. v may be NULL, since a task keeps its owners until an update has replaced it. */
-int group_tasks_must_stop(struct pass *pass, const struct group_view *v, const struct task *t);
-/* Returns 1 if the member has tasks to place. */
-int group_tasks_is_counted(const struct group_member *m);
+/* Returns true if the task has ended, and has left a container whose volumes a sidecar can use. */
+bool group_tasks_has_left_container(const struct task *t);
+/* Returns true if a task of the place finds no room beside t, and has asked the group to move. */
+bool group_tasks_is_asked_to_move(struct group_place at, const struct task *t);
+/* Returns true if the main container's task t has a node, and a sidecar can join it. t may be
+ * NULL. */
+bool group_tasks_can_lend(const struct task *t, int must_run);
+/* Returns true if a task must stop because its main container's task has ended, or because its
+ * group moves. v may be NULL, since a task keeps its owners until an update has replaced it. */
+bool group_tasks_must_stop(struct pass *pass, const struct group_view *v, const struct task *t);
+/* Returns true if the member has tasks to place. */
+bool group_tasks_is_counted(const struct group_member *m);
 /* Returns task.group_volumes for a task of the view's service, including the volumes of services
  * that must run on the same host (manager/project_placement/affinity.h). v may be NULL. `before`
  * holds the slot's volumes so far. */
@@ -76,16 +77,17 @@ void group_tasks_add_volume(struct arena *a, struct list *to, const struct mount
 
 /* Returns which kind of local data the tasks of all members leave on their nodes. */
 enum local_data group_tasks_data(const struct service_pass *sc);
-/* Returns 1 if a task of the slot's place is on the home of its volume. */
-int group_tasks_is_at_home(const struct service_pass *sc, const struct slot *slot);
-/* Returns 1 if the node fits the main services of a global sidecar. */
-int group_tasks_fit_owners(const struct service_pass *sc, const struct node *n);
-/* Returns 1 if sidecars have yet to start beside t, which an update has started. */
-int group_tasks_are_starting(struct service_pass *sc, const struct task *t);
-/* Returns 1 if the member's old task must stop before its new task starts. */
-int group_tasks_stop_first(const struct group_member *m);
+/* Returns true if a task of the slot's place is on the home of its volume. */
+bool group_tasks_is_at_home(const struct service_pass *sc, const struct slot *slot);
+/* Returns true if the node fits the main services of a global sidecar. */
+bool group_tasks_fit_owners(const struct service_pass *sc, const struct node *n);
+/* Returns true if sidecars have yet to start beside t, which an update has started. */
+bool group_tasks_are_starting(struct service_pass *sc, const struct task *t);
+/* Returns true if the member's old task must stop before its new task starts. */
+bool group_tasks_stop_first(const struct group_member *m);
 
-/* Scales the other members with the service. Returns 0 if the transaction cannot do that now. */
-[[nodiscard]] int group_tasks_scale(struct pass *pass, const struct service *service,
-				    uint64_t replicas);
+/* Scales the other members with the service. Returns false if the transaction cannot do that
+ * now. */
+[[nodiscard]] bool group_tasks_scale(struct pass *pass, const struct service *service,
+				     uint64_t replicas);
 #endif

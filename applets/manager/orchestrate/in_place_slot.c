@@ -23,7 +23,7 @@ const struct desired_container *in_place_slot_desired_state(const struct service
 	return desired && in_place_is_set(&sc->service->spec.task_template) ? desired : NULL;
 }
 
-int in_place_slot_is_at_rest(const struct slot *slot)
+bool in_place_slot_is_at_rest(const struct slot *slot)
 {
 	return in_place_is_at_rest(slot_active(slot) ? slot_active(slot) : slot->tasks[0]);
 }
@@ -51,8 +51,8 @@ static bool is_desired_state_due(struct service_pass *sc, const struct slot *slo
 	return update_state_is_paused(sc->service) || !task_is_dirty(sc, t);
 }
 
-/* Returns 1 if the task's node may have carried out the desired state before it was lost. */
-static int may_have_carried_out(const struct task *t, const struct desired_container *desired)
+/* Returns true if the task's node may have carried out the desired state before it was lost. */
+static bool may_have_carried_out(const struct task *t, const struct desired_container *desired)
 {
 	const int is_unheard = !task_is_dead(t) || t->status.state == TASK_ORPHANED;
 
@@ -60,37 +60,37 @@ static int may_have_carried_out(const struct task *t, const struct desired_conta
 	       in_place_newer_state(t->wish, desired) == t->wish;
 }
 
-int in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot)
+bool in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot)
 {
 	const struct desired_container *desired = in_place_slot_desired_state(sc, slot);
 	const struct task *last = slot->tasks[0];
 
 	if (desired && desired->kind == DESIRED_STOP)
-		return 0;
+		return false;
 	if (slot->busy || slot_active(slot))
-		return 0;
+		return false;
 	/* A global slot can run only on its own node. */
 	if (slot->node_id && node_fitness(sc->turn, slot->node_id) != NODE_FITS)
-		return 0;
+		return false;
 	/* A program such as Watchtower has started a container in the task's place, which counts
 	 * like `docker start`. */
 	if ((last->status.causes & CAUSE_TWIN) && in_place_is_set(&last->spec) &&
 	    !sc->service->job_status)
-		return 1;
+		return true;
 	if (!desired)
-		return 0;
+		return false;
 	/* A program that must not run twice may already have been started by this request. */
 	if (may_have_carried_out(last, desired))
-		return 0;
+		return false;
 	/* The start is older than the last task, or that task has carried it out. */
 	if (desired->serial <= (uint64_t)(last->meta.created_at / MS_NS))
-		return 0;
+		return false;
 	if (last->status.run && last->status.run->fulfilled >= desired->serial)
-		return 0;
+		return false;
 	return is_desired_state_due(sc, slot, desired, last);
 }
 
-static int has_left_its_stop(const struct task *t)
+static bool has_left_its_stop(const struct task *t)
 {
 	return in_place_is_stopped(t) && !in_place_is_pending(t) &&
 	       t->status.run->activity != ACTIVITY_STOPPED &&
@@ -169,12 +169,12 @@ static bool take_restart_turn(struct service_pass *sc, const struct task *t,
 
 /* ---- what the node is told ---- */
 
-static int must_be_held(struct service_pass *sc, const struct task *t)
+static bool must_be_held(struct service_pass *sc, const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
 	if (!sc->service->start_after.count)
-		return 0;
+		return false;
 	if (t->status.state < TASK_ASSIGNED)
 		return t->is_held && start_order_holds_successor(sc, t);
 	if (run && run->activity == ACTIVITY_HELD)
@@ -182,10 +182,10 @@ static int must_be_held(struct service_pass *sc, const struct task *t)
 	return in_place_is_set(&t->spec);
 }
 
-/* Returns 1 if a completed task, such as a migration, still holds reservations or ports that the
+/* Returns true if a completed task, such as a migration, still holds reservations or ports that the
  * services waiting for it may need. Once it releases them, its next start needs the scheduler, and
  * so a new task. */
-static int holds_room_in_vain(const struct service_pass *sc, const struct task *t)
+static bool holds_room_in_vain(const struct service_pass *sc, const struct task *t)
 {
 	const struct resource_limits *r = task_reservations(t);
 

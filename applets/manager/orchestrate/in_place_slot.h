@@ -24,12 +24,12 @@
  * The slot may have no tasks. */
 const struct desired_container *in_place_slot_desired_state(const struct service_pass *sc,
 							    const struct slot *slot);
-/* Returns 1 if a user has stopped the slot or its container has ended for good, according to its
+/* Returns true if a user has stopped the slot or its container has ended for good, according to its
  * newest task. */
-int in_place_slot_is_at_rest(const struct slot *slot);
-/* Returns 1 if the slot's last task is gone and a new one is needed, because a user has asked for a
- * start or another program has recreated the container (CAUSE_TWIN). */
-int in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot);
+bool in_place_slot_is_at_rest(const struct slot *slot);
+/* Returns true if the slot's last task is gone and a new one is needed, because a user has asked
+ * for a start or another program has recreated the container (CAUSE_TWIN). */
+bool in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot);
 /* Brings the slot's tasks up to date. Call it after all loops that replace tasks. */
 void in_place_slot_reconcile(struct service_pass *sc, struct slot *slot);
 #endif

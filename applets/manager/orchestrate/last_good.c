@@ -69,28 +69,28 @@ const char *last_good_blame(struct arena *a, const struct condition *c)
 	return why ? why : "a task has ended";
 }
 
-/* Returns 1 if the task has run for the bake time. For a container that has restarted in place,
+/* Returns true if the task has run for the bake time. For a container that has restarted in place,
  * only the mean duration of its runs is known. */
-static int has_run_stably(const struct task *t, int64_t now_ns)
+static bool has_run_stably(const struct task *t, int64_t now_ns)
 {
 	const struct task_run *run = t->status.run;
 	const uint64_t runs = run && run->restarts ? run->restarts : 1;
 	int64_t end_ns = task_is_dead(t) || !task_is_active(t) ? t->status.timestamp : 0;
 
 	if (condition_of_port(t) >= REFUSAL_AWAITED)
-		return 0;
+		return false;
 	if (condition_of_task(t) == SLOT_READY &&
 	    now_ns >= time_after(condition_serving_since(t), BAKE_TIME_NS))
-		return 1;
+		return true;
 	if (run && !task_is_dead(t))
 		end_ns = run->ended_at ? run->ended_at : t->status.timestamp;
 	return t->running_at && end_ns > t->running_at &&
 	       (uint64_t)(end_ns - t->running_at) / runs >= BAKE_TIME_NS;
 }
 
-/* Returns 1 if the last update completed at least a bake time ago. An absent node may resume the
+/* Returns true if the last update completed at least a bake time ago. An absent node may resume the
  * update, so the time counts from its end. */
-static int is_rollout_settled(const struct service *s, int64_t now_ns)
+static bool is_rollout_settled(const struct service *s, int64_t now_ns)
 {
 	const struct update_status *update = s->update_status;
 
@@ -181,7 +181,7 @@ void last_good_review(struct service_pass *sc)
 
 /* ---- the way back ---- */
 
-static int makes_same_tasks(const struct service_spec *a, const struct service_spec *b)
+static bool makes_same_tasks(const struct service_spec *a, const struct service_spec *b)
 {
 	static const struct endpoint_spec none;
 
@@ -246,9 +246,9 @@ static uint64_t find_version_that_ran(const struct pass *pass, const struct serv
 	return 0;
 }
 
-/* Returns 1 if the current spec has served for its monitor period, and no task of another spec is
- * left. In an unfinished update, every task must have served that long. */
-static int has_taken_over(struct pass *pass, const struct service *s)
+/* Returns true if the current spec has served for its monitor period, and no task of another spec
+ * is left. In an unfinished update, every task must have served that long. */
+static bool has_taken_over(struct pass *pass, const struct service *s)
 {
 	struct service_pass sc = { .turn = pass, .service = s };
 	int is_unfinished = s->update_status && !s->update_status->completed_at;
@@ -259,7 +259,7 @@ static int has_taken_over(struct pass *pass, const struct service *s)
 		if (task_is_active(t) &&
 		    (task_is_dirty(&sc, t) ||
 		     (is_unfinished && pass->wall_ns < last_good_task_shown_at(s, t))))
-			return 0;
+			return false;
 	}
 	return pass->wall_ns >= last_good_shown_at(&sc);
 }
@@ -379,16 +379,16 @@ void last_good_pass_on(struct pass *pass, const struct service *before, struct s
 	assert(!after->is_good || (!after->good_version && !after->good_spec));
 }
 
-static int has_all_payloads(const struct state *state, const struct task_spec *spec,
-			    enum object_kind kind)
+static bool has_all_payloads(const struct state *state, const struct task_spec *spec,
+			     enum object_kind kind)
 {
 	const struct list *all = payload_references(spec, kind);
 
 	for (uint32_t i = 0; i < all->count; i++) {
 		if (!state_find(state, kind, LIST_AT(all, struct payload_reference, i)->id))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 const struct service_spec *last_good_usable(const struct state *state, const struct service *s)

@@ -8,7 +8,7 @@
 #include <string.h>
 #include "applets/manager/mounts/eviction.h"
 
-static int is_on_down_node(const struct state *s, const struct task *t)
+static bool is_on_down_node(const struct state *s, const struct task *t)
 {
 	const struct node *n = state_node(s, t->node_id);
 
@@ -27,7 +27,7 @@ int lost_tasks_mark(struct service_pass *sc, struct slot *slot, const struct tas
 	return 1;
 }
 
-static int is_replaced_elsewhere(const struct slot *slot, const struct task *t)
+static bool is_replaced_elsewhere(const struct slot *slot, const struct task *t)
 {
 	for (uint32_t i = 0; i < slot->count; i++) {
 		const struct task *other = slot->tasks[i];
@@ -35,13 +35,13 @@ static int is_replaced_elsewhere(const struct slot *slot, const struct task *t)
 		if (other->desired_state <= TASK_COMPLETE && other->status.state >= TASK_ASSIGNED &&
 		    other->meta.created_at > t->meta.created_at &&
 		    strcmp(other->node_id, t->node_id) != 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int may_still_return(const struct service_pass *sc, const struct slot *slot,
-			    const struct task *t)
+static bool may_still_return(const struct service_pass *sc, const struct slot *slot,
+			     const struct task *t)
 {
 	const struct state *s = sc->turn->state;
 
@@ -84,16 +84,16 @@ const struct task *lost_tasks_find(const struct slot *slot)
 	return NULL;
 }
 
-int lost_tasks_are_back(const struct state *s, const char *service_id)
+bool lost_tasks_are_back(const struct state *s, const char *service_id)
 {
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(s, service_id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (t->is_lost && !is_on_down_node(s, t))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* The task does not count as ended: it may still write to its volumes when its node returns. */

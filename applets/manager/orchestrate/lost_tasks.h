@@ -18,8 +18,8 @@ int lost_tasks_mark(struct service_pass *sc, struct slot *slot, const struct tas
 void lost_tasks_settle(struct service_pass *sc, struct slot *slot);
 /* Returns the slot's newest lost task, or NULL. */
 const struct task *lost_tasks_find(const struct slot *slot);
-/* Returns 1 if lost_tasks_settle must run before the service's waiting tasks get nodes. */
-int lost_tasks_are_back(const struct state *s, const char *service_id);
+/* Returns true if lost_tasks_settle must run before the service's waiting tasks get nodes. */
+bool lost_tasks_are_back(const struct state *s, const char *service_id);
 
 /* Removes t from its networks if its node is down and it is not active. After that, t cannot be
  * reinstated. */

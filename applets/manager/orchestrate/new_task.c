@@ -13,9 +13,9 @@
 
 enum { WAS_HEALTHY_LEVEL = 8 };
 
-/* Returns 1 if the slot's last task has stopped with its host or engine, perhaps in a power cut of
- * the whole site. */
-static int follows_outage(const struct service_pass *sc, const struct slot *slot)
+/* Returns true if the slot's last task has stopped with its host or engine, perhaps in a power cut
+ * of the whole site. */
+static bool follows_outage(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct task *last = slot->count ? slot->tasks[0] : NULL;
 
@@ -24,18 +24,18 @@ static int follows_outage(const struct service_pass *sc, const struct slot *slot
 		node_fitness(sc->turn, last->node_id) == NODE_LOST);
 }
 
-/* Returns 1 if the service runs an older version, and its update cannot proceed to this slot
+/* Returns true if the service runs an older version, and its update cannot proceed to this slot
  * now. */
-static int stays_behind(struct service_pass *sc, const struct slot *slot)
+static bool stays_behind(struct service_pass *sc, const struct slot *slot)
 {
 	const struct update_status *status = sc->service->update_status;
-	int is_behind = slot->count && task_is_dirty(sc, slot->tasks[0]);
+	bool is_behind = slot->count && task_is_dirty(sc, slot->tasks[0]);
 	/* Scaling resumes an update, so a new slot may have tried the spec before it paused
 	 * again. */
 	const int is_new = !slot->count || slot->tasks[0]->status.state == TASK_REJECTED;
 
 	if (!(status && status->state == UPDATE_PAUSED) && !start_order_update(sc))
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < sc->slot_count && is_new && !is_behind; i++) {
 		const struct task *t = slot_active(&sc->slots[i]);
 
@@ -44,8 +44,8 @@ static int stays_behind(struct service_pass *sc, const struct slot *slot)
 	return is_behind;
 }
 
-/* Returns 1 if the slot must leave its node, and runs an older version there. */
-static int leaves_with_older_version(struct service_pass *sc, const struct slot *slot)
+/* Returns true if the slot must leave its node, and runs an older version there. */
+static bool leaves_with_older_version(struct service_pass *sc, const struct slot *slot)
 {
 	uint32_t i = 0;
 

@@ -108,19 +108,19 @@ static bool must_leave_node(const struct service_pass *sc, const struct task *t)
 	       !constraints_match(s, sc->service->spec.task_template.placement, n);
 }
 
-static int can_stage_tasks(const struct service_pass *sc)
+static bool can_stage_tasks(const struct service_pass *sc)
 {
 	return !sc->service->job_status;
 }
 
-static int has_found_no_node(const struct task *t)
+static bool has_found_no_node(const struct task *t)
 {
 	return t->status.state == TASK_PENDING && t->status.err;
 }
 
-/* Returns 1 if a task that must leave should no longer wait for its replacement. */
-static int has_waited_enough(const struct service_pass *sc, const struct task *t,
-			     const struct task *replacement)
+/* Returns true if a task that must leave should no longer wait for its replacement. */
+static bool has_waited_enough(const struct service_pass *sc, const struct task *t,
+			      const struct task *replacement)
 {
 	return t->leaves_at &&
 	       (sc->turn->wall_ns >= t->leaves_at || has_found_no_node(replacement));
@@ -133,8 +133,8 @@ const struct task *replace_find_staged(const struct slot *slot)
 	return t && t->desired_state == TASK_READY && !task_is_dead(t) ? t : NULL;
 }
 
-/* Returns 1 if a leaving task's project or data is not ready to follow it. */
-static int is_too_early_to_stop(struct pass *pass, const struct task *t)
+/* Returns true if a leaving task's project or data is not ready to follow it. */
+static bool is_too_early_to_stop(struct pass *pass, const struct task *t)
 {
 	const struct live_migration *migration =
 		live_migration_of_service(pass, state_service(pass->state, t->service_id));
@@ -164,12 +164,12 @@ static int is_about_to_stop(struct pass *pass, const struct task *t)
 	       eviction_is_required(pass->arena, pass->state, t);
 }
 
-static int must_run_on(struct service_pass *sc, const struct task *t)
+static bool must_run_on(struct service_pass *sc, const struct task *t)
 {
 	return is_too_early_to_stop(sc->turn, t) || stop_order_holds(sc, t, is_about_to_stop);
 }
 
-int replace_delays_move(struct service_pass *sc, const struct task *t)
+bool replace_delays_move(struct service_pass *sc, const struct task *t)
 {
 	return t->status.state == TASK_RUNNING &&
 	       pinned_is_moving(sc->turn->arena, sc->turn->state, t) && must_run_on(sc, t);
@@ -181,14 +181,14 @@ static bool gets_staged_replacement(const struct service_pass *sc, const struct 
 	       !in_place_never_repeats(&t->spec);
 }
 
-int replace_is_overdue(struct service_pass *sc, const struct slot *slot, const struct task *t)
+bool replace_is_overdue(struct service_pass *sc, const struct slot *slot, const struct task *t)
 {
 	if (!must_leave_node(sc, t))
-		return 0;
+		return false;
 	if (gets_staged_replacement(sc, t)) {
 		/* While a replacement is staged, replace_run decides when the task stops. */
 		if (replace_find_staged(slot))
-			return 0;
+			return false;
 		return has_waited_enough(sc, t, slot_active(slot)) && !must_run_on(sc, t);
 	}
 	/* A task of a moving project waits for the whole project. */
@@ -371,15 +371,15 @@ static void switch_tasks(struct service_pass *sc, struct slot *slot, const struc
 	slot->move_to = NULL;
 }
 
-int replace_is_prepared(struct service_pass *sc, const struct slot *slot)
+bool replace_is_prepared(struct service_pass *sc, const struct slot *slot)
 {
 	if (!replace_find_staged(slot) || !task_is_prepared(slot->staged) || !slot_active(slot) ||
 	    slot_is_leaving(slot))
-		return 0;
+		return false;
 	if (!predecessors_may_keep_volume(sc->turn, sc->service))
-		return 1;
+		return true;
 	service_pass_wake(sc, sc->turn->wall_ns + SECOND_NS); /* polls another service's task */
-	return 0;
+	return false;
 }
 
 void replace_switch(struct service_pass *sc, struct slot *slot)
@@ -390,25 +390,25 @@ void replace_switch(struct service_pass *sc, struct slot *slot)
 
 /* ---- the beginning ---- */
 
-int replace_may_start_first(const struct pass *pass, const struct service *s,
-			    const struct group *group)
+bool replace_may_start_first(const struct pass *pass, const struct service *s,
+			     const struct group *group)
 {
 	const struct task_spec *spec = &s->spec.task_template;
 
 	for (uint32_t i = 0; group && i < group->count; i++) {
 		if (mounted_data(&group->members[i].service->spec.task_template) == DATA_OF_SLOT)
-			return 0;
+			return false;
 	}
 	if (mounted_data(spec) == DATA_OF_SLOT && persistent_has_slot_volume(spec->container_spec))
-		return 0;
+		return false;
 	if (database_mount_find(&s->spec) || sole_writer_volume_of_service(pass, s))
-		return 0;
+		return false;
 	const bool is_grouped = group && group->count;
 
 	/* A project's copy label may be on a service without data. */
 	if (settings_of_service(&s->spec).copy_every_ns &&
 	    (is_grouped || mounted_data(spec) != DATA_NONE))
-		return 0;
+		return false;
 	return !interface_is_fixed(spec) && !(is_grouped && group_tasks_stop_first(group->members));
 }
 
@@ -442,20 +442,20 @@ void replace_begin(struct service_pass *sc, struct slot *slot, int order)
 	}
 }
 
-/* Returns 1 if the last attempt to replace t has failed only a moment ago. */
-static int must_pause_attempts(struct service_pass *sc, const struct slot *slot,
-			       const struct task *t)
+/* Returns true if the last attempt to replace t has failed only a moment ago. */
+static bool must_pause_attempts(struct service_pass *sc, const struct slot *slot,
+				const struct task *t)
 {
 	const struct task *last = slot->tasks[0] != t ? slot->tasks[0] : slot->staged;
 	const int64_t due_ns = last ? time_after(last->meta.updated_at, RESTART_DELAY_DEFAULT) : 0;
 
 	if (sc->turn->wall_ns >= due_ns)
-		return 0;
+		return false;
 	service_pass_wake(sc, due_ns);
-	return 1;
+	return true;
 }
 
-static int leaves_by_starting_first(const struct service_pass *sc, const struct task *t)
+static bool leaves_by_starting_first(const struct service_pass *sc, const struct task *t)
 {
 	const struct update_config *config = sc->service->spec.update_config;
 
@@ -537,8 +537,8 @@ static void begin_speculative_task(struct service_pass *sc, struct slot *slot, c
 	slot->move_to = NULL;
 }
 
-/* Returns 1 if a start-first replacement can get a node only after t has stopped. */
-static int is_in_the_way(const struct task *t, const struct task *replacement)
+/* Returns true if a start-first replacement can get a node only after t has stopped. */
+static bool is_in_the_way(const struct task *t, const struct task *replacement)
 {
 	const uint64_t causes = replacement->status.causes;
 
@@ -549,10 +549,10 @@ static int is_in_the_way(const struct task *t, const struct task *replacement)
 		 model_equal_lists(&port_config_table, &t->ports, &replacement->ports)));
 }
 
-/* Returns 1 if t's host ports may be why the staged task finds no node. A node reports only its
+/* Returns true if t's host ports may be why the staged task finds no node. A node reports only its
  * first obstacle, which may hide the port. A wrong guess is harmless, because it stops no task
  * yet. */
-static int may_be_in_the_way(const struct task *t, const struct task *staged)
+static bool may_be_in_the_way(const struct task *t, const struct task *staged)
 {
 	return has_found_no_node(staged) && t->ports.count &&
 	       model_equal_lists(&port_config_table, &t->ports, &staged->ports);
@@ -618,17 +618,17 @@ static bool is_still_wanted(struct service_pass *sc, const struct slot *slot,
 						      t->spec_version == version;
 }
 
-/* Returns 1 if the replacements of all other group members are prepared. A group leaves together,
- * since sidecars stop with their main container. */
-static int is_group_prepared(const struct service_pass *sc, const struct slot *slot)
+/* Returns true if the replacements of all other group members are prepared. A group leaves
+ * together, since sidecars stop with their main container. */
+static bool is_group_prepared(const struct service_pass *sc, const struct slot *slot)
 {
 	for (uint32_t i = 1; sc->group && i < sc->group->group.count; i++) {
 		const struct task *t = group_tasks_staged(sc->group, i, slot->number);
 
 		if (t && !task_is_prepared(t))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* Returns true if the old task must stop for the staged task now. */

@@ -35,28 +35,28 @@
 
 struct group;
 
-/* Returns 0 if the service's updates must ignore start-first, because two tasks must not use any of
- * these at once: a slot's volume, a copied volume, a database's volume, a network volume with one
- * writer, a fixed address, or a sidecar group's namespaces. `group` is the service's group, or
- * NULL. Uses only the pass's state and arena. */
-int replace_may_start_first(const struct pass *pass, const struct service *s,
-			    const struct group *group);
+/* Returns false if the service's updates must ignore start-first, because two tasks must not use
+ * any of these at once: a slot's volume, a copied volume, a database's volume, a network volume
+ * with one writer, a fixed address, or a sidecar group's namespaces. `group` is the service's
+ * group, or NULL. Uses only the pass's state and arena. */
+bool replace_may_start_first(const struct pass *pass, const struct service *s,
+			     const struct group *group);
 /* Gives the slot a replacement. The slot must not be busy, and the transaction must have room for
  * slot->count + 2 changes. order: enum update_order. */
 void replace_begin(struct service_pass *sc, struct slot *slot, int order);
-/* The updater decides when to switch. Once replace_is_prepared returns 1, it may call
+/* The updater decides when to switch. Once replace_is_prepared returns true, it may call
  * replace_switch, which stops the slot's tasks for their replacement. That needs as much room in
  * the transaction as replace_begin. */
-int replace_is_prepared(struct service_pass *sc, const struct slot *slot);
+bool replace_is_prepared(struct service_pass *sc, const struct slot *slot);
 void replace_switch(struct service_pass *sc, struct slot *slot);
 /* Takes any other step that is due. Call it after restart_slot. */
 void replace_run(struct service_pass *sc, struct slot *slot);
-/* Returns 1 if the task must end now, because its node is drained or no longer meets the
+/* Returns true if the task must end now, because its node is drained or no longer meets the
  * constraints, and it cannot wait for a replacement. */
-int replace_is_overdue(struct service_pass *sc, const struct slot *slot, const struct task *t);
-/* Returns 1 if a task must keep running although its volume is ready to move: the rest of its
+bool replace_is_overdue(struct service_pass *sc, const struct slot *slot, const struct task *t);
+/* Returns true if a task must keep running although its volume is ready to move: the rest of its
  * project is not ready, or a task that depends on it has not ended. */
-int replace_delays_move(struct service_pass *sc, const struct task *t);
+bool replace_delays_move(struct service_pass *sc, const struct task *t);
 /* Returns the slot's staged task, unless that has ended; else NULL. */
 const struct task *replace_find_staged(const struct slot *slot);
 #endif

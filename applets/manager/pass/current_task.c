@@ -14,7 +14,7 @@ struct condition current_task_slot(const struct state *state, const struct task 
 }
 
 const struct task *current_task_newest(const struct state *state, const char *service_id,
-				       int (*fits)(const struct state *, const struct task *))
+				       bool (*fits)(const struct state *, const struct task *))
 {
 	const struct task *found = NULL;
 	struct state_tasks it;

@@ -14,5 +14,5 @@ struct condition current_task_slot(const struct state *state, const struct task 
  * task does not fit, an earlier task may be returned instead, but never a replacement. If fits is
  * NULL, all tasks fit. */
 const struct task *current_task_newest(const struct state *state, const char *service_id,
-				       int (*fits)(const struct state *, const struct task *));
+				       bool (*fits)(const struct state *, const struct task *));
 #endif

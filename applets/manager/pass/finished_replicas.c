@@ -2,23 +2,23 @@
 #include "applets/manager/pass/finished_replicas.h"
 #include "applets/lib/routes/labelled.h"
 
-static int is_stop_desired(const struct service *s, const struct task *t)
+static bool is_stop_desired(const struct service *s, const struct task *t)
 {
 	const struct desired_container *desired = in_place_newer_state(t->wish, s->wish);
 
 	return desired && desired->kind == DESIRED_STOP;
 }
 
-static int is_slot_interrupted(const struct condition *c)
+static bool is_slot_interrupted(const struct condition *c)
 {
 	if (c->is == SLOT_HALTED)
 		return in_place_never_repeats(&c->task->spec);
 	return c->is == SLOT_VACANT && in_place_is_cut_short(c->task);
 }
 
-/* Returns 1 if another service waits for s to complete. Then s is not a server, even if it has
+/* Returns true if another service waits for s to complete. Then s is not a server, even if it has
  * inherited a port or a route from the service whose settings it shares. */
-static int is_completion_awaited(const struct pass *pass, const struct service *s)
+static bool is_completion_awaited(const struct pass *pass, const struct service *s)
 {
 	const char *entry = arena_printf(pass->arena, "%s:completed", s->spec.name);
 
@@ -26,9 +26,9 @@ static int is_completion_awaited(const struct pass *pass, const struct service *
 		const struct service *other = state_entry(e);
 
 		if (strings_have(&other->start_after, entry))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static struct finished_replicas find_interrupted(const struct service *s,

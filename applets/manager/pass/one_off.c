@@ -24,7 +24,7 @@ static void unname_own_payloads(struct service_pass *sc, enum object_kind kind,
 	}
 }
 
-static int is_one_off_over(struct service_pass *sc, const struct task *t)
+static bool is_one_off_over(struct service_pass *sc, const struct task *t)
 {
 	const enum node_fitness fitness =
 		t->node_id ? node_fitness(sc->turn, t->node_id) : NODE_FITS;
@@ -33,11 +33,11 @@ static int is_one_off_over(struct service_pass *sc, const struct task *t)
 			  (in_place_is_stopped(t) && !in_place_is_pending(t));
 
 	if (fitness == NODE_GONE)
-		return 1;
+		return true;
 	if (fitness == NODE_LOST)
 		service_pass_wake_when_gone(sc, t->node_id);
 	if (!rests || sc->settings.one_off_remove_ns < 0)
-		return 0;
+		return false;
 	const int64_t end_ns = time_after(t->meta.updated_at, sc->settings.one_off_remove_ns);
 
 	if (sc->turn->wall_ns < end_ns)
@@ -45,17 +45,17 @@ static int is_one_off_over(struct service_pass *sc, const struct task *t)
 	return sc->turn->wall_ns >= end_ns;
 }
 
-int one_off_run(struct service_pass *sc)
+bool one_off_run(struct service_pass *sc)
 {
 	const struct service *s = sc->service;
 	const struct container_spec *c = s->spec.task_template.container_spec;
 
 	if (!c || !labels_get(&c->labels, ONE_OFF_LABEL) || !settings_of_container(c).is_one_off)
-		return 0;
+		return false;
 	unname_own_payloads(sc, OBJECT_SECRET, &c->secrets);
 	unname_own_payloads(sc, OBJECT_CONFIG, &c->configs);
 	if (!sc->slot_count || !sc->slots[0].count)
-		return 0;
+		return false;
 	const struct task *t = sc->slots[0].tasks[0];
 
 	/* Frees its ports and volumes. The container stays, as that of any ended task. */
@@ -65,5 +65,5 @@ int one_off_run(struct service_pass *sc)
 	if (is_one_off_over(sc, t) && !txn_touches(sc->turn->txn, OBJECT_SERVICE, s->meta.id) &&
 	    service_pass_room(sc, 1))
 		txn_remove(sc->turn->txn, OBJECT_SERVICE, s->meta.id, s->meta.version);
-	return 1;
+	return true;
 }

@@ -3,7 +3,7 @@
 #define SB_APPLETS_MANAGER_PASS_ONE_OFF_H
 #include "applets/manager/pass/service_pass.h"
 
-/* Returns 1 if the service is a one-off and has its task; no other loop may then touch it. Removes
- * the service when ONE_OFF_REMOVE_LABEL says so, or when its node is gone. */
-int one_off_run(struct service_pass *sc);
+/* Returns true if the service is a one-off and has its task; no other loop may then touch it.
+ * Removes the service when ONE_OFF_REMOVE_LABEL says so, or when its node is gone. */
+bool one_off_run(struct service_pass *sc);
 #endif

@@ -34,8 +34,8 @@ static struct service_spec strip_files(struct arena *a, const struct service_spe
 	return rest;
 }
 
-static int differs_only_in_files(struct arena *a, const struct service_spec *before,
-				 const struct service_spec *after)
+static bool differs_only_in_files(struct arena *a, const struct service_spec *before,
+				  const struct service_spec *after)
 {
 	const struct service_spec rest_before = strip_files(a, before);
 	const struct service_spec rest_after = strip_files(a, after);
@@ -52,55 +52,55 @@ static const struct revision *find_base_revision(const struct state *state,
 	return good ? good : revisions_next(state, newest->stack, 0);
 }
 
-/* Returns 1 if a revision has synced other versions of files that containers can write to. */
-static int has_other_writable_files(const struct revision *base, const struct revision *newest)
+/* Returns true if a revision has synced other versions of files that containers can write to. */
+static bool has_other_writable_files(const struct revision *base, const struct revision *newest)
 {
 	for (uint32_t i = 0; i < newest->files.count; i++)
 		if (!labels_get(&base->files, newest->files.items[i].key))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-/* Returns 1 if any service of the stack has changed more than its files. All services matter: a
+/* Returns true if any service of the stack has changed more than its files. All services matter: a
  * migration is not the same service as the server that reads its result. */
-static int has_stack_changed_more(struct arena *a, const struct state *state, const char *stack)
+static bool has_stack_changed_more(struct arena *a, const struct state *state, const char *stack)
 {
 	const struct revision *newest = revisions_newest(state, stack);
 
 	if (!newest || newest->outcome == REVISION_SUCCEEDED)
-		return 0;
+		return false;
 	const struct revision *base = find_base_revision(state, newest);
 
 	/* The revision was too large to keep its services, so their changes are unknown. */
 	if (!newest->services.count)
-		return 1;
+		return true;
 	for (uint32_t i = 0; i < newest->services.count; i++) {
 		const struct service *now = LIST_AT(&newest->services, struct service, i);
 		const struct service *before = revisions_namesake(base, now);
 
 		if (!before || !differs_only_in_files(a, &before->spec, &now->spec))
-			return 1;
+			return true;
 	}
 	return has_other_writable_files(base, newest);
 }
 
-/* Returns 1 if a rollback would change the number of replicas. It restores the previous spec's
+/* Returns true if a rollback would change the number of replicas. It restores the previous spec's
  * number, unless the service is autoscaled. */
-static int has_been_scaled(const struct service *s)
+static bool has_been_scaled(const struct service *s)
 {
 	if (settings_of_service(&s->spec).autoscale.max)
-		return 0;
+		return false;
 	return !model_equal(&service_mode_table, &s->previous_spec->mode, &s->spec.mode);
 }
 
-int payload_rotation_is_only_change(struct arena *a, const struct state *state,
-				    const struct service *s)
+bool payload_rotation_is_only_change(struct arena *a, const struct state *state,
+				     const struct service *s)
 {
 	const char *stack = revisions_stack_of(s);
 
 	if (has_been_scaled(s))
-		return 0;
+		return false;
 	if (!differs_only_in_files(a, retained_specs_fallback(s), &s->spec))
-		return 0;
+		return false;
 	return !stack || !has_stack_changed_more(a, state, stack);
 }

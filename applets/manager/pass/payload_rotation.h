@@ -10,8 +10,8 @@
 #define SB_APPLETS_MANAGER_PASS_PAYLOAD_ROTATION_H
 #include "applets/manager/state/state.h"
 
-/* Returns 1 if only read-only files, configs and secrets have changed since the service's last good
- * version. The service must have a previous spec. a: scratch memory. */
-int payload_rotation_is_only_change(struct arena *a, const struct state *state,
-				    const struct service *s);
+/* Returns true if only read-only files, configs and secrets have changed since the service's last
+ * good version. The service must have a previous spec. a: scratch memory. */
+bool payload_rotation_is_only_change(struct arena *a, const struct state *state,
+				     const struct service *s);
 #endif

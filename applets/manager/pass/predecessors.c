@@ -19,7 +19,7 @@ static int64_t time_to_stop_ns(struct arena *a, const struct task_spec *spec)
 	return (int64_t)stop_time_whole_ms(a, spec, stop_time_grace_ns(spec)) * MS_NS;
 }
 
-static int is_yet_to_end(const struct pass *pass, const struct task *t)
+static bool is_yet_to_end(const struct pass *pass, const struct task *t)
 {
 	return !task_is_active(t) && !task_has_ended(pass, t);
 }
@@ -75,8 +75,8 @@ const struct task *predecessors_find_removed(const struct pass *pass, const stru
 	return slowest;
 }
 
-/* Returns 1 if the service's last task that has run wrote there. */
-static int is_writing_at(const struct pass *pass, const struct service *s, const char *place)
+/* Returns true if the service's last task that has run wrote there. */
+static bool is_writing_at(const struct pass *pass, const struct service *s, const char *place)
 {
 	const struct task *last = NULL;
 	struct state_tasks it;
@@ -152,7 +152,7 @@ const char *predecessors_explain_handover(const struct pass *pass, const struct 
 	return NULL;
 }
 
-static int has_prepared_replacement(const struct state *s, const struct task *old)
+static bool has_prepared_replacement(const struct state *s, const struct task *old)
 {
 	struct state_tasks it;
 	const struct task *t = state_service_tasks(s, old->service_id, &it);
@@ -162,7 +162,7 @@ static int has_prepared_replacement(const struct state *s, const struct task *ol
 	return t != NULL;
 }
 
-int predecessors_may_keep_volume(const struct pass *pass, const struct service *s)
+bool predecessors_may_keep_volume(const struct pass *pass, const struct service *s)
 {
 	const struct strings wanted = places_of_service(pass->arena, s);
 
@@ -170,9 +170,9 @@ int predecessors_may_keep_volume(const struct pass *pass, const struct service *
 	     e = map_next(e)) {
 		if (find_handed_place(pass, s, &wanted, state_entry(e)) &&
 		    !has_prepared_replacement(pass->state, state_entry(e)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static int64_t time_for_older_task_ns(const struct service_pass *sc, const struct task *t,
@@ -197,13 +197,13 @@ static int64_t waiting_since(const struct task *t)
 	return t->meta.updated_at > t->start_after ? t->meta.updated_at : t->start_after;
 }
 
-static int has_slot_begun(const struct slot *slot)
+static bool has_slot_begun(const struct slot *slot)
 {
 	for (uint32_t i = 0; i < slot->count; i++) {
 		if (slot->tasks[i]->running_at || task_ended_by_itself(slot->tasks[i]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int64_t predecessors_await(struct service_pass *sc, const struct slot *slot, const struct task *t)

@@ -28,9 +28,9 @@ const char *predecessors_explain_handover(const struct pass *pass, const struct 
 /* Returns false if predecessors_explain_handover would return NULL for every service. It costs as
  * much as one call of that function. */
 bool predecessors_may_hand_over(const struct state *state);
-/* Returns 1 if a task that must hand a volume over to s has no prepared replacement, so that the
+/* Returns true if a task that must hand a volume over to s has no prepared replacement, so that the
  * handover may still fail. The old tasks of s must then keep running, too. */
-int predecessors_may_keep_volume(const struct pass *pass, const struct service *s);
+bool predecessors_may_keep_volume(const struct pass *pass, const struct service *s);
 /* Returns until when the slot's task t waits at most, which may be past; 0 if it has no
  * predecessor. Makes the pass check the service again in time. */
 int64_t predecessors_await(struct service_pass *sc, const struct slot *slot, const struct task *t);

@@ -1,8 +1,8 @@
 /* Implements stop_order.h. */
 #include "applets/manager/pass/stop_order.h"
 
-/* Returns 1 if the service depends on the one with that name, also through others. */
-static int depends_on(struct pass *pass, const struct service *s, const char *name)
+/* Returns true if the service depends on the one with that name, also through others. */
+static bool depends_on(struct pass *pass, const struct service *s, const char *name)
 {
 	struct strings found = strings_with(pass->arena, &(struct strings){ 0 }, s->spec.name);
 
@@ -15,28 +15,28 @@ static int depends_on(struct pass *pass, const struct service *s, const char *na
 			const char *other = arena_str(pass->arena, slice_cut(&entry, ':'));
 
 			if (slice_is(slice_of(other), name))
-				return 1;
+				return true;
 			if (!strings_have(&found, other))
 				found = strings_with(pass->arena, &found, other);
 		}
 	}
-	return 0;
+	return false;
 }
 
-static int is_ending(struct pass *pass, const struct task *t, stop_order_test *is_next)
+static bool is_ending(struct pass *pass, const struct task *t, stop_order_test *is_next)
 {
 	if (task_has_ended(pass, t) || (t->status.causes & CAUSE_STOP_HANGS))
-		return 0;
+		return false;
 	return !task_is_active(t) || is_next(pass, t);
 }
 
-int stop_order_holds(struct service_pass *sc, const struct task *t, stop_order_test *is_next)
+bool stop_order_holds(struct service_pass *sc, const struct task *t, stop_order_test *is_next)
 {
 	struct pass *pass = sc->turn;
 	struct state_tasks it;
 
 	if (!task_is_working(t))
-		return 0;
+		return false;
 	for (const struct task *o = state_node_tasks(pass->state, t->node_id, &it); o;
 	     o = state_tasks_next(&it)) {
 		const struct service *other = state_service(pass->state, o->service_id);
@@ -48,7 +48,7 @@ int stop_order_holds(struct service_pass *sc, const struct task *t, stop_order_t
 		    depends_on(pass, sc->service, other->spec.name))
 			continue;
 		sc->awaited = other->meta.id;
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }

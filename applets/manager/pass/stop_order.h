@@ -11,7 +11,7 @@
 /* Returns 1 if t, which should run, has to stop for the same reason as the task being checked. */
 typedef int stop_order_test(struct pass *turn, const struct task *t);
 
-/* Returns 1 if a task on t's node that depends on t is stopping, or is about to according to
+/* Returns true if a task on t's node that depends on t is stopping, or is about to according to
  * `is_next`. The service is then checked again when that task's service changes. */
-int stop_order_holds(struct service_pass *sc, const struct task *t, stop_order_test *is_next);
+bool stop_order_holds(struct service_pass *sc, const struct task *t, stop_order_test *is_next);
 #endif

@@ -39,7 +39,7 @@ void work_queue_add(struct work_queue *q, const char *service_id)
 	work_queue_add_at(q, service_id, 0);
 }
 
-int work_queue_is_due(const struct work_queue *q, const char *service_id)
+bool work_queue_is_due(const struct work_queue *q, const char *service_id)
 {
 	const int64_t *at_ns = map_get(&q->services, slice_of(service_id));
 

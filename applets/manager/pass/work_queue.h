@@ -20,8 +20,8 @@ void work_queue_init(struct work_queue *q);
 void work_queue_done(struct work_queue *q);
 /* Checks the service in the next pass. Ignores NULL. */
 void work_queue_add(struct work_queue *q, const char *service_id);
-/* Returns 1 if the service has changed, and its tasks have not been updated yet. */
-int work_queue_is_due(const struct work_queue *q, const char *service_id);
+/* Returns true if the service has changed, and its tasks have not been updated yet. */
+bool work_queue_is_due(const struct work_queue *q, const char *service_id);
 /* Hands a task to the scheduler. If id is "", only the service's virtual IPs are allocated.
  * service_id may be NULL. */
 void work_queue_add_task(struct work_queue *q, const char *service_id, const char *id);

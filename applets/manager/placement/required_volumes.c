@@ -2,7 +2,7 @@
 #include "applets/manager/placement/required_volumes.h"
 #include "applets/manager/state/mounted.h"
 
-static int is_remote_mount(const struct mount *m)
+static bool is_remote_mount(const struct mount *m)
 {
 	const struct driver_config *driver = m->volume_options ? m->volume_options->driver : NULL;
 
@@ -10,15 +10,15 @@ static int is_remote_mount(const struct mount *m)
 					  slice_of(labels_get(&driver->options, "device")));
 }
 
-int required_volumes_has_remote(const struct task_spec *spec)
+bool required_volumes_has_remote(const struct task_spec *spec)
 {
 	const struct container_spec *c = spec->container_spec;
 
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		if (is_remote_mount(LIST_AT(&c->mounts, struct mount, i)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 struct task_spec required_volumes_as_local(struct arena *a, const struct task_spec *spec)
@@ -40,9 +40,9 @@ struct task_spec required_volumes_as_local(struct arena *a, const struct task_sp
 	return local;
 }
 
-/* Returns 1 if the holder has the volume on its local disk. An empty volume counts, because a task
- * may have written to it since the node's report. */
-static int is_on_disk(const struct volume_holder *h)
+/* Returns true if the holder has the volume on its local disk. An empty volume counts, because a
+ * task may have written to it since the node's report. */
+static bool is_on_disk(const struct volume_holder *h)
 {
 	return h->is_seen && !h->is_shared && h->standing < HOLDER_LEFT;
 }
@@ -71,34 +71,34 @@ static void find_remote_users(struct pass *pass, struct remote_volume_users *use
 	}
 }
 
-int required_volumes_strands(struct pass *pass, struct remote_volume_users *users,
-			     const struct volume *v)
+bool required_volumes_strands(struct pass *pass, struct remote_volume_users *users,
+			      const struct volume *v)
 {
 	if (!required_volumes_stranded(v))
-		return 0;
+		return false;
 	if (!users->is_known)
 		find_remote_users(pass, users);
 	for (uint32_t i = 0; i < users->count; i++) {
 		if (mounted_by_service(pass->arena, &users->items[i], v->name, NULL))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int is_volume_required(const struct state *s, const struct task *t, const struct mounted *m,
-			      const struct volume *v)
+static bool is_volume_required(const struct state *s, const struct task *t, const struct mounted *m,
+			       const struct volume *v)
 {
 	const struct service *service = state_service(s, t->service_id);
 	const struct volume_options *o = m->mount->volume_options;
 	int is_external = volume_is_external(t->spec.container_spec, m->mount);
 
 	if (!v || !service || m->is_of_group || (o && o->driver && o->driver->options.count))
-		return 0;
+		return false;
 	return volume_is_shared(v) && !mounted_may_leave(s) &&
 	       (is_external || !(service->spec.mode.global || service->spec.mode.global_job));
 }
 
-int required_volumes_is_needed(struct arena *a, const struct state *s, const struct volume *v)
+bool required_volumes_is_needed(struct arena *a, const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;
 
@@ -108,9 +108,9 @@ int required_volumes_is_needed(struct arena *a, const struct state *s, const str
 		const struct mounted *m = mounted_find(&mounts, v->name);
 
 		if (m && task_is_active(t) && is_volume_required(s, t, m, v))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns a flag for each node that has the volume; NULL if no host has it. */

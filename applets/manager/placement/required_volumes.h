@@ -20,19 +20,19 @@ struct remote_volume_users {
 	int is_known;
 };
 
-/* Returns 1 if a mount of the spec asks for a volume whose data is not on its node. */
-int required_volumes_has_remote(const struct task_spec *spec);
+/* Returns true if a mount of the spec asks for a volume whose data is not on its node. */
+bool required_volumes_has_remote(const struct task_spec *spec);
 /* Returns the spec with only its remote mounts, turned into plain volumes, for use with
  * mounted.h. */
 struct task_spec required_volumes_as_local(struct arena *a, const struct task_spec *spec);
 /* Returns a holder whose local data a remote mount of v would leave unused, or NULL. v may be
  * NULL. */
 const struct volume_holder *required_volumes_stranded(const struct volume *v);
-/* Returns 1 if the volume has local data that some service's remote mount leaves unused. */
-int required_volumes_strands(struct pass *pass, struct remote_volume_users *users,
-			     const struct volume *v);
-/* Returns 1 if a task may run only where this volume exists. a: scratch memory. */
-int required_volumes_is_needed(struct arena *a, const struct state *s, const struct volume *v);
+/* Returns true if the volume has local data that some service's remote mount leaves unused. */
+bool required_volumes_strands(struct pass *pass, struct remote_volume_users *users,
+			      const struct volume *v);
+/* Returns true if a task may run only where this volume exists. a: scratch memory. */
+bool required_volumes_is_needed(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns why each node of p cannot take the task, for placing_narrow, in the pass's arena. Returns
  * NULL if any node can. If of_slot is 1, checks the volumes of the task's slot; otherwise its other
  * volumes. */

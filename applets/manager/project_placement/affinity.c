@@ -93,7 +93,7 @@ static int64_t find_end_of_wait(struct pass *pass, const struct project_service 
 	return time_after(n->meta.updated_at, wait_ns ? wait_ns : HOME_WAIT_NS);
 }
 
-int affinity_has_waited(struct service_pass *sc)
+bool affinity_has_waited(struct service_pass *sc)
 {
 	const struct task *t =
 		sc->settings.needs && sc->slot_count ? slot_active(sc->slots) : nullptr;
@@ -150,14 +150,14 @@ static struct affinity_choice choose_freely(const struct placing *all, struct pr
 	return (struct affinity_choice){ .node = choose_best(all, r, home->refuge_id) };
 }
 
-/* Returns 1 if rebalance.c has sent the task to its move_to. */
-static int is_rebalanced_away(struct pass *pass, const struct project_service *r,
-			      const struct task *t)
+/* Returns true if rebalance.c has sent the task to its move_to. */
+static bool is_rebalanced_away(struct pass *pass, const struct project_service *r,
+			       const struct task *t)
 {
 	const char *home_id = project_home_find(pass, r)->node_id;
 
 	if (t->replaces && t->move_to && r->service->rebalancing_since)
-		return 1;
+		return true;
 	return is_same_node(t->move_to, home_id) && !project_service_is_fixed(pass->state, r);
 }
 
@@ -326,13 +326,13 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 
 /* ---- the task's marks ---- */
 
-/* Returns 1 if the task should remember the host on which its service depended while it had one
+/* Returns true if the task should remember the host on which its service depended while it had one
  * replica. Several replicas spread out, and the last one keeps these fields until it has returned
  * there. */
-static int remembers_host(struct pass *pass, struct project_service *r, const struct task *t)
+static bool remembers_host(struct pass *pass, struct project_service *r, const struct task *t)
 {
 	if (r->host_need && (!t->follows_home || is_same_node(t->node_id, r->needed_id)))
-		return 0;
+		return false;
 	return project_service_may_be_pinned(pass->state, r) &&
 	       neighbours_would_follow(pass, r, r->needed_id);
 }
@@ -377,7 +377,7 @@ static const char *find_needed_host(struct pass *pass, const struct project_serv
 	return r->needed_id;
 }
 
-static int is_neighbour_rebalanced(struct pass *pass, struct project_service *r)
+static bool is_neighbour_rebalanced(struct pass *pass, struct project_service *r)
 {
 	const struct neighbours *neighbours = neighbours_find(pass, r);
 	uint32_t i = 0;
@@ -420,34 +420,34 @@ const char *affinity_held_on(struct pass *pass, const struct service *s)
 	return r ? project_service_pin(pass->state, r) : nullptr;
 }
 
-int affinity_is_in_place(struct pass *pass, const struct service *s)
+bool affinity_is_in_place(struct pass *pass, const struct service *s)
 {
 	const char *pin = affinity_held_on(pass, s);
 	struct state_tasks it;
 
 	if (!pin)
-		return 0;
+		return false;
 	for (const struct task *t = state_service_tasks(pass->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (task_is_active(t) && t->node_id && !is_same_node(t->node_id, pin))
-			return 0;
+			return false;
 	}
 	return !neighbours_apart(pass, project_service_find(pass, s), pin);
 }
 
-int affinity_holds(struct pass *pass, const struct service *s, const struct node *n)
+bool affinity_holds(struct pass *pass, const struct service *s, const struct node *n)
 {
 	struct project_service *r = project_service_find(pass, s);
 
 	if (!r || r->volumes.count)
-		return 0;
+		return false;
 	const struct project_service *held =
 		project_service_pin(pass->state, r) ? r : neighbours_lead(pass, r);
 
 	return held && is_same_node(project_service_pin(pass->state, held), n->meta.id);
 }
 
-int affinity_may_hold(struct arena *a, const struct service_spec *spec)
+bool affinity_may_hold(struct arena *a, const struct service_spec *spec)
 {
 	const struct list needs = affinity_label_read(a, spec);
 
@@ -456,14 +456,14 @@ int affinity_may_hold(struct arena *a, const struct service_spec *spec)
 	       affinity_label_find(&needs, AFFINITY_NEIGHBOURS);
 }
 
-int affinity_has_neighbours(struct pass *pass, const struct service *s)
+bool affinity_has_neighbours(struct pass *pass, const struct service *s)
 {
 	struct project_service *r = project_service_find(pass, s);
 
 	return r && neighbours_find(pass, r)->count > 1;
 }
 
-int affinity_is_confined(struct pass *pass, const struct service *s)
+bool affinity_is_confined(struct pass *pass, const struct service *s)
 {
 	struct project_service *r = project_service_find(pass, s);
 
@@ -477,7 +477,7 @@ static const char *home_of_volume(const struct volume *v)
 	return volume_home(v) ? volume_home(v)->node_id : "";
 }
 
-static int has_volume_moved(const struct volume *old, const struct volume *v)
+static bool has_volume_moved(const struct volume *old, const struct volume *v)
 {
 	return strcmp(home_of_volume(old), home_of_volume(v)) != 0 ||
 	       (old && v && old->arrival && !v->arrival);
@@ -490,13 +490,13 @@ static const char *home_of_record(const struct project_record *r)
 	return r && r->home ? r->home->node_id : "";
 }
 
-static int is_settled_task(const struct task *t)
+static bool is_settled_task(const struct task *t)
 {
 	return t && (t->follows_home || t->needed_host) && task_is_active(t) &&
 	       task_occupies_node(t);
 }
 
-int affinity_is_affected(const struct change *change)
+bool affinity_is_affected(const struct change *change)
 {
 	const struct service *old = change->old, *s = change->object;
 
@@ -512,7 +512,7 @@ int affinity_is_affected(const struct change *change)
 	       (!old || !s || old->spec_version != s->spec_version);
 }
 
-static int is_away_from_home(struct pass *pass, const struct project_service *r)
+static bool is_away_from_home(struct pass *pass, const struct project_service *r)
 {
 	const struct project_home *home = project_home_find(pass, r);
 

@@ -56,9 +56,9 @@ struct affinity_choice {
  * rules, because its slot is there or was sent there; or NULL. */
 struct affinity_choice affinity_choose(const struct placing *all, const struct task *t,
 				       const struct candidate *usual);
-/* Returns 1 if the service's task has waited long enough for a lost home. Else checks the service
- * again in time. */
-int affinity_has_waited(struct service_pass *sc);
+/* Returns true if the service's task has waited long enough for a lost home. Else checks the
+ * service again in time. */
+bool affinity_has_waited(struct service_pass *sc);
 /* Completes a task that has just got its node. The rest of the pass takes that node into
  * account. */
 void affinity_note_assigned(struct pass *pass, struct task *t);
@@ -67,20 +67,20 @@ void affinity_mark(struct pass *pass, struct task *t);
 /* Returns the id of the host on which the service's settings depend, and which it leaves only after
  * a user's command; or NULL. */
 const char *affinity_held_on(struct pass *pass, const struct service *s);
-/* Returns 1 if a service without data is pinned to this node, by its own settings or by those of a
- * service that must run beside it. */
-int affinity_holds(struct pass *pass, const struct service *s, const struct node *n);
-/* Returns 1 if the spec has a setting that could pin the service to a host. `a` is scratch
+/* Returns true if a service without data is pinned to this node, by its own settings or by those of
+ * a service that must run beside it. */
+bool affinity_holds(struct pass *pass, const struct service *s, const struct node *n);
+/* Returns true if the spec has a setting that could pin the service to a host. `a` is scratch
  * memory. */
-int affinity_may_hold(struct arena *a, const struct service_spec *spec);
-/* Returns 1 if the service is pinned to a host, and none of its tasks, nor any service that must
+bool affinity_may_hold(struct arena *a, const struct service_spec *spec);
+/* Returns true if the service is pinned to a host, and none of its tasks, nor any service that must
  * run beside it, has to be moved there. */
-int affinity_is_in_place(struct pass *pass, const struct service *s);
-/* Returns 1 if the service must run on the same host as another service. */
-int affinity_has_neighbours(struct pass *pass, const struct service *s);
-/* Returns 1 if the service has a setting that depends on its host, or must run beside another
+bool affinity_is_in_place(struct pass *pass, const struct service *s);
+/* Returns true if the service must run on the same host as another service. */
+bool affinity_has_neighbours(struct pass *pass, const struct service *s);
+/* Returns true if the service has a setting that depends on its host, or must run beside another
  * service. */
-int affinity_is_confined(struct pass *pass, const struct service *s);
+bool affinity_is_confined(struct pass *pass, const struct service *s);
 /* Returns the id of the node to which a running task without data should move, or NULL. is_asked
  * says that an operator has requested rebalancing. */
 const char *affinity_destination(struct pass *pass, const struct task *t, int is_asked);
@@ -88,8 +88,8 @@ const char *affinity_destination(struct pass *pass, const struct task *t, int is
  * holds the volumes to which t, or else its slot's last task, is pinned so far. */
 void neighbours_add_volumes(struct pass *pass, const struct task *t, const struct list *before,
 			    struct list *volumes);
-/* Returns 1 if the change may concern other services than its own. */
-int affinity_is_affected(const struct change *change);
+/* Returns true if the change may concern other services than its own. */
+bool affinity_is_affected(const struct change *change);
 /* Queues the project's services that a change may concern. Call it for each project after
  * affinity_is_affected has returned 1. Returns the number of services that it has looked at. */
 uint32_t affinity_wake(struct pass *pass, const char *project, struct work_queue *queue);

@@ -25,9 +25,9 @@ static const char *find_destination(struct pass *pass, struct project_service *r
 		       nullptr;
 }
 
-/* Returns 1 if a neighbour is preparing a live migration. Its place is then already the target,
+/* Returns true if a neighbour is preparing a live migration. Its place is then already the target,
  * although it may keep serving here for a long time. */
-static int is_neighbour_preparing(struct pass *pass, struct project_service *r)
+static bool is_neighbour_preparing(struct pass *pass, struct project_service *r)
 {
 	const struct neighbours *neighbours = neighbours_find(pass, r);
 
@@ -36,9 +36,9 @@ static int is_neighbour_preparing(struct pass *pass, struct project_service *r)
 			live_migration_of_service(pass, neighbours->members[i]->service);
 
 		if (migration && migration->phase <= LIVE_MIGRATION_PREPARING)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static bool has_other_open_node(const struct state *s, const char *node_id)

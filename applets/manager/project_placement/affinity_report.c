@@ -28,13 +28,13 @@ static const char *advise_lifting(struct pass *pass, const char *node_id)
 	return arena_printf(pass->arena, "remove the node with 'swarmbox node rm %s'", host);
 }
 
-static int can_project_move(struct pass *pass, const struct project_service *r)
+static bool can_project_move(struct pass *pass, const struct project_service *r)
 {
 	const struct project_data *data = project_data_find(pass, r->project);
 
 	for (uint32_t i = 0; data && i < data->part_count; i++) {
 		if (holder_is_lost(pass->state, volume_home(data->parts[i].volume)))
-			return 0;
+			return false;
 	}
 	return data && !data->is_too_large;
 }

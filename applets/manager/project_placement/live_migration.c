@@ -20,28 +20,28 @@ static bool has_moving_data(struct pass *pass, const struct project_service *r, 
 	       is_same_node(r->data_id, project_home_find(pass, r)->stored.node_id);
 }
 
-static int is_free_group(struct pass *pass, const struct project_service *r, const char *to)
+static bool is_free_group(struct pass *pass, const struct project_service *r, const char *to)
 {
 	if (!project_service_is_with_home(pass, r) || !r->group.count || r->volumes.count)
-		return 0;
+		return false;
 	/* A sidecar stays with its main container, whose own project decides the host. */
 	if (home_rules_find_owner(pass, r))
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < r->group.count; i++) {
 		struct project_service *member =
 			project_service_find(pass, r->group.members[i].service);
 
 		if (!member || project_service_needs_host(member) ||
 		    neighbours_find(pass, member)->count > 1)
-			return 0;
+			return false;
 		if (in_place_never_repeats(&member->service->spec.task_template))
-			return 0;
+			return false;
 	}
 	return project_service_fits(pass, r, to);
 }
 
-static int goes_along(struct pass *pass, const struct live_migration *migration,
-		      const struct project_service *r)
+static bool goes_along(struct pass *pass, const struct live_migration *migration,
+		       const struct project_service *r)
 {
 	if (migration->is_return)
 		return is_free_group(pass, r, migration->to);
@@ -49,26 +49,26 @@ static int goes_along(struct pass *pass, const struct live_migration *migration,
 		return r && !r->is_one_off && !migration->from &&
 		       has_moving_data(pass, r, migration->to);
 	if (!migration->from && neighbours_is_held_by_other_project(pass, r, migration->to))
-		return 0;
+		return false;
 	/* A service that cannot run on the target stays, unless it blocks the whole project. */
 	return migration->phase == LIVE_MIGRATION_BLOCKED ||
 	       project_service_fits(pass, r, migration->to);
 }
 
-int live_migration_takes(const struct live_migration *migration, const struct task *t)
+bool live_migration_takes(const struct live_migration *migration, const struct task *t)
 {
 	if (!migration || !t || !t->node_id)
-		return 0;
+		return false;
 	return migration->from ? is_same_node(t->node_id, migration->from) :
 				 !is_same_node(t->node_id, migration->to);
 }
 
-int live_migration_accepts(const struct live_migration *migration, const struct task *staged)
+bool live_migration_accepts(const struct live_migration *migration, const struct task *staged)
 {
 	if (!migration)
-		return 1;
+		return true;
 	if (staged->meta.created_at < migration->since_ns)
-		return 0;
+		return false;
 	return !staged->node_id ||
 	       (staged->is_trial && is_same_node(staged->node_id, migration->to));
 }
@@ -90,7 +90,7 @@ const char *live_migration_explain_wait(struct pass *pass, const struct live_mig
 
 /* ---- the target ---- */
 
-static int is_drained(const struct node *n)
+static bool is_drained(const struct node *n)
 {
 	return n && n->spec.availability == AVAILABILITY_DRAIN && n->status.state == NODE_READY;
 }
@@ -188,12 +188,13 @@ static void note_failed_replacement(struct pass *pass, struct live_migration *mi
 		     from_ns);
 }
 
-/* Returns 1 if t has a replacement on the target: a prepared task, or a task that starts first. */
-static int judge_replacements(struct pass *pass, struct live_migration *migration,
-			      const struct task *t)
+/* Returns true if t has a replacement on the target: a prepared task, or a task that starts
+ * first. */
+static bool judge_replacements(struct pass *pass, struct live_migration *migration,
+			       const struct task *t)
 {
 	struct state_tasks it;
-	int has_replacement = 0;
+	bool has_replacement = false;
 
 	for (const struct task *o = state_service_tasks(pass->state, t->service_id, &it); o;
 	     o = state_tasks_next(&it)) {
@@ -357,8 +358,8 @@ const struct live_migration *live_migration_foresee(struct pass *pass, struct pr
 	return NULL;
 }
 
-int live_migration_includes(struct pass *pass, const struct live_migration *migration,
-			    const struct service *s)
+bool live_migration_includes(struct pass *pass, const struct live_migration *migration,
+			     const struct service *s)
 {
 	return goes_along(pass, migration, project_service_find(pass, s));
 }

@@ -58,11 +58,12 @@ const struct live_migration *live_migration_of_project(struct pass *pass,
 						       struct project_data *data);
 /* Returns the live migration of the service's project if it includes the service, or else NULL. */
 const struct live_migration *live_migration_of_service(struct pass *pass, const struct service *s);
-/* Returns 1 if the migration takes t, a task of an included service, from its node. Both arguments
- * may be NULL. */
-int live_migration_takes(const struct live_migration *migration, const struct task *t);
-/* Returns 0 if the task was staged before this migration, or for another node. d may be NULL. */
-int live_migration_accepts(const struct live_migration *migration, const struct task *staged);
+/* Returns true if the migration takes t, a task of an included service, from its node. Both
+ * arguments may be NULL. */
+bool live_migration_takes(const struct live_migration *migration, const struct task *t);
+/* Returns false if the task was staged before this migration, or for another node. d may be
+ * NULL. */
+bool live_migration_accepts(const struct live_migration *migration, const struct task *staged);
 /* Returns why a task of a migrating service gets no node yet, or NULL. d may be NULL. */
 const char *live_migration_explain_wait(struct pass *pass, const struct live_migration *migration,
 					const struct task *t);
@@ -72,7 +73,7 @@ const char *live_migration_explain_wait(struct pass *pass, const struct live_mig
  * data may be NULL. */
 const struct live_migration *live_migration_foresee(struct pass *pass, struct project_data *data,
 						    const char *from);
-/* Returns 1 if the service goes along with d. */
-int live_migration_includes(struct pass *pass, const struct live_migration *migration,
-			    const struct service *s);
+/* Returns true if the service goes along with d. */
+bool live_migration_includes(struct pass *pass, const struct live_migration *migration,
+			     const struct service *s);
 #endif

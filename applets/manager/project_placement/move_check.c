@@ -26,12 +26,12 @@ const struct task *move_check_find_one_off(struct pass *pass, const struct volum
 	return NULL;
 }
 
-/* Returns 1 if the project would be split if the service stayed on that node. */
-static int must_leave_with_project(struct pass *pass, const struct project_service *r,
-				   const char *node_id)
+/* Returns true if the project would be split if the service stayed on that node. */
+static bool must_leave_with_project(struct pass *pass, const struct project_service *r,
+				    const char *node_id)
 {
 	if (!r || r->is_one_off || !is_same_node(project_service_place(pass->state, r), node_id))
-		return 0;
+		return false;
 	return r->volumes.count || project_service_is_with_home(pass, r);
 }
 
@@ -145,13 +145,13 @@ const char *move_check_find_obstacle(struct pass *pass, const struct project_dat
 	return why;
 }
 
-int move_check_takes_part(struct pass *pass, const struct project_part *part, const char *to)
+bool move_check_takes_part(struct pass *pass, const struct project_part *part, const char *to)
 {
 	const struct project_service *r = project_service_find(pass, part->user);
 	const char *node_id = volume_home(part->volume)->node_id;
 
 	if (is_same_node(node_id, to) || !project_service_fits(pass, r, to))
-		return 0;
+		return false;
 	return project_service_is_with_home(pass, r) ||
 	       is_same_node(node_id, find_home_id(pass, part->user));
 }
@@ -172,14 +172,14 @@ struct list move_check_list_volumes(struct pass *pass, const struct project_data
 	return all;
 }
 
-int move_check_takes_service(struct pass *pass, const struct service *s, const char *to)
+bool move_check_takes_service(struct pass *pass, const struct service *s, const char *to)
 {
 	const struct project_service *r = project_service_find(pass, s);
 	struct state_tasks it;
 
 	if (!r || r->is_one_off || !project_service_fits(pass, r, to) ||
 	    neighbours_is_held_by_other_project(pass, r, to))
-		return 0;
+		return false;
 	const char *place = project_service_place(pass->state, r);
 
 	if (!project_service_is_with_home(pass, r))
@@ -188,7 +188,7 @@ int move_check_takes_service(struct pass *pass, const struct service *s, const c
 	for (const struct task *t = state_service_tasks(pass->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (task_is_active(t) && !is_same_node(t->node_id, to))
-			return 1;
+			return true;
 	}
 	return place && !is_same_node(place, to);
 }
@@ -254,7 +254,7 @@ enum move_role move_check_find_role(struct pass *pass, const struct project_data
 	return MOVE_NOT_NEEDED;
 }
 
-static int is_other_open_node(const struct state *s, const char *node_id, const char *from)
+static bool is_other_open_node(const struct state *s, const char *node_id, const char *from)
 {
 	return node_query_is_open(state_node(s, node_id)) && !is_same_node(node_id, from);
 }

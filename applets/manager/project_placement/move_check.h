@@ -13,10 +13,10 @@
 [[nodiscard]] const char *move_check_find_obstacle(struct pass *pass,
 						   const struct project_data *data, const char *to,
 						   const char *emptied);
-/* Returns 1 if a move to that node takes the service along. */
-int move_check_takes_service(struct pass *pass, const struct service *s, const char *to);
-/* Returns 1 if a move to that node takes the part along. */
-int move_check_takes_part(struct pass *pass, const struct project_part *part, const char *to);
+/* Returns true if a move to that node takes the service along. */
+bool move_check_takes_service(struct pass *pass, const struct service *s, const char *to);
+/* Returns true if a move to that node takes the part along. */
+bool move_check_takes_part(struct pass *pass, const struct project_part *part, const char *to);
 /* Returns all volumes that the move takes, including unmounted data on the home, as const struct
  * volume *. */
 struct list move_check_list_volumes(struct pass *pass, const struct project_data *data,

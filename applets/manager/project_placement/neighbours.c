@@ -10,14 +10,14 @@
 
 /* ---- who runs together ---- */
 
-/* Returns 1 if the service may be moved to its neighbours. Gathering replicas that have a volume on
- * each node would hide data. */
-static int may_join(struct pass *pass, struct project_service *r)
+/* Returns true if the service may be moved to its neighbours. Gathering replicas that have a volume
+ * on each node would hide data. */
+static bool may_join(struct pass *pass, struct project_service *r)
 {
 	const struct service_spec *spec = &project_service_study(pass, r)->service->spec;
 
 	if (spec->mode.global || spec->mode.global_job || r->has_loose_data)
-		return 0;
+		return false;
 	return !persistent_is_declined(spec->task_template.container_spec) &&
 	       !(r->has_replicas && persistent_needs_spread(spec));
 }
@@ -191,7 +191,7 @@ static bool asks_for_copy(struct pass *pass, const struct project_service *r)
 	return false;
 }
 
-static int has_folder_within(const struct project_service *r, const struct project_service *outer)
+static bool has_folder_within(const struct project_service *r, const struct project_service *outer)
 {
 	const struct mounted *own = r->volumes.items, *other = outer->volumes.items;
 
@@ -200,14 +200,14 @@ static int has_folder_within(const struct project_service *r, const struct proje
 
 		for (uint32_t k = 0; path && k < outer->volumes.count; k++) {
 			if (*other[k].name == '/' && host_path_is_within(path, other[k].name))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the service would hinder no failover of a set. */
-static int may_fail_over(const struct state *s, const struct project_service *r)
+/* Returns true if the service would hinder no failover of a set. */
+static bool may_fail_over(const struct state *s, const struct project_service *r)
 {
 	const struct placement *p = r->service->spec.task_template.placement;
 
@@ -216,7 +216,7 @@ static int may_fail_over(const struct state *s, const struct project_service *r)
 			state_find(s, OBJECT_VOLUME, LIST_AT(&r->volumes, struct mounted, i)->id);
 
 		if (v && volume_fixed_kind(v))
-			return 0;
+			return false;
 	}
 	return !p || !p->constraints.count;
 }
@@ -339,8 +339,8 @@ const struct project_service *neighbours_find_objector(struct pass *pass, struct
 	return claimant;
 }
 
-int neighbours_is_held_by_other_project(struct pass *pass, const struct project_service *r,
-					const char *to)
+bool neighbours_is_held_by_other_project(struct pass *pass, const struct project_service *r,
+					 const char *to)
 {
 	const struct project_service *lead =
 		neighbours_lead(pass, project_service_find(pass, r->service));
@@ -350,14 +350,14 @@ int neighbours_is_held_by_other_project(struct pass *pass, const struct project_
 	       !is_same_node(project_service_place(pass->state, lead), to);
 }
 
-int neighbours_all_fit(struct pass *pass, struct project_service *r, const char *node_id)
+bool neighbours_all_fit(struct pass *pass, struct project_service *r, const char *node_id)
 {
 	const struct neighbours *neighbours = neighbours_find(pass, r);
 
 	return neighbours_count_fitting(pass, neighbours, node_id) == neighbours->count;
 }
 
-int neighbours_would_follow(struct pass *pass, struct project_service *r, const char *node_id)
+bool neighbours_would_follow(struct pass *pass, struct project_service *r, const char *node_id)
 {
 	const struct neighbours *neighbours = neighbours_find(pass, r);
 
@@ -366,7 +366,7 @@ int neighbours_would_follow(struct pass *pass, struct project_service *r, const 
 
 		if (o != r && (o->group.count || project_service_pin(pass->state, o) ||
 			       mounted_data(&o->service->spec.task_template) != DATA_NONE))
-			return 0;
+			return false;
 	}
 	return neighbours_all_fit(pass, r, node_id);
 }
@@ -391,9 +391,9 @@ struct lending {
 	int has_node; /* the task is assigned */
 };
 
-/* Returns 1 if the task may gain a volume on that node. The data of a removed node may still arrive
- * elsewhere, where a service that is pinned, or will be once it runs, could not gain it. */
-static int may_borrow_at(const struct lending *x, const char *node_id)
+/* Returns true if the task may gain a volume on that node. The data of a removed node may still
+ * arrive elsewhere, where a service that is pinned, or will be once it runs, could not gain it. */
+static bool may_borrow_at(const struct lending *x, const char *node_id)
 {
 	if (!state_node(x->pass->state, node_id))
 		return x->borrower->data_id || project_service_needs_host(x->borrower);
@@ -401,14 +401,14 @@ static int may_borrow_at(const struct lending *x, const char *node_id)
 }
 
 /* A task would have to stop for a volume that is still being unpacked. */
-static int may_gain_volume(const struct lending *x, const struct volume *v)
+static bool may_gain_volume(const struct lending *x, const struct volume *v)
 {
 	return is_same_node(volume_home(v)->node_id, x->node_id) && !(x->has_node && v->arrival);
 }
 
-/* Returns 1 if v is left out of its project's copy. A task that is pinned to such data could not
+/* Returns true if v is left out of its project's copy. A task that is pinned to such data could not
  * fail over with the rest. */
-static int is_spared(struct pass *pass, const struct volume *v)
+static bool is_spared(struct pass *pass, const struct volume *v)
 {
 	const struct project_data *data = project_data_of_volume(pass, v);
 
@@ -456,12 +456,12 @@ static const char *find_lending_node(struct pass *pass, struct project_service *
 	return lead ? lead->data_id : NULL;
 }
 
-/* Returns 1 if the two services should keep separate copies. A single set needs a copy's node that
- * fits both, and a constraint may leave none. */
-static int keep_own_copies(struct pass *pass, struct project_service *a, struct project_service *b)
+/* Returns true if the two services should keep separate copies. A single set needs a copy's node
+ * that fits both, and a constraint may leave none. */
+static bool keep_own_copies(struct pass *pass, struct project_service *a, struct project_service *b)
 {
 	if (!neighbours_is_copied(pass, a) || !neighbours_is_copied(pass, b))
-		return 0;
+		return false;
 	return (project_data_is_placed(pass, a->service) ||
 		project_data_is_placed(pass, b->service)) &&
 	       !has_folder_within(a, b) && !has_folder_within(b, a);

@@ -107,13 +107,13 @@ const struct list *project_service_sharers(struct pass *pass);
 /* Returns the swarm's services for which project_service_is_watcher holds, as sorted struct
  * project_service *. */
 const struct list *project_service_watchers(struct pass *pass);
-/* Returns 1 if a comes first, by project and name. */
+/* Returns true if a comes first, by project and name. */
 bool project_service_precedes(const struct project_service *a, const struct project_service *b);
 /* Returns the service's entry, after project_service_study; or NULL. s may be NULL. */
 struct project_service *project_service_find(struct pass *pass, const struct service *s);
-/* Returns 1 for a one-replica service that sees its host's containers through the engine's
+/* Returns true for a one-replica service that sees its host's containers through the engine's
  * socket. */
-int project_service_is_watcher(const struct project_service *r);
+bool project_service_is_watcher(const struct project_service *r);
 /* Returns the first service of a project that is not deployed yet, from what its specs (struct
  * service_spec, at least one) say about placement. They need not be valid. */
 struct project_service *project_service_sketch(struct pass *pass, const char *project,
@@ -125,30 +125,30 @@ const char *project_service_quote_volume(struct arena *a, const struct project_s
 /* Returns the first of r's volumes, or NULL. */
 const struct volume *project_service_first_volume(const struct state *s,
 						  const struct project_service *r);
-/* Returns 1 if a task of the service should run on that node. */
-int project_service_has_task_on(const struct state *s, const struct project_service *r,
-				const char *node_id);
-/* Returns 1 if the service has a setting that depends on its host, and no constraint overrides
+/* Returns true if a task of the service should run on that node. */
+bool project_service_has_task_on(const struct state *s, const struct project_service *r,
+				 const char *node_id);
+/* Returns true if the service has a setting that depends on its host, and no constraint overrides
  * it. */
-int project_service_needs_host(const struct project_service *r);
+bool project_service_needs_host(const struct project_service *r);
 /* Returns the node to which a host-dependent setting pins a service without data, or NULL. */
 const char *project_service_pin(const struct state *s, const struct project_service *r);
-/* Returns 1 if the service would be pinned to needed_id if it had one replica. */
-int project_service_may_be_pinned(const struct state *s, const struct project_service *r);
-/* Returns 1 if an operator lets services leave that node although they need it. */
-int project_service_is_lifted(const struct state *s, const char *node_id);
-/* Returns 1 if the node has the labels, platform and devices for the service and its group. */
-int project_service_fits(struct pass *pass, const struct project_service *r, const char *node_id);
+/* Returns true if the service would be pinned to needed_id if it had one replica. */
+bool project_service_may_be_pinned(const struct state *s, const struct project_service *r);
+/* Returns true if an operator lets services leave that node although they need it. */
+bool project_service_is_lifted(const struct state *s, const char *node_id);
+/* Returns true if the node has the labels, platform and devices for the service and its group. */
+bool project_service_fits(struct pass *pass, const struct project_service *r, const char *node_id);
 /* Returns the node of the first of these volumes (struct mounted) that has data, or NULL. If
  * followed is 1, checks the volumes that the task only follows; otherwise the others. */
 const char *project_service_locate(const struct state *s, const struct list *volumes, int followed);
 /* Returns the node with r's data, or else the node to which it is pinned, or else the node of its
  * newest task, or NULL. */
 const char *project_service_place(const struct state *s, const struct project_service *r);
-/* Returns 1 if data or a host-dependent setting ties r to its node. */
-int project_service_is_fixed(const struct state *s, const struct project_service *r);
-/* Returns 1 if the service belongs on its project's home. r may be NULL. */
-int project_service_is_with_home(struct pass *pass, const struct project_service *r);
+/* Returns true if data or a host-dependent setting ties r to its node. */
+bool project_service_is_fixed(const struct state *s, const struct project_service *r);
+/* Returns true if the service belongs on its project's home. r may be NULL. */
+bool project_service_is_with_home(struct pass *pass, const struct project_service *r);
 /* Returns project_service_find for the service of a task with a slot; else NULL. */
 struct project_service *project_service_of_task(struct pass *pass, const struct task *t);
 
@@ -233,15 +233,15 @@ const struct project_home *neighbours_home(struct pass *pass, const struct neigh
  * precedence. Otherwise returns NULL. */
 const struct project_service *neighbours_find_objector(struct pass *pass, struct project_service *r,
 						       const char *to);
-/* Returns 1 if another project's data or host-dependent setting keeps a service without data away
- * from that node. If the service is on the home, this forbids a move; elsewhere the service stays
- * behind. */
-int neighbours_is_held_by_other_project(struct pass *pass, const struct project_service *r,
-					const char *to);
-/* Returns 1 if the node fits r and all its neighbours. */
-int neighbours_all_fit(struct pass *pass, struct project_service *r, const char *node_id);
-/* Returns 1 if r's neighbours will come along by themselves when r goes to that node. */
-int neighbours_would_follow(struct pass *pass, struct project_service *r, const char *node_id);
+/* Returns true if another project's data or host-dependent setting keeps a service without data
+ * away from that node. If the service is on the home, this forbids a move; elsewhere the service
+ * stays behind. */
+bool neighbours_is_held_by_other_project(struct pass *pass, const struct project_service *r,
+					 const char *to);
+/* Returns true if the node fits r and all its neighbours. */
+bool neighbours_all_fit(struct pass *pass, struct project_service *r, const char *node_id);
+/* Returns true if r's neighbours will come along by themselves when r goes to that node. */
+bool neighbours_would_follow(struct pass *pass, struct project_service *r, const char *node_id);
 
 /* ---- affinity_report.c ---- */
 

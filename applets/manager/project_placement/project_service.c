@@ -21,12 +21,12 @@ bool project_service_precedes(const struct project_service *a, const struct proj
 	return a->first == b->first ? a < b : strcmp(a->project, b->project) < 0;
 }
 
-static int has_needs(const struct service *s)
+static bool has_needs(const struct service *s)
 {
 	return s && affinity_label_is_set(&s->spec) && s->spec.task_template.container_spec;
 }
 
-int project_service_is_watcher(const struct project_service *r)
+bool project_service_is_watcher(const struct project_service *r)
 {
 	const struct service_spec *spec = &r->service->spec;
 
@@ -213,7 +213,7 @@ const struct list *project_service_watchers(struct pass *pass)
 
 /* ---- one service ---- */
 
-static int has_constraints(const struct service_spec *spec)
+static bool has_constraints(const struct service_spec *spec)
 {
 	return spec->task_template.placement && spec->task_template.placement->constraints.count;
 }
@@ -261,33 +261,33 @@ static void study_volumes(struct pass *pass, struct project_service *r, const st
 	}
 }
 
-/* Returns 1 if the task shows which host its service needs. A task that began before its service
+/* Returns true if the task shows which host its service needs. A task that began before its service
  * had such settings has neither field set; then its own node has met all its needs. */
-static int tells_of_host(const struct task *t)
+static bool tells_of_host(const struct task *t)
 {
 	if (t->replaces && (task_is_dead(t) || t->desired_state != TASK_READY))
-		return 0;
+		return false;
 	return t->needed_host || t->follows_home ||
 	       (t->node_id && !t->replaces && (pinned_has_started(t) || task_occupies_node(t)));
 }
 
-static int is_wanted_task(const struct task *t)
+static bool is_wanted_task(const struct task *t)
 {
 	return task_is_active(t) || (t->replaces && t->desired_state == TASK_READY);
 }
 
-/* Returns 1 if t shows the needed host better than `other`. Usually the newest task does, but a
+/* Returns true if t shows the needed host better than `other`. Usually the newest task does, but a
  * failed replacement leaves the old task running. */
-static int knows_host_better(const struct task *t, const struct task *other)
+static bool knows_host_better(const struct task *t, const struct task *other)
 {
 	if (other && is_wanted_task(t) != is_wanted_task(other))
 		return is_wanted_task(t);
 	return condition_is_newer(t, other);
 }
 
-/* Returns 1 if the task keeps its container while its service gains a host-dependent setting for
+/* Returns true if the task keeps its container while its service gains a host-dependent setting for
  * all replicas. New replicas may be placed before the task has its needed_host. */
-static int draws_replicas(const struct project_service *r, const struct task *t)
+static bool draws_replicas(const struct project_service *r, const struct task *t)
 {
 	struct task_spec wanted = r->service->spec.task_template;
 
@@ -296,13 +296,13 @@ static int draws_replicas(const struct project_service *r, const struct task *t)
 	       model_equal(&task_spec_table, &wanted, &t->spec);
 }
 
-/* Returns 1 for a replacement that was meant for the target of a move that has failed. */
-static int is_of_failed_move(const struct project_move *move, const struct task *t)
+/* Returns true for a replacement that was meant for the target of a move that has failed. */
+static bool is_of_failed_move(const struct project_move *move, const struct task *t)
 {
 	if (!move || move->state != PROJECT_NOT_MOVED || t->meta.created_at > move->at)
-		return 0;
+		return false;
 	if (!t->replaces && t->node_id && t->running_at)
-		return 0;
+		return false;
 	return is_same_node(t->node_id, move->to) || is_same_node(t->needed_host, move->to);
 }
 
@@ -442,8 +442,8 @@ const char *project_service_quote_volume(struct arena *a, const struct project_s
 			    m->mount->target ? m->mount->target : "");
 }
 
-int project_service_has_task_on(const struct state *s, const struct project_service *r,
-				const char *node_id)
+bool project_service_has_task_on(const struct state *s, const struct project_service *r,
+				 const char *node_id)
 {
 	struct state_tasks it;
 	const struct task *t = state_service_tasks(s, r->service->meta.id, &it);
@@ -453,19 +453,19 @@ int project_service_has_task_on(const struct state *s, const struct project_serv
 	return t != NULL;
 }
 
-int project_service_needs_host(const struct project_service *r)
+bool project_service_needs_host(const struct project_service *r)
 {
 	return r->host_need && !has_constraints(&r->service->spec);
 }
 
-int project_service_is_lifted(const struct state *s, const char *node_id)
+bool project_service_is_lifted(const struct state *s, const char *node_id)
 {
 	const struct node *n = state_node(s, node_id);
 
 	return !n || (n->lifts_needs && n->spec.availability == AVAILABILITY_DRAIN);
 }
 
-int project_service_may_be_pinned(const struct state *s, const struct project_service *r)
+bool project_service_may_be_pinned(const struct state *s, const struct project_service *r)
 {
 	return !has_constraints(&r->service->spec) && !r->volumes.count &&
 	       !project_service_is_lifted(s, r->needed_id);
@@ -476,7 +476,7 @@ const char *project_service_pin(const struct state *s, const struct project_serv
 	return r->host_need && project_service_may_be_pinned(s, r) ? r->needed_id : NULL;
 }
 
-static int fits_service(struct pass *pass, const struct service *s, const struct node *n)
+static bool fits_service(struct pass *pass, const struct service *s, const struct node *n)
 {
 	const struct task_spec *spec = &s->spec.task_template;
 	const struct requirements needs = requirements_read(pass->arena, spec);
@@ -486,10 +486,10 @@ static int fits_service(struct pass *pass, const struct service *s, const struct
 	       !requirements_missing_network(pass->arena, pass->state, spec, n);
 }
 
-int project_service_fits(struct pass *pass, const struct project_service *r, const char *node_id)
+bool project_service_fits(struct pass *pass, const struct project_service *r, const char *node_id)
 {
 	const struct node *n = state_node(pass->state, node_id);
-	int fits = n && fits_service(pass, r->service, n);
+	bool fits = n && fits_service(pass, r->service, n);
 
 	for (uint32_t i = 1; i < r->group.count && fits; i++)
 		fits = fits_service(pass, r->group.members[i].service, n);
@@ -503,17 +503,17 @@ const char *project_service_place(const struct state *s, const struct project_se
 	return project_service_pin(s, r) ? project_service_pin(s, r) : r->site_id;
 }
 
-int project_service_is_fixed(const struct state *s, const struct project_service *r)
+bool project_service_is_fixed(const struct state *s, const struct project_service *r)
 {
 	return r->data_id || project_service_pin(s, r);
 }
 
-int project_service_is_with_home(struct pass *pass, const struct project_service *r)
+bool project_service_is_with_home(struct pass *pass, const struct project_service *r)
 {
 	if (!r || r->is_one_off || project_data_is_placed(pass, r->service))
-		return 0;
+		return false;
 	if (r->volumes.count || r->is_single)
-		return 1;
+		return true;
 	return project_service_needs_host(r) && !r->has_loose_data;
 }
 

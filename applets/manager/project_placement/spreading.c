@@ -46,8 +46,8 @@ static void list_open_nodes(struct spreading *x)
 	}
 }
 
-static int has_foreign_neighbour(struct pass *pass, const struct project_data *data,
-				 struct project_service *r)
+static bool has_foreign_neighbour(struct pass *pass, const struct project_data *data,
+				  struct project_service *r)
 {
 	const struct neighbours *neighbours = neighbours_find(pass, r);
 	uint32_t i = 0;
@@ -123,7 +123,7 @@ static void add_project(struct spreading *x, struct project_service *first)
 	x->projects[x->project_count++] = p;
 }
 
-static int is_emptier(const struct spread_node *a, const struct spread_node *b)
+static bool is_emptier(const struct spread_node *a, const struct spread_node *b)
 {
 	return a->projects != b->projects ? a->projects < b->projects : a->tasks < b->tasks;
 }
@@ -144,8 +144,8 @@ static struct spread_node *choose_node(const struct spreading *x, const struct s
 	return best;
 }
 
-/* Plans the move of a project from the fullest node. Returns 0 if no project can move. */
-static int plan_move(struct spreading *x, enum mobility limit, struct spreading_move *out)
+/* Plans the move of a project from the fullest node. Returns false if no project can move. */
+static bool plan_move(struct spreading *x, enum mobility limit, struct spreading_move *out)
 {
 	struct spread_project *best = NULL;
 	struct spread_node *to = NULL;
@@ -162,7 +162,7 @@ static int plan_move(struct spreading *x, enum mobility limit, struct spreading_
 		to = n ? n : to;
 	}
 	if (!best)
-		return 0;
+		return false;
 	*out = (struct spreading_move){ best->name, best->home->node->meta.id, to->node->meta.id,
 					best->hold };
 	best->home->projects--;
@@ -170,7 +170,7 @@ static int plan_move(struct spreading *x, enum mobility limit, struct spreading_
 	to->projects++;
 	to->tasks += best->tasks;
 	best->mobility = MOBILITY_NONE;
-	return 1;
+	return true;
 }
 
 struct list spreading_plan(struct pass *pass)

@@ -17,7 +17,7 @@ struct image_request {
 };
 
 /* Compares only the part of each image's name before its tag and digest. */
-int stack_images_has_repository(struct arena *a, const struct service *s, const char *image)
+bool stack_images_has_repository(struct arena *a, const struct service *s, const char *image)
 {
 	const char *own = s->spec.task_template.container_spec->image;
 
@@ -39,14 +39,14 @@ const char *stack_images_find_login(struct arena *a, const struct state *state, 
 	return NULL;
 }
 
-static int is_requested_service(struct arena *a, const struct image_request *w,
-				const struct service *s)
+static bool is_requested_service(struct arena *a, const struct image_request *w,
+				 const struct service *s)
 {
 	if (!slice_is(slice_of(revisions_stack_of(s)), w->stack))
-		return 0;
+		return false;
 	if (w->service && strcmp(s->spec.name, w->service) != 0 &&
 	    strcmp(s->spec.name, arena_printf(a, "%s_%s", w->stack, w->service)) != 0)
-		return 0;
+		return false;
 	return stack_images_has_repository(a, s, w->image);
 }
 
@@ -105,9 +105,9 @@ int stack_images_choose(struct arena *a, const struct state *state, const char *
 	return 0;
 }
 
-/* Returns 1 if the service's update has paused, or its job has failed. With the same spec, the job
- * would not run again, and the update would continue with the replicas that still work. */
-static int needs_new_attempt(const struct state *state, const struct service *s)
+/* Returns true if the service's update has paused, or its job has failed. With the same spec, the
+ * job would not run again, and the update would continue with the replicas that still work. */
+static bool needs_new_attempt(const struct state *state, const struct service *s)
 {
 	struct state_tasks it;
 	int has_failed = 0;
@@ -117,7 +117,7 @@ static int needs_new_attempt(const struct state *state, const struct service *s)
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (task_is_of_run(s, t) && !task_ended_badly(t))
-			return 0;
+			return false;
 		has_failed |= task_is_of_run(s, t);
 	}
 	return has_failed && !settings_of_service(&s->spec).schedule.is_set;
@@ -166,17 +166,17 @@ static void write_image_update(struct call *c, struct json_writer *w, const stru
 }
 
 /* r: NULL for the present services. */
-static int has_chosen_images(const struct state *state, const struct revision *r,
-			     const struct labels *chosen)
+static bool has_chosen_images(const struct state *state, const struct revision *r,
+			      const struct labels *chosen)
 {
 	for (const struct label *l = chosen->items; l < chosen->items + chosen->count; l++) {
 		const struct service *s = r ? revisions_service(r, l->key) :
 					      state_find_name(state, OBJECT_SERVICE, l->key);
 
 		if (!s || strcmp(s->spec.task_template.container_spec->image, l->value) != 0)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* Applies ?skip-failed, for clients that repeat a request by schedule. Returns 1 after a reply. */

@@ -9,8 +9,8 @@
 
 struct call;
 
-/* Returns 1 if the image differs from the service's at most by its tag and digest. */
-int stack_images_has_repository(struct arena *a, const struct service *s, const char *image);
+/* Returns true if the image differs from the service's at most by its tag and digest. */
+bool stack_images_has_repository(struct arena *a, const struct service *s, const char *image);
 /* Returns the stack's login for the image's repository, else that of a revision, or NULL. */
 const char *stack_images_find_login(struct arena *a, const struct state *state, const char *stack,
 				    const char *image);

@@ -22,17 +22,17 @@ static const char *stack_of_spec(const struct service_spec *spec)
 	return spec ? labels_get(&spec->labels, "com.docker.stack.namespace") : NULL;
 }
 
-static int is_in_network(const struct service_spec *spec, const char *id)
+static bool is_in_network(const struct service_spec *spec, const char *id)
 {
 	for (uint32_t i = 0; spec && i < spec->task_template.networks.count; i++)
 		if (strcmp(LIST_AT(&spec->task_template.networks, struct network_target, i)->target,
 			   id) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-/* Returns 1 if the host is FIRST, the separator, and SECOND. */
-static int is_joined_name(const char *host, const char *first, char separator, const char *second)
+/* Returns true if the host is FIRST, the separator, and SECOND. */
+static bool is_joined_name(const char *host, const char *first, char separator, const char *second)
 {
 	size_t n = strlen(first);
 
@@ -124,9 +124,9 @@ static struct named_services find_named_services(struct arena *a, const struct s
 	return found;
 }
 
-/* Returns 1 if the name resolves to an unrelated service outside the asker's networks. The full
+/* Returns true if the name resolves to an unrelated service outside the asker's networks. The full
  * name of a stack's service is safe, because it is no other service's short name. */
-static int is_stranger(const struct named_services *found)
+static bool is_stranger(const struct named_services *found)
 {
 	return found->nearness == FAR_ALIAS ||
 	       (found->nearness == FAR_NAME && !stack_of_spec(found->best));
@@ -183,7 +183,7 @@ const char *auth_server_find_stranger(struct arena *a, const struct state *s,
 	return NULL;
 }
 
-int auth_server_is_near(struct arena *a, const struct state *s, const struct service_spec *spec)
+bool auth_server_is_near(struct arena *a, const struct state *s, const struct service_spec *spec)
 {
 	return spec->task_template.networks.count && auth_server_addresses(a, spec).count &&
 	       !auth_server_find_stranger(a, s, spec);

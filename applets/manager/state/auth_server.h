@@ -26,5 +26,5 @@ const char *auth_server_complete(struct arena *a, const struct state *s,
 const char *auth_server_find_stranger(struct arena *a, const struct state *s,
 				      const struct service_spec *spec);
 /* Returns has_near_auth for a service that is being deployed. a: scratch memory. */
-int auth_server_is_near(struct arena *a, const struct state *s, const struct service_spec *spec);
+bool auth_server_is_near(struct arena *a, const struct state *s, const struct service_spec *spec);
 #endif

@@ -166,7 +166,7 @@ static uint64_t find_deployed_turn(struct settling *x, const struct service *s, 
 	return turn && find_stored_turn(s, name) != WAITING ? *turn : x->turn;
 }
 
-static int is_from_traefik(const struct lb_route *route)
+static bool is_from_traefik(const struct lb_route *route)
 {
 	return strstr(route->set.name, LABELLED_TRAEFIK) != NULL;
 }
@@ -244,7 +244,7 @@ static int compare_claims(const void *left, const void *right)
 
 /* ---- two stacks ---- */
 
-static int is_named_for_sharing(const struct service *s, const struct service *other)
+static bool is_named_for_sharing(const struct service *s, const struct service *other)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
 	struct slice list = slice_of(settings_of_service(&s->spec).sharing_stacks);
@@ -255,27 +255,27 @@ static int is_named_for_sharing(const struct service *s, const struct service *o
 	       http_list_has(list, stack_or_else(other, other->spec.name));
 }
 
-static int are_sharing(const struct claim *a, const struct claim *b)
+static bool are_sharing(const struct claim *a, const struct claim *b)
 {
 	return is_named_for_sharing(a->by->service, b->by->service) ||
 	       is_named_for_sharing(b->by->service, a->by->service);
 }
 
-static int are_of_one_stack(const struct claim *a, const struct claim *b)
+static bool are_of_one_stack(const struct claim *a, const struct claim *b)
 {
 	return strcmp(stack_or_else(a->by->service, ""), stack_or_else(b->by->service, "")) == 0;
 }
 
-static int are_competing(const struct claim *a, const struct claim *b)
+static bool are_competing(const struct claim *a, const struct claim *b)
 {
 	return *a->route && *b->route && !a->is_lost && !b->is_lost && !a->is_left && !b->is_left &&
 	       !are_of_one_stack(a, b) && guest_route_overlaps(*a->route, *b->route);
 }
 
-/* Returns 1 if the owner's reserved name blocks c. The paths of a missing route are unknown, so the
- * reservation blocks only claims that ask for the name now. */
-static int is_reserved_against(const struct settling *x, const struct claim *c,
-			       const struct claim *owner)
+/* Returns true if the owner's reserved name blocks c. The paths of a missing route are unknown, so
+ * the reservation blocks only claims that ask for the name now. */
+static bool is_reserved_against(const struct settling *x, const struct claim *c,
+				const struct claim *owner)
 {
 	return owner->is_reserved && owner->turn != WAITING && !owner->is_left && *c->route &&
 	       (c->turn == WAITING || (c->by->is_deployed && c->turn == x->turn)) &&
@@ -305,12 +305,12 @@ static const char *describe_owner(struct settling *x, const struct claim *owner)
 			    stack_or_else(s, s->spec.name));
 }
 
-/* Adds a finding for a claim to a name that its owner does not share. Returns 1 if the claim gets
- * no requests. */
-static int judge_intruder(struct settling *x, const struct claim *c, const struct claim *owner)
+/* Adds a finding for a claim to a name that its owner does not share. Returns true if the claim
+ * gets no requests. */
+static bool judge_intruder(struct settling *x, const struct claim *c, const struct claim *owner)
 {
 	const struct service *s = owner->by->service;
-	int is_refused = x->is_exclusive && c->turn;
+	bool is_refused = x->is_exclusive && c->turn;
 
 	add_claim_finding(
 		x, c, owner, c->turn ? CLAIMS_WARNING : CLAIMS_NOTICE,
@@ -435,7 +435,7 @@ static void judge_service_claims(struct settling *x, struct claim *begin, const 
 	}
 }
 
-static int is_guest_claim(const struct claim *c, const struct claim *owner)
+static bool is_guest_claim(const struct claim *c, const struct claim *owner)
 {
 	return are_competing(c, owner) && (c->turn || are_sharing(c, owner));
 }
@@ -601,15 +601,15 @@ static void add_claimed_port(struct arena *a, struct claims_ports *ports, struct
 	ports->items[ports->count++] = at;
 }
 
-int claims_has_port(const struct claims_ports *ports, const struct port_config *published)
+bool claims_has_port(const struct claims_ports *ports, const struct port_config *published)
 {
 	for (uint32_t i = 0; i < ports->count; i++)
 		if (labelled_takes_port(published, &ports->items[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-int claims_is_holding(const struct task *t)
+bool claims_is_holding(const struct task *t)
 {
 	return task_occupies_node(t) || (t->node_id && task_is_active(t));
 }

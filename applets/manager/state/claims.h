@@ -80,9 +80,9 @@ const struct claims *claims_settle(struct arena *a, const struct state *s,
 				     struct lb_route **route);
 /* Returns a service's entry; an empty one if it has no labels for routes. */
 const struct claimant *claims_find(const struct claims *all, const char *id);
-/* Returns 1 if the published port conflicts with one of `ports`. */
-int claims_has_port(const struct claims_ports *ports, const struct port_config *published);
-/* Returns 1 if lb leaves the task's host-mode ports to it, which it also does between two starts of
- * the task. */
-int claims_is_holding(const struct task *t);
+/* Returns true if the published port conflicts with one of `ports`. */
+bool claims_has_port(const struct claims_ports *ports, const struct port_config *published);
+/* Returns true if lb leaves the task's host-mode ports to it, which it also does between two starts
+ * of the task. */
+bool claims_is_holding(const struct task *t);
 #endif

@@ -114,11 +114,11 @@ struct service *group_scaled(struct arena *a, const struct service *s, uint64_t 
 	return copy;
 }
 
-int group_has_volume(const struct list *mounts, const char *name)
+bool group_has_volume(const struct list *mounts, const char *name)
 {
 	for (uint32_t i = 0; i < mounts->count; i++) {
 		if (strcmp(LIST_AT(mounts, struct mount, i)->source, name) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }

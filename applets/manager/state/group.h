@@ -41,6 +41,6 @@ uint64_t group_followers(const struct group *group, uint64_t replicas, int wakes
 /* Returns a copy of the service with this number of replicas, also in its previous spec: a rollback
  * of one member must not scale the others back. In a. */
 struct service *group_scaled(struct arena *a, const struct service *s, uint64_t replicas);
-/* Returns 1 if the volume is in a list such as task.group_volumes. */
-int group_has_volume(const struct list *mounts, const char *name);
+/* Returns true if the volume is in a list such as task.group_volumes. */
+bool group_has_volume(const struct list *mounts, const char *name);
 #endif

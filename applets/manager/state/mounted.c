@@ -7,13 +7,13 @@
 
 #define PLAIN_SLOT "{{" SLOT_TEMPLATE "}}"
 
-static int is_local_volume(const struct mount *m)
+static bool is_local_volume(const struct mount *m)
 {
 	const struct driver_config *driver = m->volume_options ? m->volume_options->driver : NULL;
 
 	if (!m->source || !*m->source || (m->type && *m->type && strcmp(m->type, "volume") != 0) ||
 	    strstr(m->source, ".Task.ID") || strstr(m->source, ".Task.Name"))
-		return 0;
+		return false;
 	return !driver || volume_is_local(slice_of(driver->name),
 					  slice_of(labels_get(&driver->options, "device")));
 }
@@ -49,7 +49,7 @@ const char *mounted_expand(struct arena *a, const struct task *t, const char *so
 			       NULL);
 }
 
-int mounted_has_any(const struct task *t)
+bool mounted_has_any(const struct task *t)
 {
 	return t->group_volumes.count || mounted_data(&t->spec) != DATA_NONE;
 }
@@ -63,7 +63,7 @@ static void add_mounted(struct arena *a, struct list *all, struct mounted one)
 	*LIST_AT(all, struct mounted, all->count++) = one;
 }
 
-static int is_followed_mount(const struct mount *m)
+static bool is_followed_mount(const struct mount *m)
 {
 	return slice_is(slice_of(m->type), MOUNTED_FOLLOWED);
 }
@@ -104,15 +104,15 @@ struct list mounted_by_task(struct arena *a, const struct task *t)
 	return all;
 }
 
-int mounted_is_followed(const struct task *t, const char *name)
+bool mounted_is_followed(const struct task *t, const char *name)
 {
 	for (uint32_t i = 0; i < t->group_volumes.count; i++) {
 		const struct mount *m = LIST_AT(&t->group_volumes, struct mount, i);
 
 		if (is_followed_mount(m) && slice_is(slice_of(m->source), name))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 struct task mounted_slot_task(const struct service *s, uint64_t slot)
@@ -154,12 +154,12 @@ static bool has_plain_volume(const struct container_spec *c, const char *name)
 }
 
 /* A slot's number is in its volume's name, so only the numbers in that name are tried. */
-int mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot)
+bool mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot)
 {
 	if (has_plain_volume(s->spec.task_template.container_spec, name)) {
 		if (slot)
 			*slot = 0;
-		return 1;
+		return true;
 	}
 	enum local_data data = mounted_data(&s->spec.task_template);
 	struct list all = data == DATA_NONE ? (struct list){ 0 } : mounted_by_slot(a, s, 1);
@@ -192,21 +192,21 @@ bool mounted_runs_one_task(const struct service_spec *spec)
 	       (!mode->replicated->replicas || *mode->replicated->replicas <= 1);
 }
 
-int mounted_may_leave(const struct state *s)
+bool mounted_may_leave(const struct state *s)
 {
 	const struct cluster *c = state_cluster(s);
 
 	return c && settings_of_swarm(&c->spec).volumes_mode == VOLUMES_LEAVE;
 }
 
-int mounted_is_pinned(const struct state *s, const struct service_spec *spec,
-		      const struct mounted *m)
+bool mounted_is_pinned(const struct state *s, const struct service_spec *spec,
+		       const struct mounted *m)
 {
 	if (spec->mode.global || spec->mode.global_job ||
 	    volume_is_shared(state_find(s, OBJECT_VOLUME, m->id)))
-		return 0;
+		return false;
 	if (m->is_of_slot || m->is_of_group)
-		return 1;
+		return true;
 	/* The test for folders reads all mounts, so it comes last. */
 	return ((mounted_runs_one_task(spec) || persistent_stays_together(spec, m->name)) &&
 		(!mounted_may_leave(s) || settings_of_service(spec).copy_every_ns)) ||

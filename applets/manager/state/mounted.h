@@ -36,12 +36,12 @@ enum local_data mounted_data(const struct task_spec *spec);
 /* Evaluates the template in a mount's source, except for the parts that depend on the node. Returns
  * the text in `a`, or NULL if the template has an error. */
 const char *mounted_expand(struct arena *a, const struct task *t, const char *source);
-/* Returns 1 if mounted_by_task may find a volume. */
-int mounted_has_any(const struct task *t);
+/* Returns true if mounted_by_task may find a volume. */
+bool mounted_has_any(const struct task *t);
 /* Returns a list of struct mounted, each name once; in a. */
 struct list mounted_by_task(struct arena *a, const struct task *t);
-/* Returns 1 if the task only follows the volume with this name. */
-int mounted_is_followed(const struct task *t, const char *name);
+/* Returns true if the task only follows the volume with this name. */
+bool mounted_is_followed(const struct task *t, const char *name);
 /* Returns the task that this slot of the service would get, with only the members that templates
  * read. */
 struct task mounted_slot_task(const struct service *s, uint64_t slot);
@@ -49,14 +49,14 @@ struct task mounted_slot_task(const struct service *s, uint64_t slot);
 struct list mounted_by_slot(struct arena *a, const struct service *s, uint64_t slot);
 /* Returns the volume with this name in a list of struct mounted, or NULL. */
 const struct mounted *mounted_find(const struct list *all, const char *name);
-/* Returns 1 if a slot of the service mounts the volume, or would after scaling up. Sets *slot to
+/* Returns true if a slot of the service mounts the volume, or would after scaling up. Sets *slot to
  * that slot; to 0 if all slots do. slot may be NULL. a: scratch memory. */
-int mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot);
+bool mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot);
 /* Returns true for a service with at most one replica, or a job that runs one task at a time. */
 bool mounted_runs_one_task(const struct service_spec *spec);
-/* Returns 1 if the tasks of a service with this spec are pinned to that volume of theirs. */
-int mounted_is_pinned(const struct state *s, const struct service_spec *spec,
-		      const struct mounted *m);
-/* Returns 1 if the swarm's setting lets tasks leave their data, as in Docker. */
-int mounted_may_leave(const struct state *s);
+/* Returns true if the tasks of a service with this spec are pinned to that volume of theirs. */
+bool mounted_is_pinned(const struct state *s, const struct service_spec *spec,
+		       const struct mounted *m);
+/* Returns true if the swarm's setting lets tasks leave their data, as in Docker. */
+bool mounted_may_leave(const struct state *s);
 #endif

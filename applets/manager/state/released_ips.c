@@ -59,12 +59,12 @@ uint32_t released_ips_find(const struct released_ips *all, const char *network_i
 	return at < RELEASED_IPS_MAX ? all->items[at].address : 0;
 }
 
-int released_ips_has(const struct released_ips *all, const char *network_id, uint32_t address)
+bool released_ips_has(const struct released_ips *all, const char *network_id, uint32_t address)
 {
 	for (uint32_t i = 0; i < RELEASED_IPS_MAX; i++) {
 		if (all->items[i].address == address &&
 		    strcmp(all->items[i].network_id, network_id) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }

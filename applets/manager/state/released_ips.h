@@ -30,6 +30,6 @@ void released_ips_add(struct released_ips *all, const struct service *removed);
 /* Returns the address that the last service of this name had in the network, or 0. */
 uint32_t released_ips_find(const struct released_ips *all, const char *network_id,
 			   const char *name);
-/* Returns 1 if a removed service had this address in the network. */
-int released_ips_has(const struct released_ips *all, const char *network_id, uint32_t address);
+/* Returns true if a removed service had this address in the network. */
+bool released_ips_has(const struct released_ips *all, const char *network_id, uint32_t address);
 #endif

@@ -48,8 +48,8 @@ struct list retained_specs_all(struct arena *a, const struct state *state)
 	return all;
 }
 
-int retained_specs_is_file(const struct state *state, const struct container_spec *c,
-			   const struct payload_reference *secret)
+bool retained_specs_is_file(const struct state *state, const struct container_spec *c,
+			    const struct payload_reference *secret)
 {
 	const struct payload *p = state_find(state, OBJECT_SECRET, secret->id);
 

@@ -28,10 +28,10 @@ void retained_specs_add_object(struct arena *a, enum object_kind kind, const voi
 			       struct list *all);
 /* Returns all specs whose configs and images must stay: struct retained_spec, in a. */
 struct list retained_specs_all(struct arena *a, const struct state *state);
-/* Returns 1 if the secret only carries a file of one of the container's read-only binds
+/* Returns true if the secret only carries a file of one of the container's read-only binds
  * (model/projected.h). Such a secret belongs to its spec, like a config. */
-int retained_specs_is_file(const struct state *state, const struct container_spec *c,
-			   const struct payload_reference *secret);
+bool retained_specs_is_file(const struct state *state, const struct container_spec *c,
+			    const struct payload_reference *secret);
 /* Adds the ids of all retained specs' configs and files as keys. a: scratch memory. */
 void retained_specs_payloads(struct arena *a, const struct state *state, struct map *ids);
 #endif

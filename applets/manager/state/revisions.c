@@ -169,7 +169,7 @@ const struct service *revisions_namesake(const struct revision *r, const struct 
 		       revisions_service(r, s->spec.name);
 }
 
-int revisions_spare(const struct state *s, const struct service *service)
+bool revisions_spare(const struct state *s, const struct service *service)
 {
 	const char *stack = revisions_stack_of(service);
 	const struct revision *r = stack ? revisions_newest(s, stack) : NULL;
@@ -213,7 +213,7 @@ static void capture_stack(struct arena *a, const struct state *s, struct revisio
 	r->networks = (struct list){ networks, ids.count };
 }
 
-static int is_revision_too_large(const struct revision *r)
+static bool is_revision_too_large(const struct revision *r)
 {
 	struct json_writer w;
 	struct buf text;
@@ -221,7 +221,7 @@ static int is_revision_too_large(const struct revision *r)
 	buf_init(&text, REVISION_BYTES_MAX);
 	json_begin(&w, &text);
 	model_encode(&w, &revisions_table, MODEL_STORE, r);
-	const int is_too_large = text.failed || r->services.count > MODEL_LIST_MAX;
+	const bool is_too_large = text.failed || r->services.count > MODEL_LIST_MAX;
 
 	buf_done(&text);
 	return is_too_large;

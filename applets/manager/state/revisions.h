@@ -96,8 +96,8 @@ const struct revision *revisions_stable(const struct state *s, const struct revi
 const struct service *revisions_service(const struct revision *r, const char *name);
 /* Returns the revision's service with the name of s, or NULL. Faster than revisions_service. */
 const struct service *revisions_namesake(const struct revision *r, const struct service *s);
-/* Returns 1 if a rollback has spared this one-off service: then no service waits for it. */
-int revisions_spare(const struct state *s, const struct service *service);
+/* Returns true if a rollback has spared this one-off service: then no service waits for it. */
+bool revisions_spare(const struct state *s, const struct service *service);
 /* Fills the two lists that a log entry omits, in `a`. s is the state after that entry, and `old` is
  * the revision as it was before the entry, or NULL. */
 void revisions_complete(struct arena *a, const struct state *s, const struct revision *old,

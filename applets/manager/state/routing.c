@@ -95,7 +95,7 @@ static void share_all_configs(struct arena *a, const struct state *s, const char
 	complete_definitions(a, s, NULL, shared, 0);
 }
 
-int routing_names_config(const struct state *s, const char *name)
+bool routing_names_config(const struct state *s, const char *name)
 {
 	return http_list_has(slice_of(settings_of_swarm(&state_cluster(s)->spec).traefik_configs),
 			     name);
@@ -138,36 +138,36 @@ static bool is_same_definition(const struct traefik_definition *a,
 	       traefik_labels_equal(&a->options, &b->options);
 }
 
-int routing_is_same(const struct traefik_shared *a, const struct traefik_shared *b)
+bool routing_is_same(const struct traefik_shared *a, const struct traefik_shared *b)
 {
 	if (a->count != b->count || strcmp(a->certificate, b->certificate) != 0 ||
 	    strcmp(a->acme, b->acme) != 0 || strcmp(a->fault.text, b->fault.text) != 0 ||
 	    !strings_equal(&a->domains, &b->domains) || !strings_equal(&a->used, &b->used) ||
 	    !traefik_labels_equal(&a->servers, &b->servers))
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < a->count; i++)
 		if (!is_same_definition(&a->definitions[i], &b->definitions[i]))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
-int routing_follows_traefik(const struct state *s)
+bool routing_follows_traefik(const struct state *s)
 {
 	return state_cluster(s) &&
 	       settings_of_swarm(&state_cluster(s)->spec).traefik_labels == TRAEFIK_LABELS_FOLLOW;
 }
 
-int routing_has_traefik_choice(const struct cluster_spec *swarm)
+bool routing_has_traefik_choice(const struct cluster_spec *swarm)
 {
 	return slice_of(labels_get(&swarm->labels, TRAEFIK_LABELS_LABEL)).len > 0;
 }
 
-int routing_runs_traefik(const struct state *s)
+bool routing_runs_traefik(const struct state *s)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
 		if (labelled_runs_traefik(&((const struct service *)state_entry(e))->spec))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 const char *routing_advise_following(struct arena *a, const struct state *s,

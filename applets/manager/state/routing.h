@@ -21,17 +21,17 @@ const struct traefik_shared *routing_shared(struct arena *a, const struct state 
 /* Works like routing_shared, for the state as a request would change it. */
 const struct traefik_shared *routing_drafted(struct arena *a, const struct state *s,
 					     struct routing_draft *draft);
-/* Returns 1 if the swarm's setting names the config as a file of Traefik. */
-int routing_names_config(const struct state *s, const char *name);
-/* Returns 1 if both are equal, and so give every service the same routes. */
-int routing_is_same(const struct traefik_shared *a, const struct traefik_shared *b);
-/* Returns 1 if lb serves Traefik's labels. Only the swarm's setting decides that: a Traefik may add
- * access rules that no label shows, so its absence says nothing about what may be public. */
-int routing_follows_traefik(const struct state *s);
-/* Returns 1 if the swarm has the setting --traefik-labels, with either value. */
-int routing_has_traefik_choice(const struct cluster_spec *swarm);
-/* Returns 1 if labelled_runs_traefik holds for any service. */
-int routing_runs_traefik(const struct state *s);
+/* Returns true if the swarm's setting names the config as a file of Traefik. */
+bool routing_names_config(const struct state *s, const char *name);
+/* Returns true if both are equal, and so give every service the same routes. */
+bool routing_is_same(const struct traefik_shared *a, const struct traefik_shared *b);
+/* Returns true if lb serves Traefik's labels. Only the swarm's setting decides that: a Traefik may
+ * add access rules that no label shows, so its absence says nothing about what may be public. */
+bool routing_follows_traefik(const struct state *s);
+/* Returns true if the swarm has the setting --traefik-labels, with either value. */
+bool routing_has_traefik_choice(const struct cluster_spec *swarm);
+/* Returns true if labelled_runs_traefik holds for any service. */
+bool routing_runs_traefik(const struct state *s);
 /* Returns advice to set --traefik-labels, in `a`, if the spec has Traefik routers and the swarm has
  * neither that setting nor a Traefik. Otherwise returns NULL. */
 const char *routing_advise_following(struct arena *a, const struct state *s,

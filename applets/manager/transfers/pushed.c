@@ -80,7 +80,7 @@ static const char *pushed_id_of(const struct service_spec *spec)
 	return spec ? task_image_id_of(spec->task_template.container_spec) : NULL;
 }
 
-static int has_pushed_image(const struct service *s)
+static bool has_pushed_image(const struct service *s)
 {
 	return pushed_id_of(&s->spec) || pushed_id_of(s->previous_spec) ||
 	       pushed_id_of(s->good_spec) || pushed_id_of(s->reserve_spec);
@@ -114,8 +114,8 @@ static struct pushed_node *read_node_report(struct pushed *p, const struct pushe
 	return n;
 }
 
-int pushed_report(struct pushed *p, struct work_queue *queue, const struct state *s,
-		  const char *node_id, const struct session_images *in)
+bool pushed_report(struct pushed *p, struct work_queue *queue, const struct state *s,
+		   const char *node_id, const struct session_images *in)
 {
 	struct pushed_node *old = map_remove(&p->nodes, slice_of(node_id));
 	const struct node *n = state_node(s, node_id);
@@ -131,27 +131,27 @@ int pushed_report(struct pushed *p, struct work_queue *queue, const struct state
 		if (has_pushed_image(state_entry(e)))
 			work_queue_add(queue, e->key.data);
 	}
-	return 1;
+	return true;
 }
 
-int pushed_is_lost(const struct pushed *p, const struct state *s, const char *service_id,
-		   const struct container_spec *spec)
+bool pushed_is_lost(const struct pushed *p, const struct state *s, const char *service_id,
+		    const struct container_spec *spec)
 {
 	return pushed_is_lost_with(p, s, service_id, spec, "");
 }
 
-int pushed_is_lost_with(const struct pushed *p, const struct state *s, const char *service_id,
-			const struct container_spec *spec, const char *node_id)
+bool pushed_is_lost_with(const struct pushed *p, const struct state *s, const char *service_id,
+			 const struct container_spec *spec, const char *node_id)
 {
 	const char *id = task_image_id_of(spec);
 	struct state_tasks it;
 	struct arena a;
 
 	if (!id)
-		return 0;
+		return false;
 	arena_init(&a);
 	const char *key = own_tags_of_id(&a, OWN_TAG_PUSHED, id);
-	int is_lost = key != NULL;
+	bool is_lost = key != NULL;
 
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && is_lost; e = map_next(e)) {
 		const struct pushed_node *n = map_get(&p->nodes, e->key);
@@ -427,7 +427,7 @@ static int rank_copy_target(const struct state *s, const struct node *n, const s
 	return closeness ? 3 : 1 + (n->spec.availability != AVAILABILITY_DRAIN);
 }
 
-static int can_hold_copy(const struct node *n, const struct node *source)
+static bool can_hold_copy(const struct node *n, const struct node *source)
 {
 	return n && n != source && n->status.state == NODE_READY &&
 	       slice_equal(slice_of(n->description.platform.architecture),
@@ -525,7 +525,7 @@ static void plan_kept_images(struct transfer_plan *p, const struct map_entry *no
 		transfer_plan_add(p, node->key.data, &x);
 }
 
-static int has_named_holding(const struct pushed *p)
+static bool has_named_holding(const struct pushed *p)
 {
 	for (struct map_entry *e = map_first(&p->nodes); e; e = map_next(e)) {
 		const struct map_entry *first =
@@ -533,9 +533,9 @@ static int has_named_holding(const struct pushed *p)
 
 		/* pushed images sort last */
 		if (first && own_tags_kind(first->key) != OWN_TAG_PUSHED)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void pushed_plan_copies(struct transfer_plan *p, const struct state *s,
@@ -554,13 +554,13 @@ void pushed_plan_copies(struct transfer_plan *p, const struct state *s,
 		plan_kept_images(p, e, strings_have(managers, e->key.data));
 }
 
-int pushed_is_affected(const struct transfer_plan *p, const struct change *change)
+bool pushed_is_affected(const struct transfer_plan *p, const struct change *change)
 {
 	if (change->kind == OBJECT_SERVICE)
 		return p->has_images || (change->object && has_pushed_image(change->object));
 	if (change->kind == OBJECT_CLUSTER && change->object &&
 	    ((const struct cluster *)change->object)->doomed_images.count)
-		return 1;
+		return true;
 	return p->has_images && (change->kind == OBJECT_NODE || change->kind == OBJECT_CLUSTER ||
 				 change->kind == OBJECT_REVISION);
 }

@@ -26,16 +26,16 @@ struct pushed {
 
 void pushed_done(struct pushed *p);
 /* Copies the node's report of the images that it holds. `in` is NULL when its session has ended.
- * Returns 1 if the transfers may change. */
-int pushed_report(struct pushed *p, struct work_queue *queue, const struct state *s,
-		  const char *node_id, const struct session_images *in);
-/* Returns 1 if no node that is up holds the spec's pushed image, or runs it for that service.
- * Returns 0 while a node has yet to report, and for other images: a registry may have them. */
-int pushed_is_lost(const struct pushed *p, const struct state *s, const char *service_id,
-		   const struct container_spec *spec);
+ * Returns true if the transfers may change. */
+bool pushed_report(struct pushed *p, struct work_queue *queue, const struct state *s,
+		   const char *node_id, const struct session_images *in);
+/* Returns true if no node that is up holds the spec's pushed image, or runs it for that service.
+ * Returns false while a node has yet to report, and for other images: a registry may have them. */
+bool pushed_is_lost(const struct pushed *p, const struct state *s, const char *service_id,
+		    const struct container_spec *spec);
 /* Like pushed_is_lost, but as if that node were down. */
-int pushed_is_lost_with(const struct pushed *p, const struct state *s, const char *service_id,
-			const struct container_spec *spec, const char *node_id);
+bool pushed_is_lost_with(const struct pushed *p, const struct state *s, const char *service_id,
+			 const struct container_spec *spec, const char *node_id);
 /* Returns true if the reports of a volume's home and its copy's node show that only the home could
  * supply the spec's image: the image has only a tag, was built or loaded on the home, and is
  * neither on the copy's node nor known to be on another manager. */
@@ -50,8 +50,8 @@ bool pushed_is_absent(const struct pushed *p, const char *node_id, const char *k
 struct strings pushed_needed_keys(struct arena *a, const struct state *s);
 /* Stores the digests that managers have reported for the service's pushed images. */
 void pushed_run(struct service_pass *sc, const struct pushed *p);
-/* Returns 1 if the change may alter what pushed_plan_copies adds. */
-int pushed_is_affected(const struct transfer_plan *p, const struct change *change);
+/* Returns true if the change may alter what pushed_plan_copies adds. */
+bool pushed_is_affected(const struct transfer_plan *p, const struct change *change);
 /* Adds the sources for a task that wants its image from other nodes. */
 void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const struct task *t,
 		       const struct strings *managers);

@@ -44,8 +44,8 @@ static uint32_t shared_level(const struct state *s, const struct node *a, const 
 	return of_nodes < state_level(s) ? of_nodes : state_level(s);
 }
 
-int transfer_plan_add_both(struct transfer_plan *p, struct transfer x, const struct node *from,
-			   const char *to)
+bool transfer_plan_add_both(struct transfer_plan *p, struct transfer x, const struct node *from,
+			    const char *to)
 {
 	const struct node *fetcher = to ? state_node(p->state, to) : NULL;
 	char text[IP_TEXT_MAX];
@@ -53,12 +53,12 @@ int transfer_plan_add_both(struct transfer_plan *p, struct transfer x, const str
 
 	if (!from || !fetcher || from->status.state != NODE_READY ||
 	    !from->description.transfer_port || strcmp(from->meta.id, to) == 0)
-		return 0;
+		return false;
 	address = netmap_cluster_address(fetcher, from);
 	if (!ip_is_set(address))
-		return 0;
+		return false;
 	if (node_is_older(from) || node_is_older(fetcher))
-		return 0;
+		return false;
 	if (x.is_image)
 		x.level = shared_level(p->state, from, fetcher);
 	x.action = TRANSFER_SEND;
@@ -73,5 +73,5 @@ int transfer_plan_add_both(struct transfer_plan *p, struct transfer x, const str
 	x.peer = from->meta.id;
 	x.address = ip_format_port(address, (uint16_t)from->description.transfer_port, text);
 	transfer_plan_add(p, to, &x);
-	return 1;
+	return true;
 }

@@ -29,7 +29,7 @@ void transfer_plan_done(struct transfer_plan *p);
 struct transfer;
 /* Adds a copy of x to the node's list. */
 void transfer_plan_add(struct transfer_plan *p, const char *node_id, const struct transfer *x);
-/* Adds the transfer to the lists of both nodes. Returns 0 if `from` cannot send. */
-[[nodiscard]] int transfer_plan_add_both(struct transfer_plan *p, struct transfer x,
-					 const struct node *from, const char *to);
+/* Adds the transfer to the lists of both nodes. Returns false if `from` cannot send. */
+[[nodiscard]] bool transfer_plan_add_both(struct transfer_plan *p, struct transfer x,
+					  const struct node *from, const char *to);
 #endif

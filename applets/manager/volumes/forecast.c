@@ -26,7 +26,7 @@ static struct fate stop_for(const char *why)
 
 /* ---- without data ---- */
 
-static int runs_on_other_node(const struct state *s, const struct task *t)
+static bool runs_on_other_node(const struct state *s, const struct task *t)
 {
 	struct state_tasks it;
 	const struct task *o = state_service_tasks(s, t->service_id, &it);
@@ -36,7 +36,7 @@ static int runs_on_other_node(const struct state *s, const struct task *t)
 	return o != NULL;
 }
 
-static int fits_group(struct pass *pass, const struct task *t, const struct node *n)
+static bool fits_group(struct pass *pass, const struct task *t, const struct node *n)
 {
 	const struct state *s = pass->state;
 	const struct group group = group_find(pass->arena, s, state_service(s, t->service_id));
@@ -307,7 +307,7 @@ static int compare_tasks(const void *left, const void *right)
 	return order ? order : (a->slot > b->slot) - (a->slot < b->slot);
 }
 
-static int is_worth_a_forecast(const struct state *s, const struct task *t)
+static bool is_worth_a_forecast(const struct state *s, const struct task *t)
 {
 	return task_is_active(t) && !task_is_dead(t) && !in_place_is_at_rest(t) &&
 	       state_service(s, t->service_id) &&

@@ -47,11 +47,11 @@ void inventory_forget(struct volume_control *c, const char *node_id)
 }
 
 /* Validates a reported copy. The folder's name will be a part of a path on other nodes. */
-static int is_valid_copy(const struct session_stored *in)
+static bool is_valid_copy(const struct session_stored *in)
 {
 	for (uint32_t i = 0; i < in->volumes.count; i++) {
 		if (!persistent_name_is_valid(in->volumes.items[i]))
-			return 0;
+			return false;
 	}
 	return volume_name_is_valid(in->folder) && strlen(in->folder) <= 2 * ID_LEN &&
 	       !slice_has_prefix(slice_of(in->folder), ARCHIVE_FOLDER) &&
@@ -126,7 +126,7 @@ void inventory_report(struct volume_control *c, const char *node_id,
 	l->is_whole = l->is_unread = !in->more;
 }
 
-int inventory_is_unread(const struct volume_control *c, const char *node_id)
+bool inventory_is_unread(const struct volume_control *c, const char *node_id)
 {
 	const struct node_list *l = map_get(&c->lists, slice_of(node_id));
 
@@ -153,25 +153,25 @@ static void submit_event(struct inventory *c, const struct volume *stored, struc
 		VOLUME_WEIGHT + (c->store.sets.count > count ? holders : holders / REPEAT_PART);
 }
 
-/* Returns 1 if the state agrees with the node about this volume; otherwise submits the event.
+/* Returns true if the state agrees with the node about this volume; otherwise submits the event.
  * `stored` is NULL if the state lacks the volume. */
-static int sort_holding(struct inventory *c, const struct volume *stored, struct set_event event)
+static bool sort_holding(struct inventory *c, const struct volume *stored, struct set_event event)
 {
 	const struct volume unknown = { .meta.id = "", .name = event.volume };
 
 	if (holders_agree(stored ? stored : &unknown, &event))
-		return 1;
+		return true;
 	submit_event(c, stored, event);
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the state agrees with the list. */
-static int sort_list(struct inventory *c, const char *node_id, const struct node_list *l)
+/* Returns true if the state agrees with the list. */
+static bool sort_list(struct inventory *c, const char *node_id, const struct node_list *l)
 {
 	const struct state *s = c->store.pass->state;
 	struct set_event event = { SET_HOLDING, c->store.pass, .node_id = node_id,
 				   .store = l->store };
-	int agrees = 1;
+	bool agrees = true;
 
 	for (struct map_entry *e = map_first(&l->holdings); e; e = map_next(e), c->looks++) {
 		struct session_holding *in = e->value;
@@ -200,21 +200,21 @@ static int sort_list(struct inventory *c, const char *node_id, const struct node
 	return agrees;
 }
 
-static int has_made_copy(const struct node_list *l, const struct volume_find *find)
+static bool has_made_copy(const struct node_list *l, const struct volume_find *find)
 {
 	for (uint32_t i = 0; i < find->volumes.count; i++) {
 		const struct session_holding *h =
 			map_get(&l->holdings, slice_of(find->volumes.items[i]));
 
 		if (h && h->generation >= find->generation)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the state agrees with the list about the node's copy of that volume. */
-static int sort_copy(struct inventory *c, const char *node_id, const struct node_list *l,
-		     const char *name, uint64_t era)
+/* Returns true if the state agrees with the list about the node's copy of that volume. */
+static bool sort_copy(struct inventory *c, const char *node_id, const struct node_list *l,
+		      const char *name, uint64_t era)
 {
 	const struct state *s = c->store.pass->state;
 	const struct volume *v = state_volume(s, name);
@@ -231,7 +231,7 @@ static int sort_copy(struct inventory *c, const char *node_id, const struct node
 			known = LIST_AT(&v->finds, struct volume_find, i);
 	}
 	if (in ? known && known->found_at == in->found_at : !known)
-		return 1;
+		return true;
 	struct volume_find find = in ? *in : (struct volume_find){ 0 };
 
 	find.node_id = node_id;
@@ -239,14 +239,14 @@ static int sort_copy(struct inventory *c, const char *node_id, const struct node
 	submit_event(c, v,
 		     (struct set_event){ SET_FOUND, .volume = name, node_id,
 					 .find = in ? &find : NULL });
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the state agrees with the list's copies. */
-static int sort_copies(struct inventory *c, const char *node_id, const struct node_list *l,
-		       uint64_t era)
+/* Returns true if the state agrees with the list's copies. */
+static bool sort_copies(struct inventory *c, const char *node_id, const struct node_list *l,
+			uint64_t era)
 {
-	int agrees = 1;
+	bool agrees = true;
 
 	for (struct map_entry *e = map_first(&l->copies); e; e = map_next(e))
 		agrees &= sort_copy(c, node_id, l, e->key.data, era);
@@ -260,30 +260,30 @@ static int sort_copies(struct inventory *c, const char *node_id, const struct no
 	return agrees;
 }
 
-/* Stores that the node's volumes have been listed in this era. Returns 1 if the state already says
- * so. */
-static int mark_counted(struct inventory *c, const struct node *stored, uint64_t era)
+/* Stores that the node's volumes have been listed in this era. Returns true if the state already
+ * says so. */
+static bool mark_counted(struct inventory *c, const struct node *stored, uint64_t era)
 {
 	struct txn *txn = c->store.pass->txn;
 	struct node n = *stored;
 
 	if (n.counted_era == era)
-		return 1;
+		return true;
 	n.counted_era = era;
 	if (!txn_touches(txn, OBJECT_NODE, n.meta.id) &&
 	    txn_has_room(txn, (uint32_t)c->store.sets.count + 1))
 		txn_put(txn, OBJECT_NODE, &n);
-	return 0;
+	return false;
 }
 
 /* After a restore of the managers, gives each node without an era the backup's era, before any node
  * has the current one. Such a node may have gained volumes since the backup, even if it had not
- * sent its first list. Returns 1 once that is stored. */
-static int note_former_nodes(struct inventory *c, uint64_t era)
+ * sent its first list. Returns true once that is stored. */
+static bool note_former_nodes(struct inventory *c, uint64_t era)
 {
 	const struct state *s = c->store.pass->state;
 	uint64_t last = 0;
-	int is_stored = 1;
+	bool is_stored = true;
 
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && last < era; e = map_next(e)) {
 		const struct node *n = state_entry(e);
@@ -300,7 +300,7 @@ static int note_former_nodes(struct inventory *c, uint64_t era)
 	return is_stored;
 }
 
-int inventory_run(struct volume_control *c, struct pass *pass)
+bool inventory_run(struct volume_control *c, struct pass *pass)
 {
 	struct inventory all = { .store.pass = pass };
 	struct map_entry *e = map_first(&c->lists), *next;
@@ -329,8 +329,8 @@ int inventory_run(struct volume_control *c, struct pass *pass)
 	return e != NULL;
 }
 
-/* Returns 1 if the node's host has joined again, and has reported under its new id. */
-static int has_counted_heir(const struct state *s, const struct node *old, uint64_t era)
+/* Returns true if the node's host has joined again, and has reported under its new id. */
+static bool has_counted_heir(const struct state *s, const struct node *old, uint64_t era)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
@@ -338,9 +338,9 @@ static int has_counted_heir(const struct state *s, const struct node *old, uint6
 		if (n->counted_era == era && n->description.hostname &&
 		    slice_is(slice_of(old->description.hostname), n->description.hostname) &&
 		    slice_equal(slice_of(old->status.addr), slice_of(n->status.addr)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 const struct node *inventory_awaited(struct volume_control *c, struct pass *pass)

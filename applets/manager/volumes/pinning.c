@@ -99,21 +99,21 @@ static int rate_for_volumes(const struct placing *all, const struct list *volume
 	return rating;
 }
 
-/* Returns 1 if the task's folders should begin afresh on this node: its project lies there, and
+/* Returns true if the task's folders should begin afresh on this node: its project lies there, and
  * they would displace no intact data. */
-static int is_beside_project(const struct state *s, const struct task *t,
-			     const struct list *volumes, const struct node *n)
+static bool is_beside_project(const struct state *s, const struct task *t,
+			      const struct list *volumes, const struct node *n)
 {
 	if (!persistent_has_folders(t->spec.container_spec) ||
 	    n != state_node(s, settings_of_service(&state_service(s, t->service_id)->spec).origin))
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < volumes->count; i++) {
 		const struct volume_holder *h = volume_holder(volume_at(s, volumes, i), n->meta.id);
 
 		if (h && h->is_seen && !h->is_empty && !h->err)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* Prefers a node that fits all companions, and then a host of its other volumes. */
@@ -190,9 +190,10 @@ static struct pinning start_task(struct set_store *store, struct set_event event
 	return (struct pinning){ .node = is_ready ? to : nullptr };
 }
 
-/* Returns 1 if reconcile.c has seen all sets as they are, and the transaction has room for them. */
-static int are_sets_checked(const struct volume_control *c, struct set_store *store,
-			    struct set_event event, const struct list *volumes)
+/* Returns true if reconcile.c has seen all sets as they are, and the transaction has room for
+ * them. */
+static bool are_sets_checked(const struct volume_control *c, struct set_store *store,
+			     struct set_event event, const struct list *volumes)
 {
 	for (uint32_t i = 0; i < volumes->count; i++) {
 		event.volume = LIST_AT(volumes, struct mounted, i)->name;
@@ -200,10 +201,10 @@ static int are_sets_checked(const struct volume_control *c, struct set_store *st
 
 		for (uint32_t n = 0; set && n < set->count; n++) {
 			if (map_find(&c->due, slice_of(set->members[n]->meta.id)))
-				return 0;
+				return false;
 		}
 		if (!set)
-			return 0;
+			return false;
 	}
 	return txn_has_room(store->pass->txn, (uint32_t)store->sets.count + 1);
 }
@@ -287,9 +288,9 @@ static struct pinning place_task(struct set_store *store, struct set_event event
 	return keep_waiting(all, &first);
 }
 
-/* Returns 1 if the volume's other services could run on that node, after their own updates. */
-static int suits_other_users(struct pass *pass, const struct volume *v, const struct task *t,
-			     const struct node *n)
+/* Returns true if the volume's other services could run on that node, after their own updates. */
+static bool suits_other_users(struct pass *pass, const struct volume *v, const struct task *t,
+			      const struct node *n)
 {
 	struct pinned_tasks it = {};
 	const struct task *other;
@@ -302,9 +303,9 @@ static int suits_other_users(struct pass *pass, const struct volume *v, const st
 		if (strcmp(other->service_id, t->service_id) != 0 &&
 		    !node_query_fits(pass->state, is_paused ? &other->spec : &s->spec.task_template,
 				     n))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 static struct candidate *find_common_node(struct placing *all, const struct volume *v,
@@ -321,9 +322,9 @@ static struct candidate *find_common_node(struct placing *all, const struct volu
 	return best;
 }
 
-/* Returns 1 if that move leaves no volume on a third node. */
-static int unites_volumes(struct placing *all, const struct list *volumes,
-			  const struct candidate *from, const struct candidate *to)
+/* Returns true if that move leaves no volume on a third node. */
+static bool unites_volumes(struct placing *all, const struct list *volumes,
+			   const struct candidate *from, const struct candidate *to)
 {
 	for (uint32_t i = 0; i < volumes->count; i++) {
 		const struct volume_holder *h =
@@ -331,9 +332,9 @@ static int unites_volumes(struct placing *all, const struct list *volumes,
 
 		if (h && placing_find(all, h->node_id) != from &&
 		    placing_find(all, h->node_id) != to)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* Returns the node to which v would move by itself, or nullptr. */
@@ -453,7 +454,7 @@ const char *pinning_find_slot_home(const struct service_pass *sc, const struct s
 	return nullptr;
 }
 
-int pinning_is_home_being_freed(const struct state *s, const struct task *t)
+bool pinning_is_home_being_freed(const struct state *s, const struct task *t)
 {
 	struct state_tasks it;
 
@@ -461,7 +462,7 @@ int pinning_is_home_being_freed(const struct state *s, const struct task *t)
 	     o = state_tasks_next(&it)) {
 		if (o->slot == t->slot && !task_is_active(o) && !o->replaces &&
 		    task_occupies_node(o) && strcmp(o->service_id, t->service_id) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }

@@ -17,6 +17,6 @@ struct pinning pinning_place(struct volume_control *c, struct placing *all, stru
 			     const struct list *volumes);
 /* Returns the id of the node where the slot last ran with local data, or NULL. */
 const char *pinning_find_slot_home(const struct service_pass *sc, const struct slot *slot);
-/* Returns 1 if an earlier task of t's slot has yet to end on t's home. */
-int pinning_is_home_being_freed(const struct state *s, const struct task *t);
+/* Returns true if an earlier task of t's slot has yet to end on t's home. */
+bool pinning_is_home_being_freed(const struct state *s, const struct task *t);
 #endif

@@ -16,10 +16,10 @@ static inline void volume_control_wake(struct volume_control *c, int64_t at_ns)
 /* Returns an event with all that only the leader knows. */
 struct set_event inventory_event(struct volume_control *c, struct pass *pass,
 				 enum set_event_kind kind, const char *volume);
-/* Writes what nodes have reported. Returns 1 if more must follow in the next pass. */
-int inventory_run(struct volume_control *c, struct pass *pass);
-/* Returns 1 if the node has sent a whole list that inventory_run has yet to write. */
-int inventory_is_unread(const struct volume_control *c, const char *node_id);
+/* Writes what nodes have reported. Returns true if more must follow in the next pass. */
+bool inventory_run(struct volume_control *c, struct pass *pass);
+/* Returns true if the node has sent a whole list that inventory_run has yet to write. */
+bool inventory_is_unread(const struct volume_control *c, const char *node_id);
 /* Returns a node that may hold data which the state does not know, or NULL. If the wait for it ends
  * at some time, asks for a pass then. */
 const struct node *inventory_awaited(struct volume_control *c, struct pass *pass);

@@ -77,18 +77,18 @@ void project_moves_undo(struct pass *pass, const struct project_data *data, cons
 
 /* ---- the loop ---- */
 
-static int is_volume_travelling(const struct volume *v)
+static bool is_volume_travelling(const struct volume *v)
 {
 	return v && (v->move || v->arrival);
 }
 
-static int is_drained(const struct node *n)
+static bool is_drained(const struct node *n)
 {
 	return n && n->spec.availability == AVAILABILITY_DRAIN;
 }
 
-/* Returns 1 if the change may begin a live migration. */
-static int may_begin_live_migration(const struct change *change)
+/* Returns true if the change may begin a live migration. */
+static bool may_begin_live_migration(const struct change *change)
 {
 	const struct volume *old = change->old, *v = change->object;
 
@@ -100,7 +100,7 @@ static int may_begin_live_migration(const struct change *change)
 	       !slice_equal(slice_of(old->copy->peer), slice_of(v->copy->peer));
 }
 
-static int is_moving(const struct project_record *r)
+static bool is_moving(const struct project_record *r)
 {
 	return r && r->move && r->move->state == PROJECT_MOVING;
 }
@@ -220,8 +220,8 @@ static void wake_moved_projects(struct volume_control *c, struct pass *pass)
 	}
 }
 
-/* Returns 1 if a drain may take the volume to its peer. */
-static int is_on_drained_node(const struct state *s, const struct volume *v)
+/* Returns true if a drain may take the volume to its peer. */
+static bool is_on_drained_node(const struct state *s, const struct volume *v)
 {
 	if (v->arrival)
 		return is_drained(state_node(s, v->arrival->from));

@@ -36,8 +36,8 @@ static void note_companions(struct volume_control *c, const struct volume *old,
 	}
 }
 
-/* Returns 1 if v has come into use under its key, and so may supersede another folder. */
-static int has_taken_key(const struct volume *old, const struct volume *v)
+/* Returns true if v has come into use under its key, and so may supersede another folder. */
+static bool has_taken_key(const struct volume *old, const struct volume *v)
 {
 	return v && v->key && *v->name == '/' && !v->is_released &&
 	       (!old || !old->key || old->is_released);
@@ -144,8 +144,8 @@ static void make_all_due(struct volume_control *c, const struct state *s)
 	c->all_due_ns = 0;
 }
 
-/* Continues where the last pass stopped. Returns 1 if it has reached the end. */
-static int run_due_volumes(struct volume_control *c, struct pass *pass)
+/* Continues where the last pass stopped. Returns true if it has reached the end. */
+static bool run_due_volumes(struct volume_control *c, struct pass *pass)
 {
 	const struct map_entry *e = map_from(&c->due, slice_of(c->next_volume));
 
@@ -161,7 +161,7 @@ static int run_due_volumes(struct volume_control *c, struct pass *pass)
 	return !e;
 }
 
-int reconcile_run(struct volume_control *c, struct pass *pass)
+bool reconcile_run(struct volume_control *c, struct pass *pass)
 {
 	if (c->all_due || (c->all_due_ns && pass->wall_ns >= c->all_due_ns))
 		make_all_due(c, pass->state);

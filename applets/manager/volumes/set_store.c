@@ -38,8 +38,8 @@ static void add_member(struct set_store *store, struct volume_set *set, const st
 		whole_copy_confirmed(store->pass->arena, store->pass->state, v);
 }
 
-/* Returns 1 if a project keeps the volume apart from those that are copied. */
-static int is_held_apart(struct pass *pass, const struct volume *v)
+/* Returns true if a project keeps the volume apart from those that are copied. */
+static bool is_held_apart(struct pass *pass, const struct volume *v)
 {
 	const struct project_data *data = project_data_of_volume(pass, v);
 	const struct project_part *part = data ? project_data_part(data, v->name) : nullptr;
@@ -119,20 +119,20 @@ static void add_tasks(struct set_store *store, struct volume_set *set, int by_ta
 	set->task_count = set->user_count;
 }
 
-/* Returns 1 if two volumes that no task uses stay in one set. The answer must not depend on their
- * order: else their checks load different sets, and undo each other's changes forever. Restored
- * managers unite generations only for a task, so unused volumes that differ stay apart. */
-static int stay_together(const struct volume *a, const struct volume *b, uint64_t era)
+/* Returns true if two volumes that no task uses stay in one set. The answer must not depend on
+ * their order: else their checks load different sets, and undo each other's changes forever.
+ * Restored managers unite generations only for a task, so unused volumes that differ stay apart. */
+static bool stay_together(const struct volume *a, const struct volume *b, uint64_t era)
 {
 	const int is_restored = (a->era && a->era < era) || (b->era && b->era < era);
 
 	if (is_restored && a->generation != b->generation && a->is_released && b->is_released)
-		return 0;
+		return false;
 	return strings_have(&a->set, b->name) && strings_have(&b->set, a->name);
 }
 
-/* Returns 1 if a task uses `other`, or if either volume has a project's set to belong to. */
-static int is_claimed(struct pass *pass, const struct volume *v, const struct volume *other)
+/* Returns true if a task uses `other`, or if either volume has a project's set to belong to. */
+static bool is_claimed(struct pass *pass, const struct volume *v, const struct volume *other)
 {
 	const struct volume *const both[] = { v, other };
 
@@ -140,7 +140,7 @@ static int is_claimed(struct pass *pass, const struct volume *v, const struct vo
 		const struct project_data *data = project_data_of_volume(pass, both[i]);
 
 		if (data && project_data_is_in_set(data, project_data_part(data, both[i]->name)))
-			return 1;
+			return true;
 	}
 	return pinned_has_task(pass->arena, pass->state, other);
 }
@@ -247,17 +247,17 @@ static void load_projects(struct pass *pass, struct volume_set *set, enum set_ev
 		set->copying = spared == set->count ? COPYING_NEVER : COPYING_LATER;
 }
 
-/* Returns 1 if the volume's copy is no longer needed. v may be nullptr. */
-static int is_dropped(struct pass *pass, const struct volume *v)
+/* Returns true if the volume's copy is no longer needed. v may be nullptr. */
+static bool is_dropped(struct pass *pass, const struct volume *v)
 {
 	return !v ||
 	       (!mount_users_find(pass, v->name) && !pinned_has_task(pass->arena, pass->state, v) &&
 		!v->arrival && !holder_is_lost(pass->state, volume_home(v)));
 }
 
-/* Returns 1 if the stored copy can go on: it has all members, and no other volume needs it. Of the
- * parts of a former set, only the part with its first volume may write to the folder. */
-static int may_keep_folder(struct pass *pass, const struct volume_set *set)
+/* Returns true if the stored copy can go on: it has all members, and no other volume needs it. Of
+ * the parts of a former set, only the part with its first volume may write to the folder. */
+static bool may_keep_folder(struct pass *pass, const struct volume_set *set)
 {
 	const struct volume *first = set->members[0];
 
@@ -266,12 +266,12 @@ static int may_keep_folder(struct pass *pass, const struct volume_set *set)
 
 		if (!volume_shares_copy(first, v) || !strings_have(&v->set, v->name) ||
 		    (v->displaced && slice_is(slice_of(v->folder), v->displaced->folder)))
-			return 0;
+			return false;
 	}
 	for (uint32_t i = 0; i < first->set.count; i++) {
 		if (!strings_have(&set->names, first->set.items[i]) &&
 		    !is_dropped(pass, state_volume(pass->state, first->set.items[i])))
-			return 0;
+			return false;
 	}
 	return first->set.count && strcmp(first->set.items[0], first->name) == 0;
 }

@@ -50,21 +50,21 @@ void sizes_reset(struct sizes *s)
 		sizes_forget(s, map_first(&s->nodes)->key.data);
 }
 
-int sizes_is_awaited(const struct sizes *s, const char *node_id, uint64_t now_ms)
+bool sizes_is_awaited(const struct sizes *s, const char *node_id, uint64_t now_ms)
 {
 	const struct node_sizes *n = map_get(&s->nodes, slice_of(node_id));
 
 	return n && n->is_asked && now_ms < n->asked_ms + SIZES_PATIENCE_MS;
 }
 
-int sizes_is_recent(const struct sizes *s, const char *node_id, uint64_t now_ms)
+bool sizes_is_recent(const struct sizes *s, const char *node_id, uint64_t now_ms)
 {
 	const struct node_sizes *n = map_get(&s->nodes, slice_of(node_id));
 
 	return n && now_ms < n->asked_ms + SIZES_RECENT_MS;
 }
 
-int sizes_ask(struct sizes *s, const char *node_id, uint64_t now_ms)
+bool sizes_ask(struct sizes *s, const char *node_id, uint64_t now_ms)
 {
 	struct node_sizes *n = map_get(&s->nodes, slice_of(node_id));
 
@@ -79,13 +79,13 @@ int sizes_ask(struct sizes *s, const char *node_id, uint64_t now_ms)
 		(void)map_set(&s->nodes, slice_of(node_id), n); /* there was no old value */
 	}
 	if (sizes_is_awaited(s, node_id, now_ms) || now_ms < n->rests_until_ms)
-		return 0;
+		return false;
 	empty_sizes(&n->coming);
 	empty_sizes(&n->coming_contents);
 	empty_sizes(&n->coming_logs);
 	n->is_asked = 1;
 	n->asked_ms = now_ms;
-	return 1;
+	return true;
 }
 
 static void add_sizes(struct map *sizes, const struct list *items, int are_stored)

@@ -26,15 +26,16 @@ void sizes_init(struct sizes *s);
 /* Forgets all sizes, and frees their memory. */
 void sizes_reset(struct sizes *s);
 void sizes_forget(struct sizes *s, const char *node_id);
-/* Returns 1 if the caller must now send `measure_volumes` to the node. */
-int sizes_ask(struct sizes *s, const char *node_id, uint64_t now_ms);
+/* Returns true if the caller must now send `measure_volumes` to the node. */
+bool sizes_ask(struct sizes *s, const char *node_id, uint64_t now_ms);
 /* Stores a part of a node's answer. Ignores it unless the node was asked. */
 void sizes_report(struct sizes *s, const char *node_id, const struct session_holdings *in,
 		  uint64_t now_ms);
-/* Returns 1 if the node was asked, and its answer is still expected. */
-int sizes_is_awaited(const struct sizes *s, const char *node_id, uint64_t now_ms);
-/* Returns 1 if the node was asked within SIZES_RECENT_MS, and so has listed its volumes again. */
-int sizes_is_recent(const struct sizes *s, const char *node_id, uint64_t now_ms);
+/* Returns true if the node was asked, and its answer is still expected. */
+bool sizes_is_awaited(const struct sizes *s, const char *node_id, uint64_t now_ms);
+/* Returns true if the node was asked within SIZES_RECENT_MS, and so has listed its volumes
+ * again. */
+bool sizes_is_recent(const struct sizes *s, const char *node_id, uint64_t now_ms);
 /* Returns the last size that the node has reported, in bytes; -1 if it is not known. */
 int64_t sizes_find(const struct sizes *s, const char *node_id, const char *name);
 /* Returns the bytes of the volume's copies on that node, and of content beside the volume. */

@@ -46,8 +46,8 @@ int64_t volume_control_deadline_ns(struct volume_control *c, int64_t wall_ns);
 /* Marks the volumes that a change affects for a check. has_groups says that some services have
  * sidecars. */
 void reconcile_note(struct volume_control *c, const struct change *change, int has_groups);
-/* Checks the volumes that are due. Returns 1 if no other loop may run yet. */
-int reconcile_run(struct volume_control *c, struct pass *pass);
+/* Checks the volumes that are due. Returns true if no other loop may run yet. */
+bool reconcile_run(struct volume_control *c, struct pass *pass);
 
 struct session_holdings;
 /* Notes what a node holds; copies *in. */

@@ -40,9 +40,9 @@ static const char *find_pull_skip(struct project *p, struct declared_service *d)
 	return NULL;
 }
 
-/* Returns 1 if the error fails the command; else prints it as a warning. */
-static int is_registry_fatal(const struct project *p, const struct declared_service *d,
-			     int is_forgiven, struct errmsg *msg)
+/* Returns true if the error fails the command; else prints it as a warning. */
+static bool is_registry_fatal(const struct project *p, const struct declared_service *d,
+			      int is_forgiven, struct errmsg *msg)
 {
 	errmsg_prefix(msg, 0, "%s", d->details->key);
 	if (is_forgiven)

@@ -47,17 +47,17 @@ static const char *last_path_part(const char *path)
 	return strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
 }
 
-static int means_contents(const struct copy_end *end)
+static bool means_contents(const struct copy_end *end)
 {
 	return strcmp(last_path_part(end->typed), ".") == 0;
 }
 
-static int means_folder(const struct copy_end *end)
+static bool means_folder(const struct copy_end *end)
 {
 	return means_contents(end) || !*last_path_part(end->typed);
 }
 
-static int is_standard_stream(const struct copy_end *end)
+static bool is_standard_stream(const struct copy_end *end)
 {
 	return !end->in && strcmp(end->typed, "-") == 0;
 }
@@ -255,15 +255,15 @@ static int take_copied_piece(void *context, struct slice bytes)
 	return x->err < 0;
 }
 
-/* Returns 1 if the archive has come to its end. */
-static int read_whole_archive(struct copy *x, const char *path, int (*take)(void *, struct slice))
+/* Returns true if the archive has come to its end. */
+static bool read_whole_archive(struct copy *x, const char *path, int (*take)(void *, struct slice))
 {
 	const struct cli_request r = { .path = path, .piece = take, .context = x };
 	struct cli_answer answer;
 
 	tar_read_init(&x->reader);
-	const int is_whole = cli_call(x->cli, &r, x->cli->arena, &answer, &x->c.msg) == 0 &&
-			     x->err == 0 && tar_read_end(&x->reader, &x->c.msg) == 0;
+	const bool is_whole = cli_call(x->cli, &r, x->cli->arena, &answer, &x->c.msg) == 0 &&
+			      x->err == 0 && tar_read_end(&x->reader, &x->c.msg) == 0;
 
 	tar_read_done(&x->reader);
 	return is_whole;

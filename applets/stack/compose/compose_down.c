@@ -25,20 +25,20 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/settings.h"
 
-static int is_removed_by_down(const struct project *p, const struct service *s,
-			      const struct strings *keys, const struct down_options *o)
+static bool is_removed_by_down(const struct project *p, const struct service *s,
+			       const struct strings *keys, const struct down_options *o)
 {
 	const char *key = project_key_of(p, s);
 
 	if (keys->count)
 		return strings_have(keys, key);
 	if (!p->has_files || yaml_get(yaml_get(p->stack.tree, "services"), key))
-		return 1;
+		return true;
 	if (project_removes_orphans(p, o->remove_orphans) && !strings_have(&p->stack.inactive, key))
-		return 1;
+		return true;
 	cli_printf(p->cli, CLI_ERR, "warning: service %s stays: %s removes it\n", key,
 		   strings_have(&p->stack.inactive, key) ? "its --profile" : "--remove-orphans");
-	return 0;
+	return false;
 }
 
 static void add_own_volumes(const struct project *p, const struct service *s, unsigned kinds,
@@ -272,9 +272,9 @@ static int remove_project_images(struct project *p, const struct strings *spared
 	return status;
 }
 
-/* Returns 1 if s must stay until one of these services is removed. If all services stop in place,
- * the order of their stops already ensures this. */
-static int has_running_dependent(const struct list *services, const struct service *s)
+/* Returns true if s must stay until one of these services is removed. If all services stop in
+ * place, the order of their stops already ensures this. */
+static bool has_running_dependent(const struct list *services, const struct service *s)
 {
 	const struct service *const *all = services->items;
 	int has_dependent = 0, all_in_place = 1;
@@ -403,8 +403,8 @@ static int detach_one_off(struct cli *cli, const struct service *s, struct errms
 			plan_encode(cli->arena, &service_spec_table, &spec), msg);
 }
 
-/* Returns 1 if a `run` without --rm has left a container, with its files and its log. */
-static int has_left_container(const struct service *s, const struct list *tasks)
+/* Returns true if a `run` without --rm has left a container, with its files and its log. */
+static bool has_left_container(const struct service *s, const struct list *tasks)
 {
 	const struct task *t = project_last_task(tasks, s);
 

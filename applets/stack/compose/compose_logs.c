@@ -43,8 +43,8 @@ static const char *name_of_writer(const struct project *p, const struct service 
 	return project_task_name(p->cli->arena, s ? project_key_of(p, s) : "", t);
 }
 
-/* Returns 1 for an ended task whose replica has another container by now. */
-static int is_task_replaced(const struct condition *c, const struct task *t)
+/* Returns true for an ended task whose replica has another container by now. */
+static bool is_task_replaced(const struct condition *c, const struct task *t)
 {
 	return !task_is_active(t) && task_is_dead(t) && in_place_is_set(&t->spec) && c->current &&
 	       task_is_active(c->current) && task_has_begun(c->current);

@@ -73,13 +73,13 @@ int compose_ls_print(struct cli *cli, const struct rows *rows, enum rows_form fo
 	return err < 0 ? cli_failed(cli, &msg) : 0;
 }
 
-/* Returns 1 if a filter matches, or no filter is given. A filter is a substring of the name, which
- * ^ and $ can anchor. */
-static int fits_name_filters(struct arena *a, const struct strings *filters, const char *name)
+/* Returns true if a filter matches, or no filter is given. A filter is a substring of the name,
+ * which ^ and $ can anchor. */
+static bool fits_name_filters(struct arena *a, const struct strings *filters, const char *name)
 {
 	for (uint32_t i = 0; i < filters->count; i++)
 		if (strstr(arena_printf(a, "^%s$", name), filters->items[i] + strlen("name=")))
-			return 1;
+			return true;
 	return !filters->count;
 }
 

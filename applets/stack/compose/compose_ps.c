@@ -137,7 +137,7 @@ static void write_publishers(struct json_writer *w, const struct list *ports, in
 	}
 }
 
-static int is_target_published(const struct service *s, const struct run_ports *r)
+static bool is_target_published(const struct service *s, const struct run_ports *r)
 {
 	const struct endpoint_spec *e = s->spec.endpoint_spec;
 
@@ -146,9 +146,9 @@ static int is_target_published(const struct service *s, const struct run_ports *
 
 		if (p->target_port == r->first &&
 		    slice_is(r->protocol, ports_protocols[p->protocol]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Adds the ports of `expose` to the publishers, and to the column's text. */
@@ -237,31 +237,31 @@ static int compare_listed(const void *a, const void *b)
 	return order ? order : strcmp(x->task->meta.id, y->task->meta.id);
 }
 
-static int has_job_schedule(const struct service *s)
+static bool has_job_schedule(const struct service *s)
 {
 	return s->job_status && settings_of_service(&s->spec).schedule.is_set;
 }
 
-static int is_plain_table(const struct ps_options *o)
+static bool is_plain_table(const struct ps_options *o)
 {
 	enum rows_form form;
 
 	return o->services <= 0 && rows_form(&o->rows, &form, NULL) == 0 && form == ROWS_TABLE;
 }
 
-static int is_listed_resting(const struct listed *l)
+static bool is_listed_resting(const struct listed *l)
 {
 	if (l->state == PS_EXITED || l->is_placeholder)
-		return 1;
+		return true;
 	return l->state == PS_CREATED && in_place_is_stopped(l->task);
 }
 
-static int is_state_selected(const struct ps_options *o, const struct listed *l)
+static bool is_state_selected(const struct ps_options *o, const struct listed *l)
 {
 	if (o->states.count)
 		return strings_have(&o->states, ps_states[l->state]);
 	if (o->all > 0 || !is_listed_resting(l))
-		return 1;
+		return true;
 	return has_job_schedule(l->service) && is_plain_table(o);
 }
 
@@ -320,12 +320,12 @@ static struct list select_listed(const struct project *p, const struct list *ser
 	return (struct list){ all, n };
 }
 
-/* Returns 1 if the service's current or previous spec has another image under the task's tag. */
-static int has_other_version(struct arena *a, const struct listed *l)
+/* Returns true if the service's current or previous spec has another image under the task's tag. */
+static bool has_other_version(struct arena *a, const struct listed *l)
 {
 	const struct service_spec *specs[] = { &l->service->spec, l->service->previous_spec };
 	struct labels seen = { NULL, 0 };
-	int is_mixed = task_table_note_version(a, &seen, l->task->spec.container_spec);
+	bool is_mixed = task_table_note_version(a, &seen, l->task->spec.container_spec);
 
 	for (int i = 0; i < 2 && specs[i]; i++)
 		is_mixed |=
@@ -443,7 +443,7 @@ static void add_one_offs(const struct project *p, const struct strings *keys, st
 	}
 }
 
-static int has_ps_columns(const char *format)
+static bool has_ps_columns(const char *format)
 {
 	for (const char *dot = strchr(format, '.'); dot; dot = strchr(dot + 1, '.')) {
 		const struct slice field = { dot + 1, strcspn(dot + 1, " }|)") };
@@ -452,9 +452,9 @@ static int has_ps_columns(const char *format)
 		for (int i = 0; i < COLUMNS; i++)
 			is_known |= slice_is(field, ps_columns[i].field);
 		if (!is_known)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* Applies --filter, and psFormat of docker's config.json if it uses only columns that we have. */

@@ -192,14 +192,14 @@ static int pause_after_interrupt(struct cli *cli, uint64_t ms)
 	return 0;
 }
 
-static int is_host_port_busy(const struct port_config *port)
+static bool is_host_port_busy(const struct port_config *port)
 {
 	struct errmsg ignored = { "" };
 	struct ip address;
 	int fd;
 
 	if (ip_parse(slice_of(ports_limit(port) ? ports_limit(port) : "0.0.0.0"), &address) < 0)
-		return 0;
+		return false;
 	fd = sock_bind_ahead(address, (uint16_t)port->published_port,
 			     port->protocol == PROTOCOL_TCP, &ignored);
 	if (fd >= 0)

@@ -7,7 +7,7 @@
 #include "codec/yaml.h"
 #include "applets/lib/model/container_state.h"
 
-static int is_container_up(const struct task *t)
+static bool is_container_up(const struct task *t)
 {
 	return !task_is_dead(t) && (t->status.run ? container_state_is_up(t) : task_has_begun(t));
 }
@@ -44,8 +44,8 @@ static void add_services_containers(struct containers *c, const struct service *
 	}
 }
 
-static int is_service_meant(const struct project *p, const struct service *s,
-			    const struct strings *keys, unsigned kinds)
+static bool is_service_meant(const struct project *p, const struct service *s,
+			     const struct strings *keys, unsigned kinds)
 {
 	if (keys->count)
 		return strings_have(keys, project_key_of(p, s));

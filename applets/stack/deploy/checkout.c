@@ -51,7 +51,7 @@ const char *checkout_find_subfolder(struct cli *cli, const char *folder)
 	return folder[strlen(path)] ? folder + strlen(path) : "/";
 }
 
-int checkout_has_repository(struct cli *cli, const char *folder)
+bool checkout_has_repository(struct cli *cli, const char *folder)
 {
 	return checkout_find_subfolder(cli, folder) != nullptr;
 }
@@ -106,29 +106,29 @@ int checkout_list_tracked(struct cli *cli, const char *folder, struct strings *p
 	return all.count > 0;
 }
 
-int checkout_is_modified(struct cli *cli, const char *folder, const char *path,
-			 struct slice *answer)
+bool checkout_is_modified(struct cli *cli, const char *folder, const char *path,
+			  struct slice *answer)
 {
 	if (!answer->data && ask_git(cli, folder, GIT "ls-files -z -m" SILENT, answer) != 0) {
 		*answer = (struct slice){ NULL, 0 };
-		return 1;
+		return true;
 	}
 	for (struct slice rest = *answer; rest.len;) {
 		const struct slice one = slice_cut(&rest, '\0'); /* may be a submodule */
 
 		if (strncmp(path, one.data, one.len) == 0 &&
 		    (!path[one.len] || path[one.len] == '/'))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int checkout_is_unwatched(struct cli *cli, const char *folder, const char *path, struct map *known)
+bool checkout_is_unwatched(struct cli *cli, const char *folder, const char *path, struct map *known)
 {
 	struct slice rest = { NULL, 0 };
 
 	if (!known->count && ask_git(cli, folder, GIT "ls-files -z -v -s" SILENT, &rest) != 0)
-		return 1;
+		return true;
 	map_set(known, SLICE(""), NULL); /* git has answered */
 	while (rest.len) {
 		struct slice line = slice_cut(&rest, '\0'); /* "TAG MODE ID STAGE\tPATH" */
@@ -140,9 +140,9 @@ int checkout_is_unwatched(struct cli *cli, const char *folder, const char *path,
 	for (size_t len = strlen(path); len; len--) {
 		if ((!path[len] || path[len] == '/') &&
 		    map_find(known, (struct slice){ path, len }))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Cuts a remote's URL into "user@host:port" and the path. Returns false for any other form. */

@@ -14,9 +14,9 @@ struct checkout {
 	const char *remote; /* the remote `origin`, as from checkout_name_remote; or NULL */
 };
 
-/* Returns 1 if the folder, or one above it in this path, has a .git. It starts no program. Git
- * follows links first, so 0 rules a repository out only for a path without links. */
-int checkout_has_repository(struct cli *cli, const char *folder);
+/* Returns true if the folder, or one above it in this path, has a .git. It starts no program. Git
+ * follows links first, so false rules a repository out only for a path without links. */
+bool checkout_has_repository(struct cli *cli, const char *folder);
 /* Returns the folder's path in its git repository, such as "/" or "/deploy", which may point into
  * the argument; or NULL if there is no repository. */
 const char *checkout_find_subfolder(struct cli *cli, const char *folder);
@@ -30,14 +30,15 @@ void checkout_read(struct cli *cli, const char *folder, struct checkout *out);
  */
 [[nodiscard]] int checkout_list_tracked(struct cli *cli, const char *folder, struct strings *paths,
 					struct errmsg *msg);
-/* Returns 1 unless git says that this tracked path, relative to the folder, matches its index.
+/* Returns true unless git says that this tracked path, relative to the folder, matches its index.
  * *answer caches git's list between calls, and starts as (NULL, 0). */
-int checkout_is_modified(struct cli *cli, const char *folder, const char *path,
-			 struct slice *answer);
-/* Returns 1 if checkout_is_modified is unreliable for the path: it is in a submodule, or has the
+bool checkout_is_modified(struct cli *cli, const char *folder, const char *path,
+			  struct slice *answer);
+/* Returns true if checkout_is_modified is unreliable for the path: it is in a submodule, or has the
  * flag skip-worktree or assume-unchanged. `known` caches git's list between calls, and starts
  * empty. */
-int checkout_is_unwatched(struct cli *cli, const char *folder, const char *path, struct map *known);
+bool checkout_is_unwatched(struct cli *cli, const char *folder, const char *path,
+			   struct map *known);
 /*
  * Returns "host/path" for a remote's URL, without scheme, user, password, port, query and ".git";
  * "/path" for a local repository. Returns NULL if a part of the result could be a credential.

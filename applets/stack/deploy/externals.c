@@ -127,9 +127,9 @@ static const char *host_path_of_mount(const struct mount *m)
 	return driver ? labels_get(&driver->options, "device") : NULL;
 }
 
-/* Returns 1 if this container must see the path as the host does. Any other path refers to each
+/* Returns true if this container must see the path as the host does. Any other path refers to each
  * node's own files. */
-static int is_project_path(const char *path, const char *folder)
+static bool is_project_path(const char *path, const char *folder)
 {
 	return path && *path == '/' &&
 	       ((folder[1] && host_path_is_within(path, folder)) ||

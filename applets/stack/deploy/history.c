@@ -31,7 +31,7 @@ static uint64_t number_of_member(const struct json *object, const char *name)
 	return number;
 }
 
-static int has_outcome(const struct json *revision, const char *outcome)
+static bool has_outcome(const struct json *revision, const char *outcome)
 {
 	return slice_is(json_string(json_get(revision, "Outcome")), outcome);
 }
@@ -120,9 +120,9 @@ static const char *join_history_cell(struct arena *a, const struct strings *item
 	return text;
 }
 
-/* Returns 0 for a change of only SOURCES_LABEL. Another checkout changes that label of all
+/* Returns false for a change of only SOURCES_LABEL. Another checkout changes that label of all
  * services, which would hide the real change. */
-static int is_notable_change(const struct json *what)
+static bool is_notable_change(const struct json *what)
 {
 	return what && !slice_is(json_string(what), "label " SOURCES_LABEL);
 }
@@ -412,8 +412,8 @@ static int fail_as_overdue(const struct following *f, struct arena *a, const str
 			wording_command(f->cli, f->stack, "history"));
 }
 
-/* Returns 1 when the wait is over. r may be NULL, as for classify_rollout. */
-static int look_at_revision(struct following *f, struct arena *a, const struct json *r)
+/* Returns true when the wait is over. r may be NULL, as for classify_rollout. */
+static bool look_at_revision(struct following *f, struct arena *a, const struct json *r)
 {
 	const struct json *next = r ? json_next(r) : nullptr;
 	const uint64_t restored = number_of_member(r, "Restores");
@@ -422,7 +422,7 @@ static int look_at_revision(struct following *f, struct arena *a, const struct j
 	switch (classify_rollout(f, r)) {
 	case ROLLOUT_RUNS:
 		tell_of_waiting(f, a, r);
-		return 0;
+		return false;
 	case ROLLOUT_OVERDUE:
 		f->status = fail_as_overdue(f, a, r);
 		break;
@@ -437,7 +437,7 @@ static int look_at_revision(struct following *f, struct arena *a, const struct j
 		tell_of_failure(f, a, r);
 		print_new_warnings(f->cli, json_get(r, "Skips"), &f->warned);
 		tell_of_waiting(f, a, r);
-		return 0;
+		return false;
 	case ROLLOUT_FAILED:
 		if (restores_files)
 			await_files(*f); /* a file that has stayed may be the cause */
@@ -453,7 +453,7 @@ static int look_at_revision(struct following *f, struct arena *a, const struct j
 	case ROLLOUT_NO_FAILURE:
 		break;
 	}
-	return 1;
+	return true;
 }
 
 static int poll_revision(void *context, struct arena *a, struct errmsg *msg)
@@ -501,14 +501,14 @@ int history_await(struct cli *cli, const char *stack, uint64_t revision)
 	return revision ? follow_to_outcome(&f) : 0;
 }
 
-/* Returns 1 if a later revision has changed one of r's services again. */
-static int was_outrun(struct arena *a, const struct json *r)
+/* Returns true if a later revision has changed one of r's services again. */
+static bool was_outrun(struct arena *a, const struct json *r)
 {
 	for (const struct json *e = json_first(json_get(r, "Changes")); e; e = json_next(e))
 		for (const struct json *later = json_next(r); later; later = json_next(later))
 			if (json_get(json_get(later, "Changes"), arena_str(a, json_key(e))))
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
 /* What history_review has found in the history. */

@@ -20,8 +20,8 @@ static const struct json *find_subnet(const struct json *have, const char *subne
 	return e;
 }
 
-static int has_other_option(const struct json *have, const struct network_spec *want,
-			    const char *key)
+static bool has_other_option(const struct json *have, const struct network_spec *want,
+			     const char *key)
 {
 	return !slice_equal(json_string(json_get(json_get(have, "Options"), key)),
 			    slice_of(labels_get(&want->options, key)));
@@ -60,49 +60,49 @@ const char *network_diff_for_sharing(struct arena *a, const struct json *have,
 	return network_diff_restriction(have, want);
 }
 
-/* Returns 1 if the gateway differs. The managers store an IPv4 gateway without a prefix length, and
- * choose the IPv6 gateway of an overlay network themselves. */
-static int has_other_gateway(const struct json *have, const struct network_spec *want,
-			     const char *gateway)
+/* Returns true if the gateway differs. The managers store an IPv4 gateway without a prefix length,
+ * and choose the IPv6 gateway of an overlay network themselves. */
+static bool has_other_gateway(const struct json *have, const struct network_spec *want,
+			      const char *gateway)
 {
 	struct slice stored = json_string(json_get(have, "Gateway")), given = slice_of(gateway);
 
 	if (!have || !gateway ||
 	    (strchr(gateway, ':') && !interface_is_direct_driver(want->driver)))
-		return 0;
+		return false;
 	return !slice_equal(slice_cut(&stored, '/'), slice_cut(&given, '/'));
 }
 
-static int has_other_addresses(const struct json *have, const struct network_spec *want)
+static bool has_other_addresses(const struct json *have, const struct network_spec *want)
 {
 	for (uint32_t i = 0; i < want->ipam.config.count; i++) {
 		const struct ipam_config *c = LIST_AT(&want->ipam.config, struct ipam_config, i);
 		const struct json *e = find_subnet(have, c->subnet);
 
 		if ((c->subnet && !e) || has_other_gateway(e, want, c->gateway))
-			return 1;
+			return true;
 		if (c->ip_range && !slice_is(json_string(json_get(e, "IPRange")), c->ip_range))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if an option such as ipvlan_mode differs, or has been dropped from the file. */
-static int has_other_driver_options(const struct json *have, const struct network_spec *want)
+/* Returns true if an option such as ipvlan_mode differs, or has been dropped from the file. */
+static bool has_other_driver_options(const struct json *have, const struct network_spec *want)
 {
 	const struct json *options = json_get(have, "Options");
 
 	if (!interface_is_direct_driver(want->driver))
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < want->options.count; i++)
 		if (!slice_is(json_string(json_get(options, want->options.items[i].key)),
 			      want->options.items[i].value))
-			return 1;
+			return true;
 	return json_count(options) != want->options.count ||
 	       !slice_is(json_string(json_get(have, "Driver")), want->driver);
 }
 
-int network_diff_exists(const struct json *have, const struct network_spec *want)
+bool network_diff_exists(const struct json *have, const struct network_spec *want)
 {
 	return has_other_addresses(have, want) || has_other_option(have, want, "parent") ||
 	       has_other_option(have, want, NETWORK_BINDING_OPTION) ||

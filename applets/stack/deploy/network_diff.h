@@ -7,8 +7,8 @@
 #include "applets/stack/load/load.h"
 #include "codec/json.h"
 
-/* Returns 1 if any setting differs. */
-int network_diff_exists(const struct json *have, const struct network_spec *want);
+/* Returns true if any setting differs. */
+bool network_diff_exists(const struct json *have, const struct network_spec *want);
 /* Returns a restricting setting that the file wants and the network lacks, or NULL. */
 const char *network_diff_restriction(const struct json *have, const struct network_spec *want);
 /* Returns the wanted setting without which a project cannot share the network, in a; or NULL. */

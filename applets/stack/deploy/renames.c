@@ -72,8 +72,8 @@ static int ask_for_overlap(struct cli *cli, const struct renames_pair *pair, enu
 	return 0;
 }
 
-/* Returns 1 if Compose has named the image after the service, which builds it. */
-static int has_image_of_its_name(struct arena *a, const struct service_spec *s)
+/* Returns true if Compose has named the image after the service, which builds it. */
+static bool has_image_of_its_name(struct arena *a, const struct service_spec *s)
 {
 	const char *key = labels_get(&s->labels, STACK_SERVICE_LABEL);
 
@@ -82,10 +82,10 @@ static int has_image_of_its_name(struct arena *a, const struct service_spec *s)
 			       arena_printf(a, "%s-%s", labels_get(&s->labels, STACK_LABEL), key));
 }
 
-/* Returns 1 if `want` looks like `former` under a new name. Built images are not compared: a rename
- * gives them another name, and another id if the context includes the compose file. */
-static int is_renamed(struct arena *a, const struct service_spec *want,
-		      const struct service_spec *former)
+/* Returns true if `want` looks like `former` under a new name. Built images are not compared: a
+ * rename gives them another name, and another id if the context includes the compose file. */
+static bool is_renamed(struct arena *a, const struct service_spec *want,
+		       const struct service_spec *former)
 {
 	const struct container_spec *x = want->task_template.container_spec;
 	const struct container_spec *y = former->task_template.container_spec;
@@ -111,15 +111,15 @@ int renames_find_collision(struct cli *cli, const struct renames_pair *pair, int
 	return 0;
 }
 
-/* Returns 1 if the files let both services use the place, and `want` does not take over the other's
- * program. */
-static int is_shared_by_files(const struct former_writer *f, const struct service_spec *want,
-			      const char *source)
+/* Returns true if the files let both services use the place, and `want` does not take over the
+ * other's program. */
+static bool is_shared_by_files(const struct former_writer *f, const struct service_spec *want,
+			       const char *source)
 {
 	struct arena *a = f->cli->arena;
 
 	if (!f->updated)
-		return 0;
+		return false;
 	const struct strings kept = writable_of_service(a, f->updated);
 
 	return writable_has(&kept, source) &&

@@ -4,17 +4,17 @@
 
 /* ---- variables ----------------------------------------------------------------- */
 
-/* Returns 1 if Compose would interpolate the text to another value than a stack does. `value` is
+/* Returns true if Compose would interpolate the text to another value than a stack does. `value` is
  * the stack's result, or NULL if it has none. */
-static int is_read_otherwise(struct loader *l, struct slice text, const struct buf *value)
+static bool is_read_otherwise(struct loader *l, struct slice text, const struct buf *value)
 {
 	struct variables vars = { l, files_variable, DIALECT_COMPOSE };
 	struct slice unset;
 	struct buf out;
-	int differs;
+	bool differs;
 
 	if (load_is_compose(l))
-		return 0;
+		return false;
 	buf_init(&out, l->text_left);
 	differs = interpolate(&vars, text, &out, &unset, NULL) == 0 &&
 		  (!value || !slice_equal(buf_slice(&out), buf_slice(value)));

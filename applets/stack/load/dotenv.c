@@ -80,16 +80,16 @@ static void warn_of_line(struct dotenv *d, unsigned number, const char *what)
 		strings_with(d->arena, &d->warnings, arena_str(d->arena, slice_of(line.text)));
 }
 
-/* Skips blanks and comments. Returns 1 if an entry follows. */
-static int find_env_entry(struct reader *r)
+/* Skips blanks and comments. Returns true if an entry follows. */
+static bool find_env_entry(struct reader *r)
 {
 	for (r->rest = after_blanks(r->rest, 1); r->rest.len; r->rest = after_blanks(r->rest, 1)) {
 		count_lines_to(r, r->rest.data);
 		if (r->rest.data[0] != '#')
-			return 1;
+			return true;
 		(void)slice_cut(&r->rest, '\n'); /* a comment */
 	}
-	return 0;
+	return false;
 }
 
 /* Reads a name and its separator. Returns 1 if a value follows, else 0 or an error. */
@@ -343,12 +343,12 @@ static struct list list_env_entries(struct arena *a, struct slice text)
 	return all;
 }
 
-static int is_name_byte(char c)
+static bool is_name_byte(char c)
 {
 	return ascii_is_alnum(c) || c == '_';
 }
 
-static int has_word(const struct strings *texts, const char *word)
+static bool has_word(const struct strings *texts, const char *word)
 {
 	for (uint32_t i = 0; *word && i < texts->count; i++) {
 		const char *text = texts->items[i];
@@ -356,10 +356,10 @@ static int has_word(const struct strings *texts, const char *word)
 		for (const char *at = strstr(text, word); at; at = strstr(at + 1, word)) {
 			if ((at == text || !is_name_byte(at[-1])) &&
 			    !is_name_byte(at[strlen(word)]))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the name of the entry that a line has commented out, as in "# KEY=old"; or no name. */

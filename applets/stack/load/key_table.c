@@ -50,10 +50,10 @@ static int use_key(struct loader *l, const struct key *key, const struct yaml *c
 	return err;
 }
 
-static int is_row_of(const struct key *row, struct slice key)
+static bool is_row_of(const struct key *row, struct slice key)
 {
 	if (!key.len)
-		return 0;
+		return false;
 	if (!strchr(row->name, ' '))
 		return key.data[0] == row->name[0] && slice_is(key, row->name);
 	return words_have(row->name, key);

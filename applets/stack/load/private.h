@@ -387,8 +387,8 @@ int mounts_add_folder(struct loader *l, const struct yaml *at, const char *sourc
 int ports_load(struct loader *l, const struct yaml *value, void *to);	/* struct list */
 extern const struct key service_keys[];
 int services_load(struct loader *l, const struct yaml *node);
-/* Returns 1 for the value "service:NAME" or "container:NAME". value may be NULL. */
-int shares_is_reference(const struct yaml *value);
+/* Returns true for the value "service:NAME" or "container:NAME". value may be NULL. */
+bool shares_is_reference(const struct yaml *value);
 /* Reads such values of all services, and `volumes_from`. */
 int shares_load(struct loader *l, const struct yaml *services);
 /* Reads `depends_on` and `links` of all services. */

@@ -207,8 +207,9 @@ static const struct key gpus_keys[] = {
 	{ .name = NULL },
 };
 
-/* Appends a field. Returns 0 if its value has a comma, and so would be read as several fields. */
-static int add_gpus_field(struct buf *text, const char *name, const char *value)
+/* Appends a field. Returns false if its value has a comma, and so would be read as several
+ * fields. */
+static bool add_gpus_field(struct buf *text, const char *name, const char *value)
 {
 	buf_printf(text, "%s%s=%s", text->len ? "," : "", name, value);
 	return !strchr(value, ',');

@@ -9,7 +9,7 @@
 
 static const char *const share_keys[SHARE_KINDS] = { "network_mode", "pid", "ipc", "volumes_from" };
 
-int shares_is_reference(const struct yaml *value)
+bool shares_is_reference(const struct yaml *value)
 {
 	return value && value->type == YAML_SCALAR &&
 	       (slice_has_prefix(value->text, "service:") ||

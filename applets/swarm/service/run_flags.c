@@ -27,7 +27,7 @@ int run_flags_read_files(struct cli *cli, struct service_flags *f, struct errmsg
 	return err < 0 ? errmsg_prefix(msg, err, "--security-opt") : 0;
 }
 
-static int names_run_value(enum run_id id, const char *name, const char *value)
+static bool names_run_value(enum run_id id, const char *name, const char *value)
 {
 	struct run_device d;
 

@@ -311,8 +311,8 @@ int volume_change_forget(struct cli *cli)
 
 /* ---- rm ---- */
 
-/* Returns 1 if the holder is one of those that the command has addressed. */
-static int is_addressed(const struct volume_change_options *o, const struct holder_answer *h)
+/* Returns true if the holder is one of those that the command has addressed. */
+static bool is_addressed(const struct volume_change_options *o, const struct holder_answer *h)
 {
 	if (o->spared)
 		return !strstr(o->spared, h->node_id);
@@ -437,7 +437,7 @@ static int discard_on_host(struct cli *cli, const char *name, const struct holde
 }
 
 /* Unlike is_addressed, this does not match a host whose id merely begins with the given name. */
-static int is_named_host(const struct volume_change_options *o, const struct holder_answer *h)
+static bool is_named_host(const struct volume_change_options *o, const struct holder_answer *h)
 {
 	return !o->node || slice_is_nocase(slice_of(h->host), o->node) ||
 	       slice_is(slice_of(h->node_id), o->node);

@@ -19,7 +19,7 @@ struct task_bridge *bridge_find_labelled(struct bridges *bridges, const char *ne
 	return bridge_get(bridges, slice_of(network_id));
 }
 
-int bridge_is_assigned(const struct task_bridge *bridge)
+bool bridge_is_assigned(const struct task_bridge *bridge)
 {
 	return bridge->spec && !bridge->removed;
 }
@@ -35,16 +35,16 @@ const struct task_bridge *bridge_find_named(const struct bridges *bridges, struc
 	return NULL;
 }
 
-int bridge_has_task(const struct task_bridge *bridge, const struct task *t)
+bool bridge_has_task(const struct task_bridge *bridge, const struct task *t)
 {
 	const struct list *nets = &t->networks_attachments;
 
 	for (uint32_t i = 0; i < nets->count; i++) {
 		if (strcmp(LIST_AT(nets, struct network_attachment, i)->network.id, bridge->id) ==
 		    0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 const char *bridge_shown_name(const struct task_bridge *bridge)

@@ -80,9 +80,9 @@ struct task_bridge *bridge_find_labelled(struct bridges *bridges, const char *ne
 const struct task_bridge *bridge_find_named(const struct bridges *bridges, struct slice name);
 /* Returns the network's name in the swarm; if that is not known, in the engine. */
 const char *bridge_shown_name(const struct task_bridge *bridge);
-int bridge_is_assigned(const struct task_bridge *bridge);
-/* Returns 1 if the task has an address in the network. */
-int bridge_has_task(const struct task_bridge *bridge, const struct task *t);
+bool bridge_is_assigned(const struct task_bridge *bridge);
+/* Returns true if the task has an address in the network. */
+bool bridge_has_task(const struct task_bridge *bridge, const struct task *t);
 /* Fills in what the engine's calls need: the network's name in the engine, and its gateway, where
  * dns answers. */
 void bridge_describe(struct worker_task *t, struct network_attachment *n,

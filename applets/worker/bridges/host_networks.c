@@ -29,12 +29,12 @@ void host_networks_set(struct bridges *bridges, const struct list *found)
 	h->listed_ms = bridges->step->now_ms;
 }
 
-static int is_own_bridge(const struct bridges *bridges, struct slice name)
+static bool is_own_bridge(const struct bridges *bridges, struct slice name)
 {
 	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e))
 		if (slice_is(name, ((const struct task_bridge *)e->value)->name))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 void host_networks_event(struct bridges *bridges, const struct docker_event *event)
@@ -95,13 +95,13 @@ static struct network_attachment local_attachment(struct worker_task *t,
 	return n;
 }
 
-static int is_network_targeted(const struct task *t, const char *id)
+static bool is_network_targeted(const struct task *t, const char *id)
 {
 	for (uint32_t i = 0; i < t->spec.networks.count; i++)
 		if (slice_is(slice_of(id),
 			     LIST_AT(&t->spec.networks, struct network_target, i)->target))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Old engines set only the first network's MAC address. */
@@ -159,7 +159,7 @@ void host_networks_attach(struct worker_task *t)
 	*nets = (struct list){ count ? all : NULL, count };
 }
 
-int host_networks_has_one_mac(const struct bridges *bridges)
+bool host_networks_has_one_mac(const struct bridges *bridges)
 {
 	return !bridges->engine->versions.is_podman &&
 	       bridges->engine->versions.highest < API_MANY_NETWORKS;

@@ -40,6 +40,6 @@ void host_networks_complete(const struct bridges *bridges, struct worker_task *t
 /* Announces a started container's addresses in the LANs of its direct networks. Hosts and switches
  * there may still associate an address with another node. */
 void host_networks_announce(struct bridges *bridges, const struct task *t);
-/* Returns 1 if the engine sets only the MAC address in a new container's first network. */
-int host_networks_has_one_mac(const struct bridges *bridges);
+/* Returns true if the engine sets only the MAC address in a new container's first network. */
+bool host_networks_has_one_mac(const struct bridges *bridges);
 #endif

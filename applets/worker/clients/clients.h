@@ -57,10 +57,10 @@ void attached_inspected(struct bridges *bridges, struct worker_task *t, const st
 
 /* ---- prune.c: a client prunes volumes, images or containers ---- */
 
-/* Returns 1 for a request that prunes volumes, images or containers. */
-int prune_serves(struct slice method, struct slice target);
-/* Returns 1 for a prune of the builder's cache, with which `docker system prune` ends. */
-int prune_is_of_cache(struct slice method, struct slice target);
+/* Returns true for a request that prunes volumes, images or containers. */
+bool prune_serves(struct slice method, struct slice target);
+/* Returns true for a prune of the builder's cache, with which `docker system prune` ends. */
+bool prune_is_of_cache(struct slice method, struct slice target);
 /* Passes a prune of the build cache to Docker. Podman caches in images and lacks this route, so its
  * client is told that nothing was deleted. */
 void prune_cache(struct pruner *pruner, const struct event_request *ev);

@@ -11,7 +11,7 @@
 /* the prefix of Podman's builds; Podman also finds them without it */
 #define LOCAL_PREFIX "localhost/"
 
-int image_prune_is_informed(struct pruner *pruner)
+bool image_prune_is_informed(struct pruner *pruner)
 {
 	const struct worker_session *session = pruner->session;
 	struct prune *p = pruner->prune;
@@ -74,14 +74,14 @@ static void spare_used_images(struct pruner *pruner, const struct json *containe
 }
 
 /* An image with our tags is left to retained.h, which removes it soon after the last need. */
-static int is_spared_name(struct pruner *pruner, struct slice name)
+static bool is_spared_name(struct pruner *pruner, struct slice name)
 {
 	const struct map *spared = &pruner->prune->spared;
 	struct arena *a = pruner->step->arena;
 
 	if (own_tags_key(name).len ||
 	    map_find(spared, slice_of(own_tags_of_pull(a, arena_str(a, name)))))
-		return 1;
+		return true;
 	return slice_has_prefix(name, LOCAL_PREFIX) &&
 	       map_find(spared, slice_of(own_tags_of_pull(
 					a, arena_str(a, slice_after(name, LOCAL_PREFIX)))));

@@ -12,7 +12,7 @@ enum {
 };
 
 /* The engine gets the request with a version that it knows. Podman goes by its own version. */
-static int takes_named_volumes(const struct pruner *pruner)
+static bool takes_named_volumes(const struct pruner *pruner)
 {
 	const struct json *all = json_get(pruner->prune->filters, "all");
 	int version = pruner->prune->version;

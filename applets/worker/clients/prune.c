@@ -22,26 +22,26 @@ static struct slice path_of_prune(struct arena *a, struct slice method, struct s
 	return path;
 }
 
-static int is_prune_at(struct slice method, struct slice target, const char *path)
+static bool is_prune_at(struct slice method, struct slice target, const char *path)
 {
 	struct arena a;
 	int version;
 
 	arena_init(&a);
-	const int is_prune = slice_is(path_of_prune(&a, method, target, &version), path);
+	const bool is_prune = slice_is(path_of_prune(&a, method, target, &version), path);
 
 	arena_done(&a);
 	return is_prune;
 }
 
-int prune_serves(struct slice method, struct slice target)
+bool prune_serves(struct slice method, struct slice target)
 {
 	return is_prune_at(method, target, "/volumes/prune") ||
 	       is_prune_at(method, target, "/images/prune") ||
 	       is_prune_at(method, target, "/containers/prune");
 }
 
-int prune_is_of_cache(struct slice method, struct slice target)
+bool prune_is_of_cache(struct slice method, struct slice target)
 {
 	return is_prune_at(method, target, "/build/prune");
 }

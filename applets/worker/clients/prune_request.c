@@ -63,15 +63,15 @@ static size_t count_filter_labels(struct pruner *pruner, const struct json *obje
 }
 
 /* Podman takes a key with '*' for a pattern. This file has no patterns. */
-static int has_label_pattern(const struct json *filter)
+static bool has_label_pattern(const struct json *filter)
 {
 	for (const struct json *f = json_first(filter); f; f = json_next(f)) {
 		struct slice value = prune_request_value(f);
 
 		if (slice_find(value, '*') < slice_find(value, '='))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int prune_request_truth(const struct json *filter)
@@ -145,15 +145,15 @@ bool prune_request_is_old(const struct pruner *pruner, const struct json *object
 }
 
 /* Docker spares what has all labels of `label!`, and Podman what has any. */
-int prune_request_matches_labels(struct pruner *pruner, const struct json *object)
+bool prune_request_matches_labels(struct pruner *pruner, const struct json *object)
 {
 	const struct json *wanted = json_get(pruner->prune->filters, "label");
 	const struct json *spared = json_get(pruner->prune->filters, "label!");
 	size_t sparing = count_filter_labels(pruner, object, spared);
 
 	if (count_filter_labels(pruner, object, wanted) != json_count(wanted))
-		return 0;
+		return false;
 	if (!sparing)
-		return 1;
+		return true;
 	return !pruner->engine->versions.is_podman && sparing < json_count(spared);
 }

@@ -54,8 +54,8 @@ int prune_request_truth(const struct json *filter);
 [[nodiscard]] int prune_request_read_until(struct pruner *pruner);
 /* Returns true if the filter `until` lets the prune take this image or container. */
 bool prune_request_is_old(const struct pruner *pruner, const struct json *object);
-/* Returns 1 if the filters `label` and `label!` let the prune take this object. */
-int prune_request_matches_labels(struct pruner *pruner, const struct json *object);
+/* Returns true if the filters `label` and `label!` let the prune take this object. */
+bool prune_request_matches_labels(struct pruner *pruner, const struct json *object);
 
 /* ---- node_volume_prune.c ---- */
 
@@ -71,9 +71,9 @@ void container_prune_reply(struct pruner *pruner, const struct event_engine_repl
 
 /* ---- image_prune.c ---- */
 
-/* Returns 1 if the leader's list of needed images has arrived. Otherwise asks for the list, once in
- * each session. */
-int image_prune_is_informed(struct pruner *pruner);
+/* Returns true if the leader's list of needed images has arrived. Otherwise asks for the list, once
+ * in each session. */
+bool image_prune_is_informed(struct pruner *pruner);
 void image_prune_begin(struct pruner *pruner);
 void image_prune_reply(struct pruner *pruner, const struct event_engine_reply *ev);
 #endif

@@ -128,8 +128,8 @@ struct template_node task_template_node(const struct worker_engine *engine);
 /* Enters one of the states of connecting, with its call. */
 void engine_state_ask(struct worker_engine *engine, enum engine_state state,
 		      struct docker_request request);
-/* Stores a copy of the description. Returns 1 if that has changed. */
-int engine_state_describe(struct worker_engine *engine, const struct node_description *d);
+/* Stores a copy of the description. Returns true if that has changed. */
+bool engine_state_describe(struct worker_engine *engine, const struct node_description *d);
 /* Sets a size limit for the log of t, a shallow copy of a task, unless the log is already
  * limited. */
 void engine_state_limit_log(const struct worker_engine *engine, struct task *t);

@@ -54,19 +54,19 @@ struct template_node task_template_node(const struct worker_engine *engine)
 	};
 }
 
-int engine_state_describe(struct worker_engine *engine, const struct node_description *d)
+bool engine_state_describe(struct worker_engine *engine, const struct node_description *d)
 {
 	struct arena old;
 
 	if (engine->described && model_equal(&node_description_table, d, &engine->description))
-		return 0;
+		return false;
 	old = engine->description_arena; /* d may be in it */
 	arena_init(&engine->description_arena);
 	engine->description = *(struct node_description *)model_copy(&engine->description_arena,
 								     &node_description_table, d);
 	arena_done(&old);
 	engine->described = 1;
-	return 1;
+	return true;
 }
 
 /* Other drivers have a limit of their own, or no file. Podman does not name its default, and its

@@ -320,9 +320,9 @@ void pulls_data(struct pulls *pulls, struct pull *p, struct slice piece)
 	}
 }
 
-/* Returns 1 if the node should stop asking. Status 429 proves that a registry exists, so it goes
+/* Returns true if the node should stop asking. Status 429 proves that a registry exists, so it goes
  * on. */
-static int is_last_doubt(const struct pull *p, int status)
+static bool is_last_doubt(const struct pull *p, int status)
 {
 	return status != 429 && p->failures + 1 >= PULLS_DOUBTS_MAX;
 }
@@ -449,7 +449,7 @@ bool pulls_is_built(const struct pulls *pulls, const char *name, const char *id)
 
 /* ---- tasks ---- */
 
-int pulls_is_current(struct pulls *pulls, struct worker_task *t, enum image_origin origin)
+bool pulls_is_current(struct pulls *pulls, struct worker_task *t, enum image_origin origin)
 {
 	const struct pull_service *s = service_of_pull(pulls, t->spec);
 
@@ -544,8 +544,8 @@ static void review_pulling_task(struct pulls *pulls, const struct worker_task *t
 		begin_attempt(pulls, p, spec);
 }
 
-/* Returns 1 if the record is no longer needed. */
-static int review_pull(struct pulls *pulls, struct pull *p)
+/* Returns true if the record is no longer needed. */
+static bool review_pull(struct pulls *pulls, struct pull *p)
 {
 	if (p->wanted_ms != pulls->step->now_ms) {
 		if (p->step != STEP_IDLE)
@@ -565,7 +565,7 @@ static int review_pull(struct pulls *pulls, struct pull *p)
 	}
 	if (p->step != STEP_IDLE || p->is_lacking || p->is_owed)
 		review_within(pulls, REVIEW_BUSY_MS);
-	return 0;
+	return false;
 }
 
 static void review_pulls(struct pulls *pulls)
@@ -602,7 +602,7 @@ void pulls_accept(struct pulls *pulls, struct worker_task *t)
 	task_image_to(pulls->tasks, t, IMAGE_STEP_DONE);
 }
 
-static int is_version_running(const struct pulls *pulls, const struct task *task)
+static bool is_version_running(const struct pulls *pulls, const struct task *task)
 {
 	const struct slice version = image_version_short(task->spec.container_spec);
 
@@ -612,15 +612,15 @@ static int is_version_running(const struct pulls *pulls, const struct task *task
 
 		if (other->running && other->spec &&
 		    slice_equal(version, image_version_short(other->spec->spec.container_spec)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the service's platforms include this host's processor. An image index may be right
- * where the image's configuration is wrong. But a client may have kept the former image's
+/* Returns true if the service's platforms include this host's processor. An image index may be
+ * right where the image's configuration is wrong. But a client may have kept the former image's
  * platforms, so they are not trusted for a task that replaces another. */
-static int is_vouched_by_platforms(const struct task *task, const char *own)
+static bool is_vouched_by_platforms(const struct task *task, const char *own)
 {
 	const struct placement *p = task->replaces ? NULL : task->spec.placement;
 
@@ -628,9 +628,9 @@ static int is_vouched_by_platforms(const struct task *task, const char *own)
 		const char *listed = LIST_AT(&p->platforms, struct platform, i)->architecture;
 
 		if (processor_platform(listed) && processor_runs(own, 0, listed))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void deny_for_processor(struct pulls *pulls, struct worker_task *t)

@@ -65,8 +65,8 @@ void pulls_compare(struct pulls *pulls, struct worker_task *t, const char *archi
  * tag of a loan: only a pull gives an image its digest. */
 void pulls_after_fetch(struct pulls *pulls, struct worker_task *t, const struct image *found);
 void pulls_done(struct pulls *p);
-/* Returns 1 if the task needs no pull, although the engine has only now described its image. */
-int pulls_is_current(struct pulls *pulls, struct worker_task *t, enum image_origin origin);
+/* Returns true if the task needs no pull, although the engine has only now described its image. */
+bool pulls_is_current(struct pulls *pulls, struct worker_task *t, enum image_origin origin);
 /* For a task at IMAGE_STEP_PULL. Starts an attempt if one is needed and allowed. */
 enum pull_outcome pulls_ask(struct pulls *pulls, struct worker_task *t);
 /* Notes that the task has got its image, perhaps from an earlier process: its replacements with the

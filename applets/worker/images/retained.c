@@ -156,14 +156,14 @@ void retained_assign(struct retained *retained, const struct list *transfers)
 
 /* ---- the list ---- */
 
-/* Returns 1 if the leader has received this node's images, and has said which are needed. */
-static int has_leaders_word(const struct retained *retained)
+/* Returns true if the leader has received this node's images, and has said which are needed. */
+static bool has_leaders_word(const struct retained *retained)
 {
 	return retained->session->is_up && retained->session->synced &&
 	       retained->sent_session == retained->session->id;
 }
 
-static int is_pulled_key(struct slice key)
+static bool is_pulled_key(struct slice key)
 {
 	return own_tags_kind(key) == OWN_TAG_PULLED;
 }
@@ -444,16 +444,16 @@ void retained_reply(struct retained *retained, const struct event_engine_reply *
 	}
 }
 
-/* Moves the map's first key to retained.key. Returns 0 if the map is empty. */
-static int take_retained_key(struct retained *retained, struct map *keys)
+/* Moves the map's first key to retained.key. Returns false if the map is empty. */
+static bool take_retained_key(struct retained *retained, struct map *keys)
 {
 	const struct map_entry *e = map_first(keys);
 
 	if (!e)
-		return 0;
+		return false;
 	snprintf(retained->key, sizeof(retained->key), "%s", e->key.data);
 	map_remove(keys, slice_of(retained->key));
-	return 1;
+	return true;
 }
 
 static void inspect_due_name(struct retained *retained)
@@ -583,7 +583,7 @@ void retained_report(struct retained *retained, struct list spares)
 	status_usage(retained->session, &(struct session_report){ .images = &images });
 }
 
-static int has_retained_room(const struct retained *retained)
+static bool has_retained_room(const struct retained *retained)
 {
 	return retained->engine->state == ENGINE_UP && !call_find(retained->engine, retained->call);
 }
@@ -612,7 +612,7 @@ uint64_t retained_due_ms(struct retained *retained)
 	return doomed && (!due_ms || doomed->due_ms < due_ms) ? doomed->due_ms : due_ms;
 }
 
-int retained_is_report_due(const struct retained *retained)
+bool retained_is_report_due(const struct retained *retained)
 {
 	return retained->is_known && retained->is_due && retained->session->is_up &&
 	       retained->session->synced;

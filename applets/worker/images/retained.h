@@ -94,7 +94,7 @@ uint64_t retained_due_ms(struct retained *retained);
 /* Sends the report, if it has changed. spares: the second copies that this node should get, as
  * struct session_image from arena_grow. */
 void retained_report(struct retained *retained, struct list spares);
-int retained_is_report_due(const struct retained *retained);
+bool retained_is_report_due(const struct retained *retained);
 /* Returns the name that a key stands for, from the image's inspection, in a; or NULL. Returns no
  * digest beside a foreign tag: containerd's store would remove that tag with the digest. */
 const char *retained_find_name(struct arena *a, const struct json *about, const char *key);

@@ -49,7 +49,7 @@ static int begin_hook(struct lifecycle *life, struct worker_task *t)
 	return 1;
 }
 
-static int is_stage_wanted(const struct worker_task *t, enum hook_stage stage)
+static bool is_stage_wanted(const struct worker_task *t, enum hook_stage stage)
 {
 	const struct desired_container *desired = restartable_find_desired_state(t);
 	const bool is_start_desired = desired && desired->kind == DESIRED_START;
@@ -57,7 +57,7 @@ static int is_stage_wanted(const struct worker_task *t, enum hook_stage stage)
 
 	/* A copy of its volumes may take over on another node, so nothing may write to them. */
 	if (t->restart.is_fenced)
-		return 0;
+		return false;
 	/* pre_stop runs before a final stop and before a user's stop or restart, if the container
 	 * is up. */
 	if (stage == HOOK_PRE_STOP)
@@ -67,20 +67,20 @@ static int is_stage_wanted(const struct worker_task *t, enum hook_stage stage)
 		return t->restart.run.is_in_hook && !task_must_halt(t) &&
 		       (!desired || is_start_desired);
 	if (task_must_stop(t) || is_stop_desired)
-		return 0;
+		return false;
 	/* pre_start runs before the first start and before a user's start, but not before a
 	 * restart. */
 	if (t->ran && !is_start_desired)
-		return 0;
+		return false;
 	return !settings_of_container(t->spec->spec.container_spec).is_one_off;
 }
 
-int hook_calls_begin(struct lifecycle *life, struct worker_task *t, enum hook_stage stage)
+bool hook_calls_begin(struct lifecycle *life, struct worker_task *t, enum hook_stage stage)
 {
 	struct hook_progress *p = &t->restart.hook;
 
 	if (!t->restart.is_in_place || !is_stage_wanted(t, stage))
-		return 0;
+		return false;
 	if (p->stage != stage) {
 		*p = (struct hook_progress){ .stage = stage };
 		p->end_ms = life->step->now_ms + stop_time_hooks_ms(task_grace_ns(t));

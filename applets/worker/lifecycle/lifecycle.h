@@ -120,9 +120,9 @@ void container_end_finish(struct lifecycle *life, struct worker_task *t, const s
 
 /* ---- hook_calls.c: runs a task's hooks ---- */
 
-/* Returns 1 if a hook of that stage is due. The task is then in PHASE_HOOK, and asks again after
+/* Returns true if a hook of that stage is due. The task is then in PHASE_HOOK, and asks again after
  * the stage's last hook. */
-int hook_calls_begin(struct lifecycle *life, struct worker_task *t, enum hook_stage stage);
+bool hook_calls_begin(struct lifecycle *life, struct worker_task *t, enum hook_stage stage);
 void hook_calls_go(struct lifecycle *life, struct worker_task *t);
 void hook_calls_reply(struct lifecycle *life, struct worker_task *t,
 		      const struct event_engine_reply *ev);

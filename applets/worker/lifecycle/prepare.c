@@ -16,22 +16,22 @@ static enum readiness refuse_need(struct worker_task *t, const char *why)
 	return NEED_FAILS;
 }
 
-/* Returns 1 if only our nftables rules keep the task from reaching the outside through the ingress
- * network. The managers set a level on such a task (manager/pass/confinement.h). The netmap cannot
- * be used here, because a staged task is not in it yet. */
-static int needs_own_rules(const struct lifecycle *life, const struct task *task)
+/* Returns true if only our nftables rules keep the task from reaching the outside through the
+ * ingress network. The managers set a level on such a task (manager/pass/confinement.h). The netmap
+ * cannot be used here, because a staged task is not in it yet. */
+static bool needs_own_rules(const struct lifecycle *life, const struct task *task)
 {
 	const struct network_attachment *all = task->networks_attachments.items;
 	uint32_t internal = 0, ingress = 0;
 
 	if (!task->level || !labels_get(&task->service_labels, PROJECT_NAME_LABEL))
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < task->networks_attachments.count; i++) {
 		const struct slice id = slice_of(all[i].network.id);
 		const struct task_bridge *b = bridge_get(life->bridges, id);
 
 		if (!b || !b->spec)
-			return 0;
+			return false;
 		internal += b->spec->spec.internal != 0;
 		ingress += b->spec->spec.ingress != 0;
 	}

@@ -18,33 +18,33 @@ static struct settings settings_of_task(const struct worker_task *t)
 	return settings_of_container(t->spec->spec.container_spec);
 }
 
-static int has_manager(const struct lifecycle *life)
+static bool has_manager(const struct lifecycle *life)
 {
 	return life->session->synced && life->session->settled;
 }
 
 /* A manager's own worker has a session even without a leader. */
-static int is_on_its_own(const struct lifecycle *life)
+static bool is_on_its_own(const struct lifecycle *life)
 {
 	return session_is_alone(life->session) || life->session->is_recalled;
 }
 
-/* Returns 1 if no replacement can be on its way to another node. */
-static int may_start_again(const struct lifecycle *life, const struct worker_task *t)
+/* Returns true if no replacement can be on its way to another node. */
+static bool may_start_again(const struct lifecycle *life, const struct worker_task *t)
 {
 	/* The managers replace the tasks of a host that shuts down. */
 	if (step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN)
-		return 0;
+		return false;
 	/* Without a manager, only may_restart_alone guarantees that no other node takes the
 	 * task. */
 	if (is_on_its_own(life))
 		return t->spec->may_restart_alone;
 	/* With a manager, a task that does not restart in place gets a replacement. */
 	if (!t->restart.is_in_place)
-		return 0;
+		return false;
 	/* The spec may be outdated until the assignments are complete. */
 	if (!has_manager(life))
-		return 0;
+		return false;
 	/* The managers may have given the task up, or the node may have asked them to. */
 	return !t->spec->is_lost && !life->engine->gave_up;
 }
@@ -59,7 +59,7 @@ static void note_desired_state_reached(struct lifecycle *life, struct worker_tas
 	task_changed(life->tasks, t);
 }
 
-static int is_start_desired(const struct worker_task *t)
+static bool is_start_desired(const struct worker_task *t)
 {
 	return restartable_find_desired_state(t) && !in_place_is_stopped(t->spec);
 }
@@ -180,36 +180,36 @@ static void back_off(struct lifecycle *life, struct worker_task *t, int64_t past
 	restart->due_ms = life->step->now_ms + (uint64_t)(pause_ms > 0 ? pause_ms : 0);
 }
 
-/* Returns 1 if the restart policy allows another restart after the program has exited. */
-static int take_attempt(struct lifecycle *life, struct worker_task *t)
+/* Returns true if the restart policy allows another restart after the program has exited. */
+static bool take_attempt(struct lifecycle *life, struct worker_task *t)
 {
 	const struct restart_policy *p = t->spec->spec.restart_policy;
 	struct restart_state *restart = &t->restart;
 
 	if (!p)
-		return 1;
+		return true;
 	/* The node stopped the container only because the service asks for a restart when
 	 * unhealthy. */
 	if (restart->is_in_place && restart->end == END_UNHEALTHY)
-		return 1;
+		return true;
 	if (p->condition == RESTART_NONE)
-		return 0;
+		return false;
 	const bool has_succeeded = restart->end == END_OWN && !t->exit_code;
 
 	if (p->condition == RESTART_ON_FAILURE && has_succeeded)
-		return 0;
+		return false;
 	/* Only the restarts within the policy's window count. */
 	if (p->window && *p->window > 0 && life->step->now_ms >= restart->window_ms) {
 		restart->window_ms = life->step->now_ms + (uint64_t)(*p->window / MS_NS);
 		restart->forgiven = restart->run.restarts;
 	}
 	if (!p->max_attempts)
-		return 1;
+		return true;
 	return t->spec->attempts_used + restart->run.restarts - restart->forgiven < p->max_attempts;
 }
 
-/* Returns 1 if the program was cut short, and only a user may start it again. */
-static int must_stay_down(const struct worker_task *t)
+/* Returns true if the program was cut short, and only a user may start it again. */
+static bool must_stay_down(const struct worker_task *t)
 {
 	const enum end_kind end = t->restart.end;
 
@@ -306,7 +306,7 @@ static void note_new_end(struct lifecycle *life, struct worker_task *t, const st
 	restartable_report(life->tasks, t);
 }
 
-int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const struct container *c)
+bool restarts_handle_end(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
 	struct restart_state *restart = &t->restart;
 
@@ -315,7 +315,7 @@ int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const str
 		/* Podman sends no event for an out-of-memory kill */
 		task_problems_killed(life->tasks, t);
 	if (!restartable_applies(t) || task_must_stop(t))
-		return 0;
+		return false;
 	switch (classify_end_news(t)) {
 	case END_IS_NEW:
 		note_new_end(life, t, c);
@@ -430,28 +430,28 @@ static bool awaits_dependency(const struct lifecycle *life, const struct worker_
 	return false;
 }
 
-int restarts_hold_start(const struct lifecycle *life, const struct worker_task *t)
+bool restarts_hold_start(const struct lifecycle *life, const struct worker_task *t)
 {
 	if (!t->spec)
-		return 0;
+		return false;
 	/* Only a user starts a container that was stopped, or has ended for good. */
 	if (restartable_is_at_rest(t))
-		return 1;
+		return true;
 	/* A user's stop is pending. */
 	if (restartable_find_desired_state(t) && in_place_is_stopped(t->spec))
-		return 1;
+		return true;
 	/* A copy of its volumes may have taken over on another node: only the managers know. */
 	if (t->restart.is_fenced && !life->session->synced)
-		return 1;
+		return true;
 	/* The managers themselves ordered a first start, so hold it only if they have since given
 	 * the task up. */
 	if (!t->ran)
 		return t->spec->is_lost;
 	if (!may_start_again(life, t))
-		return 1;
+		return true;
 	/* The back-off delay after a crash is not over. */
 	if (life->step->now_ms < t->restart.due_ms)
-		return 1;
+		return true;
 	return awaits_dependency(life, t);
 }
 
@@ -545,20 +545,20 @@ static void review_resting(struct lifecycle *life, struct worker_task *t)
 	}
 }
 
-/* Returns 1 if the task ends, so that the managers create the next one. */
-static int is_left_to_managers(const struct lifecycle *life, const struct worker_task *t)
+/* Returns true if the task ends, so that the managers create the next one. */
+static bool is_left_to_managers(const struct lifecycle *life, const struct worker_task *t)
 {
 	const struct task_run *stored = t->spec->status.run;
 	const bool is_shutting_down = step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN;
 
 	/* An autonomous node starts the task again after the boot, perhaps without a manager. */
 	if (is_shutting_down && restartable_outlasts_boot(life->tasks, t))
-		return 0;
+		return false;
 	if (t->restart.is_in_place)
-		return 0;
+		return false;
 	/* The managers have withdrawn their grant. */
 	if (!t->spec->may_restart_alone)
-		return 1;
+		return true;
 	/* The managers have stored the report of the container's end, so the link to them works. */
 	return has_manager(life) && stored && stored->activity == ACTIVITY_RESTARTING;
 }

@@ -24,8 +24,8 @@
 void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const struct container *c);
 /* Notes the health and the pauses of a running container. */
 void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const struct container *c);
-/* Returns 1 if the task outlives this end of its container, and plans the next start. */
-int restarts_handle_end(struct lifecycle *life, struct worker_task *t, const struct container *c);
+/* Returns true if the task outlives this end of its container, and plans the next start. */
+bool restarts_handle_end(struct lifecycle *life, struct worker_task *t, const struct container *c);
 /* Plans another attempt after the engine has refused a restart. */
 void restarts_refused(struct lifecycle *life, struct worker_task *t, const char *why);
 
@@ -33,8 +33,8 @@ void restarts_refused(struct lifecycle *life, struct worker_task *t, const char 
 
 /* Stops a running container if a desired state or its health asks for that. */
 void restarts_review_running(struct lifecycle *life, struct worker_task *t);
-/* Returns 1 if the container must wait in PHASE_RESTARTABLE. */
-int restarts_hold_start(const struct lifecycle *life, const struct worker_task *t);
+/* Returns true if the container must wait in PHASE_RESTARTABLE. */
+bool restarts_hold_start(const struct lifecycle *life, const struct worker_task *t);
 /* Runs PHASE_RESTARTABLE. A restart checks the same prerequisites as the first start, except the
  * image. */
 void restarts_go(struct lifecycle *life, struct worker_task *t);

@@ -11,32 +11,32 @@ enum {
 	ENGINE_RESTART_MS = 30000,
 };
 
-/* Returns 1 if the task should run here and has not ended. */
-static int is_wanted(const struct worker_task *t)
+/* Returns true if the task should run here and has not ended. */
+static bool is_wanted(const struct worker_task *t)
 {
 	return t->spec && !t->removed && !task_has_failed(t) && task_desired(t) <= TASK_COMPLETE &&
 	       !task_is_attachment(t->spec);
 }
 
-static int is_pinned_to_volumes(const struct lifecycle *life, const struct worker_task *t)
+static bool is_pinned_to_volumes(const struct lifecycle *life, const struct worker_task *t)
 {
 	return t->spec->awaits_check || volume_transfers_copy_task(life->duties, t->spec);
 }
 
 /* While the host shuts down, the engine will not return, and the daemon has only seconds left. */
-static int is_shutting_down(const struct lifecycle *life)
+static bool is_shutting_down(const struct lifecycle *life)
 {
 	return step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN;
 }
 
-/* Returns 1 if it matters whether the task's process runs. No stop reaches a silent engine, so a
+/* Returns true if it matters whether the task's process runs. No stop reaches a silent engine, so a
  * task that was told to end still writes to its volumes. */
-static int is_watched(const struct lifecycle *life, const struct worker_task *t)
+static bool is_watched(const struct lifecycle *life, const struct worker_task *t)
 {
 	if (is_wanted(t))
-		return 1;
+		return true;
 	if (!t->spec || !t->running)
-		return 0;
+		return false;
 	return is_pinned_to_volumes(life, t) || is_shutting_down(life);
 }
 
@@ -83,18 +83,18 @@ static uint32_t mark_living(struct lifecycle *life, struct slice living, int *is
 	return count;
 }
 
-/* Returns 1 if a container would start again when the engine returns. Moving its task would lose
+/* Returns true if a container would start again when the engine returns. Moving its task would lose
  * the container's files. */
-static int has_container_to_keep(const struct lifecycle *life)
+static bool has_container_to_keep(const struct lifecycle *life)
 {
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (is_wanted(t) && t->restart.is_in_place && t->restart.run.started_at &&
 		    !restartable_is_at_rest(t))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 enum silence {

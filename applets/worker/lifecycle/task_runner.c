@@ -102,8 +102,8 @@ static void name_networks(struct lifecycle *life, struct worker_task *t)
 	}
 }
 
-/* Returns 1 if the task had already got its image under an earlier daemon. */
-static int has_had_image(const struct task *t)
+/* Returns true if the task had already got its image under an earlier daemon. */
+static bool has_had_image(const struct task *t)
 {
 	const struct container_status *c = t->status.container_status;
 

@@ -17,16 +17,16 @@ enum {
 	RELAYED_MAX = 16, /* ports checked for each service; a range may have thousands */
 };
 
-int has_traefik_record(const struct data_plane *d)
+bool has_traefik_record(const struct data_plane *d)
 {
 	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e)) {
 		if (((const struct plane_record *)e->value)->is_traefik)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int has_host_address(const struct data_plane *d, struct ip address)
+bool has_host_address(const struct data_plane *d, struct ip address)
 {
 	return ip_is_loopback(address) || map_find(&d->addresses, ip_packed(&address));
 }
@@ -57,8 +57,8 @@ static void add_route_listens(struct plane_record *r, const struct lb_route *rou
 	}
 }
 
-/* Returns 1 if the host has an address that a public AAAA record can name. */
-static int has_public_ipv6(const struct data_plane *d)
+/* Returns true if the host has an address that a public AAAA record can name. */
+static bool has_public_ipv6(const struct data_plane *d)
 {
 	const struct ip_subnet global = { .first.bytes = { 0x20 }, .bits = 3 };
 
@@ -68,9 +68,9 @@ static int has_public_ipv6(const struct data_plane *d)
 
 		if (a->is_lasting && ip_in_subnet(a->address, &global) && link &&
 		    may_be_parent(link) && strcmp(link->name, "docker0") != 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the IP family in which to check the port. A published port passes through the firewall
@@ -86,8 +86,8 @@ static enum ip_family family_of_clients(const struct data_plane *d, const struct
 	return l->is_published && is_public ? IP_V6 : ip_family(netmap_main_address(&d->self));
 }
 
-/* Returns 1 if one of the record's ports could be reported as a problem. */
-static int has_listen_to_review(const struct data_plane *d, const struct plane_record *r)
+/* Returns true if one of the record's ports could be reported as a problem. */
+static bool has_listen_to_review(const struct data_plane *d, const struct plane_record *r)
 {
 	int is_public = r->listen_count && has_public_ipv6(d);
 
@@ -96,9 +96,9 @@ static int has_listen_to_review(const struct data_plane *d, const struct plane_r
 
 		if (!l->is_published || ip_is_set(l->address) ||
 		    family_of_clients(d, l, is_public) == IP_V6)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns a number that changes with the ports of the record's routes. */
@@ -170,25 +170,25 @@ static void name_closed_port(struct slice rules, const struct firewall_port *por
 	problems_set(problems, problem, subject, command);
 }
 
-/* Returns 1 if a plain or an encrypted network of this node has to reach other nodes. */
-static int has_network_of_kind(const struct data_plane *d, int is_encrypted)
+/* Returns true if a plain or an encrypted network of this node has to reach other nodes. */
+static bool has_network_of_kind(const struct data_plane *d, int is_encrypted)
 {
 	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
 		const struct plane_network *n = e->value;
 
 		if (n->bridge && n->is_encrypted == is_encrypted && d->nodes.node_count > 1)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int has_own_tls_keys(const struct data_plane *d)
+static bool has_own_tls_keys(const struct data_plane *d)
 {
 	for (uint32_t i = 0; d->nodes.node && i < d->nodes.node_count; i++) {
 		if (strcmp(d->nodes.nodes[i].id, d->nodes.node) == 0)
 			return d->nodes.nodes[i].has_tls_keys;
 	}
-	return 0;
+	return false;
 }
 
 static void name_closed_routes(const struct data_plane *d, struct slice rules,
@@ -222,13 +222,13 @@ static void name_closed_routes(const struct data_plane *d, struct slice rules,
 	map_done(&asked);
 }
 
-static int is_address_of_node(const struct data_plane *d, struct ip address)
+static bool is_address_of_node(const struct data_plane *d, struct ip address)
 {
 	for (uint32_t i = 0; i < d->nodes.node_count; i++) {
 		if (ip_equal(netmap_main_address(&d->nodes.nodes[i]), address))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* All nodes read the records in the same order, so they report the same detail for an address. */
@@ -259,17 +259,17 @@ static void name_lacking_addresses(const struct data_plane *d, struct problems *
 	}
 }
 
-/* Returns 1 if this node reaches another one in that family. */
-static int has_peer_in(const struct data_plane *d, enum ip_family family)
+/* Returns true if this node reaches another one in that family. */
+static bool has_peer_in(const struct data_plane *d, enum ip_family family)
 {
 	for (uint32_t i = 0; i < d->nodes.node_count; i++) {
 		const struct ip path = netmap_path(&d->self, &d->nodes.nodes[i]);
 
 		if (is_elsewhere(d, &d->nodes.nodes[i]) && ip_is_set(path) &&
 		    ip_family(path) == family)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void name_closed_paths(const struct data_plane *d, struct slice rules, enum ip_family family,

@@ -182,11 +182,11 @@ void data_plane_run(struct data_plane *d, struct plane_changes *out);
 /* Appends the creation of the ingress network's bridge, in the format of net/link.h. Later runs
  * give it its address. */
 void data_plane_add_ingress(struct data_plane *d, const char *network_id, struct buf *out);
-/* Returns 1 if the kernel's interfaces are known, and the network's bridge is not among them. */
-int data_plane_lacks_bridge(const struct data_plane *d, const char *network_id);
+/* Returns true if the kernel's interfaces are known, and the network's bridge is not among them. */
+bool data_plane_lacks_bridge(const struct data_plane *d, const char *network_id);
 /* Appends the creation of the network's bridge, if another program than the engine has removed it.
- * Later runs give it its address and its containers. Returns 1 if it was missing. */
-int data_plane_rebuild(struct data_plane *d, const char *network_id, struct buf *out);
+ * Later runs give it its address and its containers. Returns true if it was missing. */
+bool data_plane_rebuild(struct data_plane *d, const char *network_id, struct buf *out);
 /* Appends the removal of the network's bridge, if that exists, in the format of net/link.h. */
 void data_plane_drop_bridge(const struct data_plane *d, const char *network_id, struct buf *out);
 /* Sets the nodes that do not answer, as in EVENT_SILENT. They get no new connections while

@@ -22,15 +22,16 @@ void host_routes_forget_link(struct data_plane *d, int index);
 void host_routes_address_gone(struct data_plane *d, int index);
 /* Returns our bridge interfaces that have a route, with its subnet. The texts are in a. */
 struct labels host_routes_of_bridges(const struct data_plane *d, struct arena *a);
-/* Returns 0 for the loopback, and for interfaces that come and go with containers and networks. */
-int may_be_parent(const struct link *link);
+/* Returns false for the loopback, and for interfaces that come and go with containers and
+ * networks. */
+bool may_be_parent(const struct link *link);
 
 /* ---- closed_ports.c ---- */
 
-/* Returns 1 if a service is Traefik. */
-int has_traefik_record(const struct data_plane *d);
-/* Returns 1 if this host has the address. */
-int has_host_address(const struct data_plane *d, struct ip address);
+/* Returns true if a service is Traefik. */
+bool has_traefik_record(const struct data_plane *d);
+/* Returns true if this host has the address. */
+bool has_host_address(const struct data_plane *d, struct ip address);
 /* Records the addresses and ports at which the record's routes and published ports listen. */
 void closed_ports_record(struct data_plane *d, struct plane_record *r, const struct netmap *map);
 #endif

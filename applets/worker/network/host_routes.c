@@ -33,7 +33,7 @@ static struct fib_route route_of_entry(const struct map_entry *e)
 }
 
 /* RFC 1918, RFC 6598 and RFC 2544. */
-static int is_private_route(const struct fib_route *route)
+static bool is_private_route(const struct fib_route *route)
 {
 	static const uint32_t ranges[][2] = { { 0x0a000000, 8 },
 					      { 0xac100000, 12 },
@@ -43,9 +43,9 @@ static int is_private_route(const struct fib_route *route)
 
 	for (size_t i = 0; i < sizeof(ranges) / sizeof(*ranges); i++) {
 		if (route->bits >= ranges[i][1] && fib_overlaps(route, ranges[i][0], ranges[i][1]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void host_routes_message(struct data_plane *d, const struct netlink_message *message)
@@ -165,7 +165,7 @@ struct labels host_routes_of_bridges(const struct data_plane *d, struct arena *a
 	return all;
 }
 
-int may_be_parent(const struct link *link)
+bool may_be_parent(const struct link *link)
 {
 	static const char *const passing[] = {
 		"veth", "dm-", "di-", VXLAN_PREFIX, VXLAN_IPV6_PREFIX, BRIDGE_INTERFACE_PREFIX
@@ -174,7 +174,7 @@ int may_be_parent(const struct link *link)
 
 	for (size_t i = 0; i < sizeof(passing) / sizeof(*passing); i++) {
 		if (slice_has_prefix(name, passing[i]))
-			return 0;
+			return false;
 	}
 	return !slice_is(name, "lo") && !slice_is(name, TUNNEL_INTERFACE) &&
 	       !(slice_has_prefix(name, "br-") && name.len == LINK_NAME_MAX);

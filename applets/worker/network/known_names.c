@@ -68,15 +68,15 @@ char *known_names_of_record(const struct netmap *map)
 	return copy;
 }
 
-static int has_network_id(const struct task *t, struct slice id)
+static bool has_network_id(const struct task *t, struct slice id)
 {
 	const struct network_attachment *n = t->networks_attachments.items;
 
 	for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
 		if (slice_is(id, n[i].network.id))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Adds the names of this kind in the task's networks. If `stack` is not empty, adds only that

@@ -33,8 +33,8 @@ enum {
 
 /* ---- when to look ---- */
 
-static int may_listen_at_name(const struct data_plane *d, const struct plane_record *r,
-			      const struct worker_task *t)
+static bool may_listen_at_name(const struct data_plane *d, const struct plane_record *r,
+			       const struct worker_task *t)
 {
 	return d->table != TABLE_NONE && t->spec->networks_attachments.count > 1 &&
 	       (r->has_ports || r->has_routes) && in_place_is_set(&t->spec->spec);
@@ -91,22 +91,22 @@ static void set_task_refusal(struct worker_kernel *kernel, struct worker_task *t
 		task_changed(kernel->tasks, t);
 }
 
-/* Returns 1 if clients arrive at this address of one of the record's containers. */
-static int is_clients_address(const struct data_plane *d, const struct plane_record *r,
-			      struct ip address)
+/* Returns true if clients arrive at this address of one of the record's containers. */
+static bool is_clients_address(const struct data_plane *d, const struct plane_record *r,
+			       struct ip address)
 {
 	for (const struct member *m = r->members; m < r->members + r->member_count; m++) {
 		if (m->forwarded_address && ip_equal(address, ip_of_v4(m->forwarded_address)))
-			return 1;
+			return true;
 	}
 	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
 		const struct plane_network *net = e->value;
 		const struct ip_subnet subnet = { ip_of_v4(net->subnet), net->subnet_bits };
 
 		if (net->is_ingress && ip_in_subnet(address, &subnet))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void add_task_question(const struct data_plane *d, const struct plane_record *r,
@@ -199,14 +199,14 @@ int listeners_ask(struct worker_kernel *kernel)
 
 /* ---- what a task refuses ---- */
 
-/* Returns 1 if lb's connections reach this listener. */
-static int is_reached_listener(const struct data_plane *d, const struct plane_record *r,
-			       const struct named_task *n, const struct named_port *p,
-			       struct ip address)
+/* Returns true if lb's connections reach this listener. */
+static bool is_reached_listener(const struct data_plane *d, const struct plane_record *r,
+				const struct named_task *n, const struct named_port *p,
+				struct ip address)
 {
 	for (uint32_t i = 0; i < n->count && !d->nodes.is_routable; i++) {
 		if (n->ports[i].address == p->address && n->ports[i].port == p->port)
-			return 1;
+			return true;
 	}
 	return !ip_is_set(address) || is_clients_address(d, r, address);
 }
@@ -264,13 +264,13 @@ static struct seen_refusal read_task_refusal(struct worker_kernel *kernel,
 	return seen.ports[0] ? seen : (struct seen_refusal){ 0 };
 }
 
-static int are_ports_excused(struct arena *a, const struct plane_record *r, const char *ports)
+static bool are_ports_excused(struct arena *a, const struct plane_record *r, const char *ports)
 {
 	for (struct slice rest = slice_of(ports); rest.len;) {
 		if (!http_list_has(slice_of(r->excused_ports), arena_str(a, slice_cut(&rest, ','))))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* Returns how long the task may take to listen. A health check that passes before the program

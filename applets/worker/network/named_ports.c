@@ -42,7 +42,7 @@ static uint32_t read_last_word(struct slice text)
 }
 
 /* A line reads "0: 0301000A:0050 00000000:0000 0A ...". */
-int named_ports_parse(struct slice line, struct named_port *out, struct ip *address)
+bool named_ports_parse(struct slice line, struct named_port *out, struct ip *address)
 {
 	(void)cut_table_column(&line); /* its number */
 	struct slice port = cut_table_column(&line);
@@ -52,7 +52,7 @@ int named_ports_parse(struct slice line, struct named_port *out, struct ip *addr
 	const struct slice state = cut_table_column(&line);
 
 	if (words.len != WORD_DIGITS && words.len != (size_t)4 * WORD_DIGITS)
-		return 0;
+		return false;
 	*address = IP_ANY_V4;
 	for (size_t i = 0; i < words.len; i += WORD_DIGITS) {
 		const uint32_t word = read_last_word((struct slice){ words.data + i, WORD_DIGITS });
@@ -69,11 +69,11 @@ int named_ports_parse(struct slice line, struct named_port *out, struct ip *addr
 
 /* ---- the ports ---- */
 
-/* Returns 1 if a published port or a route leads to this port of the service's tasks. */
-static int is_entered_port(const struct netmap *map, const struct named_port *p)
+/* Returns true if a published port or a route leads to this port of the service's tasks. */
+static bool is_entered_port(const struct netmap *map, const struct named_port *p)
 {
 	const int is_udp = p->protocol == IPPROTO_UDP;
-	int is_entered = 0;
+	bool is_entered = false;
 
 	for (uint32_t i = 0; i < map->port_count; i++) {
 		const struct netmap_port *port = &map->ports[i];
@@ -130,18 +130,18 @@ static uint32_t find_named_port(const struct named_task *t, const struct named_p
 	return i;
 }
 
-/* Returns 1 for a port published in host mode. The engine's own NAT needs the replies from such a
- * port unchanged. */
-static int is_host_port(const struct task *task, const struct named_port *p)
+/* Returns true for a port published in host mode. The engine's own NAT needs the replies from such
+ * a port unchanged. */
+static bool is_host_port(const struct task *task, const struct named_port *p)
 {
 	for (uint32_t i = 0; i < task->ports.count; i++) {
 		const struct port_config *host = LIST_AT(&task->ports, struct port_config, i);
 
 		if (host->target_port == p->port &&
 		    (host->protocol == PROTOCOL_UDP) == (p->protocol == IPPROTO_UDP))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Adds the ports at which the server listens only at its name's address, and then drops the ports
@@ -175,7 +175,7 @@ static void note_listeners(struct named_task *t, const struct netmap *map, const
 	}
 }
 
-int named_ports_read(struct data_plane *d, const struct task *task, struct slice lines)
+bool named_ports_read(struct data_plane *d, const struct task *task, struct slice lines)
 {
 	struct plane_record *r = map_get(&d->records, slice_of(task->service_id));
 	struct named_task *t = map_get(&d->named_tasks, slice_of(task->meta.id));
@@ -183,7 +183,7 @@ int named_ports_read(struct data_plane *d, const struct task *task, struct slice
 	struct arena a;
 
 	if (!r || !t)
-		return 0;
+		return false;
 	const struct named_task before = *t;
 
 	arena_init(&a);
@@ -192,9 +192,9 @@ int named_ports_read(struct data_plane *d, const struct task *task, struct slice
 	arena_done(&a);
 	if (before.count == t->count &&
 	    memcmp(before.ports, t->ports, t->count * sizeof(*t->ports)) == 0)
-		return 0;
+		return false;
 	record_due(d, r);
-	return 1;
+	return true;
 }
 
 /* Returns NULL in routable networks. There, replies to a client that is routed to the server's own

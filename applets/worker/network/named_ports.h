@@ -38,14 +38,14 @@ struct named_task {
 	int has_listened; /* some query has found a listening TCP port of this process */
 };
 
-/* Reads a line of EVENT_SOCKETS. Returns 1 for a socket that takes new clients. *address: where it
- * listens; out->address is 0 unless that is an address of IPv4. */
-int named_ports_parse(struct slice line, struct named_port *out, struct ip *address);
+/* Reads a line of EVENT_SOCKETS. Returns true for a socket that takes new clients. *address: where
+ * it listens; out->address is 0 unless that is an address of IPv4. */
+bool named_ports_parse(struct slice line, struct named_port *out, struct ip *address);
 
 struct task;
-/* Reads a task's part of EVENT_SOCKETS. Returns 1 if its ports have changed. A closed listener
+/* Reads a task's part of EVENT_SOCKETS. Returns true if its ports have changed. A closed listener
  * changes nothing: its connections may go on. */
-int named_ports_read(struct data_plane *d, const struct task *task, struct slice lines);
+bool named_ports_read(struct data_plane *d, const struct task *task, struct slice lines);
 /* Returns the ports of a task on this node, if its clients arrive in that network; else NULL. */
 const struct named_task *named_ports_find(const struct data_plane *d,
 					  const struct netmap_network *network,

@@ -115,12 +115,12 @@ struct ip own_address_in(const struct data_plane *d, enum ip_family family)
 									    d->self.second_ipv4);
 }
 
-int paths_note_nodes(struct data_plane *d)
+bool paths_note_nodes(struct data_plane *d)
 {
 	const struct netmap_node *own = netmap_find_node(&d->nodes, d->nodes.node);
 	const struct netmap_node now = own ? *own : (struct netmap_node){ .id = NULL };
-	const int has_moved = now.address != d->own || now.second_ipv4 != d->self.second_ipv4 ||
-			      !ip_equal(now.ipv6, d->self.ipv6);
+	const bool has_moved = now.address != d->own || now.second_ipv4 != d->self.second_ipv4 ||
+			       !ip_equal(now.ipv6, d->self.ipv6);
 
 	d->self = now;
 	d->own = now.address;

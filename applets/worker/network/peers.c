@@ -18,20 +18,20 @@ static struct mac name_peer(const struct netmap_node *node, int is_encrypted)
 	return gateway_mac(node->address, is_encrypted);
 }
 
-int is_node_silent(const struct data_plane *d, const struct netmap_node *node, int is_encrypted)
+bool is_node_silent(const struct data_plane *d, const struct netmap_node *node, int is_encrypted)
 {
 	struct mac name;
 
 	if (!is_elsewhere(d, node))
-		return 0;
+		return false;
 	if (!ip_is_set(netmap_path(&d->self, node)))
-		return 1;
+		return true;
 	name = name_peer(node, is_encrypted);
 	for (size_t i = 0; i + sizeof(name) <= d->silent.len; i += sizeof(name)) {
 		if (memcmp(d->silent.data + i, name.bytes, sizeof(name)) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Adds the network's other nodes, each once. `seen` has the addresses already added for networks of

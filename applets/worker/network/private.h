@@ -124,9 +124,9 @@ static inline int is_elsewhere(const struct data_plane *d, const struct netmap_n
 	return node && node->address && node->address != d->own;
 }
 
-/* Returns 1 if the node is another one and does not answer on that path, or has no family in
+/* Returns true if the node is another one and does not answer on that path, or has no family in
  * common with this node. */
-int is_node_silent(const struct data_plane *d, const struct netmap_node *node, int is_encrypted);
+bool is_node_silent(const struct data_plane *d, const struct netmap_node *node, int is_encrypted);
 
 enum { MAC_KIND_MAX = 8 };
 
@@ -148,8 +148,8 @@ static inline struct ip address_in(const struct ip_subnet *ipv6, enum ip_family 
 
 /* Returns true if the host has lost an address that counts. */
 bool paths_note_address(struct data_plane *d, const struct link_address *a);
-/* Reads d->nodes. Returns 1 if this node's addresses have changed. */
-int paths_note_nodes(struct data_plane *d);
+/* Reads d->nodes. Returns true if this node's addresses have changed. */
+bool paths_note_nodes(struct data_plane *d);
 /* Returns the interface with the address, or NULL. */
 const struct link *link_with(const struct data_plane *d, struct ip address);
 /* Returns this node's address in that family; it may be not set. */

@@ -15,7 +15,7 @@
 
 enum { KEY_MAX = 40 };
 
-static int is_our_bridge(const struct link *link)
+static bool is_our_bridge(const struct link *link)
 {
 	return link && slice_has_prefix(slice_of(link->name), BRIDGE_INTERFACE_PREFIX);
 }
@@ -83,7 +83,7 @@ void repair_link_gone(struct data_plane *d, const struct link *link)
 	d->has_lost_bridge |= is_our_bridge(link);
 }
 
-int data_plane_lacks_bridge(const struct data_plane *d, const char *network_id)
+bool data_plane_lacks_bridge(const struct data_plane *d, const char *network_id)
 {
 	char name[BRIDGE_INTERFACE_MAX + 1];
 
@@ -91,16 +91,16 @@ int data_plane_lacks_bridge(const struct data_plane *d, const char *network_id)
 	return d->links.count && !find_link(d, name);
 }
 
-int data_plane_rebuild(struct data_plane *d, const char *network_id, struct buf *out)
+bool data_plane_rebuild(struct data_plane *d, const char *network_id, struct buf *out)
 {
 	char name[BRIDGE_INTERFACE_MAX + 1];
 
 	name_bridge_link(d, network_id, name);
 	if (find_link(d, name))
-		return 0;
+		return false;
 	map_set(&d->rebuilt, slice_of(name), NULL);
 	device_add(out, name, "bridge");
-	return 1;
+	return true;
 }
 
 /* An interface that is turned off loses its IPv6 addresses, too. */

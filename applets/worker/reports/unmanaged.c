@@ -34,15 +34,15 @@ static bool is_stopped_at_engine(const struct worker_tasks *tasks, const struct 
 		!has_replacement_here(tasks, t->spec));
 }
 
-static int has_project_task(const struct worker_tasks *tasks, const char *name)
+static bool has_project_task(const struct worker_tasks *tasks, const char *name)
 {
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const char *own = project_of_task(e->value);
 
 		if (own && strcmp(own, name) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void name_beside_tasks(const struct worker_tasks *tasks, const char *names,

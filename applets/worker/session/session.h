@@ -46,8 +46,8 @@ struct worker_session {
 	int is_vacating; /* the node reports that it is down */
 };
 
-/* Returns 1 if the node cannot expect any order from a manager. */
-static inline int session_is_alone(const struct worker_session *session)
+/* Returns true if the node cannot expect any order from a manager. */
+static inline bool session_is_alone(const struct worker_session *session)
 {
 	return !session->is_up || session->is_unanswered;
 }

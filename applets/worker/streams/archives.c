@@ -61,8 +61,8 @@ void archives_free(struct archive_job *j)
 	mem_free(j);
 }
 
-static int is_exported_task(struct worker_tasks *tasks, const struct archive_job *j,
-			    const struct worker_task *t)
+static bool is_exported_task(struct worker_tasks *tasks, const struct archive_job *j,
+			     const struct worker_task *t)
 {
 	int may_write = t->running || t->phase == PHASE_START ||
 			(t->phase == PHASE_INSPECT && t->state <= TASK_RUNNING);
@@ -71,15 +71,15 @@ static int is_exported_task(struct worker_tasks *tasks, const struct archive_job
 	       writers_mounts(tasks, t->spec, &j->what.volumes);
 }
 
-int archives_may_start(struct worker_tasks *tasks, const struct archive_job *j)
+bool archives_may_start(struct worker_tasks *tasks, const struct archive_job *j)
 {
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (!t->running && is_exported_task(tasks, j, t))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 void archives_start(struct worker_tasks *tasks, struct archive_job *j, uint64_t id)
@@ -100,11 +100,11 @@ void archives_start(struct worker_tasks *tasks, struct archive_job *j, uint64_t 
 								  slice_of(tasks->engine->dir)) };
 }
 
-int archives_has_new_writer(struct worker_tasks *tasks, const struct archive_job *j)
+bool archives_has_new_writer(struct worker_tasks *tasks, const struct archive_job *j)
 {
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		if (!strings_have(&j->writers, e->key.data) && is_exported_task(tasks, j, e->value))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }

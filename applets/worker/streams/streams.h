@@ -77,12 +77,12 @@ void commands_done(struct task_commands *commands);
 struct archive_job *archives_new(const struct session_exec *order);
 /* j may be NULL. */
 void archives_free(struct archive_job *j);
-/* Returns 1 if the job may start now: no task of an exported volume is just starting. */
-int archives_may_start(struct worker_tasks *tasks, const struct archive_job *j);
+/* Returns true if the job may start now: no task of an exported volume is just starting. */
+bool archives_may_start(struct worker_tasks *tasks, const struct archive_job *j);
 /* Starts the job. Its connection is the call with the same id. */
 void archives_start(struct worker_tasks *tasks, struct archive_job *j, uint64_t id);
-/* Returns 1 if a task that the export does not freeze may write to its volume. */
-int archives_has_new_writer(struct worker_tasks *tasks, const struct archive_job *j);
+/* Returns true if a task that the export does not freeze may write to its volume. */
+bool archives_has_new_writer(struct worker_tasks *tasks, const struct archive_job *j);
 
 /* ---- binary.c: upgrades ---- */
 

@@ -8,18 +8,18 @@
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/share.h"
 
-static int is_guest_task(const struct worker_task *t)
+static bool is_guest_task(const struct worker_task *t)
 {
 	return t->spec && t->spec->owners.count;
 }
 
-static int is_in_namespace_of(struct worker_tasks *tasks, const struct worker_task *t,
-			      const struct worker_task *owner)
+static bool is_in_namespace_of(struct worker_tasks *tasks, const struct worker_task *t,
+			       const struct worker_task *owner)
 {
 	struct list shares;
 
 	if (!is_guest_task(t) || !owner->spec || !strings_have(&t->spec->owners, owner->id))
-		return 0;
+		return false;
 	shares = share_list(tasks->step->arena, t->spec->spec.container_spec);
 	return share_needs_running(&shares, owner->spec->service_name);
 }
@@ -90,16 +90,16 @@ static void set_waiting_text(struct worker_tasks *tasks, struct worker_task *t, 
 	task_changed(tasks, t);
 }
 
-int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
+bool group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 {
 	struct list shares;
 
 	if (!t->spec || t->spec->is_trial || !share_has_any(t->spec->spec.container_spec))
-		return 0;
+		return false;
 	if (!t->spec->owners.count) {
 		task_fail(tasks, t,
 			  "the managers' swarmbox is too old for the labels swarmbox.share.*");
-		return 1;
+		return true;
 	}
 	shares = share_list(tasks->step->arena, t->spec->spec.container_spec);
 	for (uint32_t i = 0; i < shares.count; i++) {
@@ -110,24 +110,24 @@ int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 		if (!step && o->phase == PHASE_INSPECT)
 			/* if the main container turns out to have restarted, its sidecars are
 			 * stopped */
-			return 1;
+			return true;
 		if (!step)
 			continue;
 		if (!o)
-			return 1;
+			return true;
 		/* The sidecar shares only volumes, which were removed with the main container. */
 		if (has_lost_container(o) && !share_needs_running(&shares, share->owner)) {
 			t->err_causes = CAUSE_OWNER_ENDED;
 			task_fail(tasks, t, "the container of service %s was removed",
 				  share->owner);
-			return 1;
+			return true;
 		}
 		if (is_wait_worth_telling(t, o))
 			set_waiting_text(tasks, t, word_wait(tasks, share, step));
-		return 1;
+		return true;
 	}
 	set_waiting_text(tasks, t, "");
-	return 0;
+	return false;
 }
 
 const char *group_members_explain_wait(struct worker_tasks *tasks, const struct worker_task *t)
@@ -236,32 +236,32 @@ void group_members_reassign(struct worker_tasks *tasks, struct worker_task *t,
 	}
 }
 
-int group_members_may_be_killed(const struct worker_task *t, const struct container *c)
+bool group_members_may_be_killed(const struct worker_task *t, const struct container *c)
 {
 	enum { KILLED_EXIT = 137, LOOKS_MAX = 4 }; /* about four seconds */
 
 	if (!is_guest_task(t))
-		return 0;
+		return false;
 	/* The node knows another reason for this end. */
 	if (task_must_halt(t) || t->restart.end || c->out_of_memory)
-		return 0;
+		return false;
 	if (t->tries >= LOOKS_MAX)
-		return 0;
+		return false;
 	/* The kernel kills all processes of a PID namespace whose first process has ended. */
 	return c->exit_code == KILLED_EXIT &&
 	       slice_of(settings_of_container(t->spec->spec.container_spec).shared_pid).len;
 }
 
-int group_members_block_removal(struct worker_tasks *tasks, const struct worker_task *t)
+bool group_members_block_removal(struct worker_tasks *tasks, const struct worker_task *t)
 {
 	for (uint32_t i = 0;
 	     tasks->engine->versions.is_podman && t->spec && i < t->spec->owners.count; i++) {
 		const struct worker_task *o = task_get(tasks, slice_of(t->spec->owners.items[i]));
 
 		if (o && o->phase == PHASE_REMOVE)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void group_members_explain_end(struct worker_task *t)
@@ -274,16 +274,16 @@ void group_members_explain_end(struct worker_task *t)
 	errmsg_set(&t->err, 0, "the container whose namespaces it shared has ended");
 }
 
-/* Returns 1 if the previous daemon exited after restarting the main container, but before
+/* Returns true if the previous daemon exited after restarting the main container, but before
  * restarting its sidecar. */
-static int is_older_than_owner(struct worker_tasks *tasks, const struct worker_task *t,
-			       const struct worker_task *o)
+static bool is_older_than_owner(struct worker_tasks *tasks, const struct worker_task *t,
+				const struct worker_task *o)
 {
 	if (t->phase != PHASE_RUNNING || t->is_new || !restartable_applies(t))
-		return 0;
+		return false;
 	/* A start time in the future means that the clock was set back, so the order is unknown. */
 	if (o->restart.run.started_at > tasks->step->wall_ns)
-		return 0;
+		return false;
 	return t->restart.run.started_at < o->restart.run.started_at &&
 	       is_in_namespace_of(tasks, t, o);
 }

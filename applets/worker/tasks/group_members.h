@@ -13,9 +13,9 @@
 #define SB_APPLETS_WORKER_GROUP_MEMBERS_H
 #include "applets/worker/tasks/tasks.h"
 
-/* Returns 1 if the task must not be created or started yet; its status then says why. Fails a
+/* Returns true if the task must not be created or started yet; its status then says why. Fails a
  * sidecar whose main container will never exist. */
-int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t);
+bool group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t);
 /* Returns a text that names the main container for which the task waits, valid in this step; or
  * NULL. */
 const char *group_members_explain_wait(struct worker_tasks *tasks, const struct worker_task *t);
@@ -32,11 +32,11 @@ void group_members_owner_restarted(struct worker_tasks *tasks, struct worker_tas
  * container. The sidecar must then stop, because it is in the namespaces of the former one. */
 void group_members_reassign(struct worker_tasks *tasks, struct worker_task *t,
 			    const struct task *next);
-/* Returns 1 if the sidecar may have been killed because its main container ended. The node learns
- * of that end a moment later, so it is too early to report a failure. */
-int group_members_may_be_killed(const struct worker_task *t, const struct container *c);
-/* Returns 1 if an ended sidecar's container keeps Podman from removing the main container. */
-int group_members_block_removal(struct worker_tasks *tasks, const struct worker_task *t);
+/* Returns true if the sidecar may have been killed because its main container ended. The node
+ * learns of that end a moment later, so it is too early to report a failure. */
+bool group_members_may_be_killed(const struct worker_task *t, const struct container *c);
+/* Returns true if an ended sidecar's container keeps Podman from removing the main container. */
+bool group_members_block_removal(struct worker_tasks *tasks, const struct worker_task *t);
 /* Sets the error text of a sidecar that is about to end because its main container has ended. */
 void group_members_explain_end(struct worker_task *t);
 /* Stops the sidecars whose main container is ending, and queues the waiting tasks. Call it once in

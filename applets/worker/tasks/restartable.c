@@ -6,13 +6,13 @@
 enum { REPORT_COST_MS = 5000, REPORT_CREDIT_MS = 8 * REPORT_COST_MS, REPORT_LASTING_MS = 1000 };
 enum { RANK_DOWN, RANK_UP, RANK_WELL };
 
-int restartable_applies(const struct worker_task *t)
+bool restartable_applies(const struct worker_task *t)
 {
 	return t->restart.is_in_place ||
 	       (t->spec && t->spec->may_restart_alone && !t->restart.is_given_up);
 }
 
-int restartable_outlasts_boot(const struct worker_tasks *tasks, const struct worker_task *t)
+bool restartable_outlasts_boot(const struct worker_tasks *tasks, const struct worker_task *t)
 {
 	return tasks->session->is_autonomous && task_desired(t) == TASK_RUNNING &&
 	       t->spec->may_restart_alone && t->state >= TASK_STARTING && !task_has_failed(t);
@@ -25,13 +25,13 @@ const struct desired_container *restartable_find_desired_state(const struct work
 	return desired && desired->serial > t->restart.run.fulfilled ? desired : NULL;
 }
 
-int restartable_is_waiting(const struct worker_task *t)
+bool restartable_is_waiting(const struct worker_task *t)
 {
 	return t->restart.run.activity == ACTIVITY_RESTARTING ||
 	       t->restart.run.activity == ACTIVITY_HELD;
 }
 
-int restartable_is_at_rest(const struct worker_task *t)
+bool restartable_is_at_rest(const struct worker_task *t)
 {
 	return t->restart.run.activity == ACTIVITY_ENDED ||
 	       t->restart.run.activity == ACTIVITY_STOPPED;
@@ -82,7 +82,7 @@ static int rank_of_run(const struct task_run *run)
 
 /* A task that does not restart in place reports a `run` only if its container is paused or
  * unhealthy, or has ended while the task goes on. */
-static int has_run_to_tell(const struct worker_task *t)
+static bool has_run_to_tell(const struct worker_task *t)
 {
 	if (t->restart.is_in_place)
 		return t->restart.run.started_at || t->restart.run.activity != ACTIVITY_UP;

@@ -97,16 +97,16 @@ struct restart_state {
 struct worker_task;
 struct worker_tasks;
 
-/* Returns 1 if the task may outlive its container's run. */
-int restartable_applies(const struct worker_task *t);
-/* Returns 1 if the node starts the container after a boot, even without a manager. */
-int restartable_outlasts_boot(const struct worker_tasks *tasks, const struct worker_task *t);
+/* Returns true if the task may outlive its container's run. */
+bool restartable_applies(const struct worker_task *t);
+/* Returns true if the node starts the container after a boot, even without a manager. */
+bool restartable_outlasts_boot(const struct worker_tasks *tasks, const struct worker_task *t);
 /* Returns the desired state that the node has yet to carry out, or NULL. */
 const struct desired_container *restartable_find_desired_state(const struct worker_task *t);
-/* Returns 1 if the container waits for its next start. */
-int restartable_is_waiting(const struct worker_task *t);
-/* Returns 1 if the container stays down until a user starts it. */
-int restartable_is_at_rest(const struct worker_task *t);
+/* Returns true if the container waits for its next start. */
+bool restartable_is_waiting(const struct worker_task *t);
+/* Returns true if the container stays down until a user starts it. */
+bool restartable_is_at_rest(const struct worker_task *t);
 /* Returns task_status.restarts_alone. */
 uint64_t restartable_restarts_alone(const struct worker_task *t);
 /* Stops a running container. It starts again, unless a desired state says otherwise. */

@@ -119,10 +119,10 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	task_changed(tasks, t);
 }
 
-/* Returns 1 for an event from before this daemon's start, with which the stream begins. Our
+/* Returns true for an event from before this daemon's start, with which the stream begins. Our
  * previous daemon may have sent such a signal, for an order that restored managers have
  * forgotten. */
-static int is_before_start(const struct step_context *step, const struct docker_event *event)
+static bool is_before_start(const struct step_context *step, const struct docker_event *event)
 {
 	const int is_clock_set_back = step->wall_ns < step->started_ns;
 

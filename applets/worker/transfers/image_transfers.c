@@ -23,7 +23,7 @@ void image_transfers_fetch(struct duties *duties, struct worker_task *t)
 	task_changed(duties->tasks, t);
 }
 
-static int has_same_image(const struct task *a, const struct task *b)
+static bool has_same_image(const struct task *a, const struct task *b)
 {
 	return strcmp(a->spec.container_spec->image, b->spec.container_spec->image) == 0 &&
 	       (task_image_id(a) || strcmp(a->service_id, b->service_id) == 0) &&

@@ -30,8 +30,8 @@ static bool may_reverse(const struct transfer_assignment *assignment)
 	       transfer_as_copy(assignment->what)->may_reverse;
 }
 
-int reverse_dial_is_needed(const struct duties *duties,
-			   const struct transfer_assignment *assignment)
+bool reverse_dial_is_needed(const struct duties *duties,
+			    const struct transfer_assignment *assignment)
 {
 	return may_reverse(assignment) && duties->reversed.count &&
 	       map_find(&duties->reversed, key_of_pair(duties, assignment->what));
@@ -114,9 +114,9 @@ uint64_t reverse_dial_next_copy_ms(const struct duties *duties,
 	       (lead_ms < every_ms / 2 ? lead_ms : every_ms / 2);
 }
 
-static int sender_has_ended(struct duties *duties, struct transfer_assignment *assignment, int err)
+static bool sender_has_ended(struct duties *duties, struct transfer_assignment *assignment, int err)
 {
-	const int is_refused =
+	const bool is_refused =
 		assignment->is_dialling && (err == ERR_UNAVAILABLE || err == ERR_DENIED);
 
 	if (!assignment->is_dialling) {
@@ -135,17 +135,17 @@ static int sender_has_ended(struct duties *duties, struct transfer_assignment *a
 	return is_refused;
 }
 
-int reverse_dial_ended(struct duties *duties, struct transfer_assignment *assignment, int err)
+bool reverse_dial_ended(struct duties *duties, struct transfer_assignment *assignment, int err)
 {
 	if (!may_reverse(assignment))
-		return 0;
+		return false;
 	if (assignment->what->action == TRANSFER_SEND)
 		return sender_has_ended(duties, assignment, err);
 	if (assignment->is_dialling)
 		note_direction(duties, assignment, err == ERR_UNAVAILABLE);
 	if (err != ERR_UNAVAILABLE) {
 		assignment->call_ms = 0;
-		return 0;
+		return false;
 	}
 	if (!assignment->call_ms)
 		assignment->call_ms = duties->step->now_ms + PATIENCE_MS;

@@ -21,7 +21,7 @@ enum {
 	FILES_AGAIN_MAX_MS = 30000,
 };
 
-int start_checks_is_first(struct duties *duties, const struct transfer_assignment *assignment)
+bool start_checks_is_first(struct duties *duties, const struct transfer_assignment *assignment)
 {
 	const struct worker_task *t = task_get(duties->tasks, slice_of(assignment->what->task_id));
 

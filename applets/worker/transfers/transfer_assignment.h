@@ -103,20 +103,21 @@ void image_transfers_copy_ended(struct duties *duties, struct transfer_assignmen
 
 /* ---- volume_transfers.c ---- */
 
-/* Returns 1 for a draft: a copy that a move makes before its final one. */
-int volume_transfers_is_draft(const struct transfer *x);
-/* Returns 1 for a job that freezes the volumes' writers. */
-int volume_transfers_freezes(const struct transfer *x);
-/* Returns 1 if the transfer's task has a stopped container, which may start again. */
-int volume_transfers_is_resting(struct duties *duties, const struct transfer *x);
-/* Returns 1 if the engine and the tasks allow the sender's job now. */
-int volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *assignment);
-/* Returns 1 for a removal that needs its own report, because the list of volumes cannot show it. */
-int volume_transfers_reports_removal(const struct transfer *x);
+/* Returns true for a draft: a copy that a move makes before its final one. */
+bool volume_transfers_is_draft(const struct transfer *x);
+/* Returns true for a job that freezes the volumes' writers. */
+bool volume_transfers_freezes(const struct transfer *x);
+/* Returns true if the transfer's task has a stopped container, which may start again. */
+bool volume_transfers_is_resting(struct duties *duties, const struct transfer *x);
+/* Returns true if the engine and the tasks allow the sender's job now. */
+bool volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *assignment);
+/* Returns true for a removal that needs its own report, because the list of volumes cannot show
+ * it. */
+bool volume_transfers_reports_removal(const struct transfer *x);
 /* Runs the tasks that volume_transfers_hold_task may have held. */
 void volume_transfers_wake_tasks(struct duties *duties);
-/* Returns 1 while a volume of the task has yet to be restored or cleared. */
-int volume_transfers_await_content(struct duties *duties, const struct worker_task *t);
+/* Returns true while a volume of the task has yet to be restored or cleared. */
+bool volume_transfers_await_content(struct duties *duties, const struct worker_task *t);
 /* Handles the end of a job that sends volumes or an image. */
 void volume_transfers_send_ended(struct duties *duties, struct transfer_assignment *assignment,
 				 int err);
@@ -150,14 +151,14 @@ void confirmations_remind(struct duties *duties);
 
 /* Plans the first connection for a new assignment. */
 void reverse_dial_begin(struct duties *duties, struct transfer_assignment *assignment);
-/* Returns 1 if this node has last seen that the receiver cannot reach its sender. */
-int reverse_dial_is_needed(const struct duties *duties,
-			   const struct transfer_assignment *assignment);
+/* Returns true if this node has last seen that the receiver cannot reach its sender. */
+bool reverse_dial_is_needed(const struct duties *duties,
+			    const struct transfer_assignment *assignment);
 /* Notes that the other end has dialled. */
 void reverse_dial_asked(struct duties *duties, struct transfer_assignment *assignment);
-/* Handles the end of a job that sends or fetches. Returns 1 if the end needs neither a report nor a
- * pause. */
-int reverse_dial_ended(struct duties *duties, struct transfer_assignment *assignment, int err);
+/* Handles the end of a job that sends or fetches. Returns true if the end needs neither a report
+ * nor a pause. */
+bool reverse_dial_ended(struct duties *duties, struct transfer_assignment *assignment, int err);
 /* Notes at the sender that an idle round has asked about the copy, or has found a change. */
 void reverse_dial_scanned(struct duties *duties, struct transfer_assignment *assignment,
 			  bool is_same);
@@ -183,8 +184,8 @@ void start_checks_begin(struct duties *duties, struct transfer_assignment *assig
 			struct transfer *what);
 void start_checks_ended(struct duties *duties, struct transfer_assignment *assignment,
 			const struct event_transfer_done *ev);
-/* Returns 1 if the check is for a task's first start, which waits for the managers. */
-int start_checks_is_first(struct duties *duties, const struct transfer_assignment *assignment);
+/* Returns true if the check is for a task's first start, which waits for the managers. */
+bool start_checks_is_first(struct duties *duties, const struct transfer_assignment *assignment);
 /* Lets the task start when its check has passed, and stops it when it must be fenced. Call it after
  * each event. */
 void start_checks_pump(struct duties *duties, struct transfer_assignment *assignment);

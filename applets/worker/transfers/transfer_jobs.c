@@ -20,13 +20,14 @@ static unsigned *jobs_like(struct duties *duties, const struct transfer_assignme
 	return &duties->jobs[assignment->what->action][assignment->what->is_image];
 }
 
-/* Returns 1 if the assignment would give one node all job slots of a kind. That node may hang. */
-static int would_starve_others(struct duties *duties, const struct transfer_assignment *assignment)
+/* Returns true if the assignment would give one node all job slots of a kind. That node may
+ * hang. */
+static bool would_starve_others(struct duties *duties, const struct transfer_assignment *assignment)
 {
 	unsigned same = 0;
 
 	if (*jobs_like(duties, assignment) < JOBS_MAX - 1 || !assignment->what->peer)
-		return 0;
+		return false;
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct transfer_assignment *o = e->value;
 
@@ -119,19 +120,19 @@ void transfer_jobs_cancel(struct duties *duties, const struct transfer_assignmen
 	effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer.id = assignment->job;
 }
 
-/* Returns 1 if an incoming connection may start the job. It replaces a job that is still
+/* Returns true if an incoming connection may start the job. It replaces a job that is still
  * connecting, unless that job's direction is known to work. */
-static int may_accept(struct duties *duties, const struct transfer_assignment *assignment)
+static bool may_accept(struct duties *duties, const struct transfer_assignment *assignment)
 {
 	const int sends = assignment->what->action == TRANSFER_SEND;
 	const int is_early = duties->step->now_ms < assignment->due_ms;
 
 	if (assignment->awaits_list || is_folder_busy(duties, assignment))
-		return 0;
+		return false;
 	if (sends ? is_early || !volume_transfers_may_send(duties, assignment) :
 		    !reverse_dial_is_needed(duties, assignment) ||
 			    (is_early && assignment->drafts && !assignment->tries))
-		return 0;
+		return false;
 	if (assignment->job)
 		return assignment->is_dialling &&
 		       !(sends && reverse_dial_is_needed(duties, assignment));
@@ -360,7 +361,7 @@ void transfer_jobs_pump(struct duties *duties)
 		image_transfers_await_sources(duties, fetcher, is_answered);
 }
 
-int transfer_jobs_is_fetching(const struct duties *duties)
+bool transfer_jobs_is_fetching(const struct duties *duties)
 {
 	return duties->jobs[TRANSFER_FETCH][1] > 0;
 }

@@ -73,8 +73,8 @@ void transfer_jobs_asked(struct duties *duties, const struct event_transfer_aske
 void transfer_jobs_ended(struct duties *duties, const struct event_transfer_done *ev);
 /* Starts the jobs that are due. */
 void transfer_jobs_pump(struct duties *duties);
-/* Returns 1 while a job fetches an image. */
-int transfer_jobs_is_fetching(const struct duties *duties);
+/* Returns true while a job fetches an image. */
+bool transfer_jobs_is_fetching(const struct duties *duties);
 
 /* ---- idle_rounds.c and confirmations.c: copies of unchanged data ---- */
 
@@ -92,14 +92,15 @@ struct list image_transfers_second_copies(struct duties *duties);
 
 /* ---- volume_transfers.c: what the transfers of volumes mean for tasks and for prunes ---- */
 
-/* Returns 1 if the task must not create or start its container yet. The task is run again later. */
-int volume_transfers_hold_task(struct duties *duties, const struct worker_task *t);
-/* Returns 1 if the swarm copies a volume of the task. */
-int volume_transfers_copy_task(struct duties *duties, const struct task *t);
+/* Returns true if the task must not create or start its container yet. The task is run again
+ * later. */
+bool volume_transfers_hold_task(struct duties *duties, const struct worker_task *t);
+/* Returns true if the swarm copies a volume of the task. */
+bool volume_transfers_copy_task(struct duties *duties, const struct task *t);
 /* Adds the names of the volumes that the swarm needs here to the map, as its keys. */
 void volume_transfers_needed(struct duties *duties, struct map *names);
-/* Returns 1 if the swarm may need this node's copy in that folder. */
-int volume_transfers_keep_copy(const struct duties *duties, const char *slot);
+/* Returns true if the swarm may need this node's copy in that folder. */
+bool volume_transfers_keep_copy(const struct duties *duties, const char *slot);
 
 /* ---- start_checks.c and backup_results.c ---- */
 
@@ -114,12 +115,13 @@ int backup_results_progress(struct duties *duties, const struct event_engine_dat
 
 /* Returns the engine's names of the task's named volumes, valid in this step. */
 struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t);
-/* Returns 1 if the task mounts one of these volumes. */
-int writers_mounts(struct worker_tasks *tasks, const struct task *t, const struct strings *names);
-/* Returns 1 if another task of its service may have taken over the task's anonymous volume. */
-int writers_has_heir(struct worker_tasks *tasks, const struct worker_task *t);
-/* Returns 1 if a container of another task is in the way of a job with the transfer's volumes. */
-int writers_block(struct worker_tasks *tasks, const struct transfer *x);
+/* Returns true if the task mounts one of these volumes. */
+bool writers_mounts(struct worker_tasks *tasks, const struct task *t, const struct strings *names);
+/* Returns true if another task of its service may have taken over the task's anonymous volume. */
+bool writers_has_heir(struct worker_tasks *tasks, const struct worker_task *t);
+/* Returns true if a container of another task is in the way of a job with the transfer's
+ * volumes. */
+bool writers_block(struct worker_tasks *tasks, const struct transfer *x);
 /* Sets the containers that a copy must freeze, with `first` in front. */
 void writers_list(struct worker_tasks *tasks, const struct worker_task *first,
 		  struct effect_transfer *job);
@@ -133,13 +135,13 @@ void volume_report_want(struct volume_report *volumes, int is_wanted);
 void volume_report_assign(struct volume_report *volumes, const struct list *transfers);
 /* Returns the newest mark that the managers know of this volume; zeros: none. */
 struct volume_mark volume_report_known(const struct volume_report *volumes, const char *name);
-/* Returns 1 if a job with an id above after_id has listed the volumes for the leader. Also 1 if the
- * node keeps failing to list them, or that job hangs. */
-int volume_report_is_sent(const struct volume_report *volumes, uint64_t after_id);
+/* Returns true if a job with an id above after_id has listed the volumes for the leader. Also true
+ * if the node keeps failing to list them, or that job hangs. */
+bool volume_report_is_sent(const struct volume_report *volumes, uint64_t after_id);
 /* Works like volume_report_is_sent, but the managers must also have stored these volumes' marks
  * from that list. */
-int volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
-			   uint64_t after_id);
+bool volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
+			    uint64_t after_id);
 /* Handles measure_volumes. with_logs: the order has measure_logs, too. */
 void volume_report_measure(struct volume_report *volumes, bool with_logs);
 /* Lists the volumes again, and drops the result of a list that has begun. must_send: the leader
@@ -147,8 +149,8 @@ void volume_report_measure(struct volume_report *volumes, bool with_logs);
 void volume_report_changed(struct volume_report *volumes, int must_send);
 /* Handles an engine's event about a volume. */
 void volume_report_event(struct volume_report *volumes, struct slice name);
-/* Handles EVENT_TRANSFER_DONE. Returns 0 for the job of an assignment. */
-int volume_report_ended(struct volume_report *volumes, const struct event_transfer_done *ev);
+/* Handles EVENT_TRANSFER_DONE. Returns false for the job of an assignment. */
+bool volume_report_ended(struct volume_report *volumes, const struct event_transfer_done *ev);
 /* Starts the jobs that are due. */
 void volume_report_pump(struct volume_report *volumes);
 #endif

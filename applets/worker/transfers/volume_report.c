@@ -53,8 +53,8 @@ struct volume_mark volume_report_known(const struct volume_report *volumes, cons
 	return get_mark(&volumes->known, name);
 }
 
-/* Returns 1 if the last list differs from the mark in more than the steps of copies. */
-static int differs_from_list(const struct volume_report *volumes, struct volume_mark mark)
+/* Returns true if the last list differs from the mark in more than the steps of copies. */
+static bool differs_from_list(const struct volume_report *volumes, struct volume_mark mark)
 {
 	const struct volume_mark listed = get_mark(&volumes->listed, mark.name);
 
@@ -95,19 +95,19 @@ void volume_report_assign(struct volume_report *volumes, const struct list *tran
 	map_done_with_values(&old);
 }
 
-static int is_listing_hopeless(const struct volume_report *volumes)
+static bool is_listing_hopeless(const struct volume_report *volumes)
 {
 	return volumes->tries >= HOPELESS_TRIES ||
 	       (volumes->list_job && volumes->step->now_ms >= volumes->listed_ms + HUNG_MS);
 }
 
-int volume_report_is_sent(const struct volume_report *volumes, uint64_t after_id)
+bool volume_report_is_sent(const struct volume_report *volumes, uint64_t after_id)
 {
 	return volumes->listed_id > after_id || is_listing_hopeless(volumes);
 }
 
-int volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
-			   uint64_t after_id)
+bool volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
+			    uint64_t after_id)
 {
 	for (uint32_t i = 0; i < names->count && !is_listing_hopeless(volumes); i++) {
 		const struct volume_mark listed = get_mark(&volumes->listed, names->items[i]);
@@ -115,9 +115,9 @@ int volume_report_is_heard(const struct volume_report *volumes, const struct str
 		if (volumes->listed_id <= after_id ||
 		    (listed.generation &&
 		     !lineage_descends(volume_report_known(volumes, listed.name), listed)))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 static void forget_sizes(struct volume_report *volumes)
@@ -209,8 +209,8 @@ static int read_holdings(struct arena *a, const struct event_transfer_done *ev,
 	return 0;
 }
 
-/* Returns 1 if the list differs from the last list that was sent, and notes it as sent. */
-static int note_holdings(struct volume_report *volumes, const struct session_holdings *found)
+/* Returns true if the list differs from the last list that was sent, and notes it as sent. */
+static bool note_holdings(struct volume_report *volumes, const struct session_holdings *found)
 {
 	const struct list *items = &found->items;
 	uint8_t digest[SHA256_LEN];
@@ -233,7 +233,7 @@ static int note_holdings(struct volume_report *volumes, const struct session_hol
 	}
 	sha256(buf_slice(&text), digest);
 	buf_done(&text);
-	int differs = memcmp(digest, volumes->sent, sizeof(digest)) != 0;
+	bool differs = memcmp(digest, volumes->sent, sizeof(digest)) != 0;
 
 	memcpy(volumes->sent, digest, sizeof(digest));
 	return differs;
@@ -394,19 +394,19 @@ static void list_ended(struct volume_report *volumes, const struct event_transfe
 		send_holdings(volumes, &found);
 }
 
-int volume_report_ended(struct volume_report *volumes, const struct event_transfer_done *ev)
+bool volume_report_ended(struct volume_report *volumes, const struct event_transfer_done *ev)
 {
 	struct session_holdings found = { .more = 0 };
 
 	if (ev->id == volumes->list_job) {
 		list_ended(volumes, ev);
-		return 1;
+		return true;
 	}
 	if (ev->id != volumes->measure_job)
-		return 0;
+		return false;
 	volumes->measure_job = 0;
 	if (volumes->sizing != SIZES_WANTED)
-		return 1;
+		return true;
 	(void)read_holdings(&volumes->sizes_arena, ev, &found, NULL); /* else no size is known */
 	volumes->sizes = found.items;
 	volumes->stored = found.stored;
@@ -414,7 +414,7 @@ int volume_report_ended(struct volume_report *volumes, const struct event_transf
 	volumes->contents = found.contents;
 	volumes->sizing = SIZES_KNOWN;
 	volumes->due_ms = 0;
-	return 1;
+	return true;
 }
 
 static uint64_t begin_list(struct volume_report *volumes, int measures)

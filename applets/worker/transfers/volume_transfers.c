@@ -18,18 +18,18 @@ enum {
 	SHORTAGE_LEVEL = 8,
 };
 
-int volume_transfers_is_draft(const struct transfer *x)
+bool volume_transfers_is_draft(const struct transfer *x)
 {
 	return transfer_is_move(x) && !transfer_is_final(x);
 }
 
-int volume_transfers_freezes(const struct transfer *x)
+bool volume_transfers_freezes(const struct transfer *x)
 {
 	return x->action == TRANSFER_SEND && x->slot && !transfer_is_final(x) &&
 	       !transfer_is_move(x);
 }
 
-int volume_transfers_is_resting(struct duties *duties, const struct transfer *x)
+bool volume_transfers_is_resting(struct duties *duties, const struct transfer *x)
 {
 	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
 
@@ -37,7 +37,7 @@ int volume_transfers_is_resting(struct duties *duties, const struct transfer *x)
 }
 
 /* A draft need not be consistent, so any container may run or start during it. */
-int volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *assignment)
+bool volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *assignment)
 {
 	const struct transfer *x = assignment->what;
 	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
@@ -50,7 +50,7 @@ int volume_transfers_may_send(struct duties *duties, const struct transfer_assig
 
 /* The list of volumes cannot show that a copy or an anonymous volume is gone, so a report must.
  * The leader gives a removal a `level` if the node has only a copy. */
-int volume_transfers_reports_removal(const struct transfer *x)
+bool volume_transfers_reports_removal(const struct transfer *x)
 {
 	return x->action == TRANSFER_REMOVE &&
 	       (x->level || volume_name_is_anonymous(x->volumes.items[0]));
@@ -72,7 +72,7 @@ static bool needs_move_note(const struct transfer *x)
 	return transfer_is_move(x) || x->action == TRANSFER_RESTORE;
 }
 
-int volume_transfers_keep_copy(const struct duties *duties, const char *slot)
+bool volume_transfers_keep_copy(const struct duties *duties, const char *slot)
 {
 	const bool is_move_note = slice_has_prefix(slice_of(slot), MOVE_FOLDER);
 	const char *name = is_move_note ? slot + strlen(MOVE_FOLDER) : slot;
@@ -83,21 +83,21 @@ int volume_transfers_keep_copy(const struct duties *duties, const char *slot)
 		if (!slice_is(slice_of(x->slot), name))
 			continue;
 		if (!is_move_note || needs_move_note(x))
-			return 1;
+			return true;
 	}
 	/* Without the leader's whole list, any copy may be needed. */
 	return !duties->session->settled;
 }
 
-int volume_transfers_copy_task(struct duties *duties, const struct task *t)
+bool volume_transfers_copy_task(struct duties *duties, const struct task *t)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct transfer *x = ((struct transfer_assignment *)e->value)->what;
 
 		if (x->slot && writers_mounts(duties->tasks, t, &x->volumes))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static bool is_held_by(struct duties *duties, const struct transfer_assignment *assignment,
@@ -120,10 +120,10 @@ static bool is_held_by(struct duties *duties, const struct transfer_assignment *
 	return !writers_block(duties->tasks, x);
 }
 
-int volume_transfers_hold_task(struct duties *duties, const struct worker_task *t)
+bool volume_transfers_hold_task(struct duties *duties, const struct worker_task *t)
 {
 	if (!t->spec)
-		return 0;
+		return false;
 	int is_checked = !t->spec->awaits_check;
 
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
@@ -133,15 +133,15 @@ int volume_transfers_hold_task(struct duties *duties, const struct worker_task *
 		    strcmp(assignment->what->task_id, t->id) == 0)
 			is_checked = assignment->is_over && assignment->is_passed;
 		if (is_held_by(duties, assignment, t->spec))
-			return 1;
+			return true;
 	}
 	/* A container starts only after its check has passed (start_checks.c). */
 	return t->phase == PHASE_READY && !is_checked;
 }
 
-/* Returns 1 while a volume of the task must still be restored or cleared. A check would set marks
- * that hide this. */
-int volume_transfers_await_content(struct duties *duties, const struct worker_task *t)
+/* Returns true while a volume of the task must still be restored or cleared. A check would set
+ * marks that hide this. */
+bool volume_transfers_await_content(struct duties *duties, const struct worker_task *t)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct transfer_assignment *assignment = e->value;
@@ -149,9 +149,9 @@ int volume_transfers_await_content(struct duties *duties, const struct worker_ta
 
 		if (assignment->is_change && !assignment->is_over && x->action != TRANSFER_REMOVE &&
 		    writers_mounts(duties->tasks, t->spec, &x->volumes))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void volume_transfers_needed(struct duties *duties, struct map *names)

@@ -42,18 +42,18 @@ struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t)
 	return names;
 }
 
-int writers_mounts(struct worker_tasks *tasks, const struct task *t, const struct strings *names)
+bool writers_mounts(struct worker_tasks *tasks, const struct task *t, const struct strings *names)
 {
 	struct strings own = writers_volumes(tasks, t);
 
 	for (uint32_t i = 0; i < own.count; i++) {
 		if (strings_have(names, own.items[i]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int writers_has_heir(struct worker_tasks *tasks, const struct worker_task *t)
+bool writers_has_heir(struct worker_tasks *tasks, const struct worker_task *t)
 {
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const struct task *other = ((const struct worker_task *)e->value)->spec;
@@ -65,26 +65,26 @@ int writers_has_heir(struct worker_tasks *tasks, const struct worker_task *t)
 
 		for (uint32_t i = 0; i < names.count; i++) {
 			if (volume_name_is_anonymous(names.items[i]))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
-static int has_living_container(const struct worker_task *t)
+static bool has_living_container(const struct worker_task *t)
 {
 	return t->container[0] && (t->phase != PHASE_DEAD || t->running) &&
 	       !(t->spec && (task_is_attachment(t->spec) || t->spec->is_trial));
 }
 
-/* Returns 1 if the container is known to wait for its start, or for its removal. */
-static int is_idle_container(const struct worker_task *t)
+/* Returns true if the container is known to wait for its start, or for its removal. */
+static bool is_idle_container(const struct worker_task *t)
 {
 	return !t->running && (t->phase == PHASE_CONNECT || t->phase == PHASE_READY ||
 			       t->phase == PHASE_RESTARTABLE || t->phase == PHASE_REMOVE);
 }
 
-static int would_disturb_job(const struct transfer *x, const struct worker_task *t)
+static bool would_disturb_job(const struct transfer *x, const struct worker_task *t)
 {
 	if (x->action == TRANSFER_SEND &&
 	    !transfer_is_final(x)) /* this job freezes the running containers */
@@ -92,7 +92,7 @@ static int would_disturb_job(const struct transfer *x, const struct worker_task 
 	return x->action == TRANSFER_SEND || x->action == TRANSFER_REMOVE || !is_idle_container(t);
 }
 
-int writers_block(struct worker_tasks *tasks, const struct transfer *x)
+bool writers_block(struct worker_tasks *tasks, const struct transfer *x)
 {
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
@@ -101,9 +101,9 @@ int writers_block(struct worker_tasks *tasks, const struct transfer *x)
 			continue;
 		if (!t->spec ||
 		    (would_disturb_job(x, t) && writers_mounts(tasks, t->spec, &x->volumes)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void writers_list(struct worker_tasks *tasks, const struct worker_task *first,

@@ -17,15 +17,15 @@ const char *real_command(struct set_step *x, struct volume *v) __asm__("__real_s
 const char *planted_command(struct set_step *x,
 			    struct volume *v) __asm__("__wrap_set_commands_run");
 
-static int has_bug_label(const struct state *state, const char *bug)
+static bool has_bug_label(const struct state *state, const char *bug)
 {
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
 		if (slice_is(slice_of(labels_get(&s->spec.labels, "bug")), bug))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void planted_scale(struct service_pass *sc)

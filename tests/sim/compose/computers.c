@@ -100,7 +100,7 @@ static void set_head(struct scenario *s, struct computer *c, uint32_t number)
 	memfs_write(&c->fs, tools_locate(&c->view, ".git"), NULL);
 }
 
-static int is_ignored_path(const struct computer *c, const char *path)
+static bool is_ignored_path(const struct computer *c, const char *path)
 {
 	struct slice rest = slice_of(memfs_read(&c->fs, tools_locate(&c->view, ".gitignore")));
 
@@ -108,9 +108,9 @@ static int is_ignored_path(const struct computer *c, const char *path)
 		const struct slice line = slice_cut(&rest, '\n');
 
 		if (line.len && strncmp(path, line.data, line.len) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void commit_checkout(struct scenario *s, struct computer *c)
@@ -388,10 +388,10 @@ static int start_no_program(struct arena *a, const struct compose_program *p, st
 	return errmsg_set(msg, ERR_NOT_FOUND, "a scenario has no program %s", p->argv[0]);
 }
 
-static int has_no_busy_port(const struct port_config *port)
+static bool has_no_busy_port(const struct port_config *port)
 {
 	(void)port;
-	return 0;
+	return false;
 }
 
 void computers_equip(struct computer *c, struct cli *cli, struct compose_edge *edge)

@@ -53,7 +53,7 @@ const char *console_demand(struct console *c, const char *format, ...)
 	return output;
 }
 
-int console_has_succeeded(const char *output)
+bool console_has_succeeded(const char *output)
 {
 	return !strstr(output, "\texit status ") && !strstr(output, "\tkilled\n");
 }

@@ -27,8 +27,8 @@ const char *console_step(struct console *c, const char *format, ...) CONSOLE_FOR
 const char *console_type(struct console *c, const char *format, ...) CONSOLE_FORMAT;
 /* Like console_type, for a command that must exit with 0. */
 const char *console_demand(struct console *c, const char *format, ...) CONSOLE_FORMAT;
-/* Returns 1 if a command with that output has exited with 0. */
-int console_has_succeeded(const char *output);
+/* Returns true if a command with that output has exited with 0. */
+bool console_has_succeeded(const char *output);
 /* Takes an output's next line, without its tab. */
 const char *console_line(struct console *c, struct slice *output);
 /* Fails the run with a verdict. */

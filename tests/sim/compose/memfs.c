@@ -103,7 +103,7 @@ struct strings memfs_list(const struct memfs *fs, struct arena *a, const char *p
 	return names;
 }
 
-int memfs_has_content(const struct memfs *fs, const char *path)
+bool memfs_has_content(const struct memfs *fs, const char *path)
 {
 	const struct map_entry *e = first_inside(fs, path);
 

@@ -40,8 +40,8 @@ void memfs_write(struct memfs *fs, const char *path, const char *text);
 void memfs_remove(struct memfs *fs, const char *path);
 /* Returns the names in a folder, sorted; in a. */
 struct strings memfs_list(const struct memfs *fs, struct arena *a, const char *path);
-/* Returns 1 for a file, and for a folder with anything in it. */
-int memfs_has_content(const struct memfs *fs, const char *path);
+/* Returns true for a file, and for a folder with anything in it. */
+bool memfs_has_content(const struct memfs *fs, const char *path);
 /* Returns a snapshot of the path, or NULL if the path is missing. */
 const struct memfs_tree *memfs_pack(const struct memfs *fs, const char *path);
 /* Replaces the path with the tree; with an empty folder for NULL. */

@@ -137,7 +137,7 @@ static void expect_return(struct operator_run *o, const struct shop_release *r)
 }
 
 /* Until a rollback, the former release reads that file, too. */
-static int has_flaw_in_folder(const struct shop_release *r)
+static bool has_flaw_in_folder(const struct shop_release *r)
 {
 	return r->flaw && r->parts[PART_SETTINGS] && strstr(r->parts[PART_SETTINGS], r->flaw);
 }

@@ -127,21 +127,21 @@ const char *programs_create(struct host *host, struct container *c, const struct
 
 /* ---- its run ---- */
 
-static int is_program_told(const struct program *p, const char *word)
+static bool is_program_told(const struct program *p, const char *word)
 {
 	for (uint32_t i = 0; i < p->view.variables.count; i++) {
 		if (strstr(p->view.variables.items[i].value, word))
-			return 1;
+			return true;
 	}
 	for (uint32_t i = 0; i < p->view.mounts.count; i++) {
 		const char *source = LIST_AT(&p->view.mounts, struct tools_mount, i)->source;
 
 		for (const struct memfs_tree *t = memfs_pack(p->view.fs, source); t; t = t->next) {
 			if (t->file->text && strstr(t->file->text, word))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 /* h->more: the number of the start, times 256, plus the exit status. */
@@ -162,12 +162,12 @@ static void end_program(struct sim *sim, struct happening *h)
 	}
 }
 
-int programs_cannot_start(const struct container *c)
+bool programs_cannot_start(const struct container *c)
 {
 	return c->program && is_program_told(c->program, "NOEXEC");
 }
 
-int programs_is_buggy(const struct container *c)
+bool programs_is_buggy(const struct container *c)
 {
 	return c->program && is_program_told(c->program, "BUGGY");
 }
@@ -202,13 +202,13 @@ static uint64_t find_server_life_us(const struct program *p)
 	return is_program_told(p, "FADING") ? FADING_US : 0;
 }
 
-int programs_start(struct host *host, struct container *c)
+bool programs_start(struct host *host, struct container *c)
 {
 	struct program *p = c->program;
 	struct buf out;
 
 	if (!p)
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < p->created.count; i++)
 		memfs_write(p->view.fs, p->created.items[i], NULL);
 	buf_init(&out, OUTPUT_MAX);

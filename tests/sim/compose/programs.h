@@ -27,10 +27,10 @@
 void programs_take_files(struct host *host, const struct effect_task_files *x);
 /* Gives a new container its program. Returns a bind's source that is missing, or NULL. */
 const char *programs_create(struct host *host, struct container *c, const struct json *body);
-/* Returns 1 if the engine must refuse the start. */
-int programs_cannot_start(const struct container *c);
-/* Returns 1 if the program answers with 500. */
-int programs_is_buggy(const struct container *c);
+/* Returns true if the engine must refuse the start. */
+bool programs_cannot_start(const struct container *c);
+/* Returns true if the program answers with 500. */
+bool programs_is_buggy(const struct container *c);
 /* Returns true if the program needs long to get healthy. */
 bool programs_is_slow(const struct container *c);
 /* Returns true if the program is well long before the engine checks that. */
@@ -40,8 +40,8 @@ bool programs_is_check_tardy(const struct container *c);
 /* Returns true if, after a restart, that check fails from the 10th second on, within a long
  * start_period: the word RELAPSING. */
 bool programs_is_relapsing(const struct container *c);
-/* Starts the container's program. Returns 1 if its health check will fail. */
-int programs_start(struct host *host, struct container *c);
+/* Starts the container's program. Returns true if its health check will fail. */
+bool programs_start(struct host *host, struct container *c);
 /* Appends what the container's command has printed, as the engine's stream. */
 void programs_output(const struct container *c, struct buf *out);
 /* Carries out a client's request for a container: like engine_carry_out, with exec, kill, pause,

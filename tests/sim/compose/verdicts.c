@@ -36,11 +36,11 @@ static struct answers ask_service(struct console *c, const char *service, const 
 	return all;
 }
 
-static int is_all_answered(struct answers all, int replicas, const char *text)
+static bool is_all_answered(struct answers all, int replicas, const char *text)
 {
 	for (int i = 0; i < all.count; i++) {
 		if (strcmp(all.items[i].text, text) != 0)
-			return 0;
+			return false;
 	}
 	return all.count == replicas && !all.errors;
 }
@@ -72,7 +72,7 @@ void verdicts_serves(struct console *c, const struct shop_release *r)
 		console_object(c, "release %d does not serve: %s", r->number, wrong);
 }
 
-static int is_called_well(struct console *c)
+static bool is_called_well(struct console *c)
 {
 	return strstr(console_type(c, "swarmbox health"), "\tAll is well") && !c->has_stopped;
 }
@@ -99,13 +99,13 @@ void verdicts_is_down(struct console *c, const struct shop_release *r)
 		console_object(c, "%s still answers", r->site);
 }
 
-static int has_writes(const struct ledger *l, const char *store)
+static bool has_writes(const struct ledger *l, const char *store)
 {
 	for (int i = 0; i < l->count; i++) {
 		if (strcmp(l->stores[i], store) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void find_writes(struct console *c, const struct ledger *l, const char *store,

@@ -17,13 +17,13 @@ static void grant_permit(struct judge *j, struct history *h, enum permit permit,
 	g->at_us = j->world->now_us;
 }
 
-int consent_is_given(const struct history *h)
+bool consent_is_given(const struct history *h)
 {
 	for (int permit = 0; permit < PERMITS; permit++) {
 		if (h->grants[permit].at_us)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void consent_expire(struct history *h, uint64_t before_us)
@@ -52,16 +52,16 @@ static unsigned find_named_machines(struct judge *j, struct slice query, const c
 	return named;
 }
 
-/* Returns 1 if a `forget` or `rm` with this query affects the newest data. */
-static int gives_newest_up(struct judge *j, const struct history *h, struct slice query)
+/* Returns true if a `forget` or `rm` with this query affects the newest data. */
+static bool gives_newest_up(struct judge *j, const struct history *h, struct slice query)
 {
 	const unsigned node = find_named_machines(j, query, "node");
 	const unsigned kept = find_named_machines(j, query, "keep");
 
 	if (http_query_bool(query, "warnings"))
-		return 0;
+		return false;
 	if (!h->is_followed || consent_is_given(h))
-		return 1; /* any host may be the home by now */
+		return true; /* any host may be the home by now */
 	if (node)
 		return (node & h->holders) != 0;
 	return kept != h->holders || h->lost_us;
@@ -143,7 +143,7 @@ static void accept_unanswered(struct judge *j, struct history *h)
 /* ---- labels ---- */
 
 /* The judge looks once a second. */
-static int has_waited_for(const struct judge *j, const struct history *h, const struct spec *s)
+static bool has_waited_for(const struct judge *j, const struct history *h, const struct spec *s)
 {
 	return j->world->now_us + SECOND_US >= h->lost_us + s->wait_us - s->wait_us / DRIFT_PART;
 }
@@ -169,8 +169,8 @@ static void grant_removal(struct judge *j, struct history *h)
 	grant_permit(j, h, PERMIT_FAILOVER, oldest_us);
 }
 
-/* Returns 1 if a task writes on the home, whose daemon has stayed in touch. */
-static int is_home_alive(const struct judge *j, const struct history *h)
+/* Returns true if a task writes on the home, whose daemon has stayed in touch. */
+static bool is_home_alive(const struct judge *j, const struct history *h)
 {
 	const struct container *c = judge_writer(j, h->home, h);
 
@@ -203,16 +203,16 @@ static void grant_failover(struct judge *j, struct history *h)
 		grant_permit(j, h, PERMIT_CLOCK, 0);
 }
 
-static int is_wait_limited(const struct judge *j, const struct history *h)
+static bool is_wait_limited(const struct judge *j, const struct history *h)
 {
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		const struct use *u = specs_use(s, h);
 
 		if (u && !u->is_over && !s->removed_us &&
 		    (s->gives_up_waiting || (j->world->lets_tasks_leave && !s->keeps_folders)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns when the loss began. A home that lacks one volume also counts as down for the volumes
@@ -265,15 +265,15 @@ static void watch_holders(struct judge *j, struct history *h)
 		grant_permit(j, h, PERMIT_WAITED, 0);
 }
 
-static int is_in_any_spec(const struct judge *j, const struct history *h)
+static bool is_in_any_spec(const struct judge *j, const struct history *h)
 {
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		const struct use *u = specs_use(s, h);
 
 		if (u && !u->dropped_us && !s->removed_us)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void consent_look(struct judge *j, struct history *h)

@@ -62,7 +62,7 @@ struct placement judge_placement(const struct judge *j, const struct container *
 	return p ? *p : (struct placement){ 0 };
 }
 
-int judge_is_steady(const struct judge *j, int machine, uint64_t for_us)
+bool judge_is_steady(const struct judge *j, int machine, uint64_t for_us)
 {
 	const struct judge_machine *m = &j->world->machines[machine];
 
@@ -92,7 +92,7 @@ struct wanted_problem {
 	const char *rule, *words, *volume;
 };
 
-static int is_wanted_problem(struct arena *a, const struct json *p, const struct wanted_problem *w)
+static bool is_wanted_problem(struct arena *a, const struct json *p, const struct wanted_problem *w)
 {
 	int has_volume = !w->volume;
 
@@ -102,11 +102,11 @@ static int is_wanted_problem(struct arena *a, const struct json *p, const struct
 	       (!w->words || strstr(json_text(a, p, "text"), w->words));
 }
 
-static int has_problem(struct judge *j, struct wanted_problem wanted)
+static bool has_problem(struct judge *j, struct wanted_problem wanted)
 {
 	const struct json *root = NULL;
 	struct arena a;
-	int says = 0;
+	bool says = false;
 
 	arena_init(&a);
 	if (json_parse(&a, slice_of(j->world->ask_health(j->world->context)), &root, NULL) < 0)
@@ -117,12 +117,12 @@ static int has_problem(struct judge *j, struct wanted_problem wanted)
 	return says;
 }
 
-int judge_health_says(struct judge *j, const char *rule, const char *words)
+bool judge_health_says(struct judge *j, const char *rule, const char *words)
 {
 	return has_problem(j, (struct wanted_problem){ rule, .words = words });
 }
 
-int judge_health_has_volume(struct judge *j, const char *rule, const char *volume)
+bool judge_health_has_volume(struct judge *j, const char *rule, const char *volume)
 {
 	return has_problem(j, (struct wanted_problem){ rule, .volume = volume });
 }
@@ -156,16 +156,16 @@ void judge_read_health(struct judge *j)
 		overlaps_demand_naming(j, m);
 }
 
-static int runs_on_volume(const struct judge *j, const struct spec *s, const struct history *h)
+static bool runs_on_volume(const struct judge *j, const struct spec *s, const struct history *h)
 {
 	for (int m = 0; m < JUDGE_MACHINES; m++) {
 		for (const struct container *c = j->world->machines[m].containers; c; c = c->next) {
 			if (j->world->machines[m].is_member && specs_of(j, c) == s &&
 			    content_is_written_by(c, h->name))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 const char *judge_find_unsettled(struct judge *j)
@@ -252,7 +252,7 @@ void judge_restored(struct judge *j, uint64_t backup_us)
 	}
 }
 
-int judge_was_commanded(struct judge *j, const char *volume, const char *task)
+bool judge_was_commanded(struct judge *j, const char *volume, const char *task)
 {
 	const struct placement *p = map_get(&j->placements, slice_of(task));
 	const uint64_t placed_us = p ? p->at_us : 0, asked_us = judge_history(j, volume)->asked_us;
@@ -318,13 +318,13 @@ void judge_drill(struct judge *j, int machine, const char *volume, int is_predic
 	promises_drill(j, judge_history(j, volume), machine, is_predicted);
 }
 
-int judge_awaits_failover(const struct judge *j)
+bool judge_awaits_failover(const struct judge *j)
 {
 	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
 		if (((const struct history *)e->value)->promised_us)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void judge_deleted(struct judge *j, int machine, const char *name)

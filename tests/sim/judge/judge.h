@@ -59,7 +59,7 @@ struct judge_world {
 	/* Returns the answer to GET /swarm/health, which lives until the next call. */
 	const char *(*ask_health)(void *context);
 	/* Returns 1 if an engine has or had an image of that name. */
-	int (*has_had_image)(void *context, const char *name);
+	bool (*has_had_image)(void *context, const char *name);
 	/* Gets each broken rule. */
 	void (*hear)(void *context, enum excuse excuse, const char *text);
 };
@@ -96,9 +96,9 @@ void judge_copy_shown(struct judge *j, const char *volume, int machine);
 void judge_copy_called_final(struct judge *j, const char *volume, int is_final);
 /* The managers return to a backup of that time. Calls of judge_service follow. */
 void judge_restored(struct judge *j, uint64_t backup_us);
-/* Returns 1 if a command about the volume, or a restore, may have taken effect since the task was
- * placed. */
-int judge_was_commanded(struct judge *j, const char *volume, const char *task);
+/* Returns true if a command about the volume, or a restore, may have taken effect since the task
+ * was placed. */
+bool judge_was_commanded(struct judge *j, const char *volume, const char *task);
 
 /* ---- engines and disks ---- */
 
@@ -117,8 +117,8 @@ void judge_received(struct judge *j, int machine, const struct content_copy *old
 /* After a time without any fault, the volume's home is about to be lost for good, and no other
  * fault will follow. is_predicted: the swarm has just said that the volume would fail over. */
 void judge_drill(struct judge *j, int machine, const char *volume, int is_predicted);
-/* Returns 1 while a predicted failover has yet to happen, and has no verdict. */
-int judge_awaits_failover(const struct judge *j);
+/* Returns true while a predicted failover has yet to happen, and has no verdict. */
+bool judge_awaits_failover(const struct judge *j);
 /* The operator has deleted the volume, on a disk that stays. */
 void judge_deleted(struct judge *j, int machine, const char *name);
 /* The machine's volumes have returned to their state of that time. */

@@ -41,7 +41,7 @@ static void continue_history(struct judge *j, const struct start *s)
 /* ---- a loss ---- */
 
 /* A home also keeps the last copy that it has made, whether or not that has reached the peer. */
-static int has_found_copy(const struct judge *j, const struct start *s)
+static bool has_found_copy(const struct judge *j, const struct start *s)
 {
 	const struct spare *p = s->volume->spares;
 
@@ -50,15 +50,16 @@ static int has_found_copy(const struct judge *j, const struct start *s)
 		const struct content *kept = content_in_copy(e->value, s->volume->name);
 
 		if (kept && kept->last && kept->last == s->found)
-			return 1;
+			return true;
 	}
 	while (p && p->last != s->found)
 		p = p->before;
 	return p != NULL;
 }
 
-/* Returns 1 if the container has found a copy, and the grant covers the writes that this lacks. */
-static int is_failover_within(const struct judge *j, const struct start *s, enum permit permit)
+/* Returns true if the container has found a copy, and the grant covers the writes that this
+ * lacks. */
+static bool is_failover_within(const struct judge *j, const struct start *s, enum permit permit)
 {
 	const struct grant *g = &s->volume->grants[permit];
 	const struct write *first_lost = s->volume->newest;
@@ -78,9 +79,9 @@ static void demand_warning(struct judge *j, const struct start *s)
 		      "without the newest writes, and health hides it");
 }
 
-/* Returns 1 if the swarm has never shown the best copy, and has taken the one just before it, which
- * has more volumes. The services must have used the same volumes ever since. */
-static int is_late_partial_copy(const struct start *s, const struct spare *best)
+/* Returns true if the swarm has never shown the best copy, and has taken the one just before it,
+ * which has more volumes. The services must have used the same volumes ever since. */
+static bool is_late_partial_copy(const struct start *s, const struct spare *best)
 {
 	const struct spare *whole = best->before;
 
@@ -104,7 +105,7 @@ static void demand_best_copy(struct judge *j, const struct start *s)
 
 /* Restored managers still know what tasks had written before their backup. Data that no task has
  * used may vanish without a trace, as it may without a restore. */
-static int is_beyond_backup(const struct start *s)
+static bool is_beyond_backup(const struct start *s)
 {
 	const struct write *w = s->volume->newest;
 
@@ -115,7 +116,7 @@ static int is_beyond_backup(const struct start *s)
 }
 
 /* When a peer tells at last of a copy from before the set-back, the swarm returns to that. */
-static int is_due_to_set_back(const struct start *s)
+static bool is_due_to_set_back(const struct start *s)
 {
 	const struct history *h = s->volume;
 
@@ -172,7 +173,7 @@ static void rule_on_first_start(struct judge *j, const struct start *s)
 	}
 }
 
-static int has_found_new_import(const struct start *s)
+static bool has_found_new_import(const struct start *s)
 {
 	const struct write *first = s->found;
 
@@ -193,7 +194,7 @@ static const struct write *find_data_before_restore(const struct history *h)
 }
 
 /* A restore that fails undoes its import: then each write from before it must be there. */
-static int has_returned_to_former(const struct start *s)
+static bool has_returned_to_former(const struct start *s)
 {
 	const struct history *h = s->volume;
 
@@ -202,7 +203,7 @@ static int has_returned_to_former(const struct start *s)
 
 /* A node that is out of touch may still carry out an order, or restart a task that could run
  * nowhere else. But it must know that a task may move away if its volume has a limited wait. */
-static int could_not_know_of_move(const struct judge *j, const struct start *s)
+static bool could_not_know_of_move(const struct judge *j, const struct start *s)
 {
 	const uint64_t steady_us = j->steady_us[s->machine];
 	const int restarts_alone = s->container->starts > 0 &&
@@ -265,16 +266,16 @@ static void watch_earlier_data(struct judge *j, struct history *h, int machine)
 	}
 }
 
-/* Returns 1 if restored managers have heard of the newest data, or still can. */
-static int can_learn_newest(const struct judge *j, const struct history *h)
+/* Returns true if restored managers have heard of the newest data, or still can. */
+static bool can_learn_newest(const struct judge *j, const struct history *h)
 {
 	for (int m = 0; m < JUDGE_MACHINES; m++) {
 		if ((h->holders >> m & 1) && (j->unheard >> m & 1) &&
 		    (!j->world->machines[m].is_member ||
 		     !content_includes(judge_data(j, m, h), h->newest)))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 void losses_look(struct judge *j, struct history *h)

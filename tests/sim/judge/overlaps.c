@@ -2,9 +2,9 @@
 #include <string.h>
 #include "private.h"
 
-/* Returns 1 if c replaces `old` in its slot, and the service stops its old tasks first. */
-static int is_stop_first_successor(const struct judge *j, const struct container *c,
-				   const struct container *old)
+/* Returns true if c replaces `old` in its slot, and the service stops its old tasks first. */
+static bool is_stop_first_successor(const struct judge *j, const struct container *c,
+				    const struct container *old)
 {
 	const struct placement now = judge_placement(j, c), before = judge_placement(j, old);
 	const struct spec *s = specs_of(j, c);
@@ -13,9 +13,9 @@ static int is_stop_first_successor(const struct judge *j, const struct container
 	       !s->is_job && !s->starts_first && s->started_first_us < before.at_us;
 }
 
-/* Returns 1 if the service of `old` had lost its use for the volume when c was placed. */
-static int has_outlived_use(const struct judge *j, const struct container *c,
-			    const struct container *old, const struct history *h)
+/* Returns true if the service of `old` had lost its use for the volume when c was placed. */
+static bool has_outlived_use(const struct judge *j, const struct container *c,
+			     const struct container *old, const struct history *h)
 {
 	const uint64_t placed_us = judge_placement(j, c).at_us;
 	const struct spec *s = specs_of(j, old);
@@ -49,10 +49,10 @@ static void check_same_machine(struct judge *j, int machine, const struct contai
 	}
 }
 
-/* Returns 1 if `old` was scaled away before c was placed as one of several replicas, and has no
+/* Returns true if `old` was scaled away before c was placed as one of several replicas, and has no
  * volume. */
-static int is_early_scale_up(const struct judge *j, const struct container *c,
-			     const struct container *old)
+static bool is_early_scale_up(const struct judge *j, const struct container *c,
+			      const struct container *old)
 {
 	const uint64_t shrunk_us = specs_of(j, old)->shrunk_us;
 

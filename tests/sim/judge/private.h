@@ -184,17 +184,17 @@ void judge_rule(struct judge *j, enum excuse excuse, const char *format, ...)
 struct history *judge_history(struct judge *j, const char *name);
 /* Returns the placement of the container's task; all 0 if it has none. */
 struct placement judge_placement(const struct judge *j, const struct container *c);
-/* Returns 1 if the machine has been ready and without trouble for at least for_us. */
-int judge_is_steady(const struct judge *j, int machine, uint64_t for_us);
+/* Returns true if the machine has been ready and without trouble for at least for_us. */
+bool judge_is_steady(const struct judge *j, int machine, uint64_t for_us);
 /* Returns the last write of the machine's volume, or NULL if the volume is empty or absent. */
 const struct write *judge_data(const struct judge *j, int machine, const struct history *h);
 /* Returns a running container of the machine that writes to the volume, or NULL. */
 const struct container *judge_writer(const struct judge *j, int machine, const struct history *h);
-/* Returns 1 if `health` reports a problem whose text contains `words`. If rule is NULL, any rule
+/* Returns true if `health` reports a problem whose text contains `words`. If rule is NULL, any rule
  * matches. */
-int judge_health_says(struct judge *j, const char *rule, const char *words);
+bool judge_health_says(struct judge *j, const char *rule, const char *words);
 /* Like judge_health_says, for a problem about the volume with this stored name. */
-int judge_health_has_volume(struct judge *j, const char *rule, const char *volume);
+bool judge_health_has_volume(struct judge *j, const char *rule, const char *volume);
 
 /* ---- specs.c ---- */
 
@@ -205,25 +205,25 @@ void specs_look(struct judge *j);
 struct spec *specs_of(const struct judge *j, const struct container *c);
 /* Returns the service's present or former use of the volume, or NULL. */
 struct use *specs_use(const struct spec *s, const struct history *h);
-/* Returns 1 if the service should run a task on the volume. */
-int specs_need(const struct spec *s, const struct history *h);
+/* Returns true if the service should run a task on the volume. */
+bool specs_need(const struct spec *s, const struct history *h);
 /* Returns the party of the services that may use the volume, or 0 if no service may. */
 int specs_party(const struct judge *j, const struct history *h);
-/* Returns 1 if both volumes are of one party, or of one circle and copied. */
-int specs_may_share_copy(const struct judge *j, const struct history *a, const struct history *b);
-/* Returns 1 if the service's limits for a failover guard the volume, also while it has no
+/* Returns true if both volumes are of one party, or of one circle and copied. */
+bool specs_may_share_copy(const struct judge *j, const struct history *a, const struct history *b);
+/* Returns true if the service's limits for a failover guard the volume, also while it has no
  * replicas. */
-int specs_limit(const struct judge *j, const struct spec *s, const struct history *h);
-/* Returns 1 if a service has the volume on each of its nodes. */
-int specs_leave_free(const struct judge *j, const struct history *h);
-/* Returns 1 if a service other than the one of `own` has its data of this name on another
+bool specs_limit(const struct judge *j, const struct spec *s, const struct history *h);
+/* Returns true if a service has the volume on each of its nodes. */
+bool specs_leave_free(const struct judge *j, const struct history *h);
+/* Returns true if a service other than the one of `own` has its data of this name on another
  * machine. */
-int specs_are_apart(const struct judge *j, const struct history *h, const struct use *own,
-		    int machine);
-/* Returns 1 if the machine is ready and active, and surely meets the party's constraints. */
-int specs_admit(const struct judge *j, const struct history *h, int machine);
-/* Returns 1 if services use the volume, and the machine fails a constraint of each. */
-int specs_exclude(const struct judge *j, const struct history *h, int machine);
+bool specs_are_apart(const struct judge *j, const struct history *h, const struct use *own,
+		     int machine);
+/* Returns true if the machine is ready and active, and surely meets the party's constraints. */
+bool specs_admit(const struct judge *j, const struct history *h, int machine);
+/* Returns true if services use the volume, and the machine fails a constraint of each. */
+bool specs_exclude(const struct judge *j, const struct history *h, int machine);
 /* Returns the shortest copy interval of the services that need the volume, or 0 if no service
  * copies it. */
 uint64_t specs_interval_us(const struct judge *j, const struct history *h);
@@ -232,9 +232,9 @@ uint64_t specs_interval_us(const struct judge *j, const struct history *h);
 
 /* Sets each service's labels, whole and circle. The parties must be current. */
 void wholes_form(struct judge *j);
-int wholes_are_of_one_project(const struct spec *a, const struct spec *b);
-/* Returns 1 if a project's copy omits the volume. */
-int wholes_spare(const struct judge *j, const struct history *h);
+bool wholes_are_of_one_project(const struct spec *a, const struct spec *b);
+/* Returns true if a project's copy omits the volume. */
+bool wholes_spare(const struct judge *j, const struct history *h);
 
 /* ---- consent.c ---- */
 
@@ -242,8 +242,8 @@ void consent_asked(struct judge *j, uint64_t id, struct slice method, struct sli
 void consent_answered(struct judge *j, uint64_t id, int status);
 /* Grants what the labels permit now. */
 void consent_look(struct judge *j, struct history *h);
-/* Returns 1 if any loss is permitted. */
-int consent_is_given(const struct history *h);
+/* Returns true if any loss is permitted. */
+bool consent_is_given(const struct history *h);
 /* Ends the grants whose causes have ended before that time. */
 void consent_expire(struct history *h, uint64_t before_us);
 
@@ -261,8 +261,8 @@ void spares_sent(struct judge *j, const struct history *h, int machine);
 void spares_start(struct judge *j, const struct history *h, int machine, const struct container *c);
 /* Returns the newest reported copy of the history that a member still has, or NULL. */
 const struct spare *spares_best(const struct judge *j, const struct history *h);
-/* Returns 1 if the volume should have a newer copy than it has. */
-int spares_are_stale(const struct judge *j, const struct history *h);
+/* Returns true if the volume should have a newer copy than it has. */
+bool spares_are_stale(const struct judge *j, const struct history *h);
 
 void promises_drill(struct judge *j, struct history *h, int machine, int is_predicted);
 void promises_look(struct judge *j, struct history *h);

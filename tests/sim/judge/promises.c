@@ -10,14 +10,14 @@
  * start the tasks. */
 #define TAKEOVER_US (60 * SECOND_US)
 
-/* Returns 1 if a service should run a task on the volume, and replaces a lost task. */
-static int is_needed(const struct judge *j, const struct history *h)
+/* Returns true if a service should run a task on the volume, and replaces a lost task. */
+static bool is_needed(const struct judge *j, const struct history *h)
 {
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		if (specs_need(s, h) && !s->is_job && !s->may_give_up)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static uint64_t find_longest_wait_us(const struct judge *j, const struct history *h)

@@ -3,7 +3,7 @@
 
 #define FAILOVER_US (15 * SECOND_US) /* the swarm pauses for 10 s after a failure */
 
-static int is_spare_on_disk(const struct judge *j, const struct history *h, const struct spare *p)
+static bool is_spare_on_disk(const struct judge *j, const struct history *h, const struct spare *p)
 {
 	const struct judge_machine *m = &j->world->machines[p->machine];
 
@@ -15,10 +15,10 @@ static int is_spare_on_disk(const struct judge *j, const struct history *h, cons
 		    (copy->at_us >= p->taken_us || copy->confirmed_us >= p->taken_us))
 			return m->is_member && !m->is_full;
 	}
-	return 0;
+	return false;
 }
 
-static int is_spare_usable(const struct judge *j, const struct history *h, const struct spare *p)
+static bool is_spare_usable(const struct judge *j, const struct history *h, const struct spare *p)
 {
 	return !p->was_unwanted && !p->was_unpacked && p->machine != h->home &&
 	       content_includes(h->newest, p->last) && is_spare_on_disk(j, h, p);
@@ -35,14 +35,14 @@ const struct spare *spares_best(const struct judge *j, const struct history *h)
 }
 
 /* The manual promises one interval if a copy takes less than a quarter of it. */
-int spares_are_stale(const struct judge *j, const struct history *h)
+bool spares_are_stale(const struct judge *j, const struct history *h)
 {
 	const uint64_t every_us = specs_interval_us(j, h);
 	const struct spare *p = h->spares;
 	int has_peer = 0;
 
 	if (!every_us || !h->is_followed || !judge_writer(j, h->home, h))
-		return 0;
+		return false;
 	for (int m = 0; m < JUDGE_MACHINES; m++)
 		has_peer |= m != h->home && specs_admit(j, h, m) && !j->world->machines[m].is_full;
 	return has_peer && !(p && p->taken_us + every_us + every_us / 4 >= j->world->now_us &&
@@ -76,8 +76,8 @@ static void add_empty_spares(struct judge *j, int machine, const struct content_
 	}
 }
 
-/* Returns 1 if the machine has received that copy, and its data was not given up since. */
-static int must_keep_copy(const struct history *h, int machine, const struct write *last)
+/* Returns true if the machine has received that copy, and its data was not given up since. */
+static bool must_keep_copy(const struct history *h, int machine, const struct write *last)
 {
 	const struct spare *p = h->spares;
 
@@ -141,23 +141,24 @@ void spares_received(struct judge *j, int machine, const struct content_copy *ol
 	}
 }
 
-/* Returns 1 if the copy may have been too old for a service at that time. */
-static int may_be_too_old(const struct judge *j, const struct history *h, const struct spare *p,
-			  uint64_t at_us)
+/* Returns true if the copy may have been too old for a service at that time. */
+static bool may_be_too_old(const struct judge *j, const struct history *h, const struct spare *p,
+			   uint64_t at_us)
 {
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		const uint64_t limit_us = s->age_max_us ? s->age_max_us : s->every_us + LATE_US;
 
 		if (specs_limit(j, s, h) && (s->age_max_us || s->every_us) &&
 		    p->taken_us + limit_us - limit_us / DRIFT_PART < at_us + NEWS_US)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if a node has as much as the copy, or if the leader cannot know yet that none has. */
-static int may_have_data_in_reach(const struct judge *j, const struct history *h,
-				  const struct spare *p)
+/* Returns true if a node has as much as the copy, or if the leader cannot know yet that none
+ * has. */
+static bool may_have_data_in_reach(const struct judge *j, const struct history *h,
+				   const struct spare *p)
 {
 	for (int m = 0; m < JUDGE_MACHINES; m++) {
 		const struct judge_machine *node = &j->world->machines[m];
@@ -167,26 +168,26 @@ static int may_have_data_in_reach(const struct judge *j, const struct history *h
 		if (!node->is_member)
 			continue;
 		if (is_in_touch && content_includes(judge_data(j, m, h), p->last))
-			return 1;
+			return true;
 		if ((j->unheard >> m & 1) ||
 		    ((h->holders >> m & 1) && !node->is_down && !judge_is_steady(j, m, NEWS_US)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A copy cannot be unpacked under a task that has its own volume of one of its names. */
-static int is_used_on_peer(const struct judge *j, const struct history *h, const struct spare *p)
+static bool is_used_on_peer(const struct judge *j, const struct history *h, const struct spare *p)
 {
 	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
 		if (specs_may_share_copy(j, e->value, h) && judge_writer(j, p->machine, e->value))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if only the wait for the home hinders a failover to that copy. */
-static int is_failover_due(const struct judge *j, const struct history *h, const struct spare *p)
+/* Returns true if only the wait for the home hinders a failover to that copy. */
+static bool is_failover_due(const struct judge *j, const struct history *h, const struct spare *p)
 {
 	const uint64_t since_us = h->stranded_us ? h->stranded_us : j->world->now_us;
 	const int is_wanted = specs_interval_us(j, h) && h->changed_us <= since_us &&
@@ -220,16 +221,16 @@ static uint64_t find_slot(const struct judge *j, const struct history *h)
 	return s ? specs_use(s, h)->slot : 0;
 }
 
-/* Returns 1 if the tasks need that other volume, whose data h's copy cannot give back. */
-static int is_lacking(const struct judge *j, const struct history *h, const struct spare *p,
-		      const struct history *other)
+/* Returns true if the tasks need that other volume, whose data h's copy cannot give back. */
+static bool is_lacking(const struct judge *j, const struct history *h, const struct spare *p,
+		       const struct history *other)
 {
 	/* No failover may undo an import, also if no task has seen it yet. */
 	const struct spare *own =
 		other->imported_us > other->placed_us ? NULL : spares_best(j, other);
 
 	if (find_slot(j, h) && find_slot(j, other) && find_slot(j, h) != find_slot(j, other))
-		return 0;
+		return false;
 	return specs_may_share_copy(j, other, h) &&
 	       !(own && own->machine == p->machine && own->taken_us == p->taken_us);
 }
@@ -261,29 +262,28 @@ static void rule_on_unused_copy(struct judge *j, const struct history *h, const 
 			   h->name, host);
 }
 
-/* Returns 1 if `health` shows that an operation has begun, or that a node's list must come first.
- * The end of the run demands that the task runs. */
-static int is_under_way(struct judge *j)
+/* Returns true if `health` shows that an operation has begun, or that a node's list must come
+ * first. The end of the run demands that the task runs. */
+static bool is_under_way(struct judge *j)
 {
 	return judge_health_says(j, NULL, "its volume is being ") ||
-	       (j->restored_us &&
-		judge_health_says(j, NULL, "has not reported its volumes yet"));
+	       (j->restored_us && judge_health_says(j, NULL, "has not reported its volumes yet"));
 }
 
-/* Returns 1 if the volume's services have ended for good, so that no task waits for it. */
-static int has_given_up(struct judge *j, const struct history *h)
+/* Returns true if the volume's services have ended for good, so that no task waits for it. */
+static bool has_given_up(struct judge *j, const struct history *h)
 {
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		if (specs_need(s, h) && !s->may_give_up)
-			return 0;
+			return false;
 		for (uint64_t slot = 1; specs_need(s, h) && slot <= s->replicas; slot++) {
 			if (judge_health_says(
 				    j, NULL,
 				    arena_printf(&j->arena, "%s.%ju waits: ", s->name, slot)))
-				return 0;
+				return false;
 		}
 	}
-	return 1;
+	return true;
 }
 
 static void demand_failover(struct judge *j, struct history *h)

@@ -51,7 +51,7 @@ static void read_spec_mode(struct spec *s, const struct json *mode)
 		s->replicas = 1;
 }
 
-static int wants_spread(const struct json *task)
+static bool wants_spread(const struct json *task)
 {
 	const struct json *placement = json_get(task, "Placement");
 	const struct json *labels = json_get(json_get(task, "ContainerSpec"), "Labels");
@@ -138,12 +138,12 @@ static void read_spec_mounts(struct judge *j, struct spec *s, const struct json 
 	}
 }
 
-static int has_start_first(const struct json *spec, const char *config)
+static bool has_start_first(const struct json *spec, const char *config)
 {
 	return slice_is(json_string(json_get(json_get(spec, config), "Order")), "start-first");
 }
 
-static int has_host_port(const struct json *spec)
+static bool has_host_port(const struct json *spec)
 {
 	const struct json *p = json_first(json_get(json_get(spec, "EndpointSpec"), "Ports"));
 
@@ -198,24 +198,24 @@ static void read_whole_spec(struct judge *j, struct spec *s, const struct json *
 
 /* ---- parties ---- */
 
-static int may_use_volume(const struct spec *s, const struct history *h)
+static bool may_use_volume(const struct spec *s, const struct history *h)
 {
 	const struct use *u = specs_use(s, h);
 
 	return u && !u->is_over && !s->removed_us;
 }
 
-static int is_tied_to(const struct spec *s, const struct spec *other)
+static bool is_tied_to(const struct spec *s, const struct spec *other)
 {
 	for (struct slice rest = slice_of(s->owners); rest.len;) {
 		if (slice_is(slice_cut(&rest, ','), other->name))
-			return 1;
+			return true;
 	}
 	for (const struct use *u = s->uses; u; u = u->next) {
 		if (!u->is_over && may_use_volume(other, u->volume))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void merge_parties(struct judge *j, int from, int to)
@@ -279,8 +279,8 @@ void specs_read(struct judge *j, const char *id, struct slice text)
 	note_regrouping(j, s);
 }
 
-/* Returns 1 if the service runs, and only with tasks that were placed after that time. */
-static int is_replaced_since(const struct judge *j, const struct spec *s, const struct use *u)
+/* Returns true if the service runs, and only with tasks that were placed after that time. */
+static bool is_replaced_since(const struct judge *j, const struct spec *s, const struct use *u)
 {
 	uint64_t count = 0;
 
@@ -290,7 +290,7 @@ static int is_replaced_since(const struct judge *j, const struct spec *s, const 
 				continue;
 			if (judge_placement(j, c).at_us < u->dropped_us ||
 			    content_is_written_by(c, u->volume->name))
-				return 0;
+				return false;
 			count++;
 		}
 	}
@@ -327,7 +327,7 @@ struct use *specs_use(const struct spec *s, const struct history *h)
 	return u;
 }
 
-int specs_need(const struct spec *s, const struct history *h)
+bool specs_need(const struct spec *s, const struct history *h)
 {
 	const struct use *u = specs_use(s, h);
 
@@ -353,7 +353,7 @@ static int find_copying_circle(const struct judge *j, const struct history *h)
 	return s && !wholes_spare(j, h) ? s->circle : 0;
 }
 
-int specs_may_share_copy(const struct judge *j, const struct history *a, const struct history *b)
+bool specs_may_share_copy(const struct judge *j, const struct history *a, const struct history *b)
 {
 	const int circle = find_copying_circle(j, a);
 
@@ -361,55 +361,55 @@ int specs_may_share_copy(const struct judge *j, const struct history *a, const s
 	       (circle && circle == find_copying_circle(j, b));
 }
 
-/* Returns 1 if the service must be able to follow the volume's copy. */
-static int is_in_set_of(const struct judge *j, const struct spec *s, const struct history *h)
+/* Returns true if the service must be able to follow the volume's copy. */
+static bool is_in_set_of(const struct judge *j, const struct spec *s, const struct history *h)
 {
 	if (s->party == specs_party(j, h))
-		return 1;
+		return true;
 	return s->every_us && s->uses && !json_first(s->constraints) &&
 	       s->circle == find_copying_circle(j, h);
 }
 
-int specs_limit(const struct judge *j, const struct spec *s, const struct history *h)
+bool specs_limit(const struct judge *j, const struct spec *s, const struct history *h)
 {
 	return is_in_set_of(j, s, h) || (!s->removed_us && s->slotted.len &&
 					 !strncmp(h->name, s->slotted.data, s->slotted.len));
 }
 
-static int has_loose_replicas(const struct spec *s, const struct history *h)
+static bool has_loose_replicas(const struct spec *s, const struct history *h)
 {
 	for (struct slice rest = s->together; rest.len;) {
 		if (slice_is(slice_cut(&rest, ','), h->name))
-			return 0;
+			return false;
 	}
 	return s->replicas > 1;
 }
 
-int specs_leave_free(const struct judge *j, const struct history *h)
+bool specs_leave_free(const struct judge *j, const struct history *h)
 {
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		if (!may_use_volume(s, h))
 			continue;
 		if (s->is_global)
-			return 1;
+			return true;
 		if (!specs_use(s, h)->slot && !s->keeps_folders &&
 		    (has_loose_replicas(s, h) || (j->world->lets_tasks_leave && !s->every_us)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int specs_are_apart(const struct judge *j, const struct history *h, const struct use *own,
-		    int machine)
+bool specs_are_apart(const struct judge *j, const struct history *h, const struct use *own,
+		     int machine)
 {
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		const struct use *u = specs_use(s, h);
 
 		if (u && u != own &&
 		    (h->is_followed ? h->home != machine : (u->apart & ~(1U << machine)) != 0))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 enum match { MATCH_UNKNOWN, MATCH_YES, MATCH_NO };
@@ -428,7 +428,7 @@ static enum match match_constraint(struct slice constraint, const struct judge_m
 	return slice_is(constraint, value) ? MATCH_NO : MATCH_YES;
 }
 
-int specs_admit(const struct judge *j, const struct history *h, int machine)
+bool specs_admit(const struct judge *j, const struct history *h, int machine)
 {
 	const struct judge_machine *m = &j->world->machines[machine];
 	const int party = specs_party(j, h);
@@ -436,13 +436,13 @@ int specs_admit(const struct judge *j, const struct history *h, int machine)
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		for (const struct json *c = json_first(s->constraints); c; c = json_next(c)) {
 			if (s->party == party && match_constraint(json_string(c), m) != MATCH_YES)
-				return 0;
+				return false;
 		}
 	}
 	return m->is_ready && m->is_active;
 }
 
-static int fails_constraint(const struct spec *s, const struct judge_machine *m)
+static bool fails_constraint(const struct spec *s, const struct judge_machine *m)
 {
 	const struct json *c = json_first(s->constraints);
 
@@ -451,11 +451,11 @@ static int fails_constraint(const struct spec *s, const struct judge_machine *m)
 	return c != NULL;
 }
 
-int specs_exclude(const struct judge *j, const struct history *h, int machine)
+bool specs_exclude(const struct judge *j, const struct history *h, int machine)
 {
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		if (may_use_volume(s, h) && !fails_constraint(s, &j->world->machines[machine]))
-			return 0;
+			return false;
 	}
 	return specs_party(j, h) != 0;
 }

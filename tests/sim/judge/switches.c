@@ -8,8 +8,8 @@
 
 #define LEAVE_US (300 * SECOND_US) /* docs/reference/nodes.md */
 
-/* Returns 1 if only an update or a drain can be the reason for c's stop. */
-static int was_left_in_peace(const struct judge *j, int machine, const struct container *c)
+/* Returns true if only an update or a drain can be the reason for c's stop. */
+static bool was_left_in_peace(const struct judge *j, int machine, const struct container *c)
 {
 	const uint64_t placed_us = judge_placement(j, c).at_us;
 	const struct spec *s = specs_of(j, c);
@@ -21,8 +21,8 @@ static int was_left_in_peace(const struct judge *j, int machine, const struct co
 	       judge_is_steady(j, machine, j->world->now_us - placed_us);
 }
 
-/* Returns 1 if another container of c's slot runs; with must_serve, it must take clients. */
-static int has_relief(const struct judge *j, const struct container *c, int must_serve)
+/* Returns true if another container of c's slot runs; with must_serve, it must take clients. */
+static bool has_relief(const struct judge *j, const struct container *c, int must_serve)
 {
 	for (int m = 0; m < JUDGE_MACHINES; m++) {
 		for (const struct container *o = j->world->machines[m].containers; o; o = o->next) {
@@ -30,10 +30,10 @@ static int has_relief(const struct judge *j, const struct container *c, int must
 			    judge_placement(j, o).slot == judge_placement(j, c).slot &&
 			    judge_placement(j, o).at_us > judge_placement(j, c).at_us &&
 			    o->started_us && !(must_serve && o->health == STARTING))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 static void check_update(struct judge *j, const struct container *c)
@@ -52,7 +52,7 @@ static void check_update(struct judge *j, const struct container *c)
 		   s->image);
 }
 
-static int runs_alone(const struct judge *j, const struct spec *s)
+static bool runs_alone(const struct judge *j, const struct spec *s)
 {
 	const struct spec *other = j->specs;
 

@@ -7,20 +7,20 @@
 
 /* ---- circles ---- */
 
-int wholes_are_of_one_project(const struct spec *a, const struct spec *b)
+bool wholes_are_of_one_project(const struct spec *a, const struct spec *b)
 {
 	return a->project && b->project && strcmp(a->project, b->project) == 0;
 }
 
-static int is_placed(const struct spec *s)
+static bool is_placed(const struct spec *s)
 {
 	return json_first(s->constraints) != NULL;
 }
 
-static int is_within(struct slice path, struct slice folder)
+static bool is_within(struct slice path, struct slice folder)
 {
 	if (path.len < folder.len || memcmp(path.data, folder.data, folder.len) != 0)
-		return 0;
+		return false;
 	return path.len == folder.len || path.data[folder.len] == '/';
 }
 
@@ -32,7 +32,7 @@ static struct slice cut_shared(struct slice *needs)
 	return slice_is(slice_cut(&line, '\t'), "neighbours") ? slice_cut(&line, '\t') : SLICE("");
 }
 
-static int are_neighbours(const struct spec *a, const struct spec *b)
+static bool are_neighbours(const struct spec *a, const struct spec *b)
 {
 	for (struct slice left = a->needs; left.len;) {
 		const struct slice own = cut_shared(&left);
@@ -41,10 +41,10 @@ static int are_neighbours(const struct spec *a, const struct spec *b)
 			const struct slice other = cut_shared(&right);
 
 			if (other.len && (is_within(own, other) || is_within(other, own)))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 typedef int spec_bond(const struct spec *a, const struct spec *b);
@@ -87,7 +87,7 @@ static uint64_t shorter_us(uint64_t a, uint64_t b)
 	return a && (!b || a < b) ? a : b;
 }
 
-static int is_project_whole(const struct judge *j, const struct spec *s)
+static bool is_project_whole(const struct judge *j, const struct spec *s)
 {
 	const struct spec *o = j->specs;
 
@@ -117,14 +117,14 @@ static void inherit_labels(const struct judge *j, struct spec *s)
 	s->age_max_us = all.age_max_us;
 }
 
-static int is_party_placed(const struct judge *j, const struct spec *s)
+static bool is_party_placed(const struct judge *j, const struct spec *s)
 {
 	for (const struct spec *o = j->specs; o; o = o->next) {
 		if (o->party == s->party && is_placed(o) &&
 		    (o == s || s->owners[1] || o->owners[1]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void wholes_form(struct judge *j)
@@ -147,7 +147,7 @@ void wholes_form(struct judge *j)
 
 /* ---- mounts ---- */
 
-static int is_excluded(const struct spec *s, const struct history *h)
+static bool is_excluded(const struct spec *s, const struct history *h)
 {
 	for (struct slice rest = s->excluded; rest.len;) {
 		const struct slice word = slice_trim(slice_cut(&rest, ','));
@@ -156,14 +156,14 @@ static int is_excluded(const struct spec *s, const struct history *h)
 			if (slice_is(json_string(json_get(m, "Source")), h->name) &&
 			    (slice_is(word, h->name) ||
 			     slice_equal(word, json_string(json_get(m, "Target")))))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 /* A line of swarmbox.folders has the folder, and then how the file has named it. */
-static int is_outside(const struct spec *s, const struct history *h)
+static bool is_outside(const struct spec *s, const struct history *h)
 {
 	for (struct slice rest = s->folders; rest.len;) {
 		struct slice key = slice_cut(&rest, '\n');
@@ -174,10 +174,10 @@ static int is_outside(const struct spec *s, const struct history *h)
 		return !slice_has_prefix(key, ".") &&
 		       !slice_has_prefix(slice_of(h->name), OWN_FOLDERS);
 	}
-	return 0;
+	return false;
 }
 
-static int is_device(const struct spec *s, const struct history *h)
+static bool is_device(const struct spec *s, const struct history *h)
 {
 	for (const struct json *m = json_first(s->mounts); m; m = json_next(m)) {
 		const struct json *driver = json_get(json_get(m, "VolumeOptions"), "DriverConfig");
@@ -185,10 +185,10 @@ static int is_device(const struct spec *s, const struct history *h)
 		if (slice_is(json_string(json_get(m, "Source")), h->name))
 			return json_get(json_get(driver, "Options"), "device") != NULL;
 	}
-	return 0;
+	return false;
 }
 
-int wholes_spare(const struct judge *j, const struct history *h)
+bool wholes_spare(const struct judge *j, const struct history *h)
 {
 	int is_asked_for = 0, is_apart = 0;
 
@@ -198,7 +198,7 @@ int wholes_spare(const struct judge *j, const struct history *h)
 		if (!u || u->dropped_us || s->removed_us || !is_project_whole(j, s))
 			continue;
 		if (is_excluded(s, h))
-			return 1;
+			return true;
 		is_asked_for |= s->own.every_us != 0;
 		is_apart |= is_outside(s, h) || is_device(s, h);
 	}
@@ -220,8 +220,9 @@ void wholes_look(struct judge *j, struct history *h)
 	h->project = project;
 }
 
-/* Returns 1 if the machine has the volume as it was in the copy p, which is of another volume. */
-static int is_of_same_copy(const struct judge *j, const struct history *h, const struct spare *p)
+/* Returns true if the machine has the volume as it was in the copy p, which is of another
+ * volume. */
+static bool is_of_same_copy(const struct judge *j, const struct history *h, const struct spare *p)
 {
 	const struct spare *own = h->spares;
 
@@ -230,9 +231,9 @@ static int is_of_same_copy(const struct judge *j, const struct history *h, const
 	return own && own->last == judge_data(j, p->machine, h);
 }
 
-/* Returns 1 if both were the project's data on one host when that copy was made, and no command has
- * given either up. */
-static int were_together(const struct history *a, const struct history *b, const struct spare *p)
+/* Returns true if both were the project's data on one host when that copy was made, and no command
+ * has given either up. */
+static bool were_together(const struct history *a, const struct history *b, const struct spare *p)
 {
 	const struct history *const both[] = { a, b };
 
@@ -242,24 +243,24 @@ static int were_together(const struct history *a, const struct history *b, const
 		if (!h->is_followed || !h->project || h->joined_us + NEWS_US > p->taken_us ||
 		    h->moved_us + NEWS_US > p->taken_us || h->hushed_us > h->placed_us ||
 		    h->grants[PERMIT_WAITED].at_us || h->grants[PERMIT_AFRESH].at_us)
-			return 0;
+			return false;
 	}
 	return a->home == b->home && strcmp(a->project, b->project) == 0;
 }
 
-/* Several copies may have what the container has found. Returns 1 if none of them has brought the
- * other volume along. */
-static int is_left_behind(const struct judge *j, const struct history *other,
-			  const struct history *h, int machine)
+/* Several copies may have what the container has found. Returns true if none of them has brought
+ * the other volume along. */
+static bool is_left_behind(const struct judge *j, const struct history *other,
+			   const struct history *h, int machine)
 {
-	int is_left = 0;
+	bool is_left = false;
 
 	for (const struct spare *p = h->spares; p; p = p->before) {
 		if (p->machine != machine || !p->last || p->last != judge_data(j, machine, h))
 			continue;
 		if (!were_together(h, other, p) || is_of_same_copy(j, other, p))
-			return 0;
-		is_left = 1;
+			return false;
+		is_left = true;
 	}
 	return is_left;
 }

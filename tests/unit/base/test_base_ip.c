@@ -189,7 +189,7 @@ TEST(the_c_library_reads_what_we_print_and_the_reverse)
 	}
 }
 
-static int is_within(const char *address, const char *subnet)
+static bool is_within(const char *address, const char *subnet)
 {
 	struct ip_subnet s;
 	struct ip a;

@@ -115,7 +115,7 @@ static void write_engine_answer(struct slice request, struct buf *body)
 	}
 }
 
-static int has_ending(struct slice text, const char *end)
+static bool has_ending(struct slice text, const char *end)
 {
 	return text.len >= strlen(end) && slice_is(slice_skip(text, text.len - strlen(end)), end);
 }
@@ -481,7 +481,7 @@ TEST(the_next_copy_replaces_a_released_one_at_both_ends)
 /* ---- marks ---- */
 
 /* The folders' records name a lab's disk: an overlay at /. Containers have such a root, too. */
-static int has_disk_of_lab(void)
+static bool has_disk_of_lab(void)
 {
 	struct statfs disk;
 

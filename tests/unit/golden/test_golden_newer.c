@@ -120,10 +120,10 @@ enum { VERSION_AT = FRAMES_HEAD + 4, LATER_VERSION = 99 };
 static struct relay relay;
 static struct errmsg join_failure;
 
-static int has_logged(const char *line)
+static bool has_logged(const char *line)
 {
 	struct buf text;
-	int has;
+	bool has;
 
 	buf_init(&text, 2 * (size_t)LOG_RECENT_MAX);
 	log_recent(&text);

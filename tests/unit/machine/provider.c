@@ -97,8 +97,8 @@ static void run_jobs_in_turn(struct world *w, const struct world_jobs *all)
 	p->jobs = NULL;
 }
 
-/* Returns 1 if the command is dead. */
-static int take_step(struct provider *p)
+/* Returns true if the command is dead. */
+static bool take_step(struct provider *p)
 {
 	if (!p->is_dead) {
 		p->steps++;
@@ -250,7 +250,7 @@ static int deliver_request(struct provider *p, struct provider_call *c, struct e
 	return errmsg_set(msg, ERR_TIMEOUT, "no answer");
 }
 
-static int is_provider_host(const struct provider *p, struct slice host)
+static bool is_provider_host(const struct provider *p, struct slice host)
 {
 	if (strcmp(p->driver, "amazonec2") == 0)
 		return slice_is(host, "ec2.us-east-1.amazonaws.com") ||
@@ -459,8 +459,8 @@ struct provider_object *provider_find(struct provider *p, const struct provider_
 	return NULL;
 }
 
-int provider_is_listed(const struct provider *p, const struct provider_call *c,
-		       const struct provider_object *o)
+bool provider_is_listed(const struct provider *p, const struct provider_call *c,
+			const struct provider_object *o)
 {
 	return !c->is_other_account && !o->is_deleted && o->listed_ms <= p->now_ms;
 }
@@ -474,18 +474,18 @@ struct provider_object *provider_named(struct provider *p, enum provider_kind ki
 	return NULL;
 }
 
-int provider_is_sold_out(const struct provider *p, const char *type, const char *place)
+bool provider_is_sold_out(const struct provider *p, const char *type, const char *place)
 {
 	if (provider_count(p, PROVIDER_SERVER) < p->weather.stock)
-		return 0;
+		return false;
 	for (struct slice rest = slice_of(p->weather.sold_out); rest.len;) {
 		struct slice where = slice_cut(&rest, ' ');
 
 		if (slice_is(slice_cut(&where, '@'), type) &&
 		    (!where.len || slice_is(where, place)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int provider_take(struct provider *p, struct provider_bucket *b, uint32_t size, uint32_t gap_ms)
@@ -526,16 +526,16 @@ const char *provider_parameter(const struct provider_call *c, const char *name)
 	return "";
 }
 
-int provider_is(const struct provider_call *c, const char *method, const char *pattern,
-		const char **word)
+bool provider_is(const struct provider_call *c, const char *method, const char *pattern,
+		 const char **word)
 {
 	struct slice parts[2] = { { "", 0 }, { "", 0 } }, decoded;
 
 	if (strcmp(c->request->method, method) != 0 || !http_path_match(c->path, pattern, parts) ||
 	    http_url_decode(c->arena, parts[0], &decoded) < 0)
-		return 0;
+		return false;
 	*word = decoded.data;
-	return 1;
+	return true;
 }
 
 int64_t provider_number(const char *text)

@@ -142,22 +142,22 @@ struct provider_object *provider_add(struct provider *p, enum provider_kind kind
  * NULL. */
 struct provider_object *provider_find(struct provider *p, const struct provider_call *c,
 				      enum provider_kind kind, int64_t id);
-int provider_is_listed(const struct provider *p, const struct provider_call *c,
-		       const struct provider_object *o);
+bool provider_is_listed(const struct provider *p, const struct provider_call *c,
+			const struct provider_object *o);
 /* Returns the live object with this name, even if it is not visible yet; or NULL. */
 struct provider_object *provider_named(struct provider *p, enum provider_kind kind,
 				       const char *name);
-int provider_is_sold_out(const struct provider *p, const char *type, const char *place);
+bool provider_is_sold_out(const struct provider *p, const char *type, const char *place);
 /* Takes a token from a bucket. If the bucket is empty, increments `throttled` and returns 0. */
 int provider_take(struct provider *p, struct provider_bucket *b, uint32_t size, uint32_t gap_ms);
 void provider_answer(struct provider_call *c, int status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Returns a parameter of the query, or "". */
 const char *provider_parameter(const struct provider_call *c, const char *name);
-/* Returns 1 if the request has this method, and its path matches a pattern such as
+/* Returns true if the request has this method, and its path matches a pattern such as
  * "/v2/droplets/{}". *word receives the part that matches "{}". */
-int provider_is(const struct provider_call *c, const char *method, const char *pattern,
-		const char **word);
+bool provider_is(const struct provider_call *c, const char *method, const char *pattern,
+		 const char **word);
 int64_t provider_number(const char *text);
 /* Appends an item to a list, in the call's arena. */
 void provider_append(struct provider_call *c, struct strings *list, const char *item);

@@ -69,8 +69,8 @@ static void answer_amazon_page(struct provider *p, struct provider_call *c, cons
 					      set, items, set, has_more, has_more ? (int)page : 0));
 }
 
-/* Returns 0 if a filter with this name refuses the value. */
-static int passes_filter(const struct provider_call *c, const char *name, const char *value)
+/* Returns false if a filter with this name refuses the value. */
+static bool passes_filter(const struct provider_call *c, const char *name, const char *value)
 {
 	if (strcmp(provider_parameter(c, "Filter.1.Name"), name) == 0)
 		return fnmatch(provider_parameter(c, "Filter.1.Value.1"), value, 0) == 0;
@@ -80,7 +80,7 @@ static int passes_filter(const struct provider_call *c, const char *name, const 
 
 /* ---- what is on offer -------------------------------------------------------------------- */
 
-static int is_offered(const char *type, const char *zone)
+static bool is_offered(const char *type, const char *zone)
 {
 	return strcmp(zone, "us-east-1e") != 0 || type[1] == '2' || type[0] == 'm';
 }
@@ -385,17 +385,17 @@ static const char *find_name_tag(struct provider_call *c)
 	}
 }
 
-static int asks_for_ipv6(struct provider_call *c)
+static bool asks_for_ipv6(struct provider_call *c)
 {
 	return *provider_parameter(c, "NetworkInterface.1.Ipv6AddressCount") != 0;
 }
 
-static int has_addresses_asked_for(struct provider_call *c, const struct amazon_subnet *s)
+static bool has_addresses_asked_for(struct provider_call *c, const struct amazon_subnet *s)
 {
 	const char *four = provider_parameter(c, "NetworkInterface.1.AssociatePublicIpAddress");
 
 	if (s->lacks_ipv4 && strcmp(four, "true") == 0)
-		return 0;
+		return false;
 	return !asks_for_ipv6(c) || (s->ipv6_state && strcmp(s->ipv6_state, "associated") == 0);
 }
 
@@ -549,9 +549,9 @@ void provider_amazon_metadata(struct provider *p, struct provider_call *c)
 				id, id, id);
 }
 
-/* Returns 1 if the request was signed, at the time that it names, with exactly these three. */
-static int is_signed_with(struct provider_call *c, const char *id, const char *secret,
-			  const char *token)
+/* Returns true if the request was signed, at the time that it names, with exactly these three. */
+static bool is_signed_with(struct provider_call *c, const char *id, const char *secret,
+			   const char *token)
 {
 	const char *d = c->request->headers + strlen("X-Amz-Date: ");
 	const char *date =
@@ -572,13 +572,13 @@ static int is_signed_with(struct provider_call *c, const char *id, const char *s
 	       strcmp(sigv4_headers(&s, c->arena), c->request->headers) == 0;
 }
 
-static int is_authentic(struct provider *p, struct provider_call *c)
+static bool is_authentic(struct provider *p, struct provider_call *c)
 {
 	const char *role = current_role_id(p, c->arena);
 
 	if (is_signed_with(c, strcmp(p->secret, "rotated") == 0 ? "ROTATED" : "AKID", p->secret,
 			   ""))
-		return 1;
+		return true;
 	c->is_other_account = is_signed_with(c, "OTHER", "other", "");
 	return c->is_other_account ||
 	       is_signed_with(c, role, arena_printf(c->arena, "%s-secret", role),

@@ -41,12 +41,12 @@ static void answer_ocean_page(struct provider *p, struct provider_call *c, const
 			list.count);
 }
 
-static int has_gpu(const char *size)
+static bool has_gpu(const char *size)
 {
 	return strncmp(size, "gpu-", 4) == 0;
 }
 
-static int is_size_listed(const struct provider *p, const char *size, const char *region)
+static bool is_size_listed(const struct provider *p, const char *size, const char *region)
 {
 	if (has_gpu(size))
 		return strcmp(region, "ams3") == 0;
@@ -258,8 +258,8 @@ static void route_ocean_request(struct provider *p, struct provider_call *c)
 		miss_at_ocean(c);
 }
 
-/* Returns 1 if `limit` requests were accepted within the last window_ms. */
-static int is_window_full(const struct provider *p, uint32_t limit, uint64_t window_ms)
+/* Returns true if `limit` requests were accepted within the last window_ms. */
+static bool is_window_full(const struct provider *p, uint32_t limit, uint64_t window_ms)
 {
 	return p->accepted >= limit &&
 	       p->recent_ms[(p->accepted - limit) % PROVIDER_RECENT_MAX] + window_ms > p->now_ms;

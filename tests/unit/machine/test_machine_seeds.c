@@ -40,7 +40,7 @@ struct life {
 	int is_shown;
 };
 
-static int is_in_store(struct life *l, const struct provider_object *o)
+static bool is_in_store(struct life *l, const struct provider_object *o)
 {
 	const struct tree *config = provider_config(l->provider, o->name);
 	const char *key = l->cloud->ids[o->kind], *text = tree_text(config, key);

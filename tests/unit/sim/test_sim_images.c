@@ -5,7 +5,7 @@
 #include "tests/sim/scenario.h"
 #include "unit.h"
 
-static int step_shows(struct scenario *s, const char *step, const char *part)
+static bool step_shows(struct scenario *s, const char *step, const char *part)
 {
 	return strstr(scenario_do(s, step), part) != NULL;
 }

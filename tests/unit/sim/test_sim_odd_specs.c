@@ -226,8 +226,8 @@ static const char *draw_spec(struct odd_swarm *w, const struct table *table)
 	return buf_str(&w->g.text);
 }
 
-/* Creates a service, or updates the service of that name. Returns 0 if the API refuses. */
-static int send_odd_service(struct odd_swarm *w)
+/* Creates a service, or updates the service of that name. Returns false if the API refuses. */
+static bool send_odd_service(struct odd_swarm *w)
 {
 	struct arena *a = &w->s->arena;
 	const char *text = draw_spec(w, &service_spec_table), *path = "/services/create?";
@@ -235,7 +235,7 @@ static int send_odd_service(struct odd_swarm *w)
 	uint64_t version = 0;
 
 	if (json_parse(a, slice_of(text), &spec, NULL) < 0)
-		return 0; /* a key was drawn twice */
+		return false; /* a key was drawn twice */
 	const char *own = arena_printf(a, "/services/%s", json_text(a, spec, "Name"));
 	const struct json *old = ask_swarm(w, "GET", own, "");
 

@@ -142,15 +142,15 @@ static const struct {
 	{ "services:\n\tweb: {}", "not with a tab", "not with a tab" },
 };
 
-static int is_loaded_as(const char *files, enum dialect dialect, const char *wanted)
+static bool is_loaded_as(const char *files, enum dialect dialect, const char *wanted)
 {
 	const char *cut = strstr(files, "\n=\n");
 	struct slice first = { files, cut ? (size_t)(cut - files) : strlen(files) };
 	struct buf out;
-	int has;
+	bool has;
 
 	if (!wanted)
-		return 1;
+		return true;
 	buf_init(&out, 1 << 20);
 	stack_render_as(dialect, first, slice_of(cut ? cut + 3 : NULL), &out);
 	has = *wanted == '!' ? !strstr(buf_str(&out), wanted + 1) : !!strstr(buf_str(&out), wanted);

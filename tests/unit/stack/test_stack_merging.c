@@ -106,7 +106,7 @@ static void describe_project(const struct stack *s, struct buf *out)
 	}
 }
 
-static int has_wanted_result(struct project_case c)
+static bool has_wanted_result(struct project_case c)
 {
 	const struct stack_source over = { .file = "over", .text = text_of_file(c.files, "over") };
 	const struct stack_source source = {

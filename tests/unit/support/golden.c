@@ -143,7 +143,7 @@ static void list_tree(const char *folder, glob_t *found)
 	qsort((void *)found->gl_pathv, found->gl_pathc, sizeof(char *), compare_paths);
 }
 
-static int is_folder_path(const char *path)
+static bool is_folder_path(const char *path)
 {
 	return path[strlen(path) - 1] == '/';
 }

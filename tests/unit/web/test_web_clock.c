@@ -69,7 +69,7 @@ static int judge_login(const char *hash)
 }
 
 /* The login must work until 10 s before that time, and no longer 10 s after it. */
-static int ends_after(const char *hash, int seconds)
+static bool ends_after(const char *hash, int seconds)
 {
 	scenario_do(s, arena_printf(&s->arena, "after %d s", seconds - 10));
 	const int before = judge_login(hash);

@@ -59,11 +59,11 @@ static void run_early_node(void)
 	fake_run(&f, 30000);
 }
 
-/* Returns 1 if both old tasks have ended without being blamed for it, and the early network is
+/* Returns true if both old tasks have ended without being blamed for it, and the early network is
  * gone. */
-static int is_vacated(void)
+static bool is_vacated(void)
 {
-	int is_well = !f.has_early_network;
+	bool is_well = !f.has_early_network;
 
 	for (int i = 0; i < 2; i++)
 		is_well &= f.tasks[i].state == TASK_FAILED && fake_count(&f, "running") <= 1;

@@ -50,7 +50,7 @@ static struct slice name_in_archive(const struct manifest_entry *e)
 	return name;
 }
 
-int tar_walk_next(struct tar_walk *w, const struct manifest_entry *e, struct buf *out)
+bool tar_walk_next(struct tar_walk *w, const struct manifest_entry *e, struct buf *out)
 {
 	const uint64_t *n = e->numbers, depth = n[ENTRY_DEPTH];
 	struct tar_entry to = { .mode = n[ENTRY_MODE] & 07777,

@@ -17,7 +17,7 @@ struct tar_walk { /* all private */
 
 void tar_walk_init(struct tar_walk *w);
 void tar_walk_done(struct tar_walk *w);
-/* Appends the head of the next entry that manifest_next has returned. Returns 1 if the file's
- * blocks and their padding must follow, else 0. */
-int tar_walk_next(struct tar_walk *w, const struct manifest_entry *e, struct buf *out);
+/* Appends the head of the next entry that manifest_next has returned. Returns true if the file's
+ * blocks and their padding must follow, else false. */
+bool tar_walk_next(struct tar_walk *w, const struct manifest_entry *e, struct buf *out);
 #endif

@@ -39,8 +39,8 @@ static const char *pattern_of_path(struct job *job, const char *path)
 	return pattern;
 }
 
-/* Returns 1 if the path exists, and no link leads to it. */
-static int is_without_links(const char *path)
+/* Returns true if the path exists, and no link leads to it. */
+static bool is_without_links(const char *path)
 {
 	char real[FILE_PATH_MAX];
 

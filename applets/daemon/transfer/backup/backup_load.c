@@ -54,9 +54,9 @@ static void end_probe(void *context, int err, const char *text)
 	(void)context, (void)err, (void)text; /* only its status counts */
 }
 
-/* Returns 1 if the command succeeds by that time. A failure ends the process that runs it. */
-static int passes_probe(struct job *job, const char *task_id, const char *command,
-			uint64_t until_ms)
+/* Returns true if the command succeeds by that time. A failure ends the process that runs it. */
+static bool passes_probe(struct job *job, const char *task_id, const char *command,
+			 uint64_t until_ms)
 {
 	const uint64_t now_ms = clock_now_ms();
 	struct errmsg why;

@@ -58,17 +58,17 @@ static void thaw_same_writers(struct capture *capture)
 	}
 }
 
-/* Returns 1 if the swarm places tasks where this volume's data is. The volume's version mark then
- * shows whether the data is on this node. */
-static int is_followed(const struct transfer *x, const char *name)
+/* Returns true if the swarm places tasks where this volume's data is. The volume's version mark
+ * then shows whether the data is on this node. */
+static bool is_followed(const struct transfer *x, const char *name)
 {
 	for (uint32_t i = 0; i < x->marks.count; i++) {
 		const struct volume_mark *m = LIST_AT(&x->marks, struct volume_mark, i);
 
 		if (m->generation && slice_is(slice_of(m->name), name))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the volume's folder, if it has the newest data. NULL: only the engine can mount it. */
@@ -105,19 +105,19 @@ static const char *find_saved_root(struct job_volumes *volumes, const struct tra
 	return v.place ? device : NULL;
 }
 
-/* Returns 1 for a folder that does not exist, as below a disk that is not mounted. The job goes on
- * without it. */
-static int is_left_out(struct job *job, const struct restic_part *part)
+/* Returns true for a folder that does not exist, as below a disk that is not mounted. The job goes
+ * on without it. */
+static bool is_left_out(struct job *job, const struct restic_part *part)
 {
 	const char *path = part->kind == RESTIC_VOLUME ? persistent_path(part->name) : NULL;
 
 	return path && !job_check_path(job, path) && access(path, F_OK) < 0 && errno == ENOENT;
 }
 
-/* Returns 1 if the disk of a volume without a version mark is not mounted. The disk of a marked
+/* Returns true if the disk of a volume without a version mark is not mounted. The disk of a marked
  * volume is recorded too, because the volume loses its mark along with its last service. */
-static int is_disk_absent(struct job_volumes *volumes, const struct transfer *x,
-			  const struct restic_part *part)
+static bool is_disk_absent(struct job_volumes *volumes, const struct transfer *x,
+			   const struct restic_part *part)
 {
 	const char *root = find_saved_root(volumes, x, part);
 
@@ -293,9 +293,9 @@ static void save_swarm_state(struct job *job, const char *key, int to_fd)
 		 SLICE_ARGS(slice_trim(slice_of(why.text))));
 }
 
-/* Returns 0 if there is nothing to save; the report then says why. */
-static int write_saved_file(struct job *job, const struct restic_part *part, const char *path,
-			    struct restic_report *report)
+/* Returns false if there is nothing to save; the report then says why. */
+static bool write_saved_file(struct job *job, const struct restic_part *part, const char *path,
+			     struct restic_report *report)
 {
 	struct arena *a = &job->arena;
 	const int fd = job_check(open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600), path);
@@ -312,14 +312,14 @@ static int write_saved_file(struct job *job, const struct restic_part *part, con
 		report->is_absent = !runner_ask(&job->runner, "/images/%s/json", image, 0);
 		report->err = report->is_absent ? "the engine lacks the image" : NULL;
 		if (report->is_absent || (part->target && tool_is_in_registry(&job->runner, image)))
-			return 0;
+			return false;
 		image_archive_save(job, image, fd);
 	}
 	if (lseek(fd, 0, SEEK_END) <= 0)
 		job_fail(ERR_IO, "the %s is empty: it must go to standard output",
 			 restic_kind_names[part->kind]);
 	job_check(close(fd), path);
-	return 1;
+	return true;
 }
 
 /* ---- captures and uploads ---- */

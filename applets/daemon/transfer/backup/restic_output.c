@@ -62,9 +62,9 @@ static void forget_restic_errors(struct restic_output *o, const char *request)
 	}
 }
 
-/* Returns 1 for a request's success. restic tells of its retries only in text, also with --json:
+/* Returns true for a request's success. restic tells of its retries only in text, also with --json:
  * "REQUEST returned error, retrying after ...", and "REQUEST operation successful after ...". */
-static int take_restic_complaint(struct restic_output *o, struct slice line, uint64_t now_ms)
+static bool take_restic_complaint(struct restic_output *o, struct slice line, uint64_t now_ms)
 {
 	struct slice rest = line;
 	const struct slice name = slice_cut(&rest, ')');
@@ -74,12 +74,12 @@ static int take_restic_complaint(struct restic_output *o, struct slice line, uin
 	(void)snprintf(request, sizeof(request), "%.*s", SLICE_ARGS(name));
 	if (slice_has_prefix(rest, " operation successful")) {
 		forget_restic_errors(o, request);
-		return 1;
+		return true;
 	}
 	if (slice_has_prefix(rest, " returned error"))
 		count_restic_failure(o, request, now_ms);
 	note_restic_error(o, line);
-	return 0;
+	return false;
 }
 
 static void append_restic_origin(struct arena *a, struct list *all, const struct json *snapshot)
@@ -172,7 +172,7 @@ void restic_output_take_traffic(struct restic_output *o, uint64_t bytes, uint64_
 	o->traffic_bytes = bytes;
 }
 
-int restic_output_is_stuck(const struct restic_output *o, uint64_t now_ms)
+bool restic_output_is_stuck(const struct restic_output *o, uint64_t now_ms)
 {
 	const uint64_t quiet_ms = now_ms - o->moved_ms;
 
@@ -180,12 +180,12 @@ int restic_output_is_stuck(const struct restic_output *o, uint64_t now_ms)
 		if (r->failures >= RESTIC_COMPLAINTS_MAX &&
 		    (quiet_ms >= RESTIC_FAILING_MS ||
 		     r->last_ms - r->first_ms >= RESTIC_FAILING_MS))
-			return 1;
+			return true;
 	}
 	return quiet_ms >= o->quiet_max_ms;
 }
 
-static int has_restic_error(const struct restic_output *o, const char *words)
+static bool has_restic_error(const struct restic_output *o, const char *words)
 {
 	return strstr(o->first.text, words) || strstr(o->last.text, words);
 }

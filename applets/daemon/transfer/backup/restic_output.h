@@ -38,10 +38,10 @@ struct restic_output {
 void restic_output_take(struct restic_output *o, int is_error, struct slice line, uint64_t now_ms);
 /* Takes the count of all bytes that restic has read and written. */
 void restic_output_take_traffic(struct restic_output *o, uint64_t bytes, uint64_t now_ms);
-/* Returns 1 after quiet_max_ms with neither progress nor traffic. Once a request has failed
- * RESTIC_COMPLAINTS_MAX times, also returns 1 after RESTIC_FAILING_MS without progress, or if that
- * request has been failing for so long. */
-int restic_output_is_stuck(const struct restic_output *o, uint64_t now_ms);
+/* Returns true after quiet_max_ms with neither progress nor traffic. Once a request has failed
+ * RESTIC_COMPLAINTS_MAX times, also returns true after RESTIC_FAILING_MS without progress, or if
+ * that request has been failing for so long. */
+bool restic_output_is_stuck(const struct restic_output *o, uint64_t now_ms);
 /* Returns what to do about the run's errors at that destination, or NULL. */
 const char *restic_output_advice(const struct restic_output *o, const char *destination);
 #endif

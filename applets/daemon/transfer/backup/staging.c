@@ -37,7 +37,7 @@ const char *staging_keep(struct job *job, const char *kind, const char *name)
 	return folder;
 }
 
-int staging_is_whole(struct job *job, const char *folder)
+bool staging_is_whole(struct job *job, const char *folder)
 {
 	return access(arena_printf(&job->arena, "%s/" STORED_COPY, folder), F_OK) == 0;
 }
@@ -68,7 +68,8 @@ static int try_reflink(void *context, const struct dir_entry *e)
 	return 1;
 }
 
-int staging_has_room(struct job *job, const char *folder, const char *root, uint64_t *planned_bytes)
+bool staging_has_room(struct job *job, const char *folder, const char *root,
+		      uint64_t *planned_bytes)
 {
 	const int fd = job_check(open(folder, O_RDONLY | O_DIRECTORY), folder);
 	const uint64_t left_bytes = room_left(job, fd);
@@ -77,15 +78,15 @@ int staging_has_room(struct job *job, const char *folder, const char *root, uint
 	(void)dir_walk(root, DIR_FOLLOW_TOP, try_reflink, &probe); /* the probe has the result */
 	close(fd);
 	if (probe.has_worked || left_bytes == UINT64_MAX)
-		return 1;
+		return true;
 	const uint64_t needed_bytes = measure_bytes(job, root);
 	const uint64_t present_bytes = measure_bytes(job, folder);
 
 	if (2 * needed_bytes + *planned_bytes > left_bytes + present_bytes)
-		return 0;
+		return false;
 	if (needed_bytes > present_bytes)
 		*planned_bytes += needed_bytes - present_bytes;
-	return 1;
+	return true;
 }
 
 /* The lock lasts until the job ends. */

@@ -22,14 +22,14 @@
 /* Returns DATA/copies/KIND.ID, with the folder `own` in it. The daemon removes it eight days after
  * this call, with the folders to which it has links. */
 const char *staging_keep(struct job *job, const char *kind, const char *name);
-/* Returns 1 if the last capture has left a whole staging copy in that folder. */
-int staging_is_whole(struct job *job, const char *folder);
-/* Returns 1 if a staging copy of the tree at `root` needs no space, or at most half of the space
+/* Returns true if the last capture has left a whole staging copy in that folder. */
+bool staging_is_whole(struct job *job, const char *folder);
+/* Returns true if a staging copy of the tree at `root` needs no space, or at most half of the space
  * that the disk has for it. The other half is left for the host's other data. `folder` is the
  * staging copy's folder, which must exist. *planned_bytes is what the job's earlier staging copies
  * will add to that disk; this copy's growth is added to it. */
-int staging_has_room(struct job *job, const char *folder, const char *root,
-		     uint64_t *planned_bytes);
+bool staging_has_room(struct job *job, const char *folder, const char *root,
+		      uint64_t *planned_bytes);
 /* Makes the staging copies of the order's volumes. folders: one for each, which may be missing. */
 void staging_volumes(struct capture *capture, const char *const *folders,
 		     const struct capture_pause *pause);

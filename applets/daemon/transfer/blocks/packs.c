@@ -123,7 +123,7 @@ static void read_pack_table(struct packs *packs, const char *name, char *tail)
 	close(fd);
 }
 
-int packs_is_name(const char *name)
+bool packs_is_name(const char *name)
 {
 	return strlen(name) == NAME_LENGTH &&
 	       (strcmp(name + 2 * (size_t)SHA256_LEN, PACK_SUFFIX) == 0 ||
@@ -272,7 +272,7 @@ static uint64_t measure_kept(struct packs *packs, const struct pack *p)
 	return bytes;
 }
 
-static int has_room_to_rewrite(struct packs *packs)
+static bool has_room_to_rewrite(struct packs *packs)
 {
 	return room_left(packs->job, packs->folder_fd) > PACK_BYTES_MAX + PACK_TAIL_MAX;
 }

@@ -31,8 +31,8 @@ struct packs {
 /* Reads the packs' tables, and removes packs with a damaged table. Forgets unfinished packs.
  * folder_fd: the working directory, which must stay open. */
 void packs_open(struct packs *packs, int folder_fd);
-/* Returns 1 for the name of a finished pack. */
-int packs_is_name(const char *name);
+/* Returns true for the name of a finished pack. */
+bool packs_is_name(const char *name);
 /* Adds flags to a block, also in an unfinished pack. Returns all its flags, or 0 if no pack has
  * it. */
 unsigned packs_flag(struct packs *packs, const char *hash, unsigned flags);

@@ -51,15 +51,15 @@ static void list_slot_volumes(struct job *job, struct stored_slot *s, struct sli
 	}
 }
 
-/* Replaces *s, which is zeroed at first, by the next folder. Returns 0 at the end. */
-static int next_slot(struct job *job, struct dir *folders, struct stored_slot *s)
+/* Replaces *s, which is zeroed at first, by the next folder. Returns false at the end. */
+static bool next_slot(struct job *job, struct dir *folders, struct stored_slot *s)
 {
 	struct arena *a = &job->arena;
 
 	manifest_file_done(&s->file);
 	do {
 		if (!job_next_name(folders, job->folder))
-			return 0;
+			return false;
 	} while (*folders->name == '.');
 	s->slot = folders->name;
 	s->path = arena_printf(a, "%s/%s", job->folder, folders->name);
@@ -67,7 +67,7 @@ static int next_slot(struct job *job, struct dir *folders, struct stored_slot *s
 	if (!s->file.is_whole)
 		s->file = manifest_file_read(job, arena_printf(a, "%s/" STORED_DRAFT, s->path));
 	list_slot_volumes(job, s, s->file.manifest);
-	return 1;
+	return true;
 }
 
 void stored_copies_measure(struct job *job, struct list *sizes)
@@ -85,13 +85,13 @@ void stored_copies_measure(struct job *job, struct list *sizes)
 	}
 }
 
-static int has_slot_volume(const struct stored_slot *s, const char *name)
+static bool has_slot_volume(const struct stored_slot *s, const char *name)
 {
 	for (uint32_t i = 0; i < s->count; i++) {
 		if (strcmp(s->volumes[i].name, name) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void remove_slot(const char *path)

@@ -56,7 +56,7 @@ struct span {
 	size_t from, to;
 };
 
-int scan_matches_stamp(const struct manifest_entry *e, const struct stat *st, dev_t of_volume)
+bool scan_matches_stamp(const struct manifest_entry *e, const struct stat *st, dev_t of_volume)
 {
 	const uint64_t *n = e->numbers;
 
@@ -66,17 +66,17 @@ int scan_matches_stamp(const struct manifest_entry *e, const struct stat *st, de
 	       n[ENTRY_LINKS] == st->st_nlink;
 }
 
-static int is_entry_in_memory(const struct walk *w)
+static bool is_entry_in_memory(const struct walk *w)
 {
 	return w->depth ? w->levels[w->depth - 1].is_in_memory : w->is_file_in_memory;
 }
 
-/* Returns 1 if the base's entry still describes the file. */
-static int is_entry_current(const struct walk *w, const struct manifest_entry *old,
-			    const struct stat *st)
+/* Returns true if the base's entry still describes the file. */
+static bool is_entry_current(const struct walk *w, const struct manifest_entry *old,
+			     const struct stat *st)
 {
 	if (!scan_matches_stamp(old, st, w->device))
-		return 0;
+		return false;
 	return !S_ISREG(st->st_mode) ||
 	       (!is_entry_in_memory(w) && (w->scan->kind != SCAN_FIRST || w->pool >= 0 ||
 					   blocks_have(w->capture->blocks, old->data)));
@@ -261,22 +261,22 @@ static void assume_tree(struct walk *w, uint32_t known)
 	check_manifest_limits(w);
 }
 
-static int is_assumed_entry(const struct walk *w, uint32_t known)
+static bool is_assumed_entry(const struct walk *w, uint32_t known)
 {
 	return w->scan->kind == SCAN_CHOSEN && !w->scan->base->nodes[known].is_chosen;
 }
 
-/* Returns 1 if a container's mount hides `file` in the folder fd, and then adds it under `name`.
+/* Returns true if a container's mount hides `file` in the folder fd, and then adds it under `name`.
  * Hidden content cannot change, so the base's entry is kept. Without such an entry, the copy gets
  * an empty mount point. */
-static int keep_hidden_tree(struct walk *w, int fd, const char *file, const char *name,
-			    uint32_t known)
+static bool keep_hidden_tree(struct walk *w, int fd, const char *file, const char *name,
+			     uint32_t known)
 {
 	const struct container_mount *m = container_mounts_find(w->capture->job, fd, file);
 	struct manifest_entry e = { 0 };
 
 	if (!m)
-		return 0;
+		return false;
 	if (known != HASH_INDEX_NONE)
 		e = manifest_index_entry(w->scan->base, known);
 	if (e.numbers[ENTRY_DEPTH] == w->depth && slice_is(e.name, name)) {
@@ -292,7 +292,7 @@ static int keep_hidden_tree(struct walk *w, int fd, const char *file, const char
 		manifest_add(&w->scan->out, &e);
 	}
 	check_manifest_limits(w);
-	return 1;
+	return true;
 }
 
 /* Adds an entry of the open folder. `known` is its probable number in the base, or HASH_INDEX_NONE.

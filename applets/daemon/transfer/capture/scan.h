@@ -44,7 +44,7 @@ void scan_run(struct capture *capture, struct scan *s);
  * now. A result of 0 proves that none had changed during that pass. Call it once after such a
  * pass. */
 uint32_t scan_doubts(struct job *job, struct scan *s);
-/* Returns 1 if the entry's stamp proves that the file is unchanged. of_volume: the device of the
+/* Returns true if the entry's stamp proves that the file is unchanged. of_volume: the device of the
  * volume's folder. */
-int scan_matches_stamp(const struct manifest_entry *e, const struct stat *st, dev_t of_volume);
+bool scan_matches_stamp(const struct manifest_entry *e, const struct stat *st, dev_t of_volume);
 #endif

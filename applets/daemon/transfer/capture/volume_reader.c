@@ -50,7 +50,7 @@ void volume_reader_check_top(const char *volume, const struct stat *st)
 		job_fail(ERR_IO, "%s: %s", volume, strerror(ENOTDIR));
 }
 
-int volume_reader_is_in_memory(int fd)
+bool volume_reader_is_in_memory(int fd)
 {
 	struct statfs disk;
 
@@ -121,25 +121,25 @@ void volume_reader_complete(struct job *job, const struct volume_file *f, struct
 /* ---- a file's content ---- */
 
 /*
- * Returns 1 if each write that the next read misses will alter the file's ctime.
+ * Returns true if each write that the next read misses will alter the file's ctime.
  *
  * A write through mmap alters it only if the page was clean, so the pages are written back first.
  * A write(2) alters it at its beginning, and may last long; SEEK_DATA waits for the inode's lock.
  */
-static int earn_stamp(struct job *job, int fd, const struct volume_file *f)
+static bool earn_stamp(struct job *job, int fd, const struct volume_file *f)
 {
 	static int64_t synced_ns; /* when the last sync of that file system began; 0: never */
 	static dev_t synced_device;
 	static uint32_t sync_count;
 
 	if (job->is_frozen || f->is_in_memory)
-		return 0;
+		return false;
 	if (!f->st.st_size)
-		return 1;
+		return true;
 	(void)lseek(fd, 0, SEEK_DATA); /* the position does not matter */
 	if (synced_ns && synced_device == f->st.st_dev &&
 	    volume_reader_ctime_ns(&f->st) < synced_ns - SETTLED_NS)
-		return 1;
+		return true;
 	if (++sync_count % SINGLE_SYNCS == 0) {
 		int64_t began_ns = clock_wall_ns();
 
@@ -179,7 +179,7 @@ struct slice volume_reader_zeros(void)
 	return (struct slice){ zeros, MANIFEST_BLOCK };
 }
 
-static int is_in_hole(struct volume_reader *r)
+static bool is_in_hole(struct volume_reader *r)
 {
 	if (r->is_after_zeros && r->hole_end <= r->done) {
 		off_t data = lseek(r->fd, (off_t)r->done, SEEK_DATA);

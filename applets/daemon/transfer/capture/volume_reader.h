@@ -35,8 +35,8 @@ void volume_reader_list(struct job *job, const char *volume, const char *root,
 void volume_reader_check_top(const char *volume, const struct stat *st);
 /* Adds the file's size to *total_bytes, and fails if that exceeds MANIFEST_DATA_MAX. */
 void volume_reader_check_size(const struct volume_file *f, uint64_t *total_bytes);
-/* Returns 1 if the folder or file is in tmpfs or ramfs. */
-int volume_reader_is_in_memory(int fd);
+/* Returns true if the folder or file is in tmpfs or ramfs. */
+bool volume_reader_is_in_memory(int fd);
 int64_t volume_reader_ctime_ns(const struct stat *st);
 /* Returns the file's name and numbers. It has no stamp if it has changed very recently. */
 struct manifest_entry volume_reader_describe(struct job *job, const struct volume_file *f);

@@ -245,7 +245,7 @@ static void store_empty_draft(struct copy_job *copy, const struct transfer *x)
 	buf_done(&names);
 }
 
-static int has_stored_blocks(void *context, struct slice hashes)
+static bool has_stored_blocks(void *context, struct slice hashes)
 {
 	struct blocks *blocks = context;
 

@@ -23,25 +23,25 @@ void move_offer_done(struct move_offer_reader *r)
 	append_map_done(&r->firsts);
 }
 
-/* Returns 1 if the base has the file as it is, and then completes the entry. */
-static int complete_from_base(struct move_offer_reader *r, struct manifest_entry *e)
+/* Returns true if the base has the file as it is, and then completes the entry. */
+static bool complete_from_base(struct move_offer_reader *r, struct manifest_entry *e)
 {
 	uint32_t volume = r->volume;
 	struct manifest_entry old;
 
 	if (!S_ISREG(e->numbers[ENTRY_MODE]) || !e->numbers[ENTRY_STAMP])
-		return 0;
+		return false;
 	if (!e->numbers[ENTRY_DEPTH]) /* the file is a volume itself */
 		volume = manifest_index_volume(r->base, append_map_copy(&r->firsts, e->name));
 	if (manifest_index_find(r->base, volume, e->numbers[ENTRY_INODE], &old) == HASH_INDEX_NONE)
-		return 0;
+		return false;
 	old.numbers[ENTRY_DEPTH] = e->numbers[ENTRY_DEPTH];
 	if (memcmp(old.numbers, e->numbers, sizeof(old.numbers)) != 0 ||
 	    !r->has_blocks(r->context, old.data))
-		return 0;
+		return false;
 	e->attributes = old.attributes;
 	e->data = old.data;
-	return 1;
+	return true;
 }
 
 /* Handles a block's digest. A run of equal blocks, as in a hole, is requested only once. */
@@ -106,7 +106,7 @@ int move_offer_take(struct move_offer_reader *r, struct slice offer)
 	return err;
 }
 
-int move_offer_is_whole(const struct move_offer_reader *r)
+bool move_offer_is_whole(const struct move_offer_reader *r)
 {
 	return r->manifest.len > MANIFEST_HEAD && !r->hashes.len;
 }

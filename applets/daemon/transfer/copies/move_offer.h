@@ -26,7 +26,7 @@ enum move_offer_kind {
 
 struct move_offer_reader {
 	const struct manifest_index *base; /* set: the target's earlier manifest */
-	int (*has_blocks)(void *context, struct slice hashes); /* set, as is the next */
+	bool (*has_blocks)(void *context, struct slice hashes); /* set, as is the next */
 	void *context;
 	struct buf manifest; /* read: valid, and whole after move_offer_is_whole */
 	/* the answer to the last offer, and the digests of the blocks that it lacks */
@@ -42,6 +42,6 @@ void move_offer_init(struct move_offer_reader *r, uint64_t generation, size_t ma
 void move_offer_done(struct move_offer_reader *r);
 /* Processes one offer. Returns 0, ERR_CORRUPT, or ERR_LIMIT if the manifest grows too large. */
 [[nodiscard]] int move_offer_take(struct move_offer_reader *r, struct slice offer);
-/* Returns 1 if the offers may end here. */
-int move_offer_is_whole(const struct move_offer_reader *r);
+/* Returns true if the offers may end here. */
+bool move_offer_is_whole(const struct move_offer_reader *r);
 #endif

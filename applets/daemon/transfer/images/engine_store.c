@@ -64,9 +64,9 @@ static const char *read_containerd_root(struct job *job)
 	return root;
 }
 
-/* Returns 1 if dockerd uses the system's containerd. It starts its own unless the system's is
+/* Returns true if dockerd uses the system's containerd. It starts its own unless the system's is
  * running, and reports which one it uses from API 1.46 on. */
-static int has_system_containerd(struct job *job, const struct json *info)
+static bool has_system_containerd(struct job *job, const struct json *info)
 {
 	const char *address = json_text(&job->arena, json_get(info, "Containerd"), "Address");
 
@@ -123,7 +123,7 @@ void engine_store_end_turn(const struct engine_store *store)
 }
 
 /* Compares disks by their size, because the subvolumes of btrfs have ids of their own. */
-static int is_same_disk(int one_fd, int other_fd)
+static bool is_same_disk(int one_fd, int other_fd)
 {
 	struct statvfs a, b;
 

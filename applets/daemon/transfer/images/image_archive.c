@@ -5,8 +5,8 @@
 
 enum { MANIFEST_JSON_MAX = 1 << 20, LOADED_PIECE_MAX = 64 << 10 };
 
-/* Reads the head of the entry that begins at `at`. Returns 0 at the archive's end. */
-static int read_member_head(int fd, off_t at, struct tar_reader *r)
+/* Reads the head of the entry that begins at `at`. Returns false at the archive's end. */
+static bool read_member_head(int fd, off_t at, struct tar_reader *r)
 {
 	char block[TAR_BLOCK];
 	int event = TAR_HUNGRY;

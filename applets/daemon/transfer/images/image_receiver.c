@@ -61,7 +61,7 @@ static struct list list_bases(struct job *job, const struct image_offer *o)
 /* ---- containerd's store ---- */
 
 /* Before API 1.47, the list omits an image that lacks a blob. */
-static int has_all_blobs(struct job *job, const char *name)
+static bool has_all_blobs(struct job *job, const char *name)
 {
 	struct arena *a = &job->arena;
 	const char *filter = docker_escape(a, arena_printf(a, "{\"reference\":[\"%s\"]}", name));
@@ -107,7 +107,7 @@ static struct image_offer make_probe(struct arena *a, const struct image_offer *
 	return probe;
 }
 
-static int has_senders_blobs(struct job *job, const struct image_offer *o, uint32_t count)
+static bool has_senders_blobs(struct job *job, const struct image_offer *o, uint32_t count)
 {
 	const struct image_offer probe = make_probe(&job->arena, o, count);
 	const char *name = engine_store_name(job, OWN_TAG_LOADING, probe.digest);
@@ -115,7 +115,7 @@ static int has_senders_blobs(struct job *job, const struct image_offer *o, uint3
 
 	buf_init(&archive, JSON_TEXT_MAX);
 	image_offer_pack_end(&job->arena, &probe, &archive);
-	const int has =
+	const bool has =
 		!engine_store_load(job, give_whole_archive, &archive) && has_all_blobs(job, name);
 
 	buf_done(&archive);
@@ -145,8 +145,9 @@ static struct base *choose_base(const struct list *bases, const struct image_off
 	return best;
 }
 
-/* Takes the blobs of that image, unless it is not whole. Returns 1 if it is the offered image. */
-static int reuse_exported_blobs(struct job *job, const char *id, struct image_offer *o)
+/* Takes the blobs of that image, unless it is not whole. Returns true if it is the offered
+ * image. */
+static bool reuse_exported_blobs(struct job *job, const char *id, struct image_offer *o)
 {
 	struct image_offer own = { .digest = "" };
 	struct image_export x;
@@ -203,7 +204,7 @@ static const char *reuse_layers(const struct engine_store *store, struct image_o
 	return NULL;
 }
 
-int image_receiver_plan(const struct engine_store *store, struct image_offer *o, int reuses)
+bool image_receiver_plan(const struct engine_store *store, struct image_offer *o, int reuses)
 {
 	const char *id = engine_store_find(store->job, OWN_TAG_CONFIG, o->digest);
 
@@ -224,12 +225,12 @@ int image_receiver_plan(const struct engine_store *store, struct image_offer *o,
 	return !id;
 }
 
-int image_receiver_settle(const struct engine_store *store, const struct image_offer *o,
-			  int is_loaded)
+bool image_receiver_settle(const struct engine_store *store, const struct image_offer *o,
+			   int is_loaded)
 {
 	const char *name = engine_store_name(store->job, OWN_TAG_LOADING, o->digest);
-	const int is_whole = is_loaded && (store->kind != ENGINE_STORE_CONTAINERD ||
-					   has_all_blobs(store->job, name));
+	const bool is_whole = is_loaded && (store->kind != ENGINE_STORE_CONTAINERD ||
+					    has_all_blobs(store->job, name));
 
 	if (is_whole)
 		engine_store_tag(store->job, name,

@@ -40,8 +40,8 @@ static uint64_t cut_number(struct slice *rest, char end)
 	return n;
 }
 
-/* Returns 1 for the types that containers usually mount. Not for fuseblk, which is a disk. */
-static int is_containers_type(struct slice type)
+/* Returns true for the types that containers usually mount. Not for fuseblk, which is a disk. */
+static bool is_containers_type(struct slice type)
 {
 	return slice_is(type, "fuse") || slice_has_prefix(type, "fuse.") ||
 	       slice_is(type, "tmpfs") || slice_is(type, "ramfs");

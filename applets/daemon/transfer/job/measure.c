@@ -20,7 +20,7 @@ bool measure_is_no_data(int fd, const char *name)
 	return dir_close(&d) == 0 && !has_name;
 }
 
-int measure_is_empty(const char *path)
+bool measure_is_empty(const char *path)
 {
 	struct dir d = dir_open(path);
 	bool has_data = false;

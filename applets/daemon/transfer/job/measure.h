@@ -17,8 +17,8 @@ int measure_is_newer(const char *path, int64_t since_ns);
 /* Returns true for an entry of the folder fd that belongs to its disk, and is no part of its data:
  * OLD_DATA_FOLDER, or an empty lost+found. */
 bool measure_is_no_data(int fd, const char *name);
-/* Returns 1 for a readable folder that has only entries for which measure_is_no_data is true. */
-int measure_is_empty(const char *path);
+/* Returns true for a readable folder that has only entries for which measure_is_no_data is true. */
+bool measure_is_empty(const char *path);
 /* Returns the bytes that a folder or file takes on the disk; 0 if that is not known. */
 uint64_t measure_bytes(struct job *job, const char *path);
 /* Adds a struct session_holding with a name and bytes. */

@@ -33,7 +33,7 @@ static int give_label(const char *path, const char *label)
 	return errno == EINVAL || errno == ENOTSUP ? 0 : -1;
 }
 
-int selinux_is_on(void)
+bool selinux_is_on(void)
 {
 	return getxattr("/run", ATTRIBUTE, NULL, 0) > 0; /* not a disk, which may have old labels */
 }
@@ -56,14 +56,14 @@ void selinux_open_to_engine(const char *folder)
 	buf_done(&own);
 }
 
-/* Sets `wanted`. Returns 1 if the model has a label, and the path has another. */
-static int needs_label(const char *model, const char *path)
+/* Sets `wanted`. Returns true if the model has a label, and the path has another. */
+static bool needs_label(const char *model, const char *path)
 {
 	struct selinux_label present;
 
 	read_label(model, &wanted);
 	if (wanted.size <= 0)
-		return 0;
+		return false;
 	read_label(path, &present);
 	return present.size != wanted.size ||
 	       memcmp(present.text, wanted.text, (size_t)wanted.size) != 0;

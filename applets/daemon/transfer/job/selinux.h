@@ -7,8 +7,8 @@
 #ifndef SB_APPLETS_TRANSFER_SELINUX_H
 #define SB_APPLETS_TRANSFER_SELINUX_H
 
-/* Returns 1 if this host labels its files. */
-int selinux_is_on(void);
+/* Returns true if this host labels its files. */
+bool selinux_is_on(void);
 /* Lets all containers use the path, and what is later created in it. Returns 0, also without
  * SELinux, or -1 with errno. */
 [[nodiscard]] int selinux_share(const char *path);

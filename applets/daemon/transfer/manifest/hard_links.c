@@ -3,8 +3,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* Returns 0 if the first entry has no hashes, as in a pass that only measures. */
-static int repeat_entry(struct buf *out, size_t offset, const struct manifest_entry *e)
+/* Returns false if the first entry has no hashes, as in a pass that only measures. */
+static bool repeat_entry(struct buf *out, size_t offset, const struct manifest_entry *e)
 {
 	struct manifest_reader r = { .rest = { out->data + offset, out->len - offset },
 				     .depth_max = MANIFEST_DEPTH_MAX };
@@ -12,7 +12,7 @@ static int repeat_entry(struct buf *out, size_t offset, const struct manifest_en
 	struct buf copy; /* `out` may move as it grows */
 
 	if (manifest_next(&r, &first) <= 0)
-		return 0;
+		return false;
 	first.name = e->name;
 	first.numbers[ENTRY_DEPTH] = e->numbers[ENTRY_DEPTH];
 	buf_init(&copy, out->len + e->name.len + sizeof(e->numbers));
@@ -20,7 +20,7 @@ static int repeat_entry(struct buf *out, size_t offset, const struct manifest_en
 	manifest_append(out, buf_slice(&copy));
 	out->failed |= copy.failed;
 	buf_done(&copy);
-	return 1;
+	return true;
 }
 
 void hard_links_add_entry(struct buf *out, struct append_map *firsts,

@@ -233,7 +233,7 @@ static void decide_items(struct release_job *r)
 		refuse_conflicts(r);
 }
 
-static int needs_bytes(const struct item *x)
+static bool needs_bytes(const struct item *x)
 {
 	return x->step == RELEASE_WRITE && release_is_file(x->e.next);
 }

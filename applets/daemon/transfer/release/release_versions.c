@@ -62,7 +62,7 @@ static struct list list_versions(struct arena *a, const char *releases)
 	return all;
 }
 
-static int is_edited_file(const struct version *v)
+static bool is_edited_file(const struct version *v)
 {
 	return v->file && written_ns(&v->of_file) > written_ns(&v->folder);
 }

@@ -182,7 +182,7 @@ void housekeeping_clear(struct job_volumes *volumes)
 	}
 }
 
-static int is_ended_task(const struct json *container)
+static bool is_ended_task(const struct json *container)
 {
 	struct slice state = json_string(json_get(container, "State"));
 

@@ -155,24 +155,24 @@ static void write_tree_file(struct mirror *mirror, const struct tree_level *l)
 	close(fd);
 }
 
-/* Returns 1 if the entry has become a further name of a file. */
-static int link_tree_file(struct mirror *mirror, const struct tree_level *l)
+/* Returns true if the entry has become a further name of a file. */
+static bool link_tree_file(struct mirror *mirror, const struct tree_level *l)
 {
 	uint8_t key[SHA256_LEN];
 	const struct slice file = manifest_link_key(&l->entry, key);
 
 	if (!file.len || mirror->pool >= 0)
-		return 0;
+		return false;
 	struct append_map_entry *first = append_map_add(&mirror->links, file);
 
 	if (!first->value) {
 		first->value = append_map_copy(&mirror->links, slice_of(mirror->path));
-		return 0;
+		return false;
 	}
 	if (l->kept != HASH_INDEX_NONE)
 		job_check(unlink(mirror->path), mirror->path);
 	job_check(link(first->value, mirror->path), mirror->path);
-	return 1;
+	return true;
 }
 
 void mirror_create_node(const char *path, const struct manifest_entry *e)
@@ -286,10 +286,11 @@ static void set_metadata(struct mirror *mirror, const struct tree_level *l)
 	mirror->warning = mirror->warning ? mirror->warning : warning;
 }
 
-/* Returns 1 if the entry needs no writing. An entry with attributes is written again, so that the
- * last job reports any warning. In a staging copy that would make restic read the file again, so
- * the stamp decides there: only a stamp proves that staging_pool_file has not touched the file. */
-static int is_entry_unchanged(const struct mirror *mirror, const struct tree_level *l)
+/* Returns true if the entry needs no writing. An entry with attributes is written again, so that
+ * the last job reports any warning. In a staging copy that would make restic read the file again,
+ * so the stamp decides there: only a stamp proves that staging_pool_file has not touched the
+ * file. */
+static bool is_entry_unchanged(const struct mirror *mirror, const struct tree_level *l)
 {
 	const uint64_t stamp = l->entry.numbers[ENTRY_STAMP];
 

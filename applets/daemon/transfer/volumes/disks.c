@@ -19,15 +19,15 @@ enum { XFS_TYPE = 0x58465342, ZFS_TYPE = 0x2fc12fc1 }; /* statfs(2) */
 enum { MOUNT_ROOT = 0x2000 }; /* statx(2), since Linux 5.8 */
 enum { MOUNTS_TEXT_MAX = 64 << 20 }; /* a namespace has at most 100,000 mounts */
 
-/* Removes the last name of an absolute path. Returns 0 if it has none. */
-static int cut_last_name(char *path)
+/* Removes the last name of an absolute path. Returns false if it has none. */
+static bool cut_last_name(char *path)
 {
 	char *slash = strrchr(path, '/');
 
 	if (!slash || !path[1])
-		return 0;
+		return false;
 	slash[slash == path] = '\0';
-	return 1;
+	return true;
 }
 
 static const char *find_mount_point(struct job *job, const char *path)
@@ -50,7 +50,7 @@ static const char *find_mount_point(struct job *job, const char *path)
 	return path;
 }
 
-int disks_is_mount_point(struct job *job, const char *path)
+bool disks_is_mount_point(struct job *job, const char *path)
 {
 	char real[FILE_PATH_MAX];
 

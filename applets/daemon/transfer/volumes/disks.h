@@ -14,7 +14,7 @@ struct job;
 uint64_t disks_identify_folder(struct job *job, const char *folder);
 /* Identifies the mount on which the absolute path lies, or would lie if it were created. */
 uint64_t disks_identify(struct job *job, const char *path);
-int disks_is_mount_point(struct job *job, const char *path);
+bool disks_is_mount_point(struct job *job, const char *path);
 /* Returns a mount point below the folder, with the kernel's escapes; or NULL. */
 const char *disks_find_inner_mount(struct job *job, const char *folder);
 #endif

@@ -71,7 +71,7 @@ static int write_folder_record(struct job_volumes *volumes, const char *name, co
 	return err;
 }
 
-int folders_is_hidden(const char *path)
+bool folders_is_hidden(const char *path)
 {
 	return host_root_check(path, NULL) == ERR_UNSUPPORTED;
 }
@@ -180,7 +180,7 @@ static uint64_t read_noted_disk(struct job_volumes *volumes, const char *name)
 	return marks_load(volumes, path_in_record(volumes, name, "disk")).generation;
 }
 
-static int is_folder_covered(struct job_volumes *volumes, const char *name)
+static bool is_folder_covered(struct job_volumes *volumes, const char *name)
 {
 	return *name == '/' && container_mounts_find(volumes->job, AT_FDCWD, name);
 }
@@ -199,11 +199,11 @@ void folders_note_disk(struct job_volumes *volumes, const char *name)
 				 (struct slice){ bytes, sizeof(bytes) }, 0600, FILE_DURABLE, NULL);
 }
 
-int folders_is_off_disk(struct job_volumes *volumes, const char *name)
+bool folders_is_off_disk(struct job_volumes *volumes, const char *name)
 {
 	if (persistent_is_tie(name) || !read_noted_disk(volumes, name) ||
 	    is_folder_covered(volumes, name))
-		return 0;
+		return false;
 	if (folders_is_hidden(name))
 		return host_root_find(name, NULL) == ERR_NOT_FOUND;
 	return read_noted_disk(volumes, name) != disks_identify(volumes->job, name);
@@ -255,7 +255,7 @@ int folders_find_files(struct job_volumes *volumes, const char *name)
 
 /* Uses the record of a tie without a project. That record has no name, so the node does not report
  * it. */
-int folders_has_lost_disk(struct job_volumes *volumes, const char *path)
+bool folders_has_lost_disk(struct job_volumes *volumes, const char *path)
 {
 	const char *name = arena_printf(&volumes->job->arena, ":%s", path);
 
@@ -321,7 +321,7 @@ struct strings folders_list_inner(struct job_volumes *volumes, const char *path)
 	return inner;
 }
 
-int folders_is_carried(struct job_volumes *volumes, const char *name)
+bool folders_is_carried(struct job_volumes *volumes, const char *name)
 {
 	const char *outer = *name == '/' ? folders_find_outer(volumes, name) : NULL;
 	char real[FILE_PATH_MAX], real_outer[FILE_PATH_MAX];
@@ -347,16 +347,16 @@ static int has_just_changed(void *quiet_ns, const struct dir_entry *e)
 	       e->st.st_ctim.tv_sec * SECOND_NS + e->st.st_ctim.tv_nsec > *(int64_t *)quiet_ns;
 }
 
-/* Returns 1 if the managers know another folder on this disk. */
-static int is_replaced_folder(struct job_volumes *volumes, const char *name,
-			      const struct job_volume *v)
+/* Returns true if the managers know another folder on this disk. */
+static bool is_replaced_folder(struct job_volumes *volumes, const char *name,
+			       const struct job_volume *v)
 {
 	struct job *job = volumes->job;
 	struct volume_mark found = marks_of_volume(volumes, v);
 
 	found.name = name;
 	if (!v->exists || v->unseen || v->is_covered || lineage_allows(job->order.what, found))
-		return 0;
+		return false;
 	found.identity = 0;
 	return lineage_allows(job->order.what, found) &&
 	       read_noted_disk(volumes, name) == disks_identify(job, name);
@@ -379,7 +379,7 @@ void folders_judge_replacement(struct job_volumes *volumes, const struct job_vol
 			 dir_walk(top, 0, has_just_changed, &quiet_ns) == 0;
 }
 
-int folders_is_known_file(struct job_volumes *volumes, const char *name)
+bool folders_is_known_file(struct job_volumes *volumes, const char *name)
 {
 	const struct list *marks = &volumes->job->order.what->marks;
 
@@ -389,7 +389,7 @@ int folders_is_known_file(struct job_volumes *volumes, const char *name)
 		if (slice_is(slice_of(known->name), name))
 			return known->identity == LINEAGE_NO_FOLDER;
 	}
-	return 0;
+	return false;
 }
 
 void folders_expect_file(struct job_volumes *volumes, const char *name)

@@ -34,8 +34,8 @@ struct session_holding;
 void folders_begin(struct job_volumes *volumes);
 /* Returns the folder's `place` (job_volumes.h), which may not exist yet. */
 const char *folders_place(struct job_volumes *volumes, const char *name);
-/* Returns 1 if the node runs in a container that does not see this path of the host. */
-int folders_is_hidden(const char *path);
+/* Returns true if the node runs in a container that does not see this path of the host. */
+bool folders_is_hidden(const char *path);
 /* Returns the names that this node has seen or that the order asks for. */
 struct strings folders_names(struct job_volumes *volumes);
 /* A folder that is hidden from the node's container is `unseen`, and has no root. It exists only if
@@ -47,30 +47,30 @@ const char *folders_check_target(struct job_volumes *volumes, const char *path);
 [[nodiscard]] const char *folders_find_fixture(struct job_volumes *volumes, const char *path);
 /* Records on which disk the folder is. Called when a task starts. */
 void folders_note_disk(struct job_volumes *volumes, const char *name);
-/* Returns 1 if the path now leads to another disk than the recorded one. For a folder that the
- * node's container cannot see, returns 1 if the host lacks it. */
-int folders_is_off_disk(struct job_volumes *volumes, const char *name);
+/* Returns true if the path now leads to another disk than the recorded one. For a folder that the
+ * node's container cannot see, returns true if the host lacks it. */
+bool folders_is_off_disk(struct job_volumes *volumes, const char *name);
 /* Returns the enum tie_files for any volume's name. Call it before the job is confined. */
 int folders_find_files(struct job_volumes *volumes, const char *name);
-/* Returns 1 if the folder has no files, and had some on another disk at an earlier call.
+/* Returns true if the folder has no files, and had some on another disk at an earlier call.
  * Call it before the job is confined. */
-int folders_has_lost_disk(struct job_volumes *volumes, const char *path);
+bool folders_has_lost_disk(struct job_volumes *volumes, const char *path);
 /* Fails if a tie's path has had files and is missing, because the engine would create it. */
 void folders_require_path(struct job_volumes *volumes, const char *name);
 /* Returns another folder of the order that contains this folder or tie, or NULL. */
 const char *folders_find_outer(struct job_volumes *volumes, const char *name);
 /* Returns the folders of the order that are inside the path. */
 struct strings folders_list_inner(struct job_volumes *volumes, const char *path);
-/* Returns 1 if the folder exists inside its outer folder (folders_find_outer), and no link leads
+/* Returns true if the folder exists inside its outer folder (folders_find_outer), and no link leads
  * out of the outer folder. */
-int folders_is_carried(struct job_volumes *volumes, const char *name);
+bool folders_is_carried(struct job_volumes *volumes, const char *name);
 /* Handles a folder that differs from the folder known to the managers by h's name. Records in h
  * whether the new folder is empty except for placeholders, or may succeed the former one. It may if
  * it has files, they have stopped changing, and no container runs on the former folder. */
 void folders_judge_replacement(struct job_volumes *volumes, const struct job_volume *v,
 			       struct session_holding *h);
-/* Returns 1 if the managers know the path as a single file. */
-int folders_is_known_file(struct job_volumes *volumes, const char *name);
+/* Returns true if the managers know the path as a single file. */
+bool folders_is_known_file(struct job_volumes *volumes, const char *name);
 /* Prepares for a single file at that path. If the path is missing, it stays so: only the folders
  * above it are created, and the job then finds a volume without content. */
 void folders_expect_file(struct job_volumes *volumes, const char *name);

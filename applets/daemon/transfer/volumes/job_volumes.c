@@ -43,7 +43,7 @@ static const char *read_bind_device(struct arena *a, const struct json *about)
 }
 
 /* A move or a failover must not replace a user's folder that merely has the volume's name. */
-static int unpacks_archive(const struct transfer *x)
+static bool unpacks_archive(const struct transfer *x)
 {
 	return x->action == TRANSFER_STAGE ||
 	       (x->action == TRANSFER_RESTORE && transfer_has_archive(x));

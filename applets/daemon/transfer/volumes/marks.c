@@ -151,7 +151,7 @@ void marks_drop_empty_store(struct job_volumes *volumes, const char *place)
 		(void)rmdir(path_of_inner_store(volumes, place)); /* it may have old data */
 }
 
-static int has_name(const char *path)
+static bool has_name(const char *path)
 {
 	struct stat st;
 
@@ -170,16 +170,16 @@ static int open_parent(struct job_volumes *volumes, const char *place)
 		    O_RDONLY | O_DIRECTORY);
 }
 
-/* Locks the volume until the next call. Returns 0 if its folders cannot be opened. */
-static int lock_place(struct job_volumes *volumes, const char *place)
+/* Locks the volume until the next call. Returns false if its folders cannot be opened. */
+static bool lock_place(struct job_volumes *volumes, const char *place)
 {
 	if (volumes->locked_fd >= 0) /* with two locks, two jobs could wait for each other */
 		close(volumes->locked_fd);
 	volumes->locked_fd = open_parent(volumes, place);
 	if (volumes->locked_fd < 0)
-		return 0;
+		return false;
 	(void)flock(volumes->locked_fd, LOCK_EX); /* NFS may refuse */
-	return 1;
+	return true;
 }
 
 static void sync_parent(struct job_volumes *volumes, const char *place)
@@ -243,7 +243,7 @@ struct volume_mark marks_of_volume(struct job_volumes *volumes, const struct job
 	return mark;
 }
 
-int marks_is_torn(struct job_volumes *volumes, const struct job_volume *v, struct volume_mark mark)
+bool marks_is_torn(struct job_volumes *volumes, const struct job_volume *v, struct volume_mark mark)
 {
 	return (v->root || v->device) && marks_link_target(volumes, v->place) &&
 	       mark.generation != v->generation;
@@ -329,20 +329,20 @@ int64_t marks_written_at(struct job_volumes *volumes, const char *place)
 	return mark.st_mtim.tv_sec * SECOND_NS + mark.st_mtim.tv_nsec;
 }
 
-int marks_covers_content(struct job_volumes *volumes, const char *place)
+bool marks_covers_content(struct job_volumes *volumes, const char *place)
 {
 	const int64_t marked_at = marks_written_at(volumes, place);
 
 	/* The swarm has never used this place. */
 	if (!marked_at)
-		return 0;
+		return false;
 	/* The user has put another folder or file there since. */
 	if (dir_birth(place) > (uint64_t)marked_at)
-		return 0;
+		return false;
 	/* People work in a checkout, so any later change there may be theirs. */
 	if (has_name(arena_printf(&volumes->job->arena, "%s/.git", place)))
 		return !measure_is_newer(place, marked_at);
-	return 1;
+	return true;
 }
 
 void marks_refuse_newer(struct job_volumes *volumes, const char *place)
@@ -417,7 +417,7 @@ int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_s
 	return err;
 }
 
-int marks_is_replacing(struct job_volumes *volumes, const char *place)
+bool marks_is_replacing(struct job_volumes *volumes, const char *place)
 {
 	return has_name(marks_name_beside(volumes, place, "old")) ||
 	       (marks_is_fixed(volumes, place) &&
@@ -431,17 +431,17 @@ static int vacate_name(const char *content, const char *other)
 	return link(content, other) == 0 ? 0 : rename(content, other);
 }
 
-/* Returns 1 if the path is missing afterwards. */
-static int remove_if_empty(const char *path)
+/* Returns true if the path is missing afterwards. */
+static bool remove_if_empty(const char *path)
 {
 	struct stat st;
 
 	if (rmdir(path) == 0 || errno == ENOENT)
-		return 1;
+		return true;
 	return lstat(path, &st) == 0 && S_ISREG(st.st_mode) && !st.st_size && unlink(path) == 0;
 }
 
-static int is_same_file(const char *a, const char *b)
+static bool is_same_file(const char *a, const char *b)
 {
 	struct stat first, second;
 
@@ -598,16 +598,16 @@ static void undo_exchange(struct job_volumes *volumes, const char *place, const 
 	sync_parent(volumes, content);
 }
 
-int marks_settle(struct job_volumes *volumes, const char *place)
+bool marks_settle(struct job_volumes *volumes, const char *place)
 {
 	const char *content = content_folder(volumes, place);
 	const char *old = marks_name_beside(volumes, place, "old");
 	const char *next = path_beside(volumes, place, "next");
 
 	if (!lock_place(volumes, place))
-		return 0;
+		return false;
 	if (!is_store_sound(volumes, place))
-		return 1; /* no exchange has begun there */
+		return true; /* no exchange has begun there */
 	switch (classify_exchange(content, old, next)) {
 	case EXCHANGE_NONE:
 		break;
@@ -627,7 +627,7 @@ int marks_settle(struct job_volumes *volumes, const char *place)
 		(void)unlink(next); /* it seldom exists */
 	job_remove_tree(marks_name_beside(volumes, place, "new"));
 	marks_drop_empty_store(volumes, place);
-	return 1;
+	return true;
 }
 
 const char *marks_fresh(struct job_volumes *volumes, const char *place)

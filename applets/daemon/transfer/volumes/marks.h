@@ -34,10 +34,11 @@ uint64_t marks_step_of_copy(struct job_volumes *volumes, const char *folder, uin
 uint64_t marks_identify(struct job_volumes *volumes, const char *folder);
 /* Returns the volume's mark, without its name. */
 struct volume_mark marks_of_volume(struct job_volumes *volumes, const struct job_volume *v);
-/* Returns 1 if another job may have replaced v's folder meanwhile, so that `mark` (from
+/* Returns true if another job may have replaced v's folder meanwhile, so that `mark` (from
  * marks_of_volume) combines the new generation with the old identity. If that were reported, the
  * managers would refuse the new folder permanently. */
-int marks_is_torn(struct job_volumes *volumes, const struct job_volume *v, struct volume_mark mark);
+bool marks_is_torn(struct job_volumes *volumes, const struct job_volume *v,
+		   struct volume_mark mark);
 /* Fails with ERR_NO_VOLUME unless the order allows the volume's mark (lineage_allows). If the
  * node's container cannot see the volume, fails with that error instead. */
 void marks_require(struct job_volumes *volumes, const char *name, const struct job_volume *v);
@@ -88,19 +89,19 @@ struct marks_history marks_history(struct job_volumes *volumes, const char *plac
 void marks_forget_history(struct job_volumes *volumes, const char *place, const char *displaced);
 /* Returns the end of that path after the name of the present content, such as ".before-12". */
 const char *marks_ending(struct job_volumes *volumes, const char *place, const char *displaced);
-/* Returns 1 if the place has a mark, and its content was not created after the mark. A git checkout
- * must also be unchanged since the mark. Call it before the job is confined. */
-int marks_covers_content(struct job_volumes *volumes, const char *place);
+/* Returns true if the place has a mark, and its content was not created after the mark. A git
+ * checkout must also be unchanged since the mark. Call it before the job is confined. */
+bool marks_covers_content(struct job_volumes *volumes, const char *place);
 /* Turns the present content into displaced content. Leaves nothing in its place, or an empty folder
  * if the folder cannot be renamed. */
 void marks_retire(struct job_volumes *volumes, const char *place);
 /* Removes the mark, as if the swarm had never used the volume. */
 void marks_remove(struct job_volumes *volumes, const char *place);
-/* Returns 1 if a job replaces the volume's content, or was interrupted while it did so. */
-int marks_is_replacing(struct job_volumes *volumes, const char *place);
+/* Returns true if a job replaces the volume's content, or was interrupted while it did so. */
+bool marks_is_replacing(struct job_volumes *volumes, const char *place);
 /* Locks the volume until the next call, and finishes or undoes what an interrupted job has left.
- * Returns 0 if this process cannot see the volume's folders. */
-[[nodiscard]] int marks_settle(struct job_volumes *volumes, const char *place);
+ * Returns false if this process cannot see the volume's folders. */
+[[nodiscard]] bool marks_settle(struct job_volumes *volumes, const char *place);
 /* Returns the name of the folder for new content, which a failure or marks_settle removes. Fails if
  * the volume's disk is missing. */
 const char *marks_fresh(struct job_volumes *volumes, const char *place);

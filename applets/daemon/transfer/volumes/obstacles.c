@@ -110,8 +110,8 @@ static const char *find_tie_obstacle(struct job_volumes *volumes, const char *na
 	return err < 0 ? arena_str(&volumes->job->arena, slice_of(why.text)) : NULL;
 }
 
-/* Returns 1 if all files in the folder are in the order's inner folders, and of the swarm. */
-static int has_only_members(struct job_volumes *volumes, const char *path)
+/* Returns true if all files in the folder are in the order's inner folders, and of the swarm. */
+static bool has_only_members(struct job_volumes *volumes, const char *path)
 {
 	const struct strings inner = folders_list_inner(volumes, path);
 	struct strings ours = { 0 };

@@ -46,23 +46,23 @@ int64_t replaceable_read(struct job_volumes *volumes, const char *place)
 	return (int64_t)marks_load(volumes, path_of_note(volumes, place)).step;
 }
 
-int replaceable_is_unchanged(struct job_volumes *volumes, const char *place, const char *path)
+bool replaceable_is_unchanged(struct job_volumes *volumes, const char *place, const char *path)
 {
 	const int64_t noted = replaceable_read(volumes, place);
 
 	return noted && noted == read_file_time(path);
 }
 
-int replaceable_equals(struct job *job, const char *path, const struct manifest_entry *e)
+bool replaceable_equals(struct job *job, const char *path, const struct manifest_entry *e)
 {
 	struct stat st;
 
 	if (!S_ISREG(e->numbers[ENTRY_MODE]) || stat(path, &st) < 0 || !S_ISREG(st.st_mode) ||
 	    (uint64_t)st.st_size != e->numbers[ENTRY_SIZE])
-		return 0;
+		return false;
 	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	char *block = arena_new(&job->arena, MANIFEST_BLOCK);
-	int is_equal = fd >= 0;
+	bool is_equal = fd >= 0;
 
 	for (size_t at = 0; is_equal && at < e->data.len; at += SHA256_LEN) {
 		const ssize_t n = read(fd, block, MANIFEST_BLOCK);
@@ -113,25 +113,25 @@ static enum likeness compare_with_coming(struct job *job, const char *name)
 				   transfer_is_move(job->order.what) ? STORED_DRAFT : STORED_COPY);
 }
 
-int replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, const char *name)
+bool replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, const char *name)
 {
 	struct job *job = volumes->job;
 	const struct transfer *x = job->order.what;
 
 	if (is_left_by_swarm(volumes, place, name))
-		return 0;
+		return false;
 	/* The job that unpacks a move's draft decides, and it comes before the tasks stop, too. */
 	if (x->action == TRANSFER_FETCH && transfer_is_move(x))
-		return 0;
+		return false;
 	switch (compare_with_coming(job, name)) {
 	case EQUAL:
 		if (file_mkdirs(path_clean(&job->arena, place, SLICE("..")), 0700, NULL) == 0)
 			replaceable_note(volumes, place, name);
-		return 0;
+		return false;
 	case NOT_STORED:
 		return x->action != TRANSFER_FETCH; /* a fetch is about to bring it */
 	case DIFFERENT:
 		break;
 	}
-	return 1;
+	return true;
 }

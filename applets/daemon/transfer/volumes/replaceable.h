@@ -17,12 +17,12 @@ void replaceable_note(struct job_volumes *volumes, const char *place, const char
 void replaceable_forget(struct job_volumes *volumes, const char *place);
 /* Returns the noted time of the file's last change, in Unix ns; 0: there is no note. */
 int64_t replaceable_read(struct job_volumes *volumes, const char *place);
-/* Returns 1 if there is a note, and the file at `path` has not changed since. */
-int replaceable_is_unchanged(struct job_volumes *volumes, const char *place, const char *path);
-/* Returns 1 if both the path and the entry are regular files, with the same bytes. */
-int replaceable_equals(struct job *job, const char *path, const struct manifest_entry *e);
-/* Returns 1 if the existing file prevents the order from bringing this volume, whose name is the
+/* Returns true if there is a note, and the file at `path` has not changed since. */
+bool replaceable_is_unchanged(struct job_volumes *volumes, const char *place, const char *path);
+/* Returns true if both the path and the entry are regular files, with the same bytes. */
+bool replaceable_equals(struct job *job, const char *path, const struct manifest_entry *e);
+/* Returns true if the existing file prevents the order from bringing this volume, whose name is the
  * file's path. Notes the file if it is replaceable. A fetch may not yet have the content to
  * compare, and then leaves the decision to the next job. Call it before the job is confined. */
-int replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, const char *name);
+bool replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, const char *name);
 #endif

@@ -23,7 +23,7 @@ struct probe_walk {
 	uint32_t folder_count, name_count;
 };
 
-static int is_of_swarm(const struct probe_walk *w, const char *path)
+static bool is_of_swarm(const struct probe_walk *w, const char *path)
 {
 	static const char *const endings[] = { ".swarmbox-", ".before-", ".undone-",
 					       RELEASE_ASIDE };
@@ -35,23 +35,23 @@ static int is_of_swarm(const struct probe_walk *w, const char *path)
 
 		for (size_t n = 0; n < sizeof(endings) / sizeof(*endings); n++) {
 			if (!end.len || slice_has_prefix(end, endings[n]))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the walk is over. Else it has queued the name, if that is a folder. */
-static int visit_name(struct probe_walk *w, const char *folder, const char *name)
+/* Returns true if the walk is over. Else it has queued the name, if that is a folder. */
+static bool visit_name(struct probe_walk *w, const char *folder, const char *name)
 {
 	const char *path = arena_printf(w->arena, "%s/%s", folder, name);
 	struct stat st;
 
 	if (++w->name_count > USER_PATH_NAMES_MAX)
-		return 1;
+		return true;
 	if (host_path_is_placeholder(name) || strcmp(name, OLD_DATA_FOLDER) == 0 ||
 	    is_of_swarm(w, path))
-		return 0;
+		return false;
 	if (lstat(path, &st) < 0)
 		return errno != ENOENT;
 	if (S_ISDIR(st.st_mode)) {
@@ -71,13 +71,13 @@ static int visit_folder(struct probe_walk *w, const char *path)
 	return dir_close(&d) < 0 ? errno != ENOENT : is_over;
 }
 
-int user_path_has_files(struct arena *a, const char *path, const struct strings *ours)
+bool user_path_has_files(struct arena *a, const char *path, const struct strings *ours)
 {
 	struct probe_walk w = { .arena = a };
 
 	for (uint32_t i = 0; i < ours->count; i++)
 		w.ours = strings_with(a, &w.ours, file_resolve(a, ours->items[i]));
-	int has_files = visit_folder(&w, file_resolve(a, path));
+	bool has_files = visit_folder(&w, file_resolve(a, path));
 
 	for (uint32_t i = 0; i < w.folder_count && !has_files; i++)
 		has_files = visit_folder(&w, w.folders[i]);

@@ -8,11 +8,11 @@
 
 enum { USER_PATH_NAMES_MAX = 5000 }; /* a walk reads so many names in some ms */
 
-/* Returns 0 if the absolute path is missing, or contains only folders, sockets and placeholders.
- * The folders in `ours` are ignored, and so is what the swarm has put beside them (marks.c).
- * Returns 1 otherwise, also for a tree that has more than USER_PATH_NAMES_MAX names or cannot be
- * read. */
-int user_path_has_files(struct arena *a, const char *path, const struct strings *ours);
+/* Returns false if the absolute path is missing, or contains only folders, sockets and
+ * placeholders. The folders in `ours` are ignored, and so is what the swarm has put beside them
+ * (marks.c). Returns true otherwise, also for a tree that has more than USER_PATH_NAMES_MAX names
+ * or cannot be read. */
+bool user_path_has_files(struct arena *a, const char *path, const struct strings *ours);
 /* Calls `look` in a copy of this process, and returns its result, from 0 to 255; or 0 if it has
  * none after timeout_ms. Call it before the job is confined. */
 [[nodiscard]] int user_path_look_within(int timeout_ms, int (*look)(const void *context),

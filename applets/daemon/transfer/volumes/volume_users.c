@@ -6,7 +6,7 @@
 #include "applets/lib/model/settings.h"
 #include "docker/docker.h"
 
-int volume_users_binds(struct job *job, const struct json *container, const char *name)
+bool volume_users_binds(struct job *job, const struct json *container, const char *name)
 {
 	const struct json *m = json_first(json_get(container, "Mounts"));
 
@@ -45,13 +45,13 @@ const char *volume_users_name(struct job *job, const struct json *container)
 
 /* ---- their own mounts ---- */
 
-static int may_mount(struct job *job, const struct json *container)
+static bool may_mount(struct job *job, const struct json *container)
 {
 	const struct json *host_config =
 		json_get(runner_ask(&job->runner, "/containers/%s/json",
 				    json_text(&job->arena, container, "Id"), 0),
 			 "HostConfig");
-	int may = json_is_true(json_get(host_config, "Privileged"));
+	bool may = json_is_true(json_get(host_config, "Privileged"));
 
 	for (const struct json *c = json_first(json_get(host_config, "CapAdd")); c;
 	     c = json_next(c)) {
@@ -83,17 +83,18 @@ void volume_users_expect_mounts(struct job *job, const struct json *container)
 	}
 }
 
-static int is_backup_declined(const struct json *labels, const char *target)
+static bool is_backup_declined(const struct json *labels, const char *target)
 {
 	for (struct slice rest = json_string(json_get(labels, BACKUP_EXCLUDE_LABEL)); rest.len;) {
 		if (slice_is(slice_trim(slice_cut(&rest, ',')), target))
-			return 1;
+			return true;
 	}
 	return slice_is(json_string(json_get(labels, BACKUP_LABEL)), "off");
 }
 
-/* Returns 1 for the bind of the container that has made the mount, or of a dependent. */
-static int expects_mount(struct arena *a, const struct json *mount, const struct container_mount *m)
+/* Returns true for the bind of the container that has made the mount, or of a dependent. */
+static bool expects_mount(struct arena *a, const struct json *mount,
+			  const struct container_mount *m)
 {
 	const char *propagation = json_text(a, mount, "Propagation");
 
@@ -101,8 +102,8 @@ static int expects_mount(struct arena *a, const struct json *mount, const struct
 				   strstr(propagation, "shared") || strstr(propagation, "slave"));
 }
 
-static int writes_to_mount(struct job *job, const struct json *container,
-			   const struct container_mount *g)
+static bool writes_to_mount(struct job *job, const struct json *container,
+			    const struct container_mount *g)
 {
 	const struct json *labels = json_get(container, "Labels");
 
@@ -115,22 +116,22 @@ static int writes_to_mount(struct job *job, const struct json *container,
 		    is_backup_declined(labels, json_text(&job->arena, m, "Destination")))
 			continue;
 		if (host_path_is_within(source, g->path))
-			return 1;
+			return true;
 		const struct container_mount *linked = container_mounts_find(job, AT_FDCWD, source);
 
 		if (linked && linked->mount_id == g->mount_id)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-int volume_users_write_to_mount(struct job *job, const struct container_mount *m)
+bool volume_users_write_to_mount(struct job *job, const struct container_mount *m)
 {
 	const struct json *all = runner_ask(&job->runner, "/containers/json?all=%s", "0", 0);
 
 	for (const struct json *c = json_first(all); c; c = json_next(c)) {
 		if (writes_to_mount(job, c, m))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }

@@ -11,12 +11,13 @@
 const struct json **volume_users_list(struct job *job, const char *name, int all);
 /* Returns the name of a container in that list. */
 const char *volume_users_name(struct job *job, const struct json *container);
-/* Returns 1 if a container of the engine's list binds the folder, or something below it. */
-int volume_users_binds(struct job *job, const struct json *container, const char *name);
+/* Returns true if a container of the engine's list binds the folder, or something below it. */
+bool volume_users_binds(struct job *job, const struct json *container, const char *name);
 /* Prepares for the mounts that a container with shared binds may make (job/container_mounts.h).
  * Call it before the container starts. `container` may be NULL. */
 void volume_users_expect_mounts(struct job *job, const struct json *container);
-/* Returns 1 if a running task has write access on or in the mount, and has not opted out of backups
- * for it. A bind that expects a container's mount counts only if the mount may be a disk. */
-int volume_users_write_to_mount(struct job *job, const struct container_mount *m);
+/* Returns true if a running task has write access on or in the mount, and has not opted out of
+ * backups for it. A bind that expects a container's mount counts only if the mount may be a
+ * disk. */
+bool volume_users_write_to_mount(struct job *job, const struct container_mount *m);
 #endif

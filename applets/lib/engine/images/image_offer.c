@@ -281,13 +281,13 @@ static void pack_oci_layout(struct arena *a, const struct image_offer *o, const 
 }
 
 /* An image may have a layer twice. */
-static int is_layer_packed(const struct image_offer *o, const struct image_layer *l)
+static bool is_layer_packed(const struct image_offer *o, const struct image_layer *l)
 {
 	for (const struct image_layer *other = o->layers; other < o->layers + o->count; other++) {
 		if ((other->travels || other < l) && strcmp(other->diff_id, l->diff_id) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Podman requires a file for each layer, so a layer that is not sent gets an empty one. */

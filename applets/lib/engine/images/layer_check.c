@@ -59,9 +59,9 @@ uint64_t layer_check_unpacked(const struct layer_check *c)
 	return c->files > c->tar.offset ? c->files : c->tar.offset;
 }
 
-/* Returns 1 if the bytes begin like a compressed stream. An engine would decompress such data, even
- * if it is a valid archive as well. */
-static int looks_compressed(uint32_t head)
+/* Returns true if the bytes begin like a compressed stream. An engine would decompress such data,
+ * even if it is a valid archive as well. */
+static bool looks_compressed(uint32_t head)
 {
 	static const struct {
 		uint32_t mask, magic;
@@ -75,9 +75,9 @@ static int looks_compressed(uint32_t head)
 
 	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++) {
 		if ((head & formats[i].mask) == formats[i].magic)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Adds the entry's size on disk. An engine also creates the parent folders in a path, so each is
@@ -122,7 +122,7 @@ static int check_unpacked_bytes(struct layer_check *c, struct slice bytes, struc
 	return 0;
 }
 
-static int has_digest(const struct sha256_stream *s, const char *digest)
+static bool has_digest(const struct sha256_stream *s, const char *digest)
 {
 	uint8_t hash[SHA256_LEN];
 	char hex[SHA256_HEX];

@@ -19,7 +19,7 @@ static const struct json *take_by_digest(struct arena *a, const struct strings *
 }
 
 /* manifest may be NULL. */
-static int describes_offer(const struct json *manifest, const struct image_offer *o)
+static bool describes_offer(const struct json *manifest, const struct image_offer *o)
 {
 	return slice_is(json_string(json_get(json_get(manifest, "config"), "digest")), o->digest) &&
 	       json_count(json_get(manifest, "layers")) == o->count;

@@ -6,7 +6,7 @@
 
 enum { LIST_MAX = 2048 }; /* leaves most of a route's text for the router */
 
-static int is_acme_key(struct slice key)
+static bool is_acme_key(struct slice key)
 {
 	return slice_is(key, "url") || slice_is(key, "email") || slice_is(key, "eab") ||
 	       slice_is(key, "profile") || slice_is(key, "dns") || slice_is(key, "domain");
@@ -49,15 +49,15 @@ int traefik_acme_check(const char *list, struct errmsg *msg)
 	return err < 0 ? errmsg_prefix(msg, ERR_INVALID, "--traefik-acme") : 0;
 }
 
-int traefik_acme_has(const char *list, const char *key)
+bool traefik_acme_has(const char *list, const char *key)
 {
 	for (struct slice rest = slice_of(list); rest.len;) {
 		struct slice pair = slice_cut(&rest, ',');
 
 		if (slice_is(slice_trim(slice_cut(&pair, '=')), key))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void traefik_acme_domains(struct arena *a, const struct labels *options, struct strings *names)

@@ -19,8 +19,8 @@ enum { TRAEFIK_DOMAINS_MAX = 256 };
 				   struct errmsg *msg);
 /* Checks the keys and their values. Returns 0, or ERR_INVALID with msg. */
 [[nodiscard]] int traefik_acme_check(const char *list, struct errmsg *msg);
-/* Returns 1 if the list, which may be NULL, has the key. */
-int traefik_acme_has(const char *list, const char *key);
+/* Returns true if the list, which may be NULL, has the key. */
+bool traefik_acme_has(const char *list, const char *key);
 /* Adds the names in a router's options tls.domains to *names, in a. */
 void traefik_acme_domains(struct arena *a, const struct labels *options, struct strings *names);
 #endif

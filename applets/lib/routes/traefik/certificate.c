@@ -4,12 +4,12 @@
 #include "applets/lib/routes/traefik/acme.h"
 #include "http/parse.h"
 
-static int has_wildcard_name(const struct strings *names)
+static bool has_wildcard_name(const struct strings *names)
 {
 	for (uint32_t i = 0; i < names->count; i++)
 		if (*names->items[i] == '*')
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void borrow_shared_domains(struct arena *a, const struct traefik_certificate *c,

@@ -175,7 +175,7 @@ static const char *option_text(const struct chain_writer *w, const char *key)
 	return value ? value : "";
 }
 
-static int is_option_true(struct chain_writer *w, const char *key)
+static bool is_option_true(struct chain_writer *w, const char *key)
 {
 	const char *value = option_text(w, key);
 

@@ -15,7 +15,7 @@ struct file_reader {
 	struct errmsg *msg;
 };
 
-static int has_key_suffix(const char *key, const char *suffix)
+static bool has_key_suffix(const char *key, const char *suffix)
 {
 	size_t n = strlen(key), length = strlen(suffix);
 
@@ -35,11 +35,11 @@ static void add_file_label(struct file_reader *r, const char *key, const char *v
 	l->items[l->count++] = (struct label){ key, value };
 }
 
-static int is_list_of_scalars(const struct yaml *node)
+static bool is_list_of_scalars(const struct yaml *node)
 {
 	for (const struct yaml *item = node->first; item; item = item->next)
 		if (item->type != YAML_SCALAR)
-			return 0;
+			return false;
 	return node->type == YAML_LIST;
 }
 

@@ -8,12 +8,12 @@
 
 #define ROOT "traefik."
 
-static int has_key_prefix(const char *key, const char *prefix)
+static bool has_key_prefix(const char *key, const char *prefix)
 {
 	for (; *prefix; key++, prefix++)
 		if (ascii_lower(*key) != ascii_lower(*prefix))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* The dot sorts first, so that the labels of one name stay together. */
@@ -106,11 +106,11 @@ const char *traefik_labels_find_double(const struct labels *labels)
 	return NULL;
 }
 
-int traefik_labels_equal(const struct labels *a, const struct labels *b)
+bool traefik_labels_equal(const struct labels *a, const struct labels *b)
 {
 	for (uint32_t i = 0; i < a->count && i < b->count; i++)
 		if (compare_traefik_labels(&a->items[i], &b->items[i]) != 0)
-			return 0;
+			return false;
 	return a->count == b->count;
 }
 
@@ -129,15 +129,15 @@ const char *traefik_labels_local_name(struct arena *a, struct slice name)
 											  whole);
 }
 
-int traefik_labels_has(const struct service_spec *spec, const char *prefix)
+bool traefik_labels_has(const struct service_spec *spec, const char *prefix)
 {
 	for (uint32_t i = 0; service_labels_at(spec, i); i++)
 		if (has_key_prefix(service_labels_at(spec, i)->key, prefix))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-int traefik_labels_need_ingress(const struct service_spec *spec)
+bool traefik_labels_need_ingress(const struct service_spec *spec)
 {
 	int is_enabled = 0, is_reached = 0;
 
@@ -146,7 +146,7 @@ int traefik_labels_need_ingress(const struct service_spec *spec)
 
 		if (slice_is_nocase(slice_of(l->key), ROOT "enable")) {
 			if (traefik_labels_bool(l->value) != 1)
-				return 0;
+				return false;
 			is_enabled = 1;
 		} else if (has_key_prefix(l->key, TRAEFIK_MIDDLEWARES)) {
 			struct slice rest = slice_after(slice_of(l->key), TRAEFIK_MIDDLEWARES);
@@ -191,16 +191,16 @@ static struct labels take_named_labels(struct labels *rest, struct slice *name)
 	return taken;
 }
 
-/* Returns 1 if a router forwards to a service that is defined by labels, but not by those in
+/* Returns true if a router forwards to a service that is defined by labels, but not by those in
  * `all`. */
-static int is_foreign_router(struct arena *a, const struct labels *all,
-			     const struct labels *options, int is_file)
+static bool is_foreign_router(struct arena *a, const struct labels *all,
+			      const struct labels *options, int is_file)
 {
 	struct slice whole = slice_trim(slice_of(traefik_labels_get(options, "service")));
 	const char *name = traefik_labels_local_name(a, whole);
 
 	if (!*name || strchr(name, '@'))
-		return 0;
+		return false;
 	if (is_file)
 		return strlen(name) < whole.len;
 	return !traefik_labels_under(a, all, arena_printf(a, "http.services.%s", name)).count;
@@ -274,12 +274,12 @@ void traefik_labels_share(struct arena *a, const struct service_spec *spec,
 	arena_done(&scratch);
 }
 
-static int has_middleware_name(const struct strings *names, const char *name)
+static bool has_middleware_name(const struct strings *names, const char *name)
 {
 	for (uint32_t i = 0; i < names->count; i++)
 		if (slice_is_nocase(slice_of(name), names->items[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 void traefik_labels_follow_chains(struct arena *a, struct traefik_shared *shared)
@@ -331,8 +331,8 @@ struct traefik_party traefik_labels_party(struct arena *a, const struct service 
 				       service->has_new_nodes || service->claim_turn };
 }
 
-static int is_of_users_stack(const struct traefik_shared *shared,
-			     const struct traefik_definition *d)
+static bool is_of_users_stack(const struct traefik_shared *shared,
+			      const struct traefik_definition *d)
 {
 	return shared->user.stack && slice_is(slice_of(d->party.stack), shared->user.stack);
 }

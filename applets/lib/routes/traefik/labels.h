@@ -24,18 +24,18 @@ struct strings traefik_labels_names(struct arena *a, const struct labels *labels
 const char *traefik_labels_get(const struct labels *labels, const char *key);
 /* Returns a key that has two values, or NULL. */
 const char *traefik_labels_find_double(const struct labels *labels);
-/* Returns 1 if both lists have the same keys and values. */
-int traefik_labels_equal(const struct labels *a, const struct labels *b);
+/* Returns true if both lists have the same keys and values. */
+bool traefik_labels_equal(const struct labels *a, const struct labels *b);
 /* Reads a value as Go's ParseBool does. Returns 1 or 0; -1 for NULL and for any other text. */
 int traefik_labels_bool(const char *value);
 /* Returns a name without "@docker" or "@swarm": both providers mean labels. */
 const char *traefik_labels_local_name(struct arena *a, struct slice name);
 
-/* Returns 1 if the labels enable Traefik, and have a router or name a service for forwardAuth.
+/* Returns true if the labels enable Traefik, and have a router or name a service for forwardAuth.
  * Allocates nothing. */
-int traefik_labels_need_ingress(const struct service_spec *spec);
-/* Returns 1 if the service or its container has a label with this prefix. Allocates nothing. */
-int traefik_labels_has(const struct service_spec *spec, const char *prefix);
+bool traefik_labels_need_ingress(const struct service_spec *spec);
+/* Returns true if the service or its container has a label with this prefix. Allocates nothing. */
+bool traefik_labels_has(const struct service_spec *spec, const char *prefix);
 
 #define TRAEFIK_MIDDLEWARES "traefik.http.middlewares."
 

@@ -130,16 +130,16 @@ static int write_backend_scheme(struct router_reader *r, const struct router *ro
 	return 0;
 }
 
-/* Returns 1 if the check has only options that lb supports. If lb ignored the others, the check
+/* Returns true if the check has only options that lb supports. If lb ignored the others, the check
  * could fail for healthy tasks. */
-static int is_plain_health_check(struct arena *a, const struct labels *balancer)
+static bool is_plain_health_check(struct arena *a, const struct labels *balancer)
 {
 	struct labels check = traefik_labels_under(a, balancer, "healthcheck");
 
 	for (uint32_t i = 0; i < check.count; i++)
 		if (!http_list_has(SLICE("path,interval,timeout"), check.items[i].key))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* Accepts a transport whose options protect nothing: lb has its own connections and timeouts. */
@@ -289,8 +289,8 @@ static int check_router_options(struct router_reader *r, const struct router *ro
 	return 0;
 }
 
-/* Returns 1 if lb's handshake can be as strict as this TLS option asks. */
-static int is_tls_option_met(const struct label *l)
+/* Returns true if lb's handshake can be as strict as this TLS option asks. */
+static bool is_tls_option_met(const struct label *l)
 {
 	if (slice_is_nocase(slice_of(l->key), "minversion"))
 		return http_list_has(SLICE("VersionTLS10,VersionTLS11,VersionTLS12,VersionTLS13"),
@@ -405,9 +405,9 @@ static int read_router(struct router_reader *r, struct router *router)
 	return read_router_backend(r, router);
 }
 
-/* Returns 1 if Traefik knows one of this service's backends by the name. Without labels for them,
- * Traefik uses the service's name, with hyphens in place of other punctuation. */
-static int is_own_backend(const struct router_reader *r, const char *name)
+/* Returns true if Traefik knows one of this service's backends by the name. Without labels for
+ * them, Traefik uses the service's name, with hyphens in place of other punctuation. */
+static bool is_own_backend(const struct router_reader *r, const char *name)
 {
 	char *usual = arena_str(r->arena, slice_of(r->spec->name));
 
@@ -556,8 +556,8 @@ static int add_router_route(struct router_reader *r, const struct router *router
 	return err;
 }
 
-/* Returns 1 if the rule names only hosts that are among the allowed ones. */
-static int are_hosts_allowed(struct arena *a, const struct strings *hosts, const char *allowed)
+/* Returns true if the rule names only hosts that are among the allowed ones. */
+static bool are_hosts_allowed(struct arena *a, const struct strings *hosts, const char *allowed)
 {
 	/* "^(?:a|b)$" becomes "|a|b|" */
 	const char *list = arena_printf(a, "|%.*s|", (int)strlen(allowed) - 6, allowed + 4);
@@ -566,7 +566,7 @@ static int are_hosts_allowed(struct arena *a, const struct strings *hosts, const
 		const char *host = traefik_rule_quote(a, slice_of(hosts->items[i]));
 
 		if (*hosts->items[i] == '*' || !strstr(list, arena_printf(a, "|%s|", host)))
-			return 0;
+			return false;
 	}
 	return hosts->count > 0;
 }

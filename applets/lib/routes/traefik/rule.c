@@ -161,13 +161,13 @@ static const char *convert_rule_values(const struct rule_reader *r, const struct
 	return all;
 }
 
-static int is_rule_token(struct rule_reader *r, const char *token)
+static bool is_rule_token(struct rule_reader *r, const char *token)
 {
 	r->rest = slice_trim(r->rest);
 	if (!slice_has_prefix(r->rest, token))
-		return 0;
+		return false;
 	r->rest = slice_after(r->rest, token);
-	return 1;
+	return true;
 }
 
 static int refuse_rule_here(const struct rule_reader *r, const char *expected)
@@ -463,21 +463,21 @@ int traefik_rule_parse(struct arena *a, const char *text, int is_v2, struct trae
 	return err;
 }
 
-static int may_share_host(const struct strings *a, const struct strings *b)
+static bool may_share_host(const struct strings *a, const struct strings *b)
 {
 	for (uint32_t i = 0; i < a->count; i++)
 		for (uint32_t k = 0; k < b->count; k++)
 			if (*a->items[i] == '*' || *b->items[k] == '*' ||
 			    slice_is_nocase(slice_of(a->items[i]), b->items[k]))
-				return 1;
+				return true;
 	return !a->count || !b->count;
 }
 
-int traefik_rule_may_overlap(const struct traefik_rule *a, const struct traefik_rule *b)
+bool traefik_rule_may_overlap(const struct traefik_rule *a, const struct traefik_rule *b)
 {
 	for (uint32_t i = 0; i < a->count; i++)
 		for (uint32_t k = 0; k < b->count; k++)
 			if (may_share_host(&a->items[i].hosts, &b->items[k].hosts))
-				return 1;
-	return 0;
+				return true;
+	return false;
 }

@@ -33,8 +33,8 @@ struct traefik_rule {
  * ERR_LIMIT, with msg. route_parse checks the hosts and the regular expressions. */
 [[nodiscard]] int traefik_rule_parse(struct arena *a, const char *text, int is_v2,
 				     struct traefik_rule *rule, struct errmsg *msg);
-/* Returns 1 if the rules may take requests for the same host. */
-int traefik_rule_may_overlap(const struct traefik_rule *a, const struct traefik_rule *b);
+/* Returns true if the rules may take requests for the same host. */
+bool traefik_rule_may_overlap(const struct traefik_rule *a, const struct traefik_rule *b);
 /* Returns a regular expression for exactly this text, without a blank, in a. */
 const char *traefik_rule_quote(struct arena *a, struct slice text);
 /* Returns the same regular expression without a blank or a control character, in a. */

@@ -13,7 +13,7 @@
 /* how long a restore's warnings are shown: the other stacks of a recovery may take long */
 #define WARNED_NS (SECOND_NS * 3600 * 24)
 
-int backup_status_is_readable(const struct strings *stacks, const char *repository)
+bool backup_status_is_readable(const struct strings *stacks, const char *repository)
 {
 	return scope_allows(stacks, repository_stack(repository));
 }

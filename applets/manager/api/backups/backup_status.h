@@ -12,8 +12,8 @@
 /* GET /swarm/offsite/repositories: [struct repository] */
 [[nodiscard]] enum api_outcome backup_status_list(struct call *c);
 
-/* Returns 1 if a login that is limited to these stacks may see the repository. */
-int backup_status_is_readable(const struct strings *stacks, const char *repository);
+/* Returns true if a login that is limited to these stacks may see the repository. */
+bool backup_status_is_readable(const struct strings *stacks, const char *repository);
 /* Returns the error of a failed restore, with its consequences, or "". */
 const char *backup_status_restore_error(const struct api_context *context,
 					const struct repository *r);

@@ -235,8 +235,8 @@ static void warn_of_held_ports(struct call *c, const struct claims_ports *ports,
 	}
 }
 
-/* Returns 1 if a batch has written s, a service of `after`. */
-static int is_of_batch(const struct call *c, const struct state *after, const struct service *s)
+/* Returns true if a batch has written s, a service of `after`. */
+static bool is_of_batch(const struct call *c, const struct state *after, const struct service *s)
 {
 	return after != c->turn->state && s != state_service(c->turn->state, s->meta.id);
 }
@@ -516,8 +516,8 @@ void deploy_routes_keep_routers(const struct service_spec *stored, struct servic
 		spec->stored_routers = stored->stored_routers;
 }
 
-int deploy_routes_is_only_scaled(const struct service_spec *before,
-				 const struct service_spec *after)
+bool deploy_routes_is_only_scaled(const struct service_spec *before,
+				  const struct service_spec *after)
 {
 	struct service_spec unscaled = *after;
 
@@ -549,15 +549,15 @@ void deploy_routes_of_rollback(struct call *c, struct service *service)
 		(void)claim_and_warn(c, service); /* no rule about routes stops a rollback */
 }
 
-/* Returns 1 if the task refuses connections for another reason than a slow start. While the port is
- * still awaited, this is certain only for a new service that has never served, and whose program
+/* Returns true if the task refuses connections for another reason than a slow start. While the port
+ * is still awaited, this is certain only for a new service that has never served, and whose program
  * listens on another address. */
-static int is_lasting_refusal(const struct call *c, const struct service *s, const struct task *t)
+static bool is_lasting_refusal(const struct call *c, const struct service *s, const struct task *t)
 {
 	if (condition_of_port(t) != REFUSAL_AWAITED)
 		return condition_of_port(t) != REFUSAL_NONE;
 	if (s->update_status || (t->status.run && t->status.run->restarts))
-		return 0;
+		return false;
 	return slice_of(t->status.refusal->listeners).len &&
 	       c->turn->wall_ns - CONDITION_PORT_S * SECOND_NS < s->meta.created_at;
 }
@@ -602,20 +602,20 @@ const char *deploy_routes_excused_ports(const struct call *c, const struct servi
 	return ports;
 }
 
-static int has_ingress_port(const struct endpoint *e)
+static bool has_ingress_port(const struct endpoint *e)
 {
 	for (uint32_t i = 0; i < e->ports.count; i++)
 		if (LIST_AT(&e->ports, struct port_config, i)->publish_mode == PUBLISH_INGRESS)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static int has_any_worker(const struct state *state)
+static bool has_any_worker(const struct state *state)
 {
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e))
 		if (((const struct node *)state_entry(e))->spec.role != ROLE_MANAGER)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void warn_of_limited_networks(struct call *c, const struct service *service)
@@ -706,7 +706,7 @@ static void require_whole_backup(const struct state *state, const struct service
 
 /* Until the operator chooses, services with Traefik routers join the ingress network, so that a
  * later choice needs no further deploy. */
-static int may_follow_traefik(const struct state *s)
+static bool may_follow_traefik(const struct state *s)
 {
 	return routing_follows_traefik(s) || !routing_has_traefik_choice(&state_cluster(s)->spec);
 }

@@ -51,7 +51,7 @@ const struct claims *deploy_routes_claims(struct call *c);
 /* Copies stored_routers from the stored spec to the request's, if labels and ports are
  * unchanged. */
 void deploy_routes_keep_routers(const struct service_spec *stored, struct service_spec *spec);
-/* Returns 1 if the specs differ, but only in their numbers of replicas. */
-int deploy_routes_is_only_scaled(const struct service_spec *before,
-				 const struct service_spec *after);
+/* Returns true if the specs differ, but only in their numbers of replicas. */
+bool deploy_routes_is_only_scaled(const struct service_spec *before,
+				  const struct service_spec *after);
 #endif

@@ -85,7 +85,7 @@ int desired_container_read_for_added(struct call *c, struct service *service)
 	return 0;
 }
 
-static int is_job_running(const struct state *s, const struct service *job)
+static bool is_job_running(const struct state *s, const struct service *job)
 {
 	struct state_tasks it;
 	const struct task *t = state_service_tasks(s, job->meta.id, &it);
@@ -95,10 +95,10 @@ static int is_job_running(const struct state *s, const struct service *job)
 	return t && !job->wish;
 }
 
-/* Returns 1 if the action begins a new run. A start of a job with a schedule does not: the job
+/* Returns true if the action begins a new run. A start of a job with a schedule does not: the job
  * waits for its next scheduled time. */
-static int begins_job_run(const struct state *s, const struct service *job,
-			  enum desired_action kind)
+static bool begins_job_run(const struct state *s, const struct service *job,
+			   enum desired_action kind)
 {
 	if (is_job_running(s, job))
 		return kind == DESIRED_RESTART;
@@ -174,7 +174,7 @@ static enum api_outcome store_for_replica(struct call *c, const struct service *
 	return reply_later(c, 200, "{}");
 }
 
-static int has_started_once(const struct state *s, const struct service *service)
+static bool has_started_once(const struct state *s, const struct service *service)
 {
 	struct state_tasks it;
 	const struct task *t = state_service_tasks(s, service->meta.id, &it);

@@ -8,7 +8,7 @@
 #include "applets/manager/volumes/volume_control.h"
 #include "applets/lib/routes/labelled.h"
 
-static int is_on_each_node(const struct service *s)
+static bool is_on_each_node(const struct service *s)
 {
 	return s->spec.mode.global || s->spec.mode.global_job;
 }
@@ -50,7 +50,7 @@ static const char *find_group_fault(struct arena *a, const struct group *group)
 	return NULL;
 }
 
-static int is_start_first(const struct update_config *config)
+static bool is_start_first(const struct update_config *config)
 {
 	return config && config->order == ORDER_START_FIRST;
 }

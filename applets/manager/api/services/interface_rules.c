@@ -20,7 +20,7 @@ struct wanted_interface {
 	struct errmsg why;
 };
 
-int interface_rules_find_local(struct call *c, struct network_target *target)
+bool interface_rules_find_local(struct call *c, struct network_target *target)
 {
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE); e && target->target;
 	     e = map_next(e)) {
@@ -30,12 +30,12 @@ int interface_rules_find_local(struct call *c, struct network_target *target)
 			continue;
 		target->driver_opts =
 			labels_with(c->turn->arena, &target->driver_opts, LOCAL_OPTION, "true");
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
-static int may_have_two_tasks(const struct service_spec *spec)
+static bool may_have_two_tasks(const struct service_spec *spec)
 {
 	const struct service_mode *mode = &spec->mode;
 
@@ -45,15 +45,15 @@ static int may_have_two_tasks(const struct service_spec *spec)
 	       settings_of_service(spec).autoscale.max > 1;
 }
 
-static int is_same_address(const char *with_prefix, const char *address)
+static bool is_same_address(const char *with_prefix, const char *address)
 {
 	struct slice text = slice_of(with_prefix);
 
 	return address && slice_is(slice_cut(&text, '/'), address);
 }
 
-/* Returns 1 if the spec has the wanted IPv4 or MAC address in the same network. */
-static int fixes_same_address(const struct wanted_interface *w, const struct service_spec *other)
+/* Returns true if the spec has the wanted IPv4 or MAC address in the same network. */
+static bool fixes_same_address(const struct wanted_interface *w, const struct service_spec *other)
 {
 	const struct network_target *all = other->task_template.networks.items;
 	const uint64_t mac = container_mac_parse(slice_of(w->set.mac_address));
@@ -66,7 +66,7 @@ static int fixes_same_address(const struct wanted_interface *w, const struct ser
 		return is_same_address(set.ip, w->set.ip) ||
 		       (mac && mac == container_mac_parse(slice_of(set.mac_address)));
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the index of the service's virtual IP with that address, or -1. s may be NULL. */
@@ -98,7 +98,7 @@ static void move_virtual_ip(struct call *c, const struct service *s, uint32_t in
 
 /* The services of a stack may swap addresses in one deploy. The stack's loader checks for
  * duplicates. */
-static int is_deployed_together(const struct wanted_interface *w, const struct service_spec *other)
+static bool is_deployed_together(const struct wanted_interface *w, const struct service_spec *other)
 {
 	const char *stack = labels_get(&w->spec->labels, NAMESPACE_LABEL);
 

@@ -13,12 +13,12 @@ struct renewal {
 };
 
 /* A rollback has chosen the older content, so only later content replaces it. */
-static int is_rolled_back_from(const struct service *s, const struct payload *p)
+static bool is_rolled_back_from(const struct service *s, const struct payload *p)
 {
 	const struct update_status *update = s->update_status;
 
 	if (!update || update->state < UPDATE_ROLLBACK_STARTED)
-		return 0;
+		return false;
 	return p->meta.created_at < update->started_at;
 }
 
@@ -45,8 +45,8 @@ static int renew_references(const struct renewal *r, const struct list *referenc
 	return has_changed;
 }
 
-/* Replaces the spec by a renewed copy. Returns 1 if the copy differs. */
-static int renew_task_spec(const struct renewal *r, struct task_spec *spec)
+/* Replaces the spec by a renewed copy. Returns true if the copy differs. */
+static bool renew_task_spec(const struct renewal *r, struct task_spec *spec)
 {
 	*spec = *(struct task_spec *)model_copy(r->arena, &task_spec_table, spec);
 	const int has_new_secret =
@@ -57,22 +57,22 @@ static int renew_task_spec(const struct renewal *r, struct task_spec *spec)
 	return has_new_secret || has_new_config;
 }
 
-/* Returns 1 if the task is its slot's current one. Other tasks are history, and keep their
+/* Returns true if the task is its slot's current one. Other tasks are history, and keep their
  * content. */
-static int is_slots_task(const struct task *t)
+static bool is_slots_task(const struct task *t)
 {
 	return in_place_is_at_rest(t) || (t->desired_state <= TASK_RUNNING && !task_is_dead(t));
 }
 
-static int can_get_files(const struct renewal *r, const struct task *t)
+static bool can_get_files(const struct renewal *r, const struct task *t)
 {
 	/* A start leaves a running container alone. */
 	if (r->kind == DESIRED_START)
 		return in_place_is_at_rest(t) || condition_of_task(t) == SLOT_HALTED;
-	return 1;
+	return true;
 }
 
-static int can_renew_all_tasks(const struct renewal *r, const struct txn *txn)
+static bool can_renew_all_tasks(const struct renewal *r, const struct txn *txn)
 {
 	const char *id = r->service->meta.id;
 	struct state_tasks it;
@@ -83,7 +83,7 @@ static int can_renew_all_tasks(const struct renewal *r, const struct txn *txn)
 		if (!is_slots_task(t))
 			continue;
 		if (!can_get_files(r, t))
-			return 0;
+			return false;
 		count++;
 	}
 	return txn_has_room(txn, count + 1);
@@ -117,12 +117,12 @@ static int read_outdated_ids(struct call *c, struct strings *ids)
 }
 
 /* A job's next tasks are new ones, so they need nothing but its spec. */
-static int can_renew(const struct renewal *r, const struct txn *txn)
+static bool can_renew(const struct renewal *r, const struct txn *txn)
 {
 	return r->outdated.count && (r->service->job_status || can_renew_all_tasks(r, txn));
 }
 
-static int has_open_update(const struct service *s)
+static bool has_open_update(const struct service *s)
 {
 	const int state = s->update_status ? s->update_status->state : UPDATE_NONE;
 
@@ -154,7 +154,7 @@ int payload_renewal_put_service(struct call *c, const struct service *service,
 	return 0;
 }
 
-static int has_active_job_task(const struct state *state, const struct service *s)
+static bool has_active_job_task(const struct state *state, const struct service *s)
 {
 	struct state_tasks it;
 	const struct task *t = state_service_tasks(state, s->meta.id, &it);
@@ -164,8 +164,8 @@ static int has_active_job_task(const struct state *state, const struct service *
 	return t != NULL;
 }
 
-int payload_renewal_put_resting(struct call *c, const struct service *service,
-				const struct payload *fresh)
+bool payload_renewal_put_resting(struct call *c, const struct service *service,
+				 const struct payload *fresh)
 {
 	struct renewal r = { c->turn->state, c->turn->arena, service, DESIRED_START,
 			     .fresh = fresh };
@@ -175,7 +175,7 @@ int payload_renewal_put_resting(struct call *c, const struct service *service,
 
 	if (c->before || !in_place_never_repeats(&service->spec.task_template) ||
 	    has_active_job_task(r.state, service) || !can_renew_all_tasks(&r, txn))
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < used->count; i++) {
 		const struct payload_reference *old = LIST_AT(used, struct payload_reference, i);
 
@@ -183,8 +183,8 @@ int payload_renewal_put_resting(struct call *c, const struct service *service,
 			r.outdated = strings_with(r.arena, &r.outdated, old->id);
 	}
 	if (!renew_task_spec(&r, &renewed.spec.task_template))
-		return 0;
+		return false;
 	put_renewed_tasks(&r, txn);
 	txn_put(txn, OBJECT_SERVICE, &renewed);
-	return 1;
+	return true;
 }

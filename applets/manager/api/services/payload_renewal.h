@@ -19,8 +19,8 @@
 [[nodiscard]] int payload_renewal_put_service(struct call *c, const struct service *service,
 					      enum desired_action kind);
 /* Handles a rotation for a stopped program that only a user may run again. An update would run it,
- * so the service only gets the fresh content for its next start. Returns 1 if the service was
+ * so the service only gets the fresh content for its next start. Returns true if the service was
  * stored in this way. */
-int payload_renewal_put_resting(struct call *c, const struct service *service,
-				const struct payload *fresh);
+bool payload_renewal_put_resting(struct call *c, const struct service *service,
+				 const struct payload *fresh);
 #endif

@@ -53,15 +53,16 @@ struct labels route_faults_of_secrets(struct arena *a, const struct state *s,
 	return faults;
 }
 
-static int has_task_on_node(const struct state *state, const struct service *s, const char *node_id)
+static bool has_task_on_node(const struct state *state, const struct service *s,
+			     const char *node_id)
 {
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it))
 		if (claims_is_holding(t) && slice_is(slice_of(t->node_id), node_id))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Returns the service that publishes the port for the whole swarm, or else on that node; or NULL.
@@ -154,7 +155,7 @@ static void scan_route_texts(struct route_scan *x, const struct strings *texts, 
 	}
 }
 
-static int has_service_run(const struct state *state, const struct service *s)
+static bool has_service_run(const struct state *state, const struct service *s)
 {
 	struct state_tasks it;
 	const struct task *t = state_service_tasks(state, s->meta.id, &it);

@@ -36,7 +36,7 @@ struct job_status *service_next_run(struct call *c, const struct service *stored
 	return run;
 }
 
-static int is_rotation_open(const struct call *c, const struct service *s)
+static bool is_rotation_open(const struct call *c, const struct service *s)
 {
 	int is_updated = s->spec.mode.global ||
 			 (s->spec.mode.replicated && *s->spec.mode.replicated->replicas);
@@ -48,9 +48,9 @@ static int is_rotation_open(const struct call *c, const struct service *s)
 	       payload_is_rotating(c->before ? c->before : c->turn->state, s);
 }
 
-/* Returns 1 if the service's update waits until t serves its route, or has paused for a project's
- * container that may yet recover. */
-static int is_awaited_by_update(const struct service *s, const struct task *t)
+/* Returns true if the service's update waits until t serves its route, or has paused for a
+ * project's container that may yet recover. */
+static bool is_awaited_by_update(const struct service *s, const struct task *t)
 {
 	const struct update_status *update = s->update_status;
 
@@ -61,10 +61,10 @@ static int is_awaited_by_update(const struct service *s, const struct task *t)
 	       labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) && condition_may_recover(t);
 }
 
-/* Returns 1 if the update waits for a task that `after` would not replace. A restarted update would
- * wrongly treat that task's slot as done. */
-static int keeps_update(const struct call *c, const struct service *before,
-			const struct service *after)
+/* Returns true if the update waits for a task that `after` would not replace. A restarted update
+ * would wrongly treat that task's slot as done. */
+static bool keeps_update(const struct call *c, const struct service *before,
+			 const struct service *after)
 {
 	struct pass pass = { .state = c->before ? c->before : c->turn->state,
 			     .arena = c->turn->arena };
@@ -72,14 +72,14 @@ static int keeps_update(const struct call *c, const struct service *before,
 	struct state_tasks it;
 
 	if (!before->update_status)
-		return 0;
+		return false;
 	for (const struct task *t = state_service_tasks(pass.state, before->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (is_awaited_by_update(before, t) && !task_is_dirty(&sc, t) &&
 		    !task_is_dirty(&(struct service_pass){ .turn = &pass, .service = before }, t))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Stores a service whose spec equals that of `before`, and keeps its rollback target. As in Docker,

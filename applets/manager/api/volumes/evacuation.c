@@ -103,7 +103,7 @@ static struct leaver *add_leaver(struct evacuation *e, struct leaver leaver)
 	return &e->all[e->count++];
 }
 
-static int is_project_running(const struct evacuation *e, const struct project_data *data)
+static bool is_project_running(const struct evacuation *e, const struct project_data *data)
 {
 	struct state_tasks it;
 
@@ -113,9 +113,9 @@ static int is_project_running(const struct evacuation *e, const struct project_d
 
 		if (task_is_active(t) && !in_place_is_at_rest(t) &&
 		    project_data_of_service(e->view, s) == data)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static enum leaver_rank rank_volume(const struct evacuation *e, const struct volume *v)
@@ -167,12 +167,12 @@ static void list_projects(struct evacuation *e)
 	}
 }
 
-static int is_at_home_on(const struct volume *v, const char *node_id)
+static bool is_at_home_on(const struct volume *v, const char *node_id)
 {
 	return volume_home(v) && volume_home(v) == volume_holder(v, node_id);
 }
 
-static int has_pinned_user(const struct list *users)
+static bool has_pinned_user(const struct list *users)
 {
 	uint32_t i = 0;
 
@@ -201,9 +201,9 @@ static const char *find_stack(const struct evacuation *e, const struct volume *v
 	return own && !users.count ? own : "";
 }
 
-/* Returns 1 if an unused folder's files move, or have moved, as part of an outer folder. Moving the
- * inner folder separately would create two diverging copies. */
-static int is_carried_along(const struct evacuation *e, const struct volume *inner)
+/* Returns true if an unused folder's files move, or have moved, as part of an outer folder. Moving
+ * the inner folder separately would create two diverging copies. */
+static bool is_carried_along(const struct evacuation *e, const struct volume *inner)
 {
 	const struct state *s = e->view->state;
 
@@ -216,9 +216,9 @@ static int is_carried_along(const struct evacuation *e, const struct volume *inn
 		const struct list users = volume_use_users(e->view->arena, s, v->name);
 
 		if (has_pinned_user(&users))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static struct leaver *find_set(const struct evacuation *e, const struct volume *v)
@@ -294,18 +294,18 @@ static void list_leavers(struct evacuation *e)
 
 /* ---- where to ---- */
 
-/* Returns 1 if moving one project's volume sets would also move data of the other project. */
-static int share_set(const struct project_data *one, const struct project_data *other)
+/* Returns true if moving one project's volume sets would also move data of the other project. */
+static bool share_set(const struct project_data *one, const struct project_data *other)
 {
 	for (uint32_t i = 0; i < one->part_count; i++) {
 		const struct strings *set = &one->parts[i].volume->set;
 
 		for (uint32_t n = 0; n < set->count; n++) {
 			if (project_data_part(other, set->items[n]))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 static struct list list_companions(const struct evacuation *e, const struct leaver *p)

@@ -8,8 +8,8 @@
 
 #define FOR_A_CACHE "for a cache, add the container label " KEEP_LABEL "=false"
 
-/* Returns 1 for a running replica whose data matters. */
-static int is_careful_replica(const struct state *s, const struct task *t)
+/* Returns true for a running replica whose data matters. */
+static bool is_careful_replica(const struct state *s, const struct task *t)
 {
 	const struct service *service = state_service(s, t->service_id);
 
@@ -18,7 +18,7 @@ static int is_careful_replica(const struct state *s, const struct task *t)
 	       !persistent_is_declined(service->spec.task_template.container_spec);
 }
 
-static int writes_volume(struct arena *a, const struct task *t, const struct volume *v)
+static bool writes_volume(struct arena *a, const struct task *t, const struct volume *v)
 {
 	const struct list all = mounted_by_task(a, t);
 	const struct mounted *m = mounted_find(&all, v->name);
@@ -26,7 +26,7 @@ static int writes_volume(struct arena *a, const struct task *t, const struct vol
 	return m && !m->mount->read_only;
 }
 
-static int is_of_project(const struct state *s, const struct task *t)
+static bool is_of_project(const struct state *s, const struct task *t)
 {
 	return labels_get(&state_service(s, t->service_id)->spec.labels, PROJECT_NAME_LABEL) !=
 	       NULL;

@@ -120,14 +120,14 @@ const char *move_targets_refuse(struct call *c, const struct move_search *search
 	return why;
 }
 
-static int has_copy_on(const struct volume *v, const struct node *n)
+static bool has_copy_on(const struct volume *v, const struct node *n)
 {
 	return v->copy && slice_is(slice_of(v->copy->peer), n->meta.id);
 }
 
-static int is_peer(const struct state *s, const struct move_search *search, const struct node *n)
+static bool is_peer(const struct state *s, const struct move_search *search, const struct node *n)
 {
-	int has_copy = 0;
+	bool has_copy = false;
 
 	for (uint32_t i = 0; search->data && i < search->data->part_count; i++)
 		has_copy |= has_copy_on(search->data->parts[i].volume, n);

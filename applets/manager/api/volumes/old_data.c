@@ -17,11 +17,11 @@ struct site {
 	const struct volume_holder *holder;
 };
 
-int old_data_is_needed(const struct state *s, const struct volume *v)
+bool old_data_is_needed(const struct state *s, const struct volume *v)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		if (repository_find_request(state_entry(e), RESTIC_VOLUME, v->name))
-			return 1;
+			return true;
 	}
 	return v->move || v->arrival || v->import;
 }
@@ -268,29 +268,29 @@ static bool has_retained_container(const struct site *x)
 	return false;
 }
 
-int old_data_may_remove(struct arena *a, const struct state *s, const struct sizes *sizes,
-			const struct volume *v, const struct volume_holder *h)
+bool old_data_may_remove(struct arena *a, const struct state *s, const struct sizes *sizes,
+			 const struct volume *v, const struct volume_holder *h)
 {
 	const struct site x = { a, s, sizes, v, h };
 	struct list all = {};
 
 	if (!state_node(s, h->node_id) || h->standing != HOLDER_LEFT)
-		return 0;
+		return false;
 	/* The driver may delete the data for all hosts. */
 	if (h->is_shared)
-		return 0;
+		return false;
 	/* The node reports at most that many contents, so it may have more. */
 	if (h->displaced.count >= VOLUME_DISPLACED_MAX)
-		return 0;
+		return false;
 	/* Removing the volume would remove the container, too. */
 	if (has_retained_container(&x))
-		return 0;
+		return false;
 	add_holder(&x, &all);
 	for (uint32_t i = 0; i < all.count; i++) {
 		if (LIST_AT(&all, struct old_data, i)->safety != OLD_DATA_SAFE)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 struct list old_data_list(struct arena *a, const struct state *s, const struct sizes *sizes,

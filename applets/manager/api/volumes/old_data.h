@@ -41,16 +41,16 @@ struct list old_data_list(struct arena *a, const struct state *s, const struct s
 /* Returns a holder's entry with that path, or NULL. */
 const struct old_data *old_data_find(const struct list *all, const struct volume_holder *h,
 				     const char *path);
-/* Returns 1 if a prune may remove the holder's volume from its engine. The removal also deletes the
- * replaced contents beside the volume, and the exited containers that mount it. */
-int old_data_may_remove(struct arena *a, const struct state *s, const struct sizes *sizes,
-			const struct volume *v, const struct volume_holder *h);
+/* Returns true if a prune may remove the holder's volume from its engine. The removal also deletes
+ * the replaced contents beside the volume, and the exited containers that mount it. */
+bool old_data_may_remove(struct arena *a, const struct state *s, const struct sizes *sizes,
+			 const struct volume *v, const struct volume_holder *h);
 /* Returns why a prune spares the data, as in "it is in use"; NULL for OLD_DATA_SAFE. */
 const char *old_data_explain(const struct old_data *old);
 /* Returns, in quotes and in a, the command that deletes data which a prune spares. Returns NULL if
  * no command would delete it now. */
 const char *old_data_advise(struct arena *a, const struct state *s, const struct volume *v,
 			    const struct old_data *old);
-/* Returns 1 while a move, an import or a restore may have to return to the volume's old data. */
-int old_data_is_needed(const struct state *s, const struct volume *v);
+/* Returns true while a move, an import or a restore may have to return to the volume's old data. */
+bool old_data_is_needed(const struct state *s, const struct volume *v);
 #endif

@@ -103,13 +103,13 @@ static enum api_outcome reply_with_target(struct call *c, const char *name,
 	return c->turn->txn->count ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }
 
-static int has_any_service(const struct state *s, const char *name)
+static bool has_any_service(const struct state *s, const char *name)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
 		if (slice_is(slice_of(revisions_stack_of(state_entry(e))), name))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 enum api_outcome project_move_answer(struct call *c, const struct project_move_request *request)

@@ -200,7 +200,7 @@ enum api_outcome projects_files(struct call *c)
 	return body_send(c, 200, &b);
 }
 
-static int can_take_folder(struct call *c, const struct node *n, const struct placement *placement)
+static bool can_take_folder(struct call *c, const struct node *n, const struct placement *placement)
 {
 	return n && assignments_session(c->turn->dispatch, n->meta.id).id &&
 	       n->spec.availability == AVAILABILITY_ACTIVE &&

@@ -89,9 +89,9 @@ static void find_sharers(struct arena *a, const struct state *state, const struc
 	}
 }
 
-/* Returns 1 if a node meets the constraints of the sharers from `first` up to before `end`. */
-static int has_common_node(const struct state *state, const struct sharers *all, uint32_t first,
-			   uint32_t end)
+/* Returns true if a node meets the constraints of the sharers from `first` up to before `end`. */
+static bool has_common_node(const struct state *state, const struct sharers *all, uint32_t first,
+			    uint32_t end)
 {
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		uint32_t i = first;
@@ -100,22 +100,22 @@ static int has_common_node(const struct state *state, const struct sharers *all,
 						  state_entry(e)))
 			i++;
 		if (i == end)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int is_in_conflict(const struct state *state, const struct sharers *all)
+static bool is_in_conflict(const struct state *state, const struct sharers *all)
 {
-	int can_each_run = 1;
+	bool can_each_run = true;
 
 	if (all->count < 2 || has_common_node(state, all, 0, all->count))
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < all->count; i++) {
 		for (uint32_t k = 0; k < i; k++) {
 			if (constraint_excludes(all->services[i]->spec.task_template.placement,
 						all->services[k]->spec.task_template.placement))
-				return 1;
+				return true;
 		}
 		can_each_run &= has_common_node(state, all, i, i + 1);
 	}
@@ -210,7 +210,7 @@ const char *sharing_stale_folder(struct arena *a, const struct state *state,
 	return NULL;
 }
 
-static int has_running_task(const struct state *state, const struct service *s)
+static bool has_running_task(const struct state *state, const struct service *s)
 {
 	struct state_tasks it;
 	const struct task *t = state_service_tasks(state, s->meta.id, &it);
@@ -228,7 +228,7 @@ static struct strings constraints_of(const struct service *s)
 }
 
 /* Other variables, or another subpath or node, may give each server its own files. */
-static int is_same_database(struct arena *a, const struct service *s, const struct service *other)
+static bool is_same_database(struct arena *a, const struct service *s, const struct service *other)
 {
 	const struct task_spec *ours = &s->spec.task_template, *theirs = &other->spec.task_template;
 	const struct mount *one = database_mount_find(&s->spec);
@@ -236,9 +236,9 @@ static int is_same_database(struct arena *a, const struct service *s, const stru
 	const struct strings places = constraints_of(s), other_places = constraints_of(other);
 
 	if (!two || strcmp(one->source, two->source) != 0 || strstr(one->source, "{{"))
-		return 0;
+		return false;
 	if (one->volume_options && one->volume_options->subpath)
-		return 0;
+		return false;
 	return strings_equal(&places, &other_places) &&
 	       strings_equal(&ours->container_spec->env, &theirs->container_spec->env) &&
 	       writable_is_same_program(a, ours, theirs);
@@ -390,7 +390,7 @@ const char *sharing_conflict(struct sharing *sh, const struct service *s)
 
 /* ---- warnings ---- */
 
-static int has_several_replicas(const struct service *s)
+static bool has_several_replicas(const struct service *s)
 {
 	const struct replicated_mode *r = s ? s->spec.mode.replicated : NULL;
 
@@ -428,7 +428,7 @@ static const char *find_common_volume(struct sharing *sh, const struct service *
 	return NULL;
 }
 
-static int is_project_copied(struct sharing *sh, const struct service *s)
+static bool is_project_copied(struct sharing *sh, const struct service *s)
 {
 	struct pass pass = { sh->after, .arena = sh->arena };
 	const struct project_data *data = project_data_of_service(&pass, s);
@@ -457,8 +457,8 @@ static void warn_of_common_host(struct sharing *sh, const struct service *s)
 			     s->spec.name, name, drain));
 }
 
-static int fits_other_user(struct sharing *sh, const struct service *s, const char *name,
-			   const struct node *n)
+static bool fits_other_user(struct sharing *sh, const struct service *s, const char *name,
+			    const struct node *n)
 {
 	const struct list users = volume_use_users(sh->arena, sh->after, name);
 
@@ -468,9 +468,9 @@ static int fits_other_user(struct sharing *sh, const struct service *s, const ch
 		if (u->is_pinned && !u->is_scaled_down &&
 		    strcmp(u->service->meta.id, s->meta.id) != 0 &&
 		    node_query_fits(sh->after, &u->service->spec.task_template, n))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Warns if the constraints exclude the volume's home. No warning is needed where the leader moves
@@ -497,8 +497,8 @@ static const char *warn_of_home(struct sharing *sh, const struct service *s,
 			    by_hand ? by_hand : volume_advise_move(sh->arena, NULL, 0, v, "NODE"));
 }
 
-/* Returns 1 if the constraints admit at most one of the swarm's nodes. */
-static int has_one_place(const struct state *state, const struct service *s)
+/* Returns true if the constraints admit at most one of the swarm's nodes. */
+static bool has_one_place(const struct state *state, const struct service *s)
 {
 	int count = 0;
 

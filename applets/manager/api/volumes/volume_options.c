@@ -14,39 +14,39 @@ static struct driver_config driver_of_mount(const struct mount *m)
 	return o && o->driver ? *o->driver : (struct driver_config){ .name = NULL };
 }
 
-static int is_other_driver(const struct driver_config *driver)
+static bool is_other_driver(const struct driver_config *driver)
 {
 	return !volume_is_local(slice_of(driver->name), SLICE(""));
 }
 
-static int asks_for_options(const struct mount *m)
+static bool asks_for_options(const struct mount *m)
 {
 	const struct driver_config driver = driver_of_mount(m);
 
 	return driver.options.count || is_other_driver(&driver);
 }
 
-/* Evaluates the options' templates. Returns 0 if one fails, or depends on the node. */
-static int expand_driver(struct arena *a, const struct task *t, struct driver_config *driver)
+/* Evaluates the options' templates. Returns false if one fails, or depends on the node. */
+static bool expand_driver(struct arena *a, const struct task *t, struct driver_config *driver)
 {
 	for (uint32_t i = 0; i < driver->options.count; i++) {
 		const char *written = driver->options.items[i].value;
 		const char *value = mounted_expand(a, t, written);
 
 		if (!value || strstr(value, "{{"))
-			return 0;
+			return false;
 		if (value != written)
 			driver->options = labels_with(a, &driver->options,
 						      driver->options.items[i].key, value);
 	}
-	return 1;
+	return true;
 }
 
-static int has_other_options(const struct volume_holder *h, const struct driver_config *driver,
-			     uint64_t digest)
+static bool has_other_options(const struct volume_holder *h, const struct driver_config *driver,
+			      uint64_t digest)
 {
 	if (!h->options) /* not known */
-		return 0;
+		return false;
 	/* An engine lacks the options of a plugin's volume that another host has created. */
 	return h->options != digest &&
 	       !(is_other_driver(driver) &&

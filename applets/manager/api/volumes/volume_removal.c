@@ -168,13 +168,13 @@ static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
 	return body_later(c, 200, &b);
 }
 
-static int has_pinned_user(const struct list *users)
+static bool has_pinned_user(const struct list *users)
 {
 	for (uint32_t i = 0; i < users->count; i++) {
 		if (LIST_AT(users, struct volume_user, i)->is_pinned)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Returns true if tasks write to v on that node, and none of v's services follows a home. node_id:
@@ -260,14 +260,14 @@ enum api_outcome volume_removal_forget(struct call *c)
 
 /* ---- rm ---- */
 
-/* Returns 1 if the holder has data that nothing has superseded. */
-static int has_valid_data(const struct state *s, const struct volume_holder *h)
+/* Returns true if the holder has data that nothing has superseded. */
+static bool has_valid_data(const struct state *s, const struct volume_holder *h)
 {
 	return h->standing != HOLDER_LEFT && h->standing != HOLDER_DOOMED && !volume_is_blank(h) &&
 	       state_node(s, h->node_id);
 }
 
-static int is_task_ending(const struct state *s, const struct task *t)
+static bool is_task_ending(const struct state *s, const struct task *t)
 {
 	return !task_is_active(t) || !state_service(s, t->service_id);
 }

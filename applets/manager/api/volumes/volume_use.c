@@ -10,8 +10,8 @@
 
 enum { NAMES_SHOWN = 3 };
 
-/* Returns 0 if no source of the spec's mounts can become that name. */
-static int may_mount(const struct task_spec *spec, const char *name)
+/* Returns false if no source of the spec's mounts can become that name. */
+static bool may_mount(const struct task_spec *spec, const char *name)
 {
 	const struct container_spec *c = spec->container_spec;
 
@@ -23,9 +23,9 @@ static int may_mount(const struct task_spec *spec, const char *name)
 
 		if (template ? strncmp(source, name, (size_t)(template - source)) == 0 :
 			       slice_is(slice_of(source), name))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static int compare_users(const void *left, const void *right)
@@ -35,16 +35,16 @@ static int compare_users(const void *left, const void *right)
 	return strcmp(a->service->spec.name, b->service->spec.name);
 }
 
-/* Returns 1 if the spec mounts a volume with just that name, of any driver. */
-static int has_plain_mount(const struct task_spec *spec, const char *name)
+/* Returns true if the spec mounts a volume with just that name, of any driver. */
+static bool has_plain_mount(const struct task_spec *spec, const char *name)
 {
 	const struct container_spec *c = spec->container_spec;
 
 	for (uint32_t i = 0; c && !persistent_path(name) && i < c->mounts.count; i++) {
 		if (slice_is(slice_of(LIST_AT(&c->mounts, struct mount, i)->source), name))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static struct list list_users(struct arena *a, const struct state *s, const char *name,
@@ -90,7 +90,8 @@ struct list volume_use_shown_users(struct arena *a, const struct state *s, const
 }
 
 /* The state has no index for the tasks of a volume whose data is on no node. */
-static int has_running_user(const struct state *s, const struct volume *v, const struct list *users)
+static bool has_running_user(const struct state *s, const struct volume *v,
+			     const struct list *users)
 {
 	struct state_tasks it;
 
@@ -100,10 +101,10 @@ static int has_running_user(const struct state *s, const struct volume *v, const
 		for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
 		     t = state_tasks_next(&it)) {
 			if (task_occupies_node(t) && has_plain_mount(&t->spec, v->name))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 const char *volume_use_names(struct arena *a, const struct list *users)
@@ -122,7 +123,7 @@ const char *volume_use_names(struct arena *a, const struct list *users)
 	return text;
 }
 
-int volume_use_is_awaited(const struct task *t)
+bool volume_use_is_awaited(const struct task *t)
 {
 	return task_is_active(t) && t->status.state <= TASK_PENDING &&
 	       (t->status.causes & CAUSE_HOME_AWAITED);
@@ -201,7 +202,7 @@ const struct task *volume_use_waiter(const struct state *s, const struct volume 
 	return t;
 }
 
-int volume_use_is_left(const struct state *s, const struct volume_holder *h)
+bool volume_use_is_left(const struct state *s, const struct volume_holder *h)
 {
 	return h->standing == HOLDER_LEFT && !h->is_shared && state_node(s, h->node_id);
 }
@@ -288,20 +289,20 @@ static const char *tell_remains(struct arena *a, const struct state *s, const st
 }
 
 /* A restore or an import that replaces a lost home is a failover without a copy. */
-static int is_loss_by_import(const struct volume *v)
+static bool is_loss_by_import(const struct volume *v)
 {
 	return v->loss->cause == LOSS_FAILOVER && !v->loss->copied_at;
 }
 
 /* After a restore or an import, the operator has chosen the content. So the loss is not reported
  * until the lost host is back. */
-static int is_loss_untold(const struct state *s, const struct volume *v)
+static bool is_loss_untold(const struct state *s, const struct volume *v)
 {
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
 		if (holder_has_lost_writes(s, v, h) && node_query_is_up(s, h->node_id))
-			return 0;
+			return false;
 	}
 	return is_loss_by_import(v);
 }

@@ -23,8 +23,8 @@ struct list volume_use_users(struct arena *a, const struct state *s, const char 
 struct list volume_use_shown_users(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns "db, etcd.2" for a list of struct volume_user; at most a few names. */
 const char *volume_use_names(struct arena *a, const struct list *users);
-/* Returns 1 if the task should run, and waits for the data of a volume. */
-int volume_use_is_awaited(const struct task *t);
+/* Returns true if the task should run, and waits for the data of a volume. */
+bool volume_use_is_awaited(const struct task *t);
 /* Returns the task's status as users see it. A task that restarts in place stays on its node while
  * its data is missing, so no scheduler says why it waits. */
 struct task_status volume_use_status(struct arena *a, const struct state *s, const struct task *t);
@@ -36,8 +36,8 @@ struct set_result volume_use_ask(struct arena *a, const struct state *s, struct 
 const char *volume_use_reason(struct pass *pass, const struct volume *v);
 /* Returns volume_advise_move for the volume's set if a member of the set cannot move; else NULL. */
 const char *volume_use_by_hand(struct arena *a, const struct state *s, const struct volume *v);
-/* Returns 1 if the holder has data that no task will use again. */
-int volume_use_is_left(const struct state *s, const struct volume_holder *h);
+/* Returns true if the holder has data that no task will use again. */
+bool volume_use_is_left(const struct state *s, const struct volume_holder *h);
 enum volume_state volume_use_state(struct arena *a, const struct state *s, const struct volume *v,
 				   const struct list *users);
 /* Returns what has happened to the host of v->loss, as in "was lost". */

@@ -42,7 +42,7 @@ const struct volume *volumes_submit(struct call *c, struct set_event event)
 	return NULL;
 }
 
-static int stores_volume(const struct node *n, const struct volume *v)
+static bool stores_volume(const struct node *n, const struct volume *v)
 {
 	return volume_holder(v, n->meta.id) ||
 	       (v->former && slice_is(slice_of(v->former->copy.peer), n->meta.id)) ||
@@ -310,26 +310,27 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	model_encode(&b->w, &volume_answer_table, MODEL_API, &answer);
 }
 
-static int is_on_listed_node(const struct state *s, const struct volume *v, const struct filters *f)
+static bool is_on_listed_node(const struct state *s, const struct volume *v,
+			      const struct filters *f)
 {
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
 		if (filters_exact(f, "node", h->node_id) ||
 		    filters_exact(f, "node", holder_hostname(s, h)))
-			return 1;
+			return true;
 	}
 	return !filters_have(f, "node");
 }
 
-static int has_listed_user(const struct list *users, const struct filters *f)
+static bool has_listed_user(const struct list *users, const struct filters *f)
 {
 	for (uint32_t i = 0; i < users->count; i++) {
 		const struct service *service = LIST_AT(users, struct volume_user, i)->service;
 
 		if (filters_exact(f, "service", service->meta.id) ||
 		    filters_exact(f, "service", service->spec.name))
-			return 1;
+			return true;
 	}
 	return !filters_have(f, "service");
 }

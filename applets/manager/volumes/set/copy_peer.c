@@ -23,16 +23,16 @@ static const char *project_of(const struct service *s)
 	return s && affinity_label_is_set(&s->spec) ? revisions_stack_of(s) : nullptr;
 }
 
-static int is_of_kin(const struct state *s, const struct service *other,
-		     const struct task *const *tasks, uint32_t count)
+static bool is_of_kin(const struct state *s, const struct service *other,
+		      const struct task *const *tasks, uint32_t count)
 {
-	int is_kin = 0;
+	bool is_kin = false;
 
 	for (uint32_t i = 0; i < count; i++) {
 		const char *project = project_of(state_service(s, tasks[i]->service_id));
 
 		if (strcmp(tasks[i]->service_id, other->meta.id) == 0)
-			return 0;
+			return false;
 		is_kin |= project && slice_is(slice_of(project_of(other)), project);
 	}
 	return is_kin;
@@ -55,7 +55,7 @@ static void add_to_kin(struct pass *pass, struct kin *k, const struct task *t,
 		k->peers = strings_with(pass->arena, &k->peers, v->copy->peer);
 }
 
-static int is_copied_service(struct pass *pass, const struct service *s)
+static bool is_copied_service(struct pass *pass, const struct service *s)
 {
 	const struct project_data *data = project_data_of_service(pass, s);
 
@@ -88,23 +88,23 @@ static struct kin find_kin(struct pass *pass, const struct node *home,
 	return k;
 }
 
-int copy_peer_must_wait(struct pass *pass, const struct node *home, const struct task *const *tasks,
-			uint32_t count)
+bool copy_peer_must_wait(struct pass *pass, const struct node *home,
+			 const struct task *const *tasks, uint32_t count)
 {
 	return find_kin(pass, home, tasks, count).has_changed;
 }
 
-int copy_peer_must_change(const struct pass *pass, const struct task_spec *spec, int64_t wait_ns,
-			  const struct volume_copy *copy, int64_t *wake_ns)
+bool copy_peer_must_change(const struct pass *pass, const struct task_spec *spec, int64_t wait_ns,
+			   const struct volume_copy *copy, int64_t *wake_ns)
 {
 	const struct node *n = state_node(pass->state, copy->peer);
 
 	if (!n)
-		return 1;
+		return true;
 	const int64_t until = time_after(n->meta.updated_at, wait_ns);
 
 	if (!node_query_fits(pass->state, spec, n) || !n->description.transfer_port)
-		return 1;
+		return true;
 	if (n->status.state != NODE_DOWN)
 		return n->spec.availability == AVAILABILITY_DRAIN;
 	if (pass->wall_ns < until)
@@ -112,10 +112,10 @@ int copy_peer_must_change(const struct pass *pass, const struct task_spec *spec,
 	return pass->wall_ns >= until;
 }
 
-/* Returns 1 if the node may keep the copy. It can read the data, and may have to run the tasks, so
- * it must meet their constraints. */
-static int may_be_peer(const struct placing *all, const struct candidate *c,
-		       const struct task *const *tasks, uint32_t count)
+/* Returns true if the node may keep the copy. It can read the data, and may have to run the tasks,
+ * so it must meet their constraints. */
+static bool may_be_peer(const struct placing *all, const struct candidate *c,
+			const struct task *const *tasks, uint32_t count)
 {
 	return c && c->unfit == FILTER_NONE && c->node->description.transfer_port &&
 	       pinned_all_fit(all->turn->state, tasks, count, c->node);

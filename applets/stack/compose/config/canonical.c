@@ -25,7 +25,7 @@ static struct yaml *first_child_of(const struct yaml *node, enum yaml_type type)
 	return node && node->type == type ? node->first : NULL;
 }
 
-static int is_final_text(const struct rewriter *r, const struct yaml *node)
+static bool is_final_text(const struct rewriter *r, const struct yaml *node)
 {
 	return !yaml_is_null(node) && node->type == YAML_SCALAR &&
 	       (r->o->no_interpolate <= 0 || slice_find(node->text, '$') == node->text.len);

@@ -70,9 +70,9 @@ static bool holds_data(const struct bind_walk *w, const struct declared_service 
 	return b->is_users || !host_path_is_volatile(bind->source);
 }
 
-/* Returns 1 if `path` is not really inside `folder` because of a symbolic link, either on this
+/* Returns true if `path` is not really inside `folder` because of a symbolic link, either on this
  * computer or on the project's host. */
-static int lies_apart(const struct bind_walk *w, const char *path, const char *folder)
+static bool lies_apart(const struct bind_walk *w, const char *path, const char *folder)
 {
 	const char *key = project_path_key(w->project, path),
 		   *outer_key = project_path_key(w->project, folder);

@@ -56,9 +56,9 @@ const char *file_versions_hash(struct arena *a, const struct table *table, const
 	return hash_of_bytes(a, plan_encode(a, table, object));
 }
 
-/* Returns 1 if the service would keep its hash with this container. */
-static int has_stored_hash(struct arena *a, const struct declared_service *d,
-			   struct container_spec *c)
+/* Returns true if the service would keep its hash with this container. */
+static bool has_stored_hash(struct arena *a, const struct declared_service *d,
+			    struct container_spec *c)
 {
 	const struct task_spec settings = { .container_spec = c,
 					    .resources = d->spec->task_template.resources };
@@ -76,7 +76,7 @@ static void take_label_from(struct arena *a, struct labels *to, const struct lab
 	*to = value ? labels_with(a, to, key, value) : labels_without(a, to, key);
 }
 
-static int is_read_only_tmpfs(const struct mount *m)
+static bool is_read_only_tmpfs(const struct mount *m)
 {
 	return m->read_only && slice_is(slice_of(m->type), "tmpfs");
 }
@@ -267,10 +267,10 @@ static void open_to_user(const struct project *p, const struct declared_service 
 	}
 }
 
-/* Returns 1 if the service was deployed from this checkout, and the checkout's owners have changed
- * since. */
-static int has_own_checkout_changed(const struct project *p, const struct declared_service *d,
-				    const struct host *host, const char *note)
+/* Returns true if the service was deployed from this checkout, and the checkout's owners have
+ * changed since. */
+static bool has_own_checkout_changed(const struct project *p, const struct declared_service *d,
+				     const struct host *host, const char *note)
 {
 	const struct labels *labels = &d->stored->spec.labels;
 	const struct slice noted = slice_of(labels_get(labels, OWNERS_LABEL));

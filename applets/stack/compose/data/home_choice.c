@@ -47,7 +47,7 @@ static void add_groups_needs(const struct project *p, const struct declared_serv
 	}
 }
 
-int home_choice_needs_host(struct arena *a, const struct service_spec *spec)
+bool home_choice_needs_host(struct arena *a, const struct service_spec *spec)
 {
 	const struct list needs = affinity_label_read(a, spec);
 
@@ -62,20 +62,20 @@ static const char *choose_origin(const struct declared_service *d, const struct 
 	return origin ? origin : host->node_id;
 }
 
-/* Returns 1 if the deployed service has depended on its host. A service from `stack deploy` has no
- * NEEDS_LABEL, and is left on the host where it has always run. */
-static int had_host_need(struct arena *a, const struct declared_service *d)
+/* Returns true if the deployed service has depended on its host. A service from `stack deploy` has
+ * no NEEDS_LABEL, and is left on the host where it has always run. */
+static bool had_host_need(struct arena *a, const struct declared_service *d)
 {
 	return d->stored && (!affinity_label_is_set(&d->stored->spec) ||
 			     home_choice_needs_host(a, &d->stored->spec));
 }
 
-/* Returns 1 if the service gets ORIGIN_LABEL. A fixed address affects only the choice of the first
- * host, so the label is not added to a deployed service, where it would create a revision. */
-static int has_origin(struct arena *a, const struct declared_service *d)
+/* Returns true if the service gets ORIGIN_LABEL. A fixed address affects only the choice of the
+ * first host, so the label is not added to a deployed service, where it would create a revision. */
+static bool has_origin(struct arena *a, const struct declared_service *d)
 {
 	if (home_choice_needs_host(a, d->spec))
-		return 1;
+		return true;
 	return interface_is_fixed(&d->spec->task_template) &&
 	       (!d->stored || labels_get(&d->stored->spec.labels, ORIGIN_LABEL));
 }

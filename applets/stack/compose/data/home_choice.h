@@ -11,9 +11,9 @@
  * service of `run`, or NULL. */
 void home_choice_label(struct project *p, const struct host *host,
 		       const struct declared_service *one_off);
-/* Returns 1 if the service depends on its host, or on a network of that host. Call it after
+/* Returns true if the service depends on its host, or on a network of that host. Call it after
  * home_choice_label. */
-int home_choice_needs_host(struct arena *a, const struct service_spec *spec);
+bool home_choice_needs_host(struct arena *a, const struct service_spec *spec);
 /* Asks the managers for the project's home, and sets r->home, or fails with their refusal. If a new
  * project has a folder under /var/lib/swarmbox-projects, the managers store its home now. Call it
  * after data_nodes_locate and host_networks_prepare. */

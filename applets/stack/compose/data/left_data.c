@@ -117,12 +117,12 @@ void left_data_warn(const struct release_plan *r, int prunes)
 
 /* ---- files and hosts ---- */
 
-/* Returns 1 if `had` is a writable single file that container c no longer mounts, neither as a new
- * version nor inside a folder. */
-static int is_dropped_file(const struct container_spec *c, const struct mount *had)
+/* Returns true if `had` is a writable single file that container c no longer mounts, neither as a
+ * new version nor inside a folder. */
+static bool is_dropped_file(const struct container_spec *c, const struct mount *had)
 {
 	if (had->read_only || !projects_version_of(had->source).len)
-		return 0;
+		return false;
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
@@ -131,9 +131,9 @@ static int is_dropped_file(const struct container_spec *c, const struct mount *h
 		if (projects_version_of(m->source).len ?
 			    strcmp(strrchr(m->source, '/'), strrchr(had->source, '/')) == 0 :
 			    host_path_is_within(had->target, m->target))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 static void warn_of_dropped_files(const struct release_plan *r, const struct declared_service *d)

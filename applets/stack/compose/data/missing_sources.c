@@ -37,9 +37,9 @@ const struct mount *missing_sources_find_stored(const struct declared_service *d
 	return NULL;
 }
 
-/* Returns 1 if this command sees the path as that node's engine does. A NULL node_id means this
+/* Returns true if this command sees the path as that node's engine does. A NULL node_id means this
  * host. */
-static int can_see_source(const struct release_plan *r, const char *node_id, const char *path)
+static bool can_see_source(const struct release_plan *r, const char *node_id, const char *path)
 {
 	const struct cli *cli = r->project->cli;
 
@@ -47,8 +47,8 @@ static int can_see_source(const struct release_plan *r, const char *node_id, con
 	       (!cli->check_path || cli->check_path(path, NULL) == 0);
 }
 
-/* Returns 1 if a task may create the path through a bind of a folder around it. */
-static int is_made_by_task(const struct project *p, const char *path)
+/* Returns true if a task may create the path through a bind of a folder around it. */
+static bool is_made_by_task(const struct project *p, const char *path)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		for (uint32_t i = 0; i < d->details->binds.count; i++) {
@@ -56,10 +56,10 @@ static int is_made_by_task(const struct project *p, const char *path)
 
 			if (!bind->read_only && host_path_is_within(path, bind->source) &&
 			    strcmp(path, bind->source) != 0)
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 int missing_sources_check_socket(const struct release_plan *r, const struct declared_service *d,
@@ -85,13 +85,13 @@ int missing_sources_refuse(const struct stack_bind *b, const char *source, struc
 			  b->place, source);
 }
 
-static int has_one_replica(const struct service_spec *spec)
+static bool has_one_replica(const struct service_spec *spec)
 {
 	return !spec->mode.global && !spec->mode.global_job && project_replicas(spec) <= 1;
 }
 
-/* Returns 1 for a path under /var/log or /dev/shm, where programs create their own folders. */
-static int is_programs_path(const char *path)
+/* Returns true for a path under /var/log or /dev/shm, where programs create their own folders. */
+static bool is_programs_path(const char *path)
 {
 	return slice_has_prefix(slice_of(path), "/var/log/") ||
 	       slice_has_prefix(slice_of(path), "/dev/shm/");
@@ -115,8 +115,8 @@ static bool may_be_tie(const struct declared_service *d, const struct stack_bind
 	return has_one_replica(d->spec) || !persistent_needs_spread(d->spec);
 }
 
-int missing_sources_needs_tie(const struct release_plan *r, const struct declared_service *d,
-			      const struct stack_bind *b, const char *home)
+bool missing_sources_needs_tie(const struct release_plan *r, const struct declared_service *d,
+			       const struct stack_bind *b, const char *home)
 {
 	const struct mount *bind = project_bind_mount(d, b);
 	struct arena *a = r->project->cli->arena;
@@ -124,17 +124,17 @@ int missing_sources_needs_tie(const struct release_plan *r, const struct declare
 	const struct labels had = persistent_folders(a, stored_container(d));
 
 	if (!may_be_tie(d, b, name))
-		return 0;
+		return false;
 	/* A deployed bind stays what it is, or the tasks would be replaced for nothing. */
 	if (missing_sources_find_stored(d, bind))
 		return labels_get(&had, name) != NULL;
 	if (project_volume_find(r->project, name))
-		return 1;
+		return true;
 	const bool is_missing_here =
 		r->host->is_here && project_is_missing(r->project, bind->source);
 
 	if (!is_programs_path(bind->source) && !is_missing_here)
-		return 0;
+		return false;
 	/* A path that already exists on the home belongs to the system, not to the project. */
 	if (can_see_source(r, home, bind->source))
 		return is_missing_here;
@@ -226,9 +226,9 @@ static void tell_engine(const struct release_plan *r, const struct declared_serv
 		mounts_set_bind_options(a, bind, &o);
 }
 
-/* Returns 1 if the bind's source is, or was, an empty folder that a file may replace later. */
-static int is_placeholder_bind(const struct release_plan *r, const struct declared_service *d,
-			       const struct mount *bind, const char *line)
+/* Returns true if the bind's source is, or was, an empty folder that a file may replace later. */
+static bool is_placeholder_bind(const struct release_plan *r, const struct declared_service *d,
+				const struct mount *bind, const char *line)
 {
 	const struct container_spec *had = stored_container(d);
 	const char *before = had ? labels_get(&had->labels, PLACEHOLDERS_LABEL) : NULL;
@@ -272,14 +272,14 @@ void missing_sources_finish(const struct release_plan *r, const struct declared_
 			labels_with(a, &d->container->labels, PLACEHOLDERS_LABEL, all);
 }
 
-int missing_sources_is_engines(const struct project *p, const char *path)
+bool missing_sources_is_engines(const struct project *p, const char *path)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		for (uint32_t i = 0; d->is_chosen && i < d->details->binds.count; i++) {
 			if (strcmp(project_bind_at(d, i)->source, path) == 0 &&
 			    is_made_by_engine(p->cli->arena, d, project_bind_at(d, i)))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }

@@ -22,11 +22,11 @@ const struct mount *missing_sources_find_stored(const struct declared_service *d
 					       const struct declared_service *d,
 					       const struct stack_bind *b, const char *node_id,
 					       struct errmsg *msg);
-/* Returns 1 if the project must create a system path, such as /var/log/shop. The path then becomes
- * a tie (model/persistent.h), whose home node remembers whether it has had files. `home` is the id
- * of the node on which the tie would be created, or NULL for this host. */
-int missing_sources_needs_tie(const struct release_plan *r, const struct declared_service *d,
-			      const struct stack_bind *b, const char *home);
+/* Returns true if the project must create a system path, such as /var/log/shop. The path then
+ * becomes a tie (model/persistent.h), whose home node remembers whether it has had files. `home` is
+ * the id of the node on which the tie would be created, or NULL for this host. */
+bool missing_sources_needs_tie(const struct release_plan *r, const struct declared_service *d,
+			       const struct stack_bind *b, const char *home);
 /* Checks a bind for which each node uses its own path. Returns 1 if the caller must create the path
  * here, else 0 or an error. */
 [[nodiscard]] int missing_sources_check_own(const struct release_plan *r,
@@ -37,7 +37,7 @@ int missing_sources_needs_tie(const struct release_plan *r, const struct declare
  * file has replaced an empty folder. Call it once the service's origin is chosen
  * (bind_origin.h). */
 void missing_sources_finish(const struct release_plan *r, const struct declared_service *d);
-/* Returns 1 if the engine will create this bind source of a chosen service, even if the caller
+/* Returns true if the engine will create this bind source of a chosen service, even if the caller
  * fails to create it. */
-int missing_sources_is_engines(const struct project *p, const char *path);
+bool missing_sources_is_engines(const struct project *p, const char *path);
 #endif

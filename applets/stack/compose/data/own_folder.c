@@ -81,7 +81,7 @@ static struct past read_past(const struct release_plan *r, const struct bind_roo
 	return past;
 }
 
-static int is_asked(const struct release_plan *r, enum folders_choice choice)
+static bool is_asked(const struct release_plan *r, enum folders_choice choice)
 {
 	return r->options->folders.given && r->options->folders.value == choice;
 }

@@ -18,7 +18,7 @@ static const char *read_replaced(const struct release_plan *r, const struct bind
 	return arena_printf(r->project->cli->arena, "%ju", v->stored.replaced);
 }
 
-int past_releases_is_replaced(const struct release_plan *r, const struct bind_root *root)
+bool past_releases_is_replaced(const struct release_plan *r, const struct bind_root *root)
 {
 	const char *now = read_replaced(r, root);
 

@@ -11,8 +11,8 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_PAST_RELEASES_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Returns 1 if the root's data was replaced after the last `up`. */
-int past_releases_is_replaced(const struct release_plan *r, const struct bind_root *root);
+/* Returns true if the root's data was replaced after the last `up`. */
+bool past_releases_is_replaced(const struct release_plan *r, const struct bind_root *root);
 /* Notes in `to` that the root's current data has received the release's files. */
 void past_releases_note_sync(const struct release_plan *r, const struct bind_root *root,
 			     struct project_record *to);

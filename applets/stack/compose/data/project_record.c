@@ -16,7 +16,7 @@
 
 /* ---- reading ---- */
 
-static int is_key_of_project(const struct project *p, const char *key)
+static bool is_key_of_project(const struct project *p, const char *key)
 {
 	struct slice rest = slice_of(key);
 
@@ -132,7 +132,7 @@ int project_record_get(const struct project *p, struct project_record *out, stru
 	return read_record(p, out, &(struct release_plan){}, msg);
 }
 
-int project_record_has_other_origin(const struct release_plan *r, const char *name)
+bool project_record_has_other_origin(const struct release_plan *r, const char *name)
 {
 	const struct project other = { .cli = r->project->cli, .name = name };
 	struct errmsg ignored = { "" }; /* after an error, the origin is unknown */
@@ -281,7 +281,7 @@ static void drop_unbound_files(const struct release_plan *r, struct project_reco
 	}
 }
 
-static int has_sources_excluded(const struct project *p)
+static bool has_sources_excluded(const struct project *p)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		const char *const lists[] = { labels_get(&d->spec->labels, BACKUP_EXCLUDE_LABEL),
@@ -291,11 +291,11 @@ static int has_sources_excluded(const struct project *p)
 		for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
 			for (struct slice rest = slice_of(lists[i]); rest.len;) {
 				if (slice_is(slice_trim(slice_cut(&rest, ',')), "compose"))
-					return 1;
+					return true;
 			}
 		}
 	}
-	return 0;
+	return false;
 }
 
 /* Returns the name under which a backup has that file. */

@@ -22,8 +22,9 @@
 /* Reads only the record, which is empty if the swarm has none. */
 [[nodiscard]] int project_record_get(const struct project *p, struct project_record *out,
 				     struct errmsg *msg);
-/* Returns 1 if the project of that name has come from another git repository than this checkout. */
-int project_record_has_other_origin(const struct release_plan *r, const char *name);
+/* Returns true if the project of that name has come from another git repository than this
+ * checkout. */
+bool project_record_has_other_origin(const struct release_plan *r, const char *name);
 
 enum record_moment {
 	RECORD_AFTER_SYNC, /* stores only the files that have changed in writable folders */

@@ -164,18 +164,18 @@ static void add_empty_folder(struct arena *a, struct list *mounts, const char *t
 	(void)mounts_finish(a, &draft, LIST_AT(mounts, struct mount, mounts->count++), NULL);
 }
 
-/* Returns 1 if another mount in the bind's folder hides this path. */
-static int is_hidden_piece(struct arena *a, const struct declared_service *d, const char *top,
-			   const char *path)
+/* Returns true if another mount in the bind's folder hides this path. */
+static bool is_hidden_piece(struct arena *a, const struct declared_service *d, const char *top,
+			    const char *path)
 {
 	for (uint32_t i = 0; i < d->container->mounts.count; i++) {
 		const char *target = LIST_AT(&d->container->mounts, struct mount, i)->target;
 
 		target = path_clean(a, "/", slice_of(target));
 		if (strlen(target) > strlen(top) && host_path_is_within(path, target))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void refer_to_piece(struct projection *x, struct declared_service *d, const char *source,
@@ -237,8 +237,8 @@ static void add_label_line(struct arena *a, struct labels *all, const char *key,
 	*all = labels_with(a, all, key, before ? arena_printf(a, "%s\n%s", before, line) : line);
 }
 
-/* Returns 1 if the manager's engine can mount the source that this command reads. */
-static int is_source_live(const struct projection *x, const char *source)
+/* Returns true if the manager's engine can mount the source that this command reads. */
+static bool is_source_live(const struct projection *x, const char *source)
 {
 	const struct cli *cli = x->project->cli;
 
@@ -272,9 +272,9 @@ static void add_pieces_to_tree(struct projection *x, struct declared_service *d,
 		       arena_printf(a, "%s\t%s", bind->target, bind->source));
 }
 
-/* Returns 1 if the path lies in the bind, and its source has nothing there. */
-static int lacks_mount_point(struct projection *x, const struct mount *bind, const char *folder,
-			     const char *name)
+/* Returns true if the path lies in the bind, and its source has nothing there. */
+static bool lacks_mount_point(struct projection *x, const struct mount *bind, const char *folder,
+			      const char *name)
 {
 	struct arena *a = x->project->cli->arena;
 	const char *path = path_clean(a, folder, slice_of(name));
@@ -286,15 +286,15 @@ static int lacks_mount_point(struct projection *x, const struct mount *bind, con
 		       &found, NULL) < 0;
 }
 
-/* Returns 1 if the bind can be part of the projected tree. Its names must have no tabs or line
+/* Returns true if the bind can be part of the projected tree. Its names must have no tabs or line
  * breaks, and it must contain each mount point inside it, because the engine cannot create one in a
  * read-only bind. */
-static int fits_in_tree(struct projection *x, const struct declared_service *d,
-			const struct mount *bind, const struct list *pieces)
+static bool fits_in_tree(struct projection *x, const struct declared_service *d,
+			 const struct mount *bind, const struct list *pieces)
 {
 	const struct container_spec *c = d->container;
 	const struct payload_reference *secrets = c->secrets.items, *configs = c->configs.items;
-	int fits =
+	bool fits =
 		bind->target[1] && !strpbrk(bind->source, "\t\n") && !strpbrk(bind->target, "\t\n");
 
 	for (uint32_t i = 0; i < pieces->count; i++)
@@ -309,23 +309,23 @@ static int fits_in_tree(struct projection *x, const struct declared_service *d,
 	return fits;
 }
 
-/* Returns 1 if tasks could write to the source in the swarm's own folder. A copy of the checkout
+/* Returns true if tasks could write to the source in the swarm's own folder. A copy of the checkout
  * would hide that data. */
-static int has_own_data(const struct project *p, const char *source)
+static bool has_own_data(const struct project *p, const char *source)
 {
 	const char *key = project_path_key(p, source);
 
 	if (!key)
-		return 0;
+		return false;
 	OBJECTS_EACH(volume_answer, v, &p->volumes) {
 		if (projects_is_own(v->stored.name) && slice_of(v->stored.key).len &&
 		    host_path_is_within(key, v->stored.key))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int has_projected_files(const struct container_spec *c, const char *target)
+static bool has_projected_files(const struct container_spec *c, const char *target)
 {
 	for (uint32_t i = 0; i < c->secrets.count; i++) {
 		const struct payload_reference *r =
@@ -334,9 +334,9 @@ static int has_projected_files(const struct container_spec *c, const char *targe
 
 		if (r->file &&
 		    host_path_is_within(in_tree ? strchr(in_tree, '/') : r->file->name, target))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Notes whether the stored service already has the bind in the same way, so that the user is not
@@ -536,9 +536,9 @@ void projection_tell(const struct project *p, const struct host *host)
 	}
 }
 
-/* Returns 1 if the containers that read a copy survive the deploy. A change of only the placement
- * replaces no container that still fits it. */
-static int keeps_copy_readers(const struct declared_service *d)
+/* Returns true if the containers that read a copy survive the deploy. A change of only the
+ * placement replaces no container that still fits it. */
+static bool keeps_copy_readers(const struct declared_service *d)
 {
 	struct task_spec now = d->stored->spec.task_template;
 

@@ -107,8 +107,8 @@ int release_files_judge_pointer(struct cli *cli, const char *path, enum pointer_
 	return 0;
 }
 
-/* Returns 1 if JSON can carry the name unchanged. */
-static int is_text(struct arena *a, struct slice name)
+/* Returns true if JSON can carry the name unchanged. */
+static bool is_text(struct arena *a, struct slice name)
 {
 	const struct json *read = NULL;
 	struct json_writer w;
@@ -118,7 +118,7 @@ static int is_text(struct arena *a, struct slice name)
 	json_begin(&w, &text);
 	json_write_str(&w, arena_str(a, name));
 	(void)json_parse(a, buf_slice(&text), &read, NULL); /* after an error, the names differ */
-	const int is_same = slice_equal(json_string(read), name);
+	const bool is_same = slice_equal(json_string(read), name);
 
 	buf_done(&text);
 	return is_same;
@@ -144,7 +144,7 @@ static const struct tar_entry *add_path(struct lister *l, const char *path, int 
 
 /* ---- one bind ---- */
 
-static int is_list_over(const struct lister *l)
+static bool is_list_over(const struct lister *l)
 {
 	return *l->why.text || l->files + l->found.count > RELEASE_FILES_MAX;
 }
@@ -209,9 +209,9 @@ static void add_tracked(struct lister *l, const char *top, int is_folder)
 	}
 }
 
-/* Adds the release's files in a writable bind. Returns 0 if the checkout lacks the folder, and
+/* Adds the release's files in a writable bind. Returns false if the checkout lacks the folder, and
  * without git we cannot tell whether its removal is intended. */
-static int add_writable(struct lister *l, const char *top)
+static bool add_writable(struct lister *l, const char *top)
 {
 	const struct labels brought =
 		release_files_within(l->arena, &l->release->stored.files, top);
@@ -221,7 +221,7 @@ static int add_writable(struct lister *l, const char *top)
 
 	if (l->has_git) {
 		add_tracked(l, top, !exists || e.kind == TAR_FOLDER);
-		return 1;
+		return true;
 	}
 	if (exists && e.kind != TAR_FOLDER)
 		(void)add_path(l, top, 1); /* as below: a missing file is no part of the release */
@@ -537,7 +537,7 @@ bool release_files_has_digest(const struct project *p, const char *local, const 
 	       release_is_same(hash_local_file(p, local, &e, nullptr, nullptr), digest);
 }
 
-int release_files_has_become_data(const struct project *p, const struct label *file)
+bool release_files_has_become_data(const struct project *p, const struct label *file)
 {
 	struct tar_entry e;
 
@@ -545,7 +545,7 @@ int release_files_has_become_data(const struct project *p, const struct label *f
 	       (e.kind == TAR_FOLDER) == (*file->value == RELEASE_FOLDER);
 }
 
-int release_files_are_pristine(const struct release_plan *r, const char *folder, const char *path)
+bool release_files_are_pristine(const struct release_plan *r, const char *folder, const char *path)
 {
 	return !find_other_file(r->project, folder, path, &r->stored.files, 1, 0);
 }

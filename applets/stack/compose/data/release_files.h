@@ -53,9 +53,10 @@ const char *release_files_hash(const struct project *p, const char *local,
 			       const struct tar_entry *e, struct errmsg *msg);
 /* Returns true if this host's file has that content. digest may be NULL. */
 bool release_files_has_digest(const struct project *p, const char *local, const char *digest);
-/* Returns 1 if a file (path -> digest) that is no longer part of the release still exists in the
+/* Returns true if a file (path -> digest) that is no longer part of the release still exists in the
  * checkout, and so is data now. */
-int release_files_has_become_data(const struct project *p, const struct label *file);
-/* Returns 1 if a folder of this host has nothing but what the last `up` brought for that path. */
-int release_files_are_pristine(const struct release_plan *r, const char *folder, const char *path);
+bool release_files_has_become_data(const struct project *p, const struct label *file);
+/* Returns true if a folder of this host has nothing but what the last `up` brought for that
+ * path. */
+bool release_files_are_pristine(const struct release_plan *r, const char *folder, const char *path);
 #endif

@@ -28,7 +28,7 @@ const char *release_plan_locate(const struct release_plan *r, const char *path)
 	return found;
 }
 
-int release_plan_is_live(const struct release_plan *r, const char *path)
+bool release_plan_is_live(const struct release_plan *r, const char *path)
 {
 	const struct project *p = r->project;
 	const char *there = r->host->is_here ? release_plan_locate(r, path) : NULL;
@@ -64,10 +64,10 @@ void release_plan_note(struct release_plan *r, const char *key, const char *name
 
 /* ---- finding the roots ---- */
 
-/* Returns 1 for a bind inside the project that the compose files declare, unlike one of `run
+/* Returns true for a bind inside the project that the compose files declare, unlike one of `run
  * -v`. */
-static int is_lasting_bind(const struct project *p, const struct declared_service *d,
-			   uint32_t index)
+static bool is_lasting_bind(const struct project *p, const struct declared_service *d,
+			    uint32_t index)
 {
 	return project_path_key(p, project_bind_at(d, index)->source) &&
 	       !LIST_AT(&d->details->binds, struct stack_bind, index)->is_passing;
@@ -100,26 +100,26 @@ static const char *find_written_source(const struct declared_service *d, const c
 		       NULL;
 }
 
-static int is_persistent_source(struct arena *a, const struct declared_service *d,
-				const char *source)
+static bool is_persistent_source(struct arena *a, const struct declared_service *d,
+				 const char *source)
 {
 	const struct labels kept =
 		persistent_folders(a, d->stored->spec.task_template.container_spec);
 
 	for (uint32_t i = 0; i < kept.count; i++) {
 		if (host_path_is_within(source, persistent_path(kept.items[i].key)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the source is a version of the root's file that the record does not have. */
-static int is_other_version(const struct release_plan *r, const struct bind_root *root,
-			    const char *source)
+/* Returns true if the source is a version of the root's file that the record does not have. */
+static bool is_other_version(const struct release_plan *r, const struct bind_root *root,
+			     const char *source)
 {
 	for (uint32_t i = 0; i < r->folders.count; i++) {
 		if (slice_is(slice_of(source), r->folders.items[i].value))
-			return 0;
+			return false;
 	}
 	const char *recorded = labels_get(&r->folders, root->key);
 
@@ -127,16 +127,16 @@ static int is_other_version(const struct release_plan *r, const struct bind_root
 	       strcmp(strrchr(source, '/'), strrchr(recorded, '/')) == 0;
 }
 
-static int overlaps_inactive_bind(const struct project *p, const char *local)
+static bool overlaps_inactive_bind(const struct project *p, const char *local)
 {
 	const struct strings *all = &p->stack.inactive_binds;
 
 	for (uint32_t i = 0; i < all->count; i++) {
 		if (host_path_is_within(local, all->items[i]) ||
 		    host_path_is_within(all->items[i], local))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void add_bind(struct release_plan *r, const struct declared_service *d, uint32_t index)

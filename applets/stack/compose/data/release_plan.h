@@ -127,8 +127,8 @@ struct bind_root *release_plan_find_root(const struct release_plan *r, const cha
 /* Returns the host path at which the swarm stores a path of the project, according to the innermost
  * recorded folder around it; or NULL. */
 const char *release_plan_locate(const struct release_plan *r, const char *path);
-/* Returns 1 if tasks use this very checkout for that path of the project. */
-int release_plan_is_live(const struct release_plan *r, const char *path);
+/* Returns true if tasks use this very checkout for that path of the project. */
+bool release_plan_is_live(const struct release_plan *r, const char *path);
 /* Returns true if the command is a `run`, and the project has a folder for that key. Such a command
  * changes neither that folder's files nor what the record says of it. */
 bool release_plan_is_frozen(const struct release_plan *r, const char *key);

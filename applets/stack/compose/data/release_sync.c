@@ -164,23 +164,24 @@ static struct labels list_last_files(const struct release_plan *r, const struct 
 	return sure;
 }
 
-/* Returns 1 if the file may have been deleted on the host on purpose: it stays in the same writable
- * folder, and is not itself a bind's source. A folder that the swarm has forgotten starts empty. */
-static int is_hosts_to_delete(const struct release_plan *r, const struct bind_root *root,
-			      const char *name)
+/* Returns true if the file may have been deleted on the host on purpose: it stays in the same
+ * writable folder, and is not itself a bind's source. A folder that the swarm has forgotten starts
+ * empty. */
+static bool is_hosts_to_delete(const struct release_plan *r, const struct bind_root *root,
+			       const char *name)
 {
 	const char *path = arena_printf(r->project->cli->arena, "%s%s",
 					root->adopted ? root->adopted : root->source,
 					name + strlen(root->path));
 
 	if (root->is_new && !root->adopted && labels_get(&r->folders, root->key))
-		return 0;
+		return false;
 	return !projects_version_of(root->source).len && !strings_have(&root->bound, name) &&
 	       slice_is(slice_of(release_plan_locate(r, name)), path);
 }
 
-/* Returns 1 if the release wins a conflict in that root. */
-static int may_replace(const struct release_plan *r, const struct bind_root *root)
+/* Returns true if the release wins a conflict in that root. */
+static bool may_replace(const struct release_plan *r, const struct bind_root *root)
 {
 	return r->options->replaces_host_files > 0 ||
 	       (root->is_replaced && !projects_version_of(root->source).len);
@@ -199,7 +200,7 @@ static struct release_entry *add_file(struct node_sync *s, const struct bind_roo
 	return e;
 }
 
-static int has_bind_within(const struct bind_root *root, const char *path)
+static bool has_bind_within(const struct bind_root *root, const char *path)
 {
 	uint32_t i = 0;
 
@@ -599,20 +600,20 @@ static struct node_sync *find_node_sync(struct release_plan *r, const char *node
 	return &all[r->syncs.count++];
 }
 
-/* Returns 1 if no task of the root's service works. The current version of its files may then be
+/* Returns true if no task of the root's service works. The current version of its files may then be
  * gone, for example with its host. */
-static int may_lack_files(const struct bind_root *root, const struct list *tasks)
+static bool may_lack_files(const struct bind_root *root, const struct list *tasks)
 {
 	const struct service *s = root->service->stored;
 
 	for (const struct task *t = NULL; s && project_next_task(tasks, s, &t);) {
 		if (task_is_active(t) && (in_place_is_well(t) || in_place_has_ended(t)))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-static int is_lost(const struct project *p, const struct bind_root *root)
+static bool is_lost(const struct project *p, const struct bind_root *root)
 {
 	const struct volume_answer *v = project_volume_find(p, root->volume);
 
@@ -726,25 +727,25 @@ static bool is_change_visible(const struct release_plan *r, const struct bind_ro
 	return root->is_outdated || release_files_find_change(r, root, root->path);
 }
 
-int release_sync_is_visible(const struct release_plan *r)
+bool release_sync_is_visible(const struct release_plan *r)
 {
 	RELEASE_EACH_ROOT(r, root)
 	{
 		if (is_change_visible(r, root))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int uses_adopted_data(const struct release_plan *r, const struct service *s)
+static bool uses_adopted_data(const struct release_plan *r, const struct service *s)
 {
 	RELEASE_EACH_ROOT(r, root)
 	{
 		if (root->adopted && s->spec.task_template.container_spec &&
 		    persistent_has_bind(s->spec.task_template.container_spec, root->adopted))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static int request_for_adopters(const struct release_plan *r, enum desired_action kind,

@@ -26,6 +26,6 @@
 /* Cleans up after release_sync_run or the deploy has failed: starts the services that were stopped,
  * and restores the files that match the current services in the writable folders. */
 void release_sync_give_up(struct release_plan *r);
-/* Returns 1 if release_sync_run would change what running tasks see. */
-int release_sync_is_visible(const struct release_plan *r);
+/* Returns true if release_sync_run would change what running tasks see. */
+bool release_sync_is_visible(const struct release_plan *r);
 #endif

@@ -11,9 +11,9 @@
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/lib/model/settings.h"
 
-/* Returns 1 if the replicas must run on different hosts. A service that shares another service's
+/* Returns true if the replicas must run on different hosts. A service that shares another service's
  * network runs wherever that service runs. */
-static int needs_spread(const struct project *p, const struct declared_service *d)
+static bool needs_spread(const struct project *p, const struct declared_service *d)
 {
 	const char *shared = settings_of_container(d->container).shared_network;
 	const struct declared_service *owner = shared ? project_find(p, shared) : NULL;
@@ -21,10 +21,10 @@ static int needs_spread(const struct project *p, const struct declared_service *
 	return persistent_needs_spread(d->spec) || (owner && persistent_needs_spread(owner->spec));
 }
 
-/* Returns 1 if the volumes have data on several hosts. A node's last report may be older than a
+/* Returns true if the volumes have data on several hosts. A node's last report may be older than a
  * task's first write, so each task is assumed to have data on its node. */
-static int has_split_data(const struct project *p, const struct declared_service *d,
-			  const struct strings *names, const struct list *tasks)
+static bool has_split_data(const struct project *p, const struct declared_service *d,
+			   const struct strings *names, const struct list *tasks)
 {
 	struct arena *a = p->cli->arena;
 	struct strings nodes = { 0 };

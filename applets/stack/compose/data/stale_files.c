@@ -154,9 +154,9 @@ static int ask_for_changes(struct stale_files *x, int kind)
 	return err;
 }
 
-/* Returns 1 if all of the service's tasks read the binds of this checkout themselves. */
-static int reads_originals(struct arena *a, const struct declared_service *d,
-			   const struct service *s, const struct list *tasks)
+/* Returns true if all of the service's tasks read the binds of this checkout themselves. */
+static bool reads_originals(struct arena *a, const struct declared_service *d,
+			    const struct service *s, const struct list *tasks)
 {
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
 		if (!task_is_active(t) || !t->node_id)
@@ -164,27 +164,27 @@ static int reads_originals(struct arena *a, const struct declared_service *d,
 		const struct labels sources = projected_sources(a, &s->spec, t->node_id);
 
 		if (!sources.count)
-			return 0;
+			return false;
 		for (uint32_t i = 0; i < sources.count; i++)
 			if (!strings_have(&d->copied_sources, sources.items[i].value))
-				return 0;
+				return false;
 	}
-	return 1;
+	return true;
 }
 
-/* Returns 1 if the service's containers would see a change of this file under Compose, and do not
- * here. */
-static int is_outdated_file(const struct stale_files *x, const struct service *s, int kind,
-			    const struct payload_reference *r)
+/* Returns true if the service's containers would see a change of this file under Compose, and do
+ * not here. */
+static bool is_outdated_file(const struct stale_files *x, const struct service *s, int kind,
+			     const struct payload_reference *r)
 {
 	const struct declared_service *d = project_find(&x->checkout, s->spec.name);
 
 	if (!d || !strings_have(&x->changed, r->id))
-		return 0;
+		return false;
 	if (!find_own_payload(x, kind, r)->is_mounted_file)
-		return 0;
+		return false;
 	if (!projected_path_of(s->spec.task_template.container_spec, r))
-		return 1;
+		return true;
 	return !reads_originals(x->checkout.cli->arena, d, s, &x->tasks);
 }
 
@@ -278,20 +278,20 @@ static const char *find_stale_release(const struct release_plan *r,
 	return path;
 }
 
-static int uses_own_folder(const struct container_spec *c)
+static bool uses_own_folder(const struct container_spec *c)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		if (projects_is_own(LIST_AT(&c->mounts, struct mount, i)->source))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 after a rollback, when the checkout still has the release that has failed. */
-static int is_rolled_back(const struct stale_files *x, const struct service *s)
+/* Returns true after a rollback, when the checkout still has the release that has failed. */
+static bool is_rolled_back(const struct stale_files *x, const struct service *s)
 {
 	if (x->rolled_back.count)
-		return 1;
+		return true;
 	return s->update_status && s->update_status->state >= UPDATE_ROLLBACK_STARTED;
 }
 
@@ -312,8 +312,8 @@ static const char *find_stale_file(const struct stale_files *x, const struct ser
 	return path ? path : find_stale_release(&x->release, d);
 }
 
-/* Returns 1 if the checkout has data for each secret and config, or declares it external. */
-static int has_read_all_payloads(const struct stale_files *x, const struct container_spec *c)
+/* Returns true if the checkout has data for each secret and config, or declares it external. */
+static bool has_read_all_payloads(const struct stale_files *x, const struct container_spec *c)
 {
 	uint32_t missing = 0;
 
@@ -467,8 +467,9 @@ struct stale_files *stale_files_find(const struct project *p, const struct list 
 	return x;
 }
 
-/* Returns 1 if the command starts the service's containers. `start` leaves running ones alone. */
-static int is_started_by_command(const struct stale_files *x, const struct service *s)
+/* Returns true if the command starts the service's containers. `start` leaves running ones
+ * alone. */
+static bool is_started_by_command(const struct stale_files *x, const struct service *s)
 {
 	return x->kind == DESIRED_RESTART || project_all_rest(s, &x->tasks);
 }

@@ -127,7 +127,7 @@ static const char *pass_stars(const char *pattern, int is_first, struct slice pa
 	return rest + (*rest == '/');
 }
 
-static int is_matched_by(const char *pattern, struct slice path)
+static bool is_matched_by(const char *pattern, struct slice path)
 {
 	uint8_t reached[DOCKERIGNORE_PATH_MAX + 1];
 	int is_alive = 1;
@@ -146,11 +146,11 @@ static int is_matched_by(const char *pattern, struct slice path)
 	}
 	for (size_t i = 1; i <= path.len; i++)
 		if (reached[i] && (i == path.len || path.data[i] == '/'))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-int dockerignore_has(const struct dockerignore *rules, struct slice path)
+bool dockerignore_has(const struct dockerignore *rules, struct slice path)
 {
 	for (uint32_t i = rules->patterns.count; i > 0 && path.len <= DOCKERIGNORE_PATH_MAX; i--) {
 		const char *pattern = rules->patterns.items[i - 1];
@@ -158,5 +158,5 @@ int dockerignore_has(const struct dockerignore *rules, struct slice path)
 		if (is_matched_by(pattern + 1, path))
 			return *pattern != '!';
 	}
-	return 0;
+	return false;
 }

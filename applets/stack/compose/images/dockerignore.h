@@ -18,6 +18,6 @@ struct dockerignore {
 
 /* Parses a .dockerignore file; any text is valid. The result is allocated in a. */
 struct dockerignore dockerignore_parse(struct arena *a, struct slice text);
-/* Returns 1 if the path, as in "src/a.c", is kept out. */
-int dockerignore_has(const struct dockerignore *rules, struct slice path);
+/* Returns true if the path, as in "src/a.c", is kept out. */
+bool dockerignore_has(const struct dockerignore *rules, struct slice path);
 #endif

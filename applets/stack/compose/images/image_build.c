@@ -66,19 +66,20 @@ static uint64_t read_version_number(const char *version, int index)
 	return number;
 }
 
-/* Returns 1 if the user's docker has BuildKit without buildx, and the user has not declined it. */
-static int can_switch_to_buildkit(struct project *p)
+/* Returns true if the user's docker has BuildKit without buildx, and the user has not declined
+ * it. */
+static bool can_switch_to_buildkit(struct project *p)
 {
 	const char *const argv[] = { "docker", "version", "--format", "{{.Client.Version}}", NULL };
 
 	if (slice_of(p->cli->env(p->cli, "DOCKER_BUILDKIT")).len)
-		return 0;
+		return false;
 	const uint64_t major = read_version_number(ask_users_docker(p, argv), 0);
 
 	return major >= OWN_BUILDKIT_FIRST && major < OWN_BUILDKIT_END;
 }
 
-static int has_users_buildkit(struct project *p)
+static bool has_users_buildkit(struct project *p)
 {
 	const char *requested = p->cli->env(p->cli, "DOCKER_BUILDKIT");
 
@@ -88,8 +89,8 @@ static int has_users_buildkit(struct project *p)
 }
 
 /* Looks for a value in a line of buildx such as "Platforms: linux/amd64*, linux/386". */
-static int has_buildx_value(struct project *p, const struct chosen_builder *c, const char *key,
-			    const char *value)
+static bool has_buildx_value(struct project *p, const struct chosen_builder *c, const char *key,
+			     const char *value)
 {
 	struct slice lines =
 		slice_of(ask_users_docker(p, (const char *[]){ "docker", "buildx", "inspect",
@@ -103,10 +104,10 @@ static int has_buildx_value(struct project *p, const struct chosen_builder *c, c
 			struct slice offered = slice_trim(slice_cut(&list, ','));
 
 			if (slice_is(slice_cut(&offered, '*'), value))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 static const char *platform_of_engine(struct arena *a, const char *architecture)
@@ -537,7 +538,7 @@ static struct stack_build settings_of_build(struct cli *cli, const struct stack_
 	return b;
 }
 
-static int has_context_file(struct project *p, const struct stack_build *b, const char *name)
+static bool has_context_file(struct project *p, const struct stack_build *b, const char *name)
 {
 	struct arena *a = p->cli->arena;
 	struct tar_entry unused;
@@ -712,18 +713,19 @@ static int build_one_image(struct project *p, const struct stack_build *file,
 	return err < 0 ? errmsg_prefix(msg, err, "%s: build", b.place) : 0;
 }
 
-/* Returns 1 if `up` has already chosen an existing image for this base, and the builder has one. */
-static int is_base_settled(struct project *p, const struct stack_build *b)
+/* Returns true if `up` has already chosen an existing image for this base, and the builder has
+ * one. */
+static bool is_base_settled(struct project *p, const struct stack_build *b)
 {
 	const char *const argv[] = { "docker", "image", "inspect", b->image, NULL };
 
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
 		if (d->details->build == b && d->image)
 			return ask_users_docker(p, argv) != NULL;
-	return 0;
+	return false;
 }
 
-int image_build_is_foreign(struct project *p, const struct declared_service *d)
+bool image_build_is_foreign(struct project *p, const struct declared_service *d)
 {
 	const struct stack_build *b = d->details->build;
 	struct chosen_builder c = { 0 };

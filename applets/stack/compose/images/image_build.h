@@ -4,8 +4,9 @@
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/compose/project/up_options.h"
 
-/* Returns 1 if `build` has left the manager an image for other `platforms`, which it cannot run. */
-int image_build_is_foreign(struct project *p, const struct declared_service *d);
+/* Returns true if `build` has left the manager an image for other `platforms`, which it cannot
+ * run. */
+bool image_build_is_foreign(struct project *p, const struct declared_service *d);
 /* Builds a service's image after its base images, each only once, and leaves them in the manager's
  * engine. */
 [[nodiscard]] int image_build_service(struct project *p, const struct declared_service *d,

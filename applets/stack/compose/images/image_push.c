@@ -43,25 +43,25 @@ static const char *text_of_value(struct arena *a, const struct json *node)
 	return result;
 }
 
-static int has_same_value(struct arena *a, const struct json *one, const struct json *other,
-			  const char *key)
+static bool has_same_value(struct arena *a, const struct json *one, const struct json *other,
+			   const char *key)
 {
 	return strcmp(text_of_value(a, json_get(one, key)),
 		      text_of_value(a, json_get(other, key))) == 0;
 }
 
-static int has_settings_of(struct arena *a, const struct json *one, const struct json *other)
+static bool has_settings_of(struct arena *a, const struct json *one, const struct json *other)
 {
 	for (const struct json *e = json_first(other); e; e = json_next(e)) {
 		if (!has_same_value(a, one, other, arena_str(a, json_key(e))))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-/* Returns 1 if two engines' inspections describe the same image. Their ids may differ, because an
- * id depends on the engine's image store. */
-static int is_same_image(struct arena *a, const struct json *one, const struct json *other)
+/* Returns true if two engines' inspections describe the same image. Their ids may differ, because
+ * an id depends on the engine's image store. */
+static bool is_same_image(struct arena *a, const struct json *one, const struct json *other)
 {
 	return has_same_value(a, one, other, "Id") ||
 	       (has_same_value(a, one, other, "RootFS") &&

@@ -244,36 +244,36 @@ static void keep_stored_version(struct arena *a, struct declared_service *d,
 		d->spec->task_template.placement->platforms = had->placement->platforms;
 }
 
-/* Asks the registry for the digest and platforms of the service's image. Returns 1 if it
+/* Asks the registry for the digest and platforms of the service's image. Returns true if it
  * answers. */
-static int ask_services_registry(struct project *p, struct declared_service *d)
+static bool ask_services_registry(struct project *p, struct declared_service *d)
 {
 	struct task_spec *task = &d->spec->task_template;
 	struct errmsg ignored = { "" };
 	int err = resolve_images(p->cli, &task, NULL, 1,
 				 engine_progress_login_header(p->cli, d->container->image) != NULL,
 				 &ignored);
-	int has_answered = err == 0 && !p->cli->warning;
+	bool has_answered = err == 0 && !p->cli->warning;
 
 	p->cli->warning = NULL;
 	return has_answered;
 }
 
-/* Returns 1 if container c refers to the engine's image, by one of its digests or by its id. */
-static int has_engines_version(struct arena *a, const struct declared_service *d,
-			       const struct container_spec *c, int is_built)
+/* Returns true if container c refers to the engine's image, by one of its digests or by its id. */
+static bool has_engines_version(struct arena *a, const struct declared_service *d,
+				const struct container_spec *c, int is_built)
 {
 	struct slice digest = slice_of(c->image);
 
 	if (!slice_is(slice_cut(&digest, '@'), d->container->image))
-		return 0;
+		return false;
 	for (const struct json *e = json_first(json_get(d->image, "RepoDigests"));
 	     e && digest.len && !is_built; e = json_next(e)) {
 		struct slice other = json_string(e);
 
 		(void)slice_cut(&other, '@'); /* the repository */
 		if (slice_equal(other, digest))
-			return 1;
+			return true;
 	}
 	return slice_is(slice_of(task_image_id_of(c)), json_text(a, d->image, "Id"));
 }
@@ -296,11 +296,11 @@ static struct provenance_query ask_for_origin(struct project *p, const struct de
 	return q;
 }
 
-/* Returns 1 if the service refers to its image by id, although a registry may have the image. If
+/* Returns true if the service refers to its image by id, although a registry may have the image. If
  * the name includes a private registry, "built" is never final: the image may be pushed there
  * later. */
-static int is_origin_open(struct arena *a, const struct declared_service *d,
-			  const struct container_spec *c)
+static bool is_origin_open(struct arena *a, const struct declared_service *d,
+			   const struct container_spec *c)
 {
 	return d->details->has_own_image && !d->details->build &&
 	       settings_of_container(c).pushed_image && task_image_id_of(c) &&
@@ -423,11 +423,11 @@ static const struct json *inspect_running_image(struct project *p, const struct 
 	return inspect_stored_image(p->cli, d->stored);
 }
 
-/* Returns 1 if this engine's image of the service's name has changed since the last deploy. If that
- * deploy has recorded nothing for this engine, the name must now refer to a newer image than the
- * running one. */
-static int has_engine_changed(struct project *p, const struct declared_service *d,
-			      const struct engines *all)
+/* Returns true if this engine's image of the service's name has changed since the last deploy. If
+ * that deploy has recorded nothing for this engine, the name must now refer to a newer image than
+ * the running one. */
+static bool has_engine_changed(struct project *p, const struct declared_service *d,
+			       const struct engines *all)
 {
 	const char *record = stored_label_of(d, IMAGE_ENGINES_LABEL);
 	struct arena *a = p->cli->arena;
@@ -435,7 +435,7 @@ static int has_engine_changed(struct project *p, const struct declared_service *
 	if (strstr(record, all->self))
 		return !strstr(record, entry_of_engine(a, all->self, d->image));
 	if (all->nodes.count == 1)
-		return 1;
+		return true;
 	const struct json *running = inspect_running_image(p, d);
 
 	return running && d->image && running != d->image &&
@@ -502,24 +502,24 @@ static void record_engines(struct project *p, struct declared_service *d, const 
 					      list_engines(p, d, name, all));
 }
 
-/* Returns 1 if the service runs the compose file's image. The label alone does not show this,
+/* Returns true if the service runs the compose file's image. The label alone does not show this,
  * because `service update --image` does not change it. */
-static int runs_written_image(struct arena *a, const struct declared_service *d)
+static bool runs_written_image(struct arena *a, const struct declared_service *d)
 {
 	const char *image = d->stored->spec.task_template.container_spec->image;
 	const char *written = labels_get(&d->spec->labels, STACK_IMAGE_LABEL);
 	struct slice running = slice_of(reference_familiar(a, image));
 
 	if (slice_has_prefix(slice_of(image), arena_printf(a, "sha256:%s", written)))
-		return 1;
+		return true;
 	return slice_is(running, d->container->image) ||
 	       slice_is(slice_cut(&running, '@'), d->container->image);
 }
 
-/* Returns 1 if the service runs a pinned version of the file's image, and this engine's image of
+/* Returns true if the service runs a pinned version of the file's image, and this engine's image of
  * that name has not changed. */
-static int keeps_running_version(struct project *p, const struct declared_service *d,
-				 const struct engines *all)
+static bool keeps_running_version(struct project *p, const struct declared_service *d,
+				  const struct engines *all)
 {
 	const struct container_spec *c = d->stored->spec.task_template.container_spec;
 	struct slice running = slice_of(c->image);
@@ -528,41 +528,42 @@ static int keeps_running_version(struct project *p, const struct declared_servic
 	       image_version_short(c).len && !has_engine_changed(p, d, all);
 }
 
-/* Returns 1 if a prune has removed the running image from the only node, and a registry may have it
- * (is_origin_open), so that only a pull can help. */
-static int is_open_version_lost(struct project *p, const struct declared_service *d,
-				const struct engines *all)
+/* Returns true if a prune has removed the running image from the only node, and a registry may have
+ * it (is_origin_open), so that only a pull can help. */
+static bool is_open_version_lost(struct project *p, const struct declared_service *d,
+				 const struct engines *all)
 {
 	return !d->image && all->nodes.count == 1 &&
 	       is_origin_open(p->cli->arena, d, d->stored->spec.task_template.container_spec) &&
 	       !inspect_running_image(p, d);
 }
 
-/* Returns 1 if the engine lacks the service's image, or has it from a pull that was not synced. */
-static int is_image_lacking(struct project *p, const struct declared_service *d,
-			    struct engines *all)
+/* Returns true if the engine lacks the service's image, or has it from a pull that was not
+ * synced. */
+static bool is_image_lacking(struct project *p, const struct declared_service *d,
+			     struct engines *all)
 {
 	const char *name = d->container->image;
 
 	if (!d->image)
-		return 1;
+		return true;
 	if (!json_count(json_get(d->image, "RepoDigests")) || strings_have(&all->whole, name))
-		return 0;
+		return false;
 	if (strcmp(ask_for_flush(p->cli, IMAGE_FLUSH_LOOK, name), name) == 0)
-		return 1;
+		return true;
 	all->whole = strings_with(p->cli->arena, &all->whole, name);
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the engine has tagged the image within the period of the service's pull_policy.
+/* Returns true if the engine has tagged the image within the period of the service's pull_policy.
  * Compose uses the same timestamp, which Docker's classic store does not set at a pull. */
-static int is_image_recent(struct cli *cli, const struct declared_service *d)
+static bool is_image_recent(struct cli *cli, const struct declared_service *d)
 {
 	const struct json *named = json_get(json_get(d->image, "Metadata"), "LastTagTime");
 	int64_t named_ns;
 
 	if (!d->details->pull_period_ns || time_parse(json_string(named), &named_ns) < 0)
-		return 0;
+		return false;
 	return named_ns > cli->wall_ns(cli) - d->details->pull_period_ns;
 }
 

@@ -107,7 +107,7 @@ static const struct node *find_present_node(struct order_look *look, const char 
 	return objects_find(&look->nodes, id);
 }
 
-int dependency_order_applies_to(const struct service *s)
+bool dependency_order_applies_to(const struct service *s)
 {
 	return s->job_status || in_place_is_set(&s->spec.task_template);
 }
@@ -121,14 +121,14 @@ void dependency_order_add(struct dependency_order *order, const struct service *
 	*LIST_AT(all, struct order_entry, all->count++) = (struct order_entry){ .service = s };
 }
 
-int dependency_order_is_open(const struct dependency_order *order, const struct service *s)
+bool dependency_order_is_open(const struct dependency_order *order, const struct service *s)
 {
 	const struct order_entry *all = order->entries.items;
 
 	for (uint32_t i = 0; i < order->entries.count; i++)
 		if (strcmp(all[i].service->meta.id, s->meta.id) == 0)
 			return all[i].state != ENTRY_DONE;
-	return 0;
+	return false;
 }
 
 /* Returns true if t only waits to replace a container that may still run, and that users know by
@@ -173,7 +173,7 @@ static int fail_with_task(const struct project *p, const struct service *s, cons
 	return errmsg_set(msg, ERR_IO, "container %s is unhealthy: see 'swarmbox health'", name);
 }
 
-static int has_failed_as_dependency(const struct condition *c, int must_complete)
+static bool has_failed_as_dependency(const struct condition *c, int must_complete)
 {
 	if (c->is == SLOT_UNHEALTHY)
 		return !must_complete;
@@ -216,9 +216,9 @@ static int check_dependency(const struct project *p, const struct service *s, in
 	return result;
 }
 
-/* Returns 1 if this command has only just started a container that has no health check. */
-static int is_unsettled(const struct dependency_order *order, const struct order_entry *e,
-			const struct list *tasks)
+/* Returns true if this command has only just started a container that has no health check. */
+static bool is_unsettled(const struct dependency_order *order, const struct order_entry *e,
+			 const struct list *tasks)
 {
 	const struct task *last = e ? project_last_task(tasks, e->service) : NULL;
 
@@ -363,17 +363,17 @@ static int check_conditions(struct dependency_order *order, struct order_entry *
 	return 1;
 }
 
-int dependency_order_is_hopeless(const struct project *p, const struct service *s,
-				 const char *entry, const struct list *tasks, struct errmsg *msg)
+bool dependency_order_is_hopeless(const struct project *p, const struct service *s,
+				  const char *entry, const struct list *tasks, struct errmsg *msg)
 {
 	const struct declared_service *d = project_find(p, entry);
 
 	if (!d || !d->is_chosen || project_labels_is_optional(&s->spec, d->spec->name))
-		return 0;
+		return false;
 	for (const struct task *t = NULL; project_next_task(tasks, d->stored, &t);)
 		if (strings_have(&s->start_only, d->spec->name) &&
 		    (task_has_begun(t) || in_place_is_stopped(t)))
-			return 0;
+			return false;
 	return check_dependency(p, d->stored, strchr(entry, ':') != NULL, tasks, msg) < 0;
 }
 
@@ -475,23 +475,23 @@ static int send_due_entries(struct dependency_order *order, struct order_look *l
 
 /* ---- waiting ---- */
 
-static int has_carried_out(const struct order_entry *e, const struct task *t)
+static bool has_carried_out(const struct order_entry *e, const struct task *t)
 {
 	return t->status.run && t->status.run->fulfilled >= e->serial;
 }
 
-static int is_still_stopping(const struct dependency_order *order, const struct order_entry *e,
-			     const struct task *t)
+static bool is_still_stopping(const struct dependency_order *order, const struct order_entry *e,
+			      const struct task *t)
 {
 	if (!in_place_is_set(&t->spec))
 		return task_occupies_node(t) && t->desired_state != TASK_SHUTDOWN && !e->serial;
 	if (!task_is_active(t) || !task_occupies_node(t))
-		return 0;
+		return false;
 	return !has_carried_out(e, t) && (t->status.run || (!order->is_final && !t->status.err));
 }
 
-/* Returns 1 if the task's error says what it waits for. */
-static int is_waiting_for_others(const struct task *t)
+/* Returns true if the task's error says what it waits for. */
+static bool is_waiting_for_others(const struct task *t)
 {
 	return t->status.err &&
 	       ((t->status.causes & CAUSES_OF_WAIT) || t->status.state == TASK_PENDING);
@@ -659,9 +659,9 @@ static int check_sent_entry(const struct dependency_order *order, struct order_e
 	return err < 0 ? err : is_done;
 }
 
-/* Returns 1 if the task's node is down or removed. In the API, such a task looks like a task that
- * is about to stop. */
-static int is_node_given_up(struct order_look *look, const struct task *t)
+/* Returns true if the task's node is down or removed. In the API, such a task looks like a task
+ * that is about to stop. */
+static bool is_node_given_up(struct order_look *look, const struct task *t)
 {
 	const struct node *n = find_present_node(look, t->node_id);
 

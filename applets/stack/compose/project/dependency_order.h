@@ -34,20 +34,21 @@ struct dependency_order {
 	uint64_t begin_ms; /* private */
 };
 
-/* Returns 1 if the service supports stop and start requests: it restarts in place, or is a job. */
-int dependency_order_applies_to(const struct service *s);
+/* Returns true if the service supports stop and start requests: it restarts in place, or is a
+ * job. */
+bool dependency_order_applies_to(const struct service *s);
 /* Adds a stored service. If dependency_order_applies_to is false, it is stopped by scaling to 0. */
 void dependency_order_add(struct dependency_order *order, const struct service *s);
-/* Returns 1 if the service was added, and its request has yet to be carried out. */
-int dependency_order_is_open(const struct dependency_order *order, const struct service *s);
+/* Returns true if the service was added, and its request has yet to be carried out. */
+bool dependency_order_is_open(const struct dependency_order *order, const struct service *s);
 /* Sends the requests whose turn has come. Returns 1 when all are carried out, and 0 if more steps
  * are needed. Returns an error if a start or a dependency has failed, a task has waited for a node
  * for a minute, or a stop cannot reach a node. */
 [[nodiscard]] int dependency_order_step(struct dependency_order *order, struct errmsg *msg);
 /* Calls dependency_order_step until all is done. Returns ERR_UNAVAILABLE after Ctrl-C. */
 [[nodiscard]] int dependency_order_finish(struct dependency_order *order, struct errmsg *msg);
-/* Returns 1, with msg, if a chosen dependency has failed a condition that service s requires.
+/* Returns true, with msg, if a chosen dependency has failed a condition that service s requires.
  * `entry` is that dependency's item in the start order of s: "NAME" or "NAME:completed". */
-int dependency_order_is_hopeless(const struct project *p, const struct service *s,
-				 const char *entry, const struct list *tasks, struct errmsg *msg);
+bool dependency_order_is_hopeless(const struct project *p, const struct service *s,
+				  const char *entry, const struct list *tasks, struct errmsg *msg);
 #endif

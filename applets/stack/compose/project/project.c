@@ -138,14 +138,14 @@ static int look_at_project_file(void *context, const char *path, struct tar_entr
 	return p->edge->look(p->cli->arena, path, 1, out, NULL);
 }
 
-int project_is_missing(const struct project *p, const char *path)
+bool project_is_missing(const struct project *p, const char *path)
 {
 	struct tar_entry unused;
 
 	return p->edge->look(p->cli->arena, path, 1, &unused, NULL) == ERR_NOT_FOUND;
 }
 
-static int is_plain_file(const struct project *p, const char *path)
+static bool is_plain_file(const struct project *p, const char *path)
 {
 	struct tar_entry found;
 
@@ -208,8 +208,8 @@ static struct strings split_variable(struct arena *a, const char *text, char sep
 
 /* ---- files --------------------------------------------------------------------- */
 
-/* Adds the first of these four files that the folder has. Returns 1 if there is any. */
-static int add_first_file(struct search *s, const char *folder, const char *const *names)
+/* Adds the first of these four files that the folder has. Returns true if there is any. */
+static bool add_first_file(struct search *s, const char *folder, const char *const *names)
 {
 	struct arena *a = s->project->cli->arena;
 	const char *first = NULL;
@@ -605,14 +605,14 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 	return err;
 }
 
-int project_is_set(const struct project *p, const char *name)
+bool project_is_set(const struct project *p, const char *name)
 {
 	struct slice value = slice_of(labels_get(&p->variables, name));
 
 	return slice_is(value, "1") || slice_is_nocase(value, "true");
 }
 
-int project_removes_orphans(const struct project *p, int flag)
+bool project_removes_orphans(const struct project *p, int flag)
 {
 	return flag ? flag > 0 : project_is_set(p, "COMPOSE_REMOVE_ORPHANS");
 }

@@ -122,12 +122,14 @@ enum project_depth {
 [[nodiscard]] int project_load_typed(struct cli *cli, enum project_depth depth,
 				     const struct strings *named, struct slice typed,
 				     struct project *p, struct errmsg *msg);
-/* Returns 1 if the variable `name`, COMPOSE_REMOVE_ORPHANS or COMPOSE_IGNORE_ORPHANS, is true. */
-int project_is_set(const struct project *p, const char *name);
-/* Returns 1 if --remove-orphans is set, or without that flag, if COMPOSE_REMOVE_ORPHANS is true. */
-int project_removes_orphans(const struct project *p, int flag);
-/* Returns 1 if a chosen service has fewer replicas than its deployed version. */
-int project_scales_down(const struct project *p);
+/* Returns true if the variable `name`, COMPOSE_REMOVE_ORPHANS or COMPOSE_IGNORE_ORPHANS, is
+ * true. */
+bool project_is_set(const struct project *p, const char *name);
+/* Returns true if --remove-orphans is set, or without that flag, if COMPOSE_REMOVE_ORPHANS is
+ * true. */
+bool project_removes_orphans(const struct project *p, int flag);
+/* Returns true if a chosen service has fewer replicas than its deployed version. */
+bool project_scales_down(const struct project *p);
 /* Returns the command's arguments. */
 struct strings project_arguments(const struct cli *cli);
 /* Chooses the services with these keys, or all without keys. */
@@ -138,8 +140,8 @@ struct strings project_arguments(const struct cli *cli);
 [[nodiscard]] int project_check(const struct project *p, int with_claims, struct errmsg *msg);
 /* Returns the service with this key, or NULL. */
 struct declared_service *project_find_key(const struct project *p, struct slice key);
-/* Returns 1 if the spec has this network: a name for a declared spec, an id for a stored one. */
-int project_has_network(const struct service_spec *spec, const char *network);
+/* Returns true if the spec has this network: a name for a declared spec, an id for a stored one. */
+bool project_has_network(const struct service_spec *spec, const char *network);
 /* Returns the service with this name in the API, or NULL. Text from a colon on is ignored. */
 struct declared_service *project_find(const struct project *p, const char *name);
 /* Returns a stack of the chosen services and what they use. Deploying it leaves the others
@@ -157,10 +159,10 @@ struct stack project_chosen_stack(const struct project *p);
 				       struct errmsg *msg);
 /* Requests in advance what `up` reads once its tasks run: the history, and the state to prune. */
 void project_announce_review(const struct project *p, bool reads_history);
-/* Returns 1 if the deployed version of the service came from a checkout at this path. */
-int project_has_deployed(const struct project *p, const struct declared_service *d);
-/* Returns 1 if this computer has nothing at that path; a link counts as its target. */
-int project_is_missing(const struct project *p, const char *path);
+/* Returns true if the deployed version of the service came from a checkout at this path. */
+bool project_has_deployed(const struct project *p, const struct declared_service *d);
+/* Returns true if this computer has nothing at that path; a link counts as its target. */
+bool project_is_missing(const struct project *p, const char *path);
 /* Returns the number of replicas; 1 in another mode. */
 uint64_t project_replicas(const struct service_spec *spec);
 /* Turns the discarding of standard output on or off. */
@@ -171,7 +173,7 @@ void project_write_nothing(struct cli *cli, int to, struct slice text);
 int project_steps_stream(const struct cli *cli);
 /* These two work on lists of const struct service *. A list that grows must have begun empty. */
 void project_add_service(const struct project *p, struct list *to, const struct service *s);
-int project_lists_service(const struct list *services, const struct service *s);
+bool project_lists_service(const struct list *services, const struct service *s);
 /* Returns a stored service's key in the file. */
 const char *project_key_of(const struct project *p, const struct service *s);
 /* Returns ERR_NOT_FOUND with a msg that suggests the nearest key, also for "shop_web". */
@@ -207,8 +209,8 @@ enum project_which {
 				   struct errmsg *msg);
 /* Sends the request of project_tasks in advance (lib/cli/prefetch.h). */
 void project_announce_tasks(const struct project *p, enum project_which which);
-/* Moves *t, at first NULL, to the service's next task among these. Returns 0 at the end. */
-int project_next_task(const struct list *tasks, const struct service *s, const struct task **t);
+/* Moves *t, at first NULL, to the service's next task among these. Returns false at the end. */
+bool project_next_task(const struct list *tasks, const struct service *s, const struct task **t);
 /* Like project_next_task, but visits only the current task of each slot (model/condition.h). */
 int project_next_current(const struct list *tasks, const struct service *s, const struct task **t);
 /* Returns the slot of t, with those of these tasks that belong to it. The slot may be empty. */

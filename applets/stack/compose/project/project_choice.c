@@ -33,7 +33,7 @@ int project_choose(struct project *p, const struct strings *keys, int with_depen
 	return 0;
 }
 
-static int is_key_chosen(const struct project *p, const char *key)
+static bool is_key_chosen(const struct project *p, const char *key)
 {
 	const struct declared_service *d = project_find_key(p, slice_of(key));
 
@@ -62,25 +62,25 @@ int project_check(const struct project *p, int with_claims, struct errmsg *msg)
 	return err;
 }
 
-int project_has_network(const struct service_spec *spec, const char *network)
+bool project_has_network(const struct service_spec *spec, const char *network)
 {
 	const struct list *all = &spec->task_template.networks;
 
 	for (uint32_t i = 0; i < all->count; i++)
 		if (slice_is(slice_of(LIST_AT(all, struct network_target, i)->target), network))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static int is_network_chosen(const struct project *p, const char *name)
+static bool is_network_chosen(const struct project *p, const char *name)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
 		if (d->is_chosen && project_has_network(d->spec, name))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static int is_payload_chosen(const struct project *p, int kind, const char *name)
+static bool is_payload_chosen(const struct project *p, int kind, const char *name)
 {
 	for (uint32_t i = 0; i < p->count; i++) {
 		const struct container_spec *c = p->declared[i].container;
@@ -88,9 +88,9 @@ static int is_payload_chosen(const struct project *p, int kind, const char *name
 
 		for (uint32_t k = 0; k < all->count && p->declared[i].is_chosen; k++)
 			if (strcmp(LIST_AT(all, struct payload_reference, k)->name, name) == 0)
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
 static void copy_list_item(struct arena *a, struct list *to, const void *item, size_t size)

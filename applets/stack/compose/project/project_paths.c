@@ -16,20 +16,20 @@ const char *project_path_of_key(const char *key)
 	return colon && colon[1] == '.' && (!colon[2] || colon[2] == '/') ? colon + 1 : NULL;
 }
 
-int project_path_is_within(const char *path, const char *outer)
+bool project_path_is_within(const char *path, const char *outer)
 {
 	const size_t n = strlen(outer);
 
 	return strncmp(path, outer, n) == 0 && (!path[n] || path[n] == '/');
 }
 
-int project_path_is_within_any(const char *path, const struct strings *outer)
+bool project_path_is_within_any(const char *path, const struct strings *outer)
 {
 	for (uint32_t i = 0; i < outer->count; i++) {
 		if (project_path_is_within(path, outer->items[i]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 const char *project_path_local(const struct project *p, const char *path)

@@ -14,10 +14,10 @@
 const char *project_path_key(const struct project *p, const char *path);
 /* Returns the project path in a key, such as "./data" for "shop:./data"; or NULL. */
 const char *project_path_of_key(const char *key);
-/* Returns 1 if the project path equals `outer`, or is below it. */
-int project_path_is_within(const char *path, const char *outer);
-/* Returns 1 if the project path is within any of the `outer` paths. */
-int project_path_is_within_any(const char *path, const struct strings *outer);
+/* Returns true if the project path equals `outer`, or is below it. */
+bool project_path_is_within(const char *path, const char *outer);
+/* Returns true if the project path is within any of the `outer` paths. */
+bool project_path_is_within_any(const char *path, const struct strings *outer);
 /* Returns the absolute path in this checkout. */
 const char *project_path_local(const struct project *p, const char *path);
 

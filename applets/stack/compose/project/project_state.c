@@ -4,15 +4,15 @@
 #include "applets/lib/model/container_state.h"
 #include "applets/lib/model/start_outcome.h"
 
-int project_depends_on(const struct service *s, const struct service *other)
+bool project_depends_on(const struct service *s, const struct service *other)
 {
 	for (uint32_t i = 0; i < s->start_after.count; i++) {
 		struct slice how = slice_of(s->start_after.items[i]);
 
 		if (slice_is(slice_cut(&how, ':'), other->spec.name))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 bool project_restarts_with(const struct service *s, const struct service *other)
@@ -24,7 +24,7 @@ bool project_restarts_with(const struct service *s, const struct service *other)
 	return false;
 }
 
-int project_is_stopped(const struct service *s)
+bool project_is_stopped(const struct service *s)
 {
 	return s && s->wish && s->wish->kind == DESIRED_STOP;
 }
@@ -49,7 +49,7 @@ bool project_pass_over_settled(const struct project *p, const struct service *s,
 	return true;
 }
 
-int project_is_resting(const struct task *t)
+bool project_is_resting(const struct task *t)
 {
 	return task_is_dead(t) || !task_is_active(t) || in_place_has_ended(t) ||
 	       (t->status.run ?
@@ -57,12 +57,12 @@ int project_is_resting(const struct task *t)
 			in_place_is_stopped(t));
 }
 
-int project_all_rest(const struct service *s, const struct list *tasks)
+bool project_all_rest(const struct service *s, const struct list *tasks)
 {
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
 		if (!project_is_resting(t))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 bool project_may_still_run(const struct task *t)
@@ -70,7 +70,7 @@ bool project_may_still_run(const struct task *t)
 	return !task_is_active(t) && container_state_is_up(t);
 }
 
-int project_awaits_start(const struct task *t, const struct list *tasks)
+bool project_awaits_start(const struct task *t, const struct list *tasks)
 {
 	if (task_is_active(t))
 		return !task_is_dead(t) && (project_is_resting(t) || start_outcome_is_refused(t));

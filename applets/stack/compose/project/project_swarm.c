@@ -193,13 +193,13 @@ uint64_t project_replicas(const struct service_spec *spec)
 	return mode && mode->replicas ? *mode->replicas : 1;
 }
 
-int project_scales_down(const struct project *p)
+bool project_scales_down(const struct project *p)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++)
 		if (d->is_chosen && d->stored &&
 		    project_replicas(d->spec) < project_replicas(&d->stored->spec))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 void project_tell(const struct project *p, const char *kind, const char *name, const char *event)
@@ -273,24 +273,24 @@ void project_add_service(const struct project *p, struct list *to, const struct 
 	*LIST_AT(to, const struct service *, to->count++) = s;
 }
 
-int project_lists_service(const struct list *services, const struct service *s)
+bool project_lists_service(const struct list *services, const struct service *s)
 {
 	for (uint32_t i = 0; i < services->count; i++)
 		if (*LIST_AT(services, const struct service *, i) == s)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-int project_next_task(const struct list *tasks, const struct service *s, const struct task **t)
+bool project_next_task(const struct list *tasks, const struct service *s, const struct task **t)
 {
 	const struct task *all = tasks->items;
 
 	for (size_t i = *t ? (size_t)(*t - all) + 1 : 0; i < tasks->count; i++) {
 		*t = &all[i];
 		if (strcmp(all[i].service_id, s->meta.id) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 struct condition project_slot(const struct list *tasks, const struct task *t)
@@ -346,7 +346,7 @@ void project_tell_task(const struct project *p, const struct service *s, const s
 	project_tell(p, "Container", project_container_name(p, s, t), event);
 }
 
-int project_has_deployed(const struct project *p, const struct declared_service *d)
+bool project_has_deployed(const struct project *p, const struct declared_service *d)
 {
 	return d->stored &&
 	       slice_is(slice_of(labels_get(&d->stored->spec.labels, PROJECT_FOLDER_LABEL)),

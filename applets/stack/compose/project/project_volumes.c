@@ -42,13 +42,13 @@ const char *project_volume_host(const struct project *p, const char *node_id)
 	return node_id;
 }
 
-int project_mounts_volume(const struct container_spec *c, const char *name, int writes)
+bool project_mounts_volume(const struct container_spec *c, const char *name, int writes)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
 		if (slice_is(slice_of(m->source), name) && !(writes && m->read_only))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }

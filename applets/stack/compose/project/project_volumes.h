@@ -15,6 +15,6 @@ const struct volume_answer *project_volume_find_key(const struct project *p, con
 const struct volume_answer *project_volume_named(const struct project *p, const char *name);
 /* Returns the host name of a node that has one of the volumes, or else the node's id. */
 const char *project_volume_host(const struct project *p, const char *node_id);
-/* Returns 1 if the container mounts that volume. With `writes`, the mount must be writable. */
-int project_mounts_volume(const struct container_spec *c, const char *name, int writes);
+/* Returns true if the container mounts that volume. With `writes`, the mount must be writable. */
+bool project_mounts_volume(const struct container_spec *c, const char *name, int writes);
 #endif

@@ -14,14 +14,14 @@ void config_hash_label_networks(struct project *p)
 				    file_versions_hash(a, &network_spec_table, &networks[i]));
 }
 
-int config_hash_is_changed(const struct declared_service *d)
+bool config_hash_is_changed(const struct declared_service *d)
 {
 	return !d->stored || d->spec->task_template.force_update ||
 	       !slice_equal(slice_of(labels_get(&d->spec->labels, PROJECT_HASH_LABEL)),
 			    slice_of(labels_get(&d->stored->spec.labels, PROJECT_HASH_LABEL)));
 }
 
-int config_hash_has_changes(const struct project *p)
+bool config_hash_has_changes(const struct project *p)
 {
 	const struct declared_service *d = p->declared;
 

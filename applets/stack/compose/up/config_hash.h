@@ -12,9 +12,9 @@ void config_hash_label_networks(struct project *p);
 /* Gives the chosen services their hashes and Compose's other labels. Their settings must be
  * final. */
 void config_hash_label_services(struct project *p);
-/* Returns 1 if the deploy gives the service new containers. Call config_hash_label_services
+/* Returns true if the deploy gives the service new containers. Call config_hash_label_services
  * first. */
-int config_hash_is_changed(const struct declared_service *d);
-/* Returns 1 if config_hash_is_changed is true of any chosen service. */
-int config_hash_has_changes(const struct project *p);
+bool config_hash_is_changed(const struct declared_service *d);
+/* Returns true if config_hash_is_changed is true of any chosen service. */
+bool config_hash_has_changes(const struct project *p);
 #endif

@@ -17,7 +17,7 @@ struct copy_news {
 	struct copy_answer copy; /* the last answer, in the command's arena */
 };
 
-static int has_copy_label(const struct project *p)
+static bool has_copy_label(const struct project *p)
 {
 	const struct declared_service *d = p->declared;
 

@@ -6,29 +6,29 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/offsite.h"
 
-static int is_written_by_any(const struct project *p, const char *source)
+static bool is_written_by_any(const struct project *p, const char *source)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		for (uint32_t i = 0; i < d->details->binds.count; i++) {
 			const struct mount *bind = project_bind_at(d, i);
 
 			if (!bind->read_only && host_path_is_within(source, bind->source))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the bind source had files from a release. `files` has the lines of
+/* Returns true if the bind source had files from a release. `files` has the lines of
  * OFFSITE_FETCHED_FILE. */
-static int had_release_files(const struct project *p, struct slice files, const char *source)
+static bool had_release_files(const struct project *p, struct slice files, const char *source)
 {
 	while (files.len) {
 		const struct slice line = slice_cut(&files, '\n');
 
 		if (slice_has_prefix(line, "./") &&
 		    host_path_is_within(path_clean(p->cli->arena, p->folder, line), source))
-			return 1;
+			return true;
 	}
 	return !is_written_by_any(p, source);
 }

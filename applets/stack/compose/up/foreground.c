@@ -43,7 +43,7 @@ static void abort_project(struct attachment *x, int status)
 	x->must_stop = 1;
 }
 
-static int is_service_watched(const struct project *p, const struct declared_service *d)
+static bool is_service_watched(const struct project *p, const struct declared_service *d)
 {
 	int is_named = !p->cli->arg_count;
 
@@ -52,14 +52,14 @@ static int is_service_watched(const struct project *p, const struct declared_ser
 	return d->is_chosen && is_named;
 }
 
-static int is_completion_awaited(const struct project *p, const struct declared_service *d)
+static bool is_completion_awaited(const struct project *p, const struct declared_service *d)
 {
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++)
 		for (uint32_t k = 0; k < o->after->count && o->is_chosen; k++)
 			if (strchr(o->after->items[k], ':') &&
 			    project_find(p, o->after->items[k]) == d)
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
 /* Returns a unique key for the task's last exit, or NULL if it has never exited. */
@@ -270,11 +270,11 @@ static int is_attachment_over(void *context)
 	return was_stopping ? result != 0 : !has_live && !x->must_stop;
 }
 
-static int is_service_shown(const struct project *p, const struct up_options *o,
-			    const struct declared_service *d)
+static bool is_service_shown(const struct project *p, const struct up_options *o,
+			     const struct declared_service *d)
 {
 	if (!d->is_chosen || strings_have(&o->no_attach, d->details->key))
-		return 0;
+		return false;
 	if (o->attach.count)
 		return strings_have(&o->attach, d->details->key);
 	return (o->attaches_all > 0 || is_service_watched(p, d)) &&

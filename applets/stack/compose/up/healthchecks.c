@@ -18,9 +18,9 @@ int healthchecks_check_periods(const struct project *p, const struct declared_se
 			  d->details->place);
 }
 
-/* Returns 1 if the service surely has no health check; an image that only other nodes have may
+/* Returns true if the service surely has no health check; an image that only other nodes have may
  * include one. Podman reports an image's check outside of "Config". */
-static int is_check_missing(const struct declared_service *d)
+static bool is_check_missing(const struct declared_service *d)
 {
 	const struct health_config *own = d->container->healthcheck;
 	const struct json *config = json_get(d->image, "Config");

@@ -92,13 +92,13 @@ static void find_network_drivers(struct lans *l)
 	stack->externals = rest;
 }
 
-/* Returns 1 if both are in a direct network, and in no other network together. */
-static int share_only_a_lan(const struct lans *l, const struct declared_service *a,
-			    const struct declared_service *b)
+/* Returns true if both are in a direct network, and in no other network together. */
+static bool share_only_a_lan(const struct lans *l, const struct declared_service *a,
+			     const struct declared_service *b)
 {
 	const struct list *own = &a->spec->task_template.networks;
 	const struct list *theirs = &b->spec->task_template.networks;
-	int has_lan = 0;
+	bool has_lan = false;
 
 	for (uint32_t i = 0; i < own->count; i++) {
 		const char *name = LIST_AT(own, struct network_target, i)->target;
@@ -107,8 +107,8 @@ static int share_only_a_lan(const struct lans *l, const struct declared_service 
 			if (strcmp(name, LIST_AT(theirs, struct network_target, k)->target) != 0)
 				continue;
 			if (!interface_is_direct_driver(labels_get(&l->drivers, name)))
-				return 0;
-			has_lan = 1;
+				return false;
+			has_lan = true;
 		}
 	}
 	return has_lan;
@@ -128,7 +128,7 @@ static void warn_of_lan_names(const struct lans *l, const struct declared_servic
 	}
 }
 
-static int is_direct_network(const struct lans *l, const char *name)
+static bool is_direct_network(const struct lans *l, const char *name)
 {
 	return interface_is_direct_driver(labels_get(&l->drivers, name));
 }
@@ -158,8 +158,8 @@ static void note_local_bridges(const struct lans *l, struct declared_service *d)
 	}
 }
 
-/* Returns 1 if other projects are meant to use the network, too. */
-static int is_common_network(const struct project *p, const char *name)
+/* Returns true if other projects are meant to use the network, too. */
+static bool is_common_network(const struct project *p, const char *name)
 {
 	return strings_have(&p->stack.externals, name) ||
 	       needs_is_common_name(p->cli->arena, p->name, name);
@@ -199,18 +199,19 @@ static void fit_service_to_lans(const struct lans *l, struct declared_service *d
 	*ports = (struct list){ NULL, 0 };
 }
 
-/* Returns 1 if a declared network is not the swarm's yet, and its name may be a local network's. */
-static int may_be_local(const struct project *p, const char *name)
+/* Returns true if a declared network is not the swarm's yet, and its name may be a local
+ * network's. */
+static bool may_be_local(const struct project *p, const char *name)
 {
 	return is_common_network(p, name) && !find_in_list(p->state.networks, name);
 }
 
-static int is_used_by_service(const struct project *p, const char *network)
+static bool is_used_by_service(const struct project *p, const char *network)
 {
 	OBJECTS_EACH(service, s, &p->state.services)
 		if (project_has_network(&s->spec, network))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Treats a declared network as external if a user or Docker's Compose has created it on the
@@ -240,11 +241,11 @@ static int join_local_networks(const struct lans *l, struct errmsg *msg)
 	return 0;
 }
 
-static int needs_nodes_networks(const struct project *p)
+static bool needs_nodes_networks(const struct project *p)
 {
 	OBJECTS_EACH(network_spec, n, &p->stack.networks)
 		if (interface_is_direct_driver(n->driver) || may_be_local(p, n->name))
-			return 1;
+			return true;
 	return p->stack.externals.count > 0;
 }
 

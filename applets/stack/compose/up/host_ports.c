@@ -9,7 +9,7 @@
 
 enum { PORT_REPORT_MS = SESSION_LOAD_MS + 3000, PORT_POLL_MS = 250 };
 
-static int is_port_published(const struct project *p, const struct port_config *port)
+static bool is_port_published(const struct project *p, const struct port_config *port)
 {
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
 		const struct port_config *all = s->endpoint.ports.items;
@@ -17,12 +17,12 @@ static int is_port_published(const struct project *p, const struct port_config *
 		for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 			if (all[i].published_port == port->published_port &&
 			    all[i].protocol == port->protocol)
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
-int host_ports_has_busy(const struct project *p, const struct host *host)
+bool host_ports_has_busy(const struct project *p, const struct host *host)
 {
 	for (const struct declared_service *d = p->declared;
 	     d < p->declared + p->count && host->is_here; d++) {
@@ -31,13 +31,14 @@ int host_ports_has_busy(const struct project *p, const struct host *host)
 		for (uint32_t i = 0; i < d->spec->endpoint_spec->ports.count && d->is_chosen; i++)
 			if (all[i].publish_mode == PUBLISH_INGRESS && all[i].published_port &&
 			    !is_port_published(p, &all[i]) && p->edge->is_port_busy(&all[i]))
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if a chosen service publishes the port `name`, such as "80/tcp"; NULL matches any. */
-static int has_chosen_port(const struct project *p, const char *name)
+/* Returns true if a chosen service publishes the port `name`, such as "80/tcp"; NULL matches
+ * any. */
+static bool has_chosen_port(const struct project *p, const char *name)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		const struct port_config *all = d->spec->endpoint_spec->ports.items;
@@ -47,9 +48,9 @@ static int has_chosen_port(const struct project *p, const char *name)
 			    strcmp(name, arena_printf(p->cli->arena, "%u/%s",
 						      (unsigned)all[i].published_port,
 						      ports_protocols[all[i].protocol])) == 0)
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
 void host_ports_announce(const struct project *p)

@@ -7,15 +7,15 @@
 #include "applets/stack/compose/up/takeover.h"
 #include "applets/lib/engine/hostname.h"
 
-static int has_writable_mount(const struct container_spec *c)
+static bool has_writable_mount(const struct container_spec *c)
 {
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
 		if (!m->read_only && !slice_is(slice_of(m->type), "tmpfs"))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Lets a replica inherit the container's short id as its host name, unless it already has one. */
@@ -37,7 +37,7 @@ static void offer_container_id(struct cli *cli, const struct declared_service *d
 		   d->details->key, name);
 }
 
-static int has_started_container(const struct task *t)
+static bool has_started_container(const struct task *t)
 {
 	return t->status.container_status && t->status.state >= TASK_STARTING &&
 	       slice_of(t->status.container_status->container_id).len;

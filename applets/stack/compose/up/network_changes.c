@@ -52,9 +52,9 @@ static const char *add_network_users(const struct project *p, const struct list 
 	return NULL;
 }
 
-/* Returns 1 if the network lacks one of the file's labels. A network without the config hash is not
- * from `up`, and is not replaced because of labels. */
-static int lacks_wanted_label(const struct network_spec *want, const struct json *labels)
+/* Returns true if the network lacks one of the file's labels. A network without the config hash is
+ * not from `up`, and is not replaced because of labels. */
+static bool lacks_wanted_label(const struct network_spec *want, const struct json *labels)
 {
 	for (uint32_t i = 0; i < want->labels.count; i++) {
 		const struct label *l = &want->labels.items[i];
@@ -65,7 +65,7 @@ static int lacks_wanted_label(const struct network_spec *want, const struct json
 			       slice_is(json_string(json_get(labels, STACK_LABEL)),
 					labels_get(&want->labels, STACK_LABEL));
 	}
-	return 0;
+	return false;
 }
 
 static const struct json *find_stored_network(const struct project *p, const char *name)
@@ -339,14 +339,14 @@ static const char *find_network_id(const struct project *p, const struct network
 	return json_text(p->cli->arena, find_stored_network(p, t->target), "Id");
 }
 
-/* Returns 1 if the service's new containers would be in a network of the stored service. */
-static int meets_stored_service(const struct project *p, const struct declared_service *d,
-				const struct service *s)
+/* Returns true if the service's new containers would be in a network of the stored service. */
+static bool meets_stored_service(const struct project *p, const struct declared_service *d,
+				 const struct service *s)
 {
 	OBJECTS_EACH(network_target, t, &d->spec->task_template.networks)
 		if (project_has_network(&s->spec, find_network_id(p, t)))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Returns a network that both specs have, or NULL. Both must be declared, or both stored. */

@@ -12,7 +12,7 @@
 
 /* ---- the engine's bridge ---- */
 
-static int asks_for_bridge(const struct declared_service *d)
+static bool asks_for_bridge(const struct declared_service *d)
 {
 	const struct list *networks = &d->spec->task_template.networks;
 
@@ -71,16 +71,16 @@ int one_host_confirm_routes(const struct project *p, const struct up_options *o,
 
 /* ---- Traefik ---- */
 
-/* Returns 1 if a Traefik's options give a router to each container without labels. */
-static int has_default_routers(const struct declared_service *d)
+/* Returns true if a Traefik's options give a router to each container without labels. */
+static bool has_default_routers(const struct declared_service *d)
 {
 	const struct strings *args = &d->container->args;
-	int reads_containers = 0;
+	bool reads_containers = false;
 
 	for (uint32_t i = 0; i < args->count; i++) {
 		if (slice_is_nocase(slice_of(args->items[i]),
 				    "--providers.docker.exposedbydefault=false"))
-			return 0;
+			return false;
 		reads_containers |=
 			slice_has_prefix(slice_of(args->items[i]), "--providers.docker");
 	}
@@ -172,10 +172,10 @@ static int list_node_rooms(struct cli *cli, struct list *rooms, struct errmsg *m
 	return 0;
 }
 
-/* Returns 1 if a node has room for one replica, and subtracts it. `only` limits the choice to one
- * node id, unless it is NULL. */
-static int take_node_room(const struct list *rooms, const struct resource_limits *wanted,
-			  const char *only)
+/* Returns true if a node has room for one replica, and subtracts it. `only` limits the choice to
+ * one node id, unless it is NULL. */
+static bool take_node_room(const struct list *rooms, const struct resource_limits *wanted,
+			   const char *only)
 {
 	for (uint32_t i = 0; i < rooms->count; i++) {
 		struct node_room *room = LIST_AT(rooms, struct node_room, i);
@@ -185,13 +185,13 @@ static int take_node_room(const struct list *rooms, const struct resource_limits
 			continue;
 		room->nano_cpus -= wanted->nano_cpus;
 		room->memory_bytes -= wanted->memory_bytes;
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Returns 1 if the service's data is in a volume of Compose's, or in a folder of that host. */
-static int has_data_on_host(const struct declared_service *d)
+/* Returns true if the service's data is in a volume of Compose's, or in a folder of that host. */
+static bool has_data_on_host(const struct declared_service *d)
 {
 	for (uint32_t i = 0; i < d->container->mounts.count; i++) {
 		const struct mount *one = LIST_AT(&d->container->mounts, struct mount, i);
@@ -201,26 +201,27 @@ static int has_data_on_host(const struct declared_service *d)
 		if (slice_is(slice_of(one->type), "volume") &&
 		    (!driver || volume_is_local(slice_of(driver->name),
 						slice_of(labels_get(&driver->options, "device")))))
-			return 1;
+			return true;
 	}
 	return persistent_has_folders(d->container);
 }
 
-static int needs_composes_host(struct arena *a, const struct declared_service *d,
-			       const struct host *host)
+static bool needs_composes_host(struct arena *a, const struct declared_service *d,
+				const struct host *host)
 {
 	if (host->is_alone || d->is_constrained)
-		return 1;
+		return true;
 	if (d->details->is_placed ||
 	    (project_replicas(d->spec) > 1 && persistent_needs_spread(d->spec)))
-		return 0;
+		return false;
 	return d->spec->mode.global || has_data_on_host(d) ||
 	       (project_replicas(d->spec) <= 1 && home_choice_needs_host(a, d->spec));
 }
 
-/* Returns 1 if all replicas fit. With `keeps`, their reservations are subtracted from `rooms`. */
-static int place_service_replicas(struct arena *a, const struct list *rooms,
-				  const struct declared_service *d, const char *only, int keeps)
+/* Returns true if all replicas fit. With `keeps`, their reservations are subtracted from
+ * `rooms`. */
+static bool place_service_replicas(struct arena *a, const struct list *rooms,
+				   const struct declared_service *d, const char *only, int keeps)
 {
 	const struct task task = { .spec = d->spec->task_template };
 	struct list own = { arena_array(a, rooms->count + 1, sizeof(struct node_room)),

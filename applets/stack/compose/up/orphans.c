@@ -4,12 +4,12 @@
 #include "applets/stack/compose/project/project_jobs.h"
 #include "applets/lib/model/settings.h"
 
-int orphans_exist(const struct project *p)
+bool orphans_exist(const struct project *p)
 {
 	for (uint32_t i = 0; i < p->service_count; i++)
 		if (project_jobs_is_undeclared(p, &p->services[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 int orphans_remove_or_warn(struct up *u, int removes)

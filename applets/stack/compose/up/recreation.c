@@ -10,20 +10,20 @@
 #include "applets/lib/model/settings.h"
 #include "applets/lib/routes/labelled.h"
 
-/* Returns 1 if only a new task can run the service soon: all its tasks have ended, or wait for a
+/* Returns true if only a new task can run the service soon: all its tasks have ended, or wait for a
  * long delay. */
-static int has_service_ended(const struct service *s, const struct list *tasks)
+static bool has_service_ended(const struct service *s, const struct list *tasks)
 {
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
 		if (task_is_active(t) && !task_is_dead(t) &&
 		    !(condition_has_long_delay(t) &&
 		      condition_find_ended(tasks->items, tasks->count, t)))
-			return 0;
+			return false;
 	return project_last_task(tasks, s) != NULL;
 }
 
-/* Returns 1 if the file has a policy for the service's updates, or if its last update failed. */
-static int must_prove_update(const struct declared_service *d)
+/* Returns true if the file has a policy for the service's updates, or if its last update failed. */
+static bool must_prove_update(const struct declared_service *d)
 {
 	const struct update_status *last = d->stored->update_status;
 
@@ -31,17 +31,17 @@ static int must_prove_update(const struct declared_service *d)
 	       (last && last->state == UPDATE_PAUSED);
 }
 
-/* Returns 1 if a container of the stored version may only be slow, as in a long migration. */
-static int may_service_recover(const struct up *u, const struct declared_service *d)
+/* Returns true if a container of the stored version may only be slow, as in a long migration. */
+static bool may_service_recover(const struct up *u, const struct declared_service *d)
 {
 	for (const struct task *t = NULL; project_next_task(&u->before, d->stored, &t);)
 		if (condition_may_recover(t))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-/* Returns 1 if a label names a port for a route that the stored service lacks. */
-static int has_new_route_port(const struct declared_service *d)
+/* Returns true if a label names a port for a route that the stored service lacks. */
+static bool has_new_route_port(const struct declared_service *d)
 {
 	const struct service_spec *had = &d->stored->spec;
 
@@ -53,9 +53,9 @@ static int has_new_route_port(const struct declared_service *d)
 
 		if (labelled_key_ends(l->key, ".port") &&
 		    !slice_is(slice_of(labels_get(old, l->key)), l->value))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 bool recreation_passes_over(const struct project *p, const struct service *s,
@@ -272,14 +272,14 @@ struct dependency_order recreation_list_stops(struct up *u)
 	return stop;
 }
 
-/* Returns 1 if the service needs a start request. A task that the deploy has replaced starts by
+/* Returns true if the service needs a start request. A task that the deploy has replaced starts by
  * itself, and must not run twice. */
-static int needs_start_request(const struct up *u, const struct service *s,
-			       const struct list *newest)
+static bool needs_start_request(const struct up *u, const struct service *s,
+				const struct list *newest)
 {
 	for (const struct task *t = NULL; s->job_status && project_next_task(&u->before, s, &t);)
 		if (task_is_of_run(s, t) && in_place_is_cut_short(t))
-			return 1;
+			return true;
 	for (const struct task *t = NULL; project_next_task(&u->before, s, &t);)
 		if ((task_is_active(t) && in_place_is_stopped(t)) ||
 		    (project_awaits_start(t, newest) && project_find_task(newest, t->meta.id)))

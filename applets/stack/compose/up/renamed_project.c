@@ -25,16 +25,16 @@ struct namesake {
 	const char *stack, *folder; /* name and checkout of the other project */
 };
 
-/* Returns 1 if the path is really missing, and not only hidden from the container that we run
+/* Returns true if the path is really missing, and not only hidden from the container that we run
  * in. */
-static int is_gone(const struct project *p, const struct host *host, const char *path)
+static bool is_gone(const struct project *p, const struct host *host, const char *path)
 {
 	return host->is_here && project_is_missing(p, path) &&
 	       !(p->cli->check_path && p->cli->check_path(path, NULL) == ERR_UNSUPPORTED);
 }
 
-static int is_same_path(const struct project *p, const struct host *host, const char *one,
-			const char *other)
+static bool is_same_path(const struct project *p, const struct host *host, const char *one,
+			 const char *other)
 {
 	struct arena *a = p->cli->arena;
 
@@ -87,9 +87,9 @@ static int refuse_new_name(const struct namesake *n, const char *path, int may_r
 		may_run_both ? both : "");
 }
 
-/* Returns 1 if this project's own former checkout is gone, too. Then the current folder is that
+/* Returns true if this project's own former checkout is gone, too. Then the current folder is that
  * checkout after a move, and not the other project's. */
-static int has_moved_itself(const struct namesake *n)
+static bool has_moved_itself(const struct namesake *n)
 {
 	const struct declared_service *d = n->service;
 	const char *own =

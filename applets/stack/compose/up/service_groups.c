@@ -5,20 +5,20 @@
 #include "base/path.h"
 #include "applets/lib/model/share.h"
 
-static int is_stopped_service(const struct declared_service *d)
+static bool is_stopped_service(const struct declared_service *d)
 {
 	const struct replicated_mode *mode = d->spec->mode.replicated;
 
 	return mode && mode->replicas && !*mode->replicas;
 }
 
-static int has_stopped_owner(const struct project *p, const struct declared_service *d)
+static bool has_stopped_owner(const struct project *p, const struct declared_service *d)
 {
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
 		if (is_stopped_service(o) && strings_have(&d->details->owners, o->details->key))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void service_groups_scale(struct project *p, const struct declared_service *d)
@@ -37,17 +37,17 @@ void service_groups_scale(struct project *p, const struct declared_service *d)
 	}
 }
 
-/* Returns 1 if a project's service has a container of this name, which is among its aliases. */
-static int has_container_named(struct arena *a, const struct service_spec *spec, const char *name)
+/* Returns true if a project's service has a container of this name, which is among its aliases. */
+static bool has_container_named(struct arena *a, const struct service_spec *spec, const char *name)
 {
 	if (!*objects_label(&spec->labels, STACK_SERVICE_LABEL))
-		return 0;
+		return false;
 	OBJECTS_EACH(network_target, n, &spec->task_template.networks) {
 		for (uint32_t i = 0; i < n->aliases.count; i++)
 			if (strcmp(stack_fit_name(a, n->aliases.items[i]), name) == 0)
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Replaces the name in *found by that of the one service that has this name, or a container of this
@@ -82,8 +82,8 @@ static int find_outside_owner(const struct project *p, const struct declared_ser
 	return 0;
 }
 
-/* Returns 1 if the service has no container, and will get none by itself. */
-static int lacks_container(const struct project *p, const struct declared_service *d)
+/* Returns true if the service has no container, and will get none by itself. */
+static bool lacks_container(const struct project *p, const struct declared_service *d)
 {
 	struct arena *a = p->cli->arena;
 	struct errmsg ignored = { "" };
@@ -91,10 +91,10 @@ static int lacks_container(const struct project *p, const struct declared_servic
 	struct list tasks;
 
 	if (!d->stored)
-		return 1;
+		return true;
 	if (project_tasks(p, a, TASKS_NEWEST, &tasks, &ignored) < 0 ||
 	    !project_all_rest(d->stored, &tasks))
-		return 0;
+		return false;
 	const struct task *t = project_last_task(&tasks, d->stored);
 	const struct container_status *c = t ? t->status.container_status : NULL;
 
@@ -136,31 +136,32 @@ int service_groups_find_outside(struct project *p, struct errmsg *msg)
 	return 0;
 }
 
-static int has_mount_at(struct arena *a, const struct container_spec *c, const char *target)
+static bool has_mount_at(struct arena *a, const struct container_spec *c, const char *target)
 {
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const char *own = LIST_AT(&c->mounts, struct mount, i)->target;
 
 		if (strcmp(path_clean(a, "/", slice_of(own)), target) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int declares_volume_at(struct arena *a, const struct declared_service *d, const char *target)
+static bool declares_volume_at(struct arena *a, const struct declared_service *d,
+			       const char *target)
 {
 	const struct json *declared = json_get(json_get(d->image, "Config"), "Volumes");
 
 	for (const struct json *e = json_first(declared); e; e = json_next(e)) {
 		if (strcmp(path_clean(a, "/", json_key(e)), target) == 0)
-			return 1;
+			return true;
 	}
 	return !d->image && d->stored &&
 	       has_mount_at(a, d->stored->spec.task_template.container_spec, target);
 }
 
-int service_groups_inherits(const struct project *p, const struct declared_service *d,
-			    const char *target)
+bool service_groups_inherits(const struct project *p, const struct declared_service *d,
+			     const char *target)
 {
 	struct arena *a = p->cli->arena;
 	struct strings queue = strings_with(a, &(struct strings){ NULL, 0 }, d->spec->name);
@@ -172,7 +173,7 @@ int service_groups_inherits(const struct project *p, const struct declared_servi
 		/* The mounts of another project are not known: the engine decides. */
 		if (!o || (i && (has_mount_at(a, o->container, target) ||
 				 declares_volume_at(a, o, target))))
-			return 1;
+			return true;
 		for (uint32_t k = 0; k < shares.count; k++) {
 			const struct share *s = LIST_AT(&shares, struct share, k);
 
@@ -180,5 +181,5 @@ int service_groups_inherits(const struct project *p, const struct declared_servi
 				queue = strings_with(a, &queue, s->owner);
 		}
 	}
-	return 0;
+	return false;
 }

@@ -12,7 +12,7 @@ void service_groups_scale(struct project *p, const struct declared_service *d);
  * their services. Call it after project_read_swarm. Returns ERR_NOT_FOUND with msg if the swarm has
  * no such service. */
 [[nodiscard]] int service_groups_find_outside(struct project *p, struct errmsg *msg);
-/* Returns 1 if the service gets a mount at this absolute path through `volumes_from`. */
-int service_groups_inherits(const struct project *p, const struct declared_service *d,
-			    const char *target);
+/* Returns true if the service gets a mount at this absolute path through `volumes_from`. */
+bool service_groups_inherits(const struct project *p, const struct declared_service *d,
+			     const char *target);
 #endif

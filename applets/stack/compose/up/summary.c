@@ -136,8 +136,8 @@ static void print_service_addresses(const struct project *p, const struct servic
 			   i < ADDRESSES_MAX ? all.items[i] : "...");
 }
 
-/* Returns 1 if a service binds a path outside the project. Most do not, which saves requests. */
-static int has_outside_bind(const struct project *p)
+/* Returns true if a service binds a path outside the project. Most do not, which saves requests. */
+static bool has_outside_bind(const struct project *p)
 {
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		for (uint32_t i = 0; i < d->container->mounts.count; i++) {
@@ -145,10 +145,10 @@ static int has_outside_bind(const struct project *p)
 				p->cli->arena, LIST_AT(&d->container->mounts, struct mount, i));
 
 			if (path && !host_path_is_within(path, p->folder) && !projects_is_own(path))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 struct strings summary_list_saved(const struct project *p)

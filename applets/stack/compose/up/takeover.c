@@ -57,12 +57,12 @@ void takeover_announce(const struct project *p)
 	prefetch_announce(p->cli, path_of_networks(p));
 }
 
-static int has_network_named(const struct stack *stack, const char *name)
+static bool has_network_named(const struct stack *stack, const char *name)
 {
 	for (uint32_t i = 0; i < stack->networks.count; i++)
 		if (strcmp(LIST_AT(&stack->networks, struct network_spec, i)->name, name) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Fills *ids with name -> id for Compose's networks that the swarm's networks must replace. */
@@ -106,7 +106,7 @@ static int check_network_guests(struct project *p, const struct label *network,
 	return err;
 }
 
-static int is_tasks_container(const struct json *container)
+static bool is_tasks_container(const struct json *container)
 {
 	return json_get(json_get(container, "Labels"), LABEL_TASK_ID) != NULL;
 }
@@ -148,9 +148,9 @@ int takeover_find(struct project *p, const struct host *host, const struct json 
 	return 0;
 }
 
-/* Returns 1 if the project's bind gets the content of `former`, a path on the manager. */
-static int continues_source(const struct release_plan *r, const struct mount *bind,
-			    const char *former)
+/* Returns true if the project's bind gets the content of `former`, a path on the manager. */
+static bool continues_source(const struct release_plan *r, const struct mount *bind,
+			     const char *former)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
@@ -160,12 +160,12 @@ static int continues_source(const struct release_plan *r, const struct mount *bi
 		if (!root->source || !host_path_is_within(bind->source, root->source))
 			continue;
 		if (root->adopted || (root->is_file && root->files.count))
-			return 1;
+			return true;
 		return r->host->is_here &&
 		       host_path_is_within(former, root->local); /* it has no data */
 	}
 	if (!r->host->is_here || !project_path_key(p, bind->source))
-		return 1;
+		return true;
 	return strcmp(p->edge->resolve(a, bind->source), p->edge->resolve(a, former)) == 0;
 }
 

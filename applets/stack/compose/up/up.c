@@ -89,7 +89,7 @@ static bool is_in_foreground(const struct up *u)
 	       !has_only_schedules(&u->project);
 }
 
-static int wants_plain_progress(const struct project *p)
+static bool wants_plain_progress(const struct project *p)
 {
 	const char *kind = p->edge->globals.progress;
 

@@ -73,11 +73,12 @@ void up_announce_wait(const struct up *u);
 /* Runs a whole `up` with other options and arguments. Returns the exit status. */
 [[nodiscard]] int up_services(struct cli *cli, const struct up_options *o,
 			      const struct strings *keys);
-/* Returns 1 if another chosen service waits for more than the start of d: for its completion if
+/* Returns true if another chosen service waits for more than the start of d: for its completion if
  * `suffix` is ":completed", or for its health if `suffix` is "". */
-int up_is_awaited(const struct up *u, const struct declared_service *d, const char *suffix);
+bool up_is_awaited(const struct up *u, const struct declared_service *d, const char *suffix);
 /* Returns the goal that `up --wait` waits for. `timeout` is in seconds. */
 struct progress_goal up_goal(const struct project *p, const struct option_number *timeout);
-/* Returns 1 if another service awaits this one with service_healthy, and not as an optional one. */
-int up_must_be_healthy(const struct up *u, const struct declared_service *d);
+/* Returns true if another service awaits this one with service_healthy, and not as an optional
+ * one. */
+bool up_must_be_healthy(const struct up *u, const struct declared_service *d);
 #endif

@@ -8,36 +8,36 @@
 #include "applets/stack/compose/up/up.h"
 #include "applets/lib/routes/labelled.h"
 
-static int awaits_service(const struct up *u, const struct declared_service *o,
-			  const struct declared_service *d, const char *entry)
+static bool awaits_service(const struct up *u, const struct declared_service *o,
+			   const struct declared_service *d, const char *entry)
 {
 	return (o->is_chosen || o == u->one_off) && strings_have(o->after, entry) &&
 	       !strings_have(&o->details->started, d->spec->name);
 }
 
-int up_is_awaited(const struct up *u, const struct declared_service *d, const char *suffix)
+bool up_is_awaited(const struct up *u, const struct declared_service *d, const char *suffix)
 {
 	const struct project *p = &u->project;
 	const char *entry = arena_printf(p->cli->arena, "%s%s", d->spec->name, suffix);
 
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++)
 		if (awaits_service(u, o, d, entry))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-int up_must_be_healthy(const struct up *u, const struct declared_service *d)
+bool up_must_be_healthy(const struct up *u, const struct declared_service *d)
 {
 	const struct project *p = &u->project;
 
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++)
 		if (awaits_service(u, o, d, d->spec->name) &&
 		    !project_labels_is_optional(o->spec, d->spec->name))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static int is_awaited_fully(const struct up *u, const struct declared_service *d)
+static bool is_awaited_fully(const struct up *u, const struct declared_service *d)
 {
 	return up_is_awaited(u, d, "") || up_is_awaited(u, d, ":completed");
 }
@@ -184,10 +184,10 @@ struct progress_goal up_goal(const struct project *p, const struct option_number
 	};
 }
 
-static int is_only_optional(const struct up *u, const struct declared_service *d)
+static bool is_only_optional(const struct up *u, const struct declared_service *d)
 {
 	const struct project *p = &u->project;
-	int is_optional = 0;
+	bool is_optional = false;
 
 	for (const struct declared_service *o = p->declared; o < p->declared + p->count; o++) {
 		for (uint32_t k = 0; k < o->after->count && (o->is_chosen || o == u->one_off);
@@ -195,8 +195,8 @@ static int is_only_optional(const struct up *u, const struct declared_service *d
 			if (project_find(p, o->after->items[k]) != d)
 				continue;
 			if (!project_labels_is_optional(o->spec, d->spec->name))
-				return 0;
-			is_optional = 1;
+				return false;
+			is_optional = true;
 		}
 	}
 	return is_optional;
@@ -239,13 +239,13 @@ static int hold_dependents(struct up *u)
 	return status;
 }
 
-/* Returns 1 if the service was running without restarts before the deploy. A container that has
+/* Returns true if the service was running without restarts before the deploy. A container that has
  * restarted may only be between two crashes. */
-static int was_running_well(const struct up *u, const struct declared_service *d)
+static bool was_running_well(const struct up *u, const struct declared_service *d)
 {
 	for (const struct task *t = NULL; project_next_task(&u->before, d->stored, &t);)
 		if (task_is_active(t) && t->status.run && t->status.run->restarts)
-			return 0;
+			return false;
 	return !project_all_rest(d->stored, &u->before);
 }
 

@@ -3,7 +3,7 @@
 #include "applets/daemon/host/address.h"
 #include "unit.h"
 
-static int is_replaced_by(const char *old_text, const char *own_text, int has_waited)
+static bool is_replaced_by(const char *old_text, const char *own_text, int has_waited)
 {
 	return address_may_replace(ip_v4(address_ip(old_text)), ip_v4(address_ip(own_text)),
 				   0xffffff00, has_waited);

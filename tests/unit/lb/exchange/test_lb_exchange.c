@@ -200,7 +200,7 @@ static void offer_piece(struct fake_stream *s, const char *head, const char *dat
 	run_for(0);
 }
 
-static int has_got(struct fake_stream *s, const char *text)
+static bool has_got(struct fake_stream *s, const char *text)
 {
 	return strstr(buf_str(&s->got), text) != NULL;
 }

@@ -6,12 +6,12 @@
 
 enum { BLOCKS = 100 };
 
-static int is_filled(const char *p, size_t len, size_t byte)
+static bool is_filled(const char *p, size_t len, size_t byte)
 {
 	for (size_t i = 0; i < len; i++)
 		if (p[i] != (char)byte)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 TEST(blocks_for_nghttp2_keep_their_bytes)

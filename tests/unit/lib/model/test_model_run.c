@@ -351,7 +351,7 @@ TEST(a_node_fits_if_it_has_the_device_or_its_list_cannot_tell)
 	arena_done(&a);
 }
 
-static int is_of_platform(const char *architecture, const char *platform)
+static bool is_of_platform(const char *architecture, const char *platform)
 {
 	struct container_spec c = container_with("platform", platform);
 	const struct requirements needs =

@@ -81,14 +81,14 @@ static void begin_disk(struct test_disk *d)
 	arena_init(&d->arena);
 }
 
-static int has_files(struct test_disk *d, struct labels files)
+static bool has_files(struct test_disk *d, struct labels files)
 {
 	return strcmp(tracked_version(&d->arena, ".", &d->folder),
 		      tracked_version(&d->arena, ".", &files)) == 0;
 }
 
-/* Returns 1 if the folder has exactly these files afterwards, and no file is reported. */
-static int fit_to(struct test_disk *d, struct labels files)
+/* Returns true if the folder has exactly these files afterwards, and no file is reported. */
+static bool fit_to(struct test_disk *d, struct labels files)
 {
 	const char *version = tracked_version(&d->arena, "./c", &files);
 	const struct tracked_folder f = { VOLUME, .versions = { &version, 1 } };

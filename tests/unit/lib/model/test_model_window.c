@@ -62,7 +62,7 @@ TEST(small_pieces_do_not_change_the_window)
 	CHECK_INT(w.size, WINDOW_FIRST);
 }
 
-static int is_piece_when_encoded(const struct table *table, const void *message)
+static bool is_piece_when_encoded(const struct table *table, const void *message)
 {
 	struct json_writer w;
 	struct buf text;
@@ -70,7 +70,7 @@ static int is_piece_when_encoded(const struct table *table, const void *message)
 	buf_init(&text, SESSION_REPORT_MAX);
 	json_begin(&w, &text);
 	model_encode(&w, table, MODEL_STORE, message);
-	const int is_piece = window_is_piece(buf_slice(&text));
+	const bool is_piece = window_is_piece(buf_slice(&text));
 
 	buf_done(&text);
 	return is_piece;

@@ -84,7 +84,7 @@ static const char *find_joined_route(const char *host, const char *path)
 	return p && !q.is_ambiguous ? (p->guard ? p->guard->route : p->route)->text : "";
 }
 
-static int is_open_request(const char *host, const char *path)
+static bool is_open_request(const char *host, const char *path)
 {
 	const char *text = find_joined_route(host, path);
 

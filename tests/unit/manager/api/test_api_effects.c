@@ -182,7 +182,7 @@ struct result {
 	const char *warnings, *for_engine;
 };
 
-static int path_ends_with(const char *path, const char *end)
+static bool path_ends_with(const char *path, const char *end)
 {
 	size_t n = strlen(path), k = strlen(end);
 
@@ -320,30 +320,30 @@ static struct result send_sample(struct walk *w, const char *body)
 	return r;
 }
 
-static int has_test_of_effect(const char *path)
+static bool has_test_of_effect(const char *path)
 {
 	const char *const *test = find_path_row(tested_elsewhere, COUNT(tested_elsewhere), path);
 	struct buf text;
 
 	buf_init(&text, SOURCE_MAX);
-	int has = test && file_read(test[1], SOURCE_MAX, &text, NULL) == 0 &&
-		  strstr(buf_str(&text), test[2]);
+	bool has = test && file_read(test[1], SOURCE_MAX, &text, NULL) == 0 &&
+		   strstr(buf_str(&text), test[2]);
 
 	buf_done(&text);
 	return has;
 }
 
-/* Returns 1 if a warning names the field, or an object around it. */
-static int is_named_in(const struct walk *w, int depth, const char *warnings)
+/* Returns true if a warning names the field, or an object around it. */
+static bool is_named_in(const struct walk *w, int depth, const char *warnings)
 {
 	for (int at = depth; at >= 0 && (at || !depth); at--) {
 		const char *path = strchr(w->paths[at + 1], '.') + 1;
 		const char *found = strstr(warnings, path);
 
 		if (found && (found[strlen(path)] == ' ' || found[strlen(path)] == ':'))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void check_field_effect(struct walk *w, int depth)

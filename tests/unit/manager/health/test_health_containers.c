@@ -133,15 +133,15 @@ TEST(the_default_host_name_of_a_slot_never_changes)
 	api_fake_done(&f);
 }
 
-/* Returns 1 if a program is considered to be in a crash loop later_s after its last start. It has
- * exited `ends` times, each time after life_s. */
-static int is_loop_after(int ends, int64_t life_s, int64_t later_s)
+/* Returns true if a program is considered to be in a crash loop later_s after its last start. It
+ * has exited `ends` times, each time after life_s. */
+static bool is_loop_after(int ends, int64_t life_s, int64_t later_s)
 {
 	struct task_run run = { .started_at = SECOND_NS }, was;
 	struct task t = { .meta.id = "t", .service_id = "s", .status.run = &run };
 	struct task old = { .status.run = &was };
 	struct map all;
-	int is_loop;
+	bool is_loop;
 
 	map_init(&all);
 	for (int i = 0; i < ends; i++) {

@@ -159,10 +159,10 @@ static void begin_pass(struct play *p)
 				 .txn = &p->txn, .fx = &leader.fx };
 }
 
-/* Returns 1 if the pass has changed a volume. */
-static int end_pass(struct play *p)
+/* Returns true if the pass has changed a volume. */
+static bool end_pass(struct play *p)
 {
-	int has_changed = 0;
+	bool has_changed = false;
 
 	for (int v = 0; v < SMALL_VOLUMES && p->draft.changed.count; v++) {
 		const struct volume *next = state_volume(&p->draft.state, small_volume_names[v]);
@@ -173,15 +173,15 @@ static int end_pass(struct play *p)
 		if (next)
 			object_meta(p->w->records[v])->version = ++p->w->index;
 		p->w->is_warned[v] |= next && next->loss;
-		has_changed = 1;
+		has_changed = true;
 	}
 	draft_done(&p->draft);
 	small_swarm_return(p->w);
 	return has_changed;
 }
 
-/* Returns 1 if the event has changed a volume. */
-static int submit_event(struct play *p, int volume, struct set_event event)
+/* Returns true if the event has changed a volume. */
+static bool submit_event(struct play *p, int volume, struct set_event event)
 {
 	begin_pass(p);
 	const struct set_event known = inventory_event(&leader.control, &p->pass, event.kind, NULL);
@@ -216,7 +216,7 @@ static int volume_of(const char *name)
 	return index_of(small_volume_names, SMALL_VOLUMES, name);
 }
 
-static int is_up(const struct small_host *host)
+static bool is_up(const struct small_host *host)
 {
 	return !host->is_down && !host->is_removed;
 }
@@ -274,11 +274,11 @@ static void report_found_copy(struct play *p, int h, int v)
 			(struct set_event){ SET_FOUND, .node_id = best.node_id, .find = &best });
 }
 
-/* Returns 1 if the host's list has changed a volume. */
-static int report_volumes(struct play *p, int h)
+/* Returns true if the host's list has changed a volume. */
+static bool report_volumes(struct play *p, int h)
 {
 	struct small_host *host = &p->w->hosts[h];
-	int has_changed = 0;
+	bool has_changed = false;
 
 	for (int v = 0; v < SMALL_VOLUMES && is_up(host); v++) {
 		const struct small_disk *d = &host->disks[v];
@@ -299,7 +299,7 @@ static int report_volumes(struct play *p, int h)
 		return has_changed;
 	host->counted_era = p->w->era;
 	put_node(p, h);
-	return 1;
+	return true;
 }
 
 /* Returns the orders of both volumes: struct set_order, in the move's arena. */
@@ -413,11 +413,11 @@ static void change_volume(struct play *p, int h, const struct transfer *job)
 	}
 }
 
-/* Returns 0 if the host has nothing to do. */
-static int work_on_orders(struct play *p, int h, int fails)
+/* Returns false if the host has nothing to do. */
+static bool work_on_orders(struct play *p, int h, int fails)
 {
 	const struct list all = list_orders(p);
-	int has_worked = 0;
+	bool has_worked = false;
 
 	for (uint32_t i = 0; i < all.count && is_up(&p->w->hosts[h]); i++) {
 		const struct set_order *o = LIST_AT(&all, struct set_order, i);
@@ -462,7 +462,7 @@ static void mark_kept_copies(struct play *p)
 
 /* ---- the task ---- */
 
-static int has_writes(uint64_t content, uint64_t wanted)
+static bool has_writes(uint64_t content, uint64_t wanted)
 {
 	return (content & wanted) == wanted;
 }
@@ -487,15 +487,15 @@ static void start_task(struct play *p, int h)
 	write_volumes(w);
 }
 
-/* Returns 1 if the task has started or stopped, or a volume has changed. */
-static int tend_task(struct play *p)
+/* Returns true if the task has started or stopped, or a volume has changed. */
+static bool tend_task(struct play *p)
 {
 	struct small_swarm *w = p->w;
 	struct placing all;
 
 	w->wait = NULL;
 	if (!w->task)
-		return 0;
+		return false;
 	begin_pass(p);
 	const struct task *stored = (const void *)w->task->data;
 	struct task t = *stored;
@@ -548,7 +548,7 @@ static void settle_swarm(struct play *p)
 
 /* ---- the moves ---- */
 
-static int has_newest(const struct small_swarm *w, int h, int v)
+static bool has_newest(const struct small_swarm *w, int h, int v)
 {
 	return w->hosts[h].disks[v].exists &&
 	       has_writes(w->hosts[h].disks[v].content, w->newest[v]);
@@ -580,8 +580,9 @@ static void excuse_unknown_writes(struct small_swarm *w)
 	}
 }
 
-/* Returns 1 if the API would accept the command. It refuses the others, some even with --force. */
-static int may_submit(const struct small_swarm *w, struct small_move m)
+/* Returns true if the API would accept the command. It refuses the others, some even with
+ * --force. */
+static bool may_submit(const struct small_swarm *w, struct small_move m)
 {
 	const struct volume *v = small_swarm_record(w, m.volume);
 	const struct volume_holder *h =
@@ -602,7 +603,7 @@ static int may_submit(const struct small_swarm *w, struct small_move m)
 		return h && volume_home(v) && h != volume_home(v);
 	case SET_REMOVE:
 		if (!v || v->move || v->import || v->arrival)
-			return 0;
+			return false;
 		return m.host < 0 ? m.volume >= w->mounts :
 				    h && h->standing != HOLDER_HOME && w->runs_on != m.host;
 	case SET_INHERIT:
@@ -735,16 +736,16 @@ static int begin_move(struct play *p, struct small_move m)
 	}
 }
 
-int small_swarm_play(struct small_swarm *w, struct arena *a, struct small_move move)
+bool small_swarm_play(struct small_swarm *w, struct arena *a, struct small_move move)
 {
 	struct play p = { .w = w, .arena = a };
 
 	small_swarm_return(w);
 	if (!begin_move(&p, move))
-		return 0;
+		return false;
 	excuse_unknown_writes(w);
 	settle_swarm(&p);
-	return 1;
+	return true;
 }
 
 struct small_swarm small_swarm_new(struct arena *a, int is_copied, int mounts)

@@ -80,9 +80,9 @@ void small_swarm_begin(void);
 void small_swarm_end(void);
 /* Returns a swarm without a task. Its objects, and all that its moves add, are allocated in `a`. */
 struct small_swarm small_swarm_new(struct arena *a, int is_copied, int mounts);
-/* Plays a move. Returns 0 if the move is impossible now or is refused; `w` must then not be
+/* Plays a move. Returns false if the move is impossible now or is refused; `w` must then not be
  * used. */
-[[nodiscard]] int small_swarm_play(struct small_swarm *w, struct arena *a, struct small_move move);
+[[nodiscard]] bool small_swarm_play(struct small_swarm *w, struct arena *a, struct small_move move);
 /* Returns the leader to the earlier swarm `w`. Call it before the last move's arena is reset. */
 void small_swarm_return(const struct small_swarm *w);
 /* Returns a number that is equal for swarms which differ only in times, generations and names. */

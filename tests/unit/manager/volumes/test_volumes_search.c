@@ -93,8 +93,8 @@ static const char *home_of(const struct small_swarm *w, int v)
 	return home ? home->node_id : "";
 }
 
-/* Returns 1 if `volume inspect` shows that copy. */
-static int is_shown(const struct volume *v, int h, const struct small_copy *c)
+/* Returns true if `volume inspect` shows that copy. */
+static bool is_shown(const struct volume *v, int h, const struct small_copy *c)
 {
 	return (v->copy && v->copy->copied_at &&
 		slice_is(slice_of(v->copy->peer), small_host_names[h]) &&
@@ -103,9 +103,9 @@ static int is_shown(const struct volume *v, int h, const struct small_copy *c)
 		strcmp(v->former->folder, c->folder) == 0);
 }
 
-/* Returns 1 if a host other than the home keeps a copy that `volume inspect` shows, and the newest
- * data descends from that copy. */
-static int has_copy(const struct small_swarm *w, int v)
+/* Returns true if a host other than the home keeps a copy that `volume inspect` shows, and the
+ * newest data descends from that copy. */
+static bool has_copy(const struct small_swarm *w, int v)
 {
 	for (int h = 0; h < SMALL_HOSTS; h++) {
 		for (const struct small_copy *c = w->hosts[h].copies;
@@ -116,40 +116,40 @@ static int has_copy(const struct small_swarm *w, int v)
 			    !w->hosts[h].is_removed &&
 			    strcmp(home_of(w, v), small_host_names[h]) != 0 &&
 			    small_swarm_record(w, v) && is_shown(small_swarm_record(w, v), h, c))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 /* A copy may end by a fault, by a command, with its mount, or by being unpacked on a new home. */
-static int has_dropped_copy(const struct small_swarm *before, const struct small_swarm *w,
-			    struct small_move m)
+static bool has_dropped_copy(const struct small_swarm *before, const struct small_swarm *w,
+			     struct small_move m)
 {
 	if (m.action == SMALL_LOSE_COPIES || m.action == SMALL_REMOVE_HOST ||
 	    m.action == SMALL_RESTORE || (m.action == SMALL_COMMAND && m.command == SET_RECOVER))
-		return 0;
+		return false;
 	for (int v = 0; v < w->mounts && v < before->mounts; v++) {
 		if (has_copy(before, v) && !has_copy(w, v) && !before->has_consent[v] &&
 		    !w->has_consent[v] &&
 		    !(m.action == SMALL_COMMAND && m.command == SET_KEEP && m.volume == v) &&
 		    strcmp(home_of(before, v), home_of(w, v)) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- the ways out ---- */
 
-static int is_known_free(const struct search *s, const struct small_swarm *w)
+static bool is_known_free(const struct search *s, const struct small_swarm *w)
 {
 	const uint64_t hash = w->wait ? small_swarm_hash(w) : 0;
 
 	return !w->violation && (!w->wait || map_find(&s->freed, map_id_key(&hash)));
 }
 
-/* Lets the hosts work and the time pass, without any help. Returns 1 if that is enough. */
-static int let_swarm_work(const struct search *s, struct small_swarm *w, struct arena *a)
+/* Lets the hosts work and the time pass, without any help. Returns true if that is enough. */
+static bool let_swarm_work(const struct search *s, struct small_swarm *w, struct arena *a)
 {
 	uint64_t last = 0;
 
@@ -160,20 +160,20 @@ static int let_swarm_work(const struct search *s, struct small_swarm *w, struct 
 						      .host = i % SMALL_HOSTS };
 
 			if (small_swarm_play(w, a, m) && is_known_free(s, w))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
-static int has_words(struct arena *a, const char *text, const char *format, const char *first,
-		     const char *second)
+static bool has_words(struct arena *a, const char *text, const char *format, const char *first,
+		      const char *second)
 {
 	return strstr(text, arena_printf(a, format, first, second)) != NULL;
 }
 
-/* Returns 1 if the waiting task's message advises that move. */
-static int is_named(struct arena *a, const struct small_swarm *w, struct small_move m)
+/* Returns true if the waiting task's message advises that move. */
+static bool is_named(struct arena *a, const struct small_swarm *w, struct small_move m)
 {
 	const char *text = w->wait, *v = small_volume_names[m.volume];
 	const char *host = m.host < 0 ? "lost" : small_host_names[m.host];
@@ -188,7 +188,7 @@ static int is_named(struct arena *a, const struct small_swarm *w, struct small_m
 	if (m.action == SMALL_REMOVE_HOST)
 		return has_words(a, text, "'swarmbox node rm %s'", host, NULL);
 	if (m.action != SMALL_COMMAND)
-		return 0;
+		return false;
 	if (m.command == SET_MOVE)
 		return has_words(a, text, "'swarmbox volume move %s NODE'", v, NULL) ||
 		       has_words(a, text, "'swarmbox volume move %s %s'", v, host);
@@ -211,13 +211,13 @@ static int is_named(struct arena *a, const struct small_swarm *w, struct small_m
 /* Returns 1 if at most `left` advised moves make the task run. Otherwise *stuck receives a
  * message. */
 /* NOLINTNEXTLINE(misc-no-recursion): `left` limits it */
-static int has_way_out(struct search *s, struct small_swarm w, struct arena *a, int left,
-		       const char **stuck)
+static bool has_way_out(struct search *s, struct small_swarm w, struct arena *a, int left,
+			const char **stuck)
 {
 	if (is_known_free(s, &w))
-		return 1;
+		return true;
 	const uint64_t hash = small_swarm_hash(&w);
-	int is_free = let_swarm_work(s, &w, a);
+	bool is_free = let_swarm_work(s, &w, a);
 
 	*stuck = w.violation ? w.violation : w.wait;
 	for (int i = 0; i < s->move_count && w.wait && !w.violation && left && !is_free; i++) {

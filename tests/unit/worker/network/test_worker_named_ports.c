@@ -51,9 +51,9 @@ static void add_table_socket(const char *prefix, uint32_t address, unsigned port
 static struct task listening_task = { .meta.id = "T", .service_id = "S" };
 
 /* Returns whether the ports have changed. */
-static int read_socket_table(void)
+static bool read_socket_table(void)
 {
-	const int has_changed =
+	const bool has_changed =
 		named_ports_read(&named_plane, &listening_task, slice_of(socket_table));
 
 	*socket_table = '\0';

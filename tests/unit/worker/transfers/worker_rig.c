@@ -240,12 +240,12 @@ struct rig_job *rig_open_job(struct rig *r, int action, int measures)
 	return NULL;
 }
 
-int rig_end_job(struct rig *r, struct rig_job *job, int err, const char *text)
+bool rig_end_job(struct rig *r, struct rig_job *job, int err, const char *text)
 {
 	struct event ev = { .kind = EVENT_TRANSFER_DONE, .transfer_done.err = err };
 
 	if (!job)
-		return 0;
+		return false;
 	ev.transfer_done.id = job->id;
 	job->id = 0;
 	if (err < 0)
@@ -256,7 +256,7 @@ int rig_end_job(struct rig *r, struct rig_job *job, int err, const char *text)
 		ev.transfer_done.result =
 			slice_of(rig_quote(r, arena_printf(&r->arena, "{'Items':[%s]}", text)));
 	rig_step(r, ev);
-	return 1;
+	return true;
 }
 
 int rig_end_list(struct rig *r, const char *items)

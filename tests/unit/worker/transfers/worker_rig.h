@@ -59,9 +59,9 @@ struct rig *rig_new(void);
 void rig_free(struct rig *r);
 /* Returns the newest job of that action that has not ended, or NULL. */
 struct rig_job *rig_open_job(struct rig *r, int action, int measures);
-/* Ends the job, or returns 0 if there is no job. `text` is the items of a list, or the reason for a
- * failure. */
-[[nodiscard]] int rig_end_job(struct rig *r, struct rig_job *job, int err, const char *text);
+/* Ends the job, or returns false if there is no job. `text` is the items of a list, or the reason
+ * for a failure. */
+[[nodiscard]] bool rig_end_job(struct rig *r, struct rig_job *job, int err, const char *text);
 [[nodiscard]] int rig_end_list(struct rig *r, const char *items);
 [[nodiscard]] int rig_end_transfer(struct rig *r, int action, int err);
 struct task *rig_add_task(struct rig *r, const char *service, const char *volume);

@@ -311,7 +311,7 @@ static const char *describe_stored(struct slice manifest)
 
 /* ---- a case ---- */
 
-static int is_on_tmpfs(const char *path)
+static bool is_on_tmpfs(const char *path)
 {
 	struct statfs disk;
 
@@ -320,7 +320,7 @@ static int is_on_tmpfs(const char *path)
 
 /* For s390x, the fstat of qemu-user 7.2 drops the nanoseconds that its fstatat reports. No file
  * stamp matches there, so copies need more freezes. They must still be correct. */
-static int has_exact_stamps(void)
+static bool has_exact_stamps(void)
 {
 	int folder = open(".", O_PATH);
 	struct stat by_descriptor;

@@ -15,7 +15,7 @@ static struct buf offer, earlier;
 static struct manifest_index base;
 static struct move_offer_reader reader;
 
-static int has_stored_hash(void *context, struct slice hashes)
+static bool has_stored_hash(void *context, struct slice hashes)
 {
 	(void)context;
 	return memcmp(hashes.data, stored_hash, SHA256_LEN) == 0;

@@ -198,7 +198,7 @@ static void start_listing_engine(const char *containers)
 
 /* Returns whether a task with that bind has data in the only mount. `labels` has the members of a
  * JSON object. */
-static int has_data_with(const char *source, const char *is_writable, const char *labels)
+static bool has_data_with(const char *source, const char *is_writable, const char *labels)
 {
 	const struct list all = container_mounts_list(&tested.job);
 

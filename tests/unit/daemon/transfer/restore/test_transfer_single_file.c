@@ -43,7 +43,7 @@ static void write_file_at(const char *text, time_t changed_s)
 	REQUIRE(utimensat(AT_FDCWD, file, (struct timespec[]){ changed, changed }, 0) == 0);
 }
 
-static int has_text(const char *path, const char *text)
+static bool has_text(const char *path, const char *text)
 {
 	char found[TEXT_MAX] = "";
 	const int fd = open(path, O_RDONLY);
@@ -142,14 +142,14 @@ static void unpack_copy(const char *place)
 
 /* Checks the path as the node that holds the copy does: that node only records an obstacle, and
  * does not fail. */
-static int has_obstacle(void)
+static bool has_obstacle(void)
 {
 	tested.volumes.obstacle = NULL;
 	order.action = TRANSFER_FETCH;
 	folders_begin(&tested.volumes);
 	obstacles_check(&tested.volumes);
 	order.action = TRANSFER_RESTORE;
-	const int has = tested.volumes.obstacle != NULL;
+	const bool has = tested.volumes.obstacle != NULL;
 
 	tested.volumes.obstacle = NULL;
 	return has;

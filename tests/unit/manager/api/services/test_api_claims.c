@@ -110,7 +110,7 @@ static void remove_claiming(const char *name)
 	api_fake_call(&fake, "DELETE", JSON("/services/%s", name), NULL);
 }
 
-static int does_health_say(const char *text)
+static bool does_health_say(const char *text)
 {
 	api_fake_call(&fake, "GET", "/swarm/health?routes=1", NULL);
 	return strstr(fake.body, text) != NULL;

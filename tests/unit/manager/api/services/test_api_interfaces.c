@@ -224,7 +224,7 @@ TEST(a_trunk_gives_only_vlans_from_1_to_4094)
 	}
 }
 
-static int has_parent(const char *engine, const char *present, const char *parent)
+static bool has_parent(const char *engine, const char *present, const char *parent)
 {
 	const struct node_description node = { .engine.engine_version = engine,
 					       .interfaces = { &present, 1 } };

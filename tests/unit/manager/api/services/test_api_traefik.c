@@ -92,16 +92,16 @@ static const char *deploy_labelled(const char *name, const char *spec)
 	return fake.body;
 }
 
-/* Returns 1 if a record that the nodes get contains the text. */
-static int do_nodes_get(const char *text)
+/* Returns true if a record that the nodes get contains the text. */
+static bool do_nodes_get(const char *text)
 {
 	uint64_t version = 0;
 
 	for (const struct netmap_record *r = netmap_after(&feed, 0); r;
 	     r = netmap_next(r, &version))
 		if (strstr(netmap_text(r, "node1", &fake.arena), text))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 TEST(traefik_routes_follow_the_middleware_of_another_service)
