@@ -133,8 +133,7 @@ static void fuzz_exchange(const struct lb_router *router, struct lb_passwords *p
 	origin_set(&from, 0, ip_of_v4(0x0a000001), 1);
 	exchange_host_init(&host);
 	exchange_init(&x);
-	exchange_begin(&x,
-		       &(struct exchange_caller){ &host, NULL, &client, &from, { .port = 80 }, 0 },
+	exchange_begin(&x, &(struct exchange_caller){ &host, NULL, &client, &from, { .port = 80 } },
 		       first, LB_FINE, 1);
 	for (int i = 0; i < 9 && exchange_run(&x, 1); i++)
 		if (passwords_next(passwords, &login))
