@@ -1,5 +1,5 @@
-/* `swarmbox docker-socket`, see docker_socket.h. The daemon moves the sockets, so it never takes
- * itself for its engine. */
+/* `swarmbox docker-socket`, see docker_socket.h. The command asks the daemon to move the sockets,
+ * so that the daemon never mistakes its own socket for the engine's. */
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -107,7 +107,8 @@ static void remove_boot_unit(void)
 {
 	if (access(BOOT_UNIT_PATH, F_OK) < 0)
 		return;
-	/* Without a running systemd, the next boot skips the links that stay. */
+	/* Failures are ignored: without a running systemd, the unit's links remain, and the next
+	 * boot skips them. */
 	(void)service_manager_run((const char *[]){ "disable", "--now", BOOT_UNIT });
 	(void)unlink(BOOT_UNIT_PATH);
 	(void)service_manager_run((const char *[]){ "daemon-reload", NULL });
@@ -200,7 +201,8 @@ static int run_socket_off(struct cli *cli)
 	return show_docker_socket(cli, c);
 }
 
-/* Creates the API's socket and its standby before the daemon starts. */
+/* Creates the API's socket before the daemon starts, and starts the standby process that keeps it
+ * open. */
 static int run_socket_resume(struct cli *cli)
 {
 	const struct daemon_config *c = find_socket_places(cli);

@@ -1,4 +1,5 @@
-/* `swarmbox standby`: the standby's process, and what service files and packages need. */
+/* `swarmbox standby`: runs the process that keeps the API's socket open during restarts, and has
+ * the subcommands that service files and packages need. */
 #include <netdb.h>
 #include <poll.h>
 #include <signal.h>
@@ -155,7 +156,8 @@ static bool wait_for_helpers(const struct daemon_config *c, uint64_t wait_ms, in
 	return !pid;
 }
 
-/* The host's own names need no lookup: dns may be what has stopped. */
+/* Returns true if the name refers to this host. `localhost` and the hostname are not looked up,
+ * because DNS may be down. */
 static bool is_own_name(const char *name)
 {
 	struct addrinfo *found = NULL;
@@ -214,7 +216,8 @@ static int end_all_helpers(struct cli *cli)
 		if (!wait_for_helpers(c, DRAIN_WAIT_MS, 0) && has_daemon(cli, c))
 			return cli_fail(cli, "a daemon has started meanwhile: stop it first");
 	}
-	/* An lb that has handed its ports over would wait for minutes. A second signal ends it. */
+	/* Send SIGTERM again, because a load balancer that has handed its ports over would
+	 * otherwise wait for minutes. */
 	bool has_ended = wait_for_helpers(c, END_WAIT_MS, SIGTERM);
 
 	docker_socket_give_back(c);

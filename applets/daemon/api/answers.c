@@ -1,4 +1,5 @@
-/* Passes each reply to the client or the part that waits for it. See api.h. */
+/* Passes each of the manager's replies to the client, or the part of the daemon, that waits for it.
+ * See api.h. */
 #include "applets/daemon/api/api.h"
 #include "applets/daemon/cluster/cluster.h"
 #include "applets/daemon/managing/managing.h"

@@ -77,7 +77,7 @@ int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_hea
 void engine_calls_pass(struct engine_calls *c, uint64_t id);
 /* Handles the manager's reply to the removal of a volume. Returns 0 for any other reply. */
 int engine_calls_take_reply(struct engine_calls *c, const struct effect_reply *x);
-/* The client of a request left. */
+/* Handles the disconnection of the client that sent the request with this id. */
 void engine_calls_gone(struct engine_calls *c, uint64_t id);
 
 /* ---- engine_choice.c ---- */
@@ -90,10 +90,11 @@ struct engine_choice {
 	struct helpers *helpers;
 	struct event_merge *events;
 	struct engine_calls *calls;
-	struct loop_timer timer; /* searches while no engine is known */
+	struct loop_timer timer; /* repeats the search for an engine until one is found */
 };
 
-/* Gives the API's socket the engine's group, and searches for an engine until there is one. */
+/* Sets the group of the API's socket to that of the engine's socket, and searches for an engine
+ * until one is found. */
 void engine_choice_begin(struct engine_choice *e);
 /* Reads the parameter `engine` of a request that creates the node. Sets *path to a string in the
  * arena, or to NULL without the parameter. Returns ERR_INVALID for a bad path, or ERR_IN_USE if the
@@ -123,7 +124,7 @@ void clients_piece(struct answers *a, const struct effect_reply_chunk *x);
 
 /* ---- waiting.c ---- */
 
-/* The API while the node is locked, or in no swarm. */
+/* Serves the API while the node is locked or in no swarm. */
 struct waiting {
 	struct loop *loop;
 	struct daemon_config *config;
@@ -137,7 +138,7 @@ struct waiting {
 	struct starter *starter;
 	struct engine_choice *choice;
 	struct answers *answers;
-	/* Removes everything of a locked node that leaves its swarm. */
+	/* Removes all data of a locked node that leaves its swarm. */
 	void (*leave)(void *context);
 	void *context;
 };
@@ -157,7 +158,7 @@ void waiting_follow_socket(struct waiting *w);
 
 /* ---- local_api.c ---- */
 
-/* The parts of the daemon that it needs for the requests that it answers itself. */
+/* The parts that the daemon needs to answer a request itself, without the manager or the engine. */
 struct local_api {
 	struct daemon_config *config;
 	struct api_server *server;

@@ -39,7 +39,8 @@ struct slice asker_mark(const struct tls_port *port, int fd, struct slice target
 {
 	struct slice query = target, path = slice_cut(&query, '?');
 
-	/* Skip the most frequent requests. Mark all others: their paths have many spellings. */
+	/* Leave paths under /v1/, the most frequent requests, unchanged. Add the parameter `asker`
+	 * to all others, because the paths that open a stream have many spellings. */
 	if (slice_has_prefix(path, "/v1/"))
 		return target;
 	const struct asker who = asker_identify(port, fd);

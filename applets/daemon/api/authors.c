@@ -1,9 +1,9 @@
-/* Implements authors.h.
+/* Implements authors.h. A request's author is the user or program that has sent it.
  *
  * Easy to get wrong: two kinds of clients have this daemon's own process id. The TLS port relays
- * through an unnamed socket pair. A release (managing/releases.h) connects to the API's socket, and
- * forwards the author that was already determined for its own client, either here or by the web
- * page's gate.
+ * through an unnamed socket pair. The code that deploys new images (managing/releases.h) connects
+ * to the API's socket, and forwards the author that was already determined for its own client,
+ * either here or by the web page's login check.
  */
 #include "applets/daemon/api/authors.h"
 #include <stdio.h>
@@ -100,7 +100,8 @@ static const char *read_claim(struct arena *a, const struct http_head *head, str
 	return claim.len ? arena_str(a, claim) : NULL;
 }
 
-/* `swarmbox machine` and docker-machine call their user "USER.<bootstrap>". */
+/* Returns the user's name for the name in a client certificate. It strips the suffix of
+ * "USER.<bootstrap>", which `swarmbox machine` and docker-machine write. */
 static const char *name_certified(struct arena *a, const char *name)
 {
 	const char *dot = strrchr(name, '.');
@@ -110,8 +111,9 @@ static const char *name_certified(struct arena *a, const char *name)
 	return *name ? name : "(no name)";
 }
 
-/* Sets *author and returns 1. Returns 0 if the client is a release (managing/releases.h), whose
- * target already contains the author. Returns ERR_NOT_FOUND if a TLS client has disconnected. */
+/* Sets *author to the sender of the request at fd, and returns 1. Returns 0 if the client is this
+ * daemon itself (managing/releases.h), whose request already contains the author. Returns
+ * ERR_NOT_FOUND if a TLS client has disconnected. */
 static int find_author(struct authors *all, struct arena *a, int fd, struct author *author)
 {
 	struct ucred peer = { .uid = (uid_t)-1 };

@@ -40,7 +40,8 @@ static void use_chosen_engine(struct engine_choice *e)
 		loop_timer_clear(e->loop, &e->timer);
 }
 
-/* Stores an engine that a node has found after its creation. */
+/* Saves the engine's socket in the data folder, if the engine was found only after the node was
+ * created. */
 static void keep_found_engine(struct engine_choice *e)
 {
 	struct daemon_config *c = e->config;

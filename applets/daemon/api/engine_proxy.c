@@ -16,7 +16,8 @@
 #include "http/url.h"
 #include "applets/lib/model/window.h"
 
-enum { WAITING_MAX = WINDOW_MAX * SESSION_REPORT_MAX }; /* the leader allows less */
+/* the most bytes that may wait for the client; the leader's flow control sends fewer */
+enum { WAITING_MAX = WINDOW_MAX * SESSION_REPORT_MAX };
 enum { LOOK_MS = 1000 };
 
 struct proxied_request {
@@ -181,7 +182,8 @@ static void post_input_piece(struct proxied_request *p, struct slice bytes)
 	buf_done(&body);
 }
 
-/* Returns true if it has sent a piece. */
+/* Reads a piece of the client's input and sends it to the manager. Returns true if it has sent a
+ * piece. */
 static bool pass_clients_input(struct proxied_request *p)
 {
 	static char bytes[WINDOW_PIECE_MAX];
@@ -267,7 +269,8 @@ static void on_proxied_event(struct loop_watch *w, uint32_t events)
 		continue_proxied(&p->timer);
 }
 
-/* Returns NULL, or a proxied request and the other end of its socket. */
+/* Creates a proxied request with a socket pair, and sets *other to the pair's other end. Returns
+ * NULL on failure. */
 static struct proxied_request *new_proxied(struct engine_proxy *all, int client, int *other)
 {
 	int pair[2];
@@ -332,7 +335,8 @@ int engine_proxy_open(struct engine_proxy *all, const struct engine_route *to, i
 	snprintf(p->exec.node_id, sizeof(p->exec.node_id), "%s", to->node_id);
 	snprintf(target, sizeof(target), "/nodes/%s/engine?raw=1", p->exec.node_id);
 	buf_init(&marked, ERRMSG_MAX);
-	(void)asker_mark(all->port, client, slice_of(target), &marked); /* always marks a stream */
+	/* always fills `marked`, because this target opens a stream */
+	(void)asker_mark(all->port, client, slice_of(target), &marked);
 	post_to_manager(p, &p->request, buf_str(&marked), SLICE(""));
 	buf_done(&marked);
 	return other;
@@ -390,7 +394,8 @@ int engine_proxy_take_reply(struct engine_proxy *all, const struct effect_reply 
 		window_adapt(&p->window, p->full_before, loop_now_ms(all->loop) - p->asked_ms);
 	}
 	arena_init(&a);
-	/* The command has ended, and its output reports how. */
+	/* A 404 for input means that the command has ended. Send no more input; the output stream
+	 * reports the result. */
 	if (is_input && x->status == 404 && !p->is_feed)
 		p->has_all_input = true;
 	else if (x->status >= 300)

@@ -12,7 +12,9 @@
 #include "applets/daemon/api/asker.h"
 #include "applets/daemon/managing/managing.h"
 
-enum { ENGINE_PROXY_EXECS_MAX = 1024 }; /* a client starts an instance soon after creating it */
+/* the number of exec instances that are remembered; enough, as a client starts an instance soon
+ * after creating it */
+enum { ENGINE_PROXY_EXECS_MAX = 1024 };
 
 /* An exec instance in another node's engine. */
 struct proxied_exec {
@@ -41,7 +43,7 @@ struct slice engine_proxy_fed_command(struct slice method, struct slice target);
  * `client` is borrowed as in engine_proxy_open. */
 [[nodiscard]] int engine_proxy_open_feed(struct engine_proxy *all, struct slice command,
 					 int client);
-/* Returns an instance that the proxy has created, or NULL. */
+/* Returns the exec instance with this id that was created through the proxy, or NULL. */
 const struct proxied_exec *engine_proxy_find_exec(const struct engine_proxy *all, const char *id);
 /* These handle the manager's replies. They return 0 if a reply belongs to no proxied request. */
 int engine_proxy_take_reply(struct engine_proxy *all, const struct effect_reply *x);

@@ -1,5 +1,6 @@
-/* Implements lookups.h. The manager compares the name with the spec's image, so a match elsewhere
- * in a body does no harm. */
+/* Implements lookups.h. Image names are searched in the whole body of a request. A match outside of
+ * the image field does no harm, because the manager compares the name with the image in the
+ * service's spec. */
 #include "applets/daemon/api/lookups.h"
 #include <stdio.h>
 #include <string.h>
@@ -92,7 +93,8 @@ const char *lookups_take(struct lookups *l, struct slice body, uint64_t now_ms)
 		if (now_ms >= f->end_ms)
 			continue;
 		if (has_quoted_image(body, f->image, '"')) {
-			/* Another client may be about to send the same tag. */
+			/* Forget only one failed lookup of this tag, because another client may be
+			 * about to send the same tag. */
 			f->end_ms = plain && strcmp(plain, f->image) == 0 ? f->end_ms : 0;
 			plain = f->image;
 		} else if (has_quoted_image(body, f->image, '@')) {

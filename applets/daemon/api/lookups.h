@@ -17,12 +17,15 @@
 #include "base/slice.h"
 
 enum {
-	LOOKUPS_MAX = 16, /* clients between their lookup and their update; the oldest is dropped */
-	LOOKUPS_KEPT_MS = 20000, /* longer than our own client waits for a registry */
+	/* the most clients between their lookup and their update; the oldest lookup is dropped */
+	LOOKUPS_MAX = 16,
+	/* how long a failure is remembered: longer than swarmbox's client waits for a registry */
+	LOOKUPS_KEPT_MS = 20000,
 	LOOKUPS_NAME_SIZE = 512, /* a repository has at most 255 bytes, and a tag 128 */
 };
 
-/* Zeroed at first; private. */
+/* The recent failed lookups of image digests. The caller zeroes the struct; its fields are
+ * private. */
 struct lookups {
 	struct failed_lookup {
 		char image[LOOKUPS_NAME_SIZE];

@@ -42,7 +42,8 @@ static struct slice read_filter_value(const struct json *filter, const struct js
 
 /* ---- lists and inspections ---- */
 
-/* Docker tries each expression on the name with its slash, and without. */
+/* Returns the ids of the tasks whose Compose name matches a regular expression of the filter. As in
+ * Docker, each expression is tried on the name with and without a leading slash. */
 static struct strings find_matching_tasks(const struct netview *v, const struct json *filter)
 {
 	const struct netview_name *names = v->names.items;
@@ -216,8 +217,8 @@ static struct slice drop_container_filter(struct arena *a, struct slice filters)
 	return end_renamed(a, &text, filters);
 }
 
-/* As in Docker, a value selects each event whose actor's id or name begins with that value. name:
- * Compose's, or NULL. */
+/* Returns true if the filter is empty or selects the event's actor. As in Docker, a value selects
+ * an actor whose id or name begins with it. `name` is the actor's Compose name, or NULL. */
 static bool is_wanted_actor(struct arena *a, const struct json *filter, const struct json *actor,
 			    const char *name)
 {

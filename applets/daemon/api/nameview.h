@@ -1,14 +1,14 @@
 /* nameview.h - shows a project's containers under Compose's names. Pure.
  *
- * In the engine, a task's container is called SERVICE.SLOT.TASK-ID, because a slot may have several
- * containers at once. Clients of swarmbox's socket see the slot's current container under Compose's
- * name, and all other containers under the engine's name. These functions translate like those of
- * netview.h, and use the same view. applets/manager/api/engine_routing.h handles requests that
- * refer to a container by name.
+ * In the engine, a task's container is called SERVICE.SLOT.TASK-ID, because a slot (a replica's
+ * number) may have several containers at once. Clients of swarmbox's socket see the slot's current
+ * container under Compose's name, and all other containers under the engine's name. These functions
+ * translate requests and answers like those of netview.h, and use the same struct netview.
+ * applets/manager/api/engine_routing.h handles requests that refer to a container by name.
  *
- * An event may be older than the view, and may arrive before the worker knows its container. So the
- * name in an event is derived from the container's labels, and is the same for all containers of a
- * slot.
+ * An event may be older than the struct netview, and may arrive before the worker knows its
+ * container. So the name in an event is derived from the container's labels, and is the same for
+ * all containers of a slot.
  */
 #ifndef SB_APPLETS_DAEMON_API_NAMEVIEW_H
 #define SB_APPLETS_DAEMON_API_NAMEVIEW_H

@@ -17,10 +17,11 @@ struct view_request {
 	enum netview_kind kind;
 	struct slice path, query; /* the path is normalised, and includes the API version */
 	struct slice bare; /* the path without its version */
-	struct slice part; /* its variable segment, still encoded */
+	/* the path's segment with the container's or network's name or id, still URL-encoded */
+	struct slice part;
 };
 
-/* Finds the kind as if the method were GET. */
+/* Splits a request's target, and finds its kind as if the method were GET. */
 static struct view_request read_view_request(struct arena *a, struct slice target)
 {
 	static const char *const patterns[] = {
@@ -63,7 +64,8 @@ static const char *name_in_swarm(const struct netview_network *n)
 	return n->spec ? n->spec->spec.name : n->bridge;
 }
 
-/* Finds a network by what a client calls it. */
+/* Finds a swarm network by its name, or by at least the first 12 characters of its id. Returns NULL
+ * if there is no match. */
 static const struct netview_network *find_by_reference(const struct netview *v, struct slice text)
 {
 	const struct netview_network *all = v->networks.items;
@@ -143,13 +145,15 @@ static const struct json *filters_of_target(struct arena *a, struct slice target
 	return json_type(filters) == JSON_OBJECT ? filters : NULL;
 }
 
-/* A filter is a list of its values, or an object with them as keys. */
+/* Returns one value of a Docker filter. A filter is a JSON list of its values, or an object with
+ * the values as keys. */
 static struct slice value_of_filter(const struct json *filter, const struct json *element)
 {
 	return json_type(filter) == JSON_ARRAY ? json_string(element) : json_key(element);
 }
 
-/* Returns the filters with the engine's names of networks; empty if they name none of ours. */
+/* Returns the filters, with each swarm network in the filter `network` replaced by its bridge's
+ * name. Returns an empty slice if they mention no swarm network. */
 static struct slice filters_with_bridges(const struct netview *v, const struct json *filters)
 {
 	const struct json *wanted = json_get(filters, "network");
@@ -159,7 +163,8 @@ static struct slice filters_with_bridges(const struct netview *v, const struct j
 
 	docker_open_copy(w, filters, (const char *const[]){ "network", NULL });
 	json_write_key(w, "network");
-	/* The engine refuses a mixture of both forms. */
+	/* Keep the filter's form, a list or an object, because the engine refuses a mixture of
+	 * both. */
 	(json_type(wanted) == JSON_ARRAY ? json_open_array : json_open_object)(w);
 	for (const struct json *e = json_first(wanted); e; e = json_next(e)) {
 		struct slice value = value_of_filter(wanted, e);
@@ -284,7 +289,8 @@ static struct strings aliases_in_view(const struct netview *v, const struct json
 	return (struct strings){ NULL, 0 };
 }
 
-/* Writes a list of names, with ours in front. */
+/* Writes a JSON list of the aliases in `ours`, followed by those of the engine's `names` that
+ * `ours` lacks. */
 static void write_with_aliases(struct arena *a, struct json_writer *w, const struct json *names,
 			       const struct strings *ours)
 {
@@ -392,7 +398,8 @@ static void write_listed_ports(struct json_writer *w, const struct json *own,
 	json_close_array(w);
 }
 
-/* Writes the engine's bindings of a port, and ours from `first` on. */
+/* Writes the engine's bindings (`own`) of a container's port, and then the swarm's published ports
+ * that lead to it, from `first` on. */
 static void write_port_bindings(struct arena *a, struct json_writer *w, const struct json *own,
 				const struct netmap *map, const struct netmap_port *first)
 {
@@ -582,8 +589,8 @@ static void write_serving_task(struct json_writer *w, const struct netmap_task *
 	json_close_object(w);
 }
 
-/* Writes a service from its netmap record. Skips a user's own container, which also has a record,
- * under the id of its only task. */
+/* Writes a service from its record in the netmap, the routing table that the leader sends. Skips a
+ * container outside any service, which also has a record, under the id of its only task. */
 static void write_recorded_service(struct arena *a, struct json_writer *w, const struct netmap *map,
 				   const struct netmap_network *n)
 {
@@ -654,7 +661,8 @@ static void write_viewed_network(const struct netview *v, struct json_writer *w,
 	json_close_object(w);
 }
 
-/* Returns true without such a filter, or if one of its values is the text, or a part of it. */
+/* Returns true if the filter is absent, or if one of its values equals the text. With may_be_part,
+ * a substring of the text also matches. */
 static bool fits_filter(const struct json *filter, struct slice text, int may_be_part)
 {
 	for (const struct json *e = json_first(filter); e; e = json_next(e)) {
@@ -734,7 +742,8 @@ struct slice netview_event(const struct netview *v, struct slice line)
 	    !slice_is(json_string(json_get(event, "Type")), "network"))
 		return line;
 	const struct json *attributes = json_get(json_get(event, "Actor"), "Attributes");
-	/* Podman's actor is the container, and has the network as an attribute. */
+	/* Leave Podman's events unchanged. Their actor is the container, with the network as an
+	 * attribute. */
 	const struct netview_network *n =
 		json_get(attributes, "network") ?
 			NULL :
@@ -792,7 +801,7 @@ struct slice netview_with_fact(const struct netview *v, struct slice target, str
 		return target;
 	if (asked.kind == NETVIEW_CONTAINERS && json_type(root) == JSON_ARRAY && !json_first(root))
 		return target_with(v->arena, &r, NETVIEW_UNATTACHED, slice_of(v->node_id));
-	/* The engine also finds a network by the start of its id. */
+	/* Compare the name, because the engine also finds a network by a prefix of its id. */
 	if (asked.kind == NETVIEW_NETWORK && !id_in_label(root).len &&
 	    slice_equal(json_string(json_get(root, "Name")), asked.part))
 		return target_with(v->arena, &r, NETVIEW_NAME_TAKEN, SLICE("1"));

@@ -1,17 +1,19 @@
 /* netview.h - shows the engine's bridges as the networks of the swarm that they stand for. Pure.
  *
- * The engine knows such a network as a local bridge with an id of its own (bridge.h). Clients of
- * swarmbox's socket see only the swarm's id, name, scope and driver: these functions translate
- * their requests for the engine, and the engine's answers for them. A text that they do not
- * understand stays as it is. All results are in the view's arena, or are the argument.
+ * The engine knows a swarm network as a local bridge with a different id (bridge.h). Clients of
+ * swarmbox's socket see only the swarm's id, name, scope and driver: these functions translate the
+ * clients' requests for the engine, and the engine's answers for the clients. A text that cannot be
+ * parsed stays as it is. Each result is allocated in the arena of the struct netview, or is the
+ * unchanged argument.
  *
- * The view covers `network ls` and `inspect`, a container's NetworkSettings, events, and the
- * filters of all these. A worker lists the networks that it has tasks in. Podman's events keep
- * their own form.
+ * The translation covers `network ls` and `inspect`, a container's NetworkSettings, events, and the
+ * filters of all these. A worker lists the networks that it has tasks in. Podman's events are not
+ * translated.
  *
- * A proxy takes any of a container's addresses, and the one in the ingress network is closed to it.
- * So a container with other networks shows only those. A project's container also shows its
- * service's published ports, as under Compose, and has Compose's name (nameview.h).
+ * A reverse proxy may pick any of a container's addresses, but cannot reach the address in the
+ * ingress network. So the ingress network is hidden if the container has other networks. A
+ * project's container also shows its service's published ports, as under Compose, and has Compose's
+ * name (nameview.h).
  */
 #ifndef SB_APPLETS_DAEMON_API_NETVIEW_H
 #define SB_APPLETS_DAEMON_API_NETVIEW_H
@@ -46,7 +48,8 @@ struct slice netview_answer(const struct netview *v, struct slice target, struct
 struct slice netview_event(const struct netview *v, struct slice line);
 
 /* Returns the target of a GET that asks the engine for a fact that the manager needs for this
- * request (see engine/netview.h). Returns an empty slice if no fact is needed. */
+ * request, such as whether a local network already has a name (see engine/netview.h). Returns an
+ * empty slice if no fact is needed. */
 struct slice netview_question(const struct netview *v, struct slice method, struct slice target,
 			      struct slice body);
 /* Returns the client's target. If the engine's answer to netview_question confirms the fact, the

@@ -38,7 +38,7 @@ static void on_call_end(struct channel *c, int err, const struct errmsg *why)
 {
 	struct links *l = c->context;
 
-	(void)err; /* the leader calls again */
+	(void)err; /* ignored, because the leader repeats a failed call */
 	(void)why;
 	l->calls--;
 	mem_free(c);

@@ -35,7 +35,8 @@ struct join_wish {
 
 /* ---- starter.c ---- */
 
-/* The request that started this node: init, join or unlock. */
+/* The API request that started this node (init, join or unlock), which is answered once the node is
+ * ready. */
 struct starter {
 	struct loop *loop;
 	struct daemon_config *config;
@@ -61,13 +62,16 @@ struct manager_contacts {
 	struct daemon_config *config;
 	struct own_node *node;
 	struct working *working;
-	struct arena saved_arena; /* owns config->node.contacts after links_remember */
+	/* owns config->node.contacts, the managers' addresses, after links_remember */
+	struct arena saved_arena;
 	struct arena managers_arena;
-	struct manager_address *managers; /* the last list, if it has both IPv4 and IPv6 */
+	/* the last list of managers, if it has both IPv4 and IPv6 addresses */
+	struct manager_address *managers;
 	uint32_t manager_count;
 };
 
-/* Keeps the list of managers, so that it can be tried again when the netmap has more paths. */
+/* Keeps the list of managers, so that it can be tried again when a new netmap (the leader's routing
+ * table) shows more ways to reach them. */
 void contacts_keep_managers(struct manager_contacts *m, const struct manager_address *managers,
 			    uint32_t count);
 void contacts_done(struct manager_contacts *m);
@@ -78,7 +82,7 @@ bool links_remember(struct manager_contacts *m, const struct manager_address *ma
 
 /* ---- links.c ---- */
 
-/* What comes in at the cluster port. */
+/* The connections that other nodes open to this node's cluster port. */
 struct links {
 	struct loop *loop;
 	struct daemon_config *config;
@@ -92,9 +96,13 @@ struct links {
 	struct agent_server_handler agents_handler;
 	struct cluster_port_handler port_handler;
 	uint64_t last_session;
-	uint32_t calls; /* the number of calls in progress (calls.c) */
-	int sends; /* the last argument of links_offer */
-	struct agent_client *seeker; /* the last argument of links_await_call */
+	/* the number of open connections by which this manager tells workers its address
+	 * (calls.c) */
+	uint32_t calls;
+	int sends; /* true if this worker opens its cluster port to send data; set by links_offer */
+	/* the agent that waits for the leader to send its address, or NULL; set by
+	 * links_await_call */
+	struct agent_client *seeker;
 };
 
 /* Asks this node's own manager, and so the leader, for a certificate: renewal_answer follows
@@ -108,17 +116,20 @@ void links_agent_drop(struct links *l, const struct effect_session_drop *x);
 [[nodiscard]] int links_start(struct links *l, struct errmsg *msg);
 /* Carries out EFFECT_TRANSFERS: opens or closes a worker's cluster port. */
 void links_offer(struct links *l, int sends);
-/* Opens a worker's cluster port, and passes the leader's calls to `seeker`. NULL stops this. */
+/* Opens a worker's cluster port, so that the leader can connect and send its address, which is
+ * passed to `seeker`. NULL stops this. */
 void links_await_call(struct links *l, struct agent_client *seeker);
 /* Closes the port, and all connections with agents and managers. */
 void links_done(struct links *l);
 
 /* ---- calls.c ---- */
 
-/* a call to a silent host lasts as long as three steps */
+/* the most open calls to workers; a call to a silent host lasts as long as three of the leader's
+ * steps */
 enum { CALLS_OPEN_MAX = 4 * LEADER_CALLS_MAX };
 
-/* Carries out EFFECT_CALL_WORKER. The call ends by itself, or with the process. */
+/* Carries out EFFECT_CALL_WORKER: connects to the worker at `address` and tells it this manager's
+ * address. The connection closes by itself, or with the process. */
 void calls_start(struct links *l, struct slice address);
 /* Detects a cloned host. Call it before a manager starts on a host that lacks the manager's
  * address. If the same node answers at that address, saves that this host is a clone. Blocks until
@@ -136,7 +147,7 @@ void calls_start(struct links *l, struct slice address);
 struct repair {
 	struct daemon_process *process;
 	struct links *links;
-	struct joining *joining; /* NULL: no request waits */
+	struct joining *joining; /* the repair in progress, or NULL if no request is waiting */
 	uint64_t request;
 	struct manager_config wanted; /* the addresses that the request gives */
 };
@@ -146,7 +157,7 @@ void rejoin_request(struct repair *r, const struct effect_reply *x);
 
 /* ---- renewal.c ---- */
 
-/* A request for the next certificate. */
+/* The state of the renewal of this node's certificate. */
 struct node_renewal {
 	struct loop *loop;
 	struct daemon_config *config;
@@ -166,8 +177,9 @@ struct node_renewal {
 					 * issuer */
 	int asked_now; /* value of `now` when the request was sent */
 	struct buf key, request; /* the new private key in PEM, and the request for it */
-	struct enrol question; /* asks whether this node was removed; channels
-					 * NULL: no question is open */
+	/* a connection that asks a manager whether this node was removed; its `channels` is NULL
+	 * while no such question is open */
+	struct enrol question;
 };
 
 /* Renews the certificate at once, because its role or issuer is wrong. */
@@ -199,7 +211,8 @@ struct own_session {
 	bool has_fences;
 	struct agent_client agent; /* only on a worker */
 	struct agent_client_handler agent_handler;
-	uint64_t own; /* the manager's id of our own agent's session */
+	/* the id under which this node's manager knows the session of this node's agent */
+	uint64_t own;
 	uint64_t session; /* the worker's id of its session; 0: none */
 	struct loop_timer lost_timer;
 };
@@ -207,7 +220,8 @@ struct own_session {
 /* Opens the sessions, after EVENT_START of manager and worker. */
 void agent_session_begin(struct own_session *s);
 void agent_session_end(struct own_session *s);
-/* Tries the last list of managers again, because a new netmap may have more paths to them. */
+/* Tries the last list of managers again, because a new netmap (the leader's routing table) may show
+ * more ways to reach them. */
 void agent_session_follow_netmap(struct own_session *s);
 /* Sets whether any task on this node must stop when the managers become unreachable (fencing). The
  * node must then detect the loss at once, regardless of its heartbeat period. */

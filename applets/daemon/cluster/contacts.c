@@ -1,4 +1,5 @@
-/* The addresses at which this node reaches the managers, in its own family. See cluster.h. */
+/* The addresses at which this node reaches the managers, in the node's own IP family (IPv4 or
+ * IPv6). See cluster.h. */
 #include "applets/daemon/cluster/cluster.h"
 #include "applets/daemon/host/address.h"
 #include "applets/daemon/node/own_node.h"
@@ -15,8 +16,9 @@ static bool is_in_other_family(const struct manager_contacts *m,
 	       ip_family(address) != ip_family(address_ip(m->config->node.advertise_addr));
 }
 
-/* Returns the address at which this node connects to the manager, in a or borrowed. Empty: it is in
- * the other family, and the netmap has no path to it. */
+/* Returns the address at which this node connects to the manager, borrowed or allocated in a.
+ * Returns an empty slice if the manager's address is in the other IP family, and the netmap has no
+ * usable address of that manager. */
 static struct slice find_contact(const struct manager_contacts *m, struct arena *a,
 				 const struct manager_address *manager)
 {

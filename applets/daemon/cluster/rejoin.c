@@ -53,7 +53,8 @@ static void on_repair_answer(void *context)
 				 &(struct http_reply){ .status = 200 });
 }
 
-/* ERR_EXISTS: the token is not of this node's swarm. */
+/* Starts to request a new certificate from the managers. Returns ERR_EXISTS if the join token
+ * belongs to another swarm. */
 static int begin_repair(struct repair *r, const struct swarm_entry *e, struct errmsg *msg)
 {
 	struct own_node *n = r->links->node;

@@ -8,7 +8,8 @@
 enum {
 	ACTIVE_MS = 2000, /* longest time between an unlocked node's start and the answer; an
 				 * election takes less */
-	ENTER_MS = 60000, /* the limit for a new node, which may have to copy a large log */
+	/* the longest wait for a new node to be ready; it may have to copy a large Raft log */
+	ENTER_MS = 60000,
 };
 
 /* Answers an init as Docker does. */

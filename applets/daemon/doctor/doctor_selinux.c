@@ -14,7 +14,7 @@
 #define SELINUX_FS	  "/sys/fs/selinux/"
 #define SELINUX_CONTAINER "system_u:system_r:container_t:s0:c1,c2"
 #define SELINUX_SHARED	  "system_u:object_r:container_file_t:s0"
-#define SELINUX_PROGRAM	  "system_u:object_r:bin_t:s0" /* as the engines' init has */
+#define SELINUX_PROGRAM	  "system_u:object_r:bin_t:s0" /* the label of the engines' init program */
 
 enum { SELINUX_TEXT_MAX = 512 }; /* a container's label has two categories */
 
@@ -48,7 +48,8 @@ static const char *ask_selinux(struct arena *a, const char *name, const char *pr
 	return answer;
 }
 
-/* The answer begins with the allowed permissions as a hexadecimal number. Its bits count from 1. */
+/* Returns true if the SELinux policy denies the permission. The kernel's answer begins with a
+ * hexadecimal mask of the allowed permissions, whose bits are numbered from 1. */
 static bool is_denied_by_selinux(struct arena *a, const char *process, const char *file,
 				 const char *permission)
 {

@@ -1,7 +1,8 @@
 /* events.h - delivers events to manager and worker, and starts the end of the process. I/O.
  *
- * A step never runs inside another, and events that wait keep their order. This folder calls no
- * other part, except through the queue's handlers.
+ * The manager and the worker are state machines. In a step, one of them handles an event and
+ * returns effects, which the daemon carries out. A step never runs inside another, and events that
+ * wait keep their order. This folder calls no other part, except through the queue's handlers.
  */
 #ifndef SB_APPLETS_DAEMON_EVENTS_EVENTS_H
 #define SB_APPLETS_DAEMON_EVENTS_EVENTS_H
@@ -25,12 +26,12 @@ struct state_machine {
 
 struct event_queue {
 	struct loop *loop;
-	/* Steps a machine, and carries out its effects. */
+	/* Passes an event to the manager or the worker, and carries out the resulting effects. */
 	void (*step)(void *context, enum who who, struct event *ev, struct effects *fx);
 	/* Called after each step. Events that it causes are delivered before the queued ones. */
 	void (*stepped)(void *context);
 	void *context;
-	int began; /* the machines have got their first events */
+	int began; /* the manager and the worker have received their first events */
 	int ended; /* no further event is delivered */
 	int stepping;
 	struct state_machine machines[2];
@@ -70,8 +71,8 @@ struct daemon_process {
 /* Informs the process that started this daemon, once: "ready\n", "locked\n", or why the node cannot
  * start. */
 void daemon_tell(struct daemon_process *p, const char *text);
-/* Restarts from the disk's content after ANSWER_MS, so that open requests are answered. Meanwhile
- * new clients wait for the next program. */
+/* Restarts the daemon from the state on disk after ANSWER_MS, a delay in which open requests are
+ * answered. Meanwhile new clients wait for the restarted daemon. */
 void daemon_restart(struct daemon_process *p);
 /* Pass a descriptor to the next program (exec) in an environment variable. daemon_inherit returns
  * -1 without such a variable. */
@@ -79,7 +80,8 @@ void daemon_bequeath(const char *name, int fd);
 int daemon_inherit(const char *name);
 /* Handles a manager's message that this node was removed from the swarm. */
 void daemon_removed(struct daemon_process *p);
-/* Stops the node in order: a leader hands over. With `restart`, new clients wait. */
+/* Stops the node gracefully; a leader first hands over its leadership. If p->restart is set, new
+ * clients wait for the restarted daemon. */
 void daemon_stop(struct daemon_process *p);
 /* Inherits ready_fd from before a restart (exec), if it was passed on. */
 void daemon_inherit_ready(struct daemon_config *c);

@@ -34,13 +34,14 @@ static bool raise_accept_ra(const char *path)
 	return has_setting(path, "1") && file_append(path, SLICE("2\n"), NULL) == 0;
 }
 
-/* A router may advertise only each half hour (RFC 4861, 6.2.1), unless it is asked (6.3.7). If the
- * interface has no address yet, this fails, and the kernel asks later. */
+/* Asks the interface's routers for an advertisement (RFC 4861, 6.3.7), because they may otherwise
+ * send one only every half hour (6.2.1). If the interface has no address yet, this fails, and the
+ * kernel asks later. */
 static void solicit_routers(const char *interface)
 {
 	const struct nd_router_solicit question = { .nd_rs_type = ND_ROUTER_SOLICIT };
 	union sock_address all = sock_address_of((struct ip){ { 0xff, 2, [15] = 2 } }, 0);
-	const int hops = 255; /* routers check it */
+	const int hops = 255; /* routers ignore a solicitation with another hop limit */
 	int fd;
 
 	all.v6.sin6_scope_id = if_nametoindex(interface);

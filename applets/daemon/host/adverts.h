@@ -13,8 +13,9 @@
 #ifndef SB_APPLETS_DAEMON_HOST_ADVERTS_H
 #define SB_APPLETS_DAEMON_HOST_ADVERTS_H
 
-/* Call it before forwarding begins; later it does nothing. Changes accept_ra from 1 to 2, and saves
- * the interfaces' names. Logs a failure to save them. */
+/* Keeps router advertisements working: changes accept_ra from 1 to 2, and saves the interfaces'
+ * names. Logs a failure to save them. Call it before IPv6 forwarding is turned on; afterwards it
+ * does nothing. */
 void adverts_keep(const char *settings, const char *data_dir);
 /* Changes accept_ra from 1 to 2 for the saved names, and asks these interfaces' routers for an
  * advertisement. Call it at the start, and when an interface may have appeared. */

@@ -21,7 +21,7 @@ enum { TLS_FILE_CA, TLS_FILE_CERT, TLS_FILE_KEY, TLS_FILES };
 /* Where the engine's socket comes from (engine_socket.h). */
 enum engine_origin {
 	ORIGIN_NONE, /* no engine was found yet */
-	ORIGIN_FOUND, /* the search among the usual sockets */
+	ORIGIN_FOUND, /* found by a search among the usual sockets */
 	ORIGIN_NODE, /* the data folder, or the request that creates the node */
 	ORIGIN_OPTION, /* this process's --engine */
 };

@@ -7,8 +7,8 @@
 /* Returns true if a program answers at this unix socket, unless it is only the standby process that
  * keeps the socket open while no daemon runs. */
 bool daemon_client_is_served(const char *path);
-/* The daemon holds (file_hold) this file in its runtime folder, wherever its socket is. Those of
- * 0.6 and before do not. */
+/* The daemon locks (file_hold) this file in its runtime folder while it runs, wherever its socket
+ * is. Daemons of version 0.6 and earlier do not. */
 #define DAEMON_ALIVE_PATH "%s/daemon.alive"
 struct http_request;
 struct json;
@@ -23,8 +23,8 @@ struct json;
 const struct json *daemon_client_json(const char *path, struct arena *a, const char *target);
 /* Returns true if the daemon answers, and is in a swarm. */
 bool daemon_client_has_node(const char *path, struct arena *a);
-/* Returns true if the daemon answers but reports no level, so its binary is older than
- * LEVEL_OLDEST. */
+/* Returns true if the daemon answers but reports no level (the version of the formats that it
+ * supports), so its binary is older than LEVEL_OLDEST. */
 bool daemon_client_is_older(const char *path, struct arena *a);
 /* Waits until the daemon's node has a leader. ERR_UNAVAILABLE with the node's error, ERR_TIMEOUT,
  * or an error of daemon_client_get. */

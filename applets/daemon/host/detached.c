@@ -93,7 +93,8 @@ static int end_background_daemon(struct arena *a, const char *run_dir, pid_t pid
 	return 0;
 }
 
-/* Returns true if the other daemon's clients would lose their address. */
+/* Returns true if the background daemon `other` serves the API at an address that this daemon would
+ * not serve. */
 static bool drops_api_address(struct arena *a, const struct daemon_config *c,
 			      const struct detached *other)
 {

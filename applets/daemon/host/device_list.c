@@ -1,5 +1,6 @@
-/* Implements device_list.h. It runs every few seconds, so it reads only folders, and opens no
- * device. Folders are read level by level: a list that is full lacks the deepest paths. */
+/* Implements device_list.h. The list is built every few seconds, so this code only reads folders,
+ * and opens no device. Folders are read breadth first, so a list that reaches its size limit lacks
+ * only the deepest paths. */
 #include "applets/daemon/host/device_list.h"
 #include <string.h>
 
@@ -73,7 +74,8 @@ static void visit_dev_entry(struct device_list *l, const char *path, int is_fold
 		l->is_incomplete = 1;
 }
 
-/* A specification has "kind: VENDOR/CLASS", and "devices" with names. */
+/* Adds the devices of a Container Device Interface (CDI) file, which has "kind: VENDOR/CLASS", and
+ * "devices" with names. */
 static void visit_cdi_file(struct device_list *l, const char *path, int is_folder)
 {
 	const char *ending = strrchr(path, '.');
@@ -94,7 +96,8 @@ static void visit_cdi_file(struct device_list *l, const char *path, int is_folde
 	}
 }
 
-/* A GPU gets its file in /dev only when a program first uses it. */
+/* Adds an NVIDIA GPU from its folder in /proc, because its file in /dev appears only when a program
+ * first uses the GPU. */
 static void visit_nvidia_gpu(struct device_list *l, const char *path, int is_folder)
 {
 	struct slice rest = read_host_file(l, arena_printf(l->arena, "%s/information", path));

@@ -32,8 +32,9 @@ static bool has_ext4_given_up(dev_t device)
 	return has;
 }
 
-/* Many hosts have a read-only root. Other folders may be read-only for this process alone: by
- * ProtectSystem of our unit, or in a container with --read-only. */
+/* Returns true if it is normal for the folder to be read-only. Many hosts have a read-only root.
+ * Other folders may be read-only for this process alone: by ProtectSystem in the systemd unit, or
+ * in a container with --read-only. */
 static bool may_be_read_only(const char *folder, dev_t device)
 {
 	char real[FILE_PATH_MAX];
@@ -45,7 +46,8 @@ static bool may_be_read_only(const char *folder, dev_t device)
 					  slice_has_prefix(slice_of(real), "/etc/"));
 }
 
-/* all is 0 if the file system has no such limit. */
+/* Returns true if too few bytes or inodes are left. `all` is their total, or 0 if the file system
+ * has no such limit. */
 static bool has_run_out(uint64_t left, uint64_t all, uint64_t enough)
 {
 	return all && left < enough && left <= all / 100 * LEAST_PERCENT;

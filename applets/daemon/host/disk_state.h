@@ -1,7 +1,8 @@
-/* disk_state.h - finds out whether a disk takes writes, without writing to it. I/O.
+/* disk_state.h - finds out whether a disk accepts writes, without writing to it. I/O.
  *
- * Inodes are nearly out at 3 % and fewer than 100,000. An unfit disk recovers with twice the space
- * or inodes. docs/reference/monitoring.md has the rules that users see.
+ * A disk is short of inodes when at most 3 % and fewer than 100,000 are left. A disk that was
+ * reported as full counts as recovered once it has twice the minimum of space or inodes.
+ * docs/reference/monitoring.md has the rules that users see.
  */
 #ifndef SB_APPLETS_DAEMON_HOST_DISK_STATE_H
 #define SB_APPLETS_DAEMON_HOST_DISK_STATE_H

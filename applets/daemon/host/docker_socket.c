@@ -1,6 +1,7 @@
-/* Implements docker_socket.h. Docker's path never is missing in between. While Docker's engine has
- * no socket, no link is made: dockerd removes the path and then binds it, and would fail if the
- * link came between these two steps. */
+/* Implements docker_socket.h. The socket and the link are swapped atomically, so
+ * /var/run/docker.sock is never missing. While Docker's engine has no socket, no link is made:
+ * dockerd removes the path and then binds it, and would fail if the link came between these two
+ * steps. */
 #include "applets/daemon/host/docker_socket.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -48,7 +49,8 @@ void docker_socket_forget(const struct daemon_config *c)
 	(void)unlink(path); /* it may not exist */
 }
 
-/* A relative link also works in a container that mounts the whole folder at another path. */
+/* Writes the target for the link at Docker's path. The target is relative if possible, so that the
+ * link also works in a container that mounts the whole folder at another path. */
 static void name_link_target(const struct daemon_config *c, char target[STANDBY_PATH_MAX])
 {
 	size_t n = strlen("/run/");

@@ -31,11 +31,13 @@ bool docker_socket_is_wanted(const struct daemon_config *c);
 void docker_socket_forget(const struct daemon_config *c);
 /* Returns true if Docker's path leads to this daemon now. */
 bool docker_socket_is_ours(const struct daemon_config *c);
-/* If c->engine_path is Docker's socket, sets it to that socket's new name or to its usual name. */
+/* If c->engine_path is Docker's socket, sets it to DOCKER_SOCKET_MOVED if is_moved, and otherwise
+ * to Docker's usual path. */
 void docker_socket_follow(struct daemon_config *c, bool is_moved);
 /* Moves the sockets and sets c->engine_path to match the setting. A socket that does not exist yet
  * is not an error. Returns the errors of file_code, or ERR_EXISTS, with msg. */
 [[nodiscard]] int docker_socket_apply(struct daemon_config *c, struct errmsg *msg);
-/* Gives the engine its path back, if that leads to this daemon. The setting stays. */
+/* Moves the engine's socket back to Docker's path, if that path leads to this daemon. The stored
+ * `docker-socket` setting is not changed. */
 void docker_socket_give_back(const struct daemon_config *c);
 #endif

@@ -10,7 +10,7 @@
 
 enum { BINFMT_ENTRY_MAX = 4096 }; /* the kernel writes one page */
 
-/* Returns the empty slice for what is no file. */
+/* Returns the text of a file in binfmt_misc, or the empty slice if it cannot be read. */
 static struct slice read_binfmt_entry(const char *name, struct buf *text)
 {
 	char path[FILE_PATH_MAX];

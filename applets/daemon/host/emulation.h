@@ -3,7 +3,8 @@
 #define SB_APPLETS_DAEMON_HOST_EMULATION_H
 #include <stdint.h>
 
-/* Returns a set for engine/processor.h. A container that does not see the host's entries gets all
- * processors, because any of them may work. */
+/* Returns the processors that the kernel emulates, as a bit set for engine/processor.h. In a
+ * container that cannot see the host's binfmt_misc entries, returns all processors, because any of
+ * them may work. */
 uint32_t emulation_read(void);
 #endif

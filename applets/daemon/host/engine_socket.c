@@ -54,8 +54,8 @@ void engine_socket_search(struct daemon_config *c)
 	set_engine_socket(c, DAEMON_DOCKER_SOCKET, ORIGIN_NONE);
 }
 
-/* Returns true if the folder has a node that has run here. A restored one may be on another
- * host. */
+/* Returns true if the data folder contains a node that has run on this host. A node restored from a
+ * backup does not count, because it may come from another host. */
 static bool has_settled_node(const char *data_dir, struct arena *a)
 {
 	struct manager_config node = { 0 };

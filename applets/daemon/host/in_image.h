@@ -10,7 +10,7 @@
 
 struct loop;
 
-/* Returns true in that container. */
+/* Returns true if this process runs in a container of swarmbox's own image. */
 bool in_image(void);
 /* Returns the folder through which this process writes the settings of /proc/sys/net. */
 const char *in_image_net_settings(void);

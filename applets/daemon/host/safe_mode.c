@@ -12,7 +12,9 @@
 
 enum {
 	CRASHES_TO_REPORT = 2,
-	SETTLED_MS = 60000, /* a crash that comes later leaves time to manage the swarm */
+	/* after this time without a crash, earlier crashes are forgotten: a later crash leaves time
+	 * to manage the swarm */
+	SETTLED_MS = 60000,
 	CRASHES_PATH_MAX = FILE_PATH_MAX + sizeof("/crashes"),
 	HANDLER_STACK_BYTES = 64 << 10,
 	CRASH_SIGNALS = 6,
@@ -28,7 +30,7 @@ static struct {
 	pid_t pid; /* forked children inherit the handler */
 	struct sigaction former[CRASH_SIGNALS];
 	bool has_crashes;
-	uint64_t unready_ms; /* the last step in which the manager did not work */
+	uint64_t unready_ms; /* the time of the last step in which the manager was not ready */
 } watch;
 
 int safe_mode_choose(int option, int *is_safe_mode, struct errmsg *msg)
@@ -51,7 +53,8 @@ static uint64_t count_crashes(const char *run_dir, char path[CRASHES_PATH_MAX])
 	return lstat(path, &file) == 0 ? (uint64_t)file.st_size : 0;
 }
 
-/* Afterwards the signal has its former effect, such as a core dump. */
+/* Appends a byte to the file `crashes`, and then lets the signal have its former effect, such as a
+ * core dump. */
 static void on_crash(int number, siginfo_t *info, void *context)
 {
 	const int flags = O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW;
@@ -67,7 +70,8 @@ static void on_crash(int number, siginfo_t *info, void *context)
 		(void)raise(number);
 }
 
-/* With a stack of its own, the handler also runs after an endless recursion. */
+/* Installs the crash handler on a separate stack, so that it also runs after an endless
+ * recursion. */
 static void catch_crashes(void)
 {
 	static char stack[HANDLER_STACK_BYTES];
@@ -75,7 +79,8 @@ static void catch_crashes(void)
 				       .sa_flags = SA_SIGINFO | SA_ONSTACK };
 
 	watch.pid = getpid();
-	/* If these fail, only the advice is lost. */
+	/* If these calls fail, crashes are not counted, and only the advice to use safe mode is
+	 * lost. */
 	(void)sigaltstack(&(stack_t){ .ss_sp = stack, .ss_size = sizeof(stack) }, NULL);
 	for (int i = 0; i < CRASH_SIGNALS; i++)
 		(void)sigaction(crash_signals[i], &how, &watch.former[i]);

@@ -22,7 +22,8 @@
 /* For a manager's daemon that has locked its data folder: logs the mode or earlier crashes, adds
  * the mode to its problems, and counts a crash of this process. */
 void safe_mode_watch(const struct daemon_config *c, struct problems *problems);
-/* Notes after each step whether the manager works in its swarm. */
+/* Records, after each of the manager's steps, whether it is ready. The count of crashes is reset
+ * once the manager has been ready for a minute. */
 void safe_mode_note_step(bool is_ready, uint64_t now_ms);
 /* For `doctor`: appends a problem's line if the daemon keeps crashing. */
 void safe_mode_check(const char *run_dir, struct buf *found);

@@ -94,7 +94,8 @@ bool service_manager_wants(const char *unit)
 
 	if (output < 0)
 		return false;
-	/* Its exit status does not tell a unit that waits for its restart from a stopped unit. */
+	/* Read systemctl's output, because its exit status is the same for a stopped unit and for a
+	 * unit that waits for its restart. */
 	(void)run_systemctl((const char *[]){ "is-active", unit, NULL }, output);
 	buf_init(&state, UNIT_NAME_MAX);
 	(void)child_output_end(output, &state); /* else it is empty */
@@ -129,7 +130,8 @@ enum stop_reason service_manager_parse_jobs(struct slice jobs, const char *unit)
 
 		if (slice_is(name, "shutdown.target") && slice_is(type, "start"))
 			return STOP_SHUTDOWN;
-		/* A start replaces a stop that is still running. */
+		/* A start job also means a restart: systemd replaces a stop that is still running
+		 * by a later start. */
 		if (slice_is(name, unit) && (slice_is(type, "restart") || slice_is(type, "start")))
 			reason = STOP_RESTART;
 	}
@@ -163,7 +165,8 @@ void service_manager_note_restart(const char *run_dir)
 	(void)file_write(path, SLICE("restart\n"), 0644, FILE_VOLATILE, NULL);
 }
 
-/* Returns false if the hierarchy exists, and refuses. */
+/* Moves the process into the cgroup swarmbox-helpers. Returns false if the cgroup hierarchy exists
+ * and the move fails. */
 static bool move_to_own_group(const char *hierarchy, pid_t pid)
 {
 	char path[96];

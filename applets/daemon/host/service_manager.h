@@ -19,7 +19,7 @@ enum stop_reason {
 	STOP_RESTART,
 	STOP_ASKED, /* an explicit stop */
 	STOP_SHUTDOWN, /* of the host */
-	STOP_ALL, /* Ctrl-C, or the end of its container: the helpers end, too */
+	STOP_ALL, /* Ctrl-C, or the daemon's container stops; the helper processes exit, too */
 };
 
 struct loop;
@@ -48,8 +48,9 @@ void service_manager_note_restart(const char *run_dir);
 /* Returns true if the unit is from before 0.8, which `swarmbox upgrade` does not replace: systemd
  * stops such a unit when the kernel kills any of its processes for lack of memory. */
 bool service_manager_stops_at_oom(void);
-/* Moves a helper out of our control group if each end of the daemon would kill all processes of
- * that group. procd does that, and so does the systemd unit of the first release. */
+/* Moves a helper process out of the daemon's cgroup if the init system kills that whole cgroup
+ * whenever the daemon exits. procd does that, and so does the systemd unit of swarmbox's first
+ * release. */
 void service_manager_shelter(pid_t helper);
 /* Waits for the socket of a service that has just been started, for up to 20 s. */
 void service_manager_await(const char *api_path);

@@ -61,7 +61,8 @@ int standby_link(const char *api_path, struct errmsg *msg)
 	standby_path(api_path, STANDBY_HARD_LINK, hard_link);
 	if (strlen(api_path) + strlen(STANDBY_CONTROL) > SOCK_PATH_MAX)
 		return errmsg_set(msg, ERR_LIMIT, "%s: the path is too long", api_path);
-	/* A version that has failed its trial boot may have removed the first name. */
+	/* Restore api_path from the hard link if it is missing: a new version that failed its test
+	 * run may have removed it. */
 	if (same_file(api_path, hard_link) || link(hard_link, api_path) == 0)
 		return 0;
 	(void)unlink(hard_link); /* left by a dead socket */
@@ -70,8 +71,8 @@ int standby_link(const char *api_path, struct errmsg *msg)
 	return 1;
 }
 
-/* Any user in a container may connect to the socket. The folder's mode keeps the host's users
- * out. */
+/* Creates the read-only API socket. Any user in a container may connect to it; the folder's mode
+ * keeps the host's users out. */
 int standby_listen_reading(const char *run_dir, struct errmsg *msg)
 {
 	char path[FILE_PATH_MAX + sizeof(DAEMON_READING_SOCKET)];

@@ -5,7 +5,7 @@
 #ifndef SB_APPLETS_DAEMON_HOST_TUNNEL_NEEDS_H
 #define SB_APPLETS_DAEMON_HOST_TUNNEL_NEEDS_H
 
-/* The first need of the tunnel that this host does not meet. */
+/* The first requirement of the encrypted tunnel that this host does not meet. */
 enum tunnel_lack {
 	TUNNEL_LACKS_NOTHING,
 	TUNNEL_LACKS_RIGHT, /* CAP_NET_ADMIN */
@@ -13,7 +13,7 @@ enum tunnel_lack {
 	TUNNEL_LACKS_VXLAN,
 	TUNNEL_LACKS_DEVICE, /* the kernel has neither WireGuard nor /dev/net/tun */
 	TUNNEL_LACKS_ACCESS, /* no access to /dev/net/tun, and no WireGuard */
-	TUNNEL_LACKS_PORT, /* another program has it */
+	TUNNEL_LACKS_PORT, /* another program uses the tunnel's UDP port */
 };
 
 enum tunnel_lack tunnel_needs_check(void);

@@ -1,5 +1,6 @@
-/* Implements unit.h. It reads the bounding set, which is what a unit limits: a daemon of an
- * ordinary user has no capability, but no other unit would give it one. */
+/* Implements unit.h. It reads the capability bounding set, which is what a systemd unit limits. The
+ * effective set would mislead: it is empty for an ordinary user's daemon, and a newer unit would
+ * not change that. */
 #include "applets/daemon/host/unit.h"
 #include <linux/capability.h>
 #include <stdlib.h>

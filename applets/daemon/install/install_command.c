@@ -26,7 +26,8 @@
 #define OPENRC_LINK "/etc/runlevels/default/swarmbox"
 
 enum {
-	SERVED_MS = 80000, /* as `standby wait` */
+	/* how long to wait for the daemon to answer, the same as in `standby wait` */
+	SERVED_MS = 80000,
 	SERVED_LOOK_MS = 100,
 };
 
@@ -67,7 +68,7 @@ static int run_setup_command(struct arena *a, const char *command, struct errmsg
 	return 0;
 }
 
-/* A missing file has the empty text. */
+/* Reads a file into *text. A missing file gives an empty text and no error. */
 static int read_settings(struct installation *in, const char *path, const char **text)
 {
 	struct buf content;
@@ -80,7 +81,7 @@ static int read_settings(struct installation *in, const char *path, const char *
 	return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-/* Returns INIT_SYSTEMS for an unknown one. */
+/* Returns the running init system, or INIT_SYSTEMS if it is unknown. */
 static enum init_system find_booted_system(void)
 {
 	if (service_manager_is_systemd())
@@ -136,8 +137,8 @@ static int look_at_service(struct installation *in, const struct start_options *
 	return 0;
 }
 
-/* Sets the options and the config. The daemon in the background has either the runtime folder of
- * the command, or that of the service. */
+/* Sets the service's options and the resulting config. A background daemon is searched in two
+ * runtime folders: this command's, and the one in the service's stored options. */
 static int choose_service_options(struct installation *in, const struct start_options *o)
 {
 	struct setup_facts *f = &in->facts;
@@ -357,7 +358,8 @@ static int start_own_service(struct cli *cli, struct installation *in)
 		cli_printf(cli, CLI_OUT, "It waits for 'swarmbox init' or 'swarmbox join'.\n");
 	if (strcmp(state, "locked") == 0)
 		cli_printf(cli, CLI_OUT, "This node is locked: run 'swarmbox swarm unlock'.\n");
-	/* The unit of `docker-socket on` names the binary that has written it. */
+	/* The systemd unit that `docker-socket on` wrote still runs the binary that wrote it, so
+	 * advise repeating that command. */
 	if (in->has_copied && docker_socket_is_wanted(&in->config))
 		cli_printf(cli, CLI_OUT,
 			   "Run '%s/swarmbox docker-socket on' again, so that this binary is used "
@@ -401,7 +403,8 @@ static int remove_own_service(struct installation *in)
 {
 	int err = in->is_booted ? run_setup_command(in->arena, in->system->stop, &in->msg) : 0;
 
-	/* Only rc-update fails for a service that is disabled already. */
+	/* With OpenRC, disable the service only if it is enabled, because rc-update fails
+	 * otherwise. */
 	if (err == 0 && (in->facts.system != INIT_OPENRC || access(OPENRC_LINK, F_OK) == 0))
 		err = run_setup_command(in->arena, in->system->disable, &in->msg);
 	if (err < 0 || !in->is_own_file)

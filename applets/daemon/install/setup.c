@@ -97,7 +97,7 @@ int setup_choose_options(const struct setup_facts *f, const char **options, stru
 	return 0;
 }
 
-/* Follows ProtectSystem=full in the unit. */
+/* Returns true if ProtectSystem=full in the systemd unit makes the folder read-only. */
 static bool is_protected_folder(const char *folder)
 {
 	struct slice path = slice_of(folder);
@@ -116,7 +116,8 @@ int setup_check_folders(enum init_system system, const char *data_dir, const cha
 				  "the service may not write to %s: stop the daemon, and move that "
 				  "folder out of /usr, /etc, /boot and /efi",
 				  suspect);
-	/* The scripts write the reason of a stop there. */
+	/* The scripts of OpenRC and procd write the reason for a stop into the default runtime
+	 * folder, so no other folder works. */
 	if (system != INIT_SYSTEMD && strcmp(run_dir, DAEMON_RUN_DIR) != 0)
 		return errmsg_set(msg, ERR_UNSUPPORTED,
 				  "the services of OpenRC and procd need " DAEMON_RUN_DIR

@@ -1,6 +1,6 @@
 /* alerter.h - runs the process that posts the alerts, and learns whether they arrive. I/O.
  *
- * The leader first posts a trial alert to a new hook.
+ * Alerts are posted to a webhook, the "hook". The leader first posts a test alert to a new hook.
  *
  * docs/reference/monitoring.md has the rules that users see.
  */

@@ -14,7 +14,8 @@
 
 enum {
 	OUTPUT_MAX = 256 << 10, /* the end of a longer output is kept */
-	PROJECT_RUN_MS = 30 * 60 * 1000, /* a start may wait forever for a healthy dependency */
+	/* the time limit, because `compose start` may wait forever for a healthy dependency */
+	PROJECT_RUN_MS = 30 * 60 * 1000,
 	NODE_RUN_MS = 24 * 3600 * 1000, /* large volumes take hours to move */
 };
 
@@ -96,7 +97,7 @@ static void on_run_end(struct loop_child *child, int status)
 	free_run(r);
 }
 
-/* Like Ctrl-C: the command says what remains to be done. */
+/* Interrupts the command like Ctrl-C, so that it prints what remains to be done. */
 static void interrupt_run(struct loop_timer *t)
 {
 	const struct command_run *r = t->context;
@@ -252,8 +253,8 @@ void command_runs_take(struct command_runs *all, const struct event_request *req
 				   .limit = { .call = interrupt_run, .context = r } };
 	arena_init(&r->arena);
 	buf_init(&r->output, OUTPUT_MAX);
-	/* The page's gate has already authorised this request. The author's limits are dropped,
-	 * because the command needs more rights than a limited login has. */
+	/* The web page's login check has already authorised this request. The author's restrictions
+	 * are dropped, because the command needs more rights than a restricted login has. */
 	r->author = (struct author){ author->via,
 				     .name = arena_str(&r->arena, slice_of(author->name)) };
 	const char *const *argv = read_run_request(r, request->target);

@@ -36,8 +36,8 @@ const struct raft *managing_raft(const struct managing *m);
 /* Returns this node in the swarm's state, until the next step; or NULL. */
 const struct node *managing_own_node(const struct managing *m);
 size_t managing_node_count(const struct managing *m);
-/* Returns true if the node can serve. A client that has created a swarm may use or update the node
- * at once, so the agent's first report must be stored by then. */
+/* Returns true if the node is ready for clients. A client that has created a swarm may use or
+ * update the node at once, so the agent's first report must be stored by then. */
 bool managing_is_ready(const struct managing *m);
 /* Sets or clears the problem that the swarm's time is ahead of this manager's clock. Does nothing
  * on a worker. */

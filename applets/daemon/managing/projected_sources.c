@@ -27,7 +27,7 @@ enum {
 	MOUNTS_TEXT_MAX = 1 << 20,
 };
 
-/* One bind of one service. */
+/* One bind mount of one service, whose original on this host (`source`) was copied to the nodes. */
 struct watched {
 	struct projected_sources *sources;
 	struct arena *arena;
@@ -48,7 +48,8 @@ static bool has_sent_content(const struct watched *w, const char *path, uint32_t
 
 	buf_init(&now, SECRET_DATA_MAX);
 	buf_init(&sent, SECRET_DATA_MAX);
-	/* An empty file was sent as a template. */
+	/* An empty file is stored as a secret with templating, so such a secret is compared as
+	 * empty. */
 	is_same = p && (p->spec.templating || base64_decode(slice_of(p->spec.data), &sent) == 0) &&
 		  file_read(path, SECRET_DATA_MAX, &now, NULL) == 0 &&
 		  slice_equal(buf_slice(&now), buf_slice(&sent));
@@ -78,8 +79,8 @@ static const struct projected_entry *find_sent_entry(const struct list *all,
 	return NULL;
 }
 
-/* Returns true if the source differs from the copy. A missing source counts as unchanged, because
- * only the copy is left. */
+/* Returns true if the original file or folder on this host differs from the copy that was sent to
+ * the nodes. A missing original counts as unchanged, because only the copy is left. */
 static bool has_source_changed(const struct watched *w)
 {
 	const struct list all =
@@ -97,7 +98,7 @@ static bool has_source_changed(const struct watched *w)
 		if (e->kind == PROJECTED_BIND || !slice_has_prefix(slice_of(e->path), bind->path))
 			continue;
 		if (strstr(arena_printf(w->arena, "%s/", e->path + strlen(bind->path)), "/.git/"))
-			continue; /* clients before 0.5 have sent it */
+			continue; /* ignore .git, which clients before 0.5 have sent */
 		sent++;
 		path = arena_printf(w->arena, "%s%s", w->source, e->path + strlen(bind->path));
 		if (stat(path, &s) < 0)
@@ -254,8 +255,9 @@ static void restart_emptied_task(const struct watched *w, const struct task *t,
 	engine_client_call(&s->api, &request);
 }
 
-/* Updates the link of a task on this node, and restarts the task if its folder was deleted. Returns
- * true if the task runs and does not read the source itself. */
+/* Updates the link through which a task on this node mounts the original or its copy, and restarts
+ * the task if its folder was deleted. Returns true if the task runs and does not read the
+ * original. */
 static bool tend_local_reader(const struct watched *w, const struct task *t, struct map *restarted)
 {
 	const struct list all = projected_list(w->arena, t->spec.container_spec);
@@ -276,7 +278,8 @@ static bool tend_local_reader(const struct watched *w, const struct task *t, str
 	       (root[1] && !slice_is(slice_of(strrchr(root, '/')), strrchr(real, '/')));
 }
 
-/* Returns true if a task reads a copy. */
+/* Calls tend_local_reader for the service's tasks on this node. Returns true if a task on any node
+ * reads a copy instead of the original file. */
 static bool tend_source_readers(const struct watched *w, struct map *restarted)
 {
 	struct state_tasks it;
@@ -321,8 +324,8 @@ static void report_stale_sources(struct projected_sources *s, const struct probl
 	s->stale = *stale;
 }
 
-/* Returns a number that changes with the state, and when a source is replaced, moved or deleted;
- * 0 without a source on this host. */
+/* Returns a hash that changes with the swarm's state, and when the original of a copied bind mount
+ * is replaced, moved or deleted. Returns 0 if this host has no such original. */
 static uint64_t digest_sources(const struct watched *w)
 {
 	uint64_t digest = 0;
@@ -381,7 +384,8 @@ static void on_sources_timer(struct loop_timer *timer)
 	loop_timer_set(s->loop, timer, loop_now_ms(s->loop) + pause_ms);
 }
 
-/* Without a leader, the next round asks again. */
+/* Logs a failed restart of a task. After a temporary failure, such as a missing leader, forgets the
+ * restarted tasks, so that the next check tries again. */
 static void on_restart_reply(void *context, uint64_t id, int status, struct slice body,
 			     const char *why)
 {

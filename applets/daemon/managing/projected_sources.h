@@ -1,10 +1,12 @@
 /* projected_sources.h - watches the originals of projected files on this manager's host. I/O.
  *
- * A projected file (model/projected.h) is a bind mount whose content is copied to the nodes. A task
- * on this node mounts the original instead of the copy, unless the original is gone, is hidden from
- * the node's container, or has changed and the service was rolled back. A task whose folder is
- * deleted restarts in place. If a task on any node reads a copy whose original has changed, this
- * node reports a problem.
+ * A projected file (model/projected.h) is a bind mount whose content is copied to the nodes. Its
+ * original is also called its source. A task on this node mounts the original instead of the copy,
+ * unless the original is gone, is hidden from the node's container, or has changed and the service
+ * was rolled back. A task whose mounted folder is deleted restarts in place. If a task on any node
+ * reads a copy whose original has changed, this node reports a problem.
+ *
+ * A round is one periodic check of all originals.
  *
  * docs/reference/mounts.md has the rules that users see.
  */
@@ -25,14 +27,17 @@ struct projected_sources {
 	struct problems stale; /* the outdated copies that the last comparison found */
 	/* the pids of the tasks that were restarted because their folder was deleted */
 	struct map restarted;
-	struct map mounts; /* during a round: a process's id -> the text of its mounts */
-	uint64_t digest; /* a hash of the state and the sources at the last round */
+	/* during one periodic check: a process's id -> the text of its mountinfo */
+	struct map mounts;
+	/* a hash of the swarm's state and of the original files at the last check */
+	uint64_t digest;
 	uint64_t rounds, calls;
 };
 
 /* Starts to watch, on a manager. */
 void projected_sources_start(struct projected_sources *s);
 void projected_sources_done(struct projected_sources *s);
-/* Points the links that EFFECT_TASK_FILES has just made to their sources. */
+/* Points the symbolic links that EFFECT_TASK_FILES has just made for a task's bind mounts to the
+ * original files on this host. */
 void projected_sources_link(struct projected_sources *s, const struct effect_task_files *x);
 #endif

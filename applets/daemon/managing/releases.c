@@ -1,5 +1,6 @@
-/* Implements releases.h. Each release waits for one call or for its timer, and each function that
- * answers the client also frees the release. */
+/* Implements releases.h. A struct release is one client's request for new images or a rollback. It
+ * always waits for one API call or for its timer, and each function that answers the client also
+ * frees it. */
 #include "applets/daemon/managing/releases.h"
 #include <string.h>
 #include "applets/lib/cli/resolve.h"
@@ -186,7 +187,8 @@ static void take_registry_answer(struct release *r, const struct release_reply *
 	/* Podman lacks this route. Its 404 differs from Docker's: it has a "cause" or is not
 	 * JSON. */
 	int cannot_ask = reply->status == 404 && (!reply->root || json_get(reply->root, "cause"));
-	/* Even with an expired login, nodes can copy an image that has run from each other. */
+	/* A rollback goes on although the registry refuses the login, because nodes can copy an
+	 * image that has already run from each other. */
 	int is_locked_out = r->is_rollback && strchr(*r->images.items, '@') &&
 			    (reply->status == 401 || reply->status == 403);
 
@@ -254,7 +256,8 @@ static void take_engine_image(struct release *r, const struct release_reply *rep
 		ask_image_registry(r, *r->images.items);
 }
 
-/* A rollback needs no registry for an image that this engine has. */
+/* Looks up the next pending image, or posts the change to the managers if none is left. A rollback
+ * asks the local engine first, and needs no registry for an image that the engine has. */
 static void look_up_next_image(struct release *r)
 {
 	struct engine_client_request call = { .id = r->id,

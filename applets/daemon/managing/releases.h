@@ -1,9 +1,10 @@
 /* releases.h - carries out a release or a stack's rollback within one request. I/O.
  *
- * The managers can neither query a registry nor keep a request open across a change of leader. So
- * this daemon acts as a client of its own API. It looks the images up with the services' logins,
- * posts the change (router/stack_images.h), and polls the history until the revision has ended. It
- * stores nothing: if the client disconnects, the managers continue the change.
+ * A release changes the images of a stack's services. The managers can neither query a registry nor
+ * keep a request open across a change of leader. So this daemon acts as a client of its own API. It
+ * looks the images up with the services' registry logins, posts the change (router/stack_images.h),
+ * and polls the stack's history until the new revision has succeeded or failed. It stores nothing:
+ * if the client disconnects, the managers continue the change.
  *
  * A rollback looks for a pulled image in this manager's engine, and then in the registry. Podman
  * cannot query a registry. An automatic rollback checks only built images.

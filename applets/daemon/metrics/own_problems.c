@@ -1,5 +1,6 @@
-/* Implements own_problems.h. It counts its own calls instead of reading the clock, so that the
- * helpers do not appear to hang after the whole host was paused. */
+/* Implements own_problems.h. To detect a helper process that hangs, it counts the checks without a
+ * heartbeat instead of reading the clock, so that helpers do not appear to hang after the whole
+ * host was paused. */
 #include "applets/daemon/metrics/own_problems.h"
 #include <signal.h>
 #include "applets/daemon/host/tunnel_needs.h"

@@ -24,8 +24,8 @@ struct own_problems {
 };
 
 /* Gathers the problems. Call it every SESSION_LOAD_MS. is_alone means that no leader answers.
- * Failed probes are not reported then, because they would blame a firewall for the lost link or for
- * an outdated netmap. */
+ * Failed network probes are not reported then, because they would blame a firewall for the lost
+ * connection or for an outdated routing table. */
 void own_problems_gather(struct own_problems *own, bool is_alone);
 void own_problems_done(struct own_problems *own);
 #endif

@@ -11,7 +11,8 @@
 #include "io/sock.h"
 
 enum {
-	SETTLE_MS = 300, /* between a change of the host's addresses and our check */
+	/* the delay between a change of the host's addresses and the check of the node's address */
+	SETTLE_MS = 300,
 };
 
 void address_watch_restore_routes(const struct address_watch *a)
@@ -85,7 +86,8 @@ void address_watch_start(struct address_watch *a)
 
 	a->addresses = (struct loop_watch){ .call = on_addresses, .context = a };
 	a->addresses_timer = (struct loop_timer){ .call = on_addresses_timer, .context = a };
-	/* The address may have come since the daemon's start. */
+	/* Check once at the start, because the node's address may have appeared since the daemon
+	 * started. */
 	loop_timer_set(a->loop, &a->addresses_timer, loop_now_ms(a->loop) + SETTLE_MS);
 	if (fd >= 0 && loop_watch(a->loop, &a->addresses, fd, EPOLLIN) == 0)
 		return;

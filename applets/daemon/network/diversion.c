@@ -11,7 +11,8 @@ void diversion_check(struct diversion *v, const struct data_plane *d, struct pro
 	struct ip_subnet subnet = {};
 	struct ip source = {};
 
-	/* The first address after the network's own is the gateway, which is local. */
+	/* Ask for the subnet's second host address, because the first is the gateway, which belongs
+	 * to this host. */
 	if (connectivity_probes_choose_subnet(d, v->turn, &subnet))
 		source = sock_own_address(ip_of_v4(ip_v4(subnet.first) + 2));
 	const bool is_diverted = ip_is_set(source) && !ip_in_subnet(source, &subnet);

@@ -97,7 +97,8 @@ static bool file_has_text(const char *path, const char *text)
 	return has;
 }
 
-/* A raw socket's port is its protocol, and VRRP has 112. */
+/* Returns true if a program on this host uses VRRP. /proc/net/raw shows a raw socket's protocol as
+ * its port, and VRRP is 112 (0x70). */
 static bool has_vrrp_socket(void)
 {
 	return file_has_text("/proc/net/raw", ":0070 ");
@@ -181,7 +182,8 @@ static void open_docker_table(struct daemon_firewall *f, enum ip_family family)
 	buf_done(&listed);
 }
 
-/* Returns true if some program has rules that only iptables can open. */
+/* Returns true if the host has firewall rules in the table "filter", to which only iptables can add
+ * swarmbox's exceptions. */
 static bool needs_iptables(const struct daemon_firewall *f)
 {
 	struct netlink_message first;

@@ -58,7 +58,8 @@ open_and_report_firewalld() {
 	done
 }
 
-# Prints the interface by which clients come: that of the default route, or else the node's.
+# Prints the interface on which clients' connections arrive: that of the default route, or else the
+# node's first interface.
 interface_of_clients() {
 	while read -r name destination _ _ _ _ _ mask _; do
 		if [ "$destination$mask" = 0000000000000000 ]; then

@@ -30,8 +30,9 @@ each_translated_rule() {
 	"$@" -i sb-+ -m conntrack --ctstate DNAT -j ACCEPT
 }
 
-# Docker's rules for connections to the outside return only with its restart, and with its nftables
-# backend FORWARD lacks them. These stand in for them, at the end of FORWARD.
+# Accepts containers' connections to the outside, at the end of FORWARD. Docker's own rules for this
+# may be missing: once removed, they return only when Docker restarts, and its nftables backend puts
+# none into FORWARD.
 each_outbound_rule() {
 	"$@" -i sb-+ ! -o sb-+ -j ACCEPT
 	"$@" -o sb-+ -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
@@ -40,8 +41,8 @@ each_outbound_rule() {
 # Packets within our networks. Our own table drops what passes from one network to another.
 with_inner_rule() { "$@" -i sb-+ -o sb-+ -j ACCEPT; }
 
-# The first release's rule for those packets, which the nft program prints and cannot load. It is
-# only removed.
+# The rule that swarmbox's first release added for packets within a network. It is only ever
+# removed, because the nft program prints it but cannot load it.
 with_physdev_rule() { "$@" -i sb-+ -m physdev --physdev-is-bridged -j ACCEPT; }
 
 # ---- opening ----
@@ -53,7 +54,7 @@ ensure() {
 	ipt -C "$@" || "$add" "$@" || exit 1
 }
 
-# These three are the ways to ADD.
+# This function and the next two can be passed to `ensure` as ADD.
 add_first() { ipt -I "$@"; }
 
 # In DOCKER-USER, our rules come after the user's own, but before a closing RETURN.
@@ -109,8 +110,8 @@ repair_docker_jump() {
 
 open_input() { each_input_rule ensure add_first INPUT; }
 
-# open_forward DOCKER: the argument is that of firewall.sh. Prints $HAS_DOCKER if Docker uses
-# iptables, or used it earlier.
+# open_forward DOCKER: adds our rules for forwarded packets. DOCKER is not empty if Docker has used
+# iptables earlier. Prints $HAS_DOCKER if Docker uses iptables, or used it earlier.
 open_forward() {
 	chain=FORWARD
 	if ipt -S DOCKER-USER >/dev/null; then
@@ -118,7 +119,8 @@ open_forward() {
 		repair_docker_jump
 	fi
 	each_translated_rule ensure add_after_users_rules "$chain"
-	# Beside Docker, its rules and those of DOCKER-USER see the packets within a network first.
+	# If Docker uses iptables, add our rule last, so that Docker's rules and DOCKER-USER see the
+	# packets within a network first.
 	add_inner=add_first
 	if [ "$chain" = DOCKER-USER ] || [ -n "$1" ]; then
 		add_inner=add_last
@@ -132,7 +134,7 @@ open_forward() {
 
 # ---- closing ----
 
-# remove_all CHAIN RULE...: a chain may have a rule several times.
+# remove_all CHAIN RULE...: removes every occurrence of the rule from the chain.
 remove_all() {
 	while ipt -D "$@"; do :; done
 }

@@ -1,5 +1,5 @@
-/* Implements frame_probe.h. The question is for the name "invalid", which dns never forwards. The
- * answer goes on to the task's from_port, where its kernel refuses it. */
+/* Implements frame_probe.h. The DNS probe asks for the name "invalid", which swarmbox's dns never
+ * forwards. The answer also reaches the imitated task at from_port, where the kernel refuses it. */
 #include "applets/daemon/network/frame_probe.h"
 #include <arpa/inet.h>
 #include <linux/filter.h>
@@ -126,8 +126,9 @@ static bool send_to_own_vxlan(const struct connectivity_probe *probe, const uint
 
 int frame_probe_send(const struct connectivity_probe *probe)
 {
-	/* The bridge takes the device's frames before sockets of a single protocol see them. An
-	 * answer within this node may pass only the task's interface. */
+	/* Listen for all protocols, because a bridge takes a device's frames before sockets of a
+	 * single protocol see them. For a probe within this node, listen on all interfaces, because
+	 * the answer may pass only the task's interface. */
 	const struct sockaddr_ll device = { .sll_family = AF_PACKET,
 					    .sll_protocol = htons(ETH_P_ALL),
 					    .sll_ifindex = probe->vxlan_id ? 0 : probe->link };

@@ -8,7 +8,7 @@
  * thread does that. Zeroed at first; all private. */
 struct frame_sockets {
 	struct background closer;
-	int closing; /* the thread's socket */
+	int closing; /* the socket that the thread is closing */
 	int spent[ROUND_PROBES_MAX];
 	uint32_t spent_count;
 	bool has_closer;

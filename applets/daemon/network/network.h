@@ -43,13 +43,15 @@ struct daemon_network {
 	struct loop_child check; /* the process that checks the network (doctor.c) */
 	uint64_t check_id; /* the id of the running EFFECT_CHECK, or 0 */
 	int check_output; /* the check's output, a file in memory */
-	int64_t counters_ns; /* when lb had written the counters that the worker has; -1: never */
+	/* the time at which lb wrote the traffic counters that the worker last received, or -1 */
+	int64_t counters_ns;
 	bool keeps_routes; /* adverts_keep has run */
 };
 
 /* Prepares lb, dns and the tunnel. 0 or an error with msg. */
 [[nodiscard]] int network_init(struct daemon_network *n, struct errmsg *msg);
-/* Removes the netmap and lb's keyring: the node has left the swarm. */
+/* Removes the netmap (the leader's routing table) and the load balancer's certificates, after the
+ * node has left the swarm. */
 void network_wipe(struct daemon_network *n);
 /* Starts lb and dns, and reports the kernel's interfaces to the worker from now on. */
 void network_start(struct daemon_network *n);
@@ -67,8 +69,8 @@ void network_keyring(struct daemon_network *n, const struct effect_node *x);
 void network_announce(const struct effect_announce *x);
 /* Carries out EFFECT_CHECK. */
 void network_check(struct daemon_network *n, const struct effect_check *x);
-/* Carries out EFFECT_PUBLISH. Every user may read the netmap, as dns must. Only lb's folder has
- * all routes. */
+/* Carries out EFFECT_PUBLISH: writes the netmap (the routing table) for the helper processes. Every
+ * user may read it, because dns must. Only the copy in lb's folder contains all routes. */
 void network_publish(struct daemon_network *n, const struct effect_publish *x);
 /* Carry out EFFECT_PROBE and EFFECT_TRAFFIC. */
 void network_probe(struct daemon_network *n, const struct effect_probe *x);

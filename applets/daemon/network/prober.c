@@ -1,5 +1,6 @@
-/* Implements prober.h. Without quick acknowledgements, the kernel holds back the last packet of a
- * handshake for a while. The reset then comes first, and the task's program sees no connection. */
+/* Implements prober.h. TCP probes turn quick acknowledgements off, so the kernel delays the last
+ * packet of the handshake. The probe's reset then arrives first, and the task's program sees no
+ * connection. */
 #include "applets/daemon/network/prober.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -55,7 +56,8 @@ static void on_probe_answered(struct loop_watch *w, uint32_t events)
 	close_open_probe(o);
 }
 
-/* Without these options a probe still works, but a task may notice it. */
+/* Sets the options that let a TCP probe reset its connection before the handshake is complete. If
+ * that fails, the probe still works, but a task may notice it. */
 static void keep_handshake_open(int fd)
 {
 	const struct linger reset = { 1, 0 };

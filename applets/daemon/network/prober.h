@@ -6,7 +6,8 @@
 
 /* Zeroed at first. */
 struct prober {
-	struct probe *probe; /* set by the caller; sends and receives the invitations */
+	/* set by the caller; sends and receives the PROBE_INVITE messages between nodes */
+	struct probe *probe;
 	struct connectivity_probes probes; /* callers may read its problems */
 	struct open_probe *open; /* private, as the following */
 	struct loop *loop;

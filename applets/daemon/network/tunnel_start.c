@@ -1,11 +1,12 @@
 /*
- * Starts and stops the tunnel's process, and gives it the node's private key. Implements that part
- * of network.h.
+ * Starts and stops the process of the encrypted tunnel, and gives it the node's private key.
+ * Implements that part of network.h.
  *
- * The key is derived from a seed in the node's identity, and from its id. So it is the same after a
- * crash, an upgrade and a boot: the other nodes know it without a manager. Only a new root of the
- * swarm replaces it. The process also gets the former key, which it uses until the managers have
- * distributed the new one. The keys for packets come from handshakes, and last for minutes.
+ * The key is derived from a seed in the node's identity, and from the node's id. So it is the same
+ * after a crash, an upgrade and a boot, and the other nodes need no manager to learn it again. It
+ * changes only with the swarm's root certificate. The process also gets the former key, which it
+ * uses until the managers have distributed the new one. The keys for packets come from handshakes,
+ * and last for minutes.
  */
 #include <string.h>
 #include <unistd.h>
@@ -83,7 +84,8 @@ void network_follow_tunnel_key(struct daemon_network *n)
 		helper_process_replace(&n->helpers->tunnel);
 }
 
-/* The file of the public key exists while the node needs a tunnel. */
+/* Writes the path of the file with the tunnel's public key. That file exists while the node needs a
+ * tunnel. */
 static void name_public_key(const struct helper_process *p, char path[HELPER_PATH_MAX])
 {
 	helper_own_path(p->netmap, p->applet, p->status_suffix, path);

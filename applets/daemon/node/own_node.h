@@ -17,7 +17,7 @@ struct own_node {
 	struct arena *arena;
 	struct event_queue *queue;
 	struct datadir dir;
-	int founder; /* as in node.json, until the swarm is founded */
+	int founder; /* true if this node must still create its swarm; stored in node.json */
 	int is_manager; /* from the certificate's role */
 	struct identity *trust; /* our certificate, and the roots that we trust */
 	struct tls_info tls_info; /* the trusted roots and the issuer, for the worker's report */
@@ -58,8 +58,8 @@ void own_node_done(struct own_node *n);
 void daemon_hide(void);
 /* Allows core files again, and logs that they contain the node's keys. */
 void daemon_allow_dumps(void);
-/* Locks a new folder from the start if config->unlock_key is set. Call it before anything is sealed
- * in the folder. */
+/* Protects a new data folder with config->unlock_key, if that is set. Call it before anything
+ * encrypted is written to the folder. */
 [[nodiscard]] int lock_create(struct own_node *n, struct errmsg *msg);
 /* Carries out EFFECT_LOCK, and wipes its key. */
 void lock_seal(struct own_node *n, struct storage *storage, const struct effect_lock *x);

@@ -1,7 +1,8 @@
-/* dual_stack.h - the second listener of a port that answers in both families. I/O.
+/* dual_stack.h - the second listener of a port that accepts both IPv4 and IPv6. I/O.
  *
- * A socket has one family (sock.h). So IPv6 can be opened and closed while IPv4 goes on, and a host
- * without IPv6 needs no special case. ip_dual_stack says which ports have a second listener.
+ * Each socket has one IP family (sock.h). So the IPv6 listener can be opened and closed while IPv4
+ * goes on, and a host without IPv6 needs no special case. ip_dual_stack says which ports have a
+ * second listener.
  */
 #ifndef SB_APPLETS_DAEMON_PORTS_DUAL_STACK_H
 #define SB_APPLETS_DAEMON_PORTS_DUAL_STACK_H
@@ -14,7 +15,7 @@
 [[nodiscard]] int dual_stack_follow(struct loop *l, const struct loop_watch *first,
 				    struct loop_watch *second, enum ipv6_reach reach,
 				    struct errmsg *msg);
-/* Changes the events of both. */
+/* Changes the epoll events of a port's two listeners. */
 void dual_stack_rewatch(struct loop *l, struct loop_watch *first, struct loop_watch *second,
 			uint32_t events);
 #endif

@@ -5,7 +5,8 @@
 #include "io/log.h"
 #include "io/sock.h"
 
-/* As in lb, only a port that should be open to IPv6 clients is a problem. */
+/* Logs that a port's listener for the other IP family has failed, unless this is a retry. As in lb,
+ * a problem is reported only if the port should be open to IPv6 clients. */
 static void note_failed_listener(struct ports *p, const struct loop_watch *first,
 				 enum ipv6_reach reach, const char *why, bool is_retry)
 {
@@ -24,7 +25,8 @@ static void note_failed_listener(struct ports *p, const struct loop_watch *first
 static void open_second_listeners(struct ports *p, bool is_retry)
 {
 	const bool is_open = p->is_open;
-	/* The setting must not cut off the nodes that need IPv6. */
+	/* Keep the cluster port open for IPv6 if any node needs it, even if the swarm is closed to
+	 * IPv6 clients. */
 	const bool is_needed =
 		ip_family(address_ip(p->config->node.advertise_addr)) == IP_V6 || p->has_ipv6_peers;
 	const enum ipv6_reach nodes = is_open || is_needed ? IPV6_OPEN : IPV6_CLOSED;

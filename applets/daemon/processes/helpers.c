@@ -16,7 +16,8 @@
 #include "io/log.h"
 #include "io/spawn.h"
 
-/* A killed daemon releases its folder a moment before the standby sees its end. */
+/* Asking the standby process for the socket is retried, because a killed daemon releases its data
+ * folder a moment before the standby notices its exit. */
 enum { TAKE_TRIES = 50, TAKE_AGAIN_MS = 10 };
 
 /* A container has no standby process, because all its processes exit with the first one. */
@@ -120,7 +121,8 @@ static int start_standby_process(struct helpers *h, struct errmsg *msg)
 	return 0;
 }
 
-/* Starts the standby if there is a reason, and puts Docker's socket where the user wants it. */
+/* Starts the standby process, which keeps the API's socket open during restarts, if it is needed.
+ * Then applies the `docker-socket` setting. */
 static int keep_api_socket(struct helpers *h, struct errmsg *msg)
 {
 	struct daemon_config *c = h->config;
@@ -211,7 +213,8 @@ void helpers_release(struct helpers *h)
 		helper_process_release(all[i]);
 }
 
-/* Returns true if a standby lets the API's clients wait for the next daemon. */
+/* Returns true if the standby process keeps the API's socket open, so that clients wait for the
+ * next daemon. */
 static bool stays_with_standby(const struct helpers *h, enum stop_reason reason)
 {
 	if (reason == STOP_FAILURE && !h->queue->began)

@@ -1,7 +1,8 @@
 /* processes.h - the daemon's helper processes, and its orderly stop. I/O.
  *
- * The helpers (lb, acme, dns, the tunnel and the standby) and the API's socket outlive a restart.
- * This folder calls managing/, working/ and the folders below them.
+ * The helpers are lb (the load balancer), acme, dns, the encrypted tunnel, and the standby, which
+ * keeps the API's socket open. They and the API's socket outlive a restart. This folder calls
+ * managing/, working/ and the folders below them.
  *
  * After a restart or a crash, the API's clients wait up to 10 seconds for the next daemon, and the
  * tasks stay on the node if the daemon is back within 15 seconds.
@@ -40,17 +41,19 @@ struct helpers {
 bool helpers_is_api_new(const struct helpers *h, int has_listener);
 /* Records when the worker has replaced all containers that mounted an earlier API socket. */
 void helpers_check_api(struct helpers *h);
-/* Listens with the standby's socket, or else with a new socket. Errors of api_server_listen. */
+/* Listens on the API socket that the standby process has kept open, or else on a new socket.
+ * Returns the errors of api_server_listen. */
 [[nodiscard]] int helpers_listen(struct helpers *h, struct errmsg *msg);
 /* Listens at the read-only socket, like helpers_listen. An error is only logged, because most nodes
  * do not need that socket. */
 void helpers_listen_reading(struct helpers *h);
-/* Starts or adopts the standby if the daemon needs it, and applies docker_socket.h. */
+/* Starts or adopts the standby process, which keeps the API's socket open, if the daemon needs it.
+ * Applies the `docker-socket` setting (docker_socket.h). */
 void helpers_keep_api(struct helpers *h);
 /* Does the work of helpers_keep_api for a request of `swarmbox docker-socket`. Returns 0, or an
  * error with msg. */
 [[nodiscard]] int helpers_docker_socket(struct helpers *h, bool is_wanted, struct errmsg *msg);
-/* Takes over from the last daemon, before network_start. */
+/* Takes over the helper processes from the previous daemon. Call it before network_start. */
 void helpers_begin(struct helpers *h);
 /* Ends the helpers of a node that no longer exists. */
 void helpers_end_all(struct helpers *h);
@@ -78,7 +81,8 @@ struct stopping {
 	int jobs; /* its output, a file in memory */
 	struct loop_timer timer;
 	uint64_t began_ms; /* when STOPPING_TELLS began */
-	uint64_t until_ms; /* the end of a wait that makes no progress */
+	/* the time at which the stop gives up waiting, unless there is progress */
+	uint64_t until_ms;
 	bool has_ended_lb;
 };
 

@@ -1,5 +1,6 @@
-/* The standby's process, see standby.h. It follows the daemon by its process id, which stays when
- * the daemon replaces its program. While a daemon runs, the standby never wakes by itself. */
+/* The standby process, which keeps the API's socket open while no daemon runs; see standby.h. It
+ * watches the daemon by its process id, which stays the same when the daemon restarts by exec.
+ * While a daemon runs, the standby sets no timer. */
 #include "applets/daemon/processes/standby.h"
 #include <fcntl.h>
 #include <poll.h>
@@ -26,7 +27,9 @@
 
 enum {
 	STANDBY_TICK_MS = 1000,
-	MISSING_TICKS = 3, /* a package manager may remove a file before it writes the new one */
+	/* swarmbox counts as uninstalled once its binary is missing for so many ticks; a package
+	 * manager may remove the file before it writes the new one */
+	MISSING_TICKS = 3,
 };
 
 struct standby {
@@ -78,7 +81,8 @@ int standby_needs_daemon(struct slice method, struct slice target)
 	static const char *const ours[] = { "swarm",   "nodes", "services", "tasks", "secrets",
 					    "configs", "v1",	"metrics",  NULL };
 
-	/* The engine's own prune would delete the volumes and images of waiting tasks. */
+	/* Also refuse a prune, because the engine's own prune would delete the volumes and images
+	 * of waiting tasks. */
 	return standby_is_below(target, ours) || worker_prunes(method, target);
 }
 
@@ -233,7 +237,8 @@ static void end_with_helpers(struct standby *standby)
 	loop_stop(&standby->loop);
 }
 
-/* Returns true if the standby ends. */
+/* Stops the standby process if another daemon has replaced the API's socket, the socket's hard link
+ * is gone, or swarmbox is uninstalled. Returns true if it stops. */
 static bool end_if_needless(struct standby *standby)
 {
 	struct daemon_config *c = standby->config;
@@ -243,7 +248,8 @@ static bool end_if_needless(struct standby *standby)
 	standby->missing_ticks =
 		access(program_installed_path(), F_OK) < 0 ? standby->missing_ticks + 1 : 0;
 	if (access(c->api_path, F_OK) == 0 && !same_file(c->api_path, hard_link)) {
-		/* That daemon is of a version without a standby, and takes the helpers over. */
+		/* A daemon of a version without a standby has created its own socket. Exit, and
+		 * leave the helper processes to that daemon. */
 		loop_stop(&standby->loop);
 	} else if (access(hard_link, F_OK) < 0) {
 		end_with_helpers(standby);

@@ -26,11 +26,11 @@
 
 extern const struct command standby_commands[];
 
-/* Returns true if the target's path, without a version, begins with one of these folders, or if it
- * is malformed. NULL ends the list. */
+/* Returns true if the target's path, without the API version, begins with one of the prefixes in
+ * `folders`, or if it is malformed. NULL ends the list. */
 bool standby_is_below(struct slice target, const char *const *folders);
 /* Returns 1 for a request that the engine must not get, as only a running node can answer it. */
 int standby_needs_daemon(struct slice method, struct slice target);
-/* Runs the standby until it has no purpose. Returns the exit status. */
+/* Runs the standby process until it is no longer needed. Returns the exit status. */
 [[nodiscard]] int standby_run(struct daemon_config *c, pid_t daemon, int listener);
 #endif

@@ -54,9 +54,8 @@ static void on_lull_time(struct loop_timer *t)
 	finish_stopping(s);
 }
 
-/* Stops during a pause in the clients' requests. Traefik drops its routes if it receives the list
- * of services but then no tasks, so the daemon must not leave its clients to the standby in the
- * middle of such a series. */
+/* Stops the daemon during a pause in the clients' requests. Traefik drops its routes if it receives
+ * the list of services but then no tasks, so the daemon must not stop between two such requests. */
 static void finish_in_lull(struct stopping *s)
 {
 	if (s->reason != STOP_ASKED || !s->queue->began || !s->node->is_manager) {
@@ -78,7 +77,9 @@ static bool is_stop_noted(const struct stopping *s)
 	return !n || n->description.is_stopped;
 }
 
-/* lb ends after the tasks, because other nodes may connect to them through it. */
+/* Returns true once the tasks and the load balancer (lb) have exited for a shutdown, or the wait
+ * has timed out. lb is stopped after the tasks, because other nodes may connect to them through
+ * it. */
 static bool is_host_vacated(struct stopping *s, uint64_t now_ms)
 {
 	enum shutdown_stage stage = worker_shutdown_stage(s->working->worker);
@@ -117,7 +118,8 @@ static enum exit_reason choose_exit_reason(struct stopping *s)
 		return EXIT_REASON_NONE;
 	if (s->reason == STOP_SHUTDOWN)
 		return EXIT_REASON_SHUTDOWN;
-	/* If the standby has got the signal, too, so have dns and the tunnel. */
+	/* Report a stop with running tasks only if the standby process still answers. If it has
+	 * received the signal too, so have dns and the tunnel. */
 	if (s->reason == STOP_ASKED &&
 	    worker_next_running(s->working->worker, "", &container, &pid) &&
 	    standby_ask(s->config->api_path, STANDBY_ASK, NULL) == STANDBY_HAS_DAEMON)

@@ -1,6 +1,7 @@
 /* stored_binary.h - whether the data folder's binary runs in place of the installed one. I/O.
  *
- * The daemon and the commands decide that by the same files; program.h describes them.
+ * `swarmbox upgrade` stores that binary. The daemon and the commands make the choice from the same
+ * files, which program.h describes.
  */
 #ifndef SB_APPLETS_DAEMON_PROCESSES_STORED_BINARY_H
 #define SB_APPLETS_DAEMON_PROCESSES_STORED_BINARY_H
@@ -10,7 +11,7 @@
 bool stored_binary_replaces(const char *data_dir, const char *installed_version);
 /* Returns true if only this user can write to the file or folder. */
 bool stored_binary_is_ours(const char *path);
-/* Notes whether the daemon has given up the stored binary. */
+/* Records whether the stored binary has failed, so that commands stop using it too. */
 void stored_binary_set_failed(const char *data_dir, bool has_failed);
 /* Replaces this process, which runs a command, by the stored binary. Returns instead if the folder
  * has no binary for our version, or if that binary has failed, is the running program, cannot run,

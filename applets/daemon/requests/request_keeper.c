@@ -41,8 +41,9 @@ static void name_request_folder(const struct daemon_config *config, char path[HE
 	(void)snprintf(path, HELPER_PATH_MAX, "%s/" DATADIR_REQUESTS, config->data_dir);
 }
 
-/* Reads and removes the spool. lb may be compromised, so the spool may be any kind of file. If lb
- * holds the lock, nothing is read; lb's close of the file then triggers another call. */
+/* Reads and removes the spool, the file in which the load balancer (lb) records requests. lb may be
+ * compromised, so the spool may be any kind of file. If lb holds the lock, nothing is read; lb's
+ * close of the file then triggers another call. */
 static void take_spool(const char *path, struct buf *out)
 {
 	const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
@@ -152,7 +153,7 @@ void request_keeper_review(struct request_keeper *k)
 	prepare_request_job(k);
 	if (background_begin(&k->thread) == 0)
 		return;
-	/* The next review tries the spool again. */
+	/* The next request_keeper_review tries to read the spool file again. */
 	k->is_spool_due = k->job.takes_spool;
 	k->job.sweeps = false;
 	(void)errmsg_set(&k->job.read_error, ERR_LIMIT, "the daemon cannot start a thread");
@@ -210,7 +211,8 @@ void request_keeper_free(struct request_keeper *k)
 	background_end(&k->thread);
 	buf_done(&k->job.frames);
 	k->job = (struct request_job){ .takes_spool = !k->is_wiped };
-	k->store.is_complete = false; /* the list of spaces may be outdated */
+	/* the list of projects may be outdated, so treat none as removed */
+	k->store.is_complete = false;
 	(void)run_request_job(k); /* it has no errors */
 	request_store_done(&k->store);
 	buf_done(&k->pages);

@@ -1,5 +1,8 @@
 /* request_keeper.h - moves lb's spool into the request log, and reads the log for the worker. I/O.
  *
+ * The spool is the file in which the load balancer (lb) records HTTP requests. A space is one
+ * project's part of the log (request_store.h).
+ *
  * A thread does all of this work, because a manager that waits for its disk misses heartbeats. The
  * thread starts with the first request that lb records, or with the first reader.
  *
@@ -20,7 +23,8 @@ struct request_keeper *request_keeper_new(struct working *working, const char *n
 void request_keeper_free(struct request_keeper *k);
 /* Carries out EFFECT_REQUESTS. k may be NULL. */
 void request_keeper_read(struct request_keeper *k, const struct effect_requests *x);
-/* Deletes the spaces that are gone, if the worker's netmap has changed. k may be NULL. */
+/* Deletes the request logs of removed projects, if the worker's routing table has changed. k may be
+ * NULL. */
 void request_keeper_review(struct request_keeper *k);
 /* Deletes the whole log, because the node leaves its swarm, and stores no more. k may be NULL. */
 void request_keeper_wipe(struct request_keeper *k, const struct daemon_config *config);

@@ -21,7 +21,7 @@ struct lost_requests {
 
 struct series_files {
 	uint64_t first, last; /* the numbers of the oldest and the newest file */
-	uint64_t bytes; /* the total size; valid while its space is trimmed */
+	uint64_t bytes; /* the total size of the files; valid only in trim_space */
 };
 
 /* The folder during one call. */
@@ -214,7 +214,7 @@ static bool is_log_removed(const struct request_store *s, struct slice log_id)
 	return s->is_complete && !map_find(&s->spaces, request_log_space_of(log_id));
 }
 
-/* The entries of one series in a spool. */
+/* The new request lines from the load balancer that belong to one series of log files. */
 struct spooled_series {
 	struct buf lines;
 	int64_t last_ns;
@@ -337,7 +337,7 @@ void request_store_done(struct request_store *s)
 
 /* ---- reading ---- */
 
-/* One series of a page. */
+/* Reads one series of log files, for one page of the log. */
 struct series_reader {
 	struct slice name;
 	struct series_files files;
@@ -346,7 +346,8 @@ struct series_reader {
 	bool has_more; /* further lines may follow these */
 };
 
-/* Reads up to `max` bytes at the place, into the arena. A missing file is empty. */
+/* Reads up to `max` bytes at r->place, which is a file's number and an offset, into the arena. A
+ * missing file is empty. */
 static int read_request_bytes(struct request_folder *f, const struct series_reader *r, size_t max,
 			      struct slice *out)
 {
@@ -406,7 +407,8 @@ static int read_series_lines(struct request_folder *f, struct series_reader *r)
 		r->lines = (struct slice){ text.data, end ? (size_t)(end + 1 - text.data) : 0 };
 		if (end || !r->has_more)
 			return 0;
-		/* A whole page without a line break is damage, such as zeros after a power cut. */
+		/* Skip a whole page without a line break, because it is damaged, for example by
+		 * zeros after a power cut. */
 		r->place = is_full ? r->place + text.len :
 				     ((r->place >> OFFSET_BITS) + 1) << OFFSET_BITS;
 	}

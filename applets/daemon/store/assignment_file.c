@@ -34,7 +34,8 @@ static int derive_from_salt(const struct folder *f, const struct seal_key *maste
 	return err;
 }
 
-/* Writes in place, so that the old salt is gone. Closes fd. */
+/* Overwrites the salt file in place with random bytes, so that the old salt cannot be recovered.
+ * Closes fd. */
 static int renew_salt(const struct folder *f, int fd, struct errmsg *msg)
 {
 	uint8_t salt[SEAL_SALT_LEN];

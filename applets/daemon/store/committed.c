@@ -56,7 +56,8 @@ void committed_note(struct committed *c, const struct raft *r)
 	c->content.index = r->commit;
 	c->content.term = raft_commit_term(r);
 	sum_committed(&c->content);
-	/* An outdated file must not count as exact. */
+	/* Empty the file after a failed write, so that its outdated content is not trusted as the
+	 * exact commit index. */
 	if (pwrite(c->fd, &c->content, sizeof(c->content), 0) != (ssize_t)sizeof(c->content))
 		(void)!ftruncate(c->fd, 0);
 }

@@ -1,7 +1,7 @@
 /* Lists the engine's named volumes and the node's copies. Implements inventory_job.h.
  *
- * Easy to get wrong: the swarm may pass over an empty volume, so a folder that cannot be read is
- * not empty. */
+ * Easy to get wrong: the swarm may ignore a volume that is reported as empty, so a folder that
+ * cannot be read must not be reported as empty. */
 #include "applets/daemon/transfer/inventory_job.h"
 #include <errno.h>
 #include <sys/resource.h>
@@ -35,7 +35,9 @@
 #include "applets/lib/model/volume.h"
 
 enum { NICEST = 19 };
-enum { MOUNT_LOOK_MS = 100 }; /* a dead mount answers at once, and all starts wait for the list */
+/* the time limit for checking a mount; short, because a dead mount answers at once, and all task
+ * starts wait for this list */
+enum { MOUNT_LOOK_MS = 100 };
 
 /* Returns true if the managers rely on this node's data for the volume. */
 static bool is_volume_kept(const struct job *job, const char *name)
@@ -126,7 +128,8 @@ static void look_at_volume(struct job_volumes *volumes, const struct job_volume 
 		return;
 	if (v->is_file) {
 		h->replaceable_at = replaceable_read(volumes, v->root);
-		/* No task has used it, and the swarm has its content. */
+		/* A single file counts as empty if no task has used it, and the swarm has its
+		 * content elsewhere. */
 		h->is_empty |=
 			!mark.generation && replaceable_is_unchanged(volumes, v->root, v->root);
 	}

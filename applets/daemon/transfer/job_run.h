@@ -1,8 +1,13 @@
 /* job_run.h - carries out one transfer, in a process of its own (launch.h). I/O.
  *
  * Disks and encryption must not delay the daemon's loop, and another node's bytes must not reach
- * its memory. So each order gets a job: a process that blocks, gives up rights as it goes on
- * (rights.h), and ends at its first error. Only this file joins the subjects of the folders.
+ * its memory. So each order, the managers' instruction to copy, move, restore or check data, gets a
+ * job: a process that blocks, gives up rights as it goes on (rights.h), and ends at its first
+ * error. Only this file joins the subjects of the folders.
+ *
+ * A slot is an order's folder in DATA/copies, where a copy is stored or new content is staged. A
+ * manifest lists the files of volumes. A mark is a file with a volume's version counters. A job is
+ * confined once it has entered its sandbox.
  *
  * inventory_job.c lists the node's volumes. Each folder calls only those below it.
  *

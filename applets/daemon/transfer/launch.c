@@ -1,7 +1,8 @@
 /*
- * Implements launch.h. The standard input is the order: struct order_head, then the texts, the
- * writers and the node's certificates, each after its length. Both ends are the same binary, so the
- * format is free to change.
+ * Implements launch.h. The job reads its order, the description of the transfer, from its standard
+ * input: struct order_head, then the texts, the containers that write to the volumes, and the
+ * node's certificates, each after its length. Both ends are the same binary, so the format is free
+ * to change.
  */
 #include "applets/daemon/transfer/launch.h"
 #include <errno.h>
@@ -256,7 +257,8 @@ int launch_main(int argc, char **argv)
 		return USAGE_STATUS;
 	}
 	mem_wipe(&head, sizeof(head));
-	/* This closes the order, and so frees it. No later file may get the number 0. */
+	/* Replace the standard input, which closes and frees the memory file with the keys.
+	 * Descriptor 0 stays in use, so that no later file gets it. */
 	job_check(dup2(STDOUT_FILENO, STDIN_FILENO), "dup2");
 	job_run(&run);
 }

@@ -54,7 +54,8 @@ void rights_save_image(struct job *job)
 {
 	const char *name = arena_printf(&job->arena, ".empty.%d", (int)getpid());
 
-	/* No file can be created in a removed folder. */
+	/* Work in an empty folder and remove it, because no file can be created in a removed
+	 * folder. */
 	(void)mkdir(name, 0700); /* a killed job may have left it */
 	job_check(chdir(name), job->folder);
 	job_check(rmdir(arena_printf(&job->arena, "../%s", name)), job->folder);
@@ -67,8 +68,9 @@ void rights_send_image(void)
 	sandbox_confine(0);
 }
 
-/* Adds the rule for a volume's store (model/tracked.h), if it may have one. Returns the number of
- * added rules. The store may be created or replaced, so the rule is for the folder above. */
+/* Adds a sandbox rule for the folder that records the volume's files from releases
+ * (model/tracked.h), if the volume may have one. Returns the number of added rules. That folder may
+ * be created or replaced, so the rule is for its parent. */
 static size_t allow_store(struct job *job, const char *volume, int only_reads,
 			  struct sandbox_folder *rule)
 {
@@ -80,8 +82,8 @@ static size_t allow_store(struct job *job, const char *volume, int only_reads,
 	return store != NULL;
 }
 
-/* Leaves the job the slot's folder and its volumes, and for a capture what freezer.c needs.
- * other: a further folder, or NULL. */
+/* Limits the job's file access to its folder in DATA/copies and its volumes. If `captures` is set,
+ * also allows what freezer.c needs for a snapshot. `other` is a further folder, or NULL. */
 static void limit_to_volumes_and(struct job_volumes *volumes, int captures, const char *other)
 {
 	struct job *job = volumes->job;
@@ -103,7 +105,8 @@ static void limit_to_volumes_and(struct job_volumes *volumes, int captures, cons
 		if (!root)
 			continue;
 		n += allow_store(job, job->order.what->volumes.items[i], captures, &folders[n]);
-		/* The folder above has the mark. The volume's own may be a link to elsewhere. */
+		/* Allow the parent folder, which has the volume's version counters. The volume's
+		 * own folder needs its own rule, because it may be a link to elsewhere. */
 		folders[n++] = (struct sandbox_folder){ folder_above(job, root), SANDBOX_ALL };
 		folders[n++] = (struct sandbox_folder){ root, SANDBOX_READ };
 		if (!target || (captures && !marks_is_replacing(volumes, root)))

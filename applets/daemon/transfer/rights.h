@@ -20,22 +20,22 @@ void rights_load_image(struct job *job);
 void rights_save_image(struct job *job);
 /* Keeps only the open descriptors, in an empty root directory. */
 void rights_send_image(void);
-/* Keeps the slot's folder, the volumes and the freezer, until rights_move_blocks. Allows no new
- * sockets. Call blocks_enter and job_volumes_find first. */
+/* Keeps access to the job's folder in DATA/copies, the volumes and the cgroup freezer, until
+ * rights_move_blocks. Allows no new sockets. Call blocks_enter and job_volumes_find first. */
 void rights_capture(struct job_volumes *volumes);
-/* Keeps only read access to the volumes. Follows rights_capture in a job without a slot's
- * folder. */
+/* Keeps only read access to the volumes. Call it after rights_capture in a job that stores no
+ * copy. */
 void rights_stream(struct job_volumes *volumes);
 /* Keeps only read access to the working directory and to the volumes with these names. */
 void rights_compare(struct job_volumes *volumes, const struct job_volume *all,
 		    const struct strings *names);
 /* Keeps the engine's socket and all copies. */
 void rights_remove(struct job *job);
-/* Keeps the slot's folder and the volumes, with files of any owner. Call blocks_enter and
- * job_volumes_find first. */
+/* Keeps access to the job's folder in DATA/copies and to the volumes, with files of any owner. Call
+ * blocks_enter and job_volumes_find first. */
 void rights_restore(struct job_volumes *volumes);
-/* Keeps the same rights as rights_restore, and the place of an unpacked archive, which the job may
- * have to copy. */
+/* Keeps the same rights as rights_restore, and access to `place`, the folder of an unpacked
+ * archive, which the job may have to copy. */
 void rights_import(struct job_volumes *volumes, const char *place);
 /* Keeps only the folders of the order's volumes, with files of any owner. */
 void rights_mark(struct job_volumes *volumes);
@@ -45,7 +45,7 @@ void rights_fit(struct job_volumes *volumes);
 /* Keeps read access to these volumes, to the projects' folders, and to the copies if the order
  * lists them. */
 void rights_inventory(struct job_volumes *volumes, const struct job_volume *listed, size_t count);
-/* Keeps only the slot's folder, which becomes the root directory. */
+/* Keeps only the job's folder in DATA/copies, which becomes the root directory. */
 void rights_move_blocks(struct job *job);
 /* Keeps only the working directory, which becomes the root directory, with files of any owner. */
 void rights_unpack(void);

@@ -21,7 +21,9 @@ static void name_engine_settings(const char *run_dir, char path[HELPER_PATH_MAX]
 /* What else the engine's settings say. */
 struct engine_habits {
 	int limits_logs;
-	unsigned spared; /* as of resolv_conf_engine_spares */
+	/* the IP families for which the engine writes no firewall rules
+	 * (resolv_conf_engine_spares) */
+	unsigned spared;
 	bool forwards_ipv6; /* as of resolv_conf_engine_forwards_ipv6 */
 };
 

@@ -9,7 +9,8 @@
 #include "io/dir.h"
 #include "io/file.h"
 
-/* A node in a container may not see the folder. Its own data then lies on the engine's disk. */
+/* Syncs the file system of a folder. A node in a container may not see the engine's folder; its own
+ * data folder, which is synced too, is then on the engine's disk. */
 static void sync_disk_of(const char *folder)
 {
 	const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

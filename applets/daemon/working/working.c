@@ -178,7 +178,8 @@ void engine_calls_start(struct working *w, const struct effect_engine_call *x)
 	};
 	struct slice query = x->target, path = slice_cut(&query, '?');
 
-	/* Without the query: a client may have put a registry's login into it. */
+	/* Log the path without the query, because a client may have put a registry's login into
+	 * it. */
 	log_printf(LOG_DEBUG, "engine call %llu: %.*s %.*s", (unsigned long long)request.id,
 		   SLICE_ARGS(request.method), SLICE_ARGS(path));
 	/* Read the emulators again before the worker checks an image, because the kernel does not

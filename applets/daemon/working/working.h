@@ -31,7 +31,8 @@ struct working {
 
 /* Creates the worker. config: what other parts tell it; this adds the node's names and files. */
 void working_create(struct working *w, struct worker_config *config);
-/* Stores the fences and the confirmations of EFFECT_TRANSFERS. */
+/* Writes the fencing state and the times at which copies were confirmed as current, both from
+ * EFFECT_TRANSFERS, to files for the next daemon. */
 void working_keep_notes(const struct working *w, const struct effect_transfers *x);
 /* Carries out EFFECT_STORE. */
 void working_store(const struct working *w, struct slice text);

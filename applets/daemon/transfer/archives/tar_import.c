@@ -9,7 +9,8 @@
 #include "applets/daemon/transfer/volumes/folders.h"
 #include "applets/daemon/transfer/volumes/marks.h"
 
-/* Returns a warning, or nullptr. */
+/* Copies the unpacked archive to the folder for the volume's new content. Returns a warning, or
+ * nullptr. */
 static const char *copy_staged_tree(struct job_volumes *volumes, const struct staged_tree *staged,
 				    const char *root)
 {

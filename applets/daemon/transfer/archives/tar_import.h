@@ -6,8 +6,8 @@
 
 struct job_volumes;
 
-/* Carries out TRANSFER_RESTORE in a slot's folder if the slot has an unpacked archive for the
- * order's only volume: moves that content into place. Returns false if the slot has no such
- * archive. */
+/* Carries out TRANSFER_RESTORE for an import: makes the unpacked archive in the transfer's staging
+ * folder, which is the working directory, the volume's content. Returns false if that folder has no
+ * unpacked archive for the volume. */
 [[nodiscard]] bool tar_import_place(struct job_volumes *volumes);
 #endif

@@ -246,7 +246,7 @@ void tar_jobs_export(struct capture *capture, struct peer_connection *peer)
 	struct slice manifest = blocks_open(capture->blocks);
 
 	rights_capture(capture->volumes);
-	(void)require_roots(capture); /* the capture finds them again */
+	(void)require_roots(capture); /* only a check; capture_volumes looks the folders up again */
 	manifest = capture_volumes(capture, manifest);
 	rights_move_blocks(job);
 	send_tar_archive(peer, capture->blocks, manifest);
@@ -297,7 +297,8 @@ static void tell_omissions(struct peer_connection *peer, const struct tar_unpack
 					       "extended attributes that belong to a host are not "
 					       "imported: %" PRIu64 " skipped\n",
 					       t->attributes));
-	/* Do not warn about a project's releases: their only folder is rightly a version. */
+	/* Do not warn for a project's `releases` volume, where a single top folder is normal: it is
+	 * one version. */
 	if (wrapper.len && !projects_is_releases(t->config.volume))
 		send_remark(peer,
 			    arena_printf(a,
@@ -322,14 +323,16 @@ static void receive_tar_archive(struct peer_connection *peer, struct tar_unpacke
 static void read_source_folder(struct tar_unpacker *u, const char *source)
 {
 	struct stat st;
-	const bool is_file = stat(source, &st) == 0 && S_ISREG(st.st_mode); /* a file's old data */
+	/* the old data of a volume that is a single file */
+	const bool is_file = stat(source, &st) == 0 && S_ISREG(st.st_mode);
 
 	tar_jobs_copy_folder(u, source,
 			     is_file ? source : arena_printf(&u->job->arena, "%s/.", source));
 }
 
-/* Stores a dump in the slot in the same form as a fetch from a backup does. Beside the dump, the
- * slot has a copy without files, whose import empties a volume. */
+/* Stores a database dump in the transfer's staging folder, in the same form as a fetch from a
+ * backup does. Also stores a manifest without files there; importing that manifest empties a
+ * volume. */
 static void stage_dump(struct peer_connection *peer, struct blocks *blocks)
 {
 	static char bytes[PIECE_BYTES];
@@ -374,7 +377,8 @@ void tar_jobs_stage(struct peer_connection *peer, struct job_volumes *volumes,
 					  .mode = NEW_VOLUME_MODE };
 
 	limit_stalls(peer);
-	/* The daemon has dropped the parts. The client's empty input ends the job. */
+	/* The order only discards staged data, which the daemon has already removed. Wait for the
+	 * client's empty input, and end the job. */
 	if (stage->dropped) {
 		if (read(peer->fd, &(char){}, 1) < 0)
 			lose_client();

@@ -194,7 +194,8 @@ static int refuse_large_archive(struct errmsg *msg)
 			  "the archive has more files or data than the copy of a volume can hold");
 }
 
-/* Counts the memory for a name, and for so many more bytes of the manifest. */
+/* Adds a path, and `bytes` of its attributes and data, to the estimates of memory and manifest
+ * size. Returns ERR_LIMIT if either is too large. */
 static int charge_tar_name(struct tar_tree *t, struct slice key, uint64_t bytes, struct errmsg *msg)
 {
 	if (bytes > t->config.manifest_max)
@@ -295,7 +296,7 @@ static struct slice keep_tar_attributes(struct tar_tree *t)
 	return t->scratch.len ? keep_tar_bytes(t, buf_slice(&t->scratch)) : SLICE("");
 }
 
-/* Returns the node of any other entry; NULL after an error. */
+/* Returns a new node for an archive entry that is not a hard link, or NULL after an error. */
 static struct tar_node *node_for_entry(struct tar_tree *t, struct errmsg *msg)
 {
 	static const uint32_t types[] = { [TAR_FILE] = S_IFREG,
@@ -323,7 +324,8 @@ static struct tar_node *node_for_entry(struct tar_tree *t, struct errmsg *msg)
 	return n;
 }
 
-/* Gives the name t->key to the node. old: the name's node so far, or NULL. */
+/* Stores node n under the path t->key, and creates its file or link. `old` is the node that had
+ * this path before, or NULL. */
 static void place_tar_node(struct tar_tree *t, struct tar_node *n, const struct tar_node *old)
 {
 	const struct slice key = buf_slice(&t->key);
@@ -433,7 +435,8 @@ static int resolve_hard_links(struct tar_tree *t, struct errmsg *msg)
 	return 0;
 }
 
-/* A folder gets its metadata after its content, which would change or inherit it. */
+/* Sets the metadata of all folders. This comes last, because creating a folder's content would
+ * change its time, and the content would inherit its ACLs. */
 static void finish_tar_folders(struct tar_tree *t)
 {
 	for (uint32_t i = t->names.count; i-- > 0;) {

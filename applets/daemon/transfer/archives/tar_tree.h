@@ -13,9 +13,10 @@
 #include "codec/tar.h"
 
 enum {
-	TAR_TREE_PATH_MAX =
-		3500, /* as in a copy: Linux allows 4096 bytes with the volume's folder */
-	TAR_TREE_MEMORY_FACTOR = 4, /* it keeps whole paths, and the manifest only names */
+	TAR_TREE_PATH_MAX = 3500, /* Linux allows 4096 bytes, including the volume's folder */
+	/* the memory limit as a multiple of manifest_max: this code keeps whole paths, and a
+	 * manifest only names */
+	TAR_TREE_MEMORY_FACTOR = 4,
 };
 
 enum tar_tree_kind {
@@ -70,7 +71,7 @@ struct tar_tree {
 	char block[MANIFEST_BLOCK];
 };
 
-/* Copies *config, but borrows its name. */
+/* Initialises t with a copy of *config. The string config->volume is borrowed. */
 void tar_tree_init(struct tar_tree *t, const struct tar_tree_config *config);
 void tar_tree_done(struct tar_tree *t);
 /* Processes the archive's next bytes. Returns 0, ERR_INVALID for a bad name or link, ERR_LIMIT, or

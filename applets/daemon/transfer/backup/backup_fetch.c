@@ -47,7 +47,8 @@ static bool is_without_links(const char *path)
 	return realpath(path, real) && strcmp(real, path) == 0;
 }
 
-/* Returns the part's path on this host: a regular file, or a volume's folder. */
+/* Returns the path on this host of one fetched item of a backup: a regular file, or a volume's
+ * folder. Fails if the backup lacks it. */
 static const char *find_fetched_part(struct job *job, const char *folder,
 				     const struct restic_part *part, struct stat *st)
 {
@@ -61,8 +62,9 @@ static const char *find_fetched_part(struct job *job, const char *folder,
 	return path;
 }
 
-/* Stores the fetched files as a copy in the slot. `fetched` is restic's folder. It is removed, and
- * then the free space for replacing the volumes is checked. NULL skips both steps. */
+/* Stores the fetched files as blocks and a manifest in the transfer's staging folder. `fetched` is
+ * restic's folder. It is removed, and then the free space for replacing the volumes is checked.
+ * NULL skips both steps. */
 static void stage_fetched_volumes(struct capture *capture, const char *const *roots,
 				  const char *fetched)
 {
@@ -73,7 +75,8 @@ static void stage_fetched_volumes(struct capture *capture, const char *const *ro
 	job_progress(capture->job, "the files are being stored");
 	if (manifest_index_init(&base, no_manifest) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
-	capture->job->owners = (struct owners){ 0 }; /* a backup has the manifest's ids */
+	/* translate no owners: a backup already has the ids that containers see */
+	capture->job->owners = (struct owners){ 0 };
 	scan_init(capture->blocks, &s);
 	scan_run(capture, &s);
 	manifest_index_done(&base);
@@ -156,7 +159,8 @@ static void check_fetch_target(struct job_volumes *volumes, const struct restic_
 		obstacles_require_place(volumes, find_target_path(volumes->job, part, name));
 }
 
-/* Returns a new folder in the job's slot, which the daemon removes, also after a power cut. */
+/* Creates and returns a folder for restic's files inside the transfer's staging folder `slot`,
+ * which the daemon removes, also after a power cut. */
 static const char *enter_fetch_slot(struct capture *capture, const char *slot)
 {
 	struct job *job = capture->job;
@@ -242,7 +246,7 @@ void backup_fetch(struct capture *capture, struct restic_client *repository, str
 
 		check_fetch_target(capture->volumes, part);
 		if (part->is_dry_run)
-			return; /* such an order has one part */
+			return; /* a dry run has only one item, so nothing is left to check */
 		paths = strings_with(a, &paths, restic_path(a, part));
 		is_kept |= !part->is_only_checked;
 	}
@@ -286,7 +290,8 @@ struct restic_report backup_fetch_copy(struct restic_client *repository, const s
 	fetch_paths(repository, &(struct strings){ &wanted, 1 }, folder);
 	const char *path = arena_printf(a, "%s%s", file_resolve(a, folder), wanted);
 
-	/* The engine would follow a link, perhaps to live data. */
+	/* Treat a path with a symbolic link as absent, because the engine would follow the link,
+	 * perhaps to live data. */
 	if (!is_without_links(path) || stat(path, &st) < 0 ||
 	    !(S_ISREG(st.st_mode) || S_ISDIR(st.st_mode)))
 		return (struct restic_report){ .is_absent = 1 };

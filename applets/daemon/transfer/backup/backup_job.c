@@ -20,8 +20,9 @@ static struct restic_report run_restic_words(struct restic_client *repository, c
 	return restic_client_run(repository, words, (struct strings){ 0 }, (struct labels){ 0 });
 }
 
-/* Before restic 0.19, `forget` succeeds also if a server refuses to delete a snapshot. With
- * --prune, it would then delete that snapshot's data, and each later check would fail. */
+/* Deletes the `doomed` snapshots, checks that they are gone, and only then prunes. Before restic
+ * 0.19, `forget` succeeds even if a server refuses to delete a snapshot. With --prune, it would
+ * then delete that snapshot's data, and each later check would fail. */
 static void prune_repository(struct restic_client *repository, const struct strings *doomed)
 {
 	restic_client_run(repository, "forget", *doomed, (struct labels){ 0 });
@@ -56,8 +57,8 @@ static uint32_t count_snapshots(struct restic_client *repository)
 	return run_restic_words(repository, LIST_IDS).snapshots.count;
 }
 
-/* Returns the origins of the recent snapshots. Damaged snapshots are ignored, so that they cannot
- * block new credentials; the next check reports them. */
+/* Returns the origins of the recent restic snapshots, which say which swarm wrote them. Damaged
+ * snapshots are ignored, so that they cannot block new credentials; the next check reports them. */
 static struct restic_report list_recent_origins(struct restic_client *repository)
 {
 	const struct restic_report all = list_snapshots(repository, count_snapshots(repository));
@@ -149,18 +150,18 @@ static struct restic_report run_restic_verb(struct capture *capture,
 	return (struct restic_report){ 0 };
 }
 
-/* Returns the job's own copy of its order. */
+/* Checks the managers' order for this job, and returns a copy of it that the job may modify. */
 static struct transfer *begin_backup_job(struct job *job)
 {
 	struct transfer *x = transfer_clone(&job->arena, job->order.what);
 	const struct restic_order *order = x->backup;
 
-	/* A client may have staged the dump for a load. */
+	/* RESTIC_LOAD needs no repository, because a client may have uploaded the database dump. */
 	if (order->verb != RESTIC_LOAD &&
 	    (!order->destination || !order->repository || !order->password))
 		job_fail(ERR_INVALID, "the order names no repository");
-	/* Present the job as an export or import to the code for copies, so that it changes no
-	 * version mark. */
+	/* Present the job as an export or import to the code that copies volumes, so that it
+	 * changes no volume's version counters. */
 	x->action = order->verb == RESTIC_FETCH ? TRANSFER_STAGE : TRANSFER_EXPORT;
 	x->volumes = (struct strings){ 0 };
 	job->order.what = x;
@@ -211,7 +212,6 @@ const char *backup_job_fetch_for_client(struct capture *capture)
 	const struct transfer *x = begin_backup_job(capture->job);
 
 	capture->job->progress_fd = -1; /* that connection is for the archive */
-	(void)restic_client_open(&repository,
-				 capture->volumes); /* the slot's folder takes the files */
+	(void)restic_client_open(&repository, capture->volumes); /* its result is not needed here */
 	return backup_fetch_inside(capture, &repository, x);
 }

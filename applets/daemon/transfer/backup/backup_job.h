@@ -25,8 +25,9 @@ struct restic_report backup_save(struct capture *capture, struct restic_client *
 				 struct transfer *x, const char *folder);
 void backup_fetch(struct capture *capture, struct restic_client *repository, struct transfer *x,
 		  const char *folder);
-/* Call it before backup_fetch. Returns the volumes in the part's `vacant` list that contain data.
- * If there are any, it has staged a slot that replaces nothing, and the fetch is finished. */
+/* Call it before backup_fetch. Returns the volumes that should be empty (the order's `vacant` list)
+ * but contain data. If there are any, it has prepared the staging folder so that the restore
+ * replaces nothing, and the fetch is finished. */
 struct strings backup_fetch_keep_data(struct capture *capture, struct transfer *x);
 const char *backup_fetch_inside(struct capture *capture, struct restic_client *repository,
 				const struct transfer *x);
@@ -38,8 +39,8 @@ void backup_load_dump(struct job *job, const struct transfer *x);
 struct restic_report backup_restore_test_copy(struct job *job, const struct transfer *x);
 struct restic_report backup_restore_test_tail(struct job *job, const struct transfer *x);
 
-/* Returns a new folder for a RESTIC_COPY. The daemon removes it when no assignment names its
- * slot. */
+/* Returns a new folder for a RESTIC_COPY, inside the transfer's staging folder. The daemon removes
+ * it when no order from the managers refers to that staging folder. */
 const char *backup_restore_test_folder(struct job *job, const struct transfer *x);
 /* Returns the engine's description of the task's container, or NULL. */
 const struct json *backup_load_inspect(struct job *job, const char *task_id);

@@ -47,7 +47,8 @@ const char *backup_restore_test_folder(struct job *job, const struct transfer *x
 
 	job_enter_copies(job);
 	(void)mkdir(slot, 0700); /* an earlier copy may have made it */
-	/* These files make the daemon keep the slot exactly as long as an order refers to it. */
+	/* Create these files so that the daemon keeps the staging folder exactly as long as an
+	 * order from the managers refers to it. */
 	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++)
 		close(job_check(creat(arena_printf(a, "%s/%s", slot, signs[i]), 0600), slot));
 	job_remove_tree(folder);

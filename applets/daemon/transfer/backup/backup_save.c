@@ -1,5 +1,6 @@
-/* Implements backup_save of backup_job.h. Each part is whole on this host's disk before restic
- * starts: restic would save a pipe that breaks as if it had ended. */
+/* Implements backup_save of backup_job.h. A part is one item of a backup: a volume, a database
+ * dump, an image or the swarm's state. Each part is complete on this host's disk before restic
+ * starts, because restic would save a broken pipe as if it had ended normally. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -58,8 +59,8 @@ static void thaw_same_writers(struct capture *capture)
 	}
 }
 
-/* Returns true if the swarm places tasks where this volume's data is. The volume's version mark
- * then shows whether the data is on this node. */
+/* Returns true if the swarm places tasks where this volume's data is. The volume's mark, a file
+ * with version counters, then shows whether the data is on this node. */
 static bool is_followed(const struct transfer *x, const char *name)
 {
 	for (uint32_t i = 0; i < x->marks.count; i++) {
@@ -114,8 +115,9 @@ static bool is_left_out(struct job *job, const struct restic_part *part)
 	return path && !job_check_path(job, path) && access(path, F_OK) < 0 && errno == ENOENT;
 }
 
-/* Returns true if the disk of a volume without a version mark is not mounted. The disk of a marked
- * volume is recorded too, because the volume loses its mark along with its last service. */
+/* Returns true if the volume's disk is not mounted, and the volume has no mark (a file with version
+ * counters) that would reveal this. The disk is recorded for marked volumes too, because a volume
+ * loses its mark along with its last service. */
 static bool is_disk_absent(struct job_volumes *volumes, const struct transfer *x,
 			   const struct restic_part *part)
 {
@@ -143,9 +145,9 @@ static const char *choose_staging_folder(struct job_volumes *volumes, const char
 	return folder;
 }
 
-/* Sets is_live for each folder that may be read in place and has no space for a snapshot, and
- * returns their names. An upload repeats the choice of its snapshot step, which has removed the
- * staging copies of these folders. */
+/* Sets is_live for each folder that restic may read in place and that lacks the disk space for a
+ * consistent copy, and returns their names. A separate upload step makes the same choice as the
+ * earlier snapshot step, which has removed the copies of these folders. */
 static struct strings choose_live_folders(struct job_volumes *volumes, const struct transfer *x)
 {
 	struct job *job = volumes->job;
@@ -232,7 +234,8 @@ static int stop_at_file(void *context, const struct dir_entry *e)
 	return e->error || !S_ISDIR(e->st.st_mode);
 }
 
-/* Returns the saved volumes that have nothing but folders, such as the mount point of another. */
+/* Returns the backed-up volumes that contain no files, only folders such as another volume's mount
+ * point. */
 static struct strings list_empty_volumes(struct capture *capture, const struct transfer *x,
 					 const char *const *stagings, const struct labels *mounts)
 {
@@ -293,7 +296,8 @@ static void save_swarm_state(struct job *job, const char *key, int to_fd)
 		 SLICE_ARGS(slice_trim(slice_of(why.text))));
 }
 
-/* Returns false if there is nothing to save; the report then says why. */
+/* Writes the swarm's state, a database dump or an image to `path`. Returns false if there is
+ * nothing to save; the report then says why. */
 static bool write_saved_file(struct job *job, const struct restic_part *part, const char *path,
 			     struct restic_report *report)
 {
@@ -324,8 +328,9 @@ static bool write_saved_file(struct job *job, const struct restic_part *part, co
 
 /* ---- captures and uploads ---- */
 
-/* Returns the folder in which a part waits between its snapshot and its upload. The folder contains
- * `run.TIME`, which identifies the backup run, and `file` for a dump or a single file. */
+/* Returns the folder in which one item of a backup waits between its snapshot and its upload. The
+ * folder contains `run.TIME`, which identifies the backup run, and `file` for a dump or a single
+ * file. */
 static const char *folder_of_capture(struct job *job, const struct restic_part *part)
 {
 	return arena_printf(&job->arena, "%s/own",
@@ -385,9 +390,10 @@ static void note_unread_volume(struct job_volumes *volumes, const struct transfe
 						 m->path));
 }
 
-/* Reads the parts, unless an earlier snapshot step has read them. Returns restic's mounts, which
- * are empty if there is nothing to save. `folder` is for files that are uploaded at once; it is
- * NULL if the snapshot and the upload are separate steps. */
+/* Prepares the backup's items (volumes, dumps, images, state) on disk, unless an earlier snapshot
+ * step has done so. Returns restic's mounts, which are empty if there is nothing to save. `folder`
+ * is for files that are uploaded at once; it is NULL if the snapshot and the upload are separate
+ * steps. */
 static struct labels read_parts(struct capture *capture, struct transfer *x, const char *folder,
 				struct restic_report *report)
 {
@@ -474,7 +480,9 @@ struct restic_report backup_save_capture(struct capture *capture, struct transfe
 		const char *file = beside_path(job, stamp, "file");
 		const int fd = open(file, O_RDONLY | O_CLOEXEC);
 
-		if (fd >= 0) /* a power cut must not leave a stamp beside half a dump */
+		/* sync first, so that a power cut cannot leave the file `run.TIME` beside half a
+		 * dump */
+		if (fd >= 0)
 			job_check(fsync(fd) | close(fd), file);
 		job_check(close(job_check(open(stamp, O_WRONLY | O_CREAT, 0600), stamp)), stamp);
 	}

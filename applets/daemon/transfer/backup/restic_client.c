@@ -120,7 +120,8 @@ static void describe_destination(struct restic_client *repository, const struct 
 	repository->options = c.options;
 	repository->restic.is_offline = *place == '/';
 	if (repository->restic.is_offline) {
-		/* A mount point exists also while nothing is mounted on it. */
+		/* Except when creating the repository, require the state's repository inside the
+		 * folder, because a mount point also exists while nothing is mounted on it. */
 		const char *proof = order->verb == RESTIC_INIT ? "" : "/" OFFSITE_STATE;
 
 		if (!*proof && host_root_find(place, NULL) < 0) {
@@ -266,7 +267,7 @@ static _Noreturn void explain_restic_status(struct restic_client *repository, in
 	const struct restic_order *order = repository->job->order.what->backup;
 	const struct restic_output failed = repository->output;
 
-	/* the snapshot lacks some files */
+	/* Delete the snapshot of a failed backup, because it lacks some files. */
 	if (order->verb == RESTIC_SAVE && failed.report.snapshots.count)
 		(void)run_restic_once(repository, repository->restic, "forget",
 				      failed.report.snapshots);

@@ -86,7 +86,8 @@ static void append_restic_origin(struct arena *a, struct list *all, const struct
 {
 	struct restic_origin o = { 0 };
 
-	/* The snapshot's own, later time counts only if it lacks the run's tag. */
+	/* The run's time comes from a tag. Without that tag, the snapshot's own, later time is
+	 * used. */
 	(void)time_parse(json_string(json_get(snapshot, "time")), &o.saved_at);
 	o.run_at = o.saved_at;
 	for (const struct json *t = json_first(json_get(snapshot, "tags")); t; t = json_next(t))
@@ -164,7 +165,8 @@ void restic_output_take(struct restic_output *o, int is_error, struct slice line
 	arena_done(&scratch);
 }
 
-/* A request that fails has traffic, too, so its failures remain. */
+/* Counts restic's network traffic as progress. The recorded failures are kept, because a failing
+ * request causes traffic too. */
 void restic_output_take_traffic(struct restic_output *o, uint64_t bytes, uint64_t now_ms)
 {
 	if (bytes > o->traffic_bytes && bytes - o->traffic_bytes >= RESTIC_TRAFFIC_MIN)

@@ -19,10 +19,11 @@
 #define SB_APPLETS_DAEMON_TRANSFER_BACKUP_STAGING_H
 #include "applets/daemon/transfer/capture/capture.h"
 
-/* Returns DATA/copies/KIND.ID, with the folder `own` in it. The daemon removes it eight days after
- * this call, with the folders to which it has links. */
+/* Creates or renews the folder DATA/copies/KIND.ID, with a subfolder `own`, and returns its path.
+ * ID is derived from `name`. The daemon removes the folder eight days after this call, together
+ * with the folders to which it has links. */
 const char *staging_keep(struct job *job, const char *kind, const char *name);
-/* Returns true if the last capture has left a whole staging copy in that folder. */
+/* Returns true if the last snapshot has left a complete copy of a volume's files in that folder. */
 bool staging_is_whole(struct job *job, const char *folder);
 /* Returns true if a staging copy of the tree at `root` needs no space, or at most half of the space
  * that the disk has for it. The other half is left for the host's other data. `folder` is the

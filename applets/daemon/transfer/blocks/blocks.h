@@ -1,10 +1,11 @@
 /* blocks.h - the block store of one slot, a folder in DATA/copies. I/O; an error ends the job.
  *
- * A copy must be whole after any crash, and the next one should write only what has changed. So a
- * copy is a manifest that names blocks by their digests. The blocks become durable first, and then
- * the manifest is replaced. Calls job/ and manifest/.
+ * A slot's folder holds the copy of volumes that are copied together. A copy must be complete after
+ * any crash, and the next one should write only what has changed. So a copy is a manifest, a list
+ * of the files that refers to their blocks by digest. The blocks become durable first, and then the
+ * manifest is replaced. Calls job/ and manifest/.
  *
- * Equal blocks count once, but up to a quarter of the files that hold them may be unused.
+ * Equal blocks are stored once, but up to a quarter of the files that hold them may be unused.
  */
 #ifndef SB_APPLETS_TRANSFER_BLOCKS_H
 #define SB_APPLETS_TRANSFER_BLOCKS_H
@@ -30,10 +31,11 @@ struct blocks {
 /* Sets the fields. It opens nothing, and the memory lasts until the job ends. */
 void blocks_init(struct blocks *blocks, struct job *job);
 
-/* Makes the slot's folder the working directory. */
+/* Makes the block store's folder, DATA/copies/SLOT, the working directory. */
 void blocks_enter(struct blocks *blocks);
-/* Locks the slot's folder; call it after blocks_enter. Returns the last complete manifest, or only
- * a head if there is no such manifest. The result is valid until blocks_commit stores another. */
+/* Locks the block store's folder; call it after blocks_enter. Returns the last complete manifest,
+ * or a manifest without entries if there is no complete one. The result is valid until
+ * blocks_commit stores another. */
 struct slice blocks_open(struct blocks *blocks);
 /* blocks_reader returns a reader of the manifest's entries. blocks_next reads the next entry, like
  * manifest_next. */
@@ -52,23 +54,28 @@ struct slice blocks_check(struct blocks *blocks, const char *hash);
 struct slice blocks_read(struct blocks *blocks, const char *hash);
 /* Adds a block, which is durable after blocks_sync. Returns its hash, until the next call. */
 struct slice blocks_add(struct blocks *blocks, struct slice bytes);
-/* Adds these blocks from the next messages. */
+/* Receives the blocks with these hashes from the other node, one in each message, and stores
+ * them. */
 void blocks_receive(struct peer_connection *peer, struct blocks *blocks, struct slice hashes);
 void blocks_sync(struct blocks *blocks);
-/* Replaces blocks_open for a job that only reads the draft (manifest_file.h). Other jobs may still
- * add copies, but they remove neither the draft nor any block until this job ends. */
+/* Replaces blocks_open for a job that only reads the draft, the manifest that a move stored while
+ * the tasks still ran. Other jobs may still add copies, but they remove neither the draft nor any
+ * block until this job ends. */
 void blocks_open_draft(struct blocks *blocks);
-/* Returns true while a job has opened the draft in that slot's folder. Also works outside a job. */
+/* Returns true while a job has called blocks_open_draft in the block store at folder_fd. Also works
+ * outside a job. */
 bool blocks_is_draft_open(int folder_fd);
-/* Removes the draft, and the blocks that are neither in the last manifest nor in this one. Does
- * nothing while the draft is open. */
+/* Removes a move's draft manifest, and the blocks that neither the last manifest nor `coming` uses.
+ * Does nothing while a job has the draft open. */
 void blocks_sweep(struct blocks *blocks, struct slice coming);
-/* Fails with ERR_STALE if the last manifest has a newer generation. */
+/* Fails with ERR_STALE if the stored manifest's generation, its version counter, is higher than
+ * `generation`. */
 void blocks_refuse_older(struct blocks *blocks, uint64_t generation);
 /* Makes the manifest the last whole one, durably, and removes the blocks that it does not use.
  * Calls blocks_refuse_older. */
 void blocks_commit(struct blocks *blocks, struct slice manifest);
-/* Stores a draft (manifest_file.h), and removes nothing. */
+/* Stores the manifest as a draft, which a move has read while the tasks still ran
+ * (manifest_file.h). Removes nothing. */
 void blocks_commit_draft(struct blocks *blocks, struct slice manifest);
 /* For job_fail: removes the blocks of a failed copy, unless the next fetch can use them. */
 void blocks_abandon(struct blocks *blocks, int err);

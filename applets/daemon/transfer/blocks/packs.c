@@ -83,7 +83,7 @@ static void note_pack(struct packs *packs, const char *name)
 	add_to_index(packs, &packs->packs, &p, sizeof(p));
 }
 
-/* The block is the next of the last pack. */
+/* Adds a block to the index, as the next block of the last pack. */
 static void note_packed(struct packs *packs, const char *hash, uint32_t length, unsigned flags)
 {
 	struct pack *p = last_pack(packs);
@@ -240,7 +240,8 @@ void packs_add(struct packs *packs, const char *hash, struct slice bytes)
 	note_packed(packs, hash, (uint32_t)bytes.len, BLOCK_NEW);
 }
 
-/* Two rounds, so that all packs share one commit of the file system's journal. */
+/* Syncs all unfinished packs before it renames any, so that they share one commit of the file
+ * system's journal. */
 void packs_sync(struct packs *packs)
 {
 	const char *folder = packs->job->folder;

@@ -1,8 +1,9 @@
 /* packs.h - the packs (pack.h) in the working directory, for blocks.c. I/O; an error ends the job.
  *
- * A pack's name begins with "+" until the pack is whole and durable. After that it never changes.
- * The disk writes one pack while the job fills the next. The job waits for it in packs_sync, which
- * packs_add calls only after 128 packs.
+ * A pack is a file with many blocks of a volume's copy. Its name begins with "+" until it is
+ * complete and durable. After that it never changes. The disk writes one pack while the job fills
+ * the next. The job waits for the disk in packs_sync, which packs_add calls only after 128
+ * packs.
  */
 #ifndef SB_APPLETS_TRANSFER_PACKS_H
 #define SB_APPLETS_TRANSFER_PACKS_H
@@ -13,7 +14,7 @@
 enum block_flag {
 	BLOCK_STORED = 1,
 	BLOCK_NEW = 2, /* this job has checked its digest */
-	BLOCK_USED = 4, /* the next sweep spares it */
+	BLOCK_USED = 4, /* the next packs_sweep keeps the block */
 };
 
 /* The caller zeroes it, and sets `job`. */

@@ -3,13 +3,14 @@
 #define SB_APPLETS_DAEMON_TRANSFER_BLOCKS_STORED_COPIES_H
 #include "applets/lib/model/table.h"
 
-#define STORED_SHADOW "shadow" /* DATA/copies/shadow.ID has a volume's capture for backups */
+#define STORED_SHADOW "shadow" /* DATA/copies/shadow.ID has a volume's snapshot for backups */
 
 struct job;
 
 /* Adds to `sizes` (with measure_add) the space that the node's copies use for each volume. */
 void stored_copies_measure(struct job *job, struct list *sizes);
-/* Removes the copies that have the volume, unless they are newer or the order keeps them. Also
- * removes its last capture for a backup. */
+/* Removes this node's stored copies that contain the volume, unless they are newer than the
+ * managers' order or that order says to keep them. Also removes the volume's last snapshot for a
+ * backup. */
 void stored_copies_free(struct job *job, const char *name);
 #endif

@@ -1,8 +1,9 @@
 /* capture.h - stores a consistent snapshot of volumes. I/O; an error ends the job.
  *
  * A database's files are only usable if they are all from the same moment, but its container may be
- * frozen only briefly. So a capture reads while the writing containers run, and freezes them only
- * for the last changes. Calls blocks/, volumes/, job/, manifest/ and lib/runner.
+ * frozen only briefly. So a capture, the taking of such a snapshot, scans the volumes in several
+ * passes. It reads while the writers (the containers that write to the volumes) run, and freezes
+ * them only for the last changes. Calls blocks/, volumes/, job/, manifest/ and lib/runner.
  *
  * After the thaw, the capture checks that no other file has changed meanwhile, and otherwise tries
  * again.
@@ -21,7 +22,7 @@ struct capture {
 	struct job *job;
 	struct job_volumes *volumes;
 	struct blocks *blocks;
-	struct buf newest; /* the manifest of the last pass */
+	struct buf newest; /* the manifest from the last scan of the volumes */
 	struct frozen *frozen; /* for freezer.c: the writers' cgroups */
 	uint32_t locked_count; /* the number of locked cgroups in `frozen` */
 	struct staging *stagings; /* for a backup (staging_pool.h): one for each volume */
@@ -35,8 +36,8 @@ struct capture_pause {
 	uint32_t recent_max;
 };
 
-/* Writes the volumes' marks, and returns their folders, with NULL for a volume that the engine
- * lacks. Fails if the engine lacks them all. */
+/* Writes the version counters of the job's volumes (marks.h), and returns their folders, with NULL
+ * for a volume that the engine lacks. Fails if the engine lacks them all. */
 const char **capture_roots(struct capture *capture);
 /* Stores the volumes as they are at one moment, and returns their manifest. */
 struct slice capture_volumes(struct capture *capture, struct slice old_manifest);
@@ -44,8 +45,9 @@ struct slice capture_volumes(struct capture *capture, struct slice old_manifest)
  * next call. */
 struct slice capture_with(struct capture *capture, struct slice old_manifest,
 			  const struct capture_pause *pause);
-/* Asks the engine for the order's writers: containers outside the swarm write to volumes, too. A
- * paused container needs no freezing. Returns 0 if no container has a volume open. */
+/* Asks the engine which containers write to the job's volumes, because containers outside the swarm
+ * may do so too. A paused container needs no freezing. Returns false if no container has a volume
+ * open. */
 int capture_find_writers(struct capture *capture);
 int capture_is_writer(const struct effect_transfer *order, int64_t pid);
 /* Returns true if the path is a single file that is an SQLite database with a WAL. */

@@ -10,11 +10,11 @@
 
 struct capture;
 
-/* Freezes the order's writers. Meanwhile frozen_link points to the first cgroup's control file, and
- * links with the endings ".1", ".2" to the others, so that the daemon can thaw the containers if
- * the job is killed. */
+/* Freezes the containers that write to the job's volumes. Meanwhile the link job->frozen_link
+ * points to the first cgroup's control file, and links with the endings ".1", ".2" to the others,
+ * so that the daemon can thaw the containers if the job is killed. */
 void freezer_freeze(struct capture *capture);
-/* Thaws them, and lets other jobs freeze them. */
+/* Thaws the containers that freezer_freeze has frozen, and lets other jobs freeze them. */
 void freezer_release(struct capture *capture);
 /* Outside a job: thaws the containers, if the link exists. */
 void freezer_thaw(const char *link);

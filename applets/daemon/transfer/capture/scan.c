@@ -1,4 +1,5 @@
-/* Implements scan.h. A name that has changed is opened only once, as volume_reader.h demands. */
+/* Implements scan.h. The "base" is the earlier manifest with which the files are compared. A file
+ * that has changed is opened only once, as volume_reader.h demands. */
 #include "applets/daemon/transfer/capture/scan.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -23,12 +24,16 @@ enum {
 		16 << 20, /* how much of the next manifest's memory is touched before a freeze */
 };
 
-/* A folder that the pass is in. */
+/* A folder that the scan is in. */
 struct level {
 	int fd;
-	struct dir names; /* zeroed: the folder is unchanged, so the base has its names */
-	uint32_t next, end; /* the range of the folder's entries in the base; otherwise 0 */
-	int has_moved; /* these entries have another depth in the base */
+	/* the folder's listing; zeroed if the folder is unchanged, and its names come from the
+	 * earlier manifest */
+	struct dir names;
+	/* the range of the folder's entries in the earlier manifest, if the folder is unchanged;
+	 * otherwise 0 */
+	uint32_t next, end;
+	int has_moved; /* the folder's entries have another depth in the earlier manifest */
 	size_t path_length;
 	dev_t device;
 	int is_in_memory; /* tmpfs does not note a write through mmap in the ctime */
@@ -37,7 +42,7 @@ struct level {
 struct walk {
 	struct capture *capture;
 	struct scan *scan;
-	uint32_t volume; /* the volume's entry in the base, or HASH_INDEX_NONE */
+	uint32_t volume; /* the volume's entry in the earlier manifest, or HASH_INDEX_NONE */
 	dev_t device; /* the device of the volume's folder */
 	int is_file_in_memory; /* as in struct level, for a volume that is a single file */
 	int pool; /* see staging_pool */
@@ -71,7 +76,7 @@ static bool is_entry_in_memory(const struct walk *w)
 	return w->depth ? w->levels[w->depth - 1].is_in_memory : w->is_file_in_memory;
 }
 
-/* Returns true if the base's entry still describes the file. */
+/* Returns true if `old`, an entry of the earlier manifest, still describes the file. */
 static bool is_entry_current(const struct walk *w, const struct manifest_entry *old,
 			     const struct stat *st)
 {
@@ -98,7 +103,8 @@ static void count_block(struct walk *w, struct slice block, char hash[SHA256_LEN
 		room_refuse(w->capture->job, 0, w->scan->room_bytes);
 }
 
-/* Adds the block's hash to w->data. Comparing is several times as fast as hashing. */
+/* Adds the block's hash to w->data, and stores a changed block. The block is first compared with
+ * its stored version, which is several times as fast as hashing it. */
 static void capture_block(struct walk *w, struct slice block, struct slice old_hashes)
 {
 	int is_zeros = block.data == volume_reader_zeros().data;
@@ -122,7 +128,8 @@ static void capture_block(struct walk *w, struct slice block, struct slice old_h
 	manifest_append(&w->data, (struct slice){ hash, SHA256_LEN });
 }
 
-/* Puts the file's hashes into w->data. old: the base's entry of that inode, or zeroed. */
+/* Puts the hashes of the file's blocks into w->data. `old` is the entry of that inode in the
+ * earlier manifest, or zeroed. */
 static void capture_file(struct walk *w, const struct volume_file *f,
 			 const struct manifest_entry *old, struct manifest_entry *e)
 {
@@ -137,7 +144,8 @@ static void capture_file(struct walk *w, const struct volume_file *f,
 			w->scan->needed_bytes += bytes - old->numbers[ENTRY_SIZE];
 		return;
 	}
-	if (w->scan->kind == SCAN_COUNT) /* a stamp would cost a sync */
+	/* record no ctime, because relying on it would need a sync */
+	if (w->scan->kind == SCAN_COUNT)
 		e->numbers[ENTRY_STAMP] = 0;
 	struct volume_reader r = volume_reader_open(w->capture->job, f, &e->numbers[ENTRY_STAMP]);
 
@@ -164,8 +172,8 @@ static void check_manifest_limits(const struct walk *w)
 		job_fail(ERR_LIMIT, MANIFEST_TOO_LARGE);
 }
 
-/* Enters a folder, and takes ownership of fd. `known` is the folder's entry in the base if that
- * still lists the folder's names, or else HASH_INDEX_NONE. */
+/* Enters a folder, and takes ownership of fd. `known` is the folder's entry in the earlier manifest
+ * if that still lists the folder's names, or else HASH_INDEX_NONE. */
 static void enter_folder(struct walk *w, int fd, dev_t device, const char *name, uint32_t known)
 {
 	struct level *l = &w->levels[w->depth];
@@ -217,7 +225,8 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 	f.volume_device = w->device;
 	f.is_in_memory = is_entry_in_memory(w);
 	(void)snprintf(f.name, sizeof(f.name), "%s", name);
-	/* backups also use that action */
+	/* Exports have no size limit. Backups have none either, because they also run as
+	 * TRANSFER_EXPORT. */
 	if (w->capture->job->order.what->action != TRANSFER_EXPORT)
 		volume_reader_check_size(&f, &w->total_bytes);
 	struct manifest_entry e = volume_reader_describe(w->capture->job, &f);
@@ -266,9 +275,9 @@ static bool is_assumed_entry(const struct walk *w, uint32_t known)
 	return w->scan->kind == SCAN_CHOSEN && !w->scan->base->nodes[known].is_chosen;
 }
 
-/* Returns true if a container's mount hides `file` in the folder fd, and then adds it under `name`.
- * Hidden content cannot change, so the base's entry is kept. Without such an entry, the copy gets
- * an empty mount point. */
+/* Returns true if a container's mount hides `file` in the folder fd, and then adds it to the
+ * manifest under `name`. Hidden content cannot change, so the earlier manifest's entry is kept.
+ * Without such an entry, the copy gets an empty mount point. */
 static bool keep_hidden_tree(struct walk *w, int fd, const char *file, const char *name,
 			     uint32_t known)
 {
@@ -295,13 +304,14 @@ static bool keep_hidden_tree(struct walk *w, int fd, const char *file, const cha
 	return true;
 }
 
-/* Adds an entry of the open folder. `known` is its probable number in the base, or HASH_INDEX_NONE.
- * `old` is that entry of the base, or NULL. */
+/* Adds a file or subfolder of the open folder to the manifest. `known` is its probable number in
+ * the earlier manifest, or HASH_INDEX_NONE. `old` is that earlier entry, or NULL. */
 static void visit_name(struct walk *w, const char *name, uint32_t known, struct manifest_entry *old)
 {
 	const struct level *l = &w->levels[w->depth - 1];
 	uint64_t mode = old ? old->numbers[ENTRY_MODE] : 0;
-	/* Manifests from the commit 7f8de1ea lack the capabilities of programs. */
+	/* Read an executable's attributes again in the first scan, because manifests written by
+	 * commit 7f8de1ea lack file capabilities. */
 	int may_lack_attributes = w->scan->kind == SCAN_FIRST && S_ISREG(mode) && (mode & 0111);
 	struct stat st;
 	int fd;
@@ -329,7 +339,7 @@ static void copy_entry_name(const struct manifest_entry *e, char name[NAME_MAX +
 	name[e->name.len] = '\0';
 }
 
-/* Takes the next name of an unchanged folder. */
+/* Visits the next name in an unchanged folder, taking it from the earlier manifest. */
 static void step_by_base(struct walk *w, struct level *l)
 {
 	uint32_t known = l->next;

@@ -1,7 +1,8 @@
 /* scan.h - one pass over the order's volumes, which reads what differs from an earlier manifest.
  * For capture.c. I/O; an error ends the job (job.h).
  *
- * An entry's stamp (its ctime; see manifest.h) proves that the entry is unchanged. Each later
+ * A manifest lists a volume's files and folders, its entries. The earlier manifest is called the
+ * base. An entry's stamp (its ctime; see manifest.h) proves that the entry is unchanged. Each later
  * write, new name, link or attribute changes the ctime, from any process, and whether or not
  * swarmbox runs.
  */
@@ -19,7 +20,9 @@ enum scan_kind {
 	SCAN_COUNT, /* stores no block: fails if the new blocks exceed `room_bytes` */
 	SCAN_FIRST, /* also lists each folder, and stores again the blocks that are lost */
 	SCAN_ALL, /* looks at each entry */
-	SCAN_CHOSEN, /* assumes that the entries are unchanged which the index has not chosen */
+	/* checks only the entries that manifest_index_choose has chosen, and assumes that the
+	 * others are unchanged */
+	SCAN_CHOSEN,
 };
 
 /* The caller zeroes it, and sets the fields up to `room_bytes`. */
@@ -32,19 +35,22 @@ struct scan {
 	struct buf out; /* the new manifest, which the caller frees */
 	uint64_t needed_bytes; /* the result of SCAN_MEASURE */
 	uint64_t work; /* files that were read, and blocks that differed */
-	int is_unsettled; /* an entry has changed so recently that it has no stamp */
+	/* a file has changed so recently that its ctime cannot prove it unchanged later */
+	int is_unsettled;
 	struct buf assumed; /* private: the parts of `out` that were not looked at */
 };
 
-/* Takes the memory that the pass needs, so that a freeze can begin after that. */
+/* Allocates the memory for a scan in advance, so that this does not happen while containers are
+ * frozen. */
 void scan_init(struct blocks *blocks, struct scan *s);
-/* Makes the pass. While the job is frozen, it never waits for a sync. */
+/* Scans the volumes, and writes the new manifest to s->out. While containers are frozen, it never
+ * waits for a sync. */
 void scan_run(struct capture *capture, struct scan *s);
-/* Checks the entries that SCAN_CHOSEN assumed to be unchanged, and returns how many have changed by
- * now. A result of 0 proves that none had changed during that pass. Call it once after such a
- * pass. */
+/* Checks the files that a SCAN_CHOSEN scan assumed to be unchanged, and returns how many have
+ * changed by now. A result of 0 proves that none had changed during that scan. Call it once after
+ * such a scan. */
 uint32_t scan_doubts(struct job *job, struct scan *s);
-/* Returns true if the entry's stamp proves that the file is unchanged. of_volume: the device of the
- * volume's folder. */
+/* Returns true if the ctime, inode and size in the manifest entry prove that the file is unchanged.
+ * of_volume is the device of the volume's folder. */
 bool scan_matches_stamp(const struct manifest_entry *e, const struct stat *st, dev_t of_volume);
 #endif

@@ -1,5 +1,8 @@
 /* staging_pool.h - puts a volume's files into the pool of its staging copy (staging.h), in place of
- * blocks. I/O; an error ends the job. */
+ * blocks. I/O; an error ends the job.
+ *
+ * A staging copy is the consistent copy of a volume that restic reads. Its pool is a folder with
+ * one file for each inode. */
 #ifndef SB_APPLETS_DAEMON_TRANSFER_CAPTURE_STAGING_POOL_H
 #define SB_APPLETS_DAEMON_TRANSFER_CAPTURE_STAGING_POOL_H
 #include "applets/daemon/transfer/capture/volume_reader.h"

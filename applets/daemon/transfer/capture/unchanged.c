@@ -77,7 +77,8 @@ static bool is_same_in_memory(struct comparison *c, int folder, const char *path
 	return is_same;
 }
 
-/* The folder is judged by its descriptor, because a container may replace its name. */
+/* Enters a folder, and returns true if it matches the next manifest entry. The open descriptor is
+ * examined, because a container may replace the path meanwhile. */
 static bool enter_same_folder(struct comparison *c, int folder, const char *path)
 {
 	struct dir *d = &c->folders[c->depth++];
@@ -123,7 +124,8 @@ static bool take_same_entry(struct comparison *c, int folder, const char *path)
 	return is_same;
 }
 
-/* Returns true if no copy has that name of the folder. */
+/* Returns true if copies omit this entry of the folder: old data, or a file type that a manifest
+ * does not keep. */
 static bool is_left_out(const struct dir *d)
 {
 	struct stat st;

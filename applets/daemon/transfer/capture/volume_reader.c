@@ -163,7 +163,8 @@ void volume_reader_check_size(const struct volume_file *f, uint64_t *total_bytes
 {
 	const uint64_t size = S_ISREG(f->st.st_mode) ? (uint64_t)f->st.st_size : 0;
 
-	/* The walk meets a file once for each of its names. */
+	/* Divide a hard-linked file's size by its number of names, because the walk visits it once
+	 * for each name. */
 	*total_bytes += f->st.st_nlink > 1 ? size / f->st.st_nlink : size;
 	if (size > MANIFEST_DATA_MAX || *total_bytes > MANIFEST_DATA_MAX)
 		job_fail(ERR_LIMIT,

@@ -38,14 +38,15 @@ void volume_reader_check_size(const struct volume_file *f, uint64_t *total_bytes
 /* Returns true if the folder or file is in tmpfs or ramfs. */
 bool volume_reader_is_in_memory(int fd);
 int64_t volume_reader_ctime_ns(const struct stat *st);
-/* Returns the file's name and numbers. It has no stamp if it has changed very recently. */
+/* Returns a manifest entry with the file's name and metadata. Its stamp, the ctime that later
+ * proves it unchanged, is 0 if the file has changed very recently. */
 struct manifest_entry volume_reader_describe(struct job *job, const struct volume_file *f);
 /* Adds the attributes, or a symbolic link's target; valid until the next call. */
 void volume_reader_complete(struct job *job, const struct volume_file *f, struct manifest_entry *e);
 
 struct volume_reader {
-	uint64_t done; /* read: bytes so far */
-	const struct volume_file *file; /* read, as is the next */
+	uint64_t done; /* the bytes read so far; callers may read it */
+	const struct volume_file *file; /* callers may read this field and the next */
 	int fd;
 	uint64_t hole_end; /* private, as is the next */
 	int is_after_zeros;
@@ -59,7 +60,8 @@ struct volume_reader volume_reader_open(struct job *job, const struct volume_fil
  * At the end it returns nothing, and closes the file. */
 struct slice volume_reader_next(struct volume_reader *r);
 struct slice volume_reader_zeros(void);
-/* Returns the path of the store that the job sends with this volume, as TRACKED_IN_COPY
- * (model/tracked.h); or NULL. */
+/* Returns the path of the folder that records which of the volume's files came from releases
+ * (model/tracked.h), if the job sends it with this volume as TRACKED_IN_COPY. Otherwise returns
+ * NULL. */
 const char *volume_reader_find_store(struct job *job, const char *volume);
 #endif

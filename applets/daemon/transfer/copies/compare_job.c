@@ -46,8 +46,8 @@ uint64_t compare_job_fingerprint(const char *folder)
 	return d.error ? 0 : shorten_hash(sum);
 }
 
-/* Replaces the job's order by the transfer of this one copy, because the other modules expect such
- * an order. */
+/* Replaces the job's order, which lists many copies to check, by a transfer of the one copy c,
+ * because the other modules expect a single transfer. */
 static void take_order_of(struct job *job, const struct transfer *round, const struct idle_copy *c)
 {
 	struct transfer *x = arena_new(&job->arena, sizeof(*x));
@@ -66,8 +66,9 @@ static void take_order_of(struct job *job, const struct transfer *round, const s
 
 /* ---- the peer ---- */
 
-/* Returns true if the copy is intact and its obstacle is as the order says. is_touched means that
- * the copy's files have changed, so all blocks are checked. */
+/* Returns true if the stored copy is intact, and c->has_obstacle still says correctly whether
+ * something would prevent a failover to this node. is_touched means that the copy's files have
+ * changed, so all blocks are checked. */
 static bool inspect_copy(struct copy_job *copy, const struct idle_copy *c, bool is_touched)
 {
 	obstacles_check(copy->volumes);
@@ -85,7 +86,7 @@ static bool inspect_copy(struct copy_job *copy, const struct idle_copy *c, bool 
 	return has_obstacle == (c->has_obstacle != 0);
 }
 
-/* Another node has written the manifest, so only a confined child reads it. */
+/* Runs inspect_copy in a sandboxed child process, because the manifest comes from another node. */
 static bool passes_inspection(struct copy_job *copy, const struct idle_copy *c, bool is_touched)
 {
 	const pid_t pid = spawn_fork(&(struct spawn_copy){ .death_signal = SIGKILL }, nullptr);
@@ -138,7 +139,8 @@ static struct job_volume *find_all_volumes(struct copy_job *copy, const struct t
 	return all;
 }
 
-/* Returns false if a transfer would refuse the volume, or would have to repair its mark. */
+/* Returns false if a transfer would refuse the volume, or would have to repair its version counters
+ * (marks.h). */
 static bool is_fit_for_copy(struct copy_job *copy, const char *name, const struct job_volume *v)
 {
 	const struct transfer *x = copy->job->order.what;

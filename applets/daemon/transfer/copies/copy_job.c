@@ -1,5 +1,6 @@
 /*
- * Sends a copy from a slot's folder to that of another node. Implements copy_job.h, but for moves.
+ * Sends a stored copy of volumes to another node's block store. Implements copy_job.h, except for
+ * moves. The messages are:
  *
  *	receiver	the hash of its manifest
  *	sender		the new manifest; empty if it is the same
@@ -159,7 +160,8 @@ struct slice copy_job_begin_fetch(struct copy_job *copy)
 	return manifest;
 }
 
-/* Returns what an idle round needs to know, as a part of the job's result. */
+/* Returns the part of the job's result that the periodic check of copies needs (compare_job.h):
+ * whether the copy was unchanged, its digest and its fingerprint. */
 static const char *describe_stored(struct copy_job *copy, bool is_same)
 {
 	const struct manifest_file *stored = &copy->blocks->last;

@@ -1,8 +1,9 @@
-/* copy_job.h - sends a slot's volumes to another node's block store. I/O; an error ends the job.
+/* copy_job.h - sends volumes that are copied together to another node's block store. I/O; an error
+ * ends the job.
  *
- * The receiver may have most of the data, so it names the blocks that it lacks. A copy is captured
- * first, and then sent; a move streams from the volumes, so its source needs no room. Calls
- * restore/, rights.c and the folders below these.
+ * The receiver may have most of the data, so it lists the blocks that it lacks. For a copy, the
+ * sender first stores a consistent snapshot, and then sends it. A move streams directly from the
+ * volumes, so its source needs no disk space. Calls restore/, rights.c and the folders below these.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
@@ -24,8 +25,8 @@ struct copy_job {
 	struct job_volumes *volumes;
 	struct blocks *blocks;
 	struct capture *capture;
-	/* This copy's step (model/lineage.h). It is 0 if the copy lacks a volume, whose first mark
-	 * would otherwise seem too old. */
+	/* This copy's step, a version counter that each copy raises (model/lineage.h). It is 0 if
+	 * the copy lacks a volume, whose first counter value would otherwise seem too old. */
 	uint64_t step;
 };
 

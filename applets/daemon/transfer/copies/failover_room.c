@@ -76,7 +76,8 @@ const struct failover_room *failover_room_measure(struct job_volumes *volumes)
 	for (uint32_t i = 0; i < names->count; i++) {
 		const char *path = find_volume_path(volumes, names->items[i]);
 
-		/* A failover would take over the files that a move has unpacked. */
+		/* Skip a volume that a move has begun to unpack, because a failover would reuse
+		 * those files. */
 		if (path && *path == '/' && !precopy_has_begun(job, i))
 			room->disks[i] = measure_disk(job, path);
 	}
@@ -85,7 +86,8 @@ const struct failover_room *failover_room_measure(struct job_volumes *volumes)
 
 /* ---- the room that is needed ---- */
 
-/* Whole blocks of zeros become holes. */
+/* Returns the disk space for a file's data. Whole blocks of zeros need none, because they become
+ * holes. */
 static uint64_t count_file_bytes(const struct manifest_entry *e, const char *zeros_hash)
 {
 	uint64_t bytes = e->numbers[ENTRY_SIZE];

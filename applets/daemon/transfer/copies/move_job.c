@@ -1,9 +1,11 @@
 /*
- * Streams volumes to their next home (move_offer.h). Implements the move part of copy_job.h.
+ * Streams volumes to the node that they move to (move_offer.h). Implements the move part of
+ * copy_job.h.
  *
  * Easy to get wrong: while the tasks run, nothing freezes them, so the files are from different
- * moments. The target keeps these files as a draft, which never replaces its copy. The final pass
- * reads only the files whose stamps differ from the draft's.
+ * moments. The target keeps these files as a draft, which never replaces its last complete copy.
+ * The final transfer, after the tasks have stopped, reads only the files whose ctime differs from
+ * the draft's.
  */
 #include <sys/resource.h>
 #include <unistd.h>
@@ -18,7 +20,8 @@
 #include "applets/lib/model/tracked.h"
 
 enum {
-	/* Reaching any of the first three limits ends an offer, which costs a round trip. */
+	/* An offer, one message that lists files and blocks, is sent when it reaches any of the
+	 * first three limits. Each offer costs a round trip. */
 	BATCH_MAX = 2048, /* files asked about in one offer; each holds a descriptor */
 	WINDOW_BYTES = 8 << 20,
 	WINDOW_BLOCKS = 8192,
@@ -39,7 +42,8 @@ struct mover {
 	char zeros_hash[SHA256_LEN];
 };
 
-/* Returns the answers to the questions at the offer's end, valid until the next call. */
+/* Sends the offer, which lists files and blocks, and then the blocks that the target lacks. Returns
+ * the target's answers to the offer's last `questions` records, valid until the next call. */
 static const char *exchange_offer(struct mover *m, uint32_t questions)
 {
 	const uint32_t count = m->block_count;
@@ -97,7 +101,8 @@ static void add_offered_file(struct mover *m, const struct volume_file *f, struc
 	struct job *job = m->copy->job;
 
 	if (S_ISREG(f->st.st_mode)) {
-		if (transfer_as_copy(job->order.what)->is_final) /* a stamp would cost a sync */
+		/* record no ctime, because relying on it would need a sync */
+		if (transfer_as_copy(job->order.what)->is_final)
 			e.numbers[ENTRY_STAMP] = 0;
 		struct volume_reader r = volume_reader_open(job, f, &e.numbers[ENTRY_STAMP]);
 
@@ -130,7 +135,8 @@ static void offer_batch(struct mover *m)
 	m->file_count = 0;
 }
 
-/* A volume's own entry must precede the questions about its files. */
+/* Adds a file to the next offer. A volume's top entry is offered at once, because it must precede
+ * the questions about its files. */
 static void add_to_batch(void *context, const struct volume_file *f)
 {
 	struct mover *m = context;

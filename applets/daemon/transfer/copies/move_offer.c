@@ -23,7 +23,8 @@ void move_offer_done(struct move_offer_reader *r)
 	append_map_done(&r->firsts);
 }
 
-/* Returns true if the base has the file as it is, and then completes the entry. */
+/* Returns true if the target's earlier manifest has the file unchanged, and then copies its
+ * attributes and block hashes into e. */
 static bool complete_from_base(struct move_offer_reader *r, struct manifest_entry *e)
 {
 	uint32_t volume = r->volume;

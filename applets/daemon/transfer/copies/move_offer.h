@@ -18,17 +18,19 @@ enum { MOVE_OFFER_MAX = 2 << 20 }; /* bytes; half of them are for one file's att
 
 enum move_offer_kind {
 	MOVE_OFFER_QUESTION =
-		1, /* a file's entry without data; asks if the target has that inode and stamp */
+		1, /* a file's entry without data; asks if the target has that inode and ctime */
 	MOVE_OFFER_SAME, /* such an entry, whose attributes and data the target has */
 	MOVE_OFFER_BLOCK, /* the BLAKE2b digest of the next file's next block */
 	MOVE_OFFER_ENTRY, /* an entry; a file's data are the blocks since the last entry */
 };
 
 struct move_offer_reader {
-	const struct manifest_index *base; /* set: the target's earlier manifest */
-	bool (*has_blocks)(void *context, struct slice hashes); /* set, as is the next */
+	const struct manifest_index *base; /* the target's earlier manifest; set by the caller */
+	/* set by the caller, as is the next field */
+	bool (*has_blocks)(void *context, struct slice hashes);
 	void *context;
-	struct buf manifest; /* read: valid, and whole after move_offer_is_whole */
+	/* the manifest so far, which callers may read; complete once move_offer_is_whole is true */
+	struct buf manifest;
 	/* the answer to the last offer, and the digests of the blocks that it lacks */
 	struct buf answer, wanted;
 	struct buf hashes; /* private, as are the following */

@@ -142,7 +142,8 @@ static void require_store_room(struct job *job, struct engine_store_disk disk, u
 			 left / ENGINE_STORE_MB, disk.path);
 }
 
-/* Podman stores the request, then the archive without its compression, and then each layer. */
+/* Fails unless the engine has the disk space to load the layers. Podman needs the most: it stores
+ * the request, then the uncompressed archive, and then each layer. */
 void engine_store_require_load(const struct engine_store *store, struct image_totals totals)
 {
 	const uint64_t archive = store->kind == ENGINE_STORE_PODMAN ?

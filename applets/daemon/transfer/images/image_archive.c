@@ -17,7 +17,8 @@ static bool read_member_head(int fd, off_t at, struct tar_reader *r)
 	return event == TAR_ENTRY;
 }
 
-/* Moves fd to a file's content, and returns its size. A layer that occurs twice is a link. */
+/* Moves fd to the content of a file in the archive, and returns its size. Follows a symbolic link,
+ * as which the archive stores a repeated layer. */
 static uint64_t seek_archived_file(struct job *job, int fd, const char *name)
 {
 	const off_t end = lseek(fd, 0, SEEK_END);
@@ -100,7 +101,8 @@ void image_archive_require_whole(struct job *job, int fd)
 	(void)measure_whole_archive(job, fd); /* nothing is loaded */
 }
 
-/* An engine that fails after its first byte appends its error to an answer with the status 200. */
+/* Writes the image's export to fd, and checks that it is complete. An engine that fails after its
+ * first byte appends its error to an answer with the status 200. */
 void image_archive_save(struct job *job, const char *image, int fd)
 {
 	const char zeros[2 * TAR_BLOCK] = { 0 };

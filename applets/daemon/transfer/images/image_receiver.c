@@ -22,7 +22,8 @@ struct base {
 	const char *id;
 	uint32_t common; /* the number of leading layers that both images share */
 	uint8_t has[IMAGE_LAYERS_MAX]; /* for each layer of the offer: this image has it */
-	int is_twin; /* only the configurations may differ */
+	/* this image has exactly the offered image's layers; only the configurations may differ */
+	int is_twin;
 };
 
 static void compare_base(const struct json *about, const struct image_offer *o, struct base *b)
@@ -145,8 +146,8 @@ static struct base *choose_base(const struct list *bases, const struct image_off
 	return best;
 }
 
-/* Takes the blobs of that image, unless it is not whole. Returns true if it is the offered
- * image. */
+/* Exports the engine's image `id`, and marks the offered layers that it contains as not to be sent.
+ * An incomplete image provides none. Returns true if it is the offered image itself. */
 static bool reuse_exported_blobs(struct job *job, const char *id, struct image_offer *o)
 {
 	struct image_offer own = { .digest = "" };
@@ -214,7 +215,8 @@ bool image_receiver_plan(const struct engine_store *store, struct image_offer *o
 		if (!*l->blob.digest)
 			o->needs_layout = 0;
 	}
-	/* Without a layout, containerd's store needs each layer's file. */
+	/* containerd's store can reuse layers only if the archive has an OCI layout; otherwise it
+	 * needs each layer's file. */
 	if (!id && reuses && (o->needs_layout || store->kind != ENGINE_STORE_CONTAINERD))
 		id = reuse_layers(store, o);
 	if (id)

@@ -1,6 +1,7 @@
-/* image_receiver.h - what the receiver of an image decides, for an offer from a node or a client
- * (images/image_offer.h). I/O; an error ends the job.
+/* image_receiver.h - decides which layers of an offered image this node needs. I/O; an error ends
+ * the job.
  *
+ * An offer (images/image_offer.h) describes an image that another node or a client wants to send.
  * containerd's store loads an image even if its layers are missing or damaged. So an image gets its
  * permanent tags only after image_receiver_settle, beginning with OWN_TAG_CONFIG.
  */

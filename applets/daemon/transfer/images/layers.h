@@ -15,6 +15,7 @@
 struct peer_connection;
 
 void layers_send(struct peer_connection *peer);
-/* An order without a peer is a client's offer. */
+/* Receives an image from another node, or answers a client's offer of an image if the order has no
+ * other node. */
 void layers_fetch(struct peer_connection *peer);
 #endif

@@ -26,6 +26,6 @@ struct spool {
 void spool_init(struct spool *s, struct job *job, const char *id);
 /* Stores the layers to send, replacing earlier ones. Call it at most SPOOL_ROUNDS times. */
 void spool_fill(struct spool *s);
-/* Reads n bytes of such a layer. */
+/* Reads n bytes, from offset `at`, of a layer that spool_fill has stored. */
 void spool_read(const struct spool *s, uint32_t layer, uint64_t at, char *bytes, size_t n);
 #endif

@@ -1,9 +1,10 @@
-/* Implements container_mounts.h. A note has the bind's source, a NUL, and then lines: the folder's
- * identity, mode and owners, the number of mounts under the source, and the `key` of each mount
- * under or within it.
+/* Implements container_mounts.h. A note is a file that records the host's mounts at a shared bind
+ * when a container starts. It has the bind's source, a NUL, and then lines: the folder's identity,
+ * mode and owners, the number of mounts under the source, and the `key` of each mount under or
+ * within it.
  *
  * Easy to get wrong: a mount has another id in each namespace, and systemd gives each start of the
- * daemon a new one. So a note has no ids. */
+ * daemon a new namespace. So a note has no mount ids. */
 #include "applets/daemon/transfer/job/container_mounts.h"
 #include <fcntl.h>
 #include <poll.h>

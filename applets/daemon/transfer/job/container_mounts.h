@@ -40,8 +40,8 @@ struct container_mounts {
 	uint32_t changes; /* the number of changes of the mounts that the calls have seen */
 };
 
-/* Reads the notes. Call it first in each job. The next three functions also work after the job has
- * dropped its rights. */
+/* Reads the notes that record the host's mounts at shared binds (see above). Call it first in each
+ * job. The next three functions also work after the job has dropped its rights. */
 void container_mounts_begin(struct job *job);
 /* Returns the containers' present mounts, as struct container_mount. */
 struct list container_mounts_list(struct job *job);
@@ -57,8 +57,10 @@ struct strings container_mounts_shared_binds(struct job *job, const struct json 
 /* Writes the note for a shared bind's source, with the host's mounts and the folder's identity.
  * Does nothing if a container's mount is already there. */
 void container_mounts_expect(struct job *job, const char *source, uint64_t identity);
-/* Drops the notes of the binds that have neither a container nor its mount. */
+/* Deletes the recorded host mounts of the shared binds that have neither a container nor a
+ * container's mount. */
 void container_mounts_prune(struct job *job);
-/* Drops the notes within a folder, so that its present mounts count as the host's. */
+/* Deletes the recorded host mounts of the shared binds within a folder, so that its present mounts
+ * count as the host's. */
 void container_mounts_forget(struct job *job, const char *folder);
 #endif

@@ -32,7 +32,8 @@ void manifest_file_done(struct manifest_file *s)
 	*s = (struct manifest_file){ 0 };
 }
 
-/* Unlike job_write, it may take the disk's reserve. Returns 0 after an error. */
+/* Writes all bytes. Unlike job_write, it may use the disk space that jobs otherwise leave free
+ * (room.h). Returns false after an error. */
 static int write_in_pieces(int fd, struct slice bytes)
 {
 	while (bytes.len) {

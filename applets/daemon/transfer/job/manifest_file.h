@@ -6,12 +6,13 @@
 
 struct job;
 
-/* In a slot's folder: */
+/* The files in the folder of a stored copy, DATA/copies/SLOT: */
 #define STORED_COPY  "manifest" /* the last whole copy */
 #define STORED_DRAFT "draft" /* what a move read while its task ran; blocks may be missing */
 /* an empty file: a move ran out of space, so its blocks can be removed */
 #define STORED_FULL "full"
-#define STORED_STEP "./step" /* the copy's generation and step, in the format of a mark */
+/* the copy's version counters, generation and step, in the format of marks.h */
+#define STORED_STEP "./step"
 
 struct manifest_file {
 	struct slice manifest; /* the manifest; only a head if it is not whole */

@@ -188,7 +188,8 @@ void peer_connect(struct peer_connection *peer)
 	sock_end_when_silent(fd, DEAD_HOST_MS);
 }
 
-/* Signing leaves parts of the key on the stack, below the caller's frame. */
+/* Wipes the node's key, and the stack below the caller's frame, where signing leaves parts of the
+ * key. */
 __attribute__((noinline)) static void forget_node_key(struct peer_connection *peer)
 {
 	char below[HANDSHAKE_STACK_BYTES];
@@ -275,7 +276,8 @@ void peer_give_up(struct peer_connection *peer, int err, const char *text)
 
 	if (x->action == TRANSFER_SEND && peer->tls && peer->is_accepted) {
 		send_job_frame(peer, (struct slice){ &code, 1 }, slice_of(text));
-		/* With unread bytes, the kernel would reset the connection and drop that frame. */
+		/* Read the pending bytes. Otherwise the kernel would reset the connection at its
+		 * close, and drop the error message. */
 		(void)recv(peer->fd, unread, sizeof(unread), MSG_DONTWAIT);
 	}
 }

@@ -10,7 +10,8 @@
 
 struct job;
 
-/* Looks at the manager's files, while the job may still do so. */
+/* Measures the manager's log and snapshots, to know how much space to leave for them. Call it
+ * before the job is sandboxed. */
 void room_init(struct job *job);
 /* Returns how many bytes the job may still write to fd's disk; UINT64_MAX if that is unknown. */
 uint64_t room_left(struct job *job, int fd);

@@ -18,7 +18,7 @@ struct selinux_label {
 	char text[LABEL_MAX];
 };
 
-static struct selinux_label wanted; /* the model's */
+static struct selinux_label wanted; /* the label of the `model` path, which set_label applies */
 
 static void read_label(const char *path, struct selinux_label *label)
 {
@@ -51,7 +51,7 @@ void selinux_open_to_engine(const char *folder)
 
 	buf_init(&own, LABEL_MAX);
 	if (file_read("/proc/self/attr/current", LABEL_MAX, &own, NULL) == 0 &&
-	    strstr(buf_str(&own), ":initrc_t:")) /* after a failure, the engine names the path */
+	    strstr(buf_str(&own), ":initrc_t:")) /* the engine reports a failure */
 		(void)give_label(folder, "system_u:object_r:container_runtime_t:s0");
 	buf_done(&own);
 }

@@ -17,7 +17,8 @@ struct append_map_entry {
 
 /* Zeroed, it is empty. */
 struct append_map {
-	struct append_map_entry *entries; /* read, like `count`: in the order in which they came */
+	/* the entries in the order of insertion; callers may read this field and `count` */
+	struct append_map_entry *entries;
 	uint32_t count;
 	struct hash_index positions; /* private, as are the following */
 	struct append_map_chunk *chunk;

@@ -3,7 +3,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* Returns false if the first entry has no hashes, as in a pass that only measures. */
+/* Appends a copy of the file's first entry, at `offset` in out, under the name of e. Returns false
+ * if that entry has no hashes, as in a scan that only measures. */
 static bool repeat_entry(struct buf *out, size_t offset, const struct manifest_entry *e)
 {
 	struct manifest_reader r = { .rest = { out->data + offset, out->len - offset },

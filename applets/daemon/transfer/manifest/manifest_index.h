@@ -12,7 +12,7 @@ struct manifest_index_node {
 };
 
 struct manifest_index {
-	struct slice manifest; /* read, as are the next two */
+	struct slice manifest; /* callers may read this field and the next two */
 	struct manifest_index_node *nodes; /* one for each entry, and one for the manifest's end */
 	uint32_t count; /* of entries */
 	struct hash_index inodes; /* private */
@@ -32,7 +32,8 @@ uint32_t manifest_index_volume(const struct manifest_index *entries, const char 
  * HASH_INDEX_NONE. `volume` is a result of manifest_index_volume. */
 uint32_t manifest_index_find(const struct manifest_index *entries, uint32_t volume, uint64_t inode,
 			     struct manifest_entry *e);
-/* Sets is_chosen for all entries without a stamp, for the most recently changed of the others (at
- * most `most` folders and `most` files), and for the parent folders of all chosen entries. */
+/* Sets is_chosen for the entries that are likely to change next: all without a recorded ctime, the
+ * most recently changed of the others (at most `most` folders and `most` files), and the parent
+ * folders of all chosen entries. */
 void manifest_index_choose(struct manifest_index *entries, int64_t now_ns, uint32_t most);
 #endif

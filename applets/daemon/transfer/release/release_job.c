@@ -300,7 +300,8 @@ static void rename_staged(struct release_job *r, const struct item *x, int above
 {
 	const char *staged = staged_name(r, x), *name = release_paths_name(x->e.path);
 
-	/* a carried file is a link to the file that running tasks read */
+	/* Do not relabel a file that is carried over from an existing path: it is a hard link to
+	 * the file that running tasks read. */
 	if (x->step != RELEASE_CARRY)
 		selinux_copy(arena_printf(&r->job->arena, "/proc/self/fd/%d", above),
 			     arena_printf(&r->job->arena, "%s/" STAGING "/%s", r->folder, staged));
@@ -375,7 +376,8 @@ static void set_aside(struct release_job *r, const struct item *x)
 	const int to = job_check(release_paths_open_above(r->job, r->top_fd, aside, &root), aside);
 	const int err = renameat(from, name, to, release_paths_name(aside));
 
-	if (err < 0 && errno == EXDEV && S_ISREG(x->former.st_mode)) { /* the folder is a disk */
+	/* the folder is on another disk, so copy the file */
+	if (err < 0 && errno == EXDEV && S_ISREG(x->former.st_mode)) {
 		const int fd = job_check(release_paths_open(r->job, from, name), path);
 
 		release_paths_copy(r->job, fd, to, release_paths_name(aside));
@@ -393,8 +395,9 @@ static void set_aside(struct release_job *r, const struct item *x)
 	}
 }
 
-/* Returns true if the entry brings a single file that no release has: a task's edit, or a
- * checkout's untracked content. The version of such a file is that of an empty list. */
+/* Returns true if the entry brings a single file whose content is in no release: a task's edit, or
+ * an untracked file of the checkout. Such a file's version name is the hash of an empty list of
+ * files. */
 static bool brings_data(struct release_job *r, const struct item *x)
 {
 	struct arena *a = &r->job->arena;
@@ -441,8 +444,9 @@ static void write_release(struct release_job *r)
 	job_check(syncfs(r->top_fd), r->folder);
 }
 
-/* Removes old versions. The versions in this release's list are kept too, because an earlier job
- * may have written them before any manager knew them. */
+/* Removes old versions of the project's bind-mounted files from `releases`. The versions in this
+ * release's list are kept too, because an earlier job may have written them before any manager knew
+ * them. */
 static void prune_versions(struct release_job *r)
 {
 	struct arena *a = &r->job->arena;

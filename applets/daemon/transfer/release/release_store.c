@@ -168,8 +168,7 @@ static int put_tracked(const struct tracked *t, struct label file, const char *p
 		return 0;
 	if (is_stored)
 		stage_tracked(t, file, above);
-	/* A task may have changed the file since the store has decided. Then the task's file
-	 * stays. */
+	/* Keep the present file if a task has changed it since its digest `present` was taken. */
 	bool is_done = slice_equal(slice_of(look_at_tracked(t, file.key)), slice_of(present));
 
 	if (is_done)
@@ -217,7 +216,9 @@ void release_store_fit(struct job *job)
 {
 	const struct list all = transfer_tracked(job->order.what);
 
-	job->may_use_reserve = 1; /* the services may be down until the files are back */
+	/* use even the disk's reserved space, because the services may be down until the files are
+	 * back */
+	job->may_use_reserve = 1;
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct tracked t = release_store_open(job, LIST_AT(&all, struct tracked_folder, i),
 						      RELEASE_STORE_CHANGE);

@@ -1,5 +1,8 @@
 /* release_store.h - the store of a writable folder (model/tracked.h). I/O; an error ends the job.
  *
+ * A tracked folder is a project's folder that both releases and tasks write to. Its store keeps an
+ * index and copies of the releases' files, so that a rollback can bring them back.
+ *
  * A store may come from another node. So none of its paths may leave the folder, and no link is
  * followed.
  */

@@ -105,10 +105,11 @@ static bool may_prune_version(struct version *v, const struct strings *kept)
 {
 	if (strings_have(kept, v->name))
 		return false;
-	/* Another client may have written it for a deploy that is still to come. */
+	/* Keep a recent version, because another client may have written it for a deploy that is
+	 * still to come. */
 	if (written_ns(&v->folder) + FRESH_S * SECOND_NS >= clock_wall_ns())
 		return false;
-	/* A file that a task has changed is data, and an unreadable file may be. */
+	/* Keep the version if a task has changed one of its files, or if a file cannot be read. */
 	return dir_walk(v->path, 0, has_changed, &v->folder) == 0;
 }
 

@@ -1,8 +1,9 @@
 /* release_versions.h - the versions in a project's `releases`. I/O; an error ends the job.
  *
- * A version (model/project.h) belongs to the revisions that mount it, and not to the volume's
- * history. Its folder's modification time is the time at which it became complete, so any newer
- * file in it was written by a task.
+ * A version (model/project.h) is a subfolder with one state of the files that a service
+ * bind-mounts. It belongs to the revisions that mount it, and not to the volume's history. Its
+ * folder's modification time is the time at which it became complete, so any newer file in it was
+ * written by a task.
  */
 #ifndef SB_APPLETS_TRANSFER_RELEASE_VERSIONS_H
 #define SB_APPLETS_TRANSFER_RELEASE_VERSIONS_H

@@ -55,8 +55,8 @@ const char *direct_restore_begin(struct job_volumes *volumes, const char *name)
 	marks_follow_link(volumes, name);
 	const char *target = marks_link_target(volumes, name);
 
-	/* Create a missing folder such as /data first, so that it is recognised as a fixed
-	 * folder. */
+	/* Create a missing folder such as /data first, so that it is recognised as a folder that
+	 * cannot be renamed (fixed_folder.h). */
 	if (!target && fixed_folder_is_at_top(job, name))
 		folders_create(volumes, name);
 	const bool is_fixed = marks_is_fixed(volumes, name);

@@ -16,7 +16,8 @@
 enum own_fate {
 	OWN_STAYS,
 	OWN_FOLDER_GOES, /* a host's folder: renamed as old data, and then deleted */
-	OWN_VOLUME_EMPTIES, /* an engine's volume: it gets an empty content, and loses its mark */
+	/* an engine's volume: it is emptied, and its version counters are removed */
+	OWN_VOLUME_EMPTIES,
 };
 
 static bool exists_at(const char *path)
@@ -62,10 +63,12 @@ static void refuse_users_work(struct job_volumes *volumes, const char *name, con
 
 static bool is_left_folder(struct job_volumes *volumes, const char *place)
 {
-	/* Another generation means that the data has returned here since the managers decided. */
+	/* A different generation, the volume's version counter, means that the data has returned
+	 * here since the managers ordered the deletion. */
 	if (marks_read(volumes, place) != volumes->job->order.what->generation)
 		return false;
-	/* The mark is stored elsewhere, so it survives when the user replaces the folder. */
+	/* Also check that the folder was not replaced. Its version counters are stored elsewhere,
+	 * so they survive when the user replaces the folder. */
 	return marks_covers_content(volumes, place);
 }
 
@@ -73,7 +76,8 @@ static bool is_left_folder(struct job_volumes *volumes, const char *place)
  * mistaken for the data. */
 static void retire_left_folder(struct job_volumes *volumes, const char *name, const char *place)
 {
-	/* People do not work in a project's own folder. */
+	/* Skip this check for a folder under /var/lib/swarmbox-projects, because people do not work
+	 * there. */
 	if (!projects_owns_data(name))
 		refuse_users_work(volumes, name, place);
 	if (!is_left_folder(volumes, place))
@@ -83,7 +87,8 @@ static void retire_left_folder(struct job_volumes *volumes, const char *name, co
 	marks_retire(volumes, place);
 }
 
-/* The engine's volume stays: an ended container, or other old data, may need it. */
+/* Empties a volume whose data has moved to another node. The engine's volume is kept, because a
+ * stopped container or other old data may need it. */
 static void empty_left_volume(struct job_volumes *volumes, const char *place)
 {
 	marks_replace_and_delete(volumes, place, restore_target_make_empty(volumes, place));
@@ -173,7 +178,8 @@ struct strings discard_run(struct job_volumes *volumes)
 	}
 	if (must_be_unchanged && own != OWN_STAYS)
 		require_unchanged(volumes, place, NULL);
-	/* Each check that asks the engine comes before rights_restore. */
+	/* Each case asks the engine before it calls rights_restore, which removes the job's access
+	 * to the engine. */
 	switch (own) {
 	case OWN_STAYS:
 		rights_restore(volumes);

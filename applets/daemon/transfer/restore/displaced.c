@@ -72,12 +72,13 @@ void displaced_bring_back(struct job_volumes *volumes)
 	if (v->user)
 		job_fail(ERR_IN_USE, "another container uses %s: stop %s", name, v->user);
 	job_volumes_refuse_mount(v);
-	/* An interrupted job has chosen already. */
+	/* If an interrupted job has recorded which content to bring back, use that content. */
 	const char *earlier = noted ? find_noted_content(volumes, &all, noted) : NULL;
 
 	if (!earlier)
 		earlier = find_first_displaced(&all, since);
-	/* An empty content is not kept when it is displaced. */
+	/* Without earlier content, make the volume empty: empty content is not kept when it is
+	 * replaced. */
 	if (!earlier)
 		earlier = restore_target_make_empty(volumes, v->place);
 	if (marks_store(volumes, note, marks_identify_content(volumes, v->place, earlier), &why) <

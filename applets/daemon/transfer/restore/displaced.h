@@ -8,6 +8,7 @@
 
 struct job_volumes;
 
-/* Carries out a TRANSFER_RESTORE whose slot begins with ARCHIVE_FORMER. */
+/* Carries out a TRANSFER_RESTORE that undoes an import or a restore. The order's field `slot` then
+ * begins with ARCHIVE_FORMER. */
 void displaced_bring_back(struct job_volumes *volumes);
 #endif

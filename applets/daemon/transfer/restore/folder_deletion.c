@@ -82,7 +82,8 @@ void folder_deletion_run(struct job_volumes *volumes, const char *name)
 			job_fail(file_code(errno), "cannot delete %s: %s", doomed.items[i],
 				 strerror(errno));
 	}
-	/* An empty outer folder may be a volume, too, and then it has a record. */
+	/* Remove the empty folders above, but stop at a folder that is itself a volume, which has a
+	 * record in DATA/folders. */
 	for (const char *above = folder_above(&job->arena, name); projects_is_own(above);
 	     above = folder_above(&job->arena, above)) {
 		if (access(folders_place(volumes, above), F_OK) == 0 || rmdir(above) < 0)

@@ -9,7 +9,8 @@
 
 struct job_volumes;
 
-/* Deletes the folder with its old data and its store of tracked files, and the folders above it
- * that become empty. The mark stays for folders_forget. Call it before the job is confined. */
+/* Deletes the folder with its old data and its record of files from releases, and the folders above
+ * it that become empty. Its version counters stay until folders_forget. Call it before the job is
+ * sandboxed. */
 void folder_deletion_run(struct job_volumes *volumes, const char *name);
 #endif

@@ -25,9 +25,9 @@ static struct slice label_of_container(const struct json *container, const char 
 	return json_string(json_get(json_get(container, "Labels"), key));
 }
 
-/* A host that has joined again, or comes from Docker's swarm, may still run a task of its earlier
- * node. No worker stops that container, and two databases on one folder destroy it. Returns the
- * container of the order's task, or NULL. */
+/* Fails if a task of this host's earlier node still uses the volume. That happens on a host that
+ * has joined again, or comes from Docker's swarm. No worker stops that container, and two databases
+ * on one folder destroy it. Returns the container of the task that is about to start, or NULL. */
 static const struct json *refuse_earlier_tasks(struct job_volumes *volumes, const char *name)
 {
 	const struct json **users = volume_users_list(volumes->job, name, 1);
@@ -233,7 +233,9 @@ void housekeeping_remove(struct job_volumes *volumes)
 
 	if (volumes->items->exists)
 		refuse_other_users(job, name, users);
-	stored_copies_free(job, name); /* first: the order ends when the engine lacks the volume */
+	/* free the copies first, because the managers stop repeating the order once the engine
+	 * lacks the volume */
+	stored_copies_free(job, name);
 	if (!volumes->items->exists)
 		return;
 	for (const struct json **c = users; *c; c++) {

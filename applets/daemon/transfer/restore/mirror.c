@@ -310,7 +310,8 @@ static void finish_tree_folder(struct mirror *mirror, const struct tree_level *l
 		set_metadata(mirror, l);
 }
 
-/* A folder gets its metadata after its content, which would change or inherit it. */
+/* Writes all entries of one volume. A folder's metadata is set after its content, because creating
+ * the content would change the folder's time, and the content would inherit its ACLs. */
 static void write_tree_entries(struct mirror *mirror, struct manifest_reader r)
 {
 	struct manifest_entry e;

@@ -178,7 +178,8 @@ void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks)
 	}
 }
 
-/* The manifest goes first: a later move must not trust half a tree. */
+/* Removes the folders to which the links in `note` lead. Each manifest is removed first, so that a
+ * later move does not trust half a tree. */
 static void remove_precopy_folders(const char *note)
 {
 	for (struct dir d = dir_open(note); dir_next(&d);) {
@@ -196,12 +197,13 @@ static void remove_precopy_folders(const char *note)
 	}
 }
 
-/* Returns true if the slot has only the blocks of a move that has not fitted on the disk. */
+/* Returns true if the block store at slot_fd has only the blocks of a move that ran out of disk
+ * space. */
 static bool has_only_unfit_blocks(int slot_fd)
 {
 	if (unlinkat(slot_fd, STORED_FULL, 0) < 0)
 		return false;
-	/* The slot stays if it has a whole copy, or may have. */
+	/* Keep the block store if it has a complete copy, or if that cannot be checked. */
 	return faccessat(slot_fd, STORED_COPY, F_OK, 0) < 0 && errno == ENOENT;
 }
 

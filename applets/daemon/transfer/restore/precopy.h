@@ -13,20 +13,23 @@ struct blocks;
 struct job;
 struct job_volumes;
 
-/* Notes in DATA/copies, the working directory, that the slot may need precopy_sweep. */
+/* Creates the folder DATA/copies/move.SLOT, which tells the daemon that this move may leave files
+ * for precopy_sweep. The working directory is DATA/copies. */
 void precopy_note_move(struct job *job);
 /* Returns the folder in which a move prepares the content of a volume's root. */
 const char *precopy_folder(struct job_volumes *volumes, const char *root);
 /* Returns true if a move has such a folder for the order's volume with this index. The working
  * directory is DATA/copies. */
 bool precopy_has_begun(struct job *job, uint32_t index);
-/* Carries out a TRANSFER_RESTORE with is_precopy: unpacks the draft into those folders. */
+/* Carries out a TRANSFER_RESTORE with is_precopy: unpacks the files that were sent while the tasks
+ * ran into each volume's precopy_folder. */
 void precopy_unpack(struct job_volumes *volumes, struct blocks *blocks);
 /* Fills the folder of marks_fresh, starting from the precopy_folder if that exists. Returns a
  * warning, or NULL. */
 const char *precopy_finish(struct job_volumes *volumes, struct blocks *blocks, const char *root,
 			   struct manifest_reader from);
-/* Removes what a move has unpacked, unless a job has locked the slot's folder. Runs outside a job.
- * The blocks are kept for the next attempt, unless the move ran out of space. */
+/* Removes what a move has unpacked, unless a job has locked slot_folder, the move's block store.
+ * `note` is the folder from precopy_note_move. Runs outside a job. The blocks are kept for the next
+ * attempt, unless the move ran out of space. */
 void precopy_sweep(const char *note, const char *slot_folder);
 #endif

@@ -60,7 +60,8 @@ const char *restore_target_outdated(struct job_volumes *volumes, const char *nam
 		   F_OK) < 0)
 		job_fail(ERR_UNSUPPORTED,
 			 "swarmbox cannot see %s: mount the engine's volumes there", v->root);
-	/* The order may be repeated, and tasks may have written since its first job. */
+	/* Do nothing if the volume already has the ordered generation: the managers may repeat an
+	 * order, and tasks may have written since. */
 	if (marks_read(volumes, v->root) == volumes->job->order.what->generation)
 		return NULL;
 	if (v->user)

@@ -28,7 +28,8 @@ static bool is_present_file_redundant(struct job *job, const char *place,
 {
 	if (!e)
 		return false;
-	/* A failed restore returns to the displaced content (displaced.h), so it needs one. */
+	/* Keep the present file during an import or a restore, because a failed one returns to the
+	 * replaced content (displaced.h). */
 	if (transfer_has_archive(job->order.what))
 		return false;
 	return replaceable_equals(job, place, e);

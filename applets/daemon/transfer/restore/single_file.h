@@ -13,10 +13,12 @@ void single_file_expect(struct job_volumes *volumes, const char *name, struct sl
  * copy. `e` may be NULL. */
 void single_file_replace(struct job_volumes *volumes, const char *place,
 			 const struct manifest_entry *e);
-/* Returns the name under which a backup's fetch stages that volume in a slot's folder. */
+/* Returns the file name under which a fetch from a backup stores a single-file volume in the
+ * transfer's staging folder. */
 const char *single_file_name(struct job *job, const char *volume);
-/* Carries out TRANSFER_RESTORE in a slot's folder if a backup's fetch has staged the volume there
- * as a single file, with the host's own ids: moves the file into place. Returns 0 otherwise. */
+/* Carries out TRANSFER_RESTORE if a fetch from a backup has left the volume as a single file, with
+ * the host's own user ids, in the staging folder (the working directory): moves the file into
+ * place. Returns false otherwise. */
 int single_file_place(struct job_volumes *volumes, const char *name);
 /* Copies a file durably, with its owner, mode and time. */
 void single_file_copy(struct job *job, const char *from, const char *to);

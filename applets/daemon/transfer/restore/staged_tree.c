@@ -99,9 +99,9 @@ static struct staged_tree_disk measure_target_disk(struct job *job, const char *
 	return disk;
 }
 
-/* Creates and enters the place. The link to it is made durable first, so that no crash leaves a
- * place that the daemon cannot find. The owner is checked, because a rootless engine's user could
- * swap the folder. */
+/* Creates and enters the folder in which the archive is unpacked. The link to it is made durable
+ * first, so that no crash leaves a folder that the daemon cannot find. The owner is checked,
+ * because a rootless engine's user could swap the folder. */
 static void enter_new_place(struct job *job, const char *folder)
 {
 	const char *name = name_staging_place(job);

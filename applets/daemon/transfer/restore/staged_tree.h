@@ -1,10 +1,13 @@
 /* staged_tree.h - the place in which an archive is unpacked until its import. I/O; an error ends
  * the job.
  *
+ * The "place" is the folder into which the files are unpacked. The "slot" is the transfer's staging
+ * folder in DATA/copies.
+ *
  * The files should be written only once, so they are unpacked on the volume's own file system, and
- * then renamed into place. But they are never unpacked in or beside a user's folder, which a
- * container may see, and which another part of the same load may replace. So the place is in the
- * first of these folders from which a rename can reach the volume: the slot's folder, the engine's
+ * then renamed into the volume. But they are never unpacked in or beside a user's folder, which a
+ * container may see, and which another archive of the same import may replace. So the place is in
+ * the first of these folders from which a rename can reach the volume: the slot, the engine's
  * folder, and the engine's folder for that volume. If no rename can, the files are unpacked in the
  * slot, and the import copies them. The place is removed with the slot.
  */
@@ -23,8 +26,8 @@ struct staged_tree_disk {
 	uint64_t size_bytes, left_bytes;
 };
 
-/* In the slot's folder, after job_volumes_find: creates the place for the order's one volume, and
- * makes it the working directory. */
+/* Creates the folder in which the archive for the job's only volume is unpacked, and makes it the
+ * working directory. Call it in the transfer's staging folder, after job_volumes_find. */
 struct staged_tree_disk staged_tree_enter(struct job_volumes *volumes);
 /* Fails unless the import can copy so many bytes. */
 void staged_tree_require_room(struct job *job, const struct staged_tree_disk *disk, uint64_t bytes);
@@ -34,12 +37,14 @@ void staged_tree_commit(const char *inner);
 
 /* What a TRANSFER_RESTORE finds. */
 struct staged_tree {
-	const char *place; /* nullptr: the slot has no whole archive for the volume */
+	/* the folder with the unpacked archive, or nullptr if the volume has no complete one */
+	const char *place;
 	const char *content; /* the folder or file; nullptr: an earlier job has taken it */
 	bool is_file;
 };
 
-/* Call these in the slot's folder; the first one before the job is confined. */
+/* Call this function and the next two in the transfer's staging folder, and this one before the job
+ * is sandboxed. */
 struct staged_tree staged_tree_find(struct job_volumes *volumes);
 /* Returns true if the content has become that of the volume at `root`. The managers may repeat the
  * order with another generation. */

@@ -1,9 +1,10 @@
-/* unpack.h - writes a slot's last whole copy into a volume. I/O; an error ends the job.
+/* unpack.h - writes the last complete copy from a block store into a volume. I/O; an error ends the
+ * job.
  *
  * A task must never start on half of a copy. So new content is written beside the volume
  * (mirror.h), or taken from what a move has prepared there (precopy.h), and only then takes the
- * volume's place (marks_replace). A backup's fetch may have staged the content in another way
- * (direct_restore.h, single_file.h).
+ * volume's place (marks_replace). A fetch from a backup may have prepared the content in another
+ * way (direct_restore.h, single_file.h).
  */
 #ifndef SB_APPLETS_TRANSFER_RESTORE_UNPACK_H
 #define SB_APPLETS_TRANSFER_RESTORE_UNPACK_H
@@ -15,8 +16,8 @@ struct manifest_entry;
 
 /* Returns 1 if the engine has lost a volume that has been copied. manifest: this node's last. */
 int unpack_is_needed(struct job_volumes *volumes, struct slice manifest);
-/* Notes in the working directory, a slot's folder, that a volume which is to get this slot keeps
- * its content, and only gets its mark. */
+/* Records in the transfer's staging folder, the working directory, that the later restore must keep
+ * the volume's content and only update its version counters. */
 void unpack_stage_keeping(void);
 /* Carries out TRANSFER_RESTORE: replaces the order's one volume by the last whole copy.
  * manifest: from blocks_open. */

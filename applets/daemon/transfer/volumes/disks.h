@@ -1,9 +1,10 @@
 /* disks.h - identifies folders and disks, also across reboots. I/O.
  *
- * The results are identities (model/lineage.h). Call the functions before the job is confined.
+ * The results are identities (model/lineage.h), numbers that change when the folder or disk is
+ * replaced. Call the functions before the job is sandboxed.
  *
- * A mark does not reveal that the folder behind a bind or a symbolic link was replaced. The
- * folder's inode and creation time do.
+ * A volume's version counters do not reveal that the folder behind a bind or a symbolic link was
+ * replaced. The folder's inode and creation time do.
  */
 #ifndef SB_APPLETS_TRANSFER_DISKS_H
 #define SB_APPLETS_TRANSFER_DISKS_H

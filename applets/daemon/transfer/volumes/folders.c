@@ -32,8 +32,9 @@
 #include "applets/lib/model/project.h"
 
 enum { QUIET_MS = 3000 }; /* after so long without a change, a copy or a build counts as finished */
-/* The time limits for checking a tie's path. All task starts on the node wait for the list of
- * volumes, so its limit is short. Other checks allow for a disk that has to spin up. */
+/* The time limits for checking whether a host path that tasks need has files. All task starts on
+ * the node wait for the list of volumes, so its limit is short. Other checks allow for a disk that
+ * has to spin up. */
 enum { LIST_LOOK_MS = 1000, OTHER_LOOK_MS = 15000 };
 
 static const char *path_in_record(struct job_volumes *volumes, const char *name, const char *file)
@@ -49,8 +50,8 @@ const char *folders_place(struct job_volumes *volumes, const char *name)
 	return path_in_record(volumes, name, "_data");
 }
 
-/* `_data` comes last, so a record that has it is whole. Jobs take turns, because they share
- * file_write's temporary file. */
+/* Creates the folder's record in DATA/folders. `_data` is created last, so a record that has it is
+ * complete. Jobs take a lock, because they share file_write's temporary file. */
 static int write_folder_record(struct job_volumes *volumes, const char *name, const char *place)
 {
 	const char *record = path_in_record(volumes, name, ".");
@@ -77,8 +78,8 @@ bool folders_is_hidden(const char *path)
 }
 
 /* Describes a folder that the node's container cannot see. The managers would treat a folder as
- * lost if the node stopped reporting it. So it is described by its mark alone, or without a mark by
- * the folder in the host's root. */
+ * lost if the node stopped reporting it. So it is described by its stored version counters alone,
+ * or without them by the folder as seen through the host's root. */
 static struct job_volume find_hidden_folder(struct job_volumes *volumes, const char *name,
 					    struct job_volume v)
 {
@@ -93,9 +94,9 @@ static struct job_volume find_hidden_folder(struct job_volumes *volumes, const c
 	return v;
 }
 
-/* Returns the folder's place. A project's export also reads paths that are not volumes, such as a
- * release's version. A record would turn them into volumes, so their links are put in the job's own
- * folder, and are removed with it. */
+/* Returns the path of the link that stands for a user's folder. A project's export also reads paths
+ * that are not volumes, such as a release's files. A record in DATA/folders would turn them into
+ * volumes, so their links are put in the job's own folder, and are removed with it. */
 static const char *choose_place(struct job_volumes *volumes, const char *name)
 {
 	struct job *job = volumes->job;
@@ -174,7 +175,8 @@ struct strings folders_names(struct job_volumes *volumes)
 	return all;
 }
 
-/* The file has the format of a mark. Returns 0 if it is missing. */
+/* Returns the identity of the disk that folders_note_disk has recorded for the folder, or 0 without
+ * a record. */
 static uint64_t read_noted_disk(struct job_volumes *volumes, const char *name)
 {
 	return marks_load(volumes, path_in_record(volumes, name, "disk")).generation;
@@ -214,7 +216,9 @@ struct tie_look {
 	const char *name;
 };
 
-/* A container that sees the path only in the host's root cannot follow each link there. */
+/* Checks whether a host path that tasks need has files, and returns an enum tie_files. The result
+ * may be TIE_UNKNOWN in a container that sees the path only through the host's root, where not
+ * every link can be followed. */
 static int look_at_tie(const void *context)
 {
 	const struct tie_look *look = context;
@@ -253,8 +257,8 @@ int folders_find_files(struct job_volumes *volumes, const char *name)
 				     &(struct tie_look){ volumes, name });
 }
 
-/* Uses the record of a tie without a project. That record has no name, so the node does not report
- * it. */
+/* Stores the path's disk in a record under ":PATH", like a needed host path without a project. That
+ * record has no file `name`, so the node does not report it. */
 bool folders_has_lost_disk(struct job_volumes *volumes, const char *path)
 {
 	const char *name = arena_printf(&volumes->job->arena, ":%s", path);
@@ -415,7 +419,8 @@ void folders_create(struct job_volumes *volumes, const char *name)
 		return;
 	if (file_mkdirs(persistent_path(name), 0755, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
-	/* That label would close a folder such as /var/www to the host's own services. */
+	/* If the engine does not use SELinux, label only the projects' folders: the containers'
+	 * label would close a folder such as /var/www to the host's own services. */
 	if (!volumes->is_unconfined || slice_has_prefix(slice_of(name), PROJECTS_FOLDER "/"))
 		/* on failure, `doctor` reports the mount */
 		(void)selinux_share(persistent_path(name));

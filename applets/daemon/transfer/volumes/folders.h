@@ -32,11 +32,13 @@ struct session_holding;
 
 /* Comes first in each job. */
 void folders_begin(struct job_volumes *volumes);
-/* Returns the folder's `place` (job_volumes.h), which may not exist yet. */
+/* Returns the path DATA/folders/ID/_data, the link that stands for a user's folder (`place` in
+ * job_volumes.h). It may not exist yet. */
 const char *folders_place(struct job_volumes *volumes, const char *name);
 /* Returns true if the node runs in a container that does not see this path of the host. */
 bool folders_is_hidden(const char *path);
-/* Returns the names that this node has seen or that the order asks for. */
+/* Returns the names of the users' folders that this node has seen or that the managers' order asks
+ * for. */
 struct strings folders_names(struct job_volumes *volumes);
 /* A folder that is hidden from the node's container is `unseen`, and has no root. It exists only if
  * the node has seen it before. */
@@ -50,14 +52,16 @@ void folders_note_disk(struct job_volumes *volumes, const char *name);
 /* Returns true if the path now leads to another disk than the recorded one. For a folder that the
  * node's container cannot see, returns true if the host lacks it. */
 bool folders_is_off_disk(struct job_volumes *volumes, const char *name);
-/* Returns the enum tie_files for any volume's name. Call it before the job is confined. */
+/* Returns an enum tie_files, which says whether the volume or host path `name` has files. Call it
+ * before the job is sandboxed. */
 int folders_find_files(struct job_volumes *volumes, const char *name);
 /* Returns true if the folder has no files, and had some on another disk at an earlier call.
  * Call it before the job is confined. */
 bool folders_has_lost_disk(struct job_volumes *volumes, const char *path);
-/* Fails if a tie's path has had files and is missing, because the engine would create it. */
+/* Fails if a host path that tasks need has had files and is now missing, because the engine would
+ * create it empty. */
 void folders_require_path(struct job_volumes *volumes, const char *name);
-/* Returns another folder of the order that contains this folder or tie, or NULL. */
+/* Returns another of the job's folders that contains the folder or host path `name`, or NULL. */
 const char *folders_find_outer(struct job_volumes *volumes, const char *name);
 /* Returns the folders of the order that are inside the path. */
 struct strings folders_list_inner(struct job_volumes *volumes, const char *path);
@@ -76,6 +80,7 @@ bool folders_is_known_file(struct job_volumes *volumes, const char *name);
 void folders_expect_file(struct job_volumes *volumes, const char *name);
 /* Creates the folder if it is missing, with the SELinux label for containers. */
 void folders_create(struct job_volumes *volumes, const char *name);
-/* Removes the mark, so that the node no longer reports the folder. */
+/* Removes the folder's record with its version counters, so that the node no longer reports the
+ * folder. */
 void folders_forget(struct job_volumes *volumes, const char *name);
 #endif

@@ -42,7 +42,9 @@ static const char *read_bind_device(struct arena *a, const struct json *about)
 	return device ? path_clean(a, "/", slice_of(device)) : NULL;
 }
 
-/* A move or a failover must not replace a user's folder that merely has the volume's name. */
+/* Returns true for an import or a restore from an archive. Only those may replace the folder that a
+ * volume binds; a move or a failover must not replace a user's folder that merely has the volume's
+ * name. */
 static bool unpacks_archive(const struct transfer *x)
 {
 	return x->action == TRANSFER_STAGE ||
@@ -240,7 +242,8 @@ void job_volumes_find(struct job_volumes *volumes)
 	for (uint32_t i = 0; i < names->count; i++) {
 		struct job_volume *v = &volumes->items[i];
 
-		/* The leader cannot evaluate a name that depends on the node. */
+		/* Skip a name with a template, which depends on the node and which the leader
+		 * cannot evaluate. */
 		if (strstr(names->items[i], "{{"))
 			continue;
 		*v = find_one_volume(volumes, names->items[i]);

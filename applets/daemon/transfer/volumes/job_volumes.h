@@ -1,8 +1,9 @@
 /* job_volumes.h - finds the order's volumes on this host. I/O; an error ends the job.
  *
- * A confined job cannot ask the engine, and the engine may have lost or replaced a volume. So a job
- * finds all folders first, and trusts only the mark beside each (marks.h). A user's folder gets the
- * same shape (folders.h). Calls job/, manifest/ and lib/runner.
+ * The order is the managers' instruction for this job. A sandboxed job cannot ask the engine, and
+ * the engine may have lost or replaced a volume. So a job finds all folders first, and trusts only
+ * the mark beside each, a file with version counters (marks.h). A user's folder is presented like a
+ * volume (folders.h). Calls job/, manifest/ and lib/runner.
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_VOLUMES_H
 #define SB_APPLETS_TRANSFER_JOB_VOLUMES_H
@@ -12,11 +13,13 @@
 /* What the engine says about one of the order's volumes. */
 struct job_volume {
 	const char *root; /* its folder or single file; NULL: it has none that we can copy */
-	/* The path beside which the volume's mark is stored. For a volume with a device, this is
-	 * the folder on which the device is mounted. NULL if the data is not on this host. */
+	/* The path beside which the volume's mark, the file with its version counters, is stored.
+	 * For a volume with a device, this is the folder on which the device is mounted. NULL if
+	 * the data is not on this host. */
 	const char *place;
 	uint64_t identity; /* the identity (disks.h) of the folder with its data */
-	uint64_t generation; /* for a link: its mark's generation before `identity` was read */
+	/* if the volume is a link: its version counter, read before `identity` */
+	uint64_t generation;
 	/* Why the job must not touch its data (job_check_path), or NULL. Only a check or a list
 	 * goes on without the data. */
 	const char *unseen;
@@ -48,8 +51,8 @@ struct job_volume job_volumes_read(struct job_volumes *volumes, const struct jso
 /* Asks the engine about all of the order's volumes, while the job may still do so. */
 void job_volumes_find(struct job_volumes *volumes);
 /* Finds one volume for a job that only compares it with a manifest. That comparison detects a wrong
- * folder by its inode, so the engine is asked only if the usual folder lacks a mark of the order's
- * generation. */
+ * folder by its inode, so the engine is asked only if the usual folder lacks the version counter
+ * that the managers expect. */
 struct job_volume job_volumes_find_marked(struct job_volumes *volumes, const char *name);
 /* Fails if a container has mounted something on or in the folder. Call it before the job is
  * confined. */

@@ -116,7 +116,8 @@ static const char *stem_of_contents(struct job_volumes *volumes, const char *pla
 	return arena_printf(&volumes->job->arena, "%s/data", path_of_inner_store(volumes, place));
 }
 
-/* Returns false if a container has put a link or a file in the place of the inner store. */
+/* Returns false if a container has replaced the volume's subfolder OLD_DATA_FOLDER by a link or a
+ * file. */
 static bool is_store_sound(struct job_volumes *volumes, const char *place)
 {
 	struct stat st;
@@ -158,7 +159,8 @@ static bool has_name(const char *path)
 	return lstat(path, &st) == 0;
 }
 
-/* Returns the descriptor of the folder that has these files, or -1. */
+/* Opens the parent folder of `place`, which has the volume's version counters. Returns its
+ * descriptor, or -1. */
 static int open_parent(struct job_volumes *volumes, const char *place)
 {
 	const char *slash = strrchr(place, '/');
@@ -192,7 +194,8 @@ static void sync_parent(struct job_volumes *volumes, const char *place)
 
 struct volume_mark marks_load(struct job_volumes *volumes, const char *path)
 {
-	/* All starts wait for the list, so one odd file must not block it. */
+	/* When listing volumes, open without blocking: all task starts wait for the list, so one
+	 * odd file such as a FIFO must not hold it up. */
 	int is_list = volumes->job->order.what->action == TRANSFER_LIST;
 	int fd = open(path, is_list ? O_RDONLY | O_NONBLOCK : O_RDONLY);
 	char bytes[MARK_BYTES] = "";
@@ -261,7 +264,8 @@ void marks_require(struct job_volumes *volumes, const char *name, const struct j
 		 found.generation ? "newest data of the " : "", name);
 }
 
-/* end: what follows the content's name. All three kinds have the same length. */
+/* Returns true if `end`, the suffix after a volume's folder name, is that of replaced content. All
+ * three kinds of suffix have the same length before the number. */
 static bool is_displaced_ending(struct slice end)
 {
 	const size_t kind_length = strlen(".before-");
@@ -299,7 +303,8 @@ struct strings marks_displaced(struct job_volumes *volumes, const char *place, u
 	return all;
 }
 
-/* A generation is a time in ms, so a user's data.before-20240131 has another number of digits. */
+/* Omits folders that the user may have named. Our suffix is a generation, which is a time in ms, so
+ * a user's data.before-20240131 has another number of digits. */
 struct strings marks_surely_displaced(struct job_volumes *volumes, const char *place, uint32_t max)
 {
 	const struct strings all = marks_displaced(volumes, place, max);
@@ -505,7 +510,8 @@ void marks_forget_history(struct job_volumes *volumes, const char *place, const 
 	(void)unlink(path_of_history(volumes, place, displaced)); /* it may have none */
 }
 
-/* Moves a fixed folder's entries into a new folder of its store, and returns that. */
+/* Moves the entries of a folder that cannot be renamed into a new folder inside its
+ * OLD_DATA_FOLDER, and returns the new folder. */
 static const char *move_entries_out(struct job_volumes *volumes, const char *place)
 {
 	const char *content = content_folder(volumes, place);
@@ -539,8 +545,10 @@ void marks_remove(struct job_volumes *volumes, const char *place)
 enum exchange_state {
 	EXCHANGE_NONE,
 	EXCHANGE_LINKED, /* a single file has its second name, and nothing else has happened */
-	EXCHANGE_UNDECIDED, /* the old content was moved away, but the mark is still the old one */
-	EXCHANGE_DECIDED, /* the new mark is in place, but the old content has no permanent name */
+	/* the old content was moved away, but the version counters are still the old ones */
+	EXCHANGE_UNDECIDED,
+	/* the new version counters are in place, but the old content has no permanent name */
+	EXCHANGE_DECIDED,
 };
 
 static enum exchange_state classify_exchange(const char *content, const char *old, const char *next)
@@ -552,8 +560,8 @@ static enum exchange_state classify_exchange(const char *content, const char *ol
 	return has_name(next) ? EXCHANGE_UNDECIDED : EXCHANGE_DECIDED;
 }
 
-/* Finishes undoing the exchange of a fixed folder, or keeps aside a next content whose entries have
- * not begun to move. */
+/* For a folder that cannot be renamed: moves the old entries back after an interrupted exchange,
+ * and keeps the new content aside. */
 static void settle_entries(struct job_volumes *volumes, const char *place)
 {
 	const char *out = marks_name_beside(volumes, place, "out");
@@ -568,7 +576,8 @@ static void settle_entries(struct job_volumes *volumes, const char *place)
 		keep_aside(volumes, place, in, "undone");
 }
 
-/* Takes the next entries out of a fixed folder again; settle_entries brings the last ones back. */
+/* Moves the new content's entries out of a folder that cannot be renamed; settle_entries then
+ * brings the old ones back. */
 static void undo_entries(struct job_volumes *volumes, const char *place, const char *old)
 {
 	const char *content = content_folder(volumes, place);
@@ -585,7 +594,8 @@ static void undo_exchange(struct job_volumes *volumes, const char *place, const 
 {
 	const char *content = content_folder(volumes, place);
 
-	/* Another program's container may have written to the new content since. */
+	/* Keep the new content instead of deleting it, because another program's container may have
+	 * written to it since. */
 	if (marks_is_fixed(volumes, place)) {
 		undo_entries(volumes, place, old);
 	} else {
@@ -663,7 +673,8 @@ uint64_t marks_identify_present(struct job_volumes *volumes, const char *place)
 	return marks_identify_content(volumes, place, content_folder(volumes, place));
 }
 
-/* Exchanges the entries of a fixed folder. For any other folder, two renames do this. */
+/* Replaces the entries of a folder that cannot be renamed by those of `from`. For any other folder,
+ * two renames do this. */
 static void exchange_entries(struct job_volumes *volumes, const char *place, const char *from)
 {
 	const char *content = content_folder(volumes, place);
@@ -684,7 +695,7 @@ static void exchange_entries(struct job_volumes *volumes, const char *place, con
 	fixed_folder_move_entries(in, content);
 }
 
-/* Returns the folder that has the last content afterwards. */
+/* Makes `from` the volume's content, and returns the folder that now has the previous content. */
 static const char *exchange_content(struct job_volumes *volumes, const char *place,
 				    const char *from)
 {

@@ -24,7 +24,8 @@ enum { MARKS_DISPLACED_MAX = 10000 }; /* the most that a job lists; each move or
 
 /* Reads a file with a mark; zeros if it is missing. */
 struct volume_mark marks_load(struct job_volumes *volumes, const char *path);
-/* Returns the step of the copy of this generation in that folder; 0: it has none. */
+/* Returns the step, the counter that each copy raises, of the copy stored in `folder`. Returns 0 if
+ * the folder has no copy of this generation. */
 uint64_t marks_step_of_copy(struct job_volumes *volumes, const char *folder, uint64_t generation);
 /* Writes the order's generation and this step, durably. 0, or an error of file_write with msg. */
 [[nodiscard]] int marks_store(struct job_volumes *volumes, const char *path, uint64_t step,
@@ -32,19 +33,20 @@ uint64_t marks_step_of_copy(struct job_volumes *volumes, const char *folder, uin
 /* Returns the identity (model/lineage.h) of a folder, or of the target that was noted for it. Call
  * it before the job is confined. */
 uint64_t marks_identify(struct job_volumes *volumes, const char *folder);
-/* Returns the volume's mark, without its name. */
+/* Returns the volume's version counters. The field `name` is not set. */
 struct volume_mark marks_of_volume(struct job_volumes *volumes, const struct job_volume *v);
 /* Returns true if another job may have replaced v's folder meanwhile, so that `mark` (from
  * marks_of_volume) combines the new generation with the old identity. If that were reported, the
  * managers would refuse the new folder permanently. */
 bool marks_is_torn(struct job_volumes *volumes, const struct job_volume *v,
 		   struct volume_mark mark);
-/* Fails with ERR_NO_VOLUME unless the order allows the volume's mark (lineage_allows). If the
- * node's container cannot see the volume, fails with that error instead. */
+/* Fails with ERR_NO_VOLUME unless the volume's version counters fit the managers' order
+ * (lineage_allows). If the node's container cannot see the volume, fails with that error
+ * instead. */
 void marks_require(struct job_volumes *volumes, const char *name, const struct job_volume *v);
 
-/* Returns the volume's generation, or 0 without a mark. Here and below, `place` is that of struct
- * job_volume. */
+/* Returns the volume's generation, the main version counter in its mark, or 0 without a mark. Here
+ * and below, `place` is the path beside which the mark is stored (struct job_volume). */
 uint64_t marks_read(struct job_volumes *volumes, const char *place);
 /* Notes where the place leads if it is a symbolic link, while the job may still read links. */
 void marks_follow_link(struct job_volumes *volumes, const char *place);
@@ -75,25 +77,28 @@ void marks_refuse_newer(struct job_volumes *volumes, const char *place);
 struct strings marks_displaced(struct job_volumes *volumes, const char *place, uint32_t max);
 /* Works like marks_displaced, but omits folders that a user may have given such a name. */
 struct strings marks_surely_displaced(struct job_volumes *volumes, const char *place, uint32_t max);
-/* Returns the Unix ns of the mark, which each start and each copy writes; 0: there is no mark. */
+/* Returns when the volume's version counters were last written, which each start and each copy
+ * does, in Unix ns. Returns 0 if the volume has none. */
 int64_t marks_written_at(struct job_volumes *volumes, const char *place);
 struct marks_history {
 	uint64_t generation; /* 0: not known */
 	int64_t marked_at; /* as marks_written_at; 0: the content is known to have changed since */
 };
-/* Returns the last mark of a content. displaced: a path of marks_surely_displaced; NULL: the
- * present content. */
+/* Returns the generation of a volume's content, and when it was last recorded. `displaced` is a
+ * path of replaced content from marks_surely_displaced, or NULL for the present content. */
 struct marks_history marks_history(struct job_volumes *volumes, const char *place,
 				   const char *displaced);
-/* Call it before that content is deleted. */
+/* Removes the record that marks_history reads for the replaced content at `displaced`. Call it
+ * before that content is deleted. */
 void marks_forget_history(struct job_volumes *volumes, const char *place, const char *displaced);
 /* Returns the end of that path after the name of the present content, such as ".before-12". */
 const char *marks_ending(struct job_volumes *volumes, const char *place, const char *displaced);
-/* Returns true if the place has a mark, and its content was not created after the mark. A git
- * checkout must also be unchanged since the mark. Call it before the job is confined. */
+/* Returns true if the volume has version counters, and its folder was not created after they were
+ * written. A git checkout must also be unchanged since then. Call it before the job is
+ * sandboxed. */
 bool marks_covers_content(struct job_volumes *volumes, const char *place);
-/* Turns the present content into displaced content. Leaves nothing in its place, or an empty folder
- * if the folder cannot be renamed. */
+/* Moves the volume's present content aside as old data. Leaves nothing in its place, or an empty
+ * folder if the folder cannot be renamed. */
 void marks_retire(struct job_volumes *volumes, const char *place);
 /* Removes the mark, as if the swarm had never used the volume. */
 void marks_remove(struct job_volumes *volumes, const char *place);

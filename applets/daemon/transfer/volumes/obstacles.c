@@ -38,7 +38,8 @@ void obstacles_require_place(struct job_volumes *volumes, const char *name)
 {
 	obstacles_require_disk(volumes, name);
 	for (const struct json **c = volume_users_list(volumes->job, name, 0); *c; c++) {
-		/* The managers stop a task for the swap. */
+		/* A task's container is no obstacle, because the managers stop the task before the
+		 * content is replaced. */
 		if (!json_get(json_get(*c, "Labels"), LABEL_TASK_ID))
 			job_fail(ERR_IN_USE, "another container uses %s: stop %s", name,
 				 volume_users_name(volumes->job, *c));
@@ -89,7 +90,8 @@ static const char *find_tie_obstacle(struct job_volumes *volumes, const char *na
 	const int needs_files = strings_have(&filled, name);
 	struct errmsg why;
 
-	/* Programs fill such a path after each boot, but nothing fills /tmp. */
+	/* A volatile path need not exist yet, because programs fill it after each boot. Nothing
+	 * fills /tmp. */
 	if (host_path_is_volatile(path) && !host_path_is_within(path, "/tmp"))
 		return NULL;
 	const int err = host_root_find(path, &why);
@@ -110,7 +112,8 @@ static const char *find_tie_obstacle(struct job_volumes *volumes, const char *na
 	return err < 0 ? arena_str(&volumes->job->arena, slice_of(why.text)) : NULL;
 }
 
-/* Returns true if all files in the folder are in the order's inner folders, and of the swarm. */
+/* Returns true if all files in the folder are inside subfolders that are copied with it, and that
+ * the swarm has put there. */
 static bool has_only_members(struct job_volumes *volumes, const char *path)
 {
 	const struct strings inner = folders_list_inner(volumes, path);
@@ -138,7 +141,8 @@ static enum occupant classify_occupant(struct job_volumes *volumes, const char *
 	/* An earlier job has passed this check, and has begun to exchange the content. */
 	if (marks_is_replacing(volumes, place))
 		return OCCUPANT_SWARMS;
-	/* The managers repeat a restore until they hear of its mark. */
+	/* The volume already has the ordered generation: the managers repeat a restore until the
+	 * node reports it. */
 	if (x->action == TRANSFER_RESTORE && marks_read(volumes, place) == x->generation)
 		return OCCUPANT_WANTED;
 	/* A single file may be replaced if the swarm has its content elsewhere. */
@@ -178,7 +182,8 @@ static const char *find_unseen_target(struct job_volumes *volumes, const char *p
 	return folders_check_target(volumes, path);
 }
 
-/* Returns why the folder, file or tie cannot come to this node, or NULL. */
+/* Returns why the folder, the file or the needed host path `name` prevents its tasks from coming to
+ * this node, or NULL. */
 static const char *find_obstacle(struct job_volumes *volumes, const char *name)
 {
 	struct arena *a = &volumes->job->arena;

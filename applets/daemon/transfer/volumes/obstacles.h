@@ -26,9 +26,9 @@ void obstacles_require_disk(struct job_volumes *volumes, const char *name);
 bool obstacles_has_data(struct job_volumes *volumes, const char *name);
 /* Fails if the volume or folder would keep its old data inside, as a mount point does. */
 void obstacles_require_bare(struct job_volumes *volumes, const char *name);
-/* Checks the targets if the job brings another node's data. Call it after folders_begin in each
- * job. A tie brings no content, so its path must already exist. A move or a failover fails with
- * ERR_EXISTS at an obstacle. The fetch of a copy only sets volumes->obstacle, because it replaces
- * nothing. */
+/* Checks the target paths if the job brings another node's data. Call it after folders_begin in
+ * each job. A host path that tasks only read is not copied, so it must already exist. A move or a
+ * failover fails with ERR_EXISTS if something is in the way. The fetch of a copy only sets
+ * volumes->obstacle, because it replaces nothing. */
 void obstacles_check(struct job_volumes *volumes);
 #endif

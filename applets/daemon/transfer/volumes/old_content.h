@@ -1,6 +1,8 @@
-/* old_content.h - tells whether data that no task uses has changed since its last mark. I/O.
+/* old_content.h - tells whether data that no task uses has changed since the swarm last used it.
+ * I/O.
  *
- * A node only reports that. The managers decide what may be deleted (api/volumes/old_data.h).
+ * A node only reports the result. The managers decide what may be deleted
+ * (api/volumes/old_data.h).
  */
 #ifndef SB_APPLETS_TRANSFER_OLD_CONTENT_H
 #define SB_APPLETS_TRANSFER_OLD_CONTENT_H

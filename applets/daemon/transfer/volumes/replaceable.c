@@ -1,4 +1,5 @@
-/* Implements replaceable.h. The note is _data.spare, a mark whose step is the time.
+/* Implements replaceable.h. The note that a file is replaceable is the file _data.spare. It has the
+ * format of marks.h, with the file's modification time in the field `step`.
  *
  * Easy to get wrong: a link or a rename changes a file's ctime, so the note has the mtime. */
 #include "applets/daemon/transfer/volumes/replaceable.h"
@@ -77,7 +78,8 @@ bool replaceable_equals(struct job *job, const char *path, const struct manifest
 
 enum likeness { NOT_STORED, DIFFERENT, EQUAL };
 
-/* file: a manifest in the order's slot. */
+/* Compares the host's file `name` with its entry in a stored manifest. `file` is the manifest's
+ * name in the job's folder in DATA/copies. */
 static enum likeness compare_with_stored(struct job *job, const char *name, const char *file)
 {
 	struct manifest_file copy =
@@ -97,7 +99,8 @@ static bool is_left_by_swarm(struct job_volumes *volumes, const char *place, con
 {
 	if (replaceable_read(volumes, place))
 		return replaceable_is_unchanged(volumes, place, name);
-	/* Without a note, tasks may have written since the mark, as on a home that was lost. */
+	/* Without a note of the file's time, accept later changes: tasks may have written to the
+	 * file, for example on a node that was then lost. */
 	return marks_covers_content(volumes, place);
 }
 
@@ -120,7 +123,8 @@ bool replaceable_is_in_the_way(struct job_volumes *volumes, const char *place, c
 
 	if (is_left_by_swarm(volumes, place, name))
 		return false;
-	/* The job that unpacks a move's draft decides, and it comes before the tasks stop, too. */
+	/* For a move, leave the decision to the job that unpacks the first transfer, which also
+	 * runs before the tasks stop. */
 	if (x->action == TRANSFER_FETCH && transfer_is_move(x))
 		return false;
 	switch (compare_with_coming(job, name)) {

@@ -15,7 +15,8 @@ bool volume_users_binds(struct job *job, const struct json *container, const cha
 	return m != NULL;
 }
 
-/* For a path, the engine's filter misses binds below it, and matches mounts' targets. */
+/* For a host path, all containers are listed and checked here, because the engine's filter misses
+ * binds below the path, and matches mounts' targets. */
 const struct json **volume_users_list(struct job *job, const char *name, int all)
 {
 	struct arena *a = &job->arena;
