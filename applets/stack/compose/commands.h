@@ -73,7 +73,7 @@ struct logs_watch {
 enum removed_images { IMAGES_LOCAL, IMAGES_ALL };
 
 struct down_options {
-	int is_interim; /* a deploy follows, so the history is not changed */
+	int is_interim; /* a deploy follows, so `down` adds no revision to the project's history */
 	int volumes, remove_orphans, agrees;
 	struct option_number timeout, images;
 	/* secrets and configs to keep, as `payloads` of struct stack; or NULL */

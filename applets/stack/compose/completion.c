@@ -1,5 +1,5 @@
-/* Implements completion.h. The files are only merged, so an unset variable or a missing env_file
- * hides no service. */
+/* Implements completion.h. The compose files are only merged, and not checked, so their services
+ * are offered even if a variable is unset or an env_file is missing. */
 #include "applets/stack/compose/completion.h"
 #include "applets/stack/compose/project/project.h"
 #include <string.h>

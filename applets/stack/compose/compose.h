@@ -120,13 +120,15 @@ struct compose_edge {
 };
 
 extern const struct command compose_commands[];
-/* Its options are struct compose_globals, its arguments the command with its words. */
+/* Describes `swarmbox compose` itself for the option parser. Its options are struct
+ * compose_globals, and its arguments are the subcommand and everything after it. */
 extern const struct command compose_front;
 
 /* Like applet_complete, with the project's services and profiles. words[0] is "compose". Returns 1
  * if a file name is valid at the cursor, too. */
 int compose_main_complete(char **words, int count, struct buf *out);
-/* overriding: see struct compose_edge; NULL unless the program runs under docker's name. */
+/* Runs `swarmbox compose`, and returns the exit status. `overriding` is as in struct compose_edge,
+ * and is NULL unless the program runs under docker's name. */
 [[nodiscard]] int compose_main(struct compose_offsite offsite, const char *overriding, int argc,
 			       char **argv);
 #endif

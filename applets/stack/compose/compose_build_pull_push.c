@@ -18,7 +18,8 @@ static int choose_registry_services(struct cli *cli, struct project *p, struct e
 	return err < 0 ? err : project_choose(p, &keys, o->with_dependencies > 0, msg);
 }
 
-/* Returns the line of progress for an image that is not pulled, or NULL. */
+/* Returns the progress text that says why the service's image is not pulled, or NULL if it must be
+ * pulled. */
 static const char *find_pull_skip(struct project *p, struct declared_service *d)
 {
 	const struct pull_push_options *o = p->cli->options;
@@ -162,7 +163,7 @@ static int push_tagged_image(struct project *p, const char *name, bool skips_mis
 	return 0;
 }
 
-/* Returns the exit status. */
+/* Pushes the built images of the services that the command applies to. Returns the exit status. */
 static int push_chosen_services(struct project *p, const struct pull_push_options *o)
 {
 	struct errmsg msg = { "" };

@@ -137,7 +137,8 @@ static int look_at_copy_end(struct copy *x, struct copy_end *end, int follows)
 	return errmsg_set(&x->c.msg, ERR_LIMIT, "%s: too many symbolic links", end->typed);
 }
 
-/* Sets x->folder and x->name. */
+/* Decides where the copy is written, by the rules of `docker cp`, and sets x->folder and
+ * x->name. */
 static int place_copy(struct copy *x)
 {
 	const struct copy_end *from = &x->from, *to = &x->to;
@@ -255,7 +256,8 @@ static int take_copied_piece(void *context, struct slice bytes)
 	return x->err < 0;
 }
 
-/* Returns true if the archive has come to its end. */
+/* Downloads the tar archive at the API path, and passes its bytes to `take`. Returns true if the
+ * whole archive has arrived without an error. */
 static bool read_whole_archive(struct copy *x, const char *path, int (*take)(void *, struct slice))
 {
 	const struct cli_request r = { .path = path, .piece = take, .context = x };

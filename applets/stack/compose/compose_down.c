@@ -106,7 +106,8 @@ int compose_down_remove_volume(const struct project *p, const char *name,
 
 	inner.command = applet_command(&volume, "rm");
 	inner.options = options;
-	project_mute(&(struct project){ .cli = &inner }, 1); /* it would repeat the name */
+	/* the inner command would print the volume's name again */
+	project_mute(&(struct project){ .cli = &inner }, 1);
 	inner.args = (char *const *)(uintptr_t)&name;
 	inner.arg_count = 1;
 	return inner.command->run(&inner);
@@ -195,7 +196,8 @@ static void add_removed_image(const struct project *p, const char *key, struct s
 		*images = strings_with(a, images, name);
 }
 
-/* Returns another project that uses the name, or has built or pulled it for its next `up`. */
+/* Returns the name of another project that uses the image's name, or that has built or pulled the
+ * image for its next `up`. Returns NULL if there is none. */
 static const char *find_other_user(const struct image_origins *origins)
 {
 	for (uint32_t i = 0; i < origins->others.count && !origins->users.count; i++) {
@@ -258,7 +260,8 @@ static int remove_project_images(struct project *p, const struct strings *spared
 		const char *image = labels_get(&s->spec.labels, STACK_IMAGE_LABEL);
 		const int is_orphan = p->has_files && !yaml_get(services, key);
 
-		/* Of an orphan, only the image that the project has built is removed. */
+		/* For an orphan (a service that the compose files no longer have), remove only the
+		 * image that the project has built. */
 		if (!strings_have(spared, s->spec.name))
 			add_removed_image(p, key, slice_of(is_orphan ? NULL : image), &images);
 	}
@@ -272,8 +275,9 @@ static int remove_project_images(struct project *p, const struct strings *spared
 	return status;
 }
 
-/* Returns true if s must stay until one of these services is removed. If all services stop in
- * place, the order of their stops already ensures this. */
+/* Returns true if one of these services depends on s, so that s must be removed later. Returns
+ * false if all of them can stop their containers without being removed, because they are then
+ * stopped in dependency order first. */
 static bool has_running_dependent(const struct list *services, const struct service *s)
 {
 	const struct service *const *all = services->items;
@@ -356,8 +360,8 @@ static bool is_whole_project(const struct project *p, const struct list *service
 	return true;
 }
 
-/* Removes dependents first, in waves: a service that cannot stop in place stops only when it is
- * removed. */
+/* Removes the services in rounds, dependents first. This is needed because some services cannot be
+ * stopped, and run until they are removed. */
 int compose_down_services(struct project *p, const struct list *services,
 			  const struct down_options *o)
 {
@@ -450,8 +454,8 @@ static struct strings list_joined_networks(const struct project *p)
 	return names;
 }
 
-/* Returns the names without the volumes of the files' other services, which keep their volumes even
- * while they are not deployed. */
+/* Returns the volume names without those that the compose files give to services which the command
+ * does not name. Such services keep their volumes even while they are not deployed. */
 static struct strings without_others_volumes(const struct project *p, const struct strings *names)
 {
 	struct strings rest = {};

@@ -1,6 +1,6 @@
 /* `compose events`: asks the engine of each node that has had a task of the project for its recent
- * events, and prints them in order of time. Each node's periods follow each other without a gap, so
- * a node that was away catches up. */
+ * events, and prints them in order of time. Each request to a node begins at the time where its
+ * last answer ended, so no event is lost while a node is unreachable. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -74,7 +74,8 @@ static void read_nodes_events(struct event_reader *reader, const char *id, struc
 	}
 }
 
-/* Returns the attributes without our labels, and with Compose's name. */
+/* Returns an event's attributes without Docker's and swarmbox's labels, and with the container's
+ * name as Compose would show it. */
 static struct labels shown_attributes(struct event_reader *reader, const struct json *all)
 {
 	struct arena *a = &reader->look;

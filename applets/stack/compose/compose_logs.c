@@ -22,7 +22,7 @@ struct printer {
 	int64_t until_ns;
 	uint64_t watched_ms;
 	size_t width; /* width of the longest name */
-	uint32_t hidden_count; /* number of hidden writers */
+	uint32_t hidden_count; /* number of tasks whose log lines are not printed */
 	int is_over, is_repeat;
 };
 
@@ -158,7 +158,8 @@ static int print_requested(struct printer *x, struct log_reader *reader, const c
 
 	if (choice.slot)
 		path = arena_printf(cli->arena, "%s&shown-slot=%ju", path, choice.slot);
-	/* Without names of services, the project's later services join the stream. */
+	/* If the command names no service, also follow the services that are added to the project
+	 * later. */
 	if (follows && !cli->arg_count)
 		path = arena_printf(cli->arena, "%s&project=%s", path, x->project->name);
 	return absent_logs_print(reader, path, follows, &choice, msg);
@@ -178,7 +179,7 @@ static int print_watched(struct printer *x, struct log_reader *reader, const cha
 		return errmsg_set(msg, ERR_UNAVAILABLE, "%s",
 				  cli->has_lost_output ? "the logs cannot be printed" :
 							 "the manager has ended the logs");
-	/* After Ctrl-C, the user waits for no further line. */
+	/* After Ctrl-C, return at once, without reading the log's last lines. */
 	if (cli->wait(cli, 0))
 		return 0;
 	/* A task's last lines may still be on their way, so the log is read once more. */

@@ -18,7 +18,8 @@ static enum counted_state counted_state_of(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
-	/* Compose has no state "waiting". Without it, an outage would hide the project. */
+	/* Count a task that no node can take as "waiting", a state that Compose lacks. Otherwise
+	 * `ls` would omit the project during an outage. */
 	if (t->status.state == TASK_PENDING && t->status.err && !in_place_is_stopped(t))
 		return WAITING;
 	if (!task_is_dead(t) && !(run ? run->started_at != 0 : task_has_begun(t)))

@@ -1,6 +1,7 @@
-/* `compose ps`. Each slot corresponds to one container of Compose, so its current task is listed.
- * --all adds the replacement task. A scheduled job is listed between its runs, too, but in the
- * formats for scripts only with --all, because scripts expect only running containers. */
+/* `compose ps`. Each replica corresponds to one container of Compose, so the replica's current task
+ * is listed. During an update, --all adds the task that will replace it. A scheduled job is listed
+ * between its runs, too, but in the formats for scripts only with --all, because scripts expect
+ * only running containers. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -151,7 +152,8 @@ static bool is_target_published(const struct service *s, const struct run_ports 
 	return false;
 }
 
-/* Adds the ports of `expose` to the publishers, and to the column's text. */
+/* Adds the ports of the service's `expose` key to the JSON array of the field Publishers, and to
+ * the text of the PORTS column. */
 static void write_exposed(struct arena *a, struct json_writer *w, const struct listed *l,
 			  const char **column)
 {
@@ -333,9 +335,9 @@ static bool has_other_version(struct arena *a, const struct listed *l)
 	return is_mixed;
 }
 
-/* Returns true if the managers may have a job report for the task's service. Under Compose's
- * default restart policy a server may also finish successfully, but it has no report while it
- * runs. */
+/* Returns true if the managers may have a job report (the result of the last run) for the task's
+ * service. Under Compose's default restart policy a long-running service may also finish
+ * successfully, but it has no report while it runs. */
 static bool may_have_report(const struct listed *l)
 {
 	if (l->service->job_status)

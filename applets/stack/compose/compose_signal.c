@@ -30,7 +30,8 @@ static void await_nodes_reports(struct containers *c)
 	const struct waiting_loop loop = { c->project.cli, look_at_reports, c, .is_eager = 1,
 					   .limit_ms = REPORT_MS };
 
-	(void)waiting_run(&loop, &c->msg); /* the change itself has succeeded */
+	/* a timeout is no error: the containers have already been changed */
+	(void)waiting_run(&loop, &c->msg);
 }
 
 /* Sends the request to each container, and continues if one of them fails. */

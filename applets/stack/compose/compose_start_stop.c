@@ -26,8 +26,8 @@ static void add_related_services(const struct project *p, enum desired_action ki
 				all[services->count++] = s;
 }
 
-/* Drops the one-off services, such as migrations, that a rollback has marked as done. Running them
- * would apply the undone release again. */
+/* Drops from the list the services that run only once, such as migrations, if a rollback has marked
+ * them as done. Running them would apply the undone release again. */
 static void drop_settled_services(const struct project *p, const struct strings *keys,
 				  struct list *services)
 {
@@ -179,7 +179,8 @@ static int change_states(struct cli *cli, enum desired_action kind)
 					  progress_wait_for(cli, names.items, names.count, &goal);
 }
 
-/* Runs `up` or `create`, and fails if --no-recreate has held back the edit of a file. */
+/* Runs `up` or `create`. Fails if --no-recreate has kept a container that still has the old content
+ * of an edited file. */
 static int deploy_from_files(struct cli *cli, const struct up_options *o)
 {
 	const struct strings keys = project_arguments(cli);

@@ -16,7 +16,7 @@ struct cpu_sample {
 	int64_t read_ns; /* by the engine's clock, or 0 if there is no sample */
 };
 
-/* The containers at one time. */
+/* One round of sampling: the project's containers, and a CPU sample of each. */
 struct round {
 	struct arena arena;
 	uint64_t next_ms; /* when the next round begins */
@@ -130,7 +130,8 @@ static struct cpu_sample find_last_sample(const struct round *before,
 	return (struct cpu_sample){ 0, 0 };
 }
 
-/* Returns the exit status. */
+/* Takes a sample of each container, and with `prints` shows its usage since the round `before`.
+ * Returns the exit status. */
 static int sample_containers(struct round *now, const struct round *before, enum rows_form form,
 			     int prints)
 {

@@ -95,7 +95,8 @@ static const char *path_of_images(struct arena *a, const struct disk_host *h)
 	return cli_path(a, "/nodes/%s/images/json", h->node_id);
 }
 
-/* Returns false if the host's engine does not answer. */
+/* Adds a row for each of the project's images on this host. Returns false if the host's engine does
+ * not answer. */
 static bool add_images(struct cli *cli, struct disk_usage *usage, const struct disk_host *h)
 {
 	struct arena *a = cli->arena;

@@ -37,7 +37,7 @@ struct disk_usage {
 /* Prints the rows to standard output, as --format of the command's options asks, or as a table. */
 [[nodiscard]] int disk_usage_print(struct cli *cli, const struct disk_usage *usage,
 				   enum rows_form form, struct errmsg *msg);
-/* Returns the item's mounts, with commas. */
+/* Returns the places where services mount this volume or folder, separated by commas. */
 const char *disk_usage_mounts(struct arena *a, const struct disk_item *item);
 /* `compose df`. Returns the exit status. */
 [[nodiscard]] int disk_usage_run(struct cli *cli);

@@ -19,18 +19,18 @@ struct ls_columns_source {
 	struct offsite_status backups; /* zeroed if the request has failed */
 };
 
-/* No text is NULL. A time is in RFC 3339, or "". */
+/* The additional columns of one project. No text is NULL. A time is in RFC 3339, or "". */
 struct ls_columns {
 	const char *home;
 	struct strings addresses;
 	const char *copy, *copy_host, *copied_at; /* for the volume with the oldest copy */
 	const char *failover_obstacle; /* why a copied volume, or a service, would not fail over */
-	const char *backup, *saved_at; /* for the part with the oldest backup */
+	const char *backup, *saved_at; /* for the volume, folder or dump with the oldest backup */
 };
 
 /* Sends the requests of ls_columns_read along with the next request (cli/prefetch.h). */
 void ls_columns_announce(struct cli *cli);
 struct ls_columns_source ls_columns_read(struct cli *cli);
-/* Call it after project_take_state. */
+/* Computes the additional columns of one project. Call it after project_take_state. */
 struct ls_columns ls_columns_find(const struct project *p, const struct ls_columns_source *source);
 #endif

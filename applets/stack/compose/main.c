@@ -178,7 +178,8 @@ static void exit_as_interrupted(int number)
 	_exit(128 + number);
 }
 
-/* Lets Ctrl-C end the process. docker gives status 255 if a signal kills its plug-in. */
+/* Lets Ctrl-C end the process. As docker's plug-in, it exits from a handler instead, because docker
+ * reports status 255 if a signal kills its plug-in. */
 static void end_at_interrupt(void)
 {
 	signal(SIGINT, is_plugin ? exit_as_interrupted : SIG_DFL);
@@ -346,7 +347,8 @@ static const struct option *find_typed_option(const struct option *rows, const c
 	return NULL;
 }
 
-/* Returns an option of the project that stands after the command, or NULL. */
+/* Returns a global option, such as --file, that the user has put after the command instead of
+ * before it; or NULL. */
 static const struct option *find_late_option(const struct applet *applet,
 					     const struct option_result *words)
 {
@@ -491,7 +493,7 @@ int compose_main(struct compose_offsite offsite, const char *overriding, int arg
 		edge.globals = *(const struct compose_globals *)words.values;
 		if (argc > words.arg_count + 1)
 			cli_note_front_options();
-		/* The arguments are the end of argv. */
+		/* The command and its arguments are the last words of argv. */
 		status = cli_main_edge(&applet, &edge, words.arg_count + 1,
 				       argv + argc - words.arg_count - 1);
 	}

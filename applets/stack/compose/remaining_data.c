@@ -3,7 +3,8 @@
 #include "applets/lib/model/answer.h"
 #include "applets/stack/compose/disk_usage.h"
 
-/* What the list shows, for the sentences below it. */
+/* The table of the data that stays after `down`, and the facts for the sentences below the
+ * table. */
 struct remains {
 	struct rows rows;
 	struct strings hosts; /* hosts with current data */
@@ -18,7 +19,8 @@ static void add_once(struct arena *a, struct strings *all, const char *text)
 		*all = strings_with(a, all, text);
 }
 
-/* Adds an item's rows. here_id is the node on which the command runs, or NULL. */
+/* Adds a row for each host that has the current data of this volume or folder. here_id is the node
+ * on which the command runs, or NULL. */
 static void add_item(struct arena *a, struct remains *r, const struct disk_item *item,
 		     const char *here_id)
 {
@@ -117,7 +119,7 @@ void remaining_data_tell(const struct project *p)
 	}
 	rows_init(&r.rows, p->cli->arena, columns, sizeof(columns) / sizeof(*columns));
 	OBJECTS_EACH(disk_item, item, &answer.items) {
-		/* A release's files are in the checkout, too. */
+		/* Skip the stored release files, since the checkout has them, too. */
 		if (!item->is_mounted && item->kind != DATA_KIND_RELEASES)
 			add_item(p->cli->arena, &r, item, host.is_here ? host.node_id : nullptr);
 	}

@@ -56,7 +56,8 @@ int rollback_preview_print(struct project *p, const char *revision)
 
 	if (ask_for_preview(p, revision, &plan, &msg) < 0)
 		return cli_failed(p->cli, &msg);
-	(void)json_to_u64(json_get(plan, "To"), &target); /* each plan has it */
+	/* cannot fail: the leader's answer always has "To" */
+	(void)json_to_u64(json_get(plan, "To"), &target);
 	cli_printf(p->cli, o->format ? CLI_ERR : CLI_OUT, "%s would return to revision %ju\n",
 		   p->name, target);
 	if (print_planned_changes(p, plan, &msg) < 0)

@@ -98,7 +98,8 @@ static bool find_predecessor(struct cli *cli, const struct service *stored, stru
 	return true;
 }
 
-/* Returns the engine's name for the predecessor's anonymous volume at that target, or NULL. */
+/* Returns the engine's name for the anonymous volume that the service's running container has at
+ * that target, or NULL. */
 static const char *find_former_volume(struct arena *a, const struct predecessor *former,
 				      const char *target)
 {

@@ -129,7 +129,7 @@ bool checkout_is_unwatched(struct cli *cli, const char *folder, const char *path
 
 	if (!known->count && ask_git(cli, folder, GIT "ls-files -z -v -s" SILENT, &rest) != 0)
 		return true;
-	map_set(known, SLICE(""), NULL); /* git has answered */
+	map_set(known, SLICE(""), NULL); /* an empty key marks the cache as filled */
 	while (rest.len) {
 		struct slice line = slice_cut(&rest, '\0'); /* "TAG MODE ID STAGE\tPATH" */
 		const struct slice head = slice_cut(&line, '\t');
@@ -156,13 +156,13 @@ static bool split_remote(const char *url, struct slice *authority, struct slice 
 	const char *rest = host + length;
 	const bool is_scp = !scheme_end && *rest == ':';
 
-	/* A password with a slash. */
+	/* Refuse a URL whose password contains a slash. */
 	if (strchr(rest, '@'))
 		return false;
-	/* The command of a remote helper. */
+	/* Refuse the command of a remote helper, as in "ext::ssh ...". */
 	if (slice_has_prefix(slice_of(rest), "::"))
 		return false;
-	/* A relative path. */
+	/* Refuse a relative path. */
 	if (!scheme_end && !is_scp && length)
 		return false;
 	*authority = (struct slice){ host, length };

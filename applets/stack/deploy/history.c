@@ -440,13 +440,14 @@ static bool look_at_revision(struct following *f, struct arena *a, const struct 
 		return false;
 	case ROLLOUT_FAILED:
 		if (restores_files)
-			await_files(*f); /* a file that has stayed may be the cause */
+			await_files(*f); /* a file that was not restored may be the cause */
 		tell_of_failure(f, a, r);
 		f->status = cli_fail(f->cli, "revision %ju has failed: %s", f->number,
 				     json_text(a, r, "Message"));
 		return follow_rollback(f, next);
 	case ROLLOUT_SUPERSEDED:
-		/* A rollback after the command's own failure is no surprise. */
+		/* Report the revision as superseded, unless the command has already failed and the
+		 * next revision is its rollback. */
 		if (!f->status || !number_of_member(next, "Restores"))
 			f->status = fail_as_superseded(f->cli, f->stack, f->number);
 		return follow_rollback(f, next);
@@ -492,7 +493,8 @@ int history_conclude(struct cli *cli, const char *stack, uint64_t revision, int 
 	return follow_to_outcome(&f);
 }
 
-/* A slot that has kept failing must run for a minute before the managers trust it. */
+/* The wait is longer than a minute, because a replica that has kept failing must run that long
+ * before the managers trust it. */
 int history_await(struct cli *cli, const char *stack, uint64_t revision)
 {
 	struct following f = { .cli = cli, .stack = stack, .number = revision, .is_brief = 1 };
@@ -585,7 +587,8 @@ int history_review(struct cli *cli, const struct history_review *what, int statu
 		x.give_up_ms = cli->now_ms(cli) + (what->limit_ms ? what->limit_ms : usual_ms);
 	const int result = waiting_run(&loop, &msg);
 
-	/* A stack without services has no history. */
+	/* A missing history (ERR_NOT_FOUND) is no error, since a stack without services has
+	 * none. */
 	if (result < 0)
 		return must_judge && result != ERR_NOT_FOUND ? cli_failed(cli, &msg) : status;
 	if (x.is_outrun)
@@ -614,7 +617,8 @@ static void refresh_versions(struct cli *cli, const char *stack)
 	struct arena *a = cli->arena;
 	const char *name = projects_folder(a, stack, "/" PROJECTS_RELEASES);
 
-	/* Most stacks have no such volume, and a deploy token may not ask. */
+	/* Ignore errors: most stacks have no volume of release files, and a deploy token may not
+	 * ask. */
 	(void)volume_query_measure(cli, volume_ref_path(cli, a, name), VOLUME_QUERY_MEASURE_MS,
 				   nullptr);
 }

@@ -57,7 +57,8 @@ extern const struct option history_rows[], history_rollback_rows[];
 #define HISTORY_FORMAT_HELP  "With --dry-run: print each change as a line of JSON"
 #define HISTORY_MESSAGE_HELP "A note for the history, of at most 500 bytes"
 
-/* Returns the query of a deploy's batch with its '?', or "". In the command's arena. */
+/* Returns the query string for a deploy's request, with its '?', or "". It has what the history
+ * records, such as the author and the message. The result is in the command's arena. */
 const char *history_query(struct cli *cli, const char *stack, const struct stack_deploy *how,
 			  const struct provenance *origin);
 /* Returns why this cannot be a --message, or NULL. Here and below, `message` may be NULL. */

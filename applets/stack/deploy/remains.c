@@ -130,8 +130,9 @@ static const char *path_of_containers(const struct wait_for_end *w, struct arena
 	return cli_path(a, "/nodes/%s/containers/json?stack=%s", h->node_id, w->removal->stack);
 }
 
-/* Returns true for a removed task's container. It compares the id, because a user's container from
- * an image of `docker commit` has a task's labels, too, and stays. */
+/* Returns true for a removed task's container. It also compares the container's id: a container
+ * that someone has started by hand from an image of `docker commit` has the task's labels, too, and
+ * is never removed. */
 static bool is_of_removed_task(const struct wait_for_end *w, const struct json *container)
 {
 	const char *id = map_get(
@@ -172,7 +173,8 @@ static bool must_ask_engine(const struct former_host *h, const struct node *n,
 	       !strings_have(with_tasks, h->node_id);
 }
 
-/* Returns the member of r that names the host, or NULL if nothing remains there. */
+/* Returns the list in r (busy, lost or silent) to which the host belongs, or NULL if nothing
+ * remains on that host. */
 static const char **choose_list(struct remains *r, const struct former_host *h,
 				const struct node *n, const struct strings *with_tasks)
 {

@@ -111,8 +111,8 @@ int renames_find_collision(struct cli *cli, const struct renames_pair *pair, int
 	return 0;
 }
 
-/* Returns true if the files let both services use the place, and `want` does not take over the
- * other's program. */
+/* Returns true if the compose files let both the former service and `want` write to this volume or
+ * folder, and `want` does not take over the former's image and command. */
 static bool is_shared_by_files(const struct former_writer *f, const struct service_spec *want,
 			       const char *source)
 {

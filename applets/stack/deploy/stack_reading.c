@@ -9,7 +9,7 @@
 /* filters={"scope":["swarm"]}: the engine's own networks do not matter. */
 #define SWARM_SCOPE "filters=%7B%22scope%22%3A%5B%22swarm%22%5D%7D"
 
-/* The value of one parameter. */
+/* A comma-separated list of names, for one query parameter. */
 struct name_list {
 	const char *prefix; /* names with this prefix are omitted; or NULL */
 	struct buf text;
@@ -100,7 +100,7 @@ const char *stack_reading_of_volumes(struct arena *a, const char *stack,
 	add_listed_names(&foreign, names);
 	const char *more = take_name_list(a, &foreign, "names");
 
-	if (strstr(more, "%7B")) /* a template may stand for any name */
+	if (strstr(more, "%7B")) /* a template may stand for any name, so list all volumes */
 		return "/swarm/volumes";
 	return arena_printf(a, "%s%s", cli_path(a, "/swarm/volumes?near=%s", stack), more);
 }

@@ -10,7 +10,8 @@
 
 struct stack_reading {
 	const char *name;
-	/* objects with its names are listed, whatever their stack; may be empty */
+	/* the stack to deploy: objects with the same names are listed, whatever their stack; may be
+	 * empty */
 	const struct stack *wanted;
 	struct strings keys; /* also lists other projects' services with these keys and mounts */
 	bool is_for_changes; /* changes.h needs the configs' content, and the names of all ids */

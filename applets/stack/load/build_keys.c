@@ -61,7 +61,7 @@ static int load_build_paths(struct loader *l, const struct yaml *value, void *to
 
 static const struct key build_secret_keys[] = {
 	{ "source target", value_node, 0, KEY_LOAD },
-	/* As in Compose, the Dockerfile's --mount sets these. */
+	/* Ignored: as in Compose, the Dockerfile's --mount sets these. */
 	{ "gid mode uid", NULL, 0, KEY_VOID(CLASS_HARMLESS(NULL)) },
 	{ .name = NULL },
 };
@@ -85,7 +85,7 @@ static int load_build_secret(struct loader *l, const struct yaml *item, struct s
 	if (!variable)
 		return load_fail(l, item, "\"%.*s\" is not a secret with a file or a variable",
 				 SLICE_SHOWN(slice_of(name)));
-	/* The running service does not use this variable. */
+	/* Do not record this variable as used by the service, since only its build reads it. */
 	const struct variable_use **uses = l->uses;
 
 	l->uses = NULL;
@@ -194,7 +194,8 @@ struct stack_build *build_find_next(struct stack_build *b, enum build_state stat
 
 		if (base->state >= state)
 			continue;
-		if (++depth > YAML_NODES_MAX) /* more than a file has services */
+		/* deeper than a file has services, so this is a cycle */
+		if (++depth > YAML_NODES_MAX)
 			return NULL;
 		b = base;
 		i = 0;

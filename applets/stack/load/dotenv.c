@@ -312,7 +312,7 @@ struct env_entry {
 	int is_used;
 };
 
-/* Returns struct env_entry. */
+/* Returns a struct env_entry for each variable that the env file's text defines. */
 static struct list list_env_entries(struct arena *a, struct slice text)
 {
 	const int has_mark = slice_has_prefix(text, "\xef\xbb\xbf");
@@ -410,7 +410,7 @@ struct slice dotenv_omit_unused(struct arena *a, struct slice text, struct strin
 		if (all[i].is_used)
 			*users = strings_with(a, users, arena_str(a, all[i].text));
 	}
-	/* Each byte is at worst an entry that gets a note. */
+	/* In the worst case, each byte of the text is a variable that is replaced by a note. */
 	buf_init(&out, (text.len + 1) * sizeof(UNUSED_NOTE "# \n"));
 	for (uint32_t i = 0; i < entries.count; i++) {
 		const size_t before = (size_t)(all[i].text.data - text.data);

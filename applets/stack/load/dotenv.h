@@ -16,7 +16,8 @@
 #include "applets/lib/model/table.h"
 
 enum {
-	DOTENV_BYTES_MAX = 8 << 20, /* of a file's values: each may repeat the earlier ones */
+	/* limit for all of a file's values together, since each may repeat the earlier ones */
+	DOTENV_BYTES_MAX = 8 << 20,
 	DOTENV_WARNINGS_MAX = 100, /* more than a user reads */
 };
 

@@ -242,7 +242,8 @@ static void remove_listed_name(struct strings *list, struct slice name)
 	list->count = kept;
 }
 
-/* Does job_keys_link's work for the entry with this index, and one job. */
+/* Moves the dependency on `job` from the start order of the service or job with this index to its
+ * PROJECT_JOBS_FIRST_LABEL. Refuses if the dependent is a service. */
 static int link_to_job(struct loader *l, const struct yaml *node, uint32_t index,
 		       const struct yaml *job)
 {

@@ -15,8 +15,8 @@ bool job_tree_next(const struct yaml *root, struct yaml **entry);
 void job_tree_join(struct arena *a, struct yaml *root);
 /* Undoes job_tree_join, and gives each schedule its long form. */
 void job_tree_separate(struct arena *a, struct yaml *root);
-/* These two test an entry of the joined section, which may be NULL. A manual job has no
- * schedule. */
+/* These two test a service or job of the section `services` after job_tree_join; it may be NULL. A
+ * manual job has no schedule. */
 bool job_tree_is_job(const struct yaml *entry);
 bool job_tree_is_manual(const struct yaml *entry);
 #endif

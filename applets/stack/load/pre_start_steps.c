@@ -13,9 +13,10 @@
 	"attach build container_name depends_on deploy develop expose external_links healthcheck " \
 	"links ports post_start pre_start pre_stop profiles provider restart scale stdin_open " \
 	"triggers tty"
-/* A step inherits these from its service's container at run time, and may add its own. */
+/* A pre_start step inherits these keys from its service's container at run time, and may add its
+ * own. */
 #define MOUNTED "configs secrets volumes"
-/* The managers decide these keys for the whole task, so a step cannot change them. */
+/* The managers decide these keys for the whole task, so a pre_start step cannot change them. */
 #define OF_TASK "mac_address network_mode networks volumes_from"
 
 bool pre_start_steps_allows(struct slice key)
@@ -84,7 +85,8 @@ static size_t measure_subtree(const struct yaml *node)
 	return size;
 }
 
-/* Returns a file whose only service is an empty mapping at the step's place, and that mapping. */
+/* Returns a new compose file with one empty service, which has the pre_start step's position for
+ * messages. Sets *service to that service. */
 static struct yaml *new_file_of_step(struct arena *a, const struct yaml *step, struct slice key,
 				     struct yaml **service)
 {
@@ -158,7 +160,8 @@ static bool is_repetition(const struct yaml *part, const struct yaml *whole)
 	return true;
 }
 
-/* Returns true if a tag in the value takes away something that the step would inherit. */
+/* Returns true if a tag such as !reset in the value removes something that the pre_start step would
+ * inherit from its service. */
 /* NOLINTNEXTLINE(misc-no-recursion): at most YAML_DEPTH_MAX deep */
 static bool removes_inherited(const struct yaml *value)
 {
@@ -170,7 +173,8 @@ static bool removes_inherited(const struct yaml *value)
 	return removes;
 }
 
-/* Returns true if the step's value says something that the task of its service cannot have. */
+/* Returns true if a pre_start step's value for a key differs from its service's in a way that one
+ * task cannot combine, such as other networks. */
 static bool changes_task(const struct yaml *value, const struct yaml *of_service)
 {
 	struct yaml name = { .key = SLICE("default") };

@@ -44,7 +44,8 @@ static int64_t find_shared_service(struct loader *l, struct slice name, int is_c
 	return -1;
 }
 
-/* Makes one group of the groups of two services. */
+/* Merges the sidecar groups of the services with indexes a and b, so that all their members run
+ * together. */
 static void join_share_groups(struct loader *l, uint32_t a, uint32_t b)
 {
 	uint32_t from = details_at(l, a)->group, to = details_at(l, b)->group;
@@ -129,7 +130,8 @@ static uint64_t stated_replicas(const struct service_spec *s)
 								    0;
 }
 
-/* Gives a service the replicas or the global mode that the file states for another of its group. */
+/* Gives a service the replicas or the global mode that the file states for another service of its
+ * sidecar group. */
 static int spread_group_mode(struct loader *l, uint32_t index, const struct yaml *service)
 {
 	struct service_spec *own = spec_at(l, index);

@@ -59,7 +59,8 @@ static void gather_definition(struct loader *l, const char *section, struct slic
 	if (!variable)
 		return;
 	const char *name = arena_str(l->arena, variable->text);
-	/* See keep_payload_variables in extend.c. */
+	/* Also note a variable that only an included project's env file sets (see
+	 * keep_payload_variables in extend.c). */
 	const char *included = map_get(
 		&l->variables, slice_of(arena_printf(l->arena, "%s=%s", variable->file, name)));
 
@@ -75,7 +76,7 @@ static void gather_definitions(struct loader *l, const struct yaml *owner, const
 		gather_definition(l, section, key_of_reference(list, item));
 }
 
-/* An entry of the project's env file may be made of other variables. */
+/* Notes the variables from which the project's env file has composed the value of `name`. */
 static void gather_ingredients(struct loader *l, const char *name)
 {
 	const struct strings *names =

@@ -16,7 +16,7 @@ static int refuse_damage(const char *why, struct errmsg *msg)
 			  why ? why : said.text);
 }
 
-/* Returns an enum tar_event; TAR_HUNGRY after a sound end of the input. */
+/* Returns the next enum tar_event, or TAR_HUNGRY if the input has ended between tar entries. */
 static int read_tar_event(struct archive_reader *r, struct errmsg *msg)
 {
 	for (;;) {

@@ -22,8 +22,10 @@ struct archive_reader {
 	struct slice input;
 	enum { ARCHIVE_AT_ENTRY, ARCHIVE_AT_DATA, ARCHIVE_AT_CHECKSUM } place;
 	uint32_t checksum;
-	uint32_t begun; /* number of parts that have begun */
-	uint64_t filled_bytes, file_bytes; /* of the last entry */
+	/* number of the archive's parts (volumes, folders, images, dumps) that have begun */
+	uint32_t begun;
+	/* bytes read of the last tar entry's content, and its full size */
+	uint64_t filled_bytes, file_bytes;
 	struct buf path, link;
 };
 

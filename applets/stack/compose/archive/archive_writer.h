@@ -1,8 +1,9 @@
 /* archive_writer.h - writes a project's archive as a stream, in constant memory. Pure.
  *
- * The index comes first, then files that belong to no part, then the parts in the index's order,
- * and last a checksum of all that. A part arrives as a tar archive of its own, from a node or an
- * engine; its entries get the part's path in front of their names.
+ * A part is one volume, folder, file, image or database dump, and the index lists all parts. The
+ * index comes first, then files that belong to no part, then the parts in the index's order, and
+ * last a checksum of everything before it. A part arrives as a tar archive of its own, from a node
+ * or an engine; its entries get the part's path in front of their names.
  *
  * Each function with a msg returns 0, or an error with msg.
  */
@@ -41,7 +42,7 @@ void archive_writer_done(struct archive_writer *w);
 [[nodiscard]] int archive_writer_add(struct archive_writer *w, struct tar_entry e,
 				     struct slice content, struct errmsg *msg);
 [[nodiscard]] int archive_writer_add_index(struct archive_writer *w, struct errmsg *msg);
-/* Begins the index's next part, an image or a dump, with its folder. */
+/* Writes the top folder of the next part that the index lists, which must be an image or a dump. */
 [[nodiscard]] int archive_writer_add_top(struct archive_writer *w, struct errmsg *msg);
 
 /* Begins a source, which is a tar archive to copy into the stream. For an image, call

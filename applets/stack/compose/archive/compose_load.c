@@ -19,7 +19,8 @@ struct loader {
 	struct loaded_data data;
 	struct list images; /* struct loaded_image */
 	const struct new_project *created;
-	/* nodes may hold uploaded data that must be dropped, since it will not be swapped in */
+	/* true if nodes may hold uploaded data that must be dropped, since the load will not use
+	 * it */
 	bool has_waiting_parts;
 	struct errmsg msg;
 };
@@ -44,9 +45,10 @@ static int confirm_replacement(struct loader *l)
 	return sequence_ask(&l->data.sequence, step, l->o->agrees > 0, &l->msg);
 }
 
-/* Asks for confirmation if a new project's load would replace data, or use other secrets. The
- * managers can check a database only once its service exists. But a new project uses the archive's
- * variables, so only a secret can differ, and the plan has a note for each differing secret. */
+/* Asks for confirmation if loading a new project would replace data, or if a secret here has
+ * another value than the saved data was used with. The managers can check a database's settings
+ * only once its service exists. But a new project uses the archive's variables, so only a secret
+ * can differ, and the plan has a note for each secret that does. */
 static int confirm_creation(struct loader *l)
 {
 	struct sequence *s = &l->data.sequence;
@@ -124,8 +126,8 @@ static int swap_data(struct loader *l)
 	if (!l->data.sequence.request.parts.count)
 		return 0;
 	tell_step(l, "the archive is whole: putting the data in place");
-	/* The managers finish a swap even if this process dies, so the cleanup process must no
-	 * longer drop the uploaded parts. */
+	/* The managers finish putting the uploaded data in place even if this process dies, so the
+	 * cleanup process must no longer drop that data. */
 	if (renew_guard(l, false) < 0) {
 		l->has_waiting_parts = true;
 		return ERR_IO;

@@ -20,7 +20,7 @@
 /* A tar entry begins with its size, so a dump is cut into files. */
 enum { DUMP_PIECE_BYTES = 4 << 20 };
 
-/* Where a part comes from. */
+/* A part of the archive (volume, folder, file, image or dump), and where `save` reads it from. */
 struct part_source {
 	struct archive_part saved;
 	const char *node_id; /* node that stores the volume, folder or file */
@@ -33,7 +33,7 @@ struct saver {
 	const struct archive_options *o;
 	bool is_quiet;
 	struct list mounted; /* struct project_part */
-	struct list sources; /* struct part_source, as the index's parts */
+	struct list sources; /* struct part_source, in the order of the index's parts */
 	/* struct archive_part, including those that are excluded or have no data */
 	struct list offered;
 	struct archive_index index;
@@ -49,7 +49,8 @@ static void append_saved(struct arena *a, struct list *all, const struct archive
 	*LIST_AT(all, struct archive_part, all->count++) = *part;
 }
 
-/* Returns true unless --exclude names the part. */
+/* Adds the part to s->offered. Returns true if it must be saved, that is, unless --exclude names
+ * it. */
 static bool offer_part(struct saver *s, const struct archive_part *part)
 {
 	append_saved(s->project.cli->arena, &s->offered, part);
@@ -114,7 +115,8 @@ static bool is_running(const struct list *tasks, const struct declared_service *
 	return false;
 }
 
-/* Adds the databases' dumps, which another project can load without taking over the passwords. */
+/* Adds the databases' dumps to the archive's parts. A project that loads a dump, unlike a
+ * database's volume, keeps its own database passwords. */
 static int add_dumps(struct saver *s)
 {
 	const struct project *p = &s->project;

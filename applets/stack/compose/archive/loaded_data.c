@@ -1,8 +1,9 @@
 /* Implements loaded_data.h.
  *
- * Easy to get wrong: the single files of a project's own folder all lie in its volume `releases`.
- * So they make one part of the sequence, which has only these files; the node keeps all other
- * versions (daemon/transfer/release/release_versions.h). */
+ * Easy to get wrong: the single files that a project binds from its folder on the hosts are all
+ * stored in one volume, `releases`. So they are uploaded as one part of the request, which has only
+ * these files; the node keeps all other file versions in that volume
+ * (daemon/transfer/release/release_versions.h). */
 #include "applets/stack/compose/archive/loaded_data.h"
 #include <string.h>
 #include "applets/lib/model/project.h"
@@ -55,7 +56,8 @@ static void pair_dump(struct loaded_data *x, const struct archive_part *dump)
 
 	if (!d || !d->stored)
 		return;
-	/* A dump would empty the volumes that the user wants to keep. */
+	/* Skip the dump if --exclude names a volume of its service: loading the dump would empty
+	 * that volume. */
 	OBJECTS_EACH(archive_part, other, &x->reader->index.parts) {
 		if (slice_is(slice_of(other->service), dump->name) &&
 		    project_parts_is_excluded(x->excluded, other))
@@ -205,7 +207,7 @@ struct strings loaded_data_list_volumes(const struct loaded_data *x)
 
 /* ---- the fetch ---- */
 
-/* The input of one job on a node. */
+/* The state of one upload, which sends one or more parts of the archive to a node. */
 struct part_input {
 	struct loaded_data *data;
 	const struct part_pair *pair, *end; /* the range of pairs that are still to send */
@@ -215,9 +217,9 @@ struct part_input {
 	size_t given_bytes; /* bytes of `piece` that have been sent */
 };
 
-/* Writes the tar entry of a version's folder, and returns the file's name in the volume. A file
- * that is newer than its version's folder is treated as written by a task, so no release removes
- * it. */
+/* Begins a single bound file, which the volume `releases` stores in a folder for each version of
+ * its content. Writes that folder's tar entry, and returns the file's name in the volume. A file
+ * that is newer than its folder is treated as written by a task, so no later `up` removes it. */
 static const char *begin_version(struct part_input *in, const struct project_part *place)
 {
 	struct arena *a = in->data->project->cli->arena;

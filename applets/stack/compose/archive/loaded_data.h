@@ -15,7 +15,9 @@ struct loaded_data {
 	const struct strings *excluded;
 	const char *home; /* id of the node for new volumes, or NULL */
 	bool is_quiet;
-	struct sequence sequence; /* has no parts if the archive has no data to load */
+	/* the steps that upload the data and put it in place; without parts if there is no data to
+	 * load */
+	struct sequence sequence;
 	struct list pairs; /* private */
 	struct list mounted; /* private: struct project_part */
 };
@@ -30,8 +32,8 @@ struct loaded_data {
 bool loaded_data_tell(const struct loaded_data *x);
 /* Returns the id of the node that stores the data of services without constraints, or NULL. */
 const char *loaded_data_find_home(const struct loaded_data *x);
-/* Reads the parts from the archive, and uploads them to their nodes, which keep them for as long as
- * the reader continues. The project's data does not change yet. */
+/* Reads the parts from the archive, and uploads them to their nodes. The nodes keep the uploads for
+ * as long as this command goes on reading the archive. The project's data does not change yet. */
 [[nodiscard]] int loaded_data_fetch(struct loaded_data *x, struct errmsg *msg);
 /* Returns the names of the volumes whose content the load replaces. */
 struct strings loaded_data_list_volumes(const struct loaded_data *x);

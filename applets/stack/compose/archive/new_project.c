@@ -66,7 +66,8 @@ static void override_slot_volumes(const struct new_project *x, const struct yaml
 	buf_add_str(out, "  }\n");
 }
 
-/* Stores a secret's digest under the secret's new name, by which the managers look it up. */
+/* Moves a secret's digest in the archive's index from the saved name `was` to the secret's new
+ * name, because the managers look it up by that name. */
 static void rename_digest(const struct new_project *x, const char *was, const char *name)
 {
 	struct arena *a = x->named->cli->arena;
@@ -210,7 +211,7 @@ static int unpack_files(struct new_project *x)
 	return is_unpacked ? 0 : ERR_IO;
 }
 
-/* From now on, project_load reads the unpacked files. */
+/* Makes later calls of project_load read the files that were unpacked from the archive. */
 static void choose_files(const struct new_project *x)
 {
 	struct compose_edge *edge = x->named->cli->edge;
@@ -286,7 +287,8 @@ int new_project_check(struct new_project *x)
 	if (up_check(u, &(struct strings){}) < 0)
 		return ERR_INVALID;
 	anonymous_volumes_name(p, &u->host, u->containers, 0);
-	struct cli plain = p->edge->plain; /* bypasses --dry-run: a rehearsal changes nothing */
+	/* bypasses --dry-run: the managers only check the deploy, and change nothing */
+	struct cli plain = p->edge->plain;
 	const struct stack stack = project_chosen_stack(p);
 	struct plan plan;
 
@@ -302,8 +304,9 @@ int new_project_check(struct new_project *x)
 	return err;
 }
 
-/* Records the digests of the released files, so that the next `up` can tell whether its checkout
- * has changed a writable file. */
+/* Copies the digests of the single files that the saved project's last `up` delivered from the
+ * archive's index into the release plan. With them, the next `up` can tell whether its checkout has
+ * changed a writable file. */
 static void note_released_files(struct new_project *x)
 {
 	struct release_plan *r = &x->up.release;

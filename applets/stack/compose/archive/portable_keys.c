@@ -50,8 +50,8 @@ static const char *take_member(struct tree *parent, const char *mapping, const c
 	return nullptr;
 }
 
-/* Stops a pre_start step from inheriting `key` if the step has overridden or dropped the label that
- * the key replaces. */
+/* Stops a pre_start step from inheriting the service's Compose key `key`, if the step has
+ * overridden or dropped `label`. The saved file has the key in place of that label. */
 static void keep_option_from_steps(struct arena *a, struct tree *service, const char *label,
 				   const char *key)
 {
@@ -79,7 +79,7 @@ static void restore_option(struct arena *a, const struct container_spec *c, stru
 	const struct tree *list =
 		*value == '[' ? tree_parse(a, slice_of(value), &(struct errmsg){ "" }) : nullptr;
 
-	(void)take_member(service, "labels", label); /* `value` has its text */
+	(void)take_member(service, "labels", label); /* `value` already has the label's text */
 	keep_option_from_steps(a, service, label, o->key);
 	if (list)
 		tree_set(a, service, o->key, list);
@@ -106,7 +106,8 @@ static void restore_shares(const struct project *p, const struct container_spec 
 
 		if (!owner)
 			continue;
-		(void)take_member(service, "labels", share_labels[s->kind]); /* `s` has its text */
+		/* `s` already has the label's content */
+		(void)take_member(service, "labels", share_labels[s->kind]);
 		if (s->kind == SHARE_VOLUMES)
 			lenders = strings_with(a, &lenders,
 					       arena_printf(a, "%s%s", owner->details->key,

@@ -48,7 +48,8 @@ static void add_part(struct part_lister *l, struct project_part part, bool is_wh
 
 /* ---- volumes ---- */
 
-/* Returns NULL if the name depends on more than the service and the slot. */
+/* Returns the name of the current mount's volume for replica number `slot`, with its template
+ * expanded. Returns NULL if the name also depends on the node or on the task's id. */
 static const char *name_slot_volume(const struct part_lister *l, uint64_t slot)
 {
 	const char *source = l->mount->source;
@@ -86,7 +87,8 @@ static bool is_in_memory(const struct mount *m)
 	return driver && slice_is(slice_of(labels_get(&driver->options, "type")), "tmpfs");
 }
 
-/* Returns the part's name and its path, without a slot. */
+/* Returns the archive's name and path for the current mount's volume, without a replica's
+ * number. */
 static struct archive_part describe_volume(const struct part_lister *l)
 {
 	const struct mount *m = l->mount;
@@ -143,8 +145,9 @@ static struct archive_part describe_path(struct arena *a, int kind, const char *
 	return (struct archive_part){ kind, name, .path = path };
 }
 
-/* Returns the path in the project, such as ./app.conf, for the host path of a file's version. After
- * a rollback the record lists another version, so only the last path component can be matched. */
+/* Returns the path in the project, such as ./app.conf, for the host path at which one version of
+ * that file is stored. After a rollback the project's record lists another version, so then only
+ * the last path component can be matched. */
 static const char *name_version(const struct part_lister *l, const char *path)
 {
 	const char *last = strrchr(path, '/'), *found = nullptr;

@@ -12,8 +12,8 @@
 struct project_part {
 	struct archive_part saved;
 	const char *source; /* the volume's name, or the path on its host */
-	/* the swarm's volume that contains the part: `source`, a tie (model/persistent.h) or
-	 * `releases` */
+	/* name under which the swarm tracks the part's host: `source`, PROJECT:PATH for a path
+	 * without data (model/persistent.h), or the volume `releases` */
 	const char *volume;
 	const struct volume_answer *known; /* the managers' answer about that volume, or NULL */
 	const struct declared_service *service; /* the first service that mounts the part */

@@ -16,8 +16,8 @@ static const char *name_built_image(struct arena *a, const char *project, const 
 	return reference_familiar(a, arena_printf(a, "%s-%s", project, service));
 }
 
-/* Adds the service to the image with that id. After a release of only some services, two images may
- * have one name. */
+/* Adds the service to the users of the image with that id in `all`, which gets a new image if
+ * necessary. After an `up` of only some services, two different images may have the same name. */
 static void add_image_user(const struct project *p, const struct declared_service *d,
 			   const char *id, struct list *all)
 {
@@ -146,9 +146,9 @@ static const char *follow_project_name(const struct project *p, const struct arc
 	return image->name;
 }
 
-/* Fails with ERR_EXISTS if taking the name would change which image it means to others than the
- * project. `id` is the loaded image's id in the manager's engine, or NULL if the engine lacks
- * it. */
+/* Fails with ERR_EXISTS if tagging the loaded image with `name` would change the image that anyone
+ * outside this project gets under that name. `id` is the loaded image's id in the manager's engine,
+ * or NULL if the engine lacks it. */
 static int check_name_is_free(struct project *p, const char *name, const char *id,
 			      struct errmsg *msg)
 {
@@ -320,8 +320,9 @@ int saved_images_load(struct project *p, struct archive_reader *r, const struct 
 	return 0;
 }
 
-/* Selects the moves of image names. With was_there, returns those whose name already meant the
- * loaded image; otherwise returns the rest. */
+/* Filters `moves`, which lists the image that each name meant before the load tagged its images.
+ * With was_there, returns the names that already meant the loaded image; otherwise returns the
+ * rest. */
 static struct list select_moves(struct arena *a, const struct list *moves,
 				const struct list *loaded, bool was_there)
 {
@@ -381,7 +382,8 @@ void saved_images_discard(struct cli *cli, const struct list *loaded)
 		const char *path = cli_path(cli->arena, "/images/%s", image->id);
 		const struct json *found = nullptr;
 
-		/* The engine may have had it under another id than the archive's. */
+		/* Remove only an image without tags: the engine may have had it before, under
+		 * another id than the archive's. */
 		if (image->is_new &&
 		    cli_get(cli, cli->arena, arena_printf(cli->arena, "%s/json", path), &found,
 			    &ignored) == 0 &&

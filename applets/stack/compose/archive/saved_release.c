@@ -30,7 +30,8 @@ static void add_file(struct release_maker *m, struct tar_entry e, struct slice c
 	*LIST_AT(all, struct saved_file, all->count++) = (struct saved_file){ e, content };
 }
 
-/* The swarm stores an empty file as a template. */
+/* Returns true if the secret or config is empty. The swarm stores an empty file as a special
+ * template. */
 static bool is_empty_payload(const char *data)
 {
 	return slice_is(slice_of(data), STACK_EMPTY_TEMPLATE);

@@ -19,7 +19,8 @@ struct saved_release {
 	/* from deployed_load; its declared services cannot be used afterwards */
 	struct project *project;
 	const struct list *parts; /* struct project_part */
-	/* lists the images; the secrets, configs and specs are added */
+	/* the archive's index, with the images; saved_release_make adds the secrets, configs and
+	 * specs */
 	struct archive_index *index;
 	bool has_secret_values;
 	struct list files; /* struct saved_file */

@@ -1,6 +1,7 @@
-/* Compose's canonical form (compose-spec/compose-go, the package transform). Without interpolation
- * or consistency the loader has not checked the tree: a value of another shape stays as it is, and
- * so does one with a variable. */
+/* Rewrites the merged compose files in Compose's canonical form (compose-spec/compose-go, the
+ * package transform). With --no-interpolate or --no-consistency, the loader has not checked the
+ * tree. So a value with an unexpected shape is left as it is, and so is a value that contains a
+ * variable. */
 #include <string.h>
 
 #include "applets/lib/cli/words.h"

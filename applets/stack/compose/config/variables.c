@@ -118,7 +118,8 @@ void variables_write_environment(const struct project *p, struct buf *out)
 {
 	struct map all;
 
-	/* A later source wins. */
+	/* The sources of variables are added in order of precedence: a later one overrides an
+	 * earlier one. */
 	map_init(&all);
 	OBJECTS_EACH(label, v, &p->env_file_values)
 		map_set(&all, slice_of(v->key), (void *)(uintptr_t)v->value);

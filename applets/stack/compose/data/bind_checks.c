@@ -38,7 +38,8 @@ int bind_checks_new(struct bind_walk *w, const struct declared_service *d,
 {
 	const struct mount *bind = project_bind_mount(d, b);
 
-	/* The user's files serve only tasks on the host where the command runs. */
+	/* A path in the project, or with a leading . or ~, means the user's files. Tasks can mount
+	 * those only if the command runs on the manager's host. */
 	if (b->is_users && !w->host->is_here)
 		return errmsg_set(w->msg, ERR_UNSUPPORTED,
 				  "%s: %s is on this computer, and cannot be copied to the nodes: "

@@ -13,7 +13,7 @@
 /* Checks a bind that the managers do not know as a volume. */
 [[nodiscard]] int bind_checks_new(struct bind_walk *w, const struct declared_service *d,
 				  const struct stack_bind *b);
-/* Checks a bind for which each node uses its own copy of the path. */
+/* Checks a bind such as /etc/localtime, for which each node uses its own file at that path. */
 [[nodiscard]] int bind_checks_each_node(struct bind_walk *w, const struct declared_service *d,
 					const struct stack_bind *b);
 /* Warns if a writable bind is an SQLite database in WAL mode. It checks only this computer's

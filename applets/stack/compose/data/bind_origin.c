@@ -20,10 +20,12 @@ bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
 	const char *name = v->stored.name, *path = persistent_path(name);
 	const char *node = v->node_id;
 
-	/* Only a folder or tie that has a home node can be joined. */
+	/* The bind can refer to the volume's files only if the volume is a host path, and is on a
+	 * known node. */
 	if (!path || !*node)
 		return false;
-	/* For a path in the checkout, the project's record decides (checkout_choice.h). */
+	/* For a path in the checkout, checkout_choice.h decides instead, using the project's stored
+	 * record. */
 	if (b->is_users)
 		return false;
 	const bool lies_within = host_path_is_within(bind->source, path);
@@ -35,12 +37,13 @@ bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
 		return false;
 	if (d->data_node && strcmp(d->data_node, node) != 0)
 		return false;
-	/* Ignore an unused tie: it has neither data nor a service to stay with. */
+	/* Ignore a tie (a path that tasks need but keep no data in) that no service uses: nothing
+	 * on its node matters to this bind. */
 	if (persistent_is_tie(name) && !v->users.count)
 		return false;
 	if (strcmp(node, w->host->node_id) == 0)
 		return true;
-	/* The files have moved away from this host. */
+	/* The files have moved from this host to the volume's node, so the bind follows them. */
 	if (lies_within && volume_answer_holder(v, w->host->node_id))
 		return true;
 	/* Two writers of one path are kept separate: each host may have its own /srv/db. */
@@ -76,7 +79,8 @@ static enum new_path classify_new_path(struct bind_walk *w, const struct stack_b
 {
 	if (beside && strcmp(beside, w->host->node_id) != 0)
 		return NEW_PATH_ELSEWHERE;
-	/* Another host would get an empty folder in place of these files. */
+	/* This host has files at a path that a reboot empties. Keep the service here, since another
+	 * host would give it an empty folder. */
 	if (w->host->is_here && host_path_is_volatile(bind->source) &&
 	    !host_path_is_of_system(bind->source) && bind_walk_look(w, bind->source) == PATH_FILLED)
 		return NEW_PATH_LOCAL;
@@ -84,13 +88,15 @@ static enum new_path classify_new_path(struct bind_walk *w, const struct stack_b
 		return NEW_PATH_OF_SYSTEM;
 	if (beside)
 		return NEW_PATH_LOCAL;
-	/* From another computer, the command cannot see that the path is empty. */
+	/* From another computer, the command cannot see whether the path is empty, so assume that
+	 * it has files. */
 	if (!w->host->is_here)
 		return NEW_PATH_LOCAL;
 	/* A read-only path refers to this host's files, even if they do not exist yet. */
 	if (persistent_is_tie(name))
 		return NEW_PATH_LOCAL;
-	/* With options, the engine of another host may not create the folder. */
+	/* If the bind has options, another host's engine may not create the folder, so keep it on
+	 * this host. */
 	if (bind->bind_options)
 		return NEW_PATH_LOCAL;
 	if (w->release->options->folders.value == FOLDERS_CHECKOUT)

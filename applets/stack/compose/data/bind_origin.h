@@ -12,17 +12,21 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_BIND_ORIGIN_H
 #include "applets/stack/compose/data/bind_walk.h"
 
-/* Begins a service: sets w->constrained_to and w->home, and forgets the paths of the last one. */
+/* Resets w for the next service: sets w->constrained_to and w->home, and forgets the previous
+ * service's new paths. */
 void bind_origin_begin(struct bind_walk *w, const struct declared_service *d);
-/* Returns true if a new bind refers to the files of the existing volume v (a folder or a tie, see
- * binds.h), on whichever host they are. */
+/* Returns true if a new bind refers to the files of v, a host path that the swarm already tracks as
+ * a volume (binds.h), on whichever host these files are. */
 bool bind_origin_joins(struct bind_walk *w, const struct declared_service *d,
 		       const struct stack_bind *b, const struct volume_answer *v);
-/* Notes how a path that is new to the swarm affects the origin. `name` is its volume's name. */
+/* Notes in w how a bind whose path is new to the swarm affects the service's origin, the node on
+ * which its new folders are created. `name` is the path's volume name. */
 void bind_origin_note_new_path(struct bind_walk *w, const struct declared_service *d,
 			       const struct stack_bind *b, const char *name);
-/* After all binds of the service: sets d->origin. 0, or ERR_EXISTS with w->msg. */
+/* Sets d->origin, the node for the service's new folders, after all its binds were noted. Returns
+ * 0, or ERR_EXISTS with w->msg. */
 [[nodiscard]] int bind_origin_choose(const struct bind_walk *w, struct declared_service *d);
-/* Stores the origin in ORIGIN_LABEL for the managers, if the service has folders. */
+/* Stores d->origin, the node for the service's new folders, in ORIGIN_LABEL for the managers. Does
+ * nothing if the service has no folders. */
 void bind_origin_label(const struct bind_walk *w, struct declared_service *d);
 #endif

@@ -17,16 +17,18 @@ struct bind_walk {
 	 * in a container. If it is set, the command fails. */
 	struct errmsg unseen;
 	/* The following describe the current service; each may be NULL. */
-	const char *constrained_to; /* id of the node to which it is constrained so far */
-	const char *home; /* id of the node with its other data */
+	/* id of the node to which an earlier `up` has constrained the service */
+	const char *constrained_to;
+	const char *home; /* id of the node that has the service's other data */
 	const char *local_path; /* a new path whose files only this host has */
 	const char *empty_path; /* a new folder that any host can make */
 };
 
 enum path_content { PATH_MISSING, PATH_EMPTY, PATH_FILLED };
 
-/* Returns what this computer has at a path; a file is PATH_FILLED. It may set w->unseen, and from
- * then on returns PATH_EMPTY, for which nothing is printed or created. */
+/* Returns whether a path on this computer is missing, empty or filled; a file is PATH_FILLED. If
+ * the command runs in a container that cannot see the path, it sets w->unseen. From then on it
+ * returns PATH_EMPTY, so that callers print and create nothing. */
 enum path_content bind_walk_look(struct bind_walk *w, const char *path);
 /* Returns true if the command runs on that node. NULL stands for the manager that answers. */
 bool bind_walk_is_here(const struct bind_walk *w, const char *node_id);

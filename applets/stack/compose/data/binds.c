@@ -21,7 +21,8 @@ static bool is_global_service(const struct declared_service *d)
 	return d->spec->mode.global || d->spec->mode.global_job;
 }
 
-/* Returns true if each node uses its own path, so that the bind keeps the service on no host. */
+/* Returns true if each node uses its own file or folder at the bind's path, so that the bind does
+ * not restrict where the service runs. */
 static bool is_of_each_node(const struct bind_walk *w, const struct declared_service *d,
 			    const struct stack_bind *b)
 {
@@ -34,7 +35,8 @@ static bool is_of_each_node(const struct bind_walk *w, const struct declared_ser
 		return false;
 	if (host_path_is_of_system(path))
 		return true;
-	/* The label swarmbox.volume.keep=false says so. */
+	/* The label swarmbox.volume.keep=false says that binds must not keep the service on one
+	 * host. */
 	if (persistent_is_declined(d->container))
 		return true;
 	if (is_global_service(d))
@@ -61,7 +63,8 @@ static bool holds_data(const struct bind_walk *w, const struct declared_service 
 
 	if (bind->read_only)
 		return false;
-	/* `run -v` must not change what the project's folders are. */
+	/* A bind of `run -v` exists for one command only, so it must not turn a path into one of
+	 * the project's data folders. */
 	if (b->is_passing)
 		return false;
 	if (is_of_each_node(w, d, b))
@@ -99,8 +102,9 @@ static const char *find_outer_folder(const struct bind_walk *w, const char *path
 	return outer;
 }
 
-/* Names the volume for a bind. Within a folder with data, the bind is persistent, and the volume is
- * that folder. Any other bind is a tie. */
+/* Returns the paths and the volume name under which the swarm tracks a bind. If the bind is inside
+ * a folder that holds data, the volume is that folder. Otherwise it is a tie: a volume without
+ * content, named PROJECT:PATH, that only keeps the service on the path's host. */
 static struct bound_folder name_folder(const struct bind_walk *w, const struct stack_bind *b,
 				       const char *source)
 {
@@ -110,7 +114,8 @@ static struct bound_folder name_folder(const struct bind_walk *w, const struct s
 	struct bound_folder f = { .local = outer ? outer : source };
 
 	f.path = f.local;
-	/* A new folder of the user's is named by its path with all links resolved. */
+	/* A new folder in the project, or with a leading . or ~, is named by its path with all
+	 * links resolved. */
 	if (outer && b->is_users && !project_volume_find(p, outer))
 		f.path = bind_walk_resolve(w, outer);
 	f.name = outer ? f.path : arena_printf(a, "%s:%s", p->name, source);
@@ -140,7 +145,8 @@ static bool is_other_projects_folder(const struct bind_walk *w, const struct dec
 	const char *name = v->stored.name;
 	const char *our_node = w->constrained_to ? w->constrained_to : w->host->node_id;
 
-	/* A tie's name includes its project, and a folder that the service already uses is ours. */
+	/* The volume is ours if its name is PROJECT:PATH instead of a plain path, or if the service
+	 * already uses it. */
 	if (*name != '/' || labels_get(&had, name))
 		return false;
 	if (!key.len || slice_is(slice_cut(&key, ':'), w->project->name))
@@ -163,12 +169,14 @@ static bool needs_constraint(struct bind_walk *w, const struct declared_service 
 	return is_other_projects_folder(w, d, v) && !bind_origin_joins(w, d, b, v);
 }
 
-/* Returns true if this host has files at the path, and the only evidence for another host's folder
- * is that host's version counter. That host may have brought the folder from another swarm. */
+/* Returns true if it is unclear which host has the folder's data. This host has files at the path,
+ * while another host only reports a version counter for it, which it may have brought from another
+ * swarm. */
 static bool is_folder_in_doubt(struct bind_walk *w, const struct bound_folder *f,
 			       const struct volume_answer *v)
 {
-	/* There is no doubt if the record has the folder, and a path without a key has no data. */
+	/* There is no doubt if the project's record lists the folder, or if the path has no key in
+	 * the record, since it then holds no data. */
 	if (!*f->key || labels_get(&w->release->stored.folders, f->key))
 		return false;
 	/* A service of this swarm uses the folder, or has used it. */
@@ -241,8 +249,9 @@ static int follow_known_folder(struct bind_walk *w, struct declared_service *d,
 	return bind_checks_source(w, d, b);
 }
 
-/* Records a link's target outside the project under the key of an outside folder, too. The managers
- * could not otherwise tell the target from the folder of an earlier checkout. */
+/* If a path of the project is a link to a folder outside the project, also records that folder
+ * under the key PROJECT:/PATH. The managers could not otherwise tell the link's target from the
+ * folder of an earlier checkout. */
 static void note_link_target(const struct bind_walk *w, const char *local, const char *name)
 {
 	const struct project *p = w->project;
@@ -255,7 +264,8 @@ static void note_link_target(const struct bind_walk *w, const char *local, const
 				  name);
 }
 
-/* Tells the managers and the record that the service has this volume for the folder. */
+/* Stores the folder's volume name in the service's labels, for the managers, and in the project's
+ * next record. */
 static void note_volume(const struct bind_walk *w, struct declared_service *d,
 			const struct bound_folder *f, const char *name)
 {
@@ -320,7 +330,9 @@ static int attach_bind(struct bind_walk *w, struct declared_service *d, const st
 
 enum bind_scope { BIND_IN_OWN_FOLDER, BIND_OF_ONE_HOST, BIND_OF_EACH_NODE };
 
-/* `root` is the bind root that contains the bind (release_plan.h), or NULL. */
+/* Decides whether a bind is in the project's folder on the hosts, needs one particular host, or
+ * uses each node's own path. `root` is the outermost bound path of the project that contains the
+ * bind (release_plan.h), or NULL. */
 static enum bind_scope classify_bind(struct bind_walk *w, const struct declared_service *d,
 				     const struct stack_bind *b, const struct bind_root *root)
 {
@@ -376,8 +388,8 @@ static int prepare_service(struct bind_walk *w, struct declared_service *d)
 		node_constraint_add(w->project->cli->arena, d, w->host);
 	if (bind_origin_choose(w, d) < 0)
 		return ERR_EXISTS;
-	/* Another host's engine creates the new folders. If they were created here, too, they would
-	 * be mistaken for separate data. */
+	/* If the new folders belong on another host, its engine creates them, so drop them from the
+	 * list. If they were created here, too, they would be mistaken for separate data. */
 	if (!is_constrained && !bind_walk_is_here(w, d->origin))
 		w->missing->count = missing_before;
 	missing_sources_finish(w->release, d);
@@ -391,7 +403,7 @@ int binds_prepare(struct release_plan *r, struct strings *missing, struct errmsg
 	struct bind_walk w = { r, p, r->host, .missing = missing, .msg = msg };
 	int err = 0;
 
-	/* Include the services that are not chosen, since they go on writing. */
+	/* Include the services that this command does not deploy, since they go on writing. */
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		OBJECTS_EACH(stack_bind, b, &d->details->binds) {
 			if (holds_data(&w, d, b))

@@ -24,7 +24,7 @@ static const char *find_changed_file(const struct bind_walk *w, const char *key,
 	return release_files_find_change(r, root, project_path_of_key(key));
 }
 
-/* The folder that the record has for the key. */
+/* The folder that the project's record has for a bound path, such as ./data. */
 struct recorded_folder {
 	const char *name; /* name of its volume, or NULL if the record has none */
 	const struct volume_answer *volume; /* NULL if the swarm does not know it */
@@ -41,7 +41,7 @@ static bool has_nothing_to_lose(struct bind_walk *w, const struct bound_folder *
 	const bool has_files = bind_walk_look(w, persistent_path(f->name)) == PATH_FILLED;
 	const char *path = project_path_of_key(f->key);
 
-	/* A tie has no data. */
+	/* The recorded path is a tie: tasks need it, but keep no data there. */
 	if (persistent_is_tie(old->name))
 		return is_gone || has_files;
 	/* The user has removed the folder after `down`. */
@@ -60,16 +60,17 @@ static bool has_nothing_to_lose(struct bind_walk *w, const struct bound_folder *
 }
 
 enum folder_choice {
-	CHOICE_UNRECORDED, /* this checkout's folder: the record has no other */
-	CHOICE_SAME, /* the recorded one, which is this checkout's */
-	CHOICE_ASKED, /* this checkout's, by --folders=checkout */
-	CHOICE_NO_LOSS, /* this checkout's: the recorded folder has no data to lose */
-	CHOICE_MOVED, /* this checkout's: the user has moved the recorded folder here */
-	CHOICE_UNCLEAR, /* the user must say which one has the data */
-	CHOICE_RECORDED, /* the recorded one, in another checkout or on another host */
+	CHOICE_UNRECORDED, /* this checkout's folder, because the project's record has no other */
+	CHOICE_SAME, /* the recorded folder, which is this checkout's */
+	CHOICE_ASKED, /* this checkout's folder, because of --folders=checkout */
+	CHOICE_NO_LOSS, /* this checkout's folder, because the recorded one has no data to lose */
+	CHOICE_MOVED, /* this checkout's folder, because the user has moved the recorded one here */
+	CHOICE_UNCLEAR, /* the user must say which of the two folders has the data */
+	CHOICE_RECORDED, /* the recorded folder, in another checkout or on another host */
 };
 
-/* Chooses between two folders of this host, if the user has not. */
+/* Chooses between the recorded folder and this checkout's, if both are on this host and --folders
+ * was not given. */
 static enum folder_choice choose_without_option(struct bind_walk *w, const struct bound_folder *f,
 						const struct recorded_folder *old)
 {
@@ -183,7 +184,8 @@ static int check_unsent_changes(const struct bind_walk *w, const struct bound_fo
 		return ERR_EXISTS;
 	if (r->options->keeps_host_files > 0 || r->is_one_off)
 		return 0;
-	/* In the folder that the volume has left, other differences have moved with the data. */
+	/* If this is the very folder that the volume has moved away from, left_edits_check has
+	 * covered all edits. Earlier changes have moved with the data. */
 	if (left_edits_can_tell(r, old->volume) &&
 	    strcmp(bind_walk_resolve(w, path), bind_walk_resolve(w, f->local)) == 0)
 		return 0;
@@ -219,8 +221,8 @@ int checkout_choice_find(struct bind_walk *w, const struct bound_folder *f,
 		note_moved_folder(w, f, &old);
 		break;
 	case CHOICE_SAME:
-		(void)bind_walk_look(w,
-				     persistent_path(old.name)); /* only to refuse an unseen path */
+		/* This only makes the command fail if its container cannot see the path. */
+		(void)bind_walk_look(w, persistent_path(old.name));
 		*v = old.volume;
 		break;
 	case CHOICE_UNCLEAR:

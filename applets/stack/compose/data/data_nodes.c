@@ -4,7 +4,7 @@
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/lib/model/affinity_label.h"
 
-/* Returns true if tasks would use the holder's data. */
+/* Returns true if tasks would use the data that host h has under the volume's name. */
 static bool has_data_that_counts(const struct volume_answer *v, const struct holder_answer *h)
 {
 	/* Data on shared storage belongs to no single host. */
@@ -33,7 +33,7 @@ void data_nodes_add(struct arena *a, const struct volume_answer *v, struct strin
 			*nodes = strings_with(a, nodes, h->node_id);
 }
 
-/* After `down`, only its name shows which service an anonymous volume belongs to. */
+/* After `down`, an anonymous volume has no users, so it is matched to its service by its name. */
 void data_nodes_add_slots(const struct project *p, const struct declared_service *d,
 			  struct strings *nodes)
 {

@@ -1,9 +1,9 @@
 /* Implements file_versions.h. Owners and modes differ between checkouts, but a command should not
  * change them by accident.
  *
- * Easy to get wrong: a checkout becomes the service's checkout when it changes any other setting.
- * Its owners must still not be applied by its next `up`, so OWNERS_LABEL records how they
- * differed. */
+ * Easy to get wrong: a checkout that changes any other setting of a service is recorded as the
+ * service's checkout. The next `up` there must still not apply the owners of its files, so
+ * OWNERS_LABEL records how they differed from the deployed ones. */
 #include <string.h>
 
 #include "applets/stack/compose/data/file_versions.h"
@@ -16,7 +16,9 @@
 #include "applets/lib/model/projected.h"
 #include "applets/lib/model/settings.h"
 
-/* On a service: "NODE:HASH" of the checkout in PROJECT_FOLDER_LABEL, or "remote". */
+/* A service's label: "NODE:HASH", where HASH covers how the file owners of the checkout in
+ * PROJECT_FOLDER_LABEL differ from the deployed ones; or "remote" if that checkout is on another
+ * computer. */
 #define OWNERS_LABEL PROJECT_LABELS "project.file_owners"
 
 enum { HASH_DIGITS_SHOWN = 16 };
@@ -25,7 +27,8 @@ struct owner {
 	uint32_t uid, gid, mode;
 };
 
-/* A file or folder in the container. A projected folder has neither `file` nor `tmpfs`. */
+/* A file or folder that the swarm puts into the container, with its owner. A folder of a bind that
+ * is sent as secrets (model/projected.h) has neither `file` nor `tmpfs`. */
 struct owned {
 	const char *key; /* identifies the path in any checkout */
 	const char *path;
@@ -56,7 +59,8 @@ const char *file_versions_hash(struct arena *a, const struct table *table, const
 	return hash_of_bytes(a, plan_encode(a, table, object));
 }
 
-/* Returns true if the service would keep its hash with this container. */
+/* Returns true if the stored service's config hash (PROJECT_HASH_LABEL) would stay the same with
+ * container c. */
 static bool has_stored_hash(struct arena *a, const struct declared_service *d,
 			    struct container_spec *c)
 {
@@ -249,7 +253,8 @@ static void open_to_user(const struct project *p, const struct declared_service 
 
 	if (!name.len || slice_is(name, "root") || (is_number && !uid))
 		return;
-	(void)slice_to_u64(group, UINT32_MAX - 1, &gid); /* else no group is known to fit */
+	/* a group name leaves gid matching no file */
+	(void)slice_to_u64(group, UINT32_MAX - 1, &gid);
 	for (uint32_t i = 0; i < all->count; i++) {
 		struct owned *one = LIST_AT(all, struct owned, i);
 		struct owner *o = &one->owner;
@@ -286,7 +291,8 @@ static const char *note_owners(struct arena *a, const struct host *host, const c
 	return arena_printf(a, "%s:%s", host->node_id, hash_of_bytes(a, slice_of(differences)));
 }
 
-/* Returns the value for OWNERS_LABEL; NULL: the service has no such file. */
+/* Decides whether the service's files get the checkout's owners and modes, or keep the deployed
+ * ones. Returns the value for OWNERS_LABEL, or NULL if the service has no such files. */
 static const char *settle_owners(const struct project *p, struct declared_service *d,
 				 const struct host *host, int is_forced)
 {
@@ -341,7 +347,8 @@ void file_versions_prepare(struct project *p, const struct host *host, const str
 			continue;
 		const char *note = settle_owners(p, d, host, is_replaced && o->force_recreate > 0);
 
-		/* The note changes only together with PROJECT_FOLDER_LABEL. */
+		/* OWNERS_LABEL must change only together with PROJECT_FOLDER_LABEL, so an unchanged
+		 * service keeps its value. */
 		if (!is_replaced && has_stored_hash(a, d, d->container))
 			take_label_from(a, &d->spec->labels, &d->stored->spec.labels, OWNERS_LABEL);
 		else if (note)

@@ -119,7 +119,8 @@ void home_choice_announce(const struct project *p, const struct host *host)
 		prefetch_announce(p->cli, path_of_placements(p));
 }
 
-/* Returns the project's services with their placement; NULL also if the managers do not answer. */
+/* Returns the project's services with their placement. Returns NULL if the swarm has only one node,
+ * or if the managers do not answer. */
 static const struct json *list_placed_services(const struct project *p, const struct host *host)
 {
 	const struct json *services = NULL;
@@ -195,7 +196,8 @@ static struct strings list_data_nodes(const struct release_plan *r)
 	return has_local_path ? strings_with(p->cli->arena, &all, r->host->node_id) : all;
 }
 
-/* Returns true if the service has a path or data to place, or may join another project. */
+/* Returns true if deploying the service requires knowing the project's home: it has binds or newly
+ * mounted data, or it uses a network from outside the project. */
 static bool depends_on_home(const struct project *p, const struct declared_service *d)
 {
 	const char *prefix = arena_printf(p->cli->arena, "%s_", p->name);
@@ -262,7 +264,8 @@ int home_choice_check_service(const struct release_plan *r, const struct declare
 {
 	const bool is_on_home =
 		r->is_home_settled && !r->is_one_off && belongs_on_home(d) && !d->is_constrained;
-	/* A project that already runs on several hosts stays that way. */
+	/* Compare with the host of the service's own data first, so that a project which already
+	 * runs on several hosts stays that way. */
 	const char *place = d->has_used_data ? d->data_node : is_on_home ? r->home : nullptr;
 
 	if (!path && d->added_data_node && place && strcmp(d->added_data_node, place) != 0)

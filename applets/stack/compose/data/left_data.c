@@ -30,8 +30,9 @@ static void add_removed_services(const struct project *p, struct list *before)
 	}
 }
 
-/* Prints the warning with the command that copies the data. It advises caution if the image
- * changes: another program, or a database's next version, may be unable to read the files. */
+/* Warns that a service no longer mounts some data, and prints the command that copies the data to
+ * the new mount. It advises caution if the image changes: another program, or a database's next
+ * version, may be unable to read the files. */
 static void warn_with_remedy(const struct project *p, const struct service_spec *former,
 			     const struct dropped *d)
 {
@@ -53,12 +54,13 @@ static void warn_with_remedy(const struct project *p, const struct service_spec 
 		   volume_argument(a, d->title), volume_argument(a, d->heir_title));
 }
 
-/* What happens to a former service. A service that the files lack and that this command does not
- * remove loses no data now. It causes a warning only if another service starts in its place; if it
- * is already gone, only at that other service's first start. */
+/* What `up` does to a service that was deployed before. If the compose files lack the service and
+ * this command does not remove it, it loses no data now. It then causes a warning only if another
+ * service starts in its place; if it is already gone, only at that other service's first start. */
 enum former_state { FORMER_CHANGES, FORMER_STAYS, FORMER_IS_GONE };
 
-/* Returns the number of warnings. */
+/* Warns of each volume or folder that the earlier service `former` has used, and that will be
+ * unused after `up`. Returns the number of warnings. */
 static int warn_of_former(const struct release_plan *r, const struct dropped_change *change,
 			  const struct service_spec *former, enum former_state state)
 {
@@ -90,7 +92,7 @@ void left_data_warn(const struct release_plan *r, int prunes)
 	int count = 0;
 
 	if (r->options->folders.value != FOLDERS_KEEP)
-		return; /* that option has its own messages */
+		return; /* --folders prints its own messages */
 	for (const struct declared_service *d = p->declared; d < p->declared + p->count; d++) {
 		if (d->is_chosen)
 			dropped_data_add(a, &change.after, d->spec);
@@ -108,7 +110,9 @@ void left_data_warn(const struct release_plan *r, int prunes)
 		count += warn_of_former(r, &change, LIST_AT(&change.before, struct service_spec, i),
 					prunes ? FORMER_CHANGES : FORMER_STAYS);
 	if (count)
-		return; /* `health` reports the older data; importing it would replace the newer */
+		/* skip removed services: `health` reports their data, and importing it would
+		 * replace newer data */
+		return;
 	add_removed_services(p, &change.before);
 	for (uint32_t i = stored; i < change.before.count; i++)
 		warn_of_former(r, &change, LIST_AT(&change.before, struct service_spec, i),

@@ -36,14 +36,16 @@ bool left_edits_can_tell(const struct release_plan *r, const struct volume_answe
 	return find_left_time(r, v) != 0;
 }
 
-/* Returns true if the path has changed since the project has left. Fills in *inode. */
+/* Returns true if the path has changed since the volume moved away from this host. Fills in
+ * *inode. */
 static bool has_changed(const struct left_search *x, const char *local, struct compose_inode *inode)
 {
 	return x->release->project->edge->identify(local, inode, nullptr) == 0 &&
 	       inode->changed_ns > x->since_ns;
 }
 
-/* Returns true if the file has the content that the last `up` has brought, or this one brings. */
+/* Returns true if the file is no edit: it has the content that the last `up` delivered, or this
+ * `up` delivers it. */
 static bool is_released_file(const struct left_search *x, const char *below)
 {
 	const struct release_plan *r = x->release;
@@ -125,7 +127,8 @@ static const char *find_deleted_file(const struct left_search *x)
 	return nullptr;
 }
 
-/* Returns the first edited path below the top, or nullptr. */
+/* Returns the first path that was edited after volume v left this host, relative to x->top; or
+ * nullptr. */
 static const char *search_left_volume(struct left_search *x, const struct volume_answer *v)
 {
 	const struct project *p = x->release->project;
@@ -137,7 +140,8 @@ static const char *search_left_volume(struct left_search *x, const struct volume
 	if (p->edge->look(p->cli->arena, x->top, 1, &e, nullptr) < 0)
 		return nullptr;
 	if (e.kind != TAR_FOLDER) {
-		/* The node has confirmed that the swarm has exactly this content. */
+		/* The file is no edit if it still has the time at which the node confirmed that the
+		 * swarm has exactly this content. */
 		if (own->replaceable_at && e.mtime_s == own->replaceable_at / SECOND_NS)
 			return nullptr;
 		return has_changed(x, x->top, &inode) && !is_released_file(x, "") ? "" : nullptr;
@@ -226,7 +230,8 @@ int left_edits_check_adoption(const struct release_plan *r, const struct bind_ro
 	return 0;
 }
 
-/* Returns name -> key of the services' folders that lie outside the project's own folder. */
+/* Returns the services' bound folders that are not under /var/lib/swarmbox-projects, as a map from
+ * volume name to key in the project's record. */
 static struct labels list_host_folders(struct arena *a, const struct list *services)
 {
 	struct labels all = {};

@@ -20,8 +20,9 @@ bool left_edits_can_tell(const struct release_plan *r, const struct volume_answe
  * warns, because it uses the files of the last `up`. */
 [[nodiscard]] int left_edits_check(struct release_plan *r, const char *key,
 				   const struct volume_answer *v, struct errmsg *msg);
-/* For --folders=swarm, which takes the root's data from its present host. Returns ERR_EXISTS with
- * msg if the folder here has an edit that is not among the release's files, else 0. */
+/* Checks the folder that a volume has left on this host, before --folders=swarm copies the bind's
+ * data from the host that has it now. Returns ERR_EXISTS with msg if the folder here has an edit
+ * that is not among the release's files, else 0. */
 [[nodiscard]] int left_edits_check_adoption(const struct release_plan *r,
 					    const struct bind_root *root, struct errmsg *msg);
 /* For `start` and `restart`: checks the folders of these services (const struct service *), and

@@ -97,7 +97,8 @@ static bool is_programs_path(const char *path)
 	       slice_has_prefix(slice_of(path), "/dev/shm/");
 }
 
-/* Returns true if the bind of a system path may become a tie with this name (binds.h). */
+/* Returns true if the bind of a system path may become a tie with this name: a volume without
+ * content that keeps the service on the path's host (binds.h). */
 static bool may_be_tie(const struct declared_service *d, const struct stack_bind *b,
 		       const char *name)
 {
@@ -111,7 +112,7 @@ static bool may_be_tie(const struct declared_service *d, const struct stack_bind
 	/* The compose file places the service itself, or says that binds must not pin it. */
 	if (d->details->is_placed || persistent_is_declined(d->container))
 		return false;
-	/* A tie would gather all replicas on one host. */
+	/* Refuse if the replicas must spread, since they would all be kept on the path's host. */
 	return has_one_replica(d->spec) || !persistent_needs_spread(d->spec);
 }
 
@@ -125,7 +126,8 @@ bool missing_sources_needs_tie(const struct release_plan *r, const struct declar
 
 	if (!may_be_tie(d, b, name))
 		return false;
-	/* A deployed bind stays what it is, or the tasks would be replaced for nothing. */
+	/* A deployed bind keeps its volume, or its lack of one; a change would replace the tasks
+	 * needlessly. */
 	if (missing_sources_find_stored(d, bind))
 		return labels_get(&had, name) != NULL;
 	if (project_volume_find(r->project, name))
@@ -135,11 +137,12 @@ bool missing_sources_needs_tie(const struct release_plan *r, const struct declar
 
 	if (!is_programs_path(bind->source) && !is_missing_here)
 		return false;
-	/* A path that already exists on the home belongs to the system, not to the project. */
+	/* A path that already exists on the project's home node belongs to the system, not to the
+	 * project. */
 	if (can_see_source(r, home, bind->source))
 		return is_missing_here;
-	/* We cannot see the home's disk, so only a path such as /var/log/shop of a service with one
-	 * replica is surely the project's. */
+	/* We cannot see the home node's disk. So treat the path as the project's only if it is like
+	 * /var/log/shop, and the service has one replica. */
 	return is_programs_path(bind->source) && has_one_replica(d->spec);
 }
 
@@ -206,8 +209,8 @@ static bool needs_bind_options(const struct release_plan *r, const struct declar
 	       project_is_missing(r->project, bind->source);
 }
 
-/* Adds options to a bind if persistent_creates_source would otherwise contradict the compose
- * file. */
+/* Sets a bind's options if, without them, the engine would create a missing source against the
+ * compose file's wish, or fail to create it (persistent_creates_source). */
 static void tell_engine(const struct release_plan *r, const struct declared_service *d,
 			const struct stack_bind *b)
 {
@@ -217,7 +220,8 @@ static void tell_engine(const struct release_plan *r, const struct declared_serv
 	struct bind_options o = bind->bind_options ? *bind->bind_options : (struct bind_options){};
 
 	o.create_mountpoint = b->may_create && !is_socket;
-	/* `up` itself creates the user's folders, and the versions of release files. */
+	/* No options are needed for the user's folders or for stored release files, because `up`
+	 * itself creates them. */
 	if ((b->is_users && !is_socket) || projects_version_of(bind->source).len)
 		return;
 	if (o.create_mountpoint == is_made_by_engine(a, d, bind))

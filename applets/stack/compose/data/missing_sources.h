@@ -23,8 +23,9 @@ const struct mount *missing_sources_find_stored(const struct declared_service *d
 					       const struct stack_bind *b, const char *node_id,
 					       struct errmsg *msg);
 /* Returns true if the project must create a system path, such as /var/log/shop. The path then
- * becomes a tie (model/persistent.h), whose home node remembers whether it has had files. `home` is
- * the id of the node on which the tie would be created, or NULL for this host. */
+ * becomes a tie (model/persistent.h): a volume without content that keeps the service on one node,
+ * which remembers whether the path has had files. `home` is the id of the node on which the path
+ * would be created, or NULL for this host. */
 bool missing_sources_needs_tie(const struct release_plan *r, const struct declared_service *d,
 			       const struct stack_bind *b, const char *home);
 /* Checks a bind for which each node uses its own path. Returns 1 if the caller must create the path

@@ -94,7 +94,8 @@ static int look_at_old_folder(void *context, struct arena *a, struct errmsg *msg
 
 	if (!h || slice_of(h->err).len || !h->is_seen || h->node_state != HOLDER_NODE_READY)
 		return 1;
-	/* The node may not notice that an empty folder has replaced another empty one. */
+	/* Stop waiting after a few polls if the path exists again: the node may not notice that an
+	 * empty folder has replaced another empty one. */
 	return !project_is_missing(p, x->name) && ++x->looks >= EMPTY_LOOKS;
 }
 
@@ -115,5 +116,6 @@ void moved_checkout_await_report(const struct release_plan *r, const char *name)
 					   .pause_ms = REPORT_PAUSE_MS };
 
 	if (!r->project->is_dry)
-		(void)waiting_run(&loop, &(struct errmsg){ "" }); /* the release works without it */
+		/* `up` can go on without the node's report */
+		(void)waiting_run(&loop, &(struct errmsg){ "" });
 }

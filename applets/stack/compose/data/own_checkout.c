@@ -243,7 +243,8 @@ int own_checkout_confirm(const struct project *p, struct checkout_question q, st
 		return ERR_IO;
 	const int answer = own_checkout_ask(p, &v.record, &v.here, q, msg);
 
-	/* With -p alone, the user has confirmed the project, and not the files that lie here. */
+	/* If the command has not read the compose files (-p alone), the user has confirmed only the
+	 * project, so do not store this folder as its checkout. */
 	if (answer <= 0 || !p->has_files)
 		return answer < 0 ? answer : 0;
 	v.record.checkouts = own_checkout_add(a, &v.record, &v.here);

@@ -19,7 +19,8 @@
 enum checkout_standing {
 	CHECKOUT_BELONGS, /* also if the record lists no checkout at all */
 	CHECKOUT_UNLISTED, /* it does not belong, but no git origin contradicts it */
-	CHECKOUT_OF_OTHER_ORIGIN, /* it and the project have git origins, and these differ */
+	/* the checkout and the project both have git origins, and these differ */
+	CHECKOUT_OF_OTHER_ORIGIN,
 };
 
 /* Describes the project's folder on this computer, and stores what git says about it in *git. */

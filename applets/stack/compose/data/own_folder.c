@@ -9,20 +9,25 @@
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/stack/compose/data/untracked_content.h"
 
-/* What the project's record says about the paths inside or around a bind root. */
+/* What the project's record says about the paths inside or around a bind root, which is an
+ * outermost bound path of the project. */
 struct past {
 	int is_own;
-	int has_own_data; /* the own folder has data for it, in a writable folder */
-	/* id of the node that has the root's part of the own folder, or NULL */
+	/* the project's folder on the hosts has a writable folder with data for this path */
+	int has_own_data;
+	/* id of the node that has this path in the project's folder on the hosts, or NULL */
 	const char *own_node;
-	const struct volume_answer *data; /* its volume in a checkout, or NULL */
-	/* the root's path in that checkout; NULL if its parts are in several places */
+	/* the volume with this path's data, if that data is in a checkout; or NULL */
+	const struct volume_answer *data;
+	/* the bound path in the checkout that has its data; NULL if the data is in several
+	 * places */
 	const char *in_checkout;
 	int has_tie;
 };
 
-/* Derives the root's path on the host from a recorded folder, which is `path` in the project and
- * `name` on the host. Returns NULL if that is not possible. */
+/* Returns the host path of the bound path `root`, derived from a recorded folder inside or around
+ * it. That folder is `path` in the project, and `name` on the host. Returns NULL if the host path
+ * cannot be derived. */
 static const char *infer_root(struct arena *a, const struct bind_root *root, const char *path,
 			      const char *name)
 {
@@ -102,8 +107,9 @@ static enum location choose_location(const struct release_plan *r, const struct 
 		return LOCATION_CHECKOUT;
 	if (root->needs_checkout)
 		return LOCATION_CHECKOUT;
-	/* A path that tasks only read has no data to lose. It moves to the own folder with the
-	 * first change from another computer, because `up` never writes into a checkout. */
+	/* A path that tasks only read has no data to lose. It moves to the project's folder on the
+	 * hosts with the first change from another computer, because `up` never writes into a
+	 * checkout. */
 	if (past->has_tie && !root->is_written) {
 		if (r->host->is_here || r->is_one_off)
 			return LOCATION_CHECKOUT;
@@ -114,11 +120,12 @@ static enum location choose_location(const struct release_plan *r, const struct 
 	if (!r->host->is_here)
 		return LOCATION_OWN_FOLDER;
 	/* On a manager, use the checkout as Compose does, unless the project has switched to its
-	 * own folder. */
+	 * folder under /var/lib/swarmbox-projects. */
 	return r->stored.has_own_folder ? LOCATION_OWN_FOLDER : LOCATION_CHECKOUT;
 }
 
-/* Returns true if a checkout has had the root's file, and now lacks it or has a folder there. */
+/* Returns true if the bound path is a single file, and the checkout that used to have it now lacks
+ * it or has a folder there. */
 static bool is_file_gone(const struct bind_root *root, const struct past *past)
 {
 	if (!root->is_file || !root->files.count)
@@ -128,8 +135,8 @@ static bool is_file_gone(const struct bind_root *root, const struct past *past)
 	return !past->data->is_file || past->data->state == VOLUME_STATE_LOST;
 }
 
-/* For --folders=swarm: finds the data to copy into the own folder. This is the recorded folder's
- * data, or else this checkout's. */
+/* For --folders=swarm: finds the data to copy into the project's folder on the hosts. This is the
+ * data of the folder in the project's record, or else this checkout's. */
 static int choose_data_to_adopt(const struct release_plan *r, struct bind_root *root,
 				const struct past *past, struct errmsg *msg)
 {
@@ -163,7 +170,8 @@ static bool may_have_writes(const struct project *p, const struct bind_root *roo
 {
 	const struct volume_answer *v = project_volume_find(p, was);
 
-	/* The nodes report nothing about a single version. */
+	/* The nodes do not report writes to one stored version of a file, so assume that there were
+	 * some. */
 	if (projects_version_of(was).len)
 		return true;
 	if (!v)
@@ -172,7 +180,8 @@ static bool may_have_writes(const struct project *p, const struct bind_root *roo
 	return !(root->is_file && !root->adopted && is_folder_empty(v));
 }
 
-/* Settles whether a writable root is a file or a folder, if the checkout and the swarm disagree. */
+/* Decides whether a writable bound path is a file or a folder, if the checkout and the swarm
+ * disagree. */
 static int choose_kind(const struct release_plan *r, struct bind_root *root, struct errmsg *msg)
 {
 	const struct project *p = r->project;
@@ -182,7 +191,7 @@ static int choose_kind(const struct release_plan *r, struct bind_root *root, str
 
 	if (!root->is_written)
 		return 0;
-	/* The root starts without existing data. */
+	/* There is no conflict if the path starts without existing data. */
 	if (!root->adopted && !projects_is_own(was))
 		return 0;
 	const struct volume_answer *v = project_volume_find(p, was);
@@ -205,7 +214,8 @@ static int choose_kind(const struct release_plan *r, struct bind_root *root, str
 			  was_file ? "file" : "folder");
 }
 
-/* Sets the root's path and volume in the own folder. */
+/* Sets root->source and root->volume: where the bound path is stored in the project's folder on the
+ * hosts. */
 static void choose_source(const struct release_plan *r, struct bind_root *root,
 			  const struct past *past)
 {
@@ -233,7 +243,7 @@ static void choose_source(const struct release_plan *r, struct bind_root *root,
 	/* `run` uses the files of the last `up`. */
 	if (r->is_one_off)
 		root->source = last;
-	/* A file that git no longer tracks is data now. */
+	/* A file that git no longer tracks is data now, so it keeps its stored path. */
 	if (root->is_written && !root->files.count)
 		root->source = last;
 }
@@ -308,7 +318,8 @@ static int check_changed_bind(const struct release_plan *r, const struct bind_ro
 	struct arena *a = p->cli->arena;
 	struct tar_entry e;
 
-	/* The record has no data here, or has it under this very key. */
+	/* Nothing to refuse if the project's record has no data for this path in a checkout, or has
+	 * it under exactly this bind's key. */
 	if (!past->in_checkout || labels_get(&r->folders, root->key))
 		return 0;
 	/* From another computer, no checkout is used anyway. */
@@ -330,7 +341,8 @@ static int check_changed_bind(const struct release_plan *r, const struct bind_ro
 		root->bind->place, root->path, past->in_checkout);
 }
 
-/* Reads from the node's report which versions of the tracked files the root has. v is the root's
+/* Sets root->tracked to the versions of the release's files that the node reports for the bound
+ * folder. Sets root->is_off_record if they differ from the project's record. v is the folder's
  * volume, or NULL. */
 static void read_tracked(const struct release_plan *r, struct bind_root *root,
 			 const struct volume_answer *v)
@@ -350,12 +362,13 @@ static void read_tracked(const struct release_plan *r, struct bind_root *root,
 	}
 }
 
-/* Sets the node of a root in the own folder, if its data determines one. v is the root's volume, or
- * NULL. */
+/* Sets the node that stores a bound path in the project's folder on the hosts, if existing data
+ * determines one. v is the path's volume, or NULL. */
 static int choose_node(const struct release_plan *r, struct bind_root *root,
 		       const struct past *past, const struct volume_answer *v, struct errmsg *msg)
 {
-	/* A new writable root takes over data from the own folder's other parts, on their node. */
+	/* A newly bound writable path takes over the data of the overlapping paths that were bound
+	 * before, so it goes to their node. */
 	if (!root->adopted && root->is_written && !labels_get(&r->folders, root->key))
 		root->node_id = past->own_node;
 	if (!v)
@@ -416,7 +429,8 @@ int own_folder_choose(struct release_plan *r, struct errmsg *msg)
 		has_own |= root->source != NULL;
 		has_checkout |= root->is_used && !root->source;
 	}
-	/* Record where new paths will go. A project with paths of both kinds keeps its choice. */
+	/* Record whether new bound paths go to the project's folder on the hosts, or stay in the
+	 * checkout. A project that has paths in both places keeps its earlier choice. */
 	r->next.has_own_folder |= is_asked(r, FOLDERS_SWARM) || (has_own && !has_checkout);
 	r->next.has_own_folder &= !is_asked(r, FOLDERS_CHECKOUT);
 	return 0;
@@ -468,10 +482,10 @@ static void label_files(const struct release_plan *r, const struct bind_root *ro
 	/* A changed label replaces the tasks anyway; an unchanged one may need force_update. */
 	if (r->is_one_off || !had || !strstr(had, entry))
 		return;
-	/* A rollback has restored the label, but not the files. */
+	/* Force an update if a rollback has restored the label, but not the files. */
 	if (release_files_find_change(r, root, path) && !strings_have(&root->tracked, entry))
 		d->spec->task_template.force_update = 1;
-	/* A restore has brought back older files, but not the older label. */
+	/* Force an update if a restore has brought back older files, but not the older label. */
 	if (root->is_replaced && root->is_outdated)
 		d->spec->task_template.force_update = 1;
 }

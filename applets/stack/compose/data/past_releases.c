@@ -4,10 +4,13 @@
 #include "applets/stack/compose/data/release_files.h"
 #include "applets/stack/compose/data/release_plan.h"
 
-/* About 2,000 files. Older content is treated as an edit on the host, and so is set aside. */
+/* Limit of the record's list of earlier digests: about 2,000 files. A file with content older than
+ * the list is treated as an edit on the host, and so is set aside. */
 enum { EARLIER_BYTES_MAX = 128 << 10 };
 
-/* Returns `replaced` of the root's volume, in decimal; or NULL. */
+/* Returns the version counter `replaced` of the bound folder's volume, in decimal. It changes
+ * whenever the volume's data is replaced. Returns NULL if the volume is unknown, or its data was
+ * never replaced. */
 static const char *read_replaced(const struct release_plan *r, const struct bind_root *root)
 {
 	const char *name = root->volume ? root->volume : labels_get(&r->next.folders, root->key);
@@ -36,7 +39,8 @@ void past_releases_note_sync(const struct release_plan *r, const struct bind_roo
 }
 
 struct history {
-	struct strings entries; /* with room for all */
+	/* the file digests of earlier releases, newest first; allocated with room for all */
+	struct strings entries;
 	struct map seen;
 	size_t bytes;
 };

@@ -11,9 +11,11 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_PAST_RELEASES_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Returns true if the root's data was replaced after the last `up`. */
+/* Returns true if a restore, an import or a failover has replaced the bound folder's data since the
+ * last `up`. */
 bool past_releases_is_replaced(const struct release_plan *r, const struct bind_root *root);
-/* Notes in `to` that the root's current data has received the release's files. */
+/* Notes in the record `to` that the bound folder's current data has received the release's
+ * files. */
 void past_releases_note_sync(const struct release_plan *r, const struct bind_root *root,
 			     struct project_record *to);
 /* Adds the files that this release changes or removes to to->earlier, with their old digests. */

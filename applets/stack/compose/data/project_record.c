@@ -103,7 +103,8 @@ static const char *path_of_record(const struct project *p)
 	return cli_path(p->cli->arena, "/swarm/projects/%s", p->name);
 }
 
-/* Reads the record into *out, and the other facts of the answer into *plan. */
+/* Reads the project's record into *out, and the rest of the managers' answer, such as
+ * HasOldContainers, into *plan. */
 static int read_record(const struct project *p, struct project_record *out,
 		       struct release_plan *plan, struct errmsg *msg)
 {
@@ -215,7 +216,8 @@ int project_record_confirm_checkout(struct release_plan *r, struct errmsg *msg)
 		.has_yes = o->agrees > 0 || (o->folders.given && o->folders.value != FOLDERS_SWARM),
 	};
 
-	/* The project's own data folders have moved here with their checkout. */
+	/* Do not ask if the project's data folders have moved here: this is its checkout under a
+	 * new path. */
 	if (r->moved.count)
 		return 0;
 	/* A preview prints nothing. */
@@ -242,7 +244,7 @@ static void replace_paths(struct arena *a, struct strings *all, const char *path
 	strings_sort(all);
 }
 
-/* Replaces the record's list of the files inside the root. */
+/* Replaces the files that the project's record lists inside the bound path with root->noted. */
 static void note_files(struct arena *a, const struct bind_root *root, struct project_record *to)
 {
 	const struct labels old = to->files;
@@ -418,7 +420,8 @@ static struct project_record begin_next_record(const struct release_plan *r,
 	return next;
 }
 
-/* Returns true if tasks have the release's files of that root by now. */
+/* Returns true if, at this moment of the command, tasks already see the release's files in that
+ * bound path. */
 static bool has_root_arrived(const struct release_plan *r, const struct bind_root *root,
 			     enum record_moment moment)
 {
@@ -426,7 +429,8 @@ static bool has_root_arrived(const struct release_plan *r, const struct bind_roo
 		return false;
 	if (moment != RECORD_AFTER_SYNC)
 		return true;
-	/* Tasks get a new version, or a folder copied from a checkout, only with the deploy. */
+	/* Tasks see a path whose name depends on its content, or a folder copied from a checkout,
+	 * only after the deploy. */
 	if (projects_version_of(root->source).len || root->adopted)
 		return false;
 	return root->is_synced;
@@ -465,8 +469,8 @@ int project_record_save(struct release_plan *r, enum record_moment moment, struc
 		return 0;
 	const int err = send_record(r, &next, frees_containers ? "&up=1" : "", msg);
 
-	/* Without bind roots, the record only says where `up` came from, so the other command's
-	 * record is good enough. */
+	/* If the project binds none of its own paths, the record only says where `up` came from. So
+	 * it is no error that another `up` has stored it first. */
 	if (err == ERR_STALE && !r->roots.count)
 		return 0;
 	if (err == ERR_STALE)
@@ -476,7 +480,8 @@ int project_record_save(struct release_plan *r, enum record_moment moment, struc
 				  p->name);
 	if (err < 0)
 		return err;
-	/* A further write follows, which must name the new version. */
+	/* Read the record again: this command writes it once more, and must then send its new
+	 * version number. */
 	return moment == RECORD_AFTER_SYNC ? project_record_get(p, &r->stored, msg) : 0;
 }
 

@@ -14,7 +14,8 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_PROJECT_RECORD_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Reads the record, and project->volumes. The caller sets the first four fields. */
+/* Reads the project's record into r->stored, and its volumes into project->volumes. The caller sets
+ * the first four fields of r. */
 [[nodiscard]] int project_record_read(struct release_plan *r, struct errmsg *msg);
 /* After binds_prepare: asks for confirmation if the checkout does not belong to the project
  * (own_checkout.h). project_record_save stores the confirmation. */

@@ -22,10 +22,12 @@ struct projection {
 	struct project *project;
 	const struct host *host;
 	struct strings written; /* sources that a service may write to */
-	struct map secrets; /* path -> name */
+	struct map secrets; /* file's path -> name of the secret that carries its content */
 	struct strings pointers; /* the paths in `secrets` that are Git LFS pointers */
 	uint64_t files, bytes; /* totals of the files projected so far */
-	uint32_t binds; /* number of binds in the current service's tree */
+	/* number of the current service's binds that are in its tree of projected files
+	 * (model/projected.h) */
+	uint32_t binds;
 };
 
 /* A file or a folder in a bind. */
@@ -53,7 +55,8 @@ static void omit_git_folder(struct strings *names)
 	names->count = count;
 }
 
-/* Lists what the source has. Returns why that cannot be projected, or NULL. */
+/* Lists the files and folders of a bind's source in *pieces. Returns why they cannot be sent as
+ * secrets, or NULL. */
 static const char *list_pieces(struct projection *x, const char *source, struct list *pieces)
 {
 	const struct compose_edge *edge = x->project->edge;
@@ -160,7 +163,7 @@ static void add_empty_folder(struct arena *a, struct list *mounts, const char *t
 					   .tmpfs_mode = e->uid ? 0755 : e->mode & 0777 };
 
 	mounts->items = arena_grow(a, mounts->items, mounts->count, sizeof(struct mount));
-	/* The draft is valid. */
+	/* This cannot fail, since the draft above is a valid mount. */
 	(void)mounts_finish(a, &draft, LIST_AT(mounts, struct mount, mounts->count++), NULL);
 }
 
@@ -309,8 +312,8 @@ static bool fits_in_tree(struct projection *x, const struct declared_service *d,
 	return fits;
 }
 
-/* Returns true if tasks could write to the source in the swarm's own folder. A copy of the checkout
- * would hide that data. */
+/* Returns true if the source is, or has been, a writable folder under /var/lib/swarmbox-projects.
+ * Sending the checkout's files instead would hide that folder's data. */
 static bool has_own_data(const struct project *p, const char *source)
 {
 	const char *key = project_path_key(p, source);
@@ -360,8 +363,8 @@ static void compare_stored_bind(const struct projection *x, struct declared_serv
 		d->told_sources = strings_with(a, &d->told_sources, bind->source);
 }
 
-/* Returns why one of the user's binds cannot be projected. Otherwise it returns NULL, and lists the
- * bind's files and folders in *pieces. */
+/* Returns why a bind cannot be projected, that is, sent to the nodes as secrets. Otherwise it
+ * returns NULL, and lists the bind's files and folders in *pieces. */
 static const char *find_obstacle(struct projection *x, const struct declared_service *d,
 				 const struct mount *bind, struct list *pieces)
 {
@@ -369,11 +372,13 @@ static const char *find_obstacle(struct projection *x, const struct declared_ser
 		return "it is writable";
 	if (has_own_data(x->project, bind->source))
 		return "it has been writable";
-	/* A node keeps the files only while their task runs. */
+	/* A node keeps the copied files only while their task runs, so they cannot serve another
+	 * service's volumes_from afterwards. */
 	if (d->details->lends_volumes &&
 	    d->spec->task_template.restart_policy->condition != RESTART_ANY)
 		return "another service needs it after this one has ended";
-	/* A copy would not show what that service writes. */
+	/* Refuse if a service writes inside or around the source, since a copy would not show those
+	 * writes. */
 	for (uint32_t i = 0; i < x->written.count; i++) {
 		const char *written = x->written.items[i];
 
@@ -382,7 +387,7 @@ static const char *find_obstacle(struct projection *x, const struct declared_ser
 			return arena_printf(x->project->cli->arena, "a service writes to %s",
 					    written);
 	}
-	/* It must have at least one file, no link, and stay within the limits. */
+	/* The source must have at least one file and no link, and must stay within the limits. */
 	return list_pieces(x, bind->source, pieces);
 }
 
@@ -434,7 +439,8 @@ static void replace_service_binds(struct projection *x, struct declared_service 
 		if (next < d->details->binds.count && binds[next].mount == i) {
 			struct stack_bind b = binds[next++];
 
-			/* Any other path, such as /etc/hosts, means a file of the node. */
+			/* Only a path in the project, or with a leading . or ~, is copied. Any
+			 * other, such as /etc/hosts, means a file of the node. */
 			b.why_kept = b.is_users ? replace_bind(x, d, one, &mounts) : "";
 			if (!b.why_kept)
 				continue;
@@ -463,8 +469,8 @@ void projection_prepare(struct project *p, const struct host *host)
 							 mounts[binds[i].mount].source);
 	}
 	map_init(&x.secrets);
-	/* Include the services that are not chosen, so that the limits always hit the same
-	 * binds. */
+	/* Include the services that this command does not deploy, so that the limits always hit the
+	 * same binds. */
 	for (struct declared_service *d = p->declared; d < p->declared + p->count; d++)
 		replace_service_binds(&x, d);
 	map_done(&x.secrets);

@@ -19,9 +19,10 @@ struct lister {
 	struct map unwatched; /* for checkout_is_unwatched */
 	int has_git;
 	struct errmsg git_failure; /* empty if git has answered, or there is no repository */
-	uint64_t files, bytes, name_bytes; /* totals of the roots so far */
-	struct map found; /* of the present root: path -> struct tar_entry */
-	struct errmsg why; /* the first reason why the current root cannot be listed */
+	uint64_t files, bytes, name_bytes; /* totals of the bound paths listed so far */
+	/* files of the bound path that is being listed: path -> struct tar_entry */
+	struct map found;
+	struct errmsg why; /* the first reason why the current bound path cannot be listed */
 };
 
 struct labels release_files_within(struct arena *a, const struct labels *files, const char *path)
@@ -90,8 +91,8 @@ struct service_user release_files_find_user(const struct bind_root *root)
 	return found;
 }
 
-/* A new pointer inside a bound folder causes only a warning: the folder may have files that no task
- * reads, such as the sources of its pictures. */
+/* A new Git LFS pointer inside a bound folder causes only a warning: the folder may have files that
+ * no task reads, such as the sources of its pictures. */
 int release_files_judge_pointer(struct cli *cli, const char *path, enum pointer_past past,
 				int is_bound, struct errmsg *msg)
 {
@@ -124,7 +125,8 @@ static bool is_text(struct arena *a, struct slice name)
 	return is_same;
 }
 
-/* Returns the entry, or NULL if the path is missing, or no file, folder or link. */
+/* Adds a path of the project to l->found, and returns its description. Returns NULL if the path is
+ * missing, or is no file, folder or link. */
 static const struct tar_entry *add_path(struct lister *l, const char *path, int follows)
 {
 	struct tar_entry *e = arena_new(l->arena, sizeof(*e));
@@ -255,7 +257,8 @@ static struct strings list_written_paths(const struct project *p)
 	return all;
 }
 
-/* Returns why the path cannot be the same on a node, or NULL. */
+/* Returns an error text if the path is a link that would not work on a node, because it is absolute
+ * or leads out of the project. Otherwise returns NULL. */
 static const char *find_leaving_link(const struct lister *l, const char *path,
 				     const struct tar_entry *e)
 {
@@ -293,7 +296,8 @@ static const char *find_unknown_files(struct lister *l, const struct bind_root *
 			continue;
 		const int err = p->edge->look(l->arena, project_path_local(p, path), 0, &e, NULL);
 
-		/* Git calls a deleted file modified. */
+		/* Git reports a file that the user has deleted as modified. So a missing file that
+		 * is not modified was never checked out. */
 		if (err == ERR_NOT_FOUND && !root->missing &&
 		    !host_path_is_placeholder(strrchr(path, '/') + 1) &&
 		    !checkout_is_modified(p->cli, p->folder, path + 2, &l->modified))
@@ -397,8 +401,8 @@ static bool may_be_written(struct lister *l, const char *path)
 	       checkout_is_unwatched(p->cli, p->folder, path + 2, &l->unwatched);
 }
 
-/* Chooses what the record will say of the root. Where a task may have changed a file, the record
- * keeps the last release's digest. */
+/* Sets root->noted, the files and digests that the project's record will list for the bound path.
+ * Where a task may have changed a file, the record keeps the last release's digest. */
 static void choose_noted_files(struct lister *l, struct bind_root *root)
 {
 	const struct release_plan *r = l->release;

@@ -35,9 +35,10 @@ struct service_user {
 	uint64_t uid, gid; /* for SERVICE_USER_NUMBER; gid is 0 unless the group is a number, too */
 };
 
-/* Returns the user of the root's service, to whom new files belong. */
+/* Returns the user of the service that binds this path. New files in the path belong to that
+ * user. */
 struct service_user release_files_find_user(const struct bind_root *root);
-/* Fills in the files of all roots that are used. */
+/* Lists the release's files for each bound path in r->roots that is in use. */
 void release_files_list(struct release_plan *r);
 /* Returns the entries of `files` inside a path of the project. The strings are borrowed. */
 struct labels release_files_within(struct arena *a, const struct labels *files, const char *path);

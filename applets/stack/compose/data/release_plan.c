@@ -16,7 +16,7 @@ const char *release_plan_locate(const struct release_plan *r, const char *path)
 {
 	const char *found = NULL;
 
-	/* A key comes before those that lie within it. */
+	/* The keys are sorted, so the last match is the innermost folder. */
 	for (const struct label *f = r->folders.items; f < r->folders.items + r->folders.count;
 	     f++) {
 		const char *outer = project_path_of_key(f->key);
@@ -52,7 +52,8 @@ void release_plan_note(struct release_plan *r, const char *key, const char *name
 
 	if (release_plan_is_frozen(r, key))
 		return;
-	/* Everything inside a path of the own folder is stored there, so drop the inner entries. */
+	/* A folder under /var/lib/swarmbox-projects stores everything inside it, so drop the
+	 * record's entries for inner paths. */
 	for (uint32_t i = 0; i < before.count && path && projects_is_own(name); i++) {
 		const char *inner = project_path_of_key(before.items[i].key);
 
@@ -113,7 +114,8 @@ static bool is_persistent_source(struct arena *a, const struct declared_service 
 	return false;
 }
 
-/* Returns true if the source is a version of the root's file that the record does not have. */
+/* Returns true if `source` is a stored version of the bound file `root`, but not a version that the
+ * project's record lists. */
 static bool is_other_version(const struct release_plan *r, const struct bind_root *root,
 			     const char *source)
 {

@@ -47,11 +47,12 @@ struct bind_root {
 	 * messages, and to choose the owner of files. */
 	const struct declared_service *service;
 	const struct stack_bind *bind;
-	struct strings bound; /* the paths of its binds */
+	struct strings bound; /* the project paths of all binds inside this root */
 	struct strings constraints; /* placement constraints of the services that bind it */
 	bool is_written, is_file;
-	bool is_used; /* a chosen service binds it */
-	bool needs_checkout; /* a service binds it without a managed volume, so it cannot move */
+	bool is_used; /* a service that this command deploys binds the root */
+	/* a service binds the root without a managed volume, so it must stay in a checkout */
+	bool needs_checkout;
 	/* The version of a writable file that tasks use instead of the recorded version, for
 	 * example after a rollback; or NULL. */
 	const char *other_version;
@@ -69,11 +70,17 @@ struct bind_root {
 	struct strings pointers; /* the paths in `files` that are Git LFS pointers */
 
 	/* From own_folder_choose. In a checkout, only is_replaced may be set. */
-	/* its path in the own folder, and the volume that contains it */
+	/* the root's path under /var/lib/swarmbox-projects, and the volume that contains that
+	 * path */
 	const char *source, *volume;
-	const char *node_id; /* its node; for a new root, set only after release_sync_check */
-	const char *adopted; /* path on that node from which its data is copied, or NULL */
-	const char *untracked; /* the first file of data that this checkout has in it, or NULL */
+	/* the node that stores the root; for a new root, set only after release_sync_check */
+	const char *node_id;
+	/* for --folders=swarm: the checkout's path on that node from which the data is copied, or
+	 * NULL */
+	const char *adopted;
+	/* the first file in this checkout's root that is data, and no part of the release; or
+	 * NULL */
+	const char *untracked;
 	bool is_new; /* the swarm does not know its volume */
 	bool is_replaced; /* its data was replaced since the last `up`, for example by a restore */
 	/* Of a writable folder, by its node's last report (model/tracked.h): */
@@ -81,9 +88,11 @@ struct bind_root {
 	bool is_off_record; /* `tracked` differs from the last `up`, or a changed file was kept */
 
 	/* From release_sync.h: */
-	bool is_outdated; /* the check has shown that its node must write some file */
+	/* release_sync_check has shown that the root's node must write some file */
+	bool is_outdated;
 	bool is_synced; /* its node has written the files */
-	/* the root has `untracked`, and the check has shown that its node lacks it */
+	/* `untracked` is set, and release_sync_check has shown that the node lacks the root's
+	 * path */
 	bool is_absent;
 
 	bool sends_untracked; /* from untracked_content_choose */
@@ -94,10 +103,12 @@ struct release_plan {
 	const struct host *host;
 	const struct up_options *options;
 	bool is_one_off; /* the command is `run`, which keeps the record's existing entries */
-	/* other hosts keep old containers until this `up` saves the record */
+	/* other hosts keep the project's earlier containers until this `up` saves the record */
 	int has_old_containers;
-	struct project_record stored; /* without an id if the swarm has none */
-	/* stored.folders, plus the folders that only the services and volumes reveal, minus those
+	/* the project's record in the swarm; without an id if the swarm has none */
+	struct project_record stored;
+	/* Maps the key of each bound path, such as "shop:./data", to its volume's name. It is
+	 * stored.folders, plus the folders that only the services and volumes reveal, minus those
 	 * that the swarm has forgotten. */
 	struct labels folders;
 	struct strings moved; /* former paths of the folders that have moved to this checkout */
@@ -120,9 +131,9 @@ struct release_plan {
 	for (struct bind_root * (root) = (r)->roots.items; \
 	     (root) < (struct bind_root *)(r)->roots.items + (r)->roots.count; (root)++)
 
-/* Fills r->roots with what the services' binds tell. */
+/* Fills r->roots with the outermost paths of the project that the services bind. */
 void release_plan_list_roots(struct release_plan *r);
-/* Returns the root in which an absolute path of this checkout lies, or NULL. */
+/* Returns the outermost bound path that contains an absolute path of this checkout, or NULL. */
 struct bind_root *release_plan_find_root(const struct release_plan *r, const char *local);
 /* Returns the host path at which the swarm stores a path of the project, according to the innermost
  * recorded folder around it; or NULL. */
@@ -132,6 +143,7 @@ bool release_plan_is_live(const struct release_plan *r, const char *path);
 /* Returns true if the command is a `run`, and the project has a folder for that key. Such a command
  * changes neither that folder's files nor what the record says of it. */
 bool release_plan_is_frozen(const struct release_plan *r, const char *key);
-/* Notes the folder, tie or version that this command chooses for a key. */
+/* Notes in the project's next record where this command stores the bound path with this key, such
+ * as "shop:./data". `name` is the name of its volume, or the host path of a stored version. */
 void release_plan_note(struct release_plan *r, const char *key, const char *name);
 #endif

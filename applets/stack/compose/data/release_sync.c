@@ -19,9 +19,12 @@ struct node_sync {
 	struct release_plan *release;
 	const char *node_id; /* NULL lets the managers choose the node */
 	struct list entries; /* struct sync_entry */
-	/* files and folders to adopt, that is, to copy into the own folder */
+	/* a checkout's files and folders on the node, to copy into the project's folder on the
+	 * hosts */
 	struct strings sources;
-	int is_precheck; /* only look for conflicts in a folder to adopt, before it is copied */
+	/* only look for conflicts in a checkout's folder, before it is copied to the project's
+	 * folder */
+	int is_precheck;
 	int replaces; /* an entry may overwrite a file that was changed on the host */
 	int is_due; /* send even an empty list: the node must learn that a file has become data */
 	struct release_head head;
@@ -41,7 +44,8 @@ struct sync_entry {
 	const struct bind_root *root;
 	enum sharing sharing;
 	bool has_owner; /* the owner and the mode come from the checkout */
-	bool is_probe; /* the check's answer about it tells whether the node lacks the root */
+	/* the node's answer about this file tells whether the node lacks the whole bound path */
+	bool is_probe;
 };
 
 /* ---- the lists ---- */
@@ -94,7 +98,8 @@ static struct release_entry *add_entry(struct node_sync *s, const struct bind_ro
 	} else if (next && projects_is_own(from) && strcmp(from, path) != 0) {
 		entry.e.from = below_own_folder(p, from);
 	}
-	/* If the file is gone since its digest was made, the node refuses it. */
+	/* Ignore a failure: if the file has vanished since its digest was computed, the node
+	 * refuses it. */
 	if (next && labels_get(&root->files, name))
 		(void)p->edge->look(a, project_path_local(p, name), *next != RELEASE_LINK, &e,
 				    NULL);
@@ -105,7 +110,8 @@ static struct release_entry *add_entry(struct node_sync *s, const struct bind_ro
 	return &LIST_AT(&s->entries, struct sync_entry, s->entries.count++)->e;
 }
 
-/* Returns the single files inside the root that the own folder has stored as separate roots. */
+/* Returns the single files inside the bound path that earlier releases have bound separately, and
+ * that the project's folder on the hosts therefore stores elsewhere. */
 static struct strings list_former_files(const struct release_plan *r, const struct bind_root *root)
 {
 	struct strings all = { 0 };
@@ -121,9 +127,10 @@ static struct strings list_former_files(const struct release_plan *r, const stru
 	return all;
 }
 
-/* Adds an entry for each bind source that is data. Otherwise the engine would create a missing
- * source with root as its owner, and it cannot create a mount point in a read-only bind. A data
- * file starts empty, unless the own folder has it elsewhere. */
+/* Adds each bind source that is data, and no part of the release, to the node's list. Otherwise the
+ * engine would create a missing source with root as its owner, and it cannot create a mount point
+ * in a read-only bind. A data file starts empty, unless the project's folder on the hosts has it
+ * elsewhere. */
 static void add_data_paths(struct node_sync *s, const struct bind_root *root)
 {
 	const struct project *p = s->release->project;
@@ -149,8 +156,8 @@ static void add_data_paths(struct node_sync *s, const struct bind_root *root)
 	}
 }
 
-/* Returns the digests of the files that the last `up` is known to have delivered to the place where
- * tasks now use the root. */
+/* Returns the digests of the files that the last `up` is known to have delivered to the host folder
+ * that tasks now mount for this bound path. */
 static struct labels list_last_files(const struct release_plan *r, const struct bind_root *root)
 {
 	const struct labels all =
@@ -180,7 +187,8 @@ static bool is_hosts_to_delete(const struct release_plan *r, const struct bind_r
 	       slice_is(slice_of(release_plan_locate(r, name)), path);
 }
 
-/* Returns true if the release wins a conflict in that root. */
+/* Returns true if the release's files may overwrite files in this bound path that were changed on
+ * the host. */
 static bool may_replace(const struct release_plan *r, const struct bind_root *root)
 {
 	return r->options->replaces_host_files > 0 ||
@@ -249,16 +257,17 @@ static void add_removals(struct node_sync *s, const struct bind_root *root,
 	map_done(&gone);
 }
 
-/* Which of a root's files go into the list. */
+/* Which files of a bound path go into the list that is sent to its node. */
 enum sync_scope {
 	SYNC_NOTHING,
 	SYNC_CHANGES, /* the files that differ from the last release */
 	SYNC_ALL, /* all: the node may lack some */
-	SYNC_AFRESH, /* all, and the binds' sources: the last release was never sent there */
+	/* all files, and the binds' sources: the last release was never sent to that host folder */
+	SYNC_AFRESH,
 };
 
-/* Chooses which of the root's files to list. may_lack is true if the node may have lost the current
- * version. */
+/* Chooses which files of a bound path go into the node's list. may_lack is true if the node may
+ * have lost the files of the deployed release. */
 static enum sync_scope choose_scope(const struct release_plan *r, const struct bind_root *root,
 				    bool may_lack)
 {
@@ -267,12 +276,13 @@ static enum sync_scope choose_scope(const struct release_plan *r, const struct b
 
 	if (root->is_new)
 		return SYNC_AFRESH;
-	/* `run` sends nothing to where the project's tasks have their files. */
+	/* `run` must not change the files that the project's deployed tasks use. */
 	if (r->is_one_off && (!has_new_source || root->other_version))
 		return SYNC_NOTHING;
 	if (has_new_source || root->is_replaced)
 		return SYNC_AFRESH;
-	/* A rollback or a failed `up` has left other files than the record has. */
+	/* A rollback or a failed `up` has left the node with other files than the project's record
+	 * lists. */
 	if (root->is_off_record)
 		return SYNC_ALL;
 	if (may_lack && projects_version_of(root->source).len)
@@ -280,13 +290,15 @@ static enum sync_scope choose_scope(const struct release_plan *r, const struct b
 	return SYNC_CHANGES;
 }
 
-/* Adds the release's files, and the removal of those that have left it. */
+/* Adds the release's files in this bound path to the node's list, and a removal for each file that
+ * the release no longer has. */
 static void add_root_files(struct node_sync *s, const struct bind_root *root, bool skips_unchanged)
 {
 	const struct release_plan *r = s->release;
 	const struct labels last = list_last_files(r, root);
 	const bool is_version = projects_version_of(root->source).len > 0;
-	/* Replaced data may have the files of any release, not only those of the last one. */
+	/* After a restore or an import, the folder may have the files of any earlier release, not
+	 * only those of the last one. */
 	const bool is_set_back = root->is_replaced && !is_version;
 	struct map earlier = {};
 
@@ -298,13 +310,14 @@ static void add_root_files(struct node_sync *s, const struct bind_root *root, bo
 
 		if (skips_unchanged && slice_is(slice_of(before), f->value))
 			continue;
-		/* A precheck names paths below the adopted folder, so not that folder itself. */
+		/* When checking a checkout's folder before it is copied, list only the paths below
+		 * that folder. */
 		if (s->is_precheck && strcmp(f->key, root->path) == 0)
 			continue;
 		add_file(s, root, f->key, before, &earlier)->was_there =
 			before && is_hosts_to_delete(r, root, f->key);
 	}
-	/* A version begins empty, so it has nothing to remove. */
+	/* A path whose name depends on its content is always new, so it has no files to remove. */
 	if (!is_version)
 		add_removals(s, root, &last, &earlier);
 	map_done(&earlier);
@@ -329,10 +342,12 @@ static void add_root(struct node_sync *s, const struct bind_root *root, bool may
 		break;
 	}
 	add_root_files(s, root, scope == SYNC_CHANGES);
-	/* The job reads an adopted file itself. An adopted folder is copied after its precheck. */
+	/* Name the checkout's path if the node's job must read it: a single file, which the job
+	 * copies itself, or a folder that is checked before it is copied. */
 	if (root->adopted && (root->is_file || s->is_precheck))
 		s->sources = strings_with(r->project->cli->arena, &s->sources, root->adopted);
-	/* The node must learn of a file that has become data, although that adds no entry. */
+	/* Send the list even if it is empty: the node must learn of a file that has left the
+	 * release and is data now. */
 	if (root->is_off_record)
 		s->is_due = 1;
 	if (!projects_version_of(root->source).len &&
@@ -438,7 +453,8 @@ static void add_entry_line(struct node_sync *s, const struct sync_entry *entry)
 {
 	struct release_entry e = entry->e;
 
-	/* A check reports a missing folder only if its entry has a `top`. */
+	/* The node reports a missing folder only if `top` is set for it, so set that when
+	 * checking. */
 	if (entry->is_probe && !entry->root->is_file && !s->head.writes)
 		e.top = e.path;
 	add_json_line(&s->piece, &release_entry_table, &e);
@@ -467,8 +483,8 @@ static int give_piece(void *node_sync, size_t max, struct slice *bytes, struct e
 	return err;
 }
 
-/* Returns the request's body: the paths to adopt, and the constraints of the services with new
- * roots. */
+/* Returns the request's body: the checkout's paths that the node must copy, and the placement
+ * constraints of the services that bind new paths. */
 static struct slice describe_sync(const struct node_sync *s)
 {
 	const struct release_plan *r = s->release;
@@ -600,8 +616,8 @@ static struct node_sync *find_node_sync(struct release_plan *r, const char *node
 	return &all[r->syncs.count++];
 }
 
-/* Returns true if no task of the root's service works. The current version of its files may then be
- * gone, for example with its host. */
+/* Returns true if the service that binds this path has no task that is healthy or has finished. The
+ * deployed files may then be gone, for example with their host. */
 static bool may_lack_files(const struct bind_root *root, const struct list *tasks)
 {
 	const struct service *s = root->service->stored;
@@ -620,13 +636,14 @@ static bool is_lost(const struct project *p, const struct bind_root *root)
 	return v && v->state == VOLUME_STATE_LOST;
 }
 
-/* Lists and checks the roots: with is_copied, those whose data has just been copied into the own
- * folder, and otherwise all the others. */
+/* Lists the files of the bound paths, and lets their nodes check the lists. With is_copied, it
+ * handles the folders whose data has just been copied from a checkout, and otherwise all other
+ * paths. */
 static int check_roots(struct release_plan *r, const struct list *tasks, int is_copied,
 		       struct errmsg *msg)
 {
-	/* Without a node, the managers place a root when they get its files. A dry run sends no
-	 * files. */
+	/* The managers choose the node for a new path when they get its files. A dry run sends no
+	 * files, so it assumes the project's home. */
 	const char *new_node = r->project->is_dry ? r->home : nullptr;
 	int err = 0;
 
@@ -679,7 +696,7 @@ static const char *find_changed_kind(struct arena *a, const struct labels *one,
 	return NULL;
 }
 
-/* Checks a root whose files are written where tasks see them. */
+/* Checks a bound folder whose files are updated in place, where running tasks see them. */
 static int check_in_place(struct release_plan *r, const struct bind_root *root, struct errmsg *msg)
 {
 	struct arena *a = r->project->cli->arena;
@@ -715,13 +732,15 @@ int release_sync_check(struct release_plan *r, const struct list *tasks, struct 
 
 static bool is_change_visible(const struct release_plan *r, const struct bind_root *root)
 {
-	/* The services stop while their data is copied. Content can be sent only once. */
+	/* Services are stopped while their data is copied from a checkout, and sending untracked
+	 * content cannot be repeated. */
 	if (root->adopted || root->sends_untracked)
 		return true;
-	/* `up` writes into no checkout, and `run` into no folder that tasks have. */
+	/* `up` never writes into a checkout, and `run` never into a folder that deployed tasks
+	 * mount. */
 	if (!root->source || r->is_one_off)
 		return false;
-	/* No task has a new folder or a new version yet. */
+	/* No running task mounts a new folder, or a new version of read-only or single files. */
 	if (root->is_new || projects_version_of(root->source).len)
 		return false;
 	return root->is_outdated || release_files_find_change(r, root, root->path);
@@ -769,7 +788,8 @@ static bool is_on_node(const struct bind_root *root, const struct node_sync *s)
 	return slice_is(slice_of(root->node_id), s->node_id);
 }
 
-/* Lists the writable folders with tracked files. */
+/* Lists this node's writable bound folders that contain files of the release, for the head of the
+ * request. */
 static void list_tracked_folders(struct node_sync *s)
 {
 	const struct release_plan *r = s->release;
@@ -840,7 +860,8 @@ static int copy_and_send(struct release_plan *r, struct errmsg *msg)
 			has_sent = 1;
 		}
 	}
-	/* The record must not mistake these imports for a restore. */
+	/* Read the volumes again, so that the project's record does not later mistake these imports
+	 * for a restore. */
 	if (err == 0 && (has_copied || has_sent))
 		err = project_read_volumes(r->project, &p->stack.volumes, msg);
 	if (err == 0 && has_copied)
@@ -867,8 +888,8 @@ static void tell_dry_sync(const struct release_plan *r)
 	}
 }
 
-/* Updates the copy of the release files before the deploy, because tasks would need the new
- * versions after a failover. */
+/* Updates the failover copy of the stored release files on the other node before the deploy,
+ * because tasks would need the new files after a failover. */
 static void copy_new_versions(const struct release_plan *r)
 {
 	const struct project *p = r->project;

@@ -16,12 +16,12 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_RELEASE_SYNC_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* Asks the nodes whether they can take the files, and assigns a node to each new root. Changes no
- * file. `tasks` lists the project's newest struct task. */
+/* Asks the nodes whether they can write the release's files, and assigns a node to each newly bound
+ * path. Changes no file. `tasks` lists the project's newest struct task. */
 [[nodiscard]] int release_sync_check(struct release_plan *r, const struct list *tasks,
 				     struct errmsg *msg);
-/* Sends the files. If data is copied from a checkout into the own folder, its services are stopped
- * first; the deploy starts them again. */
+/* Sends the release's files to the nodes. If data is copied from a checkout into the project's
+ * folder on the hosts, its services are stopped first; the deploy starts them again. */
 [[nodiscard]] int release_sync_run(struct release_plan *r, struct errmsg *msg);
 /* Cleans up after release_sync_run or the deploy has failed: starts the services that were stopped,
  * and restores the files that match the current services in the writable folders. */

@@ -28,13 +28,15 @@ struct stale_files {
 	struct list tasks;
 	struct project checkout;
 	struct release_plan release; /* empty unless a service uses the swarm's own folder */
-	/* id of a deployed version -> digest of its file here */
+	/* id of a deployed secret or config -> digest of its file in this checkout */
 	struct labels digests[PAYLOAD_KINDS];
 	struct strings changed; /* the ids in `digests` whose file differs */
-	/* changed ids for which a rollback has undone this very content */
+	/* the ids in `changed` whose content in this checkout was deployed, and then rolled back */
 	struct strings rolled_back;
-	struct strings former; /* changed ids whose file here has older content that was replaced */
-	struct labels files; /* id of a changed version -> `file` of struct payload, if known */
+	/* the ids in `changed` whose file in this checkout has older content that was replaced
+	 * since */
+	struct strings former;
+	struct labels files; /* id in `changed` -> `file` of its struct payload, if known */
 	struct checkout_verdict verdict;
 	struct errmsg why; /* the reason for CHECKOUT_UNKNOWN */
 	bool is_up; /* the command is `up --no-recreate`, so these are the project's files */
@@ -66,7 +68,7 @@ static int load_checkout(struct cli *cli, struct stale_files *x, int has_own_fol
 	for (uint32_t i = 0; i < x->checkout.count && err == 0; i++)
 		x->checkout.declared[i].is_chosen = 1;
 	if (err == 0 && has_own_folder)
-		/* the roots found so far are used */
+		/* after an error, the bound paths found so far are compared */
 		(void)own_folder_choose(&x->release, &ignored);
 	cli->write = write;
 	return err;
@@ -84,7 +86,8 @@ static const struct stack_payload *find_payload(const struct stale_files *x, int
 	return NULL;
 }
 
-/* Returns the checkout's data for a reference, or NULL. */
+/* Returns the checkout's content for the secret or config that r refers to. Returns NULL if the
+ * checkout lacks it, or declares it external. */
 static const struct stack_payload *find_own_payload(const struct stale_files *x, int kind,
 						    const struct payload_reference *r)
 {
@@ -154,7 +157,8 @@ static int ask_for_changes(struct stale_files *x, int kind)
 	return err;
 }
 
-/* Returns true if all of the service's tasks read the binds of this checkout themselves. */
+/* Returns true if all of the service's tasks mount the read-only binds directly from this checkout,
+ * instead of reading copies. */
 static bool reads_originals(struct arena *a, const struct declared_service *d,
 			    const struct service *s, const struct list *tasks)
 {
@@ -172,8 +176,8 @@ static bool reads_originals(struct arena *a, const struct declared_service *d,
 	return true;
 }
 
-/* Returns true if the service's containers would see a change of this file under Compose, and do
- * not here. */
+/* Returns true if the file of this secret or config has changed in the checkout, and the service's
+ * containers would see that change under Compose, but do not in the swarm. */
 static bool is_outdated_file(const struct stale_files *x, const struct service *s, int kind,
 			     const struct payload_reference *r)
 {
@@ -208,10 +212,11 @@ static enum file_change classify_change(const struct stale_files *x, int kind,
 {
 	const struct stack_payload *here = find_own_payload(x, kind, r);
 
-	/* `up` deploys whatever its files have. */
+	/* For `up`, each difference is an edit, since `up` deploys what the checkout has. */
 	if (x->is_up)
 		return FILE_EDITED;
-	/* With -p alone, the command lacks the options and variables of the project's `up`. */
+	/* With -p alone, the command lacks the options and variables of the project's `up`. So it
+	 * is doubtful unless both have read the same file. */
 	if (!x->project->has_files && here->path &&
 	    !slice_is(slice_of(labels_get(&x->files, r->id)), here->file))
 		return FILE_DOUBTFUL;
@@ -261,7 +266,8 @@ static const char *find_extra_file(struct arena *a, const struct container_spec 
 	return NULL;
 }
 
-/* Returns a file of the service's binds that the own folder has in another version, or NULL. */
+/* Returns a file in the service's binds whose content in this checkout differs from that in the
+ * project's folder on the hosts, or NULL. */
 static const char *find_stale_release(const struct release_plan *r,
 				      const struct declared_service *d)
 {
@@ -336,7 +342,9 @@ static void warn_of_unread_payload(const struct stale_files *x, const struct ser
 				   "warning: %s keeps its copy of the files: %s\n", key, f->text);
 }
 
-/* Returns the exit status. is_started: the command has started the service's containers. */
+/* Prints a warning or an error if the service keeps an older copy of a file in the checkout, and
+ * returns the exit status. is_started is true if the command has started the service's
+ * containers. */
 static int report_service_copy(const struct stale_files *x, const struct service *s, int is_started)
 {
 	const struct declared_service *d = project_find(&x->checkout, s->spec.name);
@@ -440,7 +448,8 @@ static void compare_with_checkout(struct stale_files *x)
 	const bool is_judged = x->checkout.has_files && x->checkout.name &&
 			       own_checkout_read(&x->checkout, &x->verdict, &x->why) == 0;
 
-	/* With -p alone, the files of the working directory may be another application's. */
+	/* With -p alone, the working directory may have another application's files. Compare only
+	 * if it is a checkout of this project. */
 	if (!p->has_files && !x->is_up && (!is_judged || x->verdict.standing != CHECKOUT_BELONGS))
 		return;
 	x->state = CHECKOUT_UNKNOWN;

@@ -62,7 +62,8 @@ static void tell_of_unsent(const struct release_plan *r, const struct bind_root 
 			   file, root->path);
 }
 
-/* Returns 0 after setting root->sends_untracked, or ERR_DENIED. */
+/* Asks the user whether to send the bound path's untracked content, and sets root->sends_untracked.
+ * Returns 0, or ERR_DENIED without an answer. */
 static int ask_about_root(const struct release_plan *r, struct bind_root *root, struct errmsg *msg)
 {
 	struct cli *cli = r->project->cli;
@@ -143,7 +144,8 @@ void untracked_content_set_owner(const struct release_plan *r, const struct bind
 		e->uid = (uint32_t)user.uid;
 		e->gid = (uint32_t)user.gid;
 		break;
-	case SERVICE_USER_NAME: /* as for a release's files, all get the owner's rights */
+	/* a name's id is unknown here, so everyone gets the owner's rights */
+	case SERVICE_USER_NAME:
 		e->mode |= (e->mode & 0700) >> 3 | (e->mode & 0700) >> 6;
 		break;
 	}
@@ -179,7 +181,7 @@ int untracked_content_send_folder(struct release_plan *r, const struct bind_root
 	struct project *p = r->project;
 	struct sent_folder folder = { r, root };
 
-	/* A build may have taken minutes since the check. */
+	/* Read the volumes again: a build may have taken minutes since they were checked. */
 	if (project_read_volumes(p, &p->stack.volumes, msg) < 0)
 		return ERR_IO;
 	const struct volume_answer *v = project_volume_find(p, root->volume);

@@ -16,15 +16,18 @@
 #define SB_APPLETS_STACK_COMPOSE_DATA_UNTRACKED_CONTENT_H
 #include "applets/stack/compose/data/release_plan.h"
 
-/* For a root in the own folder: returns its first untracked file with content, or nullptr. */
+/* Returns the first file that git does not track in a bound path of this checkout, if the path is
+ * stored in the project's folder on the hosts. Returns nullptr if there is no such content to
+ * send. */
 const char *untracked_content_find(const struct release_plan *r, const struct bind_root *root);
-/* After release_sync_check: sets `sends_untracked` of each root, and mentions the content that is
- * not sent. ERR_DENIED if the user has not chosen. */
+/* Decides for each bound path whether its untracked content is sent (`sends_untracked`), and warns
+ * of content that is not. Call it after release_sync_check. Returns ERR_DENIED if the user has not
+ * chosen. */
 [[nodiscard]] int untracked_content_choose(struct release_plan *r, struct errmsg *msg);
-/* Sets in *e the owner and mode that a file or folder of the root gets on the node. */
+/* Sets in *e the owner and mode that a file or folder inside the bound path gets on the node. */
 void untracked_content_set_owner(const struct release_plan *r, const struct bind_root *root,
 				 struct tar_entry *e);
-/* Imports the untracked content of a root that is a folder. */
+/* Sends the content that git does not track in a bound folder, as an import into its volume. */
 [[nodiscard]] int untracked_content_send_folder(struct release_plan *r,
 						const struct bind_root *root, struct errmsg *msg);
 #endif

@@ -63,7 +63,8 @@ bool volume_owner_has_mounted(const struct project *p, const struct volume_answe
 
 	if (strings_have(&volume->stored.stacks, p->name))
 		return true;
-	/* `load` also fills the volume of a job that has yet to run. */
+	/* `load` also fills the volume of a job that has yet to run. So a volume with imported
+	 * data, the project's prefix and no recorded project counts as mounted. */
 	if (volume->stored.replaced && !has_any_stack(volume) &&
 	    slice_has_prefix(slice_of(volume->stored.name), prefix))
 		return true;
@@ -150,13 +151,15 @@ static bool has_had_holder(const struct volume_owner *o, const struct volume_ans
 
 	if (has_task_on_holder(o, volume->stored.name, holder))
 		return true;
-	/* The managers do not follow who mounts NFS, or another driver's volume. */
+	/* The managers do not record who mounts NFS or another driver's volume, so any project that
+	 * the swarm knows may claim it. */
 	if (holder->is_shared && o->is_known)
 		return true;
 	/* If each node has its own volume, only the tasks show which hosts the project has used. */
 	if (holder->standing == HOLDER_OWN && o->tasks.count && !is_blank_holder(holder))
 		return false;
-	/* After `down`, such a volume's owner is unknown, so any known project may claim it. */
+	/* After `down`, nothing shows who has used a volume that exists separately on each node. So
+	 * any project that the swarm knows may claim it. */
 	if (holder->standing == HOLDER_OWN && !has_any_stack(volume))
 		return o->is_known;
 	if (!volume_owner_has_mounted(p, volume))
@@ -164,8 +167,8 @@ static bool has_had_holder(const struct volume_owner *o, const struct volume_ans
 	/* The volume is the project's. An empty folder of its name has nothing to lose. */
 	if (is_blank_holder(holder))
 		return true;
-	/* Data left on a former home is ours if it has a swarm's version counter, or if its
-	 * deletion has failed. */
+	/* Data on a host that the volume has moved away from is the project's if it has a swarm's
+	 * version counter, or if its deletion has failed. */
 	if (holder->standing == HOLDER_LEFT)
 		return has_mark(holder) || *holder->err;
 	/* Data that the managers have only discovered there may belong to anyone. */
@@ -200,7 +203,8 @@ const char *volume_owner_explain_borrowed(const struct project *p,
 	const char *path = cli_path(a, "/volumes/%s", volume->stored.name);
 	const int err = cli_get(p->cli, a, path, &found, &msg);
 
-	if (err == ERR_NOT_FOUND) /* at most copies are left */
+	/* no host has the volume itself; at most failover copies are left */
+	if (err == ERR_NOT_FOUND)
 		return NULL;
 	if (err < 0)
 		return arena_printf(a, "its labels cannot be read: %s", msg.text);
@@ -237,12 +241,13 @@ static bool has_data_to_delete(const struct volume_owner *o, const struct volume
 		*spared = add_to_list(a, *spared, ",", h->node_id);
 		hosts = add_to_list(a, hosts, " and ", h->host);
 	}
-	if (!hosts) /* without holders, a node may still have a copy */
+	/* no host is spared; even if none has data, a node may still have a failover copy */
+	if (!hosts)
 		return has_own || volume_owner_has_mounted(o->project, volume);
 	cli_printf(cli, CLI_ERR,
 		   "warning: volume %s stays on %s, where project %s has never mounted it\n",
 		   volume_answer_title(volume), hosts, o->project->name);
-	/* A volume is not deleted if its home is spared. */
+	/* If the data on the volume's home node must stay, the volume is not deleted at all. */
 	return has_own && !spares_home;
 }
 
@@ -280,7 +285,8 @@ static bool is_chosen_by_operator(const struct volume_answer *volume)
 	return volume->stored.replaced || volume->stored.import || volume->stored.arrival;
 }
 
-/* Returns true if tasks could get the holder's data, and no project has had that data. */
+/* Returns true if tasks could start on the data that this host has under the volume's name,
+ * although no project has ever mounted that data. */
 static bool is_strange_holder(const struct volume_owner *o, const struct volume_answer *volume,
 			      const struct holder_answer *holder)
 {
@@ -290,14 +296,15 @@ static bool is_strange_holder(const struct volume_owner *o, const struct volume_
 	 * project are new to the swarm. */
 	if (holder->standing == HOLDER_HOME)
 		return !is_chosen_by_operator(volume) && !has_any_stack(volume) && !o->is_known;
-	if (*volume->node_id) /* tasks go to the home, or the managers ask */
+	/* the volume has a home on another node, so tasks do not get this host's data unasked */
+	if (*volume->node_id)
 		return false;
 	if (holder->standing == HOLDER_OWN)
 		return !has_any_stack(volume) && !o->is_known;
 	if (holder->is_shared) /* data on shared storage is on no host */
 		return false;
-	/* Discovered data may become the home. It is known only if a task of a project or stack has
-	 * written its version counter. */
+	/* Data that the managers have only discovered may become the volume's content. It is
+	 * foreign unless a task of a project or stack has written its version counter. */
 	return holder->standing == HOLDER_UNSORTED && !(has_mark(holder) && has_any_stack(volume));
 }
 

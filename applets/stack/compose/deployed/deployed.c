@@ -1,5 +1,5 @@
-/* Makes declared services of a project's stored ones, and starts or scales them. Implements a part
- * of deployed.h.
+/* Turns a project's deployed services into struct declared_service, as if compose files had
+ * declared them, and starts or scales them. Implements a part of deployed.h.
  *
  * Easy to get wrong: nothing here may deploy a service. Its spec may be outdated by then, and lacks
  * what only the files know. So each service skips the deploy, as under `up --no-recreate`. */

@@ -27,14 +27,17 @@ int deployed_is_meant(struct cli *cli, bool is_asked, struct errmsg *msg)
 	const int err = project_load(cli, PROJECT_TEXT_IF_ANY, &(struct strings){}, &p, &ignored);
 
 	if (!p.has_files)
-		return err == 0; /* such an early error would also stop the load of the files */
+		/* no files: use the deployed project, unless loading failed before it could look
+		 * for them */
+		return err == 0;
 	if (globals->folder || !p.is_named_by_command)
 		return 0;
 	if (own_checkout_read(&p, &verdict, msg) < 0)
 		return ERR_UNAVAILABLE;
 	if (verdict.standing == CHECKOUT_BELONGS)
 		return 0;
-	p.stack = (struct stack){}; /* it may be incomplete */
+	/* drop what was loaded from the files, which may be incomplete */
+	p.stack = (struct stack){};
 	if (project_read_swarm(&p, msg) < 0)
 		return ERR_UNAVAILABLE;
 	if (!p.service_count)

@@ -17,7 +17,7 @@ struct destruction {
 	struct destroy_plan plan;
 };
 
-/* Each step returns an exit status. */
+/* Sends a request without a body. Like each step below, it returns an exit status. */
 static int send_request(struct cli *cli, const char *method, const char *path)
 {
 	struct errmsg msg = { "" };
@@ -41,7 +41,7 @@ static int remove_services(struct destruction *x)
 	struct project *p = &x->project;
 	struct errmsg msg = { "" };
 
-	/* The user may have taken long to answer. */
+	/* Read the swarm again, since the user may have taken long to confirm. */
 	if (project_read_swarm(p, &msg) < 0)
 		return cli_failed(p->cli, &msg);
 	return compose_down_project(p, &(struct strings){}, &x->down);

@@ -144,7 +144,8 @@ static const char *explain_kept_data(const struct planning *x, const struct disk
 			return "never mounted by this project";
 		if (h->node_state == HOLDER_NODE_REMOVED)
 			return "its host has left the swarm";
-		/* The engine removes such a volume, but leaves its files. */
+		/* The engine removes a volume that is bound to a folder by its `device` option, but
+		 * leaves the files there. */
 		if (slice_of(row->item->device).len &&
 		    (h->standing == HOLDER_LEFT || strcmp(row->type, "data") == 0))
 			return arena_printf(x->arena, "its files are in %s", row->item->device);

@@ -7,14 +7,14 @@
 #include "applets/lib/model/disk_answer.h"
 #include "applets/stack/compose/data/volume_owner.h"
 
-/* A line of the list. */
+/* One line of the list of what `destroy` removes or keeps. */
 struct destroy_entry {
 	const char *host; /* "" for an object that the managers store */
 	struct project_object what; /* the object; its kept_for is "" if it is removed */
 };
 
-/* A volume to delete; or a folder outside the project's own folder, which the swarm only forgets,
- * and whose copies it deletes. */
+/* A volume to delete. It may also be a folder outside /var/lib/swarmbox-projects, which the swarm
+ * only forgets, and whose failover copies it deletes. */
 struct destroy_volume {
 	const char *name, *title;
 	bool deletes_data;

@@ -59,7 +59,8 @@ static int push_folder_names(struct packer *x, const char *below, struct errmsg 
 	return err;
 }
 
-/* Completes an entry of `cp`. Returns 1, or 0 if an archive cannot hold it, or an error. */
+/* Completes the tar header of a file that `cp` sends. Returns 1, or 0 if an archive cannot hold the
+ * file, or an error. */
 static int complete_copied_entry(struct packer *x, const char *path, struct tar_entry *e,
 				 struct errmsg *msg)
 {
@@ -96,7 +97,8 @@ static int complete_copied_entry(struct packer *x, const char *path, struct tar_
 	return 1;
 }
 
-/* Completes an entry of a build. Returns 1, or 0 if the entry is left out. */
+/* Completes the tar header of a file in a build context. Returns 1, or 0 if the file is left
+ * out. */
 static int complete_built_entry(struct tar_entry *e)
 {
 	e->uid = e->gid = 0;

@@ -443,7 +443,8 @@ static void add_json_parameter(struct arena *a, struct buf *query, const char *k
 	buf_done(&text);
 }
 
-/* Docker and Podman take the limits and the hosts in different forms. */
+/* Appends the build's ulimits and extra hosts to the query. Docker and Podman expect them in
+ * different forms. */
 static void add_engines_parameters(struct arena *a, struct buf *query, const struct stack_build *b,
 				   int is_podman)
 {
@@ -608,7 +609,7 @@ static int settle_optional_keys(struct project *p, struct stack_build *b,
 		return ERR_UNSUPPORTED;
 	b->provenance = attestation_if_wanted(b->provenance, o->is_whole);
 	b->sbom = attestation_if_wanted(b->sbom, o->is_whole);
-	if (b->no_cache) /* buildx refuses both together */
+	if (b->no_cache) /* buildx refuses --no-cache together with --no-cache-filter */
 		b->uncached_stages.count = 0;
 	if (c->has_buildkit ||
 	    !(b->provenance || b->sbom || b->uncached_stages.count || b->entitlements.count))

@@ -4,8 +4,8 @@
 #include "applets/stack/compose/project/project.h"
 #include "applets/stack/compose/project/up_options.h"
 
-/* Returns true if `build` has left the manager an image for other `platforms`, which it cannot
- * run. */
+/* Returns true if `compose build` has left an image in the manager's engine that is for other
+ * `platforms`, so that the manager cannot run it. */
 bool image_build_is_foreign(struct project *p, const struct declared_service *d);
 /* Builds a service's image after its base images, each only once, and leaves them in the manager's
  * engine. */

@@ -136,7 +136,8 @@ int image_origins_begin_move(struct project *p, const struct strings *names, str
 		struct project_image named = { .name = reference_familiar(a, names->items[i]) };
 		struct image_origins origins;
 
-		/* A digest always means the same image, and the engine refuses an invalid name. */
+		/* Skip a name with a digest, which always means the same image, and an invalid
+		 * name, which the engine refuses. */
 		if (strchr(named.name, '@') || !reference_is_valid(slice_of(named.name)))
 			continue;
 		if (image_origins_read(p, named.name, ORIGINS_ALL, &origins, msg) < 0)
@@ -165,7 +166,8 @@ int image_origins_end_move(struct project *p, const struct list *moves, bool is_
 
 		if (read_image_id(p->cli, now.name, &now.id, msg) < 0)
 			return ERR_IO;
-		/* An image that was put there by hand stays available to all projects. */
+		/* The project owns the name only if its build or pull has changed the image. So an
+		 * image that was put there by hand stays available to all projects. */
 		now.holds_name = strcmp(now.id, before->id) != 0;
 		if (*now.id)
 			all[given.count++] = now;

@@ -22,9 +22,10 @@ struct image_gift {
 	struct project_image image;
 };
 
-/* What the swarm knows about one name in the engine of the manager that answers. */
+/* What the swarm knows about one image name in the engine of the manager that this command talks
+ * to. */
 struct image_origins {
-	bool is_recorded; /* the swarm stores origins */
+	bool is_recorded; /* the swarm records which project has built or pulled which image */
 	const struct project_image *own; /* this project's newest image, if it is in that engine */
 	struct list others; /* struct image_gift, of other projects */
 	struct strings users; /* other projects, stacks and services that use the name */
@@ -32,7 +33,8 @@ struct image_origins {
 };
 
 enum image_origins_extent {
-	ORIGINS_BRIEF, /* without `users`, and with only those `others` that hold the name */
+	/* without `users`, and with only those `others` whose image has the name now */
+	ORIGINS_BRIEF,
 	ORIGINS_ALL,
 };
 
@@ -46,8 +48,9 @@ void image_origins_announce(const struct project *p, const char *name);
  * Returns nullptr if there is none, or if this project has built or pulled the same image. */
 const struct image_gift *image_origins_find_holder(const struct image_origins *o, const char *id);
 
-/* Call these two before and after a build or pull that may move these names. *moves carries their
- * state from the first call to the second. */
+/* Call these two before and after a build or pull that may give these names to other images. The
+ * first protects other projects' images, and the second records the result. *moves carries the
+ * names' earlier ids from the first call to the second. */
 [[nodiscard]] int image_origins_begin_move(struct project *p, const struct strings *names,
 					   struct list *moves, struct errmsg *msg);
 [[nodiscard]] int image_origins_end_move(struct project *p, const struct list *moves, bool is_built,

@@ -14,7 +14,7 @@ struct image_push {
 	const char *name, *id;
 	int quiet;
 	struct image_offer offer; /* lists the blobs of the user's engine */
-	struct image_offer plan; /* the offer, with the layers that the manager has chosen */
+	struct image_offer plan; /* `offer`, with the layers that the manager has asked for */
 	struct image_picker picker;
 	struct upload upload;
 	int is_saving; /* `docker save` runs */
@@ -195,7 +195,8 @@ static int load_chosen_layers(struct image_push *s, const struct json *choice, s
 	return step;
 }
 
-/* Sends the offer to the manager. Errors are those of cli_call. */
+/* Tells the manager which layers the image has (s->offer), so that it can ask for those it lacks.
+ * Errors are those of cli_call. */
 static int post_offer(const struct image_push *s, int step, const struct json **answer,
 		      struct errmsg *msg)
 {

@@ -46,9 +46,9 @@ int images_inspect(struct project *p, struct declared_service *d, struct errmsg 
 	return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-/* Sends a step of the image flush to the manager. Returns the answer's "Torn": an image whose pull
- * a crash has interrupted, or "". Errors are ignored, since the release is then as safe as under
- * Compose. */
+/* Asks the manager for one step of flushing pulled images to disk. Returns the answer's "Torn": an
+ * image whose pull a crash has interrupted, or "". Errors are ignored, since the release is then as
+ * safe as under Compose. */
 static const char *ask_for_flush(struct cli *cli, enum image_flush_step step, const char *name)
 {
 	struct cli_request r = { .method = "POST", .path = IMAGE_FLUSH_PATH };
@@ -78,7 +78,8 @@ static int post_image_pull(struct cli *cli, const char *name, int quiet, struct 
 	};
 	int err = engine_progress_post(cli, &r, NULL, quiet, msg);
 
-	if (err < 0 && r.registry_auth) { /* see image_may_blame_login */
+	/* a stored login may be outdated, so retry without it (see image_may_blame_login) */
+	if (err < 0 && r.registry_auth) {
 		r.registry_auth = NULL;
 		err = engine_progress_post(cli, &r, NULL, quiet, &(struct errmsg){ "" }) < 0 ? err :
 											       0;
@@ -166,7 +167,9 @@ struct engines {
 	/* Caches by image name, valid until the next pull or build: */
 	struct map inspections; /* the engine's answer */
 	struct map origins; /* struct image_origins */
-	struct map other_engines; /* the entries of the other managers' engines */
+	/* the image ids that the other managers' engines have, in the form of
+	 * IMAGE_ENGINES_LABEL */
+	struct map other_engines;
 	struct strings whole; /* images that are known to be completely on disk */
 	enum image_origin origin; /* origin of the current service's image, as far as it is known */
 };
@@ -333,7 +336,8 @@ static void use_image_id(struct arena *a, struct declared_service *d, const char
 	platform->os = json_text(a, d->image, "Os");
 	platform->architecture = json_text(a, d->image, "Architecture");
 	d->container->labels = labels_with(a, &d->container->labels, PUSHED_LABEL, pushed);
-	/* Nodes with ARM's 32 bits report their variant. */
+	/* Do not restrict a 32-bit ARM image to "arm": such nodes report their variant instead, and
+	 * would not match. */
 	if (*platform->os && *platform->architecture && strcmp(platform->architecture, "arm") != 0)
 		d->spec->task_template.placement->platforms = (struct list){ platform, 1 };
 }
@@ -390,7 +394,8 @@ static const char *entry_of_id(struct arena *a, const char *node_id, const char 
 	return arena_printf(a, "%s=%.*s,", node_id, (int)strlen("sha256:") + SHORT_ID_DIGITS, id);
 }
 
-/* Returns a node's entry for IMAGE_ENGINES_LABEL. `image` is NULL if its engine lacks the name. */
+/* Returns the item of IMAGE_ENGINES_LABEL that says which image id a node's engine has under the
+ * service's image name. `image` is NULL if that engine lacks the name. */
 static const char *entry_of_engine(struct arena *a, const char *node_id, const struct json *image)
 {
 	return entry_of_id(a, node_id, json_text(a, image, "Id"));
@@ -442,7 +447,8 @@ static bool has_engine_changed(struct project *p, const struct declared_service 
 	       strcmp(json_text(a, d->image, "Created"), json_text(a, running, "Created")) >= 0;
 }
 
-/* Returns the other managers' entries. It lacks a manager that does not answer. */
+/* Asks the other managers' engines for the id of the image with this name, and returns the answers
+ * in the form of IMAGE_ENGINES_LABEL. A manager that does not answer is left out. */
 static const char *ask_other_engines(struct project *p, const char *name, struct engines *all)
 {
 	struct arena *a = p->cli->arena;
@@ -472,7 +478,8 @@ static const char *ask_other_engines(struct project *p, const char *name, struct
 	return record;
 }
 
-/* Returns a new value for IMAGE_ENGINES_LABEL. */
+/* Returns a new value for IMAGE_ENGINES_LABEL, which lists the id that each manager's engine has
+ * under this image name. */
 static const char *list_engines(struct project *p, const struct declared_service *d,
 				const char *name, struct engines *all)
 {
@@ -569,19 +576,19 @@ static bool is_image_recent(struct cli *cli, const struct declared_service *d)
 
 /* ---- where a service's image comes from ---- */
 
-/* What the options and the file allow. */
+/* What the options and the compose file allow `up` to do about one service's image. */
 struct image_rules {
 	int policy; /* enum stack_pull */
 	bool may_build;
 	bool must_build;
-	/* Only if another project holds the name: */
-	const struct service *model; /* the service of this project whose version is copied */
+	/* Only if the image's name refers to another project's build or pull: */
+	const struct service *model; /* the service of this project whose image version is reused */
 	bool has_lost_image; /* the project's own image is not deployed yet, and was pruned */
 };
 
 enum image_source {
 	SOURCE_RUNNING, /* the service keeps the version that it runs */
-	SOURCE_MODEL, /* it copies the version of image_rules.model */
+	SOURCE_MODEL, /* the service gets the image version of the service in image_rules.model */
 	SOURCE_REGISTRY,
 	SOURCE_BUILD,
 	SOURCE_ENGINE, /* what the manager's engine has under that name */
@@ -610,7 +617,8 @@ static const struct service *find_running_namesake(const struct project *p,
 	return found;
 }
 
-/* Returns true if the file changes only the tag of a deployed service to get this name. */
+/* Returns true if the compose file gives a deployed service this image name by changing only its
+ * tag. */
 static bool is_promoted_name(const struct project *p, const char *name)
 {
 	struct arena *a = p->cli->arena;
@@ -638,7 +646,8 @@ static enum taken_name_choice choose_for_taken_name(struct project *p,
 {
 	const struct service *running = find_running_namesake(p, d);
 
-	/* The service has had that image already, even if a rollback has undone it since. */
+	/* The service has already been deployed with the project's newest image. Keep what it runs,
+	 * which may be older after a rollback. */
 	if (origins->own && running && running == d->stored &&
 	    strstr(stored_label_of(d, IMAGE_ENGINES_LABEL),
 		   entry_of_id(p->cli->arena, p->manager_id, origins->own->id)))
@@ -691,7 +700,9 @@ static void avoid_others_image(struct project *p, struct declared_service *d,
 		rules->has_lost_image = !d->image;
 		rules->must_build = !d->image && rules->may_build && origins->own->is_built;
 		break;
-	case CHOOSE_NEW: /* the registry may have the other project's build, too */
+	/* build instead of pulling if the other project has built the image: it may have pushed it,
+	 * too */
+	case CHOOSE_NEW:
 		d->image = nullptr;
 		rules->must_build = holder->image.is_built;
 		break;
@@ -728,7 +739,8 @@ static int read_image_rules(struct project *p, struct declared_service *d,
 	/* A policy such as `daily` does not pull again until its period has passed. */
 	if (!has_option && is_image_recent(p->cli, d))
 		rules->policy = PULL_MISSING;
-	/* `build` has left an image for another processor under that name. */
+	/* Build again if `compose build` has left an image for another processor under this
+	 * name. */
 	if (rules->may_build && image_build_is_foreign(p, d))
 		rules->must_build = true;
 	return 0;
@@ -850,7 +862,8 @@ static int take_pulled_image(struct project *p, struct declared_service *d,
 		return leave_to_nodes(p, d, msg);
 	if (may_build && !d->image)
 		return take_built_image(p, d, o, all, msg);
-	/* An earlier build's image is used, and no other service needs to try the pull. */
+	/* If the pull has failed, an earlier build's image is used, and no other service needs to
+	 * try the pull. */
 	if (err < 0)
 		all->built = strings_with(p->cli->arena, &all->built, d->container->image);
 	return take_engines_image(p, d, false, all, msg);
@@ -893,7 +906,7 @@ static int keep_set_image(struct project *p, struct declared_service *d, const s
 	const char *set = stored_label_of(d, STACK_IMAGE_LABEL), *name = d->container->image;
 	struct arena *a = p->cli->arena;
 
-	/* Another service may run the image that this one builds. */
+	/* Honour --build anyway, since another service may run the image that this one builds. */
 	if (d->details->build && o->builds > 0) {
 		forget_known_images(all);
 		if (image_build_service(p, d, &o->build, msg) < 0)

@@ -9,7 +9,7 @@
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/desired_container_limits.h"
 
-/* With these causes, a task's error says what it waits for. */
+/* With these causes, a task's error text describes what the task waits for, and not a failure. */
 enum {
 	CAUSES_OF_WAIT =
 		CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED | CAUSE_WRITER_AWAITED | CAUSE_STOP_HANGS
@@ -35,7 +35,7 @@ struct order_entry {
 	enum entry_state state;
 	/* the failed service because of which it was skipped, or NULL */
 	const struct service *obstacle;
-	/* the last time at which none of its tasks waited for a node or a volume */
+	/* the last time at which none of the service's tasks waited for a node or a volume */
 	uint64_t moved_ms;
 	uint64_t serial; /* serial number of its request, which reaches the tasks a moment later */
 	int has_told_wait; /* the user was told that a task waits for its data or a node */
@@ -179,7 +179,9 @@ static bool has_failed_as_dependency(const struct condition *c, int must_complet
 		return !must_complete;
 	if (c->is == SLOT_RESTARTING)
 		return condition_has_failed(c);
-	if (c->is == SLOT_VACANT) /* its task may be of an earlier release with the same spec */
+	/* the replica has no current task; its last one may be of an earlier release with the same
+	 * spec */
+	if (c->is == SLOT_VACANT)
 		return in_place_is_at_rest(c->task);
 	return c->is != SLOT_PREPARED && project_is_resting(c->task);
 }
@@ -282,12 +284,14 @@ static bool can_do_without(const struct dependency_order *order, const struct se
 /* One item of a service's depends_on. */
 struct dependency {
 	const struct service *service; /* NULL if the command does not wait for it */
-	const struct order_entry *entry; /* its entry in this command, or NULL */
+	/* the dependency's own start or stop in this command, or NULL */
+	const struct order_entry *entry;
 	bool is_declared; /* the files have it, so a deploy may be replacing its tasks */
 	bool must_complete; /* otherwise it must be healthy */
 };
 
-/* Looks up an item of e's start order, which is "NAME" or "NAME:completed". */
+/* Looks up one dependency of e's service. `item` is from the service's start_after list: "NAME" or
+ * "NAME:completed". */
 static struct dependency find_dependency(const struct dependency_order *order,
 					 const struct order_entry *e, const char *item)
 {
@@ -317,7 +321,8 @@ static struct dependency find_dependency(const struct dependency_order *order,
 	return on;
 }
 
-/* Returns 1 if the entry can go on as far as this dependency is concerned, else 0 or an error. */
+/* Returns 1 if this dependency no longer holds back e's service, 0 if the service must still wait,
+ * or an error. */
 static int check_condition(struct dependency_order *order, const struct order_entry *e,
 			   const struct dependency *on, struct order_look *look, struct errmsg *msg)
 {
@@ -348,7 +353,8 @@ static int check_condition(struct dependency_order *order, const struct order_en
 	return holds;
 }
 
-/* Like check_condition, for all of the entry's dependencies. */
+/* Returns 1 if no dependency holds back e's service, 0 if the service must still wait, or an
+ * error. */
 static int check_conditions(struct dependency_order *order, struct order_entry *e,
 			    struct order_look *look, struct errmsg *msg)
 {
@@ -384,7 +390,8 @@ static bool is_forerunner(const struct dependency_order *order, const struct ord
 					     project_depends_on(second->service, first->service);
 }
 
-/* Returns an entry that must go before e, and is still open or has failed; or NULL. */
+/* Returns a service that must be started or stopped before e's, and that is not done yet or has
+ * failed; or NULL. */
 static const struct order_entry *find_open_forerunner(const struct dependency_order *order,
 						      const struct order_entry *e)
 {
@@ -437,7 +444,8 @@ static int note_sent_entry(struct order_entry *e, struct order_look *look, struc
 	if (find_present_service(look, e->service, &now, msg) < 0)
 		return ERR_IO;
 	e->serial = now->wish ? now->wish->serial : 0;
-	if (now->job_status) /* it may have begun another run */
+	/* keep the job's new state, since the request may have begun another run */
+	if (now->job_status)
 		e->service = model_copy(look->project->cli->arena, &service_table, now);
 	return 0;
 }
@@ -529,7 +537,8 @@ static const struct node *find_absent_node(struct order_look *look, const struct
 	return node_is_refused(n) ? n : NULL;
 }
 
-/* Returns ERR_UNAVAILABLE. */
+/* Reports that task t has not started or stopped because its node n does not answer. Returns
+ * ERR_UNAVAILABLE. */
 static int fail_with_node(const struct dependency_order *order, const struct service *s,
 			  const struct task *t, const struct node *n, struct errmsg *msg)
 {
@@ -595,7 +604,8 @@ static int check_stuck_task(const struct dependency_order *order, struct order_e
 {
 	const uint64_t now_ms = order->project->cli->now_ms(order->project->cli);
 
-	/* Another container's grace period may take long, but it ends. */
+	/* Waiting for another container to stop does not count as being stuck: its grace period may
+	 * be long, but it ends. */
 	if (!stuck || causes_await_timely_stop(stuck->status.causes)) {
 		e->moved_ms = now_ms;
 	} else if (now_ms >= e->moved_ms + WAITING_STALL_MS ||
@@ -614,7 +624,8 @@ static int check_stuck_task(const struct dependency_order *order, struct order_e
 	return 0;
 }
 
-/* Returns 1 if all tasks have carried out the entry's request, 0 if not yet, or an error. */
+/* Returns 1 if all tasks of e's service have carried out the stop, start or restart that was sent,
+ * 0 if not yet, or an error. */
 static int check_sent_entry(const struct dependency_order *order, struct order_entry *e,
 			    struct order_look *look, struct errmsg *msg)
 {
@@ -716,7 +727,8 @@ static int check_job_entry(const struct dependency_order *order, struct order_en
 			  project_key_of(order->project, job));
 }
 
-/* Returns 1 if a sent request is still open, else 0 or an error. */
+/* Checks the progress of each service whose stop, start or restart was sent. Returns 1 if one is
+ * not done yet, else 0 or an error. */
 static int review_sent_entries(struct dependency_order *order, struct order_look *look,
 			       struct errmsg *msg)
 {
@@ -747,8 +759,9 @@ static int review_sent_entries(struct dependency_order *order, struct order_look
 	return is_busy;
 }
 
-/* Marks the entries whose turn has come as due. is_busy is true if a sent request is still open.
- * Returns 1 if the command needs another step, else 0 or an error. */
+/* Marks the services that no longer wait for another as due, so that their requests are sent in
+ * this step. is_busy is true if an earlier request is not done yet. Returns 1 if the command needs
+ * another step, else 0 or an error. */
 static int review_waiting_entries(struct dependency_order *order, struct order_look *look,
 				  bool is_busy, struct errmsg *msg)
 {
@@ -781,7 +794,8 @@ static int review_waiting_entries(struct dependency_order *order, struct order_l
 			make_entry_due(order, e, &look->tasks);
 		}
 	}
-	/* Break a cycle: services of different deploys may wait for each other. */
+	/* If services wait for each other, which can happen when they come from different deploys,
+	 * let one of them go first. */
 	if (blocked && !is_busy)
 		make_entry_due(order, blocked, &look->tasks);
 	return is_busy || blocked;
@@ -794,7 +808,7 @@ static int step_with_tasks(struct dependency_order *order, struct order_look *lo
 
 	if (result >= 0)
 		result = review_waiting_entries(order, look, result > 0, msg);
-	/* A failed dependency does not hold back the services that have been told to start. */
+	/* Send the requests that are due even if a dependency of another service has failed. */
 	const int err = send_due_entries(order, look, result < 0 ? &(struct errmsg){ "" } : msg);
 
 	if (result < 0 || err < 0)
@@ -830,11 +844,13 @@ int dependency_order_step(struct dependency_order *order, struct errmsg *msg)
 
 	if (!order->entries.count)
 		return 1;
-	/* After a deploy, a task with an older spec must not represent its service. */
+	/* When starting after a deploy, ignore tasks with an older spec: they say nothing about the
+	 * new version. */
 	const enum project_which which =
 		order->project->count && order->kind == DESIRED_START ? TASKS_SERVING : TASKS_ALL;
 
-	/* Only after a deploy may a request depend on a service without an entry. */
+	/* With a single service and no deploy, read only that service's tasks. Only after a deploy
+	 * may it depend on a service outside the list. */
 	const struct order_entry *first = order->entries.items;
 	const struct service *only =
 		order->entries.count == 1 && !order->project->count ? first->service : NULL;
@@ -872,7 +888,7 @@ int dependency_order_finish(struct dependency_order *order, struct errmsg *msg)
 	order->begin_ms = loop.cli->now_ms(loop.cli);
 	const int result = waiting_run(&loop, msg);
 
-	if (order->goes_on) /* also after Ctrl-C or the limit */
+	if (order->goes_on) /* print the skipped services after Ctrl-C or the time limit, too */
 		end_order(order);
 	for (uint32_t i = 0; i < order->failures.count; i++) {
 		if (result > 0 && i + 1 == order->failures.count)

@@ -80,7 +80,8 @@ static int read_project_file(void *context, const char *path, struct buf *out, s
 	struct arena *a = p->cli->arena;
 	const int err = read_file_or_input(p->cli, path, out, msg);
 
-	if (err < 0 || out->max != YAML_TEXT_MAX) /* secrets and configs have other limits */
+	/* keep only compose and env files; secrets and configs are read with other size limits */
+	if (err < 0 || out->max != YAML_TEXT_MAX)
 		return err;
 	keep_source_text(p, absolute_source_path(p, path), buf_slice(out));
 	s->texts = strings_with(a, &s->texts, arena_str(a, buf_slice(out)));
@@ -589,7 +590,8 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 	if (p->name && !*p->name)
 		return errmsg_set(msg, ERR_INVALID,
 				  "the project's name is empty: give -p a name, or omit it");
-	/* With -p alone, the files of the working directory may be another project's. */
+	/* With -p alone, do not read the working directory's compose files, which may be another
+	 * project's. */
 	if (p->name && !globals->files.count && (depth == PROJECT_NAME || depth == PROJECT_OUTLINE))
 		return choose_project_name(&s, nullptr);
 	map_init(&s.values);

@@ -42,9 +42,12 @@ struct declared_service {
 	/* Sources of the projected binds (data/projection.h). Tasks get a copy, but tasks on this
 	 * host mount the live sources directly. */
 	struct strings copied_sources, live_sources;
-	/* those of both lists that the stored service already has in this way */
+	/* the sources in both lists that are already deployed in this way, so the user is not told
+	 * again */
 	struct strings told_sources;
-	const char *regained_source; /* a live source of which the stored service had only a copy */
+	/* a source that tasks will mount directly, but of which the deployed service had only a
+	 * copy */
+	const char *regained_source;
 	/* with regained_source: the stored service's task template */
 	const struct task_spec *copy_readers;
 	struct strings pointers; /* the projected files that are Git LFS pointers */
@@ -55,7 +58,9 @@ struct declared_service {
 	bool is_unfit_for_home; /* it cannot run on the project's home (data/home_choice.h) */
 	bool has_used_data; /* a deployed service of the project mounts some of that data */
 	struct list lan_needs; /* struct affinity_need, from host_networks_prepare */
-	const char *checkout_files; /* after binds_prepare: for PROJECTS_FILES_LABEL, or NULL */
+	/* the versions of the files that it binds in a checkout, for PROJECTS_FILES_LABEL; or
+	 * NULL */
+	const char *checkout_files;
 };
 
 struct project {
@@ -89,7 +94,7 @@ struct project {
 	struct list one_offs; /* struct service: those of `run`, which are not in `services` */
 };
 
-/* The manager that answers. */
+/* The manager that this command talks to, and what it reports about the swarm. */
 struct host {
 	const char *node_id, *name, *time;
 	struct objects nodes; /* all nodes of the swarm */
@@ -102,7 +107,7 @@ struct host {
 	const char *network_binding, *bridge_binding;
 };
 
-/* Fills in *host, which must be zero. */
+/* Describes the manager that this command talks to in *host, which must be zeroed. */
 [[nodiscard]] int project_find_host(struct cli *cli, struct host *host, struct errmsg *msg);
 
 enum project_depth {
@@ -132,7 +137,8 @@ bool project_removes_orphans(const struct project *p, int flag);
 bool project_scales_down(const struct project *p);
 /* Returns the command's arguments. */
 struct strings project_arguments(const struct cli *cli);
-/* Chooses the services with these keys, or all without keys. */
+/* Marks the services with these keys as chosen, which means that the command applies to them.
+ * Without keys, all are chosen. */
 [[nodiscard]] int project_choose(struct project *p, const struct strings *keys,
 				 int with_dependencies, struct errmsg *msg);
 /* Refuses a chosen service that lacks a file. With with_claims, as for a deploy, it also refuses a
@@ -198,7 +204,8 @@ enum project_which {
 	TASKS_ALL, /* all except staged tasks */
 	TASKS_WITH_STAGED, /* all; `replaces` of a staged one is "" */
 	TASKS_NEWEST, /* tasks with their service's current spec, including staged ones */
-	TASKS_SERVING, /* like TASKS_NEWEST, with the old task in place of each staged one */
+	/* like TASKS_NEWEST, but with the old task while its replacement is being prepared */
+	TASKS_SERVING,
 };
 /* Fills *to with the project's tasks (struct task), allocated in a. */
 [[nodiscard]] int project_tasks(const struct project *p, struct arena *a, enum project_which which,
@@ -211,9 +218,10 @@ enum project_which {
 void project_announce_tasks(const struct project *p, enum project_which which);
 /* Moves *t, at first NULL, to the service's next task among these. Returns false at the end. */
 bool project_next_task(const struct list *tasks, const struct service *s, const struct task **t);
-/* Like project_next_task, but visits only the current task of each slot (model/condition.h). */
+/* Like project_next_task, but visits only the current task of each replica (model/condition.h). */
 int project_next_current(const struct list *tasks, const struct service *s, const struct task **t);
-/* Returns the slot of t, with those of these tasks that belong to it. The slot may be empty. */
+/* Returns the state of the replica to which t belongs, computed from that replica's tasks in the
+ * list (model/condition.h). The replica may have no task in the list. */
 struct condition project_slot(const struct list *tasks, const struct task *t);
 /* Returns the newest of the service's current tasks, or NULL. */
 const struct task *project_last_task(const struct list *tasks, const struct service *s);

@@ -115,8 +115,8 @@ struct stack project_chosen_stack(const struct project *p)
 		const struct declared_service *d = &p->declared[i];
 
 		if (!d->is_chosen) {
-			/* A deployed service with a manual job's name is an orphan, so it is not
-			 * spared. */
+			/* Do not protect a manual job's name from pruning: a deployed service with
+			 * that name is an orphan. */
 			if (!project_jobs_is_manual(d))
 				s.spared = strings_with(a, &s.spared, d->spec->name);
 			continue;

@@ -1,4 +1,4 @@
-/* Describes the manager that answers. Implements a part of project.h. */
+/* Describes the manager that the command talks to. Implements a part of project.h. */
 #include "applets/stack/compose/project/project.h"
 
 static int64_t find_second_join(const struct objects *nodes)

@@ -10,7 +10,8 @@
 #define SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_PATHS_H
 #include "applets/stack/compose/project/project.h"
 
-/* Returns the key for an absolute path; or NULL if that lies outside the project. */
+/* Returns the key by which the swarm records an absolute path of the checkout, such as
+ * "shop:./data"; or NULL if the path lies outside the project. */
 const char *project_path_key(const struct project *p, const char *path);
 /* Returns the project path in a key, such as "./data" for "shop:./data"; or NULL. */
 const char *project_path_of_key(const char *key);

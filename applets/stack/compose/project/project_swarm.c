@@ -86,7 +86,7 @@ int project_take_state(struct project *p, struct errmsg *msg)
 		if (strcmp(objects_label(labels, STACK_LABEL), p->name) != 0)
 			continue;
 		model_copy_to(a, &service_table, listed,
-			      s); /* the plan compares with the original */
+			      s); /* a copy, since the deploy's plan compares with the original */
 		if (objects_check(&p->state.services, listed, msg) < 0 || !*s->meta.id ||
 		    !*s->spec.name || !s->spec.task_template.container_spec)
 			return errmsg_set(msg, ERR_INVALID,

@@ -6,10 +6,11 @@
 #define SB_APPLETS_STACK_COMPOSE_PROJECT_PROJECT_VOLUMES_H
 #include "applets/stack/compose/project/project.h"
 
-/* Returns the volume with this name if it has a home, or NULL. name may be NULL. */
+/* Returns the volume with this name if it has a home, that is, a node with its data; or NULL. name
+ * may be NULL. */
 const struct volume_answer *project_volume_find(const struct project *p, const char *name);
-/* Returns a volume that has a home and this key, or NULL. If there are several, it prefers one in
- * use, and then the newest. */
+/* Returns a volume that has a home node and this key, such as "shop:./data"; or NULL. If there are
+ * several, it prefers one in use, and then the newest. */
 const struct volume_answer *project_volume_find_key(const struct project *p, const char *key);
 /* Returns the swarm's volume with this name, also if it has no home; or NULL. */
 const struct volume_answer *project_volume_named(const struct project *p, const char *name);

@@ -168,7 +168,8 @@ static void shun_services_traffic(struct arena *a, struct declared_service *d, i
 	/* Drop the host name: the engine would resolve it for the other containers of its node. */
 	if (!uses_aliases && d->stored)
 		d->container->hostname = NULL;
-	/* In the routing mesh, the service would keep its ports after its task has ended. */
+	/* Publish ports on the task's host. In the routing mesh, the service would keep them after
+	 * its task has ended. */
 	for (uint32_t i = 0; i < ports->count; i++)
 		LIST_AT(ports, struct port_config, i)->publish_mode = PUBLISH_HOST;
 	d->spec->endpoint_spec->mode = ENDPOINT_DNSRR;
@@ -237,7 +238,8 @@ static void join_first_replica(const struct up *u, const struct declared_service
 
 		if (!slice_is(slice_of(v->type), "volume") || !v->source)
 			continue;
-		/* A global service has no first replica, and the volume's home must win. */
+		/* A global service has no first replica. If its volume has a home node, add no
+		 * constraint, so that the task runs there. */
 		if (d->stored && d->stored->spec.mode.global &&
 		    project_volume_find(&u->project, v->source))
 			return;

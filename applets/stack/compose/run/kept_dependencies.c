@@ -63,5 +63,6 @@ void one_off_tell_of_dependencies(const struct project *p)
 			project_add_service(p, &unchanged,
 					    project_find_key(p, slice_of(key))->stored);
 	}
-	stale_files_warn(p, &unchanged); /* the hash omits the content of secrets */
+	/* check secrets and configs separately, since the config hash omits their content */
+	stale_files_warn(p, &unchanged);
 }

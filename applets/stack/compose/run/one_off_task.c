@@ -227,8 +227,8 @@ static int attach_to_one_off(struct follower *f)
 	(void)f->cli->pass_input(f->cli, NULL, NULL); /* only stops passing input */
 	if (f->err < 0 || (err < 0 && !f->is_started))
 		return ERR_IO;
-	/* The connection is also reset if a program leaves input unread. So output is lost only if
-	 * the stream ends inside a frame, or long before its container. */
+	/* A reset connection is no error: it also happens if the program leaves input unread.
+	 * Output is lost only if the stream ends inside a frame, or long before its container. */
 	const uint64_t end_ms = f->cli->now_ms(f->cli);
 
 	err = await_one_off(f, STAGE_ENDED);
@@ -266,7 +266,8 @@ static void remove_one_off(struct follower *f)
 	f->is_left = err < 0 && err != ERR_NOT_FOUND;
 	if (err < 0 || !*container_of_one_off(f))
 		return;
-	/* Managers that have forgotten the task no longer find its container by the id. */
+	/* Managers that have forgotten the task no longer find its container by the id. In that
+	 * case, wait as `down` does. */
 	if (cli_call(f->cli, &r, &f->look, &answer, &f->msg) != ERR_NOT_FOUND)
 		return;
 	struct stack_removal gone = { .stack = f->project->name };
@@ -291,7 +292,8 @@ static int follow_created_service(struct follower *f)
 		status = project_exit_code(&f->task);
 	else
 		cli_printf(f->cli, CLI_OUT, "%s\n", container_of_one_off(f));
-	/* A task that has not started must not start after the error. */
+	/* Remove the service with --rm, or after an error if its task has not started, so that it
+	 * cannot start later. */
 	if (f->is_started ? o->removes > 0 : err < 0)
 		remove_one_off(f);
 	return status;

@@ -200,7 +200,7 @@ static const char *declare_network(struct describer *describer, const char *targ
 	const char *key = is_own && *own ? own : name;
 	const char *prefix = arena_printf(a, "%s_", describer->project->name);
 
-	/* A dry run has yet to create it. */
+	/* In a dry run, a new network does not exist yet, so derive its key from its name. */
 	if (!n && slice_has_prefix(slice_of(name), prefix))
 		key = name + strlen(prefix);
 	struct tree *entry = add_declaration(describer, "networks", key, name);

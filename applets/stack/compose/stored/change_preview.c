@@ -173,7 +173,8 @@ static struct task_spec *extract_container_settings(const struct project *p,
 		LIST_AT(&c->secrets, struct payload_reference, i)->id = nullptr;
 	for (uint32_t i = 0; i < c->configs.count; i++)
 		LIST_AT(&c->configs, struct payload_reference, i)->id = nullptr;
-	t->placement = nullptr; /* a container stays while its host is allowed */
+	/* ignore the placement: a container is not replaced as long as its host is still allowed */
+	t->placement = nullptr;
 	t->runtime = nullptr;
 	c->isolation = 0;
 	return t;
@@ -279,7 +280,7 @@ static const struct service *find_planned(const struct change_preview *preview, 
 	return nullptr;
 }
 
-/* Gives the project the services that it would have. */
+/* Fills after->services with the services that the project would have after the command. */
 static void apply_planned_services(const struct change_preview *preview, struct project *after)
 {
 	const struct project *p = preview->project;

@@ -77,7 +77,8 @@ static bool has_free_text(const char *key)
 bool key_changes_has_secret_name(const struct strings *variables)
 {
 	for (uint32_t i = 0; i < variables->count; i++) {
-		/* The file cannot interpolate an entry of an env_file. */
+		/* Skip names with a space, which stand for entries of an env_file: the compose file
+		 * cannot interpolate those. */
 		if (!strchr(variables->items[i], ' ') && suggests_secret(variables->items[i]))
 			return true;
 	}
@@ -90,7 +91,7 @@ static bool must_hide(const char *key, const char *value, const struct strings *
 
 	if (!value || has_only_names(slice_of(key)))
 		return false;
-	/* A hook's variables are a part of its value. */
+	/* Always hide variables. A hook's value is hidden as a whole if it includes variables. */
 	if (slice_has_prefix(slice_of(key), "environment.") || strstr(value, "\"environment\":"))
 		return true;
 	for (uint32_t i = 0; i < secrets->count; i++)
@@ -116,7 +117,8 @@ static const char *write_key_value(struct arena *a, const struct tree *value)
 	const char *written = arena_str(a, buf_slice(&text));
 
 	buf_done(&text);
-	/* tree_write escapes the '&' and '>' of a shell's commands. */
+	/* Parse and write the text again, because tree_write escapes the '&' and '>' of shell
+	 * commands. */
 	if (json_parse(a, slice_of(written), &parsed, nullptr) < 0)
 		return written;
 	buf_init(&text, JSON_TEXT_MAX);
@@ -143,7 +145,8 @@ static void add_pending_key(struct arena *a, struct list *todo, const char *path
 	*LIST_AT(todo, struct pending_key, todo->count++) = (struct pending_key){ path, value };
 }
 
-/* An entry of a list of mounts, ports, secrets or configs is known by its target. */
+/* Returns the name of an item in a list of mounts, ports, secrets or configs: its target, or else
+ * its source. Returns NULL for other items. */
 static const char *name_list_entry(struct arena *a, const struct tree *entry)
 {
 	if (entry->type != JSON_OBJECT)

@@ -1,5 +1,5 @@
-/* Implements stored_hooks.h. A step and its service are both described as services, and the step
- * keeps the keys that differ. */
+/* Implements stored_hooks.h. A pre_start step and its service are both described as services, and
+ * the step keeps the keys that differ. */
 #include "applets/stack/compose/stored/stored_hooks.h"
 #include <string.h>
 #include "applets/lib/cli/words.h"
@@ -61,7 +61,8 @@ struct container_spec *stored_hooks_choose_files(struct arena *a, const char *fo
 	return c;
 }
 
-/* A step has no `deploy`, so its limits have their short forms. */
+/* Replaces the resource limits under `deploy` by their short keys, such as mem_limit, because a
+ * pre_start step has no `deploy`. */
 static void shorten_limits(struct arena *a, struct tree *keys)
 {
 	static const char *const forms[][2] = {
@@ -161,8 +162,8 @@ static bool lacks_inherited(struct arena *a, const struct tree *inherited, const
 	return false;
 }
 
-/* Returns the keys that the step must not inherit. Its compose file had a tag such as !override on
- * them, but a tree cannot hold tags. */
+/* Returns the keys that a pre_start step must not inherit from its service. Its compose file had a
+ * tag such as !override on them, but a tree cannot hold tags. */
 static struct strings list_uninherited(struct arena *a, const struct tree *inherited,
 				       const struct tree *own)
 {
@@ -178,8 +179,8 @@ static struct strings list_uninherited(struct arena *a, const struct tree *inher
 	return keys;
 }
 
-/* Returns true if the step replaces the service's variables. Only its patch shows this, because the
- * described service may lack its variables. */
+/* Returns true if the pre_start step replaces the service's variables. Only the step's stored
+ * `overrides` show this, because the described service may lack its variables. */
 static bool replaces_variables(struct arena *a, const struct hook *step)
 {
 	const struct json *patch = nullptr;

@@ -13,8 +13,8 @@ struct written_step {
 
 /* Writes the keys that all hooks have, and a pre_start step's image, network and replicas. */
 void stored_hooks_put(struct arena *a, struct tree *to, const struct hook *h);
-/* Writes the other keys in which a step differs from its service. Declares its volumes, secrets and
- * configs in `file`. */
+/* Writes the other keys in which a pre_start step differs from its service. Declares the step's
+ * volumes, secrets and configs in `file`. */
 void stored_hooks_put_overrides(struct arena *a, struct tree *file, struct tree *to,
 				const struct written_step *step);
 /* Returns a copy of the spec with only the mounts, secrets and configs of one container, in a.

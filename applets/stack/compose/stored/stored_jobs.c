@@ -46,7 +46,8 @@ static void put_triggers(struct arena *a, const struct settings *set, struct tre
 	for (uint32_t i = 0; i < schedule_count(set->schedule.times); i++) {
 		struct tree *entry = unload_member(a, list, nullptr);
 
-		(void)schedule_read(&set->schedule, i, &one, nullptr); /* it fits the section */
+		/* cannot fail: fits_jobs_section has read the schedule */
+		(void)schedule_read(&set->schedule, i, &one, nullptr);
 		tree_set_text(a, entry, "cron", arena_str(a, one.times));
 		if (one.zone.len)
 			tree_set_text(a, entry, "timezone", arena_str(a, one.zone));
@@ -86,7 +87,8 @@ static void put_earlier_jobs(const struct project *p, const struct declared_serv
 
 	OBJECTS_EACH(earlier_job, e, &earlier) {
 		const struct declared_service *other = project_find_key(p, slice_of(e->key));
-		/* A manual job is not deployed, so the file lacks it. */
+		/* A manual job is not deployed, so the written file lacks it. A dependency on it
+		 * goes under "x-depends-on". */
 		struct tree *all = unload_member(a, job, other ? "depends_on" : "x-depends-on");
 		struct tree *entry = unload_member(a, all, e->key);
 

@@ -38,7 +38,8 @@ static void label_service(const struct project *p, struct declared_service *d)
 	const struct strings *followed = &d->details->restarts_with;
 	struct labels *labels = &d->spec->labels;
 	struct arena *a = p->cli->arena;
-	const char *files = p->edge->has_unpacked_files ? "" : p->files; /* temporary paths */
+	/* omit the temporary paths of an unpacked archive */
+	const char *files = p->edge->has_unpacked_files ? "" : p->files;
 	const struct label origin[] = { { PROJECT_FILES_LABEL, files },
 					{ PROJECT_FOLDER_LABEL, p->folder },
 					{ PROJECT_LABELS "image", json_text(a, d->image, "Id") },
@@ -46,7 +47,8 @@ static void label_service(const struct project *p, struct declared_service *d)
 					{ PROJECT_VERSION_LABEL, PROJECT_VERSION } };
 	const char *names = "";
 
-	/* `stack set-image` has left the hash as it was, and an unchanged `up` must do so, too. */
+	/* Hash the image from before `stack set-image`. That command leaves the hash unchanged, and
+	 * an `up` without changes must do so, too. */
 	image_version_use_hashed(a, labels, &container);
 	*labels = labels_with(a, labels, PROJECT_HASH_LABEL,
 			      file_versions_hash(a, &task_spec_table, &settings));

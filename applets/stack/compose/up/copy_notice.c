@@ -65,8 +65,9 @@ static int look_at_copy(void *context, struct arena *scratch, struct errmsg *msg
 		       msg);
 }
 
-/* Prints all parts that are copied to the same node as `first`, and warns if that node lacks room.
- * When volumes are added, all are copied again from the start, beside the former copy. */
+/* Prints all volumes and folders that are copied to the same node as `first`, and warns if that
+ * node lacks room. When volumes are added, all are copied again from the start, and the last
+ * complete copy is kept meanwhile. */
 static void tell_of_peer(const struct project *p, const struct list *parts,
 			 const struct copied_part *first)
 {
@@ -125,7 +126,8 @@ void copy_notice_tell(const struct project *p)
 
 	if (p->is_dry || !has_copy_label(p))
 		return;
-	(void)waiting_run(&loop, &(struct errmsg){ "" }); /* `health` says the same later */
+	/* a timeout is no error: `health` reports the same facts later */
+	(void)waiting_run(&loop, &(struct errmsg){ "" });
 	if (x.has_answer && !x.copy.has_data)
 		cli_printf(p->cli, CLI_ERR,
 			   "warning: %s has no volume or folder that the label " COPY_LABEL

@@ -1,6 +1,7 @@
-/* copy_notice.h - after a deploy with a copy label, says what the copy has and lacks. Pure.
+/* copy_notice.h - after a deploy, says which data has a failover copy, and which has none. Pure.
  *
- * The managers give the facts (applets/manager/health/project_copy.h).
+ * It applies to projects with COPY_LABEL. The managers supply the facts
+ * (applets/manager/health/project_copy.h).
  */
 #ifndef SB_APPLETS_STACK_COMPOSE_UP_COPY_NOTICE_H
 #define SB_APPLETS_STACK_COMPOSE_UP_COPY_NOTICE_H

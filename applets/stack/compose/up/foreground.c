@@ -219,9 +219,9 @@ static int look_at_services(struct attachment *x, struct arena *a)
 	int has_live = 0, is_placed = 1;
 
 	if (project_tasks(p, a, TASKS_NEWEST, &tasks, &ignored) < 0)
-		return 1; /* the stream ends, too, if the manager is gone */
+		return 1; /* keep going; if the manager is gone, the log stream ends, too */
 	for (uint32_t i = 0; i < p->count; i++) {
-		/* A schedule neither keeps the command going, nor ends it. */
+		/* Ignore scheduled jobs: they neither keep `up` running, nor end it. */
 		if (!p->declared[i].is_chosen || project_jobs_is_scheduled(&p->declared[i]))
 			continue;
 		const struct task *last = project_last_task(&tasks, p->declared[i].stored);

@@ -92,7 +92,8 @@ static void find_network_drivers(struct lans *l)
 	stack->externals = rest;
 }
 
-/* Returns true if both are in a direct network, and in no other network together. */
+/* Returns true if both services are in a macvlan or ipvlan network, and in no other network
+ * together. */
 static bool share_only_a_lan(const struct lans *l, const struct declared_service *a,
 			     const struct declared_service *b)
 {
@@ -189,7 +190,8 @@ static void fit_service_to_lans(const struct lans *l, struct declared_service *d
 	if (!direct)
 		return;
 	warn_of_lan_names(l, d);
-	/* The ingress network would take the default route from the LAN. */
+	/* Drop the ports of a service that has only macvlan or ipvlan networks: the ingress network
+	 * would take the default route away from the LAN. */
 	if (direct < targets->count || !ports->count)
 		return;
 	cli_printf(l->project->cli, CLI_ERR,

@@ -96,6 +96,7 @@ int host_ports_check(const struct project *p, const struct host *host, int was_b
 	const struct waiting_loop loop = { p->cli, look_at_ports, &x, .limit_ms = PORT_REPORT_MS,
 					   .pause_ms = PORT_POLL_MS };
 
-	(void)waiting_run(&loop, &(struct errmsg){ "" }); /* the last report counts */
+	/* a timeout is no error: x.problem has the last report's result */
+	(void)waiting_run(&loop, &(struct errmsg){ "" });
 	return x.problem ? cli_fail(p->cli, "%s", x.problem) : 0;
 }

@@ -50,7 +50,8 @@ static int inherit_from_tasks(struct project *p, const struct declared_service *
 
 	if (project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, msg) < 0)
 		return ERR_IO;
-	/* Under Docker's rule, a task that has ended has lost its name already. */
+	/* Consider only running tasks: under Docker's rule, an ended task's replacement would get a
+	 * new host name anyway. */
 	for (const struct task *t = NULL; project_next_current(&tasks, d->stored, &t);)
 		if (task_is_active(t) && has_started_container(t))
 			offer_container_id(p->cli, d, *t, t->status.container_status->container_id);

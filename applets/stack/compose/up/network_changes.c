@@ -43,7 +43,8 @@ static const char *add_network_users(const struct project *p, const struct list 
 		}
 		if (!d || !d->is_chosen || !d->stored)
 			return name;
-		/* Until this deploy, only the tasks of a stack tell where its data is. */
+		/* A service from `stack deploy` must not be removed yet: until this deploy, only
+		 * its tasks show which node has its data. */
 		if (!labels_get(&d->stored->spec.labels, PROJECT_HASH_LABEL) &&
 		    settings_of_service(d->spec).origin)
 			return name;
@@ -85,7 +86,8 @@ static const struct json *find_outdated_network(const struct project *p,
 	const struct json *have = find_stored_network(p, want->name);
 	const struct json *labels = json_get(have, "Labels");
 
-	/* The manager may store a setting in another form than the file has. */
+	/* Compare the config hash first, since the manager may store a setting in another form than
+	 * the compose file has. */
 	if (slice_is(json_string(json_get(labels, PROJECT_HASH_LABEL)),
 		     labels_get(&want->labels, PROJECT_HASH_LABEL)))
 		return NULL;
@@ -223,7 +225,8 @@ static int check_addresses(const struct project *p, const struct network_spec *n
 
 	if (!room || needed <= room)
 		return 0;
-	while (bits > 16 && room_of_prefix(bits) < 2 * needed) /* updates need more */
+	/* suggest twice the room, since updates need more addresses */
+	while (bits > 16 && room_of_prefix(bits) < 2 * needed)
 		bits--;
 	return errmsg_set(msg, ERR_LIMIT,
 			  "network %s has %ju addresses, but its services and replicas need %ju: "
@@ -290,7 +293,8 @@ static int remove_changed_network(struct project *p, const struct network_spec *
 	struct list users = { NULL, 0 }, tasks;
 	struct errmsg msg = { "" };
 
-	/* --remove-orphans may have just removed some users. */
+	/* Read the swarm again: --remove-orphans may have just removed some services of the
+	 * network. */
 	if (project_read_swarm(p, &msg) < 0 ||
 	    project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &msg) < 0)
 		return cli_failed(p->cli, &msg);

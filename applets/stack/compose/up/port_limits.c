@@ -48,7 +48,8 @@ static int64_t gateway_priority_of(const struct network_target *target)
 	const bool is_negative = text && *text == '-';
 	uint64_t number = 0;
 
-	(void)slice_to_u64(slice_of(is_negative ? text + 1 : text), INT32_MAX, &number); /* or 0 */
+	/* an invalid priority stays 0 */
+	(void)slice_to_u64(slice_of(is_negative ? text + 1 : text), INT32_MAX, &number);
 	return is_negative ? -(int64_t)number : (int64_t)number;
 }
 
@@ -207,7 +208,8 @@ static const char *find_narrowed_reach(struct arena *a, const struct port_config
 	return reach;
 }
 
-/* Prints one line for each run of stored ports that close in the same way. */
+/* Warns of the deployed ports that this deploy closes, with one line for each range of ports that
+ * close in the same way. */
 static void tell_closed_ports(struct cli *cli, const struct declared_service *d)
 {
 	struct arena *a = cli->arena;

@@ -11,7 +11,7 @@ static const struct {
 	{ "httpsProxy", "HTTPS_PROXY" }, { "noProxy", "NO_PROXY" },
 };
 
-/* The service's own variable wins, also an empty one. */
+/* Adds a variable to the environment, unless the service sets it itself, even to an empty value. */
 static void add_unless_set(struct arena *a, struct strings *env, const char *name,
 			   struct slice value)
 {

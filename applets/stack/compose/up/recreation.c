@@ -40,7 +40,7 @@ static bool may_service_recover(const struct up *u, const struct declared_servic
 	return false;
 }
 
-/* Returns true if a label names a port for a route that the stored service lacks. */
+/* Returns true if a route's label names a port that the deployed service's labels do not have. */
 static bool has_new_route_port(const struct declared_service *d)
 {
 	const struct service_spec *had = &d->stored->spec;
@@ -114,7 +114,8 @@ static void choose_for_service(struct up *u, struct declared_service *d, const s
 	}
 	d->details->may_recover = may_service_recover(u, d);
 	u->has_new_route |= has_new_route_port(d);
-	/* A forced update would run a job outside its schedule. */
+	/* Never force the update of a scheduled job, since that would run it outside its
+	 * schedule. */
 	d->spec->task_template.force_update =
 		has_ended || (is_forced && !project_jobs_is_scheduled(d));
 }
@@ -226,7 +227,8 @@ static void rerun_dependency(const struct up *u, const struct declared_service *
 		d->spec->task_template.force_update = 1;
 }
 
-/* Otherwise the managers would start a changed service because of a migration's earlier run. */
+/* Without the new run, the managers would accept a migration's earlier success, and start the
+ * changed service at once. */
 void recreation_rerun_awaited(struct up *u)
 {
 	const struct project *p = &u->project;
@@ -247,11 +249,12 @@ static bool must_stop_first(const struct up *u, const struct declared_service *d
 		return false;
 	if (!in_place_is_set(&d->stored->spec.task_template))
 		return false;
-	/* An update would start the replacement of a running task. */
+	/* With --no-start, stop the service first, since an update would start the replacement of a
+	 * running task. */
 	if (!up_starts_containers(u))
 		return true;
-	/* An update would use the task's own grace period, not --timeout. But update_config
-	 * wins. */
+	/* With --timeout, stop the service first, since an update would use the task's own grace
+	 * period. A service with update_config is left to its update. */
 	return u->o.timeout.given && !d->spec->update_config &&
 	       !project_all_rest(d->stored, &u->before);
 }
@@ -287,7 +290,7 @@ static bool needs_start_request(const struct up *u, const struct service *s,
 	return project_is_stopped(s);
 }
 
-/* --scale also holds for a service that has skipped the deploy. */
+/* Applies --scale to a service that the deploy has left unchanged. */
 static int scale_skipped_service(struct up *u, const struct declared_service *d)
 {
 	const struct replicated_mode *mode = d->spec->mode.replicated;

@@ -15,7 +15,8 @@
 #define SB_APPLETS_STACK_COMPOSE_UP_RECREATION_H
 #include "applets/stack/compose/up/up.h"
 
-/* Reads u->before, and decides for each chosen service that the swarm has. */
+/* Reads the project's tasks into u->before. Then decides for each deployed service that the command
+ * applies to whether it is deployed again, gets a forced update, or is left alone. */
 [[nodiscard]] int recreation_choose(struct up *u, const struct strings *keys);
 /* Returns true if `run` and `scale` must neither start nor await a deployed dependency. A migration
  * that a rollback has marked as done would apply the undone release again, and a wait for a paused
@@ -23,7 +24,8 @@
  * the project's tasks. */
 bool recreation_passes_over(const struct project *p, const struct service *s,
 			    const struct strings *keys, const struct list *tasks);
-/* Makes the services restart in place, and chooses those that begin stopped. */
+/* Labels the services so that their containers restart in place, as under Compose, and chooses the
+ * services that are created stopped. */
 [[nodiscard]] int recreation_choose_stopped(struct up *u);
 /* Runs a one-off service again if a changed service waits for its completion. Call it once the
  * services have their hashes. */

@@ -14,7 +14,8 @@
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/engine/writable.h"
 
-/* A stored service of another project, and the declared service that has its key. */
+/* A deployed service of another project, and this project's service with the same key in the
+ * compose file. */
 struct namesake {
 	const struct release_plan *release;
 	struct project *project;

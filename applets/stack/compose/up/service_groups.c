@@ -170,7 +170,8 @@ bool service_groups_inherits(const struct project *p, const struct declared_serv
 		const struct declared_service *o = project_find(p, queue.items[i]);
 		const struct list shares = share_list(a, o ? o->container : NULL);
 
-		/* The mounts of another project are not known: the engine decides. */
+		/* Assume that another project's service has the mount, since its mounts are unknown
+		 * here. */
 		if (!o || (i && (has_mount_at(a, o->container, target) ||
 				 declares_volume_at(a, o, target))))
 			return true;

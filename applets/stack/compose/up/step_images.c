@@ -58,8 +58,8 @@ static bool is_kept_on_host(const struct declared_service *d, const struct host 
 	return host->is_alone;
 }
 
-/* Returns true if the service will start on the manager that answers, because its data or its
- * project's home is there. */
+/* Returns true if the service will start on the manager that this command talks to, because its
+ * data or its project's home is there. */
 static bool starts_on_host(const struct up *u, const struct declared_service *d)
 {
 	const struct release_plan *r = &u->release;

@@ -15,7 +15,7 @@
 
 enum { ADDRESSES_MAX = 8, HTTP_PORT = 80, HTTPS_PORT = 443 }; /* ADDRESSES_MAX is per service */
 
-/* Returns NULL after an error. */
+/* Returns the answer to a GET of this API path, or NULL after an error. */
 static const struct json *get_if_told(struct cli *cli, const char *path)
 {
 	struct errmsg ignored = { "" };
@@ -58,7 +58,8 @@ static const char *address_of_route(struct arena *a, const struct service *s,
 	struct errmsg ignored = { "" };
 	struct lb_route *r;
 
-	(void)labelled_routes(a, &s->spec, &texts, &ignored); /* the managers have accepted them */
+	/* cannot fail: the managers have accepted these labels */
+	(void)labelled_routes(a, &s->spec, &texts, &ignored);
 	for (uint32_t i = 0; i < texts.count; i++) {
 		if (route_parse(texts.items[i], &r, &ignored) < 0)
 			continue;
@@ -175,10 +176,12 @@ void summary_print(struct project *p)
 	prefetch_announce(cli, history);
 	prefetch_announce(cli, routes);
 	prefetch_announce(cli, NODE_PATH);
-	if (project_read_swarm(p, &ignored) < 0) /* by now, all ports are chosen */
+	/* read again, since the managers have assigned all ports by now */
+	if (project_read_swarm(p, &ignored) < 0)
 		return;
 	for (const struct json *r = json_first(get_if_told(cli, history)); r; r = json_next(r))
-		(void)json_to_u64(json_get(r, "Revision"), &revision); /* each has one */
+		/* each revision has a number; the last one stays */
+		(void)json_to_u64(json_get(r, "Revision"), &revision);
 	if (revision)
 		cli_printf(cli, CLI_ERR, "%s is at revision %ju\n", p->name, revision);
 	const struct summary_site site = read_site(cli, routes);

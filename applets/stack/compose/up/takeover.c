@@ -162,7 +162,7 @@ static bool continues_source(const struct release_plan *r, const struct mount *b
 		if (root->adopted || (root->is_file && root->files.count))
 			return true;
 		return r->host->is_here &&
-		       host_path_is_within(former, root->local); /* it has no data */
+		       host_path_is_within(former, root->local); /* the same path, without data */
 	}
 	if (!r->host->is_here || !project_path_key(p, bind->source))
 		return true;
@@ -224,7 +224,8 @@ int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg)
 int takeover_remove_networks(struct project *p, const struct labels *networks, struct errmsg *msg)
 {
 	struct labels all = {};
-	/* A build may have taken long, so the ids may be old. */
+	/* List the networks again: a build may have taken long, so the earlier ids may be
+	 * outdated. */
 	int err = networks->count ? list_composes_networks(p, &all, msg) : 0;
 
 	for (uint32_t i = 0; i < all.count && err == 0; i++) {

@@ -210,7 +210,8 @@ static int check_deploy(struct up *u)
 		return ERR_INVALID;
 	if (plan_deploy(p->cli->arena, &stack, 0, &p->state, &plan, &u->msg) < 0)
 		return ERR_INVALID;
-	/* The advice to stop Docker's Compose comes last: by then all else is in order. */
+	/* Check for Docker's Compose last, so that the user is told to stop it only when all else
+	 * is in order. */
 	if (takeover_find(p, &u->host, &u->containers, &u->composes_networks, &u->msg) < 0)
 		return ERR_INVALID;
 	u->changed_networks = plan.old_networks;
@@ -305,7 +306,7 @@ static int make_bind_folders(struct up *u)
 	for (uint32_t i = 0; i < u->folders.count; i++) {
 		const int err = p->edge->make_folder(u->folders.items[i], &u->msg);
 
-		/* The engine may create what the user may not. */
+		/* If the user may not create the folder, go on if the engine will create it. */
 		if (err == ERR_DENIED && missing_sources_is_engines(p, u->folders.items[i]))
 			continue;
 		if (err < 0)
@@ -400,7 +401,7 @@ static int stop_outdated_tasks(struct up *u)
 	return dependency_order_finish(&stops, &u->msg);
 }
 
-/* Returns the exit status. */
+/* Prints what the deploy would change, for --dry-run. Returns the exit status. */
 static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
 {
 	struct project *p = &u->project;
@@ -420,12 +421,14 @@ static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
 	return 0;
 }
 
-/* Returns the exit status. */
+/* Deploys the services that the command applies to, or previews that in a dry run. Returns the exit
+ * status. */
 static int deploy_services(struct up *u, const struct stack_deploy *how)
 {
 	struct project *p = &u->project;
 	const struct stack stack = project_chosen_stack(p);
-	/* Only the deploy's own lines name the orphans that it removes. */
+	/* Hide the deploy's output under the live status lines, unless it removes orphans: only
+	 * that output names them. */
 	const bool is_muted = u->has_board && !(how->prunes && orphans_exist(p));
 	struct plan plan = {};
 
@@ -451,7 +454,7 @@ static bool inherits_foreign_history(const struct up *u)
 							      &r->here) == CHECKOUT_OF_OTHER_ORIGIN;
 }
 
-/* Returns the exit status. */
+/* Sends the release's files to the nodes, and deploys the services. Returns the exit status. */
 static int switch_release(struct up *u)
 {
 	struct project *p = &u->project;
@@ -480,8 +483,8 @@ static int switch_release(struct up *u)
 
 /* ---- 4. finish ---- */
 
-/* Stores the record and cleans up after the deploy. `deployed` is the stack from before the
- * switch. */
+/* Stores the project's record and cleans up after the deploy. `deployed` has the services that the
+ * deploy has sent. */
 static int record_release(struct up *u, const struct stack *deployed)
 {
 	struct project *p = &u->project;
@@ -530,7 +533,8 @@ static int finish_in_foreground(struct up *u, const struct strings *saved)
 	return foreground_run(u);
 }
 
-/* After a release that has succeeded. Returns the exit status. */
+/* Removes what the project no longer uses after a successful release, and prints the summary.
+ * Returns the exit status. */
 static int clean_up_release(struct up *u)
 {
 	struct project *p = &u->project;
@@ -550,8 +554,8 @@ static bool needs_good_revision(const struct up *u, const struct strings *keys)
 {
 	if (!up_needs_working_services(u) || u->project.is_dry)
 		return false;
-	/* If the command has made no revision, it is equivalent to the newest one only if it has
-	 * deployed all services. */
+	/* If this command has made no revision, the newest revision's outcome counts only if the
+	 * command has covered all services. */
 	return u->revision || (!keys->count && u->o.no_recreate <= 0);
 }
 
@@ -589,7 +593,7 @@ static int finish_by_waiting(struct up *u, const struct strings *saved, const st
 
 /* ---- the command ---- */
 
-/* Returns the exit status. */
+/* Runs all phases of `up`. Returns the exit status. */
 static int run_release(struct cli *cli, struct up *u, const struct strings *keys)
 {
 	struct project *p = &u->project;

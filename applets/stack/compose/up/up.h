@@ -8,7 +8,7 @@
 #include "applets/stack/compose/data/release_plan.h"
 #include "applets/stack/compose/project/dependency_order.h"
 
-/* How far a release has come. */
+/* How far `up` has come: preparing, sending files to the nodes, deploying, or deployed. */
 enum up_stage { UP_PREPARING, UP_SYNCING, UP_SWITCHING, UP_SWITCHED };
 
 struct up {
@@ -24,7 +24,8 @@ struct up {
 	struct labels composes_networks; /* networks of Docker's Compose: name -> id */
 	struct strings folders; /* bind folders to create */
 	struct strings changed_networks;
-	struct strings proving; /* services that must do more than start for `up` to succeed */
+	/* services that must complete their update, and not only start, for `up` to succeed */
+	struct strings proving;
 	int is_first; /* the swarm had no service of the project */
 	int has_busy_port;
 	int has_board; /* one line for each service replaces the usual progress */

@@ -115,8 +115,8 @@ struct conclusion {
 	struct stack_removal dropped; /* the replicas that scaling removes */
 };
 
-/* Notes the replicas that scaling has removed. The task history may also have dropped a task that
- * an update has replaced, but then its slot still has a current task. */
+/* Notes the replicas that scaling has removed. A task that an update has replaced may be missing
+ * from the list, too, but then its replica still has a current task. */
 static void note_dropped_replicas(struct conclusion *x, const struct list *tasks)
 {
 	const struct project *p = &x->up->project;
@@ -157,7 +157,8 @@ static int look_at_services(void *context, struct arena *a, struct errmsg *msg)
 	return err < 0 ? err : 1;
 }
 
-/* Returns an exit status. */
+/* Waits until the replicas that scaling has removed are gone, and reports the other containers.
+ * Returns an exit status. */
 static int conclude_services(struct up *u)
 {
 	struct cli *cli = u->project.cli;
@@ -257,8 +258,8 @@ static void announce_conclusion(const struct up *u)
 	home_choice_announce(&u->project, &u->host);
 }
 
-/* The tasks for the final report are requested last, so that they are not older than those of the
- * progress. */
+/* The tasks for the final report are requested last, so that they are not older than those that the
+ * progress display has shown. */
 void up_announce_wait(const struct up *u)
 {
 	const struct project *p = &u->project;
@@ -276,7 +277,7 @@ static bool is_start_enough(const struct up *u, const struct declared_service *d
 {
 	if (up_needs_working_services(u))
 		return false;
-	/* Another service waits for its health or its end. */
+	/* A start is not enough if another service waits for this one's health or completion. */
 	if (is_awaited_fully(u, d))
 		return false;
 	return !strings_have(&u->proving, d->spec->name);

@@ -4,7 +4,8 @@
 #include "applets/lib/cli/swarm_level.h"
 #include "codec/yaml.h"
 
-/* Limits of the record: entries per service, hashes per entry, and digits per hash. */
+/* Limits of the project's record: distinct lists of variables per service, config hashes per list,
+ * and digits per hash. */
 enum { ENTRIES_MAX = 4, HASHES_MAX = 8, HASH_DIGITS = 12 };
 
 /* Returns the start of the configuration hash, or "". */
@@ -29,7 +30,8 @@ static const char *find_running_hash(const struct project *p, const char *key)
 	return s ? shorten_config_hash(p, &s->spec) : "";
 }
 
-/* Returns the entry of the release that runs, or else that of the last `up`, or NULL. */
+/* Returns the recorded variables of the service's release that runs now, or else those of the last
+ * `up`, or NULL. */
 static const struct project_variables *find_running_variables(const struct release_plan *r,
 							      const char *key)
 {
@@ -78,10 +80,12 @@ static bool had_value(const struct release_plan *r, const struct declared_servic
 		return true;
 	if (own && strings_have(&own->unset, name))
 		return false;
-	/* The last `up` has recorded nothing. */
+	/* If no `up` has recorded variables yet, compare with the deployed container's environment
+	 * instead. */
 	if (!all->count && empties_container_variable(d, name))
 		return true;
-	/* A service's env_file concerns no other service. */
+	/* A name with a space stands for a line of this service's env_file, so other services say
+	 * nothing about it. */
 	if (strchr(name, ' '))
 		return false;
 	OBJECTS_EACH(project_variables, other, all)
@@ -153,7 +157,8 @@ int vanished_variables_confirm(struct up *u)
 				   u->o.agrees > 0, &u->msg);
 }
 
-/* One service's entries for the next record. */
+/* The lists of variables that one service's recent releases have used, for the project's next
+ * record. */
 struct entries {
 	struct arena *arena;
 	struct project_variables *items;
@@ -198,8 +203,8 @@ static void note_release(struct entries *all, const struct project_variables *us
 		v->hashes = strings_with(all->arena, &v->hashes, hash);
 }
 
-/* Returns the variables of the running release. If it has no entry, it is safe to assume that it
- * had values for all that the next release has. */
+/* Returns the variables of the service's running release. If the project's record lacks them, it is
+ * safe to assume that this release had values for all variables that the next release has. */
 static struct project_variables describe_running(const struct release_plan *r,
 						 const struct declared_service *d)
 {
@@ -216,7 +221,8 @@ static struct project_variables describe_running(const struct release_plan *r,
 	return running;
 }
 
-/* Writes the service's entries, at most ENTRIES_MAX, and returns their number. */
+/* Writes the lists of variables of the service's recent releases to `out`, at most ENTRIES_MAX, and
+ * returns their number. */
 static uint32_t describe_variables(const struct release_plan *r, const struct declared_service *d,
 				   struct project_variables *out)
 {
@@ -227,7 +233,8 @@ static uint32_t describe_variables(const struct release_plan *r, const struct de
 	const struct project_variables running = describe_running(r, d);
 	struct entries all = { p->cli->arena, .items = out };
 
-	/* An entry may become empty, but stays: the managers ignore an empty list. */
+	/* Record nothing only if the service has never used a variable. Otherwise store an item
+	 * without variables, because the managers ignore an empty list of items. */
 	if (!next.set.count && !next.unset.count && !find_running_variables(r, key))
 		return 0;
 	note_release(&all, &next, shorten_config_hash(p, d->spec));
@@ -267,7 +274,8 @@ void vanished_variables_note(struct up *u)
 		    is_known_service(p, v->service))
 			all[count++] = *v;
 	next.variables = (struct list){ all, count };
-	/* Managers of a lower level would drop the list, and each `up` would send it again. */
+	/* Send the list only if the managers can store it. Those of a lower level would drop it,
+	 * and each `up` would send it again. */
 	if (!model_equal(&project_record_table, &next, &r->next) &&
 	    (old->count || swarm_level_read(p->cli) >= PROJECTS_ORIGINS_LEVEL))
 		r->next.variables = next.variables;
