@@ -30,7 +30,8 @@ static bool has_container_on(const struct objects *tasks, uint64_t slot, const s
 	return false;
 }
 
-/* Returns 0, or ERR_UNAVAILABLE with a list of all absent nodes in msg. */
+/* Returns 0, or ERR_UNAVAILABLE if a chosen task has a container on a node that is not ready. msg
+ * then lists all such nodes. */
 static int check_log_nodes(struct cli *cli, const struct absent_logs_choice *choice,
 			   struct errmsg *msg)
 {
@@ -50,7 +51,7 @@ static int check_log_nodes(struct cli *cli, const struct absent_logs_choice *cho
 	}
 	if (!count)
 		return 0;
-	/* This replaces control characters in the names. */
+	/* errmsg_set replaces any control characters in the nodes' names. */
 	return errmsg_set(msg, ERR_UNAVAILABLE,
 			  "the logs of the tasks on %s are missing: %s not ready; see 'swarmbox "
 			  "health'",
@@ -67,8 +68,9 @@ int absent_logs_print(struct log_reader *r, const char *path, bool follows,
 		cli_printf(r->cli, CLI_ERR, "warning: %s\n", absence.text);
 	const int err = log_reader_print(r, path, follows, msg);
 
-	/* If the output is closed, a reader such as `head` needs no more lines. If a node goes down
-	 * during a followed stream, the manager itself ends the stream with an error. */
+	/* Skip the final check of the nodes if it cannot help. A closed output means that a reader
+	 * such as `head` needs no more lines. If a node goes down during a followed stream, the
+	 * manager itself ends the stream with an error. */
 	if (err < 0 || r->cli->has_lost_output || (follows && !has_warned))
 		return err;
 	return check_log_nodes(r->cli, choice, msg);

@@ -1,4 +1,4 @@
-/* absent_logs.h - prints logs, and fails if those of an absent node are missing. Pure. */
+/* absent_logs.h - prints tasks' logs, and fails if a node with such logs is not ready. Pure. */
 #ifndef SB_APPLETS_CLI_ABSENT_LOGS_H
 #define SB_APPLETS_CLI_ABSENT_LOGS_H
 #include "applets/lib/cli/log_reader.h"
@@ -6,7 +6,7 @@
 /* The tasks whose logs a command shows. */
 struct absent_logs_choice {
 	struct strings filters; /* "service=ID" or "id=ID" */
-	uint64_t slot; /* the only slot to show, or 0 for all slots */
+	uint64_t slot; /* the only replica number to show, or 0 for all replicas */
 };
 
 /* As log_reader_print, but also returns ERR_UNAVAILABLE with msg if a chosen task has a container

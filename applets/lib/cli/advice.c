@@ -1,4 +1,5 @@
-/* Implements advice.h. `machine env` sets docker's variables, and only with --swarm also ours. */
+/* Implements advice.h. `machine env` sets docker's environment variables. It also sets swarmbox's
+ * variables only with --swarm, so the two programs may use different hosts. */
 #include "applets/lib/cli/advice.h"
 #include <string.h>
 #include "applets/lib/cli/cli.h"
@@ -161,7 +162,7 @@ const char *advice_unreachable(struct cli *cli, int err)
 	case PLACE_TCP:
 		return advise_about_port(cli, err);
 	case PLACE_SSH:
-		/* ssh does not tell us why it has closed a connection. */
+		/* ssh does not report why it has closed a connection, so list all likely causes. */
 		if (err != ERR_IO && err != ERR_UNAVAILABLE)
 			break;
 		return "check that ssh can log in there, that the service swarmbox runs there, and "

@@ -8,7 +8,8 @@
 
 #define HUB_ADDRESS "https://index.docker.io/v1/"
 
-/* How well a key fits an image. A namespace adds its length. */
+/* How well a key of the login file matches an image. For a namespace, its length is added, so that
+ * the longest one wins. */
 enum { FITS_NOT, FITS_AS_ALIAS, FITS_AS_ADDRESS, FITS_AS_NAMESPACE };
 
 static struct slice normal_host(struct slice host)
@@ -57,7 +58,8 @@ struct strings auth_file_podman_paths(struct cli *cli)
 		return strings_with(a, &paths, named);
 	if (variable_or(cli, "DOCKER_CONFIG", nullptr))
 		return paths;
-	/* root has a runtime folder when it logs in directly, but not under sudo. */
+	/* Search both folders: root has $XDG_RUNTIME_DIR when it logs in directly, but not under
+	 * sudo. */
 	paths = strings_with(a, &paths, arena_printf(a, "%s/containers/auth.json", runtime));
 	paths = strings_with(a, &paths, arena_printf(a, "/run/containers/%u/auth.json", cli->uid));
 	return strings_with(a, &paths, arena_printf(a, "%s/containers/auth.json", config));

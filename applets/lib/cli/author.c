@@ -36,7 +36,7 @@ static const char *read_parameter(struct arena *a, struct slice query, const cha
 {
 	struct slice value = { NULL, 0 };
 
-	(void)http_query_find(query, name, a, &value); /* else it stays empty */
+	(void)http_query_find(query, name, a, &value); /* if absent, the value stays empty */
 	return arena_str(a, value);
 }
 

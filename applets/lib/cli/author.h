@@ -7,21 +7,21 @@
 #define SB_APPLETS_CLI_AUTHOR_H
 #include "applets/lib/model/table.h"
 
-/* A client may name its user here, percent-encoded. Nothing proves that name. */
+/* The header in which a client may name its user, percent-encoded. The name is not verified. */
 #define AUTHOR_HEADER "X-Swarmbox-User"
-/* The header in which our commands send their level (model/level.h), in decimal. */
+/* The header in which swarmbox commands send their feature level (model/level.h), in decimal. */
 #define AUTHOR_LEVEL_HEADER "X-Swarmbox-Level"
 
 enum { AUTHOR_NAME_MAX = 100 }; /* longer names are cut to this many bytes */
 
 enum author_via {
-	AUTHOR_UNKNOWN, /* the request has no such parameters, or its process is hidden */
+	AUTHOR_UNKNOWN, /* the request has no author parameters, or the sending process is hidden */
 	AUTHOR_USER, /* a user of the API's socket, as USER@HOST */
-	AUTHOR_CONTAINER, /* a container that has mounted that socket */
+	AUTHOR_CONTAINER, /* a container that has mounted the API's socket */
 	AUTHOR_CERTIFICATE, /* a client at the TLS port, by its certificate's common name */
 	AUTHOR_LOGIN, /* a login of the web page */
 	AUTHOR_TOKEN,
-	AUTHOR_TCP, /* any program on that host, at the port without TLS */
+	AUTHOR_TCP, /* any program that connects to the port without TLS */
 	AUTHOR_NODE, /* a host that joins with a token */
 	AUTHOR_SWARM, /* the leader itself */
 };
@@ -33,7 +33,7 @@ struct author {
 	const char *name;
 	const char *claimed; /* a name that the client only claims; or NULL */
 	struct strings stacks; /* the stacks to which the author is limited; empty if unlimited */
-	uint32_t level; /* the level of the sending swarmbox, or 0 if it sent none */
+	uint32_t level; /* the sender's feature level (model/level.h), or 0 if it sent none */
 };
 
 struct cli;

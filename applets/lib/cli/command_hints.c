@@ -32,7 +32,7 @@ const char command_hints_help[] =
 
 /* The first matching row is used. In `parents`, "swarmbox" means the top level. */
 static const struct {
-	const char *parents; /* NULL: any */
+	const char *parents; /* the preceding commands, or NULL for any */
 	const char *words, *commands;
 } word_intentions[] = {
 	{ OF_PROJECTS, "up deploy redeploy release apply", "'swarmbox compose up --build --wait'" },

@@ -16,8 +16,9 @@ const char *docker_context_config(struct arena *a, const char *docker_config, co
 /* Returns CONFIG/contexts/KIND/ID, in a. kind: "meta" or "tls". */
 const char *docker_context_folder(struct arena *a, const char *config, const char *kind,
 				  const char *name);
-/* Reads the address from meta.json, into a. 0; ERR_INVALID, or ERR_UNSUPPORTED for a context that
- * does not verify its server, with msg. */
+/* Reads the API's address from the text of a context's meta.json, into a. Returns 0, or with msg:
+ * ERR_INVALID if it has no address, or ERR_UNSUPPORTED if the context does not verify its
+ * server. */
 [[nodiscard]] int docker_context_host(struct arena *a, struct slice meta, const char **host,
 				      struct errmsg *msg);
 #endif

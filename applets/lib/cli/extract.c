@@ -17,7 +17,7 @@ static struct {
 	/* descriptors; folder and file belong to the current entry, or are -1 */
 	int root, folder, file;
 	char name[NAME_MAX + 1], partial[32];
-	struct tar_entry entry; /* without its texts */
+	struct tar_entry entry; /* the current entry, without its strings */
 	struct temporary temporary; /* tracks the file `partial` in `folder` for cleanup */
 } target;
 
@@ -78,14 +78,15 @@ static int finish_extracted(int is_whole, struct errmsg *msg)
 	if (is_whole && err == 0 && e->kind != TAR_FOLDER &&
 	    renameat(target.folder, target.partial, target.folder, target.name) < 0)
 		err = fail_extraction(slice_of(target.name), msg);
-	(void)unlinkat(target.folder, target.partial, 0); /* it is gone after a success */
+	/* after a successful rename, this name is already gone */
+	(void)unlinkat(target.folder, target.partial, 0);
 	target.temporary.parent_fd = -1;
 	close(target.folder);
 	target.folder = target.file = -1;
 	return err;
 }
 
-/* These return -1 with errno after a failure. */
+/* Creates the entry's hard link under the temporary name. Returns 0, or -1 with errno. */
 static int link_extracted(const struct tar_entry *e)
 {
 	char name[NAME_MAX + 1];

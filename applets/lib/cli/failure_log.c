@@ -64,8 +64,8 @@ static struct strings read_last_lines(struct cli *cli, const struct task *t)
 	return lines;
 }
 
-/* Returns the number of lines of one run. A container that keeps crashing prints the same lines in
- * each run. */
+/* Returns the number of log lines that one run of the container prints. A container that keeps
+ * crashing prints the same lines in each run, so this is the period at which the lines repeat. */
 static uint32_t count_lines_of_run(const struct strings *lines)
 {
 	for (uint32_t period = 1; period < lines->count; period++) {

@@ -16,7 +16,7 @@ static int give_feed_piece(void *context, struct buf *out, struct errmsg *unused
 	struct slice bytes = f->first;
 	int err = 0;
 
-	(void)unused; /* cli_call would blame the manager */
+	(void)unused; /* errors go to f->why, because cli_call would blame the manager */
 	if (!bytes.len && f->read)
 		err = f->read(f->context, ARCHIVE_PIECE_MAX, &bytes, &f->why);
 	else if (!bytes.len)
@@ -54,7 +54,8 @@ int feed_run(struct feed *f)
 	if (*f->why.text)
 		return ERR_IO;
 	f->why = msg;
-	/* An early answer may be lost, because unread input resets the connection. */
+	/* If the remote command ends early, its unread input resets the connection, and the answer
+	 * may be lost. So ask whether the command still exists. */
 	if (err == ERR_UNAVAILABLE &&
 	    cli_send(f->cli, "POST", f->path, SLICE("{}"), &msg) == ERR_NOT_FOUND)
 		return ERR_NOT_FOUND;
@@ -72,7 +73,8 @@ void feed_answer_done(struct feed_answer *f)
 	lines_done(&f->lines);
 }
 
-/* Returns true if the line announces bytes. */
+/* Returns true if the line announces raw bytes of stdout, and stores their number in
+ * f->raw_left. */
 static bool take_length_line(struct feed_answer *f, struct slice line)
 {
 	const struct json *root = nullptr;

@@ -30,7 +30,7 @@ struct job_cells {
 	bool has_report;
 	bool is_at_rest; /* no run is under way */
 	uint64_t slots,
-		completed; /* the current run's slots so far, and those that have completed */
+		completed; /* the tasks of the current run so far, and how many have completed */
 };
 
 /* Returns the cells. service: from GET /services?status=true or GET /services/ID, or NULL. now_ns:

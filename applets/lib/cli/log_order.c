@@ -6,7 +6,7 @@ enum { WRITE_BYTES = 64 << 10 };
 
 struct held_line {
 	int64_t time_ns;
-	uint32_t offset, len; /* in the text */
+	uint32_t offset, len; /* the line's position in log_order's `text` */
 	int to;
 };
 

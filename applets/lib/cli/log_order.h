@@ -11,7 +11,8 @@ enum {
 	LOG_ORDER_BYTES_MAX = 64 << 20, /* a longer log is sorted in parts of this size */
 	/* a followed stream has caught up after this time without a line */
 	LOG_ORDER_IDLE_MS = 300,
-	LOG_ORDER_WAIT_MS = 2000, /* or at the latest this long after its first line */
+	/* a followed stream also counts as caught up this long after its first line */
+	LOG_ORDER_WAIT_MS = 2000,
 };
 
 struct log_order {

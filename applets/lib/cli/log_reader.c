@@ -34,7 +34,8 @@ static struct slice find_own_detail(struct slice details, const char *key)
 		struct slice value = slice_cut(&details, ',');
 
 		if (slice_is(slice_cut(&value, '='), key))
-			found = value; /* the swarm's own come last */
+			/* the last match wins, because the swarm appends its details */
+			found = value;
 	}
 	return found;
 }

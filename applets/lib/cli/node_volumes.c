@@ -4,7 +4,8 @@
 #include "applets/lib/cli/volume_query.h"
 #include "applets/lib/model/health_answer.h"
 
-/* Returns "db, etcd.2": the users that run where the volume is; "" without any. */
+/* Returns the services and replicas that must run on the volume's node, such as "db, etcd.2"; or ""
+ * if there are none. */
 static const char *name_pinned_users(struct arena *a, const struct volume_answer *v)
 {
 	const char *text = "";
@@ -19,7 +20,7 @@ static const char *name_pinned_users(struct arena *a, const struct volume_answer
 	return text;
 }
 
-/* Returns true if the node is the volume's home, and a service must run there for it. */
+/* Returns true if the volume's data is on that node, and a service must run there to use it. */
 static bool is_needed_on(const struct volume_answer *v, const char *node_id)
 {
 	if (strcmp(v->node_id, node_id) != 0)
@@ -90,12 +91,13 @@ bool node_volumes_holds_project(const struct node_volumes *s, const struct task 
 
 /* ---- the projects ---- */
 
-/* Returns the managers' entry for each project with data on the node: struct problem_answer. */
+/* Returns a list of struct problem_answer: the managers' health message for each project with data
+ * on the node. */
 static struct list read_project_entries(struct cli *cli, const struct node_volumes *s)
 {
 	const struct cli_request r = { .path = cli_path(cli->arena, "/swarm/health?projects-of=%s",
 							s->node_id) };
-	struct errmsg ignored = { "" }; /* each volume then gets a line of its own */
+	struct errmsg ignored = { "" }; /* after an error, each volume gets its own line */
 	const struct json *root = nullptr;
 
 	if (cli_call_shown(cli, &r, cli->arena, &root, &ignored) < 0)
@@ -103,8 +105,8 @@ static struct list read_project_entries(struct cli *cli, const struct node_volum
 	return health_answer_decode(cli->arena, root).problems;
 }
 
-/* Prints the entry of the volume's project, unless that project is already in `told`. Returns false
- * if no entry lists the volume. */
+/* Prints the health message of the volume's project, unless `told` shows that it was printed
+ * before. Returns false if none of the messages in `entries` lists the volume. */
 static bool print_project(struct cli *cli, const struct list *entries, const char *volume,
 			  const char *lead, struct strings *told)
 {
@@ -174,14 +176,15 @@ void node_volumes_print(struct cli *cli, const struct node_volumes *s)
 
 /* ---- after a removal ---- */
 
-/* Returns a text that says what happens to the volume when the data on holder h is gone. */
+/* Returns a text that says what happens to the volume when its data on the host h is gone. */
 static const char *explain_removal(struct arena *a, const struct volume_answer *v,
 				   const struct holder_answer *h)
 {
 	const char *users = name_pinned_users(a, v), *who = *users ? users : "its next task";
 	const bool is_home = h->standing == HOLDER_HOME;
 	const bool is_old = h->standing == HOLDER_LEFT || h->standing == HOLDER_DOOMED;
-	/* If the volume has no home, or awaits a decision, any holder may have the valid data. */
+	/* If no node is chosen for the volume, or it awaits the user's decision, then any host with
+	 * data under its name may have the valid data. */
 	const bool may_count = is_home || !*v->node_id || *v->question;
 
 	if (is_old && *v->host)
@@ -213,7 +216,7 @@ void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s)
 	OBJECTS_EACH(volume_answer, v, &s->volumes) {
 		const struct holder_answer *h = volume_answer_holder(v, s->node_id);
 
-		/* The host has no data of its own under that name. */
+		/* Skip the volume if the removed host has no data of its own under that name. */
 		if (!h || h->is_shared || (h->is_empty && h->standing != HOLDER_HOME))
 			continue;
 		if (print_project(cli, &entries, v->stored.name, "warning: ", &projects))

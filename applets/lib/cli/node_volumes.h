@@ -10,18 +10,20 @@ struct task;
 struct node_volumes {
 	struct list volumes; /* private: struct volume_answer */
 	const char *node_id; /* private */
-	unsigned count; /* volumes that have their home on the node, and that services need */
+	/* the number of volumes that are stored on this node and needed by services */
+	unsigned count;
 	/* volumes that are leaving the node, or being unpacked on their new node */
 	unsigned moving;
 	unsigned failing; /* moving volumes whose last attempt to copy has failed */
-	/* volumes of `count` that have a copy and are not moving, but may still move */
+	/* how many of `count` have a copy on another node and are not moving yet, but may still
+	 * move */
 	unsigned copied;
 };
 
 /* Reads the node's volumes into a. 0, or an error of cli_get. */
 [[nodiscard]] int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
 				    struct node_volumes *out, struct errmsg *msg);
-/* Returns true if the task needs a volume that is still on the node. */
+/* Returns true if the task needs a volume that is still on the drained node. */
 bool node_volumes_holds(const struct node_volumes *s, const struct task *t);
 /* Returns true if the task needs a volume that is still on the node and moves with a project. */
 bool node_volumes_holds_project(const struct node_volumes *s, const struct task *t);

@@ -19,7 +19,7 @@
 
 struct cli;
 
-/* A list of the API, in its order. Zeroed, it is empty. */
+/* A list of objects, in the order in which the API has returned them. Zeroed, it is empty. */
 struct objects {
 	void *items; /* array of the table's struct */
 	uint32_t count;

@@ -11,11 +11,11 @@
 
 #define PLACEMENT_MEMBER "SwarmboxPlacement"
 
-/* Returns all services with their placement, ready to print, in the command's arena. Returns none
- * if the managers do not answer: the command's own request then has the error. */
+/* Returns all services with their placement, ready to print, in the command's arena. Returns an
+ * empty list if the managers do not answer; the command's main request then reports the error. */
 struct objects placement_notes_read(struct cli *cli);
-/* Returns the members Hold and WayOut of the service's placement as "Hold; WayOut", in a. Returns
- * "" if the service has no placement. */
+/* Returns why the service stays on its node and how to move it: the members Hold and WayOut of its
+ * placement, as "Hold; WayOut", in a. Returns "" if the service has no placement. */
 const char *placement_notes_hold(struct arena *a, const struct json *service);
 /* Returns true if that node is required by a service that must share its host with other
  * services. */

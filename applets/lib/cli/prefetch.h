@@ -16,9 +16,9 @@
 /* Bytes of requests in one round trip. They must fit into the socket, because the server reads no
  * further request while its answer waits. */
 enum { PREFETCH_BYTES_MAX = 48 << 10 };
-/* The most additional connections at once. With the first one, they use three quarters of the 512
- * requests that a daemon can have open at its engine. A process may open fewer streams to other
- * nodes (model/quota.h); reads that are refused are sent again in a further round
+/* The most additional connections at once. Together with the first connection, they use three
+ * quarters of the 512 requests that a daemon can have open at its engine. A process may be allowed
+ * fewer streams to other nodes (model/quota.h); reads that are refused are sent again later
  * (io/api_client.h). */
 enum { PREFETCH_PARALLEL_MAX = 383 };
 
@@ -30,7 +30,7 @@ struct prefetch_batch {
 
 struct prefetch {
 	struct buf announced; /* private, as all fields: paths, each ended by a NUL */
-	int has_read; /* a request in `sent`, or an earlier one, confirms the manager's state */
+	int has_read; /* a read was sent that makes the manager confirm that its state is current */
 	struct arena arena; /* owns all below */
 	struct prefetch_read *reads; /* one for each of `sent` */
 	struct http_followers sent; /* the requests of these reads, and their answers */

@@ -1,4 +1,4 @@
-/* Sums up the conditions of a service's slots. Implements a part of progress.h. */
+/* Sums up the conditions of a service's slots (its replicas). Implements a part of progress.h. */
 #include <stdio.h>
 #include <string.h>
 
@@ -39,8 +39,8 @@ static const char *explain_last_attempt(const struct service *s)
 						"no task replaces it";
 }
 
-/* Records the slot's error. The last failure takes precedence over a reason for waiting. A
- * container that has recovered in place has no error. */
+/* Records the error of one replica in *out. Its last failure takes precedence over a reason for
+ * waiting. A container that has recovered after a restart has no error. */
 static void note_slot_error(struct arena *a, const struct condition *c, struct progress *out)
 {
 	const char *error = c->failed ? condition_reason_of_task(a, c->failed) : NULL;
@@ -62,7 +62,8 @@ static void note_slot_error(struct arena *a, const struct condition *c, struct p
 	}
 }
 
-/* A command waits through the restart delay of a prepared replacement, but not of a failed task. */
+/* Returns true if the replica is making progress, so that the command keeps waiting. During a
+ * restart delay, that is so only if the replacement task is already prepared. */
 static bool is_slot_moving(const struct condition *c)
 {
 	if (c->is == SLOT_RESTARTING || c->is == SLOT_PUT_OFF)
@@ -110,8 +111,8 @@ static uint64_t count_desired(const struct service *s, const struct progress *p)
 	return p->started || !(mode->global || mode->global_job) ? p->started : !p->deferred;
 }
 
-/* Counts the nodes that an update has yet to reach, and those on which the new task has failed.
- * Other slots that have ended belong to the past, and are ignored. */
+/* Counts the nodes of a global service that an update has yet to reach, and those on which the new
+ * task has failed. Other tasks that have ended are ignored. */
 static void count_global_nodes(const struct conditions *all, const struct global_nodes *nodes,
 			       struct progress *out)
 {

@@ -1,5 +1,6 @@
-/* Implements provenance.h. Podman lacks GET /distribution. It reads an index by a route of its own,
- * and any other manifest only by a pull, which changes nothing if it names the image's digest. */
+/* Implements provenance.h. Podman lacks GET /distribution. It has its own route for reading an
+ * image index, but reads any other manifest only by pulling. Such a pull changes nothing if it
+ * names the image's digest. */
 #include "applets/lib/cli/provenance.h"
 #include "docker/reference.h"
 #include "applets/lib/model/service.h"
@@ -37,7 +38,8 @@ struct list provenance_platforms(struct arena *a, const struct json *from)
 	return (struct list){ all, n };
 }
 
-/* Returns the status, as image_settle takes it. After a success, notes the platforms. */
+/* Sends a request about the image to its registry, through the engine. Returns the HTTP status, or
+ * 0 without an answer. After a success, stores the image's platforms in q. */
 static int send_registry_question(struct provenance *p, struct provenance_query *q,
 				  const struct cli_request *r, struct errmsg *why)
 {
@@ -153,8 +155,8 @@ enum image_origin provenance_find(struct provenance *p, struct provenance_query 
 	found = image_describe(a, q->about, q->name, provenance_store(p));
 	q->digest = strchr(found.with_digest, '@') + 1;
 	const int status = ask_once_for_digest(p, q, found.with_digest);
-	/* The result is stored, so do not trust a refusal: a user's repository on Docker Hub may
-	 * just be private. */
+	/* The image's origin will be stored, so treat a refusal as no answer: a user's repository
+	 * on Docker Hub may just be private. */
 	const int may_be_private =
 		(status == 401 || status == 403) && strchr(reference_familiar(a, q->name), '/');
 

@@ -15,7 +15,7 @@ static uint64_t entry_number(const struct json *entry, const char *key)
 {
 	uint64_t n = 0;
 
-	(void)json_to_u64(json_get(entry, key), &n); /* else 0 */
+	(void)json_to_u64(json_get(entry, key), &n); /* an absent number reads as 0 */
 	return n;
 }
 
@@ -136,7 +136,8 @@ int request_printer_run(struct cli *cli, const struct request_choice *choice)
 	    (choice->since && cli_time(cli, choice->since, &since, &msg) < 0) ||
 	    (choice->until && log_reader_parse_until(cli, choice->until, &x.until_ns, &msg) < 0))
 		return cli_usage(cli, "%s", msg.text);
-	(void)slice_to_u64(slice_of(choice->tail), SIZE_MAX, &tail); /* else all */
+	/* without a number, all are printed */
+	(void)slice_to_u64(slice_of(choice->tail), SIZE_MAX, &tail);
 	reader.tail = (size_t)tail;
 	/* With --until, the nodes must not apply --tail: they would send their newest entries, and
 	 * not the last ones before that time. */
@@ -146,7 +147,7 @@ int request_printer_run(struct cli *cli, const struct request_choice *choice)
 			 choice->service_ids, since, nodes_count ? choice->tail : "",
 			 choice->project ? choice->project : "");
 
-	/* Without an answer, the lines have the nodes' ids. */
+	/* If the nodes cannot be listed, the lines show node ids instead of names. */
 	(void)objects_list(cli, cli->arena, "/nodes", &node_table, &x.nodes, nullptr);
 	const int err = log_reader_print(&reader, path, choice->follows, &msg);
 

@@ -1,4 +1,5 @@
-/* Implements service_file.h. The Makefile passes the texts, with FOLDER_MARK. */
+/* Implements service_file.h. The Makefile passes the files' texts as macros, in which FOLDER_MARK
+ * stands for the binary's folder. */
 #include "applets/lib/cli/service_file.h"
 
 #define FOLDER_MARK "@FOLDER@"

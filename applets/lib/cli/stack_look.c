@@ -34,7 +34,7 @@ void stack_look_announce(struct cli *cli, struct arena *a, const char *stack)
 static void sort_stack_tasks(struct arena *a, struct stack_look *look, const struct objects *tasks)
 {
 	const struct service *services = look->services.items;
-	struct map lists = {}; /* a service's id -> its list */
+	struct map lists = {}; /* a service's id -> the list of its tasks */
 
 	look->tasks = arena_array(a, look->services.count + 1, sizeof(*look->tasks));
 	for (uint32_t i = 0; i < look->services.count; i++)

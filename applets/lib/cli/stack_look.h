@@ -6,13 +6,14 @@
 
 struct stack_look;
 
-/* Announces these requests (prefetch.h). a: scratch memory. */
+/* Announces the two requests of stack_look_read, so that they are sent early (prefetch.h). a:
+ * scratch memory. */
 void stack_look_announce(struct cli *cli, struct arena *a, const char *stack);
-/* Sends both requests, and returns the answers in a. If a request has failed, stack_look_find
- * returns its error. */
+/* Requests the stack's services and tasks, and returns the answers in a. If a request has failed,
+ * stack_look_find returns its error. */
 const struct stack_look *stack_look_read(struct cli *cli, struct arena *a, const char *stack);
-/* Gives the service of this name and its tasks, which borrow from the look. Errors as
- * objects_get_exact. */
+/* Finds the named service and its tasks in the answers of stack_look_read. The results borrow from
+ * `look`. Errors as objects_get_exact. */
 [[nodiscard]] int stack_look_find(const struct stack_look *look, const char *name,
 				  struct service *service, struct objects *tasks,
 				  struct errmsg *msg);

@@ -24,15 +24,16 @@ static bool is_always_open(const struct cli_request *r)
 
 	if (slice_has_prefix(path, "/swarm/"))
 		return words_have(OPEN_ROUTES, slice_after(path, "/swarm/"));
-	/* Safe mode does not convert old data, and the operator must be able to remove the object
-	 * that crashes the managers. */
+	/* Always allow removals. Managers in safe mode do not convert old data, so their level
+	 * stays low, and the operator must still be able to remove the object that crashes them. */
 	if (slice_is(slice_of(r->method), "DELETE"))
 		return true;
 	/* An upgrade changes nodes, and /v1/ has the daemon's own routes, such as the backup's. */
 	return is_read(r) || slice_has_prefix(path, "/nodes/") || slice_has_prefix(path, "/v1/");
 }
 
-/* Returns true for a read whose answer comes whole, so that other requests may follow it. */
+/* Returns true for a read whose answer is not streamed, so that other requests may be pipelined
+ * behind it. */
 static bool can_be_followed(const struct cli_request *r)
 {
 	return (!r->method || slice_is(slice_of(r->method), "GET")) && !r->piece && !r->headers &&
@@ -64,7 +65,8 @@ static int read_with_level(struct swarm_level *known, struct cli *cli, const str
 	prefetch_announce(cli, SWARM_LEVEL_PATH);
 	const int err = known->exchange(cli, r, a, answer, msg);
 
-	/* After a server error, the pipelined request is not answered. */
+	/* After a server error, the pipelined request for the level gets no answer, so do not wait
+	 * for it. */
 	if (err < 0 || answer->status >= 500)
 		return err;
 	return ask_for_level(known, cli, a, msg);

@@ -24,7 +24,7 @@ static void read_program_output(int fd, struct buf *out)
 	mem_wipe(bytes, sizeof(bytes));
 }
 
-/* Returns a descriptor from which the program reads the input, or -1. */
+/* Returns the read end of a pipe that already holds the input, or -1. */
 static int pipe_of_input(struct slice input)
 {
 	int ends[2];

@@ -116,7 +116,8 @@ static int read_cli_stream(size_t max, struct slice *bytes, struct errmsg *msg)
 	size_t room = max < READ_BYTES_MAX ? max : READ_BYTES_MAX, len = 0;
 	ssize_t n;
 
-	/* A pipe gives little at a time, and each piece costs a request. */
+	/* Keep reading while more input is ready: a pipe gives little at a time, and each returned
+	 * piece costs an API request. */
 	do {
 		n = read(stream->fd, piece + len, room - len);
 		if (n < 0 && !may_try_again(POLLIN))
@@ -168,7 +169,7 @@ static int close_cli_stream(int is_whole, struct errmsg *msg)
 	int err = is_whole && stream->partial[0] ? name_partial_file(msg) : 0;
 
 	if (stream->partial[0])
-		(void)unlink(stream->partial); /* it is gone after a success */
+		(void)unlink(stream->partial); /* after a success, this name is already gone */
 	temporary_forget(&stream->temporary);
 	stream->partial[0] = '\0';
 	if (close(stream->fd) < 0 && is_whole && err == 0)

@@ -67,7 +67,8 @@ struct measurement {
 	const char *path, *query; /* only the first request has a query */
 };
 
-/* answer: a volume, or an array of them. */
+/* Returns true if a node is still measuring the size of a volume. answer: a volume, or an array of
+ * volumes. */
 static bool is_any_measuring(struct arena *a, const struct json *answer)
 {
 	if (json_type(answer) != JSON_ARRAY) {
@@ -132,5 +133,6 @@ void volume_query_await_deletion(struct cli *cli, const char *name, const char *
 	struct deletion deletion = { cli, name, node_id, path };
 	const struct waiting_loop loop = { cli, look_at_deletion, &deletion, .limit_ms = limit_ms };
 
-	(void)waiting_run(&loop, &(struct errmsg){ "" }); /* see the header */
+	/* the data is gone, whatever the result */
+	(void)waiting_run(&loop, &(struct errmsg){ "" });
 }

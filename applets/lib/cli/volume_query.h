@@ -17,8 +17,9 @@ enum { VOLUME_QUERY_MEASURE_MS = 3000 }; /* for a command that only shows the si
  * ready to print (cli_parse_shown). ERR_NOT_FOUND for an unknown name. */
 [[nodiscard]] int volume_query_named(struct cli *cli, struct arena *a, const char *name,
 				     struct volume_answer *out, struct errmsg *msg);
-/* Returns volume_answer_title for a stored name, in cli->arena or borrowed. Only a volume without a
- * name of its own costs a request. If that request fails, the result is the name. */
+/* Returns the name by which messages show a volume (volume_answer_title), given its stored name; in
+ * cli->arena or borrowed. Only an anonymous volume or a folder below PROJECTS_FOLDER costs a
+ * request. If that request fails, the result is the stored name. */
 const char *volume_query_title(struct cli *cli, const char *name);
 /* Returns the stored name for an alias that a user has typed, in cli->arena or borrowed. Any other
  * text, or an alias that matches no volume, is returned unchanged. */
@@ -27,10 +28,11 @@ const char *volume_query_resolve(struct cli *cli, const char *typed);
  * Returns 0, also after Ctrl-C or the limit; or an error of cli_get with msg, which may be NULL. */
 [[nodiscard]] int volume_query_measure(struct cli *cli, const char *path, uint64_t limit_ms,
 				       struct errmsg *msg);
-/* Waits until the managers no longer list old data that a node has deleted, so that the next
- * command does not show it. The node reports its volumes only after it has answered the
- * deletion. `path` is a renamed content, "" for the volume itself, or nullptr for all renamed
- * contents. The data is gone already, so neither the limit nor an error is a failure. */
+/* Waits until the managers no longer list old data of the volume `name` that a node has deleted, so
+ * that the next command does not show it. The node reports its volumes only after it has answered
+ * the deletion. `path` is a folder with replaced content of the volume, "" for the volume itself,
+ * or nullptr for all such folders. The data is gone already, so neither the time limit nor an error
+ * is a failure. */
 void volume_query_await_deletion(struct cli *cli, const char *name, const char *node_id,
 				 const char *path, uint64_t limit_ms);
 #endif

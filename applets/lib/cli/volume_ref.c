@@ -26,7 +26,7 @@ static const char *follow_project(struct cli *cli, struct arena *a, const char *
 		if (*name != '/' || projects_version_of(name).len)
 			continue;
 		if (found && strcmp(found, name) != 0)
-			return path; /* two projects have come from that checkout */
+			return path; /* ambiguous: two projects were deployed from that folder */
 		found = name;
 	}
 	return found ? found : path;

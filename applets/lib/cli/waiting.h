@@ -27,6 +27,7 @@ struct waiting_loop {
 	uint32_t task_count;
 };
 
-/* Returns 1 when the waiting is over, 0 after Ctrl-C or the limit, or the error of a look. */
+/* Calls w->look until it is done. Returns 1 when the waiting is over, 0 after Ctrl-C or the time
+ * limit, or the error that w->look has returned. */
 [[nodiscard]] int waiting_run(const struct waiting_loop *w, struct errmsg *msg);
 #endif

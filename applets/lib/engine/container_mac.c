@@ -4,7 +4,8 @@
 #include "applets/lib/engine/container.h"
 #include "http/url.h"
 
-/* The first two bytes of derived addresses, and of the nodes' own (worker/network/private.h). */
+/* The first two bytes of the MAC addresses that are derived from a container's IPv4 address, and of
+ * the nodes' MAC addresses (worker/network/private.h). */
 enum { DERIVED_PREFIX = 0x0242, PLAIN_NODE_PREFIX = 0x025b, ENCRYPTED_NODE_PREFIX = 0x025d };
 
 uint64_t container_mac_derived(uint32_t address)

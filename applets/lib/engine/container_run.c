@@ -53,7 +53,8 @@ static void put_gpus_request(struct json_writer *w, const struct run_gpus *g)
 	json_close_object(w);
 }
 
-/* A CDI name is a request to the driver "cdi". */
+/* Writes the devices and GPUs. A device with a CDI (Container Device Interface) name is written as
+ * a device request for the driver "cdi". */
 static void put_run_devices(struct arena *a, struct json_writer *w, const struct labels *labels)
 {
 	const struct strings devices = run_get(a, labels, RUN_DEVICE);
@@ -133,7 +134,8 @@ static void put_run_option(struct arena *a, struct json_writer *w, enum run_id i
 	}
 }
 
-/* Docker's clients apply this option themselves: the engine does not know it. */
+/* Returns true for the security option systempaths=unconfined. The engine does not know it, so we
+ * replace it by empty lists of masked and read-only paths, as Docker's clients do. */
 static bool unmasks_paths(const char *option)
 {
 	return strcmp(option, "systempaths=unconfined") == 0 ||

@@ -1,7 +1,8 @@
 /* container_run.h - writes the options of model/run.h into a request to create a container. Pure.
  *
- * Only for core/docker. labels: of the container's spec. Some members of the request also have
- * other sources, so container.c opens those.
+ * These are the `docker run` options that a service stores in labels; `labels` is always those of
+ * the container's spec. Some members of the request also have other sources, so container.c opens
+ * those members itself.
  */
 #ifndef SB_DOCKER_CONTAINER_RUN_H
 #define SB_DOCKER_CONTAINER_RUN_H
@@ -11,7 +12,8 @@
 void container_run_put_host(struct arena *a, struct json_writer *w, const struct labels *labels);
 /* Returns the elements of SecurityOpt. */
 struct strings container_run_security(struct arena *a, const struct labels *labels);
-/* Writes members of ExposedPorts. published: struct port_config, which are written already. */
+/* Writes the members of ExposedPorts, except the ports in `published` (struct port_config), which
+ * the caller has written already. */
 void container_run_put_exposed(struct arena *a, struct json_writer *w, const struct labels *labels,
 			       const struct list *published);
 /* Returns the options of a bind that SELinux must relabel, such as "ro,Z"; else NULL. The engine

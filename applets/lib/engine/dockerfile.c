@@ -209,7 +209,8 @@ struct dockerfile_stages {
 	uint64_t needs[STAGES_MAX]; /* the earlier stages that each one takes something from */
 };
 
-/* Notes that the last stage uses an image or a stage. A variable may stand for any. */
+/* Records that the latest stage depends on `source`, an image or an earlier stage. A source with a
+ * variable is assumed to depend on all earlier stages. */
 static void note_stage_source(struct dockerfile_stages *all, struct slice source)
 {
 	const uint32_t last = all->count - 1;

@@ -25,7 +25,8 @@ enum dockerfile_builder {
  * owners. */
 unsigned dockerfile_find_users_workdir(struct slice text);
 /* Returns "NAME=value" for BuildKit's TARGET* and BUILD* arguments, in a. A platform is
- * [OS/]ARCHITECTURE[/VARIANT]. text: only those that this Dockerfile mentions; NULL: all. */
+ * [OS/]ARCHITECTURE[/VARIANT]. If `text` is not NULL, it is a Dockerfile, and only the arguments
+ * that it mentions are returned. */
 struct strings dockerfile_arguments(struct arena *a, const char *text, const char *target_platform,
 				    const char *build_platform);
 /* Returns the text with a line that makes these arguments global defaults, as in BuildKit. In a. */

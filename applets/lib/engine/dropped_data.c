@@ -5,7 +5,7 @@
 #include "applets/lib/model/persistent.h"
 #include "applets/lib/model/project.h"
 
-enum { SLOTS_NAMED = 20 }; /* `volume ls` has the volumes of further replicas */
+enum { SLOTS_NAMED = 20 }; /* the most replicas to report; `volume ls` shows the other volumes */
 
 void dropped_data_add(struct arena *a, struct list *side, const struct service_spec *spec)
 {
@@ -64,7 +64,8 @@ static const struct mount *find_new_mount(const struct dropped_change *change,
 	return may_have_data(m) && !is_mounted_on_side(&change->before, m->source) ? m : NULL;
 }
 
-/* Returns the only new service with new data at that target, or NULL. */
+/* Returns the added service that mounts new data at that target, or NULL unless there is exactly
+ * one. */
 static const struct service_spec *find_renamed(const struct dropped_change *change,
 					       const char *target)
 {
@@ -82,8 +83,9 @@ static const struct service_spec *find_renamed(const struct dropped_change *chan
 	return found;
 }
 
-/* Returns the name of the mount's data in a slot. Returns NULL if the service has no such slot, or
- * if all slots share one name and this is not the first slot. */
+/* Returns the name of the mount's volume or folder for the replica with the number `slot`. Returns
+ * NULL if the service has no such replica, or if all replicas share one name and this is not the
+ * first. */
 static const char *name_in_slot(struct arena *a, const struct service_spec *s,
 				const struct mount *m, uint64_t slot)
 {

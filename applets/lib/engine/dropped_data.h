@@ -15,14 +15,15 @@ struct dropped_change {
 
 struct dropped {
 	const char *name; /* the volume's name or the folder's path; the swarm may not have it */
-	const char *heir; /* the name or path of the new data that replaces it, or NULL */
-	const struct service_spec *user; /* the service that mounts the heir */
-	/* the names of both in messages; still valid after the change */
+	const char *heir; /* the name or path of the data that replaces the dropped data, or NULL */
+	const struct service_spec *user; /* the service that mounts `heir` */
+	/* `name` and `heir` as messages show them; still valid after the change */
 	const char *title, *heir_title;
 	const char *fact; /* a sentence that reports the dropped data */
 };
 
-/* Adds a service to one side. Its members are borrowed. */
+/* Adds a service to the list `before` or `after` of a dropped_change. The spec's members are
+ * borrowed. */
 void dropped_data_add(struct arena *a, struct list *side, const struct service_spec *spec);
 /* Returns the data that the service `former` writes to and no longer mounts after the change, as a
  * list of struct dropped in a. Single release files (model/project.h) are not included. */

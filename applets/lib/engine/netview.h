@@ -1,27 +1,29 @@
-/* netview.h - a node's networks of the swarm, and the engine's bridges that stand for them. Pure.
+/* netview.h - the swarm's networks on one node, and the engine's bridges behind them. Pure.
  *
- * The worker supplies this view, and the daemon translates with it (applets/daemon/api/netview.h).
- * It also has Compose's names of the node's containers (applets/daemon/api/nameview.h).
+ * The worker supplies this view. The daemon uses it to translate between swarm networks and bridges
+ * in the API (applets/daemon/api/netview.h). The view also has Compose's names of the node's
+ * containers (applets/daemon/api/nameview.h).
  */
 #ifndef SB_DOCKER_NETVIEW_H
 #define SB_DOCKER_NETVIEW_H
 #include "applets/lib/model/node.h"
 
 struct netview_network {
-	const char *id; /* in the swarm */
-	const char *bridge; /* its name in the engine */
+	const char *id; /* the network's id in the swarm */
+	const char *bridge; /* the name of its bridge in the engine */
 	const struct network *spec; /* NULL: not known */
 	int is_gone; /* just removed: only its last events are still to come */
-	const char *made_for; /* the id in its bridge's label, if that is not `id`; else NULL */
+	/* the network id in the bridge's label, if it differs from `id`; else NULL */
+	const char *made_for;
 };
 
-/* The aliases of a user's container in a network, which the engine does not know. */
+/* The network aliases of a container that belongs to no service. The engine does not know them. */
 struct netview_aliases {
 	const char *container, *network_id;
 	struct strings aliases;
 };
 
-/* The container that answers to one of Compose's names. */
+/* A container name as Compose would give it, and the task's container that it refers to. */
 struct netview_name {
 	const char *name, *container, *task_id;
 };
@@ -32,12 +34,12 @@ struct netview {
 	struct list networks; /* struct netview_network: those of this node, assigned ones first */
 	struct list aliases; /* struct netview_aliases */
 	int is_ingress_open; /* tasks reach each other in the ingress network */
-	struct labels records; /* id of a service -> its netmap record */
+	struct labels records; /* a service's id -> its record in the leader's routing table */
 	struct list names; /* struct netview_name */
 };
 
-/* Query parameters for the two changes that depend on facts known only to the engine of the
- * client's host. */
+/* Query parameters that the daemon adds when a client creates or removes a network. They give the
+ * leader facts that only the engine on the client's host knows. */
 /* =1: the engine has a network with the new network's name */
 #define NETVIEW_NAME_TAKEN "localName"
 #define NETVIEW_UNATTACHED "unattached" /* =NODE: no container of that node is in the network */

@@ -6,7 +6,7 @@
 
 struct strings own_files_list_mounts(struct arena *a, const struct json *container)
 {
-	/* "Mounts" lacks those of `--tmpfs`. */
+	/* "Mounts" lacks the mounts of `--tmpfs`, so read those separately. */
 	const struct json *tmpfs = json_get(json_get(container, "HostConfig"), "Tmpfs");
 	struct strings all = { 0 };
 
@@ -48,7 +48,8 @@ const char *own_files_find(struct arena *a, const struct json *changes,
 	struct strings all = strings_with(a, ignored, find_init_path(a, changes));
 	const char *longest = "";
 
-	/* Podman omits the files that it has made in /etc, but lists that folder. */
+	/* Podman omits the files that it has created in /etc, but lists that folder as changed.
+	 * Ignoring /etc/hosts also ignores the folder. */
 	all = strings_with(a, &all, "/etc/hosts");
 	for (const struct json *e = json_first(changes); e; e = json_next(e)) {
 		const char *path = json_text(a, e, "Path");

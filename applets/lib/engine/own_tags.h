@@ -33,7 +33,8 @@ const char *own_tags_of_name(struct arena *a, const char *name);
 /* Returns the key under which nodes may hold the spec's image: pushed or named. Returns NULL if
  * spec is NULL, or if its image comes only from a registry. */
 const char *own_tags_of_spec(struct arena *a, const struct container_spec *spec);
-/* Returns the key of OWN_TAG_PULLED, in a. A tag before a digest does not count. */
+/* Returns the key of OWN_TAG_PULLED for an image's name, in a. If the name has a digest, its tag is
+ * ignored. */
 const char *own_tags_of_pull(struct arena *a, const char *name);
 /* Returns the key by which a prune recognises the spec's image: that of its pushed id, or else of
  * its pull. NULL: spec is NULL, or has no image. */
@@ -41,14 +42,16 @@ const char *own_tags_of_need(struct arena *a, const struct container_spec *spec)
 /* Returns true if a node may accept the spec's image from a worker. No node can check such an image
  * against its registry's digest, so the container must have no privileges on its host. */
 bool own_tags_trusts_workers(const struct task_spec *task);
-/* Returns the key of OWN_TAG_LENT, in a. It depends on the service and on own_tags_trusts_workers,
- * so that an image from a worker is used for nothing else. */
+/* Returns the key of OWN_TAG_LENT, in a: the tag for a registry's image that another node has sent.
+ * It depends on the service and on own_tags_trusts_workers, so that an image from a worker is used
+ * for nothing else. */
 const char *own_tags_of_loan(struct arena *a, const char *service_id, const struct task_spec *task);
 /* Returns "sha256:HEX" of a valid key, in a. */
 const char *own_tags_id(struct arena *a, const char *key);
 /* Returns "REPOSITORY:KEY", in a. */
 const char *own_tags_reference(struct arena *a, const char *key);
-/* Returns the name that keeps a project's image after another project has moved `name`, in a. */
+/* Returns the tag that preserves a project's image after another project has given `name` to a
+ * different image, in a. */
 const char *own_tags_kept_name(struct arena *a, const char *project, const char *name);
 /* Returns the key in an entry of RepoTags, as a part of it; empty for any other tag. */
 struct slice own_tags_key(struct slice reference);

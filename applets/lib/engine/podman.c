@@ -21,8 +21,9 @@ static const char *expand_path(struct arena *a, const struct template_values *va
 	return text ? text : "";
 }
 
-/* Converts the mount to the short form, because Podman drops the option otherwise. The short form
- * cannot express a path with a colon. */
+/* Converts the mount to the short form "SOURCE:TARGET:OPTIONS", because Podman drops `option`
+ * otherwise. Leaves the mount unchanged if a path has a colon, which the short form cannot
+ * express. */
 static void shorten_mount(struct arena *a, const struct template_values *values, struct mount *m,
 			  const char *option)
 {
@@ -34,7 +35,8 @@ static void shorten_mount(struct arena *a, const struct template_values *values,
 				 option);
 }
 
-/* With any BindOptions, Podman leaves out the mounts below the source. */
+/* Adapts a bind mount to Podman. With any BindOptions, Podman would leave out the mounts below the
+ * source, so a recursive bind is converted to the short form. */
 static void fit_bind(struct arena *a, const struct template_values *values, struct mount *m)
 {
 	const struct bind_options *o = m->bind_options;
@@ -62,7 +64,8 @@ static const char *tmpfs_as_flag(struct arena *a, const struct template_values *
 	return o && o->mode ? arena_printf(a, "%s,mode=%jo", text, o->mode) : text;
 }
 
-/* Podman would fill a tmpfs with the image's files. */
+/* Adds the option notmpcopyup, unless the user has chosen otherwise. Without it, Podman would fill
+ * the tmpfs with the image's files. */
 static const char *keep_tmpfs_empty(struct arena *a, const char *flag)
 {
 	struct slice path = run_key(RUN_TMPFS, flag), options = run_detail(RUN_TMPFS, flag);
@@ -108,7 +111,8 @@ static void fit_mounts(struct arena *a, const struct template_values *values,
 
 /* ---- the health check ---- */
 
-/* Before 5.8, Podman joins the words of a check, and splits them again at white space. */
+/* Returns true for Podman before 5.8, which joins the words of a health check's command, and splits
+ * them again at white space. */
 static bool splits_checks(const char *version)
 {
 	struct slice rest = slice_of(version);
@@ -149,7 +153,8 @@ void podman_fit(struct arena *a, struct task *t, const struct template_node *nod
 	struct container_spec *c = t->spec.container_spec;
 	size_t work = 0;
 
-	/* Podman would interpret a seccomp profile's text as a path. */
+	/* Drop a seccomp profile that is given as text, because Podman would interpret it as a
+	 * path. */
 	if (c->privileges && container_seccomp_profile(a, c->privileges->seccomp)) {
 		struct privileges *own = arena_new(a, sizeof(*own));
 
@@ -157,7 +162,7 @@ void podman_fit(struct arena *a, struct task *t, const struct template_node *nod
 		own->seccomp = NULL;
 		c->privileges = own;
 	}
-	/* With cgroup v2, Podman starts no container that has a swappiness. */
+	/* Drop the swappiness: with cgroup v2, Podman starts no container that has one. */
 	if (t->spec.resources)
 		t->spec.resources->swappiness = NULL;
 	if (c->healthcheck && splits_checks(version))

@@ -73,7 +73,9 @@ const char *project_labels_name_of_task(struct arena *a, const struct task *t)
 	return name_for_slot(a, &passed, t->slot ? fixed : NULL, t);
 }
 
-/* An image that Compose has built has its project and service, but never PROJECT_ONE_OFF_LABEL. */
+/* An image that Compose has built carries the project and service labels, but never
+ * PROJECT_ONE_OFF_LABEL. So that label shows that the container's labels are not merely
+ * inherited. */
 const char *project_labels_name_of_container(struct arena *a, const struct json *labels,
 					     struct slice name)
 {
@@ -95,7 +97,8 @@ const char *project_labels_name_of_container(struct arena *a, const struct json 
 	if (!slice_has_prefix(name, service))
 		return NULL;
 	name = slice_after(name, service);
-	(void)slice_to_u64(slice_cut(&name, '.'), UINT32_MAX, &t.slot); /* else a node's id */
+	/* without a replica number, this is a node's id */
+	(void)slice_to_u64(slice_cut(&name, '.'), UINT32_MAX, &t.slot);
 	return project_labels_name_of_task(a, &t);
 }
 

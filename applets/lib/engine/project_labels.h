@@ -24,7 +24,8 @@
 #define PROJECT_COMPATIBLE_LABEL PROJECT_LABELS "compatibility"
 /* The optional dependencies, separated by commas. The service stops waiting for one if it fails. */
 #define PROJECT_OPTIONAL_LABEL PROJECT_LABELS "depends_on.optional"
-/* On a service that has come from the section `jobs`: its key there. */
+/* On a service that was defined in the compose file's section `jobs`: the job's key in that
+ * section. */
 #define PROJECT_JOB_LABEL PROJECT_LABELS "job"
 /* The jobs that `run` runs before this service, separated by commas: "KEY" or "KEY:completed". */
 #define PROJECT_JOBS_FIRST_LABEL PROJECT_LABELS "depends_on.jobs"
@@ -40,7 +41,8 @@
 #define PROJECT_PORTS_LABEL PROJECT_LABELS "shows-ports"
 /* Only a service with this label passes its project labels on to its containers. */
 #define PROJECT_VERSION_LABEL PROJECT_LABELS "version"
-/* On a container: the config hashes of the services that it restarts with. */
+/* On a container: the configuration hashes of the services whose change must also restart this
+ * container. */
 #define PROJECT_HASHES_LABEL "com.docker.compose.depends_on.hashes"
 /* The value of PROJECT_VERSION_LABEL. It is in every spec, so a change would replace containers. */
 #define PROJECT_VERSION "5.5.0"

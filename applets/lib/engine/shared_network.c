@@ -18,7 +18,7 @@ void shared_network_mark(struct arena *a, struct service_spec *spec, const char 
 					   arena_printf(a, MARK_PREFIX "%s", name), value);
 }
 
-/* Returns an empty slice without a label. */
+/* Returns the value of the service's label for the named network, or an empty slice. */
 static struct slice find_network_mark(const struct service_spec *spec, const char *name)
 {
 	for (uint32_t i = 0; i < spec->labels.count; i++) {

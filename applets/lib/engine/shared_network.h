@@ -23,7 +23,8 @@ struct shared_network {
 /* Gives a project's service the label for a network, in a. A stack's service stays as it is. */
 void shared_network_mark(struct arena *a, struct service_spec *spec, const char *name,
 			 const char *value);
-/* Returns true if the service has joined the network. */
+/* Returns true if the service's project declares the network without owning it
+ * (SHARED_NETWORK_JOINED). */
 bool shared_network_is_joined(const struct service_spec *spec, const char *name);
 /* Adds the names of all networks that the service has joined, borrowed, to a list in a. */
 void shared_network_list(struct arena *a, const struct service_spec *spec, struct strings *names);

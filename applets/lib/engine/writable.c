@@ -69,7 +69,7 @@ struct strings writable_of_service(struct arena *a, const struct service_spec *s
 {
 	static const struct template_node any = { "NODE", "HOST", "OS", "ARCHITECTURE" };
 	const struct task first = {
-		.meta.id = spec->name, /* ids differ between services, as names do */
+		.meta.id = spec->name, /* the name stands in for the id: both are unique */
 		.service_id = spec->name,
 		.service_name = spec->name,
 		.service_labels = spec->labels,

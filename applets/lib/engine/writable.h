@@ -16,15 +16,16 @@
 #include <stdbool.h>
 #include "applets/lib/engine/template.h"
 
-/* Returns the places in a task's own mounts, with their templates evaluated for that node. */
+/* Returns the volumes and paths that a task may write to through its own mounts, with their
+ * templates evaluated for that node. */
 struct strings writable_of_task(struct arena *a, const struct task *t,
 				const struct template_node *node);
-/* Returns the places of a service's first slot. */
+/* Returns the volumes and paths that a service's first replica may write to. */
 struct strings writable_of_service(struct arena *a, const struct service_spec *spec);
-/* Returns the first place that two lists have in common, or NULL. If one place contains the other,
- * returns the inner one. */
+/* Returns the first volume or path that two lists have in common, or NULL. If one path contains the
+ * other, returns the inner one. */
 const char *writable_find_common(const struct strings *a, const struct strings *b);
-/* Returns true if one of the places overlaps with that place. */
+/* Returns true if `place`, a volume or path, overlaps with one of `places`. */
 bool writable_has(const struct strings *places, const char *place);
 /* Returns "volume shop_db" or "/srv/shop/data", for messages. */
 const char *writable_describe(struct arena *a, const char *place);

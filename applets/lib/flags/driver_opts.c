@@ -15,7 +15,7 @@
 struct driver_opt {
 	const char *names; /* with blanks between them */
 	unsigned applied; /* where it is applied: a set of enum driver_opts_place */
-	struct key_class class; /* its class wherever it is not applied */
+	struct key_class class; /* whether it may be ignored wherever it is not applied */
 };
 
 static const struct driver_opt driver_opts[] = {

@@ -1,8 +1,9 @@
-/* driver_opts.h - the options of network drivers: where each is applied, and its class. Pure.
+/* driver_opts.h - the options of network drivers, and where each is applied. Pure.
  *
- * One table serves compose files, the flags of commands and the API's warnings. An option that is
- * not in the table is treated as a restriction (key_class.h). tools/docs copies the table to the
- * manual.
+ * One table serves compose files, the flags of commands and the API's warnings. It also gives each
+ * option a class (key_class.h): whether it may be ignored, or is a restriction, which must not be
+ * dropped silently. An option that is not in the table is treated as a restriction. tools/docs
+ * copies the table to the manual.
  */
 #ifndef SB_APPLETS_SPEC_DRIVER_OPTS_H
 #define SB_APPLETS_SPEC_DRIVER_OPTS_H
@@ -23,7 +24,8 @@ enum driver_opts_place {
 	OPTS_OF_EXTERNAL = 1 << 6, /* a network that exists, and keeps its own options */
 };
 
-/* Returns the place of a swarm network's own options. driver may be NULL. */
+/* Returns the enum driver_opts_place for the options of a swarm network with this driver, which may
+ * be NULL. */
 enum driver_opts_place driver_opts_place_of(const char *driver, bool is_of_project);
 bool driver_opts_is_applied(enum driver_opts_place place, const char *key);
 /* Refuses an option that is a restriction and would be ignored. Returns 0, or ERR_UNSUPPORTED with

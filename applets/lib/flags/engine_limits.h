@@ -26,7 +26,8 @@ enum { ENGINE_LIMITS_UMASK_API = 156 }; /* the first version of the engine's API
 bool engine_limits_is_dropped(const struct engine_limit *limit,
 			      const struct engine_description *engine);
 
-/* Returns the struct engine_limit of the settings that the spec or its steps have, in a. */
+/* Returns a list of struct engine_limit, in a: one for each setting of the spec or of its pre_start
+ * steps that an older engine would ignore. */
 struct list engine_limits_find(struct arena *a, const struct task_spec *spec);
 /* Returns the required engine in words, such as "Docker 26 or later", in a. */
 const char *engine_limits_name(struct arena *a, uint64_t docker, uint64_t minor);

@@ -1,7 +1,8 @@
 /* key_class.h - whether a key or option is a restriction, or may safely be ignored. Pure.
  *
- * A restriction is either applied, or the command that reads it fails. So each row that some
- * command ignores has a class, both in the loader's tables (stack/load/private.h) and in
+ * A restriction is a setting that limits what a container or network may do. It is either applied,
+ * or the command that reads it fails. So each table row for a setting that some command ignores has
+ * a class that says which kind it is, both in the loader's tables (stack/load/private.h) and in
  * driver_opts.h. A row without a class is treated as a restriction, and makes tools/docs fail.
  *
  * Only files and flags are checked in this way. The API only warns, so stored settings are never

@@ -75,11 +75,11 @@ static bool is_projects_gateway(const struct finding *f, struct ip address)
 				LIST_AT(&n->ipam.config, struct ipam_config, k);
 			struct ip_subnet subnet = { 0 };
 
-			/* else there is no subnet */
+			/* if this fails, the subnet stays zeroed */
 			(void)ip_parse_subnet(slice_of(c->subnet), &subnet);
 			subnet.first.bytes[sizeof(subnet.first.bytes) - 1]++;
 			(void)ip_parse(slice_of(c->gateway),
-				       &subnet.first); /* else the first address */
+				       &subnet.first); /* default: the subnet's first host */
 			if (ip_equal(subnet.first, address))
 				return true;
 		}
@@ -121,7 +121,7 @@ static struct slice cut_address(struct slice *rest, struct slice *host)
 	while (word.len < rest->len && !strchr(" ,;=/@?\"'()", rest->data[word.len]))
 		word.len++;
 	*rest = slice_skip(*rest, word.len + (word.len < rest->len));
-	if (word.len && word.data[word.len - 1] == ':') /* as before the path of an export */
+	if (word.len && word.data[word.len - 1] == ':') /* as in NFS's "HOST:/export" */
 		word.len--;
 	if (ip_split(word, host, &port) < 0)
 		*host = word;
@@ -146,8 +146,8 @@ static bool is_port_alone(struct slice value)
 	       slice_to_u64(slice_skip(value, 1), UINT16_MAX, &port) == 0;
 }
 
-/* Adds a need for each option that refers to the host. Options may contain passwords, so the need
- * shows only the matching word and its scheme. */
+/* Records each option that refers to the host as a host-dependent setting. Options may contain
+ * passwords, so the record shows only the matching word and its scheme. */
 static void judge_addresses(struct finding *f, const char *prefix, const struct labels *options)
 {
 	for (const struct label *o = options->items; o < options->items + options->count; o++) {
@@ -196,9 +196,9 @@ static void judge_dns(struct finding *f)
 #define DIGITS	     "0123456789"
 #define NAME_LETTERS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ._-"
 
-/* Adds a need for each text that contains an address of the host. Ignores subnets, and gateways of
- * other bridges without a port, because those usually only say whom a program trusts. Any
- * punctuation may surround an address, as in "tcp:HOST:80" and "HOST#53". */
+/* Records each text that contains an address of the host as a host-dependent setting. Ignores
+ * subnets, and gateways of other bridges without a port, because those usually only say whom a
+ * program trusts. Any punctuation may surround an address, as in "tcp:HOST:80" and "HOST#53". */
 static void judge_words(struct finding *f, const char *key, const struct strings *texts)
 {
 	for (uint32_t i = 0; i < texts->count; i++) {
@@ -246,7 +246,8 @@ static void judge_logging(struct finding *f)
 		const struct label *o = &log->options.items[i];
 
 		has_address |= *o->value && words_have(REMOTE_LOGS, slice_of(o->key));
-		/* The engine reads a certificate's file on its host. */
+		/* A certificate's path pins the service, because the engine reads that file on its
+		 * host. */
 		if (*o->value == '/' && (strstr(o->key, "-tls-") || strstr(o->key, "path")))
 			need_host(f, o->key, o->value);
 	}
@@ -254,7 +255,8 @@ static void judge_logging(struct finding *f)
 		need_host(f, "logging.driver", log->name);
 }
 
-/* Adds a need for the first port in host mode only, because a range would give many. */
+/* Records the first port in host mode as a host-dependent setting. Skips the others, because a
+ * range would give many. */
 static void judge_ports(struct finding *f)
 {
 	const struct endpoint_spec *e = f->spec->endpoint_spec;
@@ -340,8 +342,8 @@ static bool is_strangers_volume(const struct finding *f, const char *path)
 	       !strings_have(&f->project->volumes, arena_str(f->arena, name));
 }
 
-/* Adds the needs of a host path. is_persistent: the managers already keep the service on the host
- * of that path, as they do for data. */
+/* Records how a mounted host path restricts the service's placement. is_persistent: the managers
+ * already keep the service on the host of that path, as they do for data. */
 static void judge_path(struct finding *f, const struct mount *m, const char *path,
 		       int is_persistent, const char *text)
 {
@@ -398,8 +400,8 @@ static bool is_local_plugin(struct arena *a, const char *name)
 	return false;
 }
 
-/* Adds the needs of a volume with a driver. A plain volume needs nothing here, because the managers
- * keep a service with its data. */
+/* Records how a volume with a driver restricts the service's placement. A plain volume needs
+ * nothing here, because the managers keep a service with its data. */
 static void judge_volume(struct finding *f, const struct mount *m)
 {
 	const struct driver_config *d = m->volume_options->driver;
@@ -488,10 +490,12 @@ struct needs_row {
 	const char *mapping; /* as for needs_class_of; a volume's or network's begins with "/" */
 	const char *keys; /* with blanks between them */
 	enum needs_class class;
-	void (*judge)(struct finding *f); /* NULL: no need, or found elsewhere */
+	/* finds the keys' host-dependent values; NULL if there are none, or another row finds
+	 * them */
+	void (*judge)(struct finding *f);
 };
 
-/* The text is for the manual, where {NAME} stands for the words of that macro. */
+/* `text` is used only for the manual, where {NAME} is replaced by the value of the macro NAME. */
 #ifndef NEEDS_ROW
 #define NEEDS_ROW(mapping, keys, class, judge, text) { mapping, keys, NEEDS_##class, judge }
 #endif
@@ -598,7 +602,8 @@ enum needs_class needs_class_of(const char *mapping, struct slice key)
 	return NEEDS_UNKNOWN;
 }
 
-/* A mapping, or a list of them, with the path to it. */
+/* A YAML mapping, or a list of mappings, that must still be checked for unknown keys; and the keys
+ * that lead to it. */
 struct unjudged {
 	const char *mapping;
 	const struct yaml *node;
@@ -617,7 +622,8 @@ static void add_unjudged(struct arena *a, struct list *queue, const char *mappin
 	*LIST_AT(queue, struct unjudged, queue->count++) = (struct unjudged){ mapping, node };
 }
 
-/* Adds a need for each unknown key. Its value is not shown, because it may be a password. */
+/* Records each unknown key of the compose file as a host-dependent setting. Its value is not shown,
+ * because it may be a password. */
 static void judge_unknown_keys(struct finding *f)
 {
 	struct arena *a = f->arena;
@@ -653,7 +659,8 @@ static void judge_container(struct finding *f)
 	}
 }
 
-/* Adds the needs of the pre_start steps. Their mounts are already in the service's list. */
+/* Records the host-dependent settings of the pre_start steps. Their mounts are already in the
+ * service's list. */
 static void judge_steps(struct finding *f)
 {
 	const struct list *steps = &f->service->hooks.at[HOOK_PRE_START];
@@ -663,7 +670,7 @@ static void judge_steps(struct finding *f)
 		struct service_spec spec = *f->spec;
 		struct finding own = *f;
 
-		step.privileged = 0; /* judge_hooks has added that need */
+		step.privileged = 0; /* judge_hooks has recorded this setting */
 		spec.task_template = pre_start_spec(f->arena, &f->spec->task_template, &step);
 		own.spec = &spec;
 		own.container = spec.task_template.container_spec;

@@ -37,14 +37,15 @@ struct needs_service {
 	const struct yaml *keys; /* its mapping in the file; NULL without the file */
 };
 
-/* Returns the class of a service's key. mapping: the keys that lead to it, such as "volumes.bind";
- * "" for the service's own; NULL for any, as for the key of an option of model/run.h. */
+/* Returns whether a key of a service in a compose file depends on the host. mapping: the keys that
+ * lead to it, such as "volumes.bind"; "" for the service's top level; NULL for any, as for the key
+ * of an option of model/run.h. */
 enum needs_class needs_class_of(const char *mapping, struct slice key);
-/* Returns the needs of a service's own settings. */
+/* Returns the service's own settings that depend on its host, as a list of struct affinity_need. */
 struct list needs_find(struct arena *a, const struct needs_project *project,
 		       const struct needs_service *service);
-/* Appends a need, unless the list already has it. The other needs_add functions also skip
- * duplicates. */
+/* Appends a host-dependent setting to the list, unless the list already has it. The other needs_add
+ * functions also skip duplicates. */
 void needs_add(struct arena *a, struct list *needs, struct affinity_need need);
 /* Appends the need for a bridge network that exists only in one host's engine. */
 void needs_add_bridge(struct arena *a, struct list *needs, const char *network);
@@ -52,9 +53,9 @@ void needs_add_bridge(struct arena *a, struct list *needs, const char *network);
  * `network_mode: host`. */
 void needs_add_of_addresses(struct arena *a, struct list *needs,
 			    const struct needs_project *project, const struct service_spec *spec);
-/* Appends the needs that a service inherits from another member of its sidecar group
- * (model/share.h). theirs: that member's needs. */
+/* Appends the host-dependent settings that a service inherits from its main container's service or
+ * from a sidecar (model/share.h). theirs: the settings of that other service. */
 void needs_add_of_group(struct arena *a, struct list *needs, const struct list *theirs);
-/* Returns true if a network's name is meant for other projects, too. */
+/* Returns true if the network's name suggests that other projects use the network, too. */
 bool needs_is_common_name(struct arena *a, const char *project, const char *network);
 #endif

@@ -61,7 +61,7 @@ static bool is_common(struct arena *a, const struct needs_project *project, cons
 	       needs_is_common_name(a, project->name, network);
 }
 
-/* Returns NULL without a fixed address. */
+/* Returns the fixed IPv4 or IPv6 address of a network attachment, or NULL. */
 static const char *find_address(const struct network_target *t)
 {
 	const char *v4 = labels_get(&t->driver_opts, IP_OPTION);
@@ -69,7 +69,8 @@ static const char *find_address(const struct network_target *t)
 	return v4 ? v4 : labels_get(&t->driver_opts, IP6_OPTION);
 }
 
-/* For a service in the host's network: adds the networks of `other` that may have an address. */
+/* For a service with `network_mode: host`: requires it to share a host with the services that have
+ * a fixed address in one of the overlay networks of `other`. */
 static void add_sought_networks(struct arena *a, struct list *needs,
 				const struct needs_project *project,
 				const struct service_spec *other)

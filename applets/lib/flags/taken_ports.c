@@ -13,7 +13,7 @@ enum { PORT_HTTP = 80, PORT_HTTPS = 443 };
 
 struct wanted_port {
 	struct port_config port;
-	const char *name; /* of its service */
+	const char *name; /* the name of the service that publishes the port */
 };
 
 /* One port of one route. */
@@ -27,7 +27,7 @@ struct route_port {
 struct port_search {
 	const struct taken_ports *deploy;
 	bool serves_routers;
-	/* those already printed; several routes of a service may have the same host */
+	/* the warnings already printed; several routes of a service may have the same host */
 	struct strings warnings;
 	struct taken_routes found;
 };
@@ -75,7 +75,8 @@ void taken_ports_guard(struct taken_ports *t, const struct service_spec *own)
 	*guarded = *own;
 }
 
-/* Returns true if the wanted port is open on no more nodes than the held port. */
+/* Returns true if the port that the deploy publishes is open on no more nodes than the port that is
+ * already published (`held`). */
 static bool covers_nodes_of(const struct port_config *held, const struct port_config *wanted)
 {
 	return held->publish_mode == PUBLISH_INGRESS || wanted->publish_mode == PUBLISH_HOST;
@@ -135,7 +136,8 @@ static void warn_of_route_port(struct port_search *x, const struct route_port *r
 			cli_printf(cli, CLI_ERR, "%s", warning);
 			x->warnings = strings_with(cli->arena, &x->warnings, warning);
 		}
-		/* Other nodes may keep the route, which the managers check. */
+		/* Ask for no confirmation: other nodes may keep the route, and the managers check
+		 * that. */
 		if (route->is_guarded && w->port.publish_mode == PUBLISH_HOST)
 			continue;
 		x->found.has_guarded |= route->is_guarded;
@@ -172,7 +174,8 @@ static void warn_of_service_routes(struct port_search *x, const struct service_s
 		warn_of_route_text(x, route, routes.texts.items[i]);
 	if (!routes.refusal.text[0] || !traefik_labels_need_ingress(spec))
 		return;
-	/* The router may only lack a middleware or a certificate that the swarm defines. */
+	/* The labels give no complete route here, but they may only lack a middleware or a
+	 * certificate that the swarm defines. So assume that the router uses ports 80 and 443. */
 	route.host = "a Traefik router";
 	route.is_router = true;
 	route.at = (struct lb_listen){ .port = PORT_HTTP, .kind = LB_HTTP };

@@ -62,7 +62,8 @@ bool helper_problem_clear(enum problem_kind kind, const char *subject)
 
 static void store_beats(uint64_t beats)
 {
-	(void)!pwrite(problems_fd, &beats, sizeof(beats), 0); /* in place, once it has worked */
+	/* after one success, this needs no new disk space */
+	(void)!pwrite(problems_fd, &beats, sizeof(beats), 0);
 }
 
 void helper_problems_pause(void)

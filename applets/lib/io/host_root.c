@@ -56,7 +56,8 @@ int host_root_check(const char *path, struct errmsg *msg)
 
 	if (err < 0)
 		same_path_explain(err, path, option, msg);
-	if (err < 0 && msg && uname(&host) == 0) /* the user may be on another node */
+	/* name the host: the user may be on another node */
+	if (err < 0 && msg && uname(&host) == 0)
 		errmsg_prefix(msg, err, "on %s", host.nodename);
 	arena_done(&a);
 	return err;

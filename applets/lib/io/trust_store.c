@@ -32,7 +32,8 @@ static int add_bundle(struct web_trust *trust, const char *path, struct errmsg *
 	return err;
 }
 
-/* Skips what cannot be read, as OpenSSL does. */
+/* Adds the certificates in a list of folders, separated by colons. Skips files that cannot be read,
+ * as OpenSSL does. */
 static void add_bundle_folders(struct web_trust *trust, struct slice folders)
 {
 	while (folders.len) {
@@ -47,7 +48,8 @@ static void add_bundle_folders(struct web_trust *trust, struct slice folders)
 	}
 }
 
-/* Does nothing if there are authorities already. */
+/* Adds the first of the usual certificate bundles below `root` that has any certificate. Does
+ * nothing if `trust` already has authorities. */
 static void add_first_bundle(struct web_trust *trust, const char *root)
 {
 	char path[PATH_MAX];
@@ -55,7 +57,7 @@ static void add_first_bundle(struct web_trust *trust, const char *root)
 	for (size_t i = 0; i < sizeof(bundles) / sizeof(*bundles) && web_trust_is_empty(trust);
 	     i++) {
 		(void)snprintf(path, sizeof(path), "%s%s", root, bundles[i]);
-		(void)add_bundle(trust, path, NULL); /* the next place may have them */
+		(void)add_bundle(trust, path, NULL); /* else try the next path */
 	}
 }
 

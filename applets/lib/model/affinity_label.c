@@ -39,7 +39,8 @@ struct list affinity_label_read(struct arena *a, const struct service_spec *spec
 	return all;
 }
 
-/* A path or a value may contain the label's separators. text may be NULL. */
+/* Returns a copy of the text with blanks in place of tabs and newlines, which separate the label's
+ * fields. text may be NULL. */
 static const char *without_separators(struct arena *a, const char *text)
 {
 	char *copy = arena_str(a, slice_of(text));

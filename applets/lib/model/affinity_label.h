@@ -21,10 +21,10 @@
 
 enum affinity_kind {
 	AFFINITY_NOTHING,
-	/* a lone replica stays on its host; several replicas each use their own host */
+	/* a single replica stays on its host; several replicas each use their own host */
 	AFFINITY_HOST,
 	AFFINITY_NETWORK, /* a network of the host: all replicas stay on that host */
-	AFFINITY_NEIGHBOURS, /* runs on the same host as the services that share the same thing */
+	AFFINITY_NEIGHBOURS, /* runs on the same host as the services with a matching `shared` */
 	AFFINITY_ENGINE, /* it sees its host's containers or volumes, so it follows its project */
 	AFFINITY_KINDS,
 };
@@ -38,16 +38,18 @@ struct affinity_need {
 	const char *text; /* "KEY: VALUE", as in the file */
 };
 
-/* Returns true if the spec has the label. */
+/* Returns true if the spec has NEEDS_LABEL. */
 bool affinity_label_is_set(const struct service_spec *spec);
-/* Returns the spec's struct affinity_need, without AFFINITY_NOTHING; in a. An unknown kind counts
- * as AFFINITY_HOST. */
+/* Returns the host-dependent settings in the spec's NEEDS_LABEL, as a list of struct affinity_need
+ * in a. Omits AFFINITY_NOTHING, and treats an unknown kind as AFFINITY_HOST. */
 struct list affinity_label_read(struct arena *a, const struct service_spec *spec);
-/* Gives the spec the label with these needs, which may be none. */
+/* Sets the spec's NEEDS_LABEL to these host-dependent settings (struct affinity_need). The list may
+ * be empty. */
 void affinity_label_write(struct arena *a, struct service_spec *spec, const struct list *needs);
 /* Returns the first need of that kind, or NULL. */
 const struct affinity_need *affinity_label_find(const struct list *needs, enum affinity_kind kind);
-/* Returns a need in `own` that shares something with one in `other`, or NULL. */
+/* Returns a setting in `own` that shares a path or name with a setting in `other`, so that both
+ * services must run on one host; or NULL. */
 const struct affinity_need *affinity_label_find_shared(const struct list *own,
 						       const struct list *other);
 #endif

@@ -26,7 +26,7 @@ void answer_fill_strings(const struct table *table, void *in_out)
 
 void answer_decode(struct arena *a, const struct table *table, const struct json *node, void *out)
 {
-	/* A wrong value counts as absent. */
+	/* Ignore the error: a value that cannot be read is treated as absent. */
 	(void)model_decode_answer(a, table, node, out, nullptr);
 	answer_fill_strings(table, out);
 }
@@ -53,6 +53,6 @@ const char *answer_name(struct arena *a, struct slice text)
 {
 	const struct json *name = nullptr;
 
-	(void)json_parse(a, text, &name, nullptr); /* else the member was absent */
+	(void)json_parse(a, text, &name, nullptr); /* an absent member gives "" */
 	return arena_str(a, json_string(name));
 }

@@ -14,8 +14,8 @@
 #define SB_MODEL_ANSWER_H
 #include "applets/lib/model/table.h"
 
-/* Defines the table row of an open enum. Does not compile unless MEMBER_text directly precedes the
- * member. */
+/* Defines the table row of an open enum, which accepts names that this version does not know. Does
+ * not compile unless the slice MEMBER_text, which keeps the name, directly precedes the member. */
 #define ANSWER_OPEN_ENUM(type, member, json, names_) \
 	{ .name = (json), \
 	  .kind = FIELD_ENUM, \

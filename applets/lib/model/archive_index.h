@@ -1,7 +1,8 @@
 /* archive_index.h - the first file of a project's archive, which lists all that follows. Pure.
  *
- * `Origin` has the project's name, the time, and digests of its secrets and variables. `Released`
- * has the digest that each writable single file had in its release. The parts are grouped by host.
+ * A part is one item in the archive, such as a volume, a folder, a database dump or an image. The
+ * parts are grouped by host. `Origin` has the project's name, the time, and digests of its secrets
+ * and variables. `Released` has the digest that each writable single file had in its release.
  *
  * docs/reference/archives.md describes the format.
  */
@@ -26,12 +27,13 @@ enum archive_kind {
 
 struct archive_part {
 	int kind; /* enum archive_kind */
-	/* As the compose file has it: "uploads", "./data", "/srv/media" or an image's name. For an
-	 * anonymous volume "db:/data", and for a dump its service. */
+	/* The part's name as the compose file has it: "uploads", "./data", "/srv/media" or an
+	 * image's name. For an anonymous volume it is like "db:/data", and for a dump it is the
+	 * service's name. */
 	const char *name;
 	const char *path; /* in the archive */
 	const char *service, *target; /* a mount of the whole part; may be NULL */
-	uint64_t slot; /* the replica's slot if each replica has its own volume; else 0 */
+	uint64_t slot; /* the replica's number if each replica has its own volume; else 0 */
 	const char *id; /* an image's id in the engine that exported it */
 	struct strings users; /* the keys of the services that use an image */
 };

@@ -22,7 +22,8 @@ bool backup_origin_is_accepted(const struct labels *accepted, const struct resti
 {
 	const char *unnamed = labels_get(accepted, BACKUP_ORIGIN_UNNAMED);
 
-	/* A swarm that comes from 0.4 has stored only one time, for all writers. */
+	/* Version 0.4 has stored only one accepted time, so that time applies to the backups of all
+	 * swarms. */
 	if (unnamed && accepted->count == 1)
 		return is_run_up_to(o, unnamed);
 	return is_run_up_to(o, labels_get(accepted, backup_origin_name(o)));

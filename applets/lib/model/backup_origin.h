@@ -19,23 +19,26 @@
 #include "applets/lib/model/restic.h"
 
 #define BACKUP_ORIGIN_RUN_TAG	 "run="
-#define BACKUP_ORIGIN_SERIAL_TAG "serial=" /* on each snapshot of a run that has a number */
-#define BACKUP_ORIGIN_UNNAMED	 "unnamed" /* stands for all writers without a name */
+#define BACKUP_ORIGIN_SERIAL_TAG "serial=" /* on each snapshot of a numbered backup run */
+#define BACKUP_ORIGIN_UNNAMED	 "unnamed" /* stands for all swarms whose backups lack `writer=` */
 
 enum {
-	/* each writer is a tag on every state snapshot; a recovery adds one */
+	/* the most swarms whose backups can be accepted; each adds a tag to every snapshot of the
+	 * state, and each recovery adds a swarm */
 	BACKUP_ORIGIN_WRITERS_MAX = 200,
 	BACKUP_ORIGIN_RECENT_MAX = 20, /* backups per writer in a report, which must stay small */
 };
 
-/* Returns the writer, or BACKUP_ORIGIN_UNNAMED. */
+/* Returns the name of the swarm that wrote the backup, or BACKUP_ORIGIN_UNNAMED. */
 const char *backup_origin_name(const struct restic_origin *o);
-/* Returns true if `accepted`, as in struct restic_origin, includes that backup. */
+/* Returns true if the backup o is accepted. `accepted` maps the name of each swarm that has written
+ * backups to the time of its last accepted one. */
 bool backup_origin_is_accepted(const struct labels *accepted, const struct restic_origin *o);
-/* Marks that backup and its writer's earlier ones as accepted. Does nothing if a new writer would
- * exceed BACKUP_ORIGIN_WRITERS_MAX. */
+/* Records in `accepted` that this swarm accepts the backup o, and the earlier backups by the same
+ * swarm. Does nothing if another entry would exceed BACKUP_ORIGIN_WRITERS_MAX. */
 void backup_origin_accept(struct arena *a, struct labels *accepted, const struct restic_origin *o);
-/* Returns each writer's last BACKUP_ORIGIN_RECENT_MAX origins, without `accepted`, in a. */
+/* Returns the last BACKUP_ORIGIN_RECENT_MAX backups of each swarm in `origins` (struct
+ * restic_origin), without their member `accepted`; in a. */
 struct list backup_origin_recent(struct arena *a, const struct list *origins);
 /* Returns the tags for a named writer's state snapshot, except the `run` tag, in a. */
 struct strings backup_origin_build_tags(struct arena *a, const char *writer,

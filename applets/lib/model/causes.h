@@ -8,7 +8,8 @@
 
 /* Bits, because several causes can hold at once. They are stored and sent: never change one. */
 enum cause {
-	/* An error without another cause. Its text, which may quote anything, is not searched. */
+	/* An error without a more specific cause. Its text may quote anything, so no code searches
+	 * it. */
 	CAUSE_OTHER = 1 << 0,
 	CAUSE_FETCHING = 1 << 1, /* a preparing task wants its image from other nodes */
 	/* A running task is likely to end, although no manager asked for it. New connections go to
@@ -19,7 +20,7 @@ enum cause {
 	CAUSE_PORT_CLOSED = 1 << 3,
 	CAUSE_COPY_LOST = 1 << 4, /* the node that should hold a copy has lost it */
 	CAUSE_VOLUME_LOST = 1 << 5, /* a task's node lacks both a volume and its own copy */
-	/* The scheduler's causes, of a pending task. */
+	/* The causes that the scheduler sets on a pending task. */
 	CAUSE_HOME_AWAITED = 1 << 6, /* it waits for the node with its volume */
 	CAUSE_MAX_REPLICAS = 1 << 7, /* a node has as many tasks of the service as it may */
 	CAUSE_HOST_PORT = 1 << 8, /* a node's host-mode port is in use */
@@ -37,13 +38,13 @@ enum cause {
 	/* Set by the scheduler: the task waits for the host that it depends on, or for services
 	 * that must run on the same host (affinity_label.h). */
 	CAUSE_HOST_NEEDED = 1 << 14,
-	/* Another program has removed an ended task's container, and has started a copy of it. The
-	 * node has stopped that copy. */
+	/* Another program, such as Watchtower, has removed this ended task's container and started
+	 * a copy of it. The node has stopped that copy. */
 	CAUSE_TWIN = 1 << 15,
 	/* The engine has refused to start a container that restarts in place. Its node keeps
 	 * trying. */
 	CAUSE_START_REFUSED = 1 << 16,
-	CAUSE_SEALED = 1 << 17, /* set by the scheduler: a sealed drill does not start the task */
+	CAUSE_SEALED = 1 << 17, /* the scheduler does not start it in an isolated recovery drill */
 	CAUSES_KNOWN = (1 << 18) - 1,
 };
 

@@ -12,8 +12,8 @@ bool condition_has_long_delay(const struct task *t)
 	return p && p->delay && *p->delay / MS_NS > CONDITION_DELAY_MS;
 }
 
-/* Returns true if the task is active or staged. Uses only public fields, because the API does not
- * show staging, and clients and managers must agree. */
+/* Returns true if the task should run, or is being prepared as a replacement. Uses only fields that
+ * the API shows, because clients and managers must agree. */
 static bool is_meant_to_run(const struct task *t)
 {
 	return task_is_active(t) || (t->replaces && t->desired_state == TASK_READY);
@@ -88,7 +88,8 @@ enum condition_kind condition_of_task(const struct task *t)
 		return causes_await_timely_stop(status->causes) ? SLOT_PREPARED : SLOT_WAITING;
 	if (in_place_is_well(t))
 		return in_place_is_stopped(t) ? SLOT_STOPPED : SLOT_READY;
-	/* A stopped task gets its container, but it need not wait for a node. */
+	/* A task that a user has stopped still gets a container. Report it as stopped once it has
+	 * one, or if no node can take it. */
 	if (in_place_is_stopped(t) &&
 	    (status->run || (status->state == TASK_PENDING && status->err)))
 		return SLOT_STOPPED;
@@ -162,8 +163,9 @@ void condition_init(struct conditions *all, struct arena *a, const struct servic
 	all->places = arena_array(a, all->place_count, sizeof(*all->places));
 }
 
-/* Returns the task's slot, adding it if needed. A hash table finds it, because the managers count
- * the slots after each change. The table's entries are indexes from 1. */
+/* Returns the condition of the task's replica, adding it if needed. It is found by a hash table,
+ * because the managers evaluate all replicas after each change. The table holds indexes into
+ * all->slots, plus 1. */
 static struct condition *find_or_add_slot(struct conditions *all, const struct task *t)
 {
 	const struct slice node = slice_of(all->is_global ? t->node_id : NULL);
@@ -199,7 +201,7 @@ bool condition_is_newer(const struct task *t, const struct task *other)
 	return !other || t->meta.created_at > other->meta.created_at;
 }
 
-/* How strongly a task claims to be its slot's current task, weakest first. A task's observed state
+/* How well a task qualifies as its replica's current task, weakest first. A task's observed state
  * stays RUNNING through pauses, stops and restarts in place. */
 enum claim { CLAIM_STAGED, CLAIM_GIVEN_UP, CLAIM_WANTED, CLAIM_ESTABLISHED };
 
@@ -216,16 +218,17 @@ static bool keeps_its_slot(const struct task *older, const struct task *newer)
 
 	if (claim != claim_of_task(newer))
 		return claim > claim_of_task(newer);
-	/* A lost or stopped task may have outlived a release that was rolled back. For any other
-	 * task, the time of its end proves nothing, because a node that was down reports it
-	 * late. */
+	/* Of two tasks that were both shut down, the older one stays current only if it is lost or
+	 * stopped, and was updated last: it may have outlived a release that was rolled back. For
+	 * any other task, the time of its end proves nothing, because a node that was down reports
+	 * it late. */
 	if (claim == CLAIM_GIVEN_UP)
 		return (!task_is_dead(older) || in_place_is_at_rest(older)) &&
 		       older->meta.updated_at >= newer->meta.updated_at;
 	return claim == CLAIM_ESTABLISHED;
 }
 
-/* holder may be NULL. */
+/* Returns true if t should replace `holder` as the replica's current task. holder may be NULL. */
 static bool takes_slot_from(const struct task *t, const struct task *holder)
 {
 	if (!condition_is_newer(t, holder))
@@ -238,9 +241,9 @@ static bool has_task_container(const struct task *t)
 	return t->status.container_status && slice_of(t->status.container_status->container_id).len;
 }
 
-/* Returns true if another task serves while the incumbent does not. This can last: while a third
- * release fails, the second may serve and the first be down. The newest task is excluded, because
- * without a health check it seems to serve between crashes. */
+/* Returns true if another task of the replica serves while c->incumbent does not. This can last:
+ * while a third release fails, the second may serve and the first be down. The newest task is
+ * excluded, because without a health check it seems to serve between crashes. */
 static bool is_incumbent_relieved(const struct condition *c)
 {
 	return c->task != c->wanted && task_is_active(c->task) && condition_is_serving(c->task) &&
@@ -248,7 +251,7 @@ static bool is_incumbent_relieved(const struct condition *c)
 	       condition_of_task(c->incumbent) != SLOT_PAUSED;
 }
 
-/* t: the task that was just added. */
+/* Updates the replica's current task and its replacement, after t was added. */
 static void choose_current_task(struct condition *c, const struct task *t)
 {
 	if (is_meant_to_run(t) && condition_is_newer(t, c->wanted))
@@ -339,7 +342,7 @@ const char *condition_reason(struct arena *a, const struct condition *c)
 	const char *failure = c->failed ? condition_reason_of_task(a, c->failed) : NULL;
 
 	if (failure &&
-	    own == container_state_awaited(c->task)) /* an ordinary wait explains no failure */
+	    own == container_state_awaited(c->task)) /* prefer the failure to an ordinary wait */
 		return failure;
 	return own ? own : failure;
 }
@@ -375,7 +378,8 @@ int64_t condition_ready_since(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
-	/* A user's start and a boot reset the count of restarts. */
+	/* After a restart, use the time of the last report. `ended_at` is checked too, because a
+	 * user's start and a boot reset the count of restarts. */
 	return run && (run->restarts || run->ended_at) ? t->status.timestamp : t->running_at;
 }
 

@@ -48,7 +48,7 @@ bool devices_has(const struct node_description *node, struct slice name)
 	for (uint32_t i = 0; i < node->devices.count; i++) {
 		struct slice have = slice_of(node->devices.items[i]);
 
-		/* A listed path may be a link to a folder. */
+		/* Match in both directions, because a listed path may be a link to a folder. */
 		if (is_within_path(have, name) || is_within_path(name, have) ||
 		    slice_is(have, DEVICES_MORE))
 			return true;

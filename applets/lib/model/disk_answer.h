@@ -7,24 +7,26 @@
 #define SB_MODEL_DISK_ANSWER_H
 #include "applets/lib/model/table.h"
 
-/* An open enum: what a piece of a project's data is. */
+/* The kinds of a project's data. A name that this version does not know is decoded as
+ * DATA_KIND_OTHER. */
 enum data_kind {
 	DATA_KIND_OTHER,
 	DATA_KIND_VOLUME, /* a named volume that the project has declared */
 	DATA_KIND_ANONYMOUS,
-	DATA_KIND_OWN_FOLDER, /* a writable folder in the project's own folder (project.h) */
-	/* the read-only files of its releases, also in the project's own folder */
+	DATA_KIND_OWN_FOLDER, /* a writable folder below PROJECTS_FOLDER (project.h) */
+	/* the read-only files of the project's releases, also below PROJECTS_FOLDER */
 	DATA_KIND_RELEASES,
-	DATA_KIND_CHECKOUT, /* a folder or file in a checkout */
+	DATA_KIND_CHECKOUT, /* a folder or file in the folder where `compose up` runs */
 	DATA_KIND_HOST_PATH, /* a folder or file elsewhere on a host */
 	DATA_KIND_EXTERNAL, /* a volume that the project has only mounted */
 };
 
-/* An open enum: what a host's bytes are for. */
+/* What the data on a host is used for. A name that this version does not know is decoded as
+ * DISK_USE_OTHER. */
 enum disk_use {
 	DISK_USE_OTHER,
 	DISK_USE_DATA, /* tasks use this data, or would */
-	DISK_USE_COPY, /* for a failover or a move */
+	DISK_USE_COPY, /* a copy for a failover or a move */
 	DISK_USE_OLD, /* no task will use this data again */
 };
 
@@ -39,7 +41,7 @@ struct disk_place {
 
 /* A volume or folder. */
 struct disk_item {
-	const char *name; /* as it is stored */
+	const char *name; /* the name under which the swarm stores it */
 	const char *title; /* its alias, or else its name; `volume` commands take both */
 	struct slice kind_text;
 	int kind; /* enum data_kind */
@@ -56,9 +58,9 @@ struct disk_item {
 /* An image of a service or of a revision. */
 struct disk_image {
 	const char *name; /* as the user has written it */
-	struct strings marks; /* an engine's image has one of them as its id, digest or tag */
+	struct strings marks; /* ids, digests or tags that identify the image in an engine */
 	int is_built; /* the image was built for this project */
-	/* for a built image: the result of project_images_list_sharers */
+	/* for a built image: its other users, from project_images_list_sharers */
 	struct strings other_users;
 };
 
@@ -66,7 +68,7 @@ struct disk_image {
 struct disk_host {
 	const char *node_id, *host;
 	int is_ready;
-	int is_measuring; /* it has yet to answer ?measure */
+	int is_measuring; /* it has not yet reported the sizes that ?measure asks for */
 	/* the size of the project's container logs, or NULL if none was reported */
 	uint64_t *log_bytes;
 };

@@ -1,5 +1,6 @@
 /* Implements model/error_streak.h. The share of errors alone would end a long streak far too late:
- * an hour of errors outweighs minutes of good answers. So the surplus counts only recent ones. */
+ * an hour of errors outweighs minutes of good answers. So `surplus` tracks by how much the recent
+ * good answers exceed the recent errors. */
 #include "applets/lib/model/error_streak.h"
 #include "base/timefmt.h"
 

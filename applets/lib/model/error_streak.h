@@ -15,7 +15,8 @@ enum {
 	ERROR_STREAK_PERCENT = 90,
 	/* a streak ends when good answers exceed errors by this number */
 	ERROR_STREAK_RECOVERY = 10,
-	ERROR_STREAK_CALM_S = 300, /* after this time without an error, a surplus of one ends it */
+	/* after this time without an error, one more good answer than errors ends it */
+	ERROR_STREAK_CALM_S = 300,
 	/* after this time without an error, it ends without any good answer */
 	ERROR_STREAK_IDLE_S = 3600,
 };

@@ -79,7 +79,7 @@ static struct problem_answer decode_problem(struct arena *a, const struct json *
 {
 	struct problem_answer p;
 
-	/* A wrong value counts as absent. */
+	/* Ignore the error: a value that cannot be read is treated as absent. */
 	(void)model_decode_answer(a, &health_answer_problem_table, object, &p, nullptr);
 	const char *subject = p.subject;
 
@@ -98,7 +98,7 @@ struct health_answer health_answer_decode(struct arena *a, const struct json *ob
 	for (const struct json *e = json_first(array); e; e = json_next(e))
 		problems[h.problems.count++] = decode_problem(a, e);
 	h.routes = answer_decode_list(a, &health_answer_route_table, json_get(object, "routes"));
-	/* A wrong value counts as absent. */
+	/* Ignore the error: a value that cannot be read is treated as absent. */
 	(void)model_decode_answer(a, &health_answer_summary_table, object, &h.summary, nullptr);
 	if (!h.summary.text)
 		h.summary.text = "";

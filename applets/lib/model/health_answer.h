@@ -19,8 +19,9 @@ struct problem_answer {
 	const char *text;
 	struct strings *services; /* names of the affected services; NULL in a worker's answer */
 	struct strings volumes; /* the stored names of the affected volumes */
-	/* Only in the entry of a project whose host is lost or drained: its name, and the problems
-	 * of its services and volumes that the entry replaces (struct problem_answer). */
+	/* Set only in the summary problem of a project whose host is lost or drained: the project's
+	 * name, and the problems of its services and volumes that the summary replaces (struct
+	 * problem_answer). */
 	const char *project;
 	struct list details;
 	/* after decoding: the whole problem, which a web hook gets unchanged */
@@ -40,7 +41,7 @@ struct route_answer {
 };
 
 struct health_summary {
-	uint64_t level; /* of the swarm (level.h) */
+	uint64_t level; /* the swarm's feature level (level.h) */
 	struct slice status_text;
 	int status; /* enum severity */
 	const char *text; /* "3 nodes, 12 services" */

@@ -23,8 +23,8 @@ enum hook_stage {
 
 enum hook_pull { HOOK_PULL_MISSING, HOOK_PULL_ALWAYS, HOOK_PULL_NEVER };
 
-/* A label with this member needs HOOK_OVERRIDES_LEVEL, because an older node would ignore the
- * step's restrictions. */
+/* If HOOKS_LABEL has this JSON member, the swarm needs the feature level HOOK_OVERRIDES_LEVEL,
+ * because an older node would ignore the step's restrictions. */
 #define HOOK_OVERRIDES "Overrides"
 enum { HOOK_OVERRIDES_LEVEL = 8 };
 
@@ -34,7 +34,7 @@ struct hook {
 	int privileged;
 	/* Only for HOOK_PRE_START: */
 	const char *image; /* the step's image, or NULL for the task's */
-	/* if 0, the step runs only for slot 1, or for each task of a global service */
+	/* if 0, the step runs only for replica 1, or for each task of a global service */
 	int per_replica;
 	/* A patch (merge_patch.h) for all other settings of a TaskSpec. It is at least "{}" if the
 	 * step has mounts, secrets or configs, or one of the following members. */

@@ -15,7 +15,8 @@
 #define SB_MODEL_IN_PLACE_H
 #include "applets/lib/model/table.h"
 
-enum { ADDED_STOPPED_LEVEL = 8 }; /* the first level at which an update can add stopped replicas */
+/* the first feature level at which an update can add stopped replicas */
+enum { ADDED_STOPPED_LEVEL = 8 };
 
 enum desired_action {
 	DESIRED_START, /* starts a container that is stopped or has ended; leaves any other alone */
@@ -23,9 +24,9 @@ enum desired_action {
 	DESIRED_RESTART,
 };
 
-/* What a user has last asked of a container. A node carries out each desired state once. A new task
- * inherits the last desired state of its slot. If a stopped container starts again, by `docker
- * start` or with its engine, the stop becomes a start with the same serial. */
+/* A container's desired state: what a user has last asked of it. A node carries out each such
+ * request once. A new task inherits the last request for its replica. If a stopped container starts
+ * again, by `docker start` or with its engine, the stop becomes a start with the same serial. */
 struct desired_container {
 	uint64_t serial; /* the swarm's time in ms; a later desired state has a higher one */
 	int kind; /* enum desired_action */
@@ -42,7 +43,7 @@ enum activity {
 	ACTIVITY_RESTARTING, /* it waits for its next start */
 	ACTIVITY_HELD, /* it waits for its next start until the managers clear task.is_held */
 	ACTIVITY_ENDED, /* it has ended by itself, and its restart policy does not start it again */
-	ACTIVITY_STOPPED, /* it was stopped by a desired state, `docker stop` or `docker kill` */
+	ACTIVITY_STOPPED, /* stopped by a request to the swarm, `docker stop` or `docker kill` */
 	ACTIVITY_PAUSED,
 };
 
@@ -85,10 +86,12 @@ bool in_place_never_repeats(const struct task_spec *spec);
 /* Returns true if the managers have shut down a task with RESTART_NEVER_LABEL before its program
  * ended by itself. */
 bool in_place_is_cut_short(const struct task *t);
-/* Returns b if it is newer, else a. Either may be NULL. */
+/* Returns the newer of two requests to start or stop a container, or `a` if they are equally new.
+ * Either may be NULL. */
 const struct desired_container *in_place_newer_state(const struct desired_container *a,
 						     const struct desired_container *b);
-/* Returns true if the task has a desired state that its node has yet to carry out. */
+/* Returns true if the task's node has yet to carry out a user's last request to start, stop or
+ * restart its container. */
 bool in_place_is_pending(const struct task *t);
 /* Returns true if its node has yet to carry out a stop or a restart. */
 bool in_place_must_halt(const struct task *t);
@@ -97,7 +100,8 @@ bool in_place_must_halt(const struct task *t);
 bool in_place_awaits_start(const struct task *t);
 /* Returns true if the task's last desired state is to stop. */
 bool in_place_is_stopped(const struct task *t);
-/* Returns true if the task's container has ended for good, and no desired state starts it again. */
+/* Returns true if the task's container has ended and will not restart by itself, and no user has
+ * asked to start it again. */
 bool in_place_has_ended(const struct task *t);
 /* Returns true if the task stays down until a user starts or replaces it. */
 bool in_place_is_at_rest(const struct task *t);

@@ -1,5 +1,5 @@
-/* Tells whether only a user starts a task again. Implements the part of in_place.h that needs
- * task.c, which calls the other part. */
+/* Decides whether a task stays down until a user starts it. Implements the part of in_place.h that
+ * depends on task.c; task.c itself depends on in_place.c. */
 #include "applets/lib/model/task.h"
 
 bool in_place_is_cut_short(const struct task *t)
@@ -11,7 +11,7 @@ bool in_place_is_cut_short(const struct task *t)
 
 bool in_place_is_at_rest(const struct task *t)
 {
-	/* A job's next run needs no user. */
+	/* Jobs are excluded, because their next run starts without a user. */
 	if (!t->job_iteration && in_place_is_cut_short(t))
 		return true;
 	return in_place_is_stopped(t) || in_place_has_ended(t) ||

@@ -90,7 +90,7 @@ static int parse_plain(struct slice text, struct ip *out)
 	return text.len > 0 && text.data[0] == '[' ? ERR_INVALID : ip_parse(text, out);
 }
 
-/* 169.254.0.0/16 and fe80::/10 */
+/* Returns true if all addresses in the comma-separated list are in 169.254.0.0/16 or fe80::/10. */
 static bool are_link_local(struct slice list)
 {
 	do {

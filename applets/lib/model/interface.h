@@ -27,8 +27,8 @@ bool interface_is_local(const struct network_target *target);
 const char *interface_address(const struct network_target *target);
 /* Returns true if the spec has an address of any kind that two tasks cannot share. */
 bool interface_is_fixed(const struct task_spec *spec);
-/* Returns true if the node has the parent of a direct network. Docker itself creates a VLAN such as
- * eth0.10; Podman does not. */
+/* Returns true if the node has the parent interface of a macvlan or ipvlan network. Docker itself
+ * creates a VLAN interface such as eth0.10; Podman does not. */
 bool interface_has_parent(const struct node_description *node, const struct network_spec *network);
 /* Returns the option for a field of `docker run --network`, such as "ip"; or NULL. */
 const char *interface_option(struct arena *a, const char *field);

@@ -14,6 +14,7 @@ enum { LEADER_CLOCK_JUMP_NS = 1000000000 };
 
 struct leader_clock {
 	int64_t now_ns; /* Unix time */
-	int64_t ahead_ns; /* how far the swarm's time is ahead of now_ns: 0, or at least a jump */
+	/* how far the swarm's time is ahead: 0, or at least LEADER_CLOCK_JUMP_NS */
+	int64_t ahead_ns;
 };
 #endif

@@ -41,7 +41,7 @@ uint32_t level_of_route_setting(struct slice key)
 	return LEVEL_OLDEST;
 }
 
-/* list: "KEY=VALUE,..." */
+/* Returns the feature level that a list of route settings, "KEY=VALUE,...", needs. */
 static uint32_t level_of_route_defaults(struct slice list)
 {
 	while (list.len) {
@@ -54,7 +54,8 @@ static uint32_t level_of_route_defaults(struct slice list)
 	return LEVEL_OLDEST;
 }
 
-/* Returns the level of a label that is newer than its row in the table of settings, or 0. */
+/* Returns the feature level that a label needs because of its value or the end of its key, which
+ * settings_table cannot express; or 0. */
 static uint32_t level_of_newer_label(const struct label_setting *s, const struct label *l)
 {
 	if (s->type == SETTING_ROUTES)
@@ -95,7 +96,7 @@ static void walk_struct(const struct table *table, const char *in, struct level_
 			walk_labels(at, need);
 		else if (f->kind == FIELD_STRUCT || f->kind == FIELD_FLAT)
 			walk_struct(f->table, at, need);
-		else if (f->kind == FIELD_POINTER && *(const char *const *)at) /* or only a text */
+		else if (f->kind == FIELD_POINTER && *(const char *const *)at) /* it may be NULL */
 			walk_struct(f->table, *(const char *const *)at, need);
 		for (uint32_t i = 0; f->kind == FIELD_LIST && i < list->count; i++)
 			walk_struct(f->table, (const char *)list->items + i * f->table->size, need);

@@ -1,6 +1,7 @@
 /* level.h - levels: which versions of swarmbox understand an object. Pure.
  *
- * A field, enum value or label that the release before lacks names the level that has added it. A
+ * A level is a number that rises with each release that stores or sends something new. Each field,
+ * enum value or label that the previous release lacks is tagged with the level that added it. A
  * binary has a level, and understands everything up to it. A swarm has a level, too: its leader
  * stores nothing above it, and raises it when every manager's binary has the next one
  * (applets/manager/api/level_rise.h).

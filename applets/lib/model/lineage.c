@@ -45,7 +45,8 @@ bool lineage_allows(const struct transfer *x, struct volume_mark found)
 	return true;
 }
 
-/* Restored managers may not know the newest lineage, so a mark never returns to an earlier one. */
+/* Managers that were restored from a backup may send an outdated `lineage`, so keep the higher of
+ * theirs and the one on the disk. */
 uint64_t lineage_next(const struct transfer *x, struct volume_mark found)
 {
 	for (uint32_t i = 0; i < x->marks.count; i++) {

@@ -17,8 +17,8 @@
 #include "applets/lib/model/table.h"
 
 enum {
-	/* What a copy adds to the step. A start adds only 1, so that starts on older data do not
-	 * catch up with a copy. */
+	/* What each copy of a volume adds to its counter `step`. A task's start adds only 1, so
+	 * that starts on older data do not catch up with a copy. */
 	LINEAGE_COPY_STEPS = 1 << 16,
 	LINEAGE_NO_FOLDER = 1, /* the identity of a folder that the node does not find */
 };
@@ -26,26 +26,28 @@ enum {
 
 struct volume_mark {
 	const char *name; /* of the volume */
-	uint64_t generation, step; /* 0: the data has no mark */
-	/* Identifies the folder if no mark is stored on the data's disk, because the volume binds a
-	 * folder, is a link, or has no mark yet. Otherwise 0. */
+	uint64_t generation, step; /* the data's version; 0 if it has none */
+	/* Identifies the folder if no version counter is stored on the data's disk, because the
+	 * volume binds a folder, is a link, or has no counter yet. Otherwise 0. */
 	uint64_t identity;
-	uint64_t lineage; /* the lineage's first generation, or 0 if unknown */
+	uint64_t lineage; /* the generation at which this content began, or 0 if unknown */
 };
 
 extern const struct table volume_mark_table;
 
-/* Returns true if the data with the mark `found` includes all writes of the data with the mark
- * `known`. */
+/* Returns true if the volume's data with the version `found` includes all writes of its data with
+ * the version `known`. */
 bool lineage_descends(struct volume_mark found, struct volume_mark known);
 struct transfer;
-/* Returns true if a transfer job may use a volume with this mark. The mark must descend from the
- * one in the job's order, and for a sender also from that of the receiver's copy. */
+/* Returns true if the transfer job may use a volume whose data has the version `found`. That
+ * version must include the version that the managers have sent with the job, and for a sender also
+ * the version of the receiver's copy. */
 bool lineage_allows(const struct transfer *x, struct volume_mark found);
-/* Returns the lineage that a job writes when it raises the mark `found` of that volume. */
+/* Returns the value of `lineage` that the transfer job stores when it raises the volume's version
+ * `found`. */
 uint64_t lineage_next(const struct transfer *x, struct volume_mark found);
-/* Adds a mark to a list that only this function has filled. */
+/* Appends a volume's version to a list that only this function has filled. */
 void lineage_add(struct arena *a, struct list *marks, struct volume_mark mark);
-/* Returns the step for a new copy, given the highest step among the copied volumes. */
+/* Returns the counter `step` for a new copy, given the highest `step` among the copied volumes. */
 uint64_t lineage_copy_step(uint64_t step);
 #endif

@@ -38,7 +38,8 @@ struct move_progress {
 };
 extern const struct table move_answer_progress_table;
 
-/* An open enum, in the order in which a drain reports its outcomes. */
+/* The possible outcomes for a service, in the order in which a drain reports them. An unknown name
+ * is decoded as OUTLOOK_OTHER. */
 enum outlook_kind {
 	OUTLOOK_OTHER,
 	OUTLOOK_STOPS,
@@ -67,7 +68,7 @@ struct forecast_answer {
 };
 extern const struct table move_answer_forecast_table;
 
-/* An open enum. */
+/* What must move. An unknown name is decoded as PLANNED_OTHER. */
 enum planned_kind { PLANNED_OTHER, PLANNED_PROJECT, PLANNED_VOLUME };
 
 /* An element of GET /nodes/NODE/moves: something that must leave the node. */
@@ -84,7 +85,7 @@ extern const struct table move_answer_planned_table;
 /* An element of GET /swarm/rebalance. */
 struct rebalance_move {
 	const char *project;
-	const char *from; /* a host */
+	const char *from; /* the hostname of its current node */
 	const char *node_id, *host; /* the target */
 	const char *hold; /* why only an operator may make this move */
 };

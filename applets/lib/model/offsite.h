@@ -1,24 +1,30 @@
 /* offsite.h - what the managers store about the off-site backups. Pure.
  *
- * There is one object for each of restic's repositories. The swarm uses only the snapshots that
- * this object lists. The object of the state's repository also holds the plan, which applies to all
- * repositories.
+ * A run is one backup of the swarm or of a stack. A part is what it saves as a unit: a volume or
+ * folder, a database dump, an image, or the managers' state. Each stack, each service outside a
+ * stack, and the state has its own restic repository.
+ *
+ * There is one object for each repository. The swarm uses only the snapshots that this object
+ * lists. The object of the state's repository also holds the plan: the settings and progress that
+ * apply to all repositories.
  */
 #ifndef SB_MODEL_OFFSITE_H
 #define SB_MODEL_OFFSITE_H
 #include "applets/lib/model/restic.h"
 #include "applets/lib/model/service.h"
 
-#define OFFSITE_STATE	 "state" /* a repository; the others are stack-NAME and service-NAME */
-#define OFFSITE_SWARM	 "swarm" /* the only part in OFFSITE_STATE */
+/* the repository of the managers' state; the others are stack-NAME and service-NAME */
+#define OFFSITE_STATE	 "state"
+#define OFFSITE_SWARM	 "swarm" /* the name of the saved state within OFFSITE_STATE */
 #define OFFSITE_SECRET	 "offsite-credentials"
 #define OFFSITE_SCHEDULE "0 3 * * *"
 #define OFFSITE_KEEP	 "within=48h,last=3,daily=7,weekly=4,monthly=6"
 
 /* The service of a restore test, which `verify` starts. The names of its volumes begin with this
  * name and a dot. */
-#define RESTORE_TEST_SERVICE	"swarmbox-trial"
-#define RESTORE_TEST_REPOSITORY "service-" RESTORE_TEST_SERVICE /* holds its requests */
+#define RESTORE_TEST_SERVICE "swarmbox-trial"
+/* holds the test's restore requests */
+#define RESTORE_TEST_REPOSITORY "service-" RESTORE_TEST_SERVICE
 #define OFFSITE_UNVERIFIED	"the backup is not verified, as no service has started on its data"
 /* The format takes a volume's title. */
 #define OFFSITE_EMPTIED "%s had files, and was now saved without any"
@@ -46,7 +52,7 @@ struct offsite_settings {
 	const char *schedule, *zone; /* base/cron.h */
 	const char *keep; /* like OFFSITE_KEEP */
 	int64_t deadline_ns; /* the time limit of each job */
-	int *is_append_only; /* the swarm deletes nothing there */
+	int *is_append_only; /* the swarm deletes nothing at the destination */
 	int takes_over; /* only in pending settings: the swarm accepts all backups that it finds */
 	int wants_new_key; /* only in pending settings: the destination gets a new key */
 	const char *new_key; /* the key that wants_new_key asks for */
@@ -68,7 +74,7 @@ struct offsite_recovery {
 	struct list hosts; /* struct offsite_host */
 	uint64_t nodes; /* the restore waits until this many nodes have joined */
 	int64_t until; /* or at most until this time */
-	int is_placed; /* the replacement nodes have taken over, so the data can be restored */
+	int is_placed; /* the replacement nodes are chosen, so the data can be restored */
 };
 
 enum offsite_outcome { OFFSITE_UNTRIED, OFFSITE_PASSED, OFFSITE_FAILED };
@@ -103,7 +109,7 @@ enum verify_step {
 /* Within VERIFY_SERVICE. */
 enum restore_test_stage {
 	RESTORE_TEST_RUNS,
-	RESTORE_TEST_COPIES, /* before RESTORE_TEST_RUNS: the node copies what the service binds */
+	RESTORE_TEST_COPIES, /* before RESTORE_TEST_RUNS: the node copies the service's binds */
 	/* after RESTORE_TEST_RUNS: the node reads the service's last lines */
 	RESTORE_TEST_READS_OUTPUT,
 };
@@ -118,7 +124,8 @@ struct offsite_copy {
 
 /* The progress of `verify`, which tests one service at a time. */
 struct offsite_verification {
-	/* names of those left to test; the first of each list is in progress */
+	/* the names of the repositories and services left to test; the first of each is in
+	 * progress */
 	struct strings repositories, services;
 	int step; /* enum verify_step */
 	int64_t step_at;
@@ -126,10 +133,10 @@ struct offsite_verification {
 	struct offsite_test_result test_result; /* the current repository's result so far */
 	/* About the service that is being tested: */
 	int stage; /* enum restore_test_stage */
-	const char *node_id; /* the node that has the copies, or NULL */
+	const char *node_id; /* the node with the copies of its binds, or NULL */
 	struct list copies; /* struct offsite_copy */
 	const char *digest; /* the digest of the settings with which its test began */
-	int is_second; /* it was tried on its volumes, and now gets its dump */
+	int is_second; /* the test on its volumes is done, and now its dump is tested */
 	int is_dry_run; /* VERIFY_PARTS begins with a dry run of the restore */
 };
 
@@ -141,21 +148,20 @@ struct offsite_plan {
 	struct offsite_settings *pending;
 	const char *pending_err; /* why the last pending settings were refused, or NULL */
 	const char *key; /* the recovery key, SWMKEY-1-... */
-	uint64_t era; /* see struct node; the jobs and requests of another era are void */
+	uint64_t era; /* changes when the managers are restored; older jobs and requests are void */
 	int64_t since; /* older snapshots may have gone to another destination */
 	int64_t run_at, ended_at; /* times of the last run; ended_at is 0 while it is running */
 	uint64_t serial; /* the last run's number, from 1; 0 if no run has had a number yet */
 	int is_retry; /* the last run is a retry after a failure, so it is not retried again */
 	int is_probed; /* after a failure, the last run has checked whether the destination works */
-	/* why the destination does not work; the run then tries no other part */
+	/* why the destination does not work; the backup run then tries to save nothing else */
 	const char *outage;
 	int is_wanted, wants_all_read, reads_all; /* a user asks for a run, or to read all data */
 	struct offsite_recovery *recovery;
 	int is_recovered; /* the swarm has come from a backup, and has had no run since */
-	const char
-		*writer; /* the swarm's name at the destination (model/backup_origin.h), or NULL */
+	const char *writer; /* this swarm's name in its backups (model/backup_origin.h), or NULL */
 	struct labels accepted; /* as in struct restic_origin */
-	/* the writer of a backup at the destination that is not accepted, or NULL */
+	/* the name of another swarm whose backup is at the destination and not accepted, or NULL */
 	const char *foreign_writer;
 	struct offsite_verification *verification; /* the running verification, or NULL */
 	/* when the last verification began; the schedule continues from this time */
@@ -163,9 +169,10 @@ struct offsite_plan {
 	int is_verify_cancelled; /* the last verification was cancelled */
 	struct list test_results; /* struct offsite_test_result */
 	int64_t sweep_asked_at; /* the next run deletes all expired snapshots */
-	/* A user may ask for a run that saves only one stack, and then the state. Such a run checks
-	 * and prunes nothing, and the schedule and retries follow the last whole run. */
-	struct strings wanted_only; /* the repositories whose runs have yet to begin */
+	/* A user may ask for a backup of only one stack, which also saves the managers' state. Such
+	 * a run checks and prunes nothing, and the schedule and retries follow the last run of the
+	 * whole swarm. */
+	struct strings wanted_only; /* the repositories for which such a run has yet to begin */
 	/* the only repository of the last run, or NULL if it saved the whole swarm */
 	const char *only;
 	int64_t swarm_run_at, swarm_ended_at; /* with `only`: see offsite_last_swarm_run */
@@ -175,7 +182,7 @@ struct offsite_span {
 	int64_t run_at, ended_at;
 };
 
-/* How the last run has gone for a volume, a dump, an image or the state. */
+/* The result of the last backup run for one volume, dump or image, or for the managers' state. */
 struct offsite_part {
 	int kind; /* enum restic_kind */
 	const char *name;
@@ -183,7 +190,7 @@ struct offsite_part {
 	const char *err;
 	int is_needless; /* a registry has the image, or the volume has had no task yet */
 	struct strings asked; /* ids of the nodes that lack the image, in this run */
-	/* id of the node that holds its snapshot for this run's upload, or NULL */
+	/* id of the node that holds a local snapshot of the data for this run's upload, or NULL */
 	const char *captured_on;
 	const char *doubt; /* why no restore could replace the folder, or NULL */
 	/* for a dump: the volumes whose newest data is only in this dump */
@@ -202,7 +209,7 @@ struct offsite_snapshot {
 	int64_t run_at;
 	const char *node_id; /* the node that made the snapshot */
 	uint64_t bytes, added_bytes;
-	int is_partial; /* for a snapshot of the state: some part of its run has failed */
+	int is_partial; /* for a snapshot of the state: its run has failed to save something */
 	uint64_t serial; /* its run's number, or 0 if 0.4 made it */
 	int64_t captured_at; /* the snapshot has no data from after this time; 0 if unknown */
 	const char *only; /* for a snapshot of the state: `only` of struct offsite_plan */
@@ -223,8 +230,9 @@ struct offsite_run_part {
 	const char *pgdata; /* the service's variable PGDATA, or NULL */
 };
 
-/* The record of one run in one repository. The run is complete if each part has a snapshot with the
- * run's time. The record is saved at the destination in the run's snapshot of the state. */
+/* The record of one backup run in one repository. The run is complete if each of its volumes and
+ * dumps has a snapshot with the run's time. The record is saved at the destination, in the run's
+ * snapshot of the managers' state. */
 struct offsite_run {
 	uint64_t serial;
 	int64_t run_at;
@@ -239,7 +247,8 @@ struct offsite_run {
 struct offsite_job {
 	const char *id, *node_id;
 	int64_t began_at;
-	struct restic_order order; /* the order, without the settings that come from the plan */
+	/* what restic must do, without the settings from struct offsite_plan */
+	struct restic_order order;
 };
 
 enum offsite_stage {
@@ -251,17 +260,19 @@ enum offsite_stage {
 	OFFSITE_REVERTED,
 };
 
-/* A request to restore one part. The part of a volume has a target. */
+/* A request to restore one volume, dump or image. For a volume, part.target names the volume that
+ * gets the data. */
 struct restore_request {
 	struct restic_part part;
 	const char *snapshot;
 	int stage; /* enum offsite_stage */
-	const char *node_id; /* where the data was; once it is staged, where it is */
-	const char *folder; /* in that node's DATA/copies */
-	uint64_t generation; /* the volume's generation before the import */
+	const char *node_id; /* the node that had the data; after the fetch, the node that has it */
+	const char *folder; /* the fetched data's folder in DATA/copies on that node */
+	uint64_t generation; /* the volume's version counter before the import */
 	/* the volume begins empty, because the dump in `folder` is loaded into it */
 	int is_emptied;
-	/* that node had data before the import, or a dump is loaded into existing data */
+	/* node_id had data of the volume before the import, or a dump is loaded into existing
+	 * data */
 	int had_data;
 	const char *lost_home; /* id of the node that had the data instead, or NULL */
 	const char *err; /* the error of an image, which does not block the data's restore */
@@ -269,15 +280,15 @@ struct restore_request {
 	/* the database did not start on its volumes; set on the dump, and on each restored volume
 	 * that it empties */
 	int is_fallback;
-	/* with is_fallback: the volume's generation before its first import */
+	/* with is_fallback: the volume's version counter before its first import */
 	uint64_t first_generation;
 };
 
 enum restore_phase {
 	RESTORE_FETCHING, /* nothing has changed yet */
-	RESTORE_SWITCHING, /* services are held, volumes replaced, and dumps loaded */
+	RESTORE_SWITCHING, /* services are kept stopped, volumes replaced, and dumps loaded */
 	RESTORE_REVERTING, /* the switch has failed, and the previous content is put back */
-	RESTORE_STUCK, /* there was no previous content, so the services stay held */
+	RESTORE_STUCK, /* failed, with no content to put back: the services stay stopped */
 };
 
 /* The state that all restore requests of a repository share. */
@@ -286,10 +297,10 @@ struct offsite_restore {
 	const char *source; /* the repository that has the snapshots; NULL: this one */
 	/* a user or a verification has asked for it, so it is not part of a recovery */
 	int is_requested;
-	int is_blank; /* the services have no data yet, so they are held from the start */
+	int is_blank; /* the services have no data yet, so they are kept stopped from the start */
 	int64_t awaits_services; /* run_at of the backup whose services the client creates; or 0 */
 	uint64_t failures; /* failed attempts in a recovery, which tries again */
-	int is_staged; /* a client has staged all parts, so they do not come from a backup */
+	int is_staged; /* a client has uploaded all data, so it does not come from a backup */
 	uint64_t era; /* with is_staged: as in struct offsite_plan, which the swarm may lack */
 };
 
@@ -304,8 +315,8 @@ struct repository {
 	struct strings expired; /* ids of snapshots that are yet to be deleted */
 	struct offsite_job *job;
 	/* run_at of the last attempts to check and to prune. In the state's repository, checked_at
-	 * is set only by a check that has found no foreign writer: the backups up to then are the
-	 * swarm's own, or were taken over. */
+	 * is set only by a check that has found no backup of another swarm: the backups up to then
+	 * are this swarm's, or were taken over. */
 	int64_t checked_at, pruned_at;
 	uint64_t checks; /* the number of successful checks */
 	int reads_all; /* checks read all data, until one succeeds */
@@ -317,10 +328,11 @@ struct repository {
 	struct strings restore_warnings; /* of the last restore */
 	int64_t swept_at; /* run_at of the last run that has deleted the expired snapshots */
 	struct labels image_volumes; /* a service -> its VOLUMEs at its last dump, as lines */
-	/* The log index of `offsite forget`. Only later tasks count as writers. */
+	/* The Raft log index of the last `offsite forget`. Only later tasks count as having written
+	 * data. */
 	uint64_t forgotten;
-	/* In a sealed drill: the volumes and folders that it has filled, and those in which it has
-	 * found data. */
+	/* In a recovery drill that is cut off from the outside (sealed): the volumes and folders
+	 * that it has filled, and those in which it has found data. */
 	struct strings filled, kept;
 };
 

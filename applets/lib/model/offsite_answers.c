@@ -96,7 +96,8 @@ int offsite_answers_read_status(struct arena *a, const struct json *json,
 {
 	const struct json *plan = json_get(json, "Plan");
 
-	(void)model_decode_answer(a, &offsite_status_table, json, out, nullptr); /* it fills *out */
+	/* it fills *out even after an error */
+	(void)model_decode_answer(a, &offsite_status_table, json, out, nullptr);
 	out->next_run = out->next_run ? out->next_run : "";
 	out->drill = out->drill ? out->drill : "";
 	const struct json *part = json_first(json_get(json, "Parts"));
@@ -105,7 +106,8 @@ int offsite_answers_read_status(struct arena *a, const struct json *json,
 		struct offsite_part_status *p = LIST_AT(&out->parts, struct offsite_part_status, i);
 
 		answer_fill_strings(&offsite_part_status_table, p);
-		/* Else a run with a gap of a newer kind would be called complete. */
+		/* Treat an unknown kind of omission as GAP_NAMED, so that the backup run is not
+		 * reported as complete. */
 		if (p->gap == GAP_NONE && json_get(part, "Gap"))
 			p->gap = GAP_NAMED;
 	}

@@ -8,9 +8,9 @@
 #include "applets/lib/model/answer.h"
 #include "applets/lib/model/offsite.h"
 
-/* What an omitted part means for a run. */
+/* What it means for a backup run that it omits a volume, folder, dump or image. */
 enum offsite_gap {
-	GAP_NONE, /* the part is saved, a label has decided, or it has no lasting data */
+	GAP_NONE, /* it is saved, a label excludes it, or it has no lasting data */
 	GAP_NAMED, /* the run is not complete */
 	/* the run is not complete, and the user expects the data to be saved: the command fails */
 	GAP_FAILING,
@@ -31,7 +31,7 @@ struct offsite_part_status {
 	int is_loose; /* a folder that is not a volume */
 	int is_dumped; /* a dump has the volume's newest data */
 	const char *excused; /* why only that dump was saved */
-	int is_empty, had_files; /* as in struct offsite_part */
+	int is_empty, had_files; /* it had no files; its previous backup had some */
 	const char *obstacle; /* what prevents a restore in place */
 };
 
@@ -49,8 +49,8 @@ struct offsite_repository_status {
 struct offsite_status {
 	struct offsite_plan plan;
 	const char *next_run; /* in RFC 3339; "" while backups are off */
-	const char *drill; /* a drill's description of itself */
-	int is_sealed; /* as in struct cluster */
+	const char *drill; /* the description of the recovery drill, if this swarm is one */
+	int is_sealed; /* the drill's containers are cut off from the outside */
 	struct list parts; /* struct offsite_part_status */
 	struct list repositories; /* struct offsite_repository_status */
 };
@@ -81,8 +81,8 @@ extern const struct table offsite_status_table, offsite_part_status_table;
 extern const struct table offsite_restore_answer_table, offsite_verify_answer_table;
 extern const struct table offsite_key_answer_table;
 
-/* Decodes a status into a, like answer_decode. A gap of an unknown kind counts as GAP_NAMED. 0, or
- * ERR_INVALID with msg if the answer has no plan. */
+/* Decodes a status into a, like answer_decode. An enum offsite_gap value that this version does not
+ * know becomes GAP_NAMED. Returns 0, or ERR_INVALID with msg if the answer has no plan. */
 [[nodiscard]] int offsite_answers_read_status(struct arena *a, const struct json *json,
 					      struct offsite_status *out, struct errmsg *msg);
 /* Returns part->saved_at in Unix ns; 0: never. */

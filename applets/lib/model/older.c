@@ -5,7 +5,8 @@
 
 bool node_is_older(const struct node *n)
 {
-	/* The first releases name no level, and neither does a node that has yet to report. */
+	/* Level 0 means either one of the first releases, or a node that has not reported yet. The
+	 * engine's version tells them apart. */
 	const bool is_known = n->description.level || n->description.engine.engine_version;
 
 	return is_known && node_level(n) < LEVEL_OLDEST;

@@ -166,8 +166,8 @@ bool persistent_creates_source(struct arena *a, const struct labels *labels, con
 	struct mount only = *m;
 	const struct container_spec c = { .labels = *labels, .mounts = { &only, 1 } };
 
-	/* An empty folder must not be mistaken for a release's files, for example after a
-	 * restore. */
+	/* Never create a missing folder of release files, for example after a restore: the empty
+	 * folder would be mistaken for the release. */
 	if (projects_version_of(m->source).len)
 		return false;
 	if (!is_path_bind(m) || strchr(m->source, ':') || !m->target || strchr(m->target, ':') ||
@@ -208,7 +208,7 @@ bool persistent_is_anonymous(const struct mount *m)
 
 	if (!is_volume_type(m) || !m->source)
 		return false;
-	/* An external volume has options, but with no member set. */
+	/* Exclude external volumes, which have options but with no member set. */
 	return strstr(m->source, OTHER_SLOTS) ||
 	       ((volume_name_is_anonymous(m->source) || strstr(m->source, ANONYMOUS_PART)) &&
 		(!o || o->no_copy || persistent_is_of_image(m)));
@@ -410,7 +410,8 @@ static bool may_inherit(const struct service_spec *spec)
 	       !persistent_is_declined(spec->task_template.container_spec);
 }
 
-/* Returns true if the path is the project's folder with that key. */
+/* Returns true if the path matches a key such as "shop:./data", whose "." is the folder `checkout`.
+ * If checkout is NULL, any folder matches. */
 static bool is_same_in_project(const char *path, const char *key, const char *checkout)
 {
 	const char *own = key ? strstr(key, ":./") : NULL;
@@ -430,7 +431,8 @@ const struct mount *persistent_follow_project(struct arena *a, const struct serv
 	const struct labels folders = persistent_folders(a, had);
 	const struct mount *changed = NULL;
 
-	/* A spec with that label is an edit of the stored one. */
+	/* Change nothing if the spec has FOLDERS_LABEL, because it is then an edit of the stored
+	 * spec. */
 	if (!folders.count || !may_inherit(spec) || settings_of_container(c).folders_text)
 		return NULL;
 	for (uint32_t i = 0; i < had->mounts.count; i++) {
@@ -484,7 +486,7 @@ void persistent_complete(struct arena *a, const struct service_spec *stored,
 	if (stored)
 		persistent_inherit(a, stored, spec);
 	if (stored && labels_get(&stored->labels, PERSISTENT_COMPOSE_LABEL) && may_inherit(spec) &&
-	    persistent_find_constraint(stored, spec)) /* which has protected the folders so far */
+	    persistent_find_constraint(stored, spec)) /* it kept the tasks with their folders */
 		c->labels = labels_with(a, &c->labels, KEEP_LABEL, "true");
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		struct mount *m = LIST_AT(&c->mounts, struct mount, i);

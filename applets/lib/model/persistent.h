@@ -25,9 +25,9 @@
 #include "applets/lib/model/host_path.h"
 #include "applets/lib/model/volume.h"
 
-/* On a volume that the image declares, and the user does not. */
+/* The label on a volume that the image declares, and the user does not. */
 #define PERSISTENT_IMAGE_LABEL "com.docker.volume.anonymous"
-/* On each service of `compose up`. */
+/* The label on each service that `compose up` has deployed. */
 #define PERSISTENT_COMPOSE_LABEL "com.docker.compose.config-hash"
 /* The start of a constraint that ties a service to a host, for cases in which no volume can. */
 #define PERSISTENT_CONSTRAINT "node.id=="
@@ -38,7 +38,8 @@
 #define PERSISTENT_VOLUME_WARNING \
 	"each new task of %s starts without the data in %s: " PERSISTENT_ADVICE
 
-/* Returns the path in the name of a folder or tie; NULL for any other text, and for NULL. */
+/* Returns the host path in a volume name of the form "/PATH" or "PROJECT:/PATH". Returns NULL for
+ * any other text, and for NULL. */
 const char *persistent_path(const char *name);
 bool persistent_is_tie(const char *name);
 /* Returns true for the name of a volume of any kind. name may be NULL. */
@@ -48,9 +49,10 @@ bool persistent_name_is_valid(const char *name);
 const char *persistent_bind_name(struct arena *a, const struct mount *m);
 /* Returns true if the container binds that path, or something below it. */
 bool persistent_has_bind(const struct container_spec *c, const char *path);
-/* Returns true if persistent_folders would return any entry. c may be NULL for both functions. */
+/* Returns true if persistent_folders would return anything. c may be NULL for both functions. */
 bool persistent_has_folders(const struct container_spec *c);
-/* Returns the container's folders and ties: name -> key, or "". */
+/* Returns the host paths that the swarm treats as the container's volumes. Each maps the volume's
+ * name to what it is used as, such as "shop:./data", or to "". */
 struct labels persistent_folders(struct arena *a, const struct container_spec *c);
 /* Adds a line to FOLDERS_LABEL, unless it has that name. */
 void persistent_add_folder(struct arena *a, struct container_spec *c, const char *name,
@@ -63,14 +65,16 @@ bool persistent_creates_source(struct arena *a, const struct labels *labels, con
 bool persistent_is_nameless(const struct mount *m);
 bool persistent_is_anonymous(const struct mount *m);
 bool persistent_is_of_image(const struct mount *m);
-/* Returns true if the name has the form of an anonymous volume's, also with a replica's slot. */
+/* Returns true if the name has the form of an anonymous volume's, with or without a replica's
+ * number. */
 bool persistent_looks_anonymous(const char *name);
 /* Returns the container's mount at that target, or NULL. */
 struct mount *persistent_find_mount(const struct container_spec *c, const char *target);
 void persistent_add_mount(struct arena *a, struct container_spec *c, const struct mount *m);
 const char *persistent_anonymous_key(struct arena *a, const char *service, const char *target);
-/* Returns the alias (applets/manager/mounts/volume_alias.h) of the anonymous volume with this key
- * and name. The alias is the key, plus the slot's number if the name ends in one. */
+/* Returns the name that users see (applets/manager/mounts/volume_alias.h) for the anonymous volume
+ * with this key and stored name. It is the key, such as "shop_db:/data", plus the replica's number
+ * if the stored name ends in one. */
 const char *persistent_alias(struct arena *a, const char *key, const char *name);
 /* Returns the alias extended by a part of the volume's id. This form stays valid when another
  * volume takes the volume's place. */
@@ -80,20 +84,21 @@ const char *persistent_anonymous_name(struct arena *a, const char *service, cons
 				      int64_t salt);
 /* Returns the name of the service that has had this anonymous volume; NULL for any other volume. */
 const char *persistent_anonymous_owner(struct arena *a, const struct volume *v);
-/* Returns a mount source, as a template, that expands to `name` in this slot and to a separate
- * volume in each other slot. */
+/* Returns a mount source, as a template, that expands to `name` for the replica with the number
+ * `slot`, and to a separate volume for each other replica. */
 const char *persistent_for_slots(struct arena *a, const char *name, uint64_t slot);
-/* Returns the key of the task's volume with this name, or NULL. */
+/* Returns what the task uses the named volume as, such as "shop:./data" or
+ * "shop_db:/var/lib/mysql"; or NULL. */
 const char *persistent_key(struct arena *a, const struct task *t, const char *name);
 /* Returns true if KEEP_LABEL is false. */
 bool persistent_is_declined(const struct container_spec *c);
 /* Returns true for a service with one replica and without KEEP_LABEL. */
 bool persistent_wants_warning(const struct service_spec *spec);
-/* Returns true if the user has asked for a volume for each slot. */
+/* Returns true if the user has asked for a separate volume for each replica. */
 bool persistent_has_slot_volume(const struct container_spec *c);
 
 /* Returns true if the service's tasks must not be gathered on one host: it is global, has ports of
- * the host, spreads its replicas, has a volume for each slot, or its KEEP_LABEL is false. */
+ * the host, spreads its replicas, has a volume for each replica, or its KEEP_LABEL is false. */
 bool persistent_needs_spread(const struct service_spec *spec);
 /* Returns true for a named volume on a host's disk. It counts as data even if no task writes to
  * it. */
@@ -105,9 +110,9 @@ bool persistent_stays_together(const struct service_spec *spec, const char *name
 /* Returns the constraint of `had` that names a node's id and that `spec` lacks, or NULL. */
 const char *persistent_find_constraint(const struct service_spec *had,
 				       const struct service_spec *spec);
-/* When a stack's spec replaces a project's, redirects its binds from the folders in the checkout to
- * the folders that have the data. checkout: NULL if unknown; then paths are matched by their ends.
- * Returns one of the changed mounts, or NULL. */
+/* For a stack's spec that replaces a Compose project's: redirects the binds of folders in the
+ * user's project folder (`checkout`) to the folders that have the data. If checkout is NULL, paths
+ * are matched by their ends. Returns one of the changed mounts, or NULL. */
 const struct mount *persistent_follow_project(struct arena *a, const struct service_spec *stored,
 					      struct service_spec *spec, const char *checkout);
 /* Makes a spec that is not from `compose up` keep the same folders and volumes as the stored spec,

@@ -151,12 +151,13 @@ static struct task_spec apply_overrides(struct arena *a, const struct task_spec 
 				    &spec, &why);
 
 	buf_wipe(&text);
-	/* An override must not bring in what the service's lists do not show. */
+	/* Filter the result again, so that an override cannot add mounts, secrets or configs that
+	 * the service's lists do not show. */
 	return err < 0 || !spec.container_spec ? (struct task_spec){} : copy_inherited(a, &spec);
 }
 
-/* Returns the labels with the service's share labels (share.h) in place of the step's, because the
- * node finds a main container only for the service's. */
+/* Returns the step's labels with the service's swarmbox.share.* labels for namespaces (share.h) in
+ * place of its own. The node looks up only the containers that the service's labels name. */
 static struct labels keep_shares(struct arena *a, const struct labels *labels,
 				 const struct labels *of_service)
 {
@@ -226,7 +227,8 @@ void pre_start_store(struct arena *a, const struct task_spec *service,
 			step->env = merge_variables(a, &step->env,
 						    &(struct strings){ &c->env.items[i], 1 });
 	}
-	/* Only the patch can take a variable away. */
+	/* Leave the variables out of the patch, unless the step removes one, which only the patch
+	 * can do. */
 	if (has_all_variables(&c->env, &from.container_spec->env))
 		c->env = from.container_spec->env;
 	c->image = from.container_spec->image;

@@ -16,7 +16,8 @@ struct problem_key {
 	char text[KIND_MAX + PROBLEM_SUBJECT_MAX + 2];
 };
 
-/* Does not cut inside a character of UTF-8. */
+/* Copies at most max bytes, with blanks in place of control characters. Does not cut inside a UTF-8
+ * character. */
 static void copy_plain_text(char *to, size_t max, struct slice text)
 {
 	size_t len = text.len < max ? text.len : max;

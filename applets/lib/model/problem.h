@@ -224,7 +224,8 @@ void problems_write(const struct problems *p, struct buf *out);
  * list does. */
 void problems_read(struct problems *p, struct slice lines);
 
-/* Returns the words of a kind; for an unknown kind, words that show subject and detail. */
+/* Returns the texts and severity of a kind of problem. For an unknown kind, the texts just show the
+ * subject and the detail. */
 const struct problem_words *problem_words(const char *kind);
 
 struct problem_port {

@@ -4,8 +4,8 @@
 
 enum cause_place {
 	CAUSE_AT_EITHER,
-	CAUSE_AT_SUBJECT, /* on the subject node, and about the same port */
-	CAUSE_ABOUT_SUBJECT, /* in the same list, with the same subject */
+	CAUSE_AT_SUBJECT, /* reported by the node that the symptom is about, for the same port */
+	CAUSE_ABOUT_SUBJECT, /* reported by the same node, with the same subject */
 };
 
 static const struct problem_cause {
@@ -24,7 +24,8 @@ static const struct problem_cause {
 	{ PROBLEM_HANDSHAKE, PROBLEM_VXLAN, CAUSE_AT_EITHER },
 	{ PROBLEM_ENCRYPTED, PROBLEM_NFTABLES, CAUSE_AT_EITHER },
 	{ PROBLEM_HANDSHAKE, PROBLEM_NFTABLES, CAUSE_AT_EITHER },
-	/* Both mean the same. The earlier finding stays, so the alert does not change. */
+	/* These two problems mean the same. Only PROBLEM_ENCRYPTED, which is found earlier, is
+	 * shown, so that the alert does not change. */
 	{ PROBLEM_HANDSHAKE, PROBLEM_ENCRYPTED, CAUSE_ABOUT_SUBJECT },
 	{ PROBLEM_ENCRYPTED, PROBLEM_ADDRESS, CAUSE_AT_EITHER },
 	{ PROBLEM_HANDSHAKE, PROBLEM_ADDRESS, CAUSE_AT_EITHER },

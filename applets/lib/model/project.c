@@ -158,7 +158,7 @@ struct slice projects_version_of(const char *path)
 		return SLICE("");
 	struct slice rest = slice_of(path + strlen(PROJECTS_FOLDER "/"));
 
-	(void)slice_cut(&rest, '/'); /* the project */
+	(void)slice_cut(&rest, '/'); /* skips the project's name */
 	return slice_is(slice_cut(&rest, '/'), PROJECTS_RELEASES) ? slice_cut(&rest, '/') :
 								    SLICE("");
 }

@@ -1,8 +1,9 @@
 /* project.h - what the swarm records about a Compose project. Pure.
  *
- * A checkout is only the source of a release. So the swarm must store what no checkout shows: which
- * folder has the data, and which files the last `up` has deployed. The record outlives the
- * project's services. `compose up` reads and writes it (stack/compose/data/release_plan.h).
+ * A checkout, the folder in which the user runs `compose up`, is only the source of a release. So
+ * the swarm must store what no checkout shows: which folder has the data, and which files the last
+ * `up` has deployed. The record outlives the project's services. `compose up` reads and writes it
+ * (stack/compose/data/release_plan.h).
  *
  * A project may have a folder that the swarm owns, PROJECTS_FOLDER/NAME, called its own folder. Its
  * data behaves like named volumes (projects_owns_data).
@@ -30,8 +31,8 @@
 
 enum { PROJECTS_VERSION_LEN = 16, PROJECTS_SOURCES_MAX = 512 << 10 };
 
-/* The level that added `identities` and `edits_kept` to the record, and `left_at` to a volume's
- * holder. */
+/* The feature level that added `identities` and `edits_kept` to struct project_record, and
+ * `left_at` to the record of a host that has a volume's data. */
 enum { PROJECTS_FOLDER_FACTS_LEVEL = 8 };
 
 enum project_move_state { PROJECT_MOVING, PROJECT_MOVED, PROJECT_NOT_MOVED };
@@ -52,8 +53,8 @@ enum {
 	PROJECTS_CHECKOUTS_MAX = 64, /* a team's computers, with room for the folders of CI jobs */
 };
 
-/* A checkout that belongs to the project (stack/compose/data/own_checkout.h). Each field may be
- * absent. */
+/* A folder from which users deploy the project (stack/compose/data/own_checkout.h). Each field may
+ * be absent. */
 struct project_checkout {
 	const char *computer, *folder; /* a host name, and the project's folder there */
 	const char *remote; /* git's origin, without credentials */
@@ -85,7 +86,7 @@ struct project_image {
 	const char *name; /* in its familiar form, with a tag */
 	const char *node_id, *id;
 	int is_built; /* built for this project; otherwise it was pulled, or found in the engine */
-	int holds_name; /* this project's build or pull was the last one to move the name */
+	int holds_name; /* this project's build or pull was the last to assign the name */
 	int is_newest; /* the newest of the project's images with this name, on all managers */
 };
 
@@ -107,13 +108,13 @@ struct project_record {
 	struct strings images; /* only clients of 0.8 write and read it */
 	/* struct project_checkout, oldest first. A request without any leaves them as they are. */
 	struct list checkouts;
-	int has_own_folder; /* new paths are placed in the project's own folder */
-	/* Key (persistent.h) -> the name of the folder or tie, or the path of its present
-	 * version. */
+	int has_own_folder; /* new binds are placed in PROJECTS_FOLDER/NAME */
+	/* A bind's key, such as "shop:./data" -> the name of its volume (persistent.h), or the path
+	 * of the current version of its release files. */
 	struct labels folders;
 	struct strings listed; /* the paths whose files are in `files` */
-	/* The listed paths in a checkout whose digests are unreliable: they may describe what tasks
-	 * have written, or files that never arrived there. */
+	/* Those of `listed` that are bound from the user's folder and whose digests are unreliable:
+	 * they may describe what tasks have written, or files that never arrived there. */
 	struct strings unsure;
 	struct labels files; /* "./path" -> its digest (release.h) */
 	/* The compose and env files of the last `up`, for backups: base64 of a JSON object that
@@ -121,15 +122,17 @@ struct project_record {
 	 * answer. */
 	const char *sources;
 	const char *sources_digest; /* a request with the same digest may omit `sources` */
-	/* Key -> `replaced` of its folder (volume.h) at the last file sync, in decimal. */
+	/* A bind's key, as in `folders` -> the member `replaced` of its volume (volume.h) at the
+	 * last file sync, in decimal. */
 	struct labels replaced;
 	/* "DIGEST ./path" of the files that earlier releases have put into writable folders, newest
 	 * first. They may reappear when the data is replaced. */
 	struct strings earlier;
-	/* Key -> what identifies its folder in a checkout (stack/compose/data/moved_checkout.h). */
+	/* A bind's key, as in `folders` -> what identifies its folder within the user's project
+	 * folder (stack/compose/data/moved_checkout.h). */
 	struct labels identities;
-	/* Key -> the Unix ns, in decimal, until which the user has accepted the edits in its
-	 * folder on a former host (stack/compose/data/left_edits.h). */
+	/* A bind's key, as in `folders` -> the Unix ns, in decimal, until which the user has
+	 * accepted the edits in its folder on a former host (stack/compose/data/left_edits.h). */
 	struct labels edits_kept;
 	struct project_move *move; /* only the managers write it; NULL: no host was chosen */
 	/* only the managers write it; may be NULL. Use project_home_id to get the home */
@@ -144,24 +147,25 @@ struct project_record {
 extern const struct table project_image_table;
 extern const struct table project_record_table, project_move_table, home_request_table;
 
-/* Returns true if the record has nothing but its home and given images. Such a record is hidden
+/* Returns true if the record has nothing but `home` and `given_images`. Such a record is hidden
  * from clients, which would mistake it for the record of an earlier `up`. */
 bool projects_has_only_home(const struct project_record *r);
 /* Returns true if the project name is usable as a folder name. */
 bool projects_name_is_valid(const char *name);
-/* Returns the path of the project's own folder, followed by `below`; in a. */
+/* Returns PROJECTS_FOLDER/NAME, followed by `below`; in a. */
 const char *projects_folder(struct arena *a, const char *name, const char *below);
-/* Returns true if the path lies in the own folder of any project. path may be NULL. */
+/* Returns true if the path is within PROJECTS_FOLDER/NAME for any project. path may be NULL. */
 bool projects_is_own(const char *path);
 /* Returns true for the name of a volume whose files belong to the swarm, like those of a named
- * volume: a writable folder in a project's own folder, or its `releases`. The swarm replaces and
- * deletes these without regard for a user's work. name may be NULL. */
+ * volume: a writable folder below PROJECTS_FOLDER, or a project's `releases` there. The swarm
+ * replaces and deletes these without regard for a user's work. name may be NULL. */
 bool projects_owns_data(const char *name);
-/* Returns the project in whose own folder the path lies, borrowed; or the empty slice. */
+/* Returns NAME for a path within PROJECTS_FOLDER/NAME, borrowed; or the empty slice. */
 struct slice projects_name_in(const char *path);
 /* Returns true for the volume `releases` of any project. name may be NULL. */
 bool projects_is_releases(const char *name);
-/* Returns the version in which the path lies, borrowed; or the empty slice. path may be NULL. */
+/* Returns VERSION for a path within PROJECTS_FOLDER/NAME/releases/VERSION, borrowed; or the empty
+ * slice. path may be NULL. */
 struct slice projects_version_of(const char *path);
 /* Returns when an `up` last changed the record, in Unix ns. */
 int64_t projects_last_up(const struct project_record *r);

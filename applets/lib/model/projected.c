@@ -1,5 +1,5 @@
-/* Implements projected.h. Any client may write these labels, and a node creates the paths as
- * root. */
+/* Implements projected.h. Paths are validated, because any client may write these labels, and a
+ * node creates the paths as root. */
 #include "applets/lib/model/projected.h"
 #include <string.h>
 #include "applets/lib/model/settings.h"

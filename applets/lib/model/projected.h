@@ -32,16 +32,17 @@ struct projected_entry {
 	uint32_t uid, gid, mode; /* only for a folder */
 };
 
-/* Returns struct projected_entry, in a: the label's lines, then the files. Skips what is
- * invalid. */
+/* Returns the binds and folders in FILES_LABEL, and then the files from the container's secrets, as
+ * a list of struct projected_entry in a. Skips invalid ones. */
 struct list projected_list(struct arena *a, const struct container_spec *c);
-/* Returns the secret's path in the tree, borrowed; or NULL if the container mounts the secret
- * individually. */
+/* Returns the secret's path within the task's folder of copied files (PROJECTED_TREE), borrowed; or
+ * NULL if the container mounts the secret individually. */
 const char *projected_path_of(const struct container_spec *c,
 			      const struct payload_reference *secret);
 /* Returns the entry's path in the container, borrowed. */
 const char *projected_target(const struct projected_entry *e);
-/* Returns, in a, the sources that this node has of a service's binds, by their targets. */
+/* Returns a map, in a, from the target of each of the service's read-only binds to the host path
+ * that its files were copied from. The map is empty unless those paths are on this node. */
 struct labels projected_sources(struct arena *a, const struct service_spec *spec,
 				const char *node_id);
 #endif

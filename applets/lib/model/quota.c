@@ -1,7 +1,7 @@
 /* Implements quota.h. */
 #include "applets/lib/model/quota.h"
 
-/* places that a client may hold for each free one */
+/* how many streams a process or a group may have open per stream that is still free */
 enum { PROCESS_PER_FREE = 3, GROUP_PER_FREE = 7 };
 
 void quota_count(struct quota *s, struct asker holder)

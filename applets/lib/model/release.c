@@ -55,7 +55,7 @@ bool release_is_same(const char *a, const char *b)
 	return a && b && strcmp(a, b) == 0;
 }
 
-/* Returns true if a release has brought that content. */
+/* Returns true if the digest is that of the file in the new, the last or an earlier release. */
 static bool is_from_release(const struct release_entry *e, const char *digest)
 {
 	for (struct slice rest = slice_of(e->earlier); rest.len;) {
@@ -69,7 +69,8 @@ static bool is_from_release(const struct release_entry *e, const char *digest)
 	return release_is_same(digest, e->last) || release_is_same(digest, e->next);
 }
 
-/* For a file that keeps its path. present: the digest of what is there, or NULL. */
+/* Decides what to do with a file that keeps its path. present: the digest of what is there, or
+ * NULL. */
 static enum release_step decide_in_place(const struct release_entry *e, const char *present)
 {
 	if (!present && !e->next)
@@ -93,7 +94,8 @@ static bool is_version(const char *path)
 	return slice_has_prefix(slice_of(path), PROJECTS_RELEASES "/");
 }
 
-/* For a file that gets a new path, if tasks have a release's content at `from`. */
+/* Decides what to do with a file that gets a new path, if the file at its old path `from` has not
+ * been edited. */
 static enum release_step decide_unedited_move(const struct release_entry *e, const char *at_path,
 					      const char *at_from)
 {
@@ -101,8 +103,8 @@ static enum release_step decide_unedited_move(const struct release_entry *e, con
 		return strcmp(at_from, e->next) == 0 ? RELEASE_CARRY : RELEASE_WRITE;
 	if (release_is_same(at_path, e->next))
 		return RELEASE_LEAVE;
-	/* A version has its release's file, unless tasks have changed it; then that change
-	 * stays. */
+	/* Between two folders below releases/, the file at the new path differs only if tasks have
+	 * changed it. Keep that change. */
 	if (is_version(e->from) && is_version(e->path) && !e->top)
 		return RELEASE_LEAVE;
 	return RELEASE_OBSTACLE;
@@ -138,7 +140,7 @@ static bool is_untouched(const struct release_entry *e, const char *at_from)
 			 release_version(&a, e->name, &(struct labels){ &only, 1 }));
 
 	arena_done(&a);
-	return fits_version || (is_empty && !e->last); /* a data file begins empty */
+	return fits_version || (is_empty && !e->last); /* a new, empty data file is untouched */
 }
 
 enum release_step release_decide(const struct release_entry *e, const char *at_path,

@@ -25,8 +25,8 @@ enum {
 	RELEASE_BLOCK = 64 << 10,
 };
 
-/* The host's files that a release has replaced are kept in a folder whose name is the writable
- * folder's, this suffix, and the head's `stamp`. */
+/* When a release replaces files that were edited on the host, they are kept in a separate folder.
+ * Its name is the writable folder's name, this suffix, and release_head.stamp. */
 #define RELEASE_ASIDE ".edited-"
 
 enum release_news {
@@ -56,10 +56,11 @@ struct release_head {
 
 struct release_entry {
 	const char *name; /* for messages: "./Caddyfile" */
-	const char *path; /* below the project's own folder */
-	const char *root; /* for a check: `path` lies below this one of the job's sources instead */
-	/* Where tasks have had the file so far, if not at `path`: a path below the project's own
-	 * folder, or one of the job's sources. */
+	const char *path; /* relative to the project's folder in PROJECTS_FOLDER */
+	/* for a check: the folder of the job that contains `path`, in place of the project's */
+	const char *root;
+	/* Where tasks have had the file so far, if not at `path`: a path below the project's folder
+	 * in PROJECTS_FOLDER, or one of the host paths that the job may read. */
 	const char *from;
 	/* digests in the last and the new release; NULL if it lacks the file */
 	const char *last, *next;
@@ -84,12 +85,12 @@ enum release_step {
 	RELEASE_OBSTACLE, /* an earlier copy with other content is at `path` */
 };
 
-/* Decides what to do with one entry. at_path, at_from: the digests of what the host has there, or
- * NULL for nothing. keeps: as in struct release_head. */
+/* Decides what to do with one file of a release. at_path, at_from: the digests of what the host has
+ * at e->path and e->from, or NULL for nothing. keeps: in a conflict, the host's file stays. */
 enum release_step release_decide(const struct release_entry *e, const char *at_path,
 				 const char *at_from, int keeps);
-/* Returns the step by which the release wins a RELEASE_CONFLICT, once the host's content is set
- * aside. */
+/* Returns what to do with a file after RELEASE_CONFLICT if the release's content takes precedence,
+ * once the host's content is set aside. */
 enum release_step release_overrule(const struct release_entry *e, const char *at_path,
 				   const char *at_from);
 /* Returns true if the content is a complete Git LFS pointer file. */

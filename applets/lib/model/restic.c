@@ -170,7 +170,7 @@ int restic_read_lines(struct arena *a, struct slice rest, struct restic_credenti
 	return 0;
 }
 
-/* Returns what is wrong, or NULL. */
+/* Returns why the backup destination or its credentials cannot be used, or NULL. */
 static const char *refuse_destination(const char *destination, const struct restic_credentials *c)
 {
 	struct slice rest = slice_of(destination);
@@ -181,7 +181,8 @@ static const char *refuse_destination(const char *destination, const struct rest
 
 	if (*destination == '/')
 		return NULL;
-	/* A password may contain a slash, and a user's name an @. */
+	/* Look for ":" and then "@" in the whole rest, because a password may contain a slash, and
+	 * a user's name an @. */
 	if (strchr(host, ':') && strchr(strchr(host, ':'), '@') && (url || !slice_is(kind, "sftp")))
 		return "it would show its password: give the login in the credentials instead";
 	if (slice_is(kind, "s3") && (!*path || !path[1]))

@@ -1,6 +1,7 @@
 /* restic.h - one job with one of restic's repositories, and its result. Pure.
  *
- * A snapshot has parts. Each has a path, under which restic alone finds it, too:
+ * An order describes the job to a node. The job's slot is its staging folder on that node. A part
+ * is one saved item of a snapshot. Each part has a path, under which restic alone finds it, too:
  *
  *	/volumes/shop_db	a volume
  *	/folders/srv/shop/data	the host's folder or file /srv/shop/data
@@ -12,7 +13,7 @@
 #define SB_MODEL_RESTIC_H
 #include "applets/lib/model/table.h"
 
-#define RESTIC_NO_SHARE "none" /* the share for a check that reads no data */
+#define RESTIC_NO_SHARE "none" /* restic_order.share for a check that reads no data */
 #define RESTIC_IMAGE	"docker.io/restic/restic:0.19.1"
 /* The line of the credentials that has restic's options, such as s3.bucket-lookup=dns. */
 #define RESTIC_OPTIONS_LINE "RESTIC_EXTENDED_OPTIONS"
@@ -31,20 +32,21 @@ enum restic_verb {
 	RESTIC_PRUNE, /* forgets snapshots, and frees their room */
 	RESTIC_CHECK, /* checks the structure, and reads a share of the data */
 	RESTIC_CAPTURE, /* snapshots the parts now, for a later RESTIC_SAVE with is_captured */
-	RESTIC_LOAD, /* gives the dump in the job's slot to the command, at most once */
+	RESTIC_LOAD, /* pipes the fetched dump into the load command, at most once */
 	RESTIC_PROBE, /* only opens the repository, to tell whether the destination works */
 	/* For a restore test: */
-	/* Puts a file or folder into the job's slot, where a container can bind it. With a
-	 * snapshot, it is the path `inside` within the part. Without one, it is the host path that
-	 * the part names; a folder's content is then copied only with is_live. */
+	/* Puts a file or folder into the job's staging folder, where a container can bind it. With
+	 * a snapshot, the source is the path `inside` within the saved volume. Without one, it is
+	 * the host path in restic_part.name; a folder's content is then copied only with
+	 * is_live. */
 	RESTIC_COPY,
-	RESTIC_TAIL, /* reads the last output of the part's task */
+	RESTIC_TAIL, /* reads the last output of the task restic_part.task_id */
 };
 
 enum restic_kind {
-	/* a volume or folder. A fetch stages it in the job's slot, like an archive */
+	/* a volume or folder; a fetch puts it into the job's staging folder, like an archive */
 	RESTIC_VOLUME,
-	RESTIC_DUMP, /* a fetch stages it in the job's slot, as an archive without files */
+	RESTIC_DUMP, /* a fetch puts it into the staging folder, as an archive without files */
 	RESTIC_OWN_IMAGE, /* a fetch loads it, with its tags */
 	RESTIC_STATE,
 };
@@ -65,7 +67,7 @@ struct restic_part {
 	/* for an image: a fetch gives it this name, unless another image has the name */
 	const char *alias;
 	int is_only_checked; /* a fetch makes sure that the part is whole, and discards it */
-	/* may be huge: it is read live if necessary, and fetched to its own disk */
+	/* it may be huge: it is read while tasks write if necessary, and fetched to its own disk */
 	int may_be_live;
 	int is_dry_run; /* with is_only_checked: a fetch only checks that the target can take it */
 	/* the local driver's options for a fetched volume that binds a folder */
@@ -80,9 +82,10 @@ struct restic_part {
 
 /* Which swarm has made a snapshot of the state: see model/backup_origin.h. */
 struct restic_origin {
-	const char *writer; /* the writer's name, or NULL if it had none */
+	const char *writer; /* the name of the swarm that wrote it, or NULL if it had none */
 	int64_t run_at;
-	struct labels accepted; /* a writer -> run_at of its last accepted backup, in RFC 3339 */
+	/* a swarm's name -> run_at of its last accepted backup (RFC 3339) */
+	struct labels accepted;
 	int64_t saved_at; /* only for RESTIC_LIST: the time by which its run had read all data */
 };
 
@@ -107,7 +110,8 @@ struct restic_order {
 	const char *inside;
 };
 
-/* A node repeats a job's last report in each session, until the leader withdraws the assignment. */
+/* A node's report on a restic job. The node repeats the last report in each session with the
+ * leader, until the leader withdraws the job. */
 struct restic_report {
 	const char *id; /* the transfer's task_id */
 	int is_over;
@@ -117,10 +121,11 @@ struct restic_report {
 	int is_absent;
 	const char *progress;
 	/* Snapshot ids. RESTIC_SAVE: the new one, or none if a registry has the image. RESTIC_LIST:
-	 * all. RESTIC_CHECK: those of the order that exist; all, if the order has none. */
+	 * all. RESTIC_CHECK: those of restic_order.snapshots that exist, or all if that list is
+	 * empty. */
 	struct strings snapshots;
 	/* struct restic_origin. RESTIC_LIST: one for each snapshot. RESTIC_INIT and RESTIC_CHECK of
-	 * the state: one for each writer's recent snapshots. */
+	 * the state: one for each recent snapshot of each swarm that has written there. */
 	struct list origins;
 	uint64_t bytes, added_bytes; /* the size of the saved files, and the repository's growth */
 	/* RESTIC_SAVE: a folder -> why no restore could replace it, or why it is in `unmounted`. */

@@ -97,7 +97,7 @@ enum run_kind {
 enum run_id { RUN_OPTIONS(RUN_ID_OF, RUN_ID_OF, RUN_ID_OF) RUN_IDS };
 /* clang-format on */
 
-enum { RUN_UMASK_LEVEL = 8 }; /* model/level.h */
+enum { RUN_UMASK_LEVEL = 8 }; /* the feature level (model/level.h) that added umask */
 
 struct run_option {
 	const char *name, *member, *choices;

@@ -6,14 +6,15 @@
 #include <string.h>
 #include "base/path.h"
 
-/* Where a path leads in one view. */
+/* The result of resolving a path, either in the container or on the host. */
 struct path_end {
 	const char *found; /* the part that exists, without links; "" for the root */
 	struct same_path_file file; /* the file at `found` */
 	const char *missing; /* the names after it; "" if the whole path exists */
 };
 
-/* root: the view's root in the container; "" for its own. */
+/* Resolves the path below `root`, which is SAME_PATH_HOST for the host's files, or "" for the
+ * container's. */
 static struct path_end follow_view_path(const struct same_path_views *v, const char *root,
 					const char *path)
 {
@@ -64,7 +65,8 @@ static const char *without_host_prefix(const char *path)
 		       path;
 }
 
-/* A move or a restore replaces a folder, so the container needs the folder above it. */
+/* Returns the `-v` option that the container needs for the path. It mounts the parent folder,
+ * because a move or a restore replaces the folder itself. */
 static const char *choose_mount_option(struct arena *a, const struct path_end *own)
 {
 	const char *path = without_host_prefix(arena_printf(a, "%s%s", own->found, own->missing));

@@ -2,8 +2,8 @@
 #include "applets/lib/model/scheduled_job.h"
 #include "applets/lib/model/settings.h"
 
-/* p may be NULL. The default always comes with its delay; `docker stack deploy` sends a file's
- * `restart: always` without one. */
+/* Returns true if p is NULL, or equals Docker's default policy including its delay. A `restart:
+ * always` from `docker stack deploy` has no delay, and so counts as the user's choice. */
 static bool is_default_restart_policy(const struct restart_policy *p)
 {
 	if (!p)

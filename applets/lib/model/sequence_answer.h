@@ -1,13 +1,14 @@
-/* sequence_answer.h - the request that puts several staged archives in place, and its answers.
- * Pure.
+/* sequence_answer.h - the request that imports several uploaded archives, and its answers. Pure.
  *
- * applets/swarm/volume/sequence.h describes the steps. answer.h has the rule for absent strings.
+ * The archives replace a project's data together. Each is a part: a volume, a folder or a database
+ * dump. applets/swarm/volume/sequence.h describes the steps. answer.h has the rule for absent
+ * strings.
  */
 #ifndef SB_MODEL_SEQUENCE_ANSWER_H
 #define SB_MODEL_SEQUENCE_ANSWER_H
 #include "applets/lib/model/table.h"
 
-/* the level that added the request, and a backup's record of the variables */
+/* the feature level that added this request, and a backup's record of the variables */
 enum { SEQUENCE_LEVEL = 8 };
 
 /* The settings with which some data was written, as digests. A weak password can be guessed from
@@ -23,9 +24,10 @@ struct data_origin {
 
 struct sequence_part {
 	const char *volume; /* the name of the volume or folder that gets the data */
-	const char *node_id; /* in a request, also a host's name; absent: the volume's home */
+	const char *node_id; /* in a request, may be a hostname; if absent, the volume's node */
 	const char *staged; /* the id of its archive on that node; absent before the fetch */
-	/* For a volume without a home: the preferred node, and its service's constraints. */
+	/* For a volume that is on no node yet: the preferred node, and its service's
+	 * constraints. */
 	const char *preferred;
 	struct strings constraints;
 	/* The part is a dump for the service with this name, and the managers choose `volume`. */
@@ -46,15 +48,15 @@ struct sequence_request {
 struct sequence_plan {
 	struct list parts; /* struct sequence_part, each with its node's id */
 	struct strings notes; /* for the user: the secrets and variables that differ */
-	/* Sentences that the user must confirm: who else may use a part, and which databases would
-	 * get another project's passwords. */
+	/* Sentences that the user must confirm: who else may use one of the volumes, and which
+	 * databases would get another project's passwords. */
 	struct strings shared, risks;
 	struct strings services; /* names of the services that must run afterwards */
 };
 
 /* GET /swarm/projects/NAME/data */
 struct sequence_progress {
-	int is_running; /* parts are being swapped, or swapped back */
+	int is_running; /* the data is being replaced, or put back after a failure */
 	const char *err; /* why the last attempt has failed */
 	struct data_origin *origin; /* with ?origin=1: the project's present settings */
 };

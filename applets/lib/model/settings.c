@@ -91,7 +91,7 @@ const struct label_setting settings_table[] = {
 	{ SETTING(PROBE_LABEL, SERVICE, CHOICE, is_unprobed), .choices = probes_names,
 	  .refusal = PROBE_LABEL ": must be on or off",
 	  .help = "Whether the nodes probe the service's ports, routes and tasks" },
-	/* No container starts faster than ten times a second. */
+	/* The maximum is 600 a minute, because containers cannot start faster than that. */
 	{ SETTING(REBALANCE_LABEL, SERVICE, COUNT, moves_per_minute), .min = 1, .max = 600,
 	  .refusal = "rebalance: \"$\" is not a number of tasks a minute, 1 to 600",
 	  .help = "How many tasks a minute may move, so that the service spreads evenly again" },
@@ -374,7 +374,8 @@ static int read_choices(const char *const *choices, const char *text)
 	return 1;
 }
 
-/* Looks for the schedule's next day only if the caller asks why: that search takes long. */
+/* Parses the schedule's labels into *out. Only if `why` is given, also checks that each schedule's
+ * day ever comes, because that search is slow. */
 static int read_schedule(const char *text, const struct labels *all, struct schedule *out,
 			 struct errmsg *why)
 {
@@ -402,7 +403,8 @@ static bool is_text_type(enum setting_type type)
 	return type >= SETTING_TEXT && type <= SETTING_URL;
 }
 
-/* why: NULL, or receives what a schedule's parser has to say. */
+/* Parses one label's value into *out, and returns 1 if it is valid. why: NULL, or receives the
+ * error of a wrong schedule. */
 static int read_setting(const struct label_setting *s, const char *value, const struct labels *all,
 			struct settings *out, struct errmsg *why)
 {
@@ -654,7 +656,7 @@ static int check_setting_value(const struct label_setting *s, const char *value,
 			  why.text);
 }
 
-/* Returns true if the stored labels have the same wrong value, and it was as wrong there. */
+/* Returns true if the stored labels already have this value, and it was invalid there too. */
 static bool is_stored_mistake(const struct label_setting *s, const char *value,
 			      const struct labels *stored)
 {
@@ -670,7 +672,8 @@ int settings_check(const struct labels *labels, enum setting_place place,
 		const struct label *l = &labels->items[i];
 		const struct label_setting *s = settings_find(l->key, place);
 
-		/* A job with a misspelt schedule would run at once. */
+		/* Refuse a new unknown label of a service: for example, a job whose schedule label
+		 * is misspelt would run at once. */
 		if (!s && place == SETTING_OF_SERVICE && is_own_label(l->key) &&
 		    !(stored && labels_get(stored, l->key)))
 			return refuse_setting_name(l->key, place, msg);
@@ -693,7 +696,7 @@ static bool resembles_own_label(const char *key)
 	struct slice rest = slice_of(key);
 	struct typos prefix = { .typed = slice_cut(&rest, '.') };
 
-	if (prefix.typed.len + 1 < strlen("swarmbox")) /* as "com", which most labels have */
+	if (prefix.typed.len + 1 < strlen("swarmbox")) /* too short, like the common "com" */
 		return false;
 	typos_offer(&prefix, SLICE("swarmbox"));
 	return is_own_label(key) || (rest.len && prefix.nearest.len && prefix.cost <= 1);

@@ -130,7 +130,8 @@ enum traefik_labels { TRAEFIK_LABELS_IGNORE, TRAEFIK_LABELS_FOLLOW };
 enum volumes_mode { VOLUMES_WAIT, VOLUMES_LEAVE };
 enum restart_way { RESTART_BY_NEW_TASK, RESTART_IN_PLACE };
 
-/* The values of one object. The table says what they mean. Texts belong to the object's labels. */
+/* The settings of one object, which settings_table describes. The strings are borrowed from the
+ * object's labels. */
 struct settings {
 	/* of a service */
 	int64_t alert_after_ns;
@@ -233,7 +234,7 @@ enum setting_type {
 struct label_setting {
 	const char *name;
 	uint8_t places; /* enum setting_place, as bits */
-	uint8_t level; /* the level that added the setting, or 0 if LEVEL_OLDEST has it */
+	uint8_t level; /* the feature level that added the setting, or 0 if LEVEL_OLDEST has it */
 	uint16_t offset; /* the member's offset in struct settings */
 	enum setting_type type;
 	int64_t usual; /* the default of a number */
@@ -280,9 +281,10 @@ void settings_parse_swarm(struct arena *a, struct cluster_spec *spec); /* for se
  * model/node.h. Both may be NULL. */
 uint32_t settings_heartbeat_ms(const struct cluster *cluster, const struct node *node);
 
-/* Returns the row of a label at one of these places, or NULL. */
+/* Returns the row of settings_table for a label on one of these kinds of object (bits of enum
+ * setting_place), or NULL. */
 const struct label_setting *settings_find(const char *key, unsigned places);
-/* Returns the level that a label with this value needs; 0: LEVEL_OLDEST has it. */
+/* Returns the feature level that a label with this value needs, or 0 if LEVEL_OLDEST is enough. */
 uint8_t settings_level(const struct label_setting *s, const char *value);
 /* Returns true if the text is that word, in any case and with at most two wrong letters. */
 bool settings_resembles(struct slice typed, const char *word);
@@ -292,7 +294,8 @@ bool settings_resembles(struct slice typed, const char *word);
  * already stored is not refused. */
 [[nodiscard]] int settings_check(const struct labels *labels, enum setting_place place,
 				 const struct labels *stored, struct errmsg *msg);
-/* Returns 1, with msg, if a label "swarmbox.*" is unknown at this place or has a wrong value. */
+/* Returns 1, with msg, if a label "swarmbox.*" is unknown for this kind of object or has a wrong
+ * value. */
 int settings_find_ignored(const struct labels *labels, enum setting_place place,
 			  struct errmsg *msg);
 #endif

@@ -1,4 +1,5 @@
-/* Implements share.h. An empty label counts as absent, so that any client can end a share. */
+/* Implements share.h. An empty label counts as absent, so that any client can turn the sharing
+ * off. */
 #include "applets/lib/model/share.h"
 #include "base/id.h"
 #include "applets/lib/model/run.h"

@@ -12,14 +12,15 @@ enum {
 	SHARE_GROUP_MAX = 64, /* services in a sidecar group; all are checked when one changes */
 };
 
-/* All but SHARE_VOLUMES are namespaces, which end with the owner's container. */
+/* What a sidecar shares with its main container. All but SHARE_VOLUMES are namespaces, which end
+ * with that container. */
 enum share_kind { SHARE_NETWORK, SHARE_PID, SHARE_IPC, SHARE_VOLUMES, SHARE_KINDS };
 
 extern const char *const share_labels[SHARE_KINDS];
 
 struct share {
 	enum share_kind kind;
-	const char *owner; /* a service's name; in task.shares, a container's id */
+	const char *owner; /* the main service's name; in task.shares, its container's id */
 	int is_read_only; /* only for SHARE_VOLUMES */
 };
 
@@ -30,9 +31,10 @@ bool share_has_any(const struct container_spec *c);
 const char *share_network_owner(const struct container_spec *c);
 /* Returns the spec's struct share in the order of their kinds, at most SHARE_GROUP_MAX; in a. */
 struct list share_list(struct arena *a, const struct container_spec *c);
-/* Returns true if the share's owner has this name. Service names are compared ignoring case. */
+/* Returns true if share->owner is the named service. Names are compared ignoring case. */
 bool share_is_of(const struct share *share, const char *service);
-/* Returns true if one of the shares is a namespace of this service. */
+/* Returns true if a sidecar with these shares uses a namespace of the named service, which must
+ * therefore be running. */
 bool share_needs_running(const struct list *shares, const char *service);
 /* Returns 0, or ERR_INVALID with msg for a wrong label, and for a setting that a container in the
  * network of another cannot have. a: scratch memory. */

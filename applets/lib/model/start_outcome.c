@@ -28,8 +28,9 @@ const char *start_outcome_failure(const struct task *t, uint64_t serial)
 	return start_outcome_is_refused(t) ? reason : NULL;
 }
 
-/* t: the slot's current or newest task. The service's desired state reaches it a moment later, and
- * a replica that has ended for good gets a new task for that desired state. */
+/* Returns true if the replica has yet to carry out the request to start. t: its current or newest
+ * task. The service's request is considered too, because it reaches the task a moment later, and a
+ * replica that has ended permanently gets a new task for it. */
 static bool is_start_awaited(const struct service *s, const struct condition *c,
 			     const struct task *t, uint64_t serial)
 {

@@ -1,5 +1,5 @@
-/* Implements tracked.h. Lists are sorted by path. In a list of changes, a path without a digest is
- * removed. */
+/* Implements tracked.h. A list maps the paths of a release's files to their digests, sorted by
+ * path. In a list of changes, a path without a digest is removed. */
 #include "applets/lib/model/tracked.h"
 #include <assert.h>
 #include <stdlib.h>
@@ -60,7 +60,8 @@ static void append_file(struct arena *a, struct labels *files, const char *path,
 	files->items[files->count++] = (struct label){ path, digest };
 }
 
-/* The changes may have any order, and the last one of a path counts. */
+/* Returns `files` (path -> digest) with the changes applied. The changes may have any order, and
+ * the last one for a path wins. */
 static struct labels apply_changes(struct arena *a, struct labels files, struct labels changes)
 {
 	struct labels result = { 0 };
@@ -102,7 +103,7 @@ static struct labels list_changes(struct arena *a, struct labels from, struct la
 	return changes;
 }
 
-/* Either digest may be NULL. */
+/* Returns true if two digests match, or both are NULL. */
 static bool is_same_content(const char *a, const char *b)
 {
 	return (!a && !b) || release_is_same(a, b);
@@ -205,8 +206,9 @@ static void put_list_first(struct tracked *t, const char *name)
 	t->state.lists = all;
 }
 
-/* Writes the index. pending: as in struct tracked_state. The binds of earlier releases are kept,
- * because a rollback may need them. */
+/* Writes the object store's index. pending: the name of the file list that an unfinished job works
+ * towards, or NULL. The binds of earlier releases stay in the index, because a rollback may need
+ * them. */
 static void save_state(struct tracked *t, const char *pending)
 {
 	const struct strings known[] = { t->folder->versions, t->state.versions };
@@ -247,7 +249,8 @@ void tracked_doubt(struct tracked *t)
 		write_object(t, TRACKED_INDEX, &index_table, &t->state);
 }
 
-/* Updates the present list for each path at which the folder already matches `files`. */
+/* Updates t->present, the files that the folder is believed to have, for each path at which the
+ * disk already matches `files`. */
 static void recognise_files(struct tracked *t, struct labels files)
 {
 	const struct labels changes = list_changes(t->arena, t->present, files, ".");
@@ -262,7 +265,8 @@ static void recognise_files(struct tracked *t, struct labels files)
 	t->present = apply_changes(t->arena, t->present, found);
 }
 
-/* Returns false if there is no present list. */
+/* Reads the list of the folder's current release files into t->present, and corrects it after an
+ * interrupted job or an import. Returns false if there is no such list. */
 static bool read_present(struct tracked *t)
 {
 	struct labels files;
@@ -298,7 +302,8 @@ static bool take_versions(struct arena *a, struct labels files, struct strings *
 
 /* ---- from one list to another ---- */
 
-/* Stores the present files of the paths that change. */
+/* Copies the current release files at the paths in `changes` to the object store, so that a
+ * rollback can restore them. */
 static void keep_present(const struct tracked *t, struct labels changes)
 {
 	for (uint32_t i = 0; i < changes.count; i++) {
@@ -332,7 +337,7 @@ static void remove_empty_folders(const struct tracked *t, const char *file, stru
 	}
 }
 
-/* A job may have ended between the removal of a file and that of its folders. */
+/* Removes the empty folders that an interrupted job may have left after removing their files. */
 static void finish_removals(const struct tracked *t, struct labels wanted)
 {
 	struct labels before;
@@ -353,7 +358,7 @@ static void name_left_file(struct tracked *t, const char *path)
 		t->state.left = strings_with(t->arena, &t->state.left, path);
 }
 
-/* What becomes of a path at which the wanted list differs from the present one. */
+/* What to do with a path whose file differs between the wanted release and the current one. */
 enum file_step {
 	FILE_FITS, /* the folder already has the wanted content */
 	FILE_IS_DATA, /* it has left the release, but no rollback may remove it */
@@ -368,24 +373,25 @@ static enum file_step choose_file_step(const struct tracked *t, struct label wan
 {
 	if (slice_equal(slice_of(on_disk), slice_of(wanted.value)))
 		return FILE_FITS;
-	/* A path that has once been data may have the only copy of that data. */
+	/* Keep a path that has held tasks' data, because it may have the only copy. */
 	if (!wanted.value && find_digest(&t->state.data, wanted.key))
 		return FILE_IS_DATA;
-	/* A container mounts this folder. */
+	/* Keep a folder that a container mounts. */
 	if (!wanted.value && is_bound_folder(t, wanted.key))
 		return FILE_IS_DATA;
-	/* Only what a release has brought is touched. A deletion counts as an edit. */
+	/* Change only a file that still has its release's content. A deletion counts as an edit. */
 	if (!is_same_content(on_disk, find_digest(&t->present, wanted.key)))
 		return FILE_IS_EDITED;
 	return FILE_CHANGES;
 }
 
-/* Returns false if the path keeps the file of another release. */
+/* Brings one path to the wanted content, unless it has data or an edit. Returns false if that has
+ * failed, so that the path keeps the file of another release. */
 static bool change_file(struct tracked *t, struct label f, struct labels wanted)
 {
 	const char *on_disk = t->disk->look(t, f.key);
 
-	assert(t->state.pending); /* the next job must be able to recognise this change */
+	assert(t->state.pending); /* so the next job can recognise this change */
 	switch (choose_file_step(t, f, on_disk)) {
 	case FILE_FITS:
 	case FILE_IS_DATA:
@@ -403,7 +409,7 @@ static bool change_file(struct tracked *t, struct label f, struct labels wanted)
 	return true;
 }
 
-/* Returns false if the lists are equal. */
+/* Changes the folder's release files to `wanted`. Returns false if there was nothing to change. */
 static bool change_files(struct tracked *t, struct labels wanted)
 {
 	const struct labels changes = list_changes(t->arena, t->present, wanted, ".");
@@ -422,7 +428,8 @@ static bool change_files(struct tracked *t, struct labels wanted)
 	return true;
 }
 
-/* Finds the last synced list that has a wanted version of the bind. Returns false if none has. */
+/* Reads into *files the newest stored file list in which the bind has a wanted version. Returns
+ * false if there is none. */
 static bool find_list(const struct tracked *t, const char *bind, struct labels *files)
 {
 	for (uint32_t i = 0; i < t->state.lists.count; i++) {
@@ -433,7 +440,8 @@ static bool find_list(const struct tracked *t, const char *bind, struct labels *
 	return false;
 }
 
-/* Returns false if the object store lacks a version, whose bind then keeps its files. */
+/* Sets *wanted to the release files that the folder should have. Returns false if the object store
+ * lacks the wanted version of a bind; that bind then keeps its files. */
 static bool find_wanted(const struct tracked *t, struct labels *wanted)
 {
 	struct arena *a = t->arena;
@@ -441,7 +449,8 @@ static bool find_wanted(const struct tracked *t, struct labels *wanted)
 	bool is_whole = true;
 
 	*wanted = t->present;
-	for (uint32_t i = t->folder->versions.count; i-- > 0;) { /* "./a/b=" sorts before "./a=" */
+	/* inner binds last, so that they win */
+	for (uint32_t i = t->folder->versions.count; i-- > 0;) {
 		const char *bind = tracked_bind(a, t->folder->versions.items[i]);
 
 		if (find_list(t, bind, &files))
@@ -452,8 +461,8 @@ static bool find_wanted(const struct tracked *t, struct labels *wanted)
 	return is_whole;
 }
 
-/* Records the files that are no longer in the release as data, unless an entry of a file sync
- * removes them. */
+/* Records the files of `last` that `next` lacks as tasks' data, which a rollback must not remove.
+ * tracked_note undoes this for a file that `up` removes. */
 static void note_data(struct tracked *t, struct labels last, struct labels next)
 {
 	for (uint32_t i = 0; i < last.count; i++) {
@@ -462,8 +471,8 @@ static void note_data(struct tracked *t, struct labels last, struct labels next)
 	}
 }
 
-/* Records the imported files that differ from the present list. They stay until the next `up` or
- * rollback, and may be older than all lists. */
+/* After an import, records in t->state.left the files that differ from the current release. They
+ * stay until the next `up` or rollback, and may be older than all stored releases. */
 static void name_imported_files(struct tracked *t)
 {
 	struct labels files;
@@ -491,19 +500,21 @@ static bool has_wanted_versions(const struct tracked *t)
 	return true;
 }
 
-/* Who has chosen the wanted versions. */
+/* Which command has chosen the release files that the folder should have. */
 enum chooser {
 	CHOOSER_KNOWN, /* a rollback, or an `up` that has told this node its files */
-	CHOOSER_OLDER_UP, /* an `up` that does not tell the node that a file has become data */
+	CHOOSER_OLDER_UP, /* an older `up`, which does not report files that have become data */
 	CHOOSER_OLDER_UP_UNKNOWN, /* such an `up`, and the object store lacks one of its versions */
 };
 
-/* is_whole: the object store has all wanted versions. synced: gets the last `up`'s list. */
+/* Returns which command has chosen the wanted release files. is_whole: the object store has all of
+ * them. synced: gets the file list of the last `up`. */
 static enum chooser find_chooser(const struct tracked *t, bool is_whole, struct labels *synced)
 {
 	if (t->folder->unsure_at <= t->state.unsure_at)
 		return CHOOSER_KNOWN;
-	/* Without that list, there is nothing to compare the older `up` with. */
+	/* Without the last `up`'s file list, there is nothing to compare the older client's release
+	 * with. */
 	if (!read_list(t, t->state.synced, synced))
 		return CHOOSER_KNOWN;
 	return is_whole ? CHOOSER_OLDER_UP : CHOOSER_OLDER_UP_UNKNOWN;
@@ -518,7 +529,8 @@ void tracked_fit(struct tracked *t)
 		name_imported_files(t);
 		return;
 	}
-	/* Without a present list, release files cannot be distinguished from data. */
+	/* Change nothing without a list of the current release files, because they cannot then be
+	 * distinguished from data. */
 	if (!read_present(t))
 		return;
 	const bool is_whole = find_wanted(t, &wanted);
@@ -531,7 +543,7 @@ void tracked_fit(struct tracked *t)
 		t->state.data = apply_changes(t->arena, t->state.data, t->data);
 		break;
 	case CHOOSER_OLDER_UP_UNKNOWN: /* any file may be data now, so no rollback may touch one */
-		(void)change_files(t, synced); /* as that client assumes */
+		(void)change_files(t, synced); /* that client assumes these files */
 		t->disk->sweep(t, &(struct map){});
 		return;
 	}
@@ -587,7 +599,7 @@ void tracked_open(struct tracked *t, int is_listed)
 
 static bool is_entry_of_folder(const struct tracked *t, const struct release_entry *e)
 {
-	/* Such an entry names a checkout's file, or a version. */
+	/* Ignore a file in the user's project folder, or among the read-only release files. */
 	if (e->root || !host_path_is_within(e->path, PROJECTS_WRITTEN))
 		return false;
 	return host_path_is_within(e->name, tracked_path(t->arena, t->folder->volume));
@@ -611,7 +623,8 @@ void tracked_note(struct tracked *t, struct release_entry *e, const char *at_pat
 		append_file(t->arena, &t->data, e->name, "");
 	if (e->from)
 		return;
-	/* `up` knows only its last release. After a rollback, this node's list is the true base. */
+	/* `up` knows only its last release. After a rollback, compare with the file that this node
+	 * has put there instead. */
 	if (is_repeated || is_same_content(at_path, had)) {
 		e->last = had;
 		e->was_there = had != nullptr;
@@ -621,7 +634,8 @@ void tracked_note(struct tracked *t, struct release_entry *e, const char *at_pat
 void tracked_begin(struct tracked *t, const struct release_head *head)
 {
 	if (!t->is_listed && t->changes.count && head->folders.count) {
-		/* A wider or narrower bind has the files now, with an object store of its own. */
+		/* Empty this object store: the files now belong to a bind of a parent folder or
+		 * subfolder, which has its own store. */
 		t->disk->sweep(t, &(struct map){ 0 });
 		t->changes.count = 0;
 	}
@@ -632,7 +646,8 @@ void tracked_begin(struct tracked *t, const struct release_head *head)
 	save_state(t, write_list(t, apply_changes(t->arena, t->present, t->changes)));
 }
 
-/* Saves the state without the lists that no kept version needs, and then removes their files. */
+/* Saves the index without the file lists that no version in `kept` needs, and then removes the
+ * unneeded files from the object store. */
 static void forget_versions(struct tracked *t, struct strings kept)
 {
 	const struct strings lists = t->state.lists;

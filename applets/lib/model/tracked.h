@@ -5,10 +5,11 @@
  * files.
  *
  * So, as git does, the folder's node keeps an object store outside the folder: a copy of each file,
- * a list for each release, and an index that names the present list. The managers only name the
- * versions that the last `up` or rollback has chosen. The node changes the folder from the present
- * list to the wanted one. It touches a path only if its content still matches the present list
- * (choose_file_step).
+ * a list of paths and digests for each release, and an index that names the present list. A version
+ * is a hash of one bind's files in a release. A file sync is the job in which `up` writes a
+ * release. The managers only name the versions that the last `up` or rollback has chosen. The node
+ * changes the folder from the present list to the wanted one. It touches a path only if its content
+ * still matches the present list (choose_file_step).
  *
  * A job may be interrupted at any step. It first stores its target list, so that the next job can
  * distinguish its half-done work from a task's writes.
@@ -21,14 +22,15 @@
 #include "base/map.h"
 #include "applets/lib/model/release.h"
 
-enum { TRACKED_LEFT_MAX = 20 /* further left files are not reported */ };
+enum { TRACKED_LEFT_MAX = 20 /* the most paths in tracked_state.left */ };
 
 /* The object store's name at the top of its folder, within a copy. */
 #define TRACKED_IN_COPY ".swarmbox-tracked"
 /* The object store's index file. A folder without it is not an object store. */
 #define TRACKED_INDEX "swarmbox-index"
 
-/* What a job is told about a folder. A version is written "./BIND=VERSION". */
+/* What a job is told about a writable folder. A version identifies a bind's files in one release,
+ * and is written "./BIND=VERSION". */
 struct tracked_folder {
 	const char *volume;
 	/* The wanted versions. From the managers they are sorted; an inner bind takes precedence,
@@ -41,7 +43,8 @@ struct tracked_folder {
 	struct labels last, next;
 };
 
-/* The object store's index. A list is a file that is named after its content. */
+/* The object store's index. A list holds the paths and digests of one release's files, and is
+ * stored in a file that is named after its content. */
 struct tracked_state {
 	struct strings lists; /* names of the lists, the last synced one first */
 	const char *synced, *present; /* the lists of the last `up`, and of the folder */
@@ -50,7 +53,8 @@ struct tracked_state {
 	int is_replaced;
 	int is_compared; /* with is_replaced: `left` has the import's differences */
 	uint64_t unsure_at; /* tracked_folder.unsure_at at the last file sync */
-	struct labels data; /* the keys are paths that have been data, which only `up` may remove */
+	/* keys: the paths that have held tasks' data, which only `up` may remove */
+	struct labels data;
 	struct strings versions; /* the versions of the list `present` */
 	/* paths that still differ from the list after the last change or import */
 	struct strings left;
@@ -89,36 +93,38 @@ struct tracked {
 	int is_listed; /* private: `folder` is from `up` */
 };
 
-/* Returns the path of the volume's object store, or NULL unless the volume is a writable folder in
- * a project's own folder. */
+/* Returns the path of the store that keeps the volume's release files, or NULL unless the volume is
+ * a writable folder below PROJECTS_FOLDER. */
 const char *tracked_object_store(struct arena *a, const char *volume);
-/* Returns the project's "./path" for a host path within a writable folder of a project's own
- * folder; else NULL. source may be NULL. */
+/* Returns the project's "./path" for a host path within PROJECTS_FOLDER/NAME/project; else NULL.
+ * source may be NULL. */
 const char *tracked_path(struct arena *a, const char *source);
 /* Returns the name of a file's copy in the object store. */
 const char *tracked_name(struct arena *a, struct label file);
-/* Returns the version of those files that lie within the bind. */
+/* Returns "BIND=VERSION", where VERSION is a hash of those of `files` (path -> digest) that are
+ * within the bind. */
 const char *tracked_version(struct arena *a, const char *bind, const struct labels *files);
-/* Returns the bind of a version. */
+/* Returns BIND for a text "BIND=VERSION". */
 const char *tracked_bind(struct arena *a, const char *version);
 
 /* Reads t->state, which stays zero if there is no object store. */
 void tracked_read(struct tracked *t);
 /* Notes that an import or a restore replaces the folder. */
 void tracked_doubt(struct tracked *t);
-/* Gives the folder the files of its versions, as far as the object store has them. */
+/* Changes the folder's release files to the versions in t->folder, as far as the object store has
+ * them. */
 void tracked_fit(struct tracked *t);
 
 /* ---- the steps of a file sync, for each folder ---- */
 
-/* Returns the folders to process, as struct tracked_folder: those in the head, and then the
- * remaining ones in `ordered`. */
+/* Returns the folders to process, as struct tracked_folder: those that the client lists in `head`,
+ * and then the remaining ones from `ordered`. */
 struct list tracked_list(struct arena *a, const struct release_head *head,
 			 const struct list *ordered);
 /* Begins a file sync of the folder. is_listed: the folder is in the release's head. */
 void tracked_open(struct tracked *t, int is_listed);
-/* Records an entry; call it before release_decide. It adjusts the entry so that a file which a
- * rollback has put at its path is not a conflict. */
+/* Records one file of the new release; call it before release_decide. It adjusts e so that a file
+ * which a rollback has put at its path is not a conflict. */
 void tracked_note(struct tracked *t, struct release_entry *e, const char *at_path);
 /* Call tracked_begin before the first change, and tracked_finish after the last. tracked_finish
  * also restores the files that a rollback has reverted, and forgets all versions except those in

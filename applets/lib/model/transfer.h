@@ -3,6 +3,11 @@
  * The leader gives each node a list of transfers, a client's command sends a single one, and the
  * worker hands each to a job (daemon/transfer/job_run.h).
  *
+ * Terms: a slot is the job's staging folder in DATA/copies, not a replica's number. A volume's home
+ * is the node with its valid data. A mark is the version counter of a volume's data (lineage.h). A
+ * tie is a host path that tasks need but keep no data in (persistent.h). Displaced content is a
+ * volume's earlier content, kept as old data.
+ *
  * All actions are sent as the same JSON object, struct transfer_message, in which one member means
  * different things to different actions. So only the code that sends, stores or receives a transfer
  * sees the message. All other code uses struct transfer: what the actions share, and a struct for
@@ -14,52 +19,61 @@
 
 struct restic_order;
 
-/* The folder of an archive's job in DATA/copies; the id of its struct session_exec follows. */
+/* The prefix of the folder in DATA/copies that receives an uploaded archive. The id of the upload's
+ * struct session_exec follows. */
 #define ARCHIVE_FOLDER "archive."
 #define ARCHIVE_OWNER  "owner" /* the file in such a folder with transfer_stage.owner */
-/* A pseudo folder; a generation follows this prefix. Importing it restores the content that the
- * first import after that generation has displaced, and deletes the present content. */
+/* The prefix of a folder name that does not exist on disk; a volume's version counter (generation)
+ * follows. Importing that name undoes the first import after that version: it restores the content
+ * which that import has replaced, and deletes the present content. */
 #define ARCHIVE_FORMER	   ARCHIVE_FOLDER "before-"
 #define BACKUP_STAGED_DUMP "dump" /* the file in such a folder that has a database's dump */
-#define MOVE_FOLDER "move." /* in DATA/copies, followed by a slot: a move to this node has begun */
+/* The prefix of a name in DATA/copies which shows that a move to this node has begun. The name of
+ * the copy's folder follows. */
+#define MOVE_FOLDER "move."
 
-/* A node refuses each action on data whose mark or copy is newer than the transfer's generation. */
+/* What a transfer does. A node refuses each action if its data or copy has a newer version than
+ * transfer.generation. */
 enum transfer_action {
 	/* These three have struct transfer_image or struct transfer_copy. */
-	TRANSFER_NONE, /* keep the slot's copy; or: the image's sources are all listed */
+	/* keep the copy in the folder `slot`; or: the image's sources are all listed */
+	TRANSFER_NONE,
 	TRANSFER_SEND,
 	TRANSFER_FETCH,
 	/* Once no container uses the volume: creates it if needed, gives it the content of the copy
-	 * in `slot`, and marks it. A volume that has this mark is left alone. The node reports its
-	 * holdings, or an error in struct session_copied. */
+	 * in the folder `slot`, and stores the transfer's version counter with it. A volume that
+	 * already has this version is left alone. The node reports its volumes, or an error in
+	 * struct session_copied. */
 	TRANSFER_RESTORE,
 	TRANSFER_CLEAR, /* like TRANSFER_RESTORE, with the same struct, but empties the volume */
-	/* Raises the marks of a task's volumes before a task with awaits_check starts. The task
-	 * waits while one of the volumes does not descend from its known mark. */
+	/* Raises the version counters of a task's volumes before a task with awaits_check starts.
+	 * The task waits while one of the volumes is older than the newest known version. */
 	TRANSFER_CHECK,
 	TRANSFER_REMOVE, /* deletes the volume; reported like TRANSFER_RESTORE */
 	TRANSFER_KEEP, /* runs no job: services need `volumes` or images, so a prune spares them */
-	TRANSFER_LIST, /* never sent: the node's own job that lists its holdings */
+	TRANSFER_LIST, /* never sent: the node's own job that lists its volumes */
 	/* These two come in struct session_exec, with one volume; from level 8 on, an export may
 	 * have several. */
 	TRANSFER_EXPORT, /* sends a tar archive of the volumes, or of what `backup` fetches */
 	TRANSFER_STAGE, /* stores the input, a tar archive, as a copy in ARCHIVE_FOLDER */
 	TRANSFER_BACKUP, /* runs `backup` once */
-	/* Like TRANSFER_STAGE: the input is a release (release.h) for the project's own folder in
-	 * `volumes`. */
+	/* Like TRANSFER_STAGE, but the input is a release's files (release.h), for the project's
+	 * folder that `volumes` names. */
 	TRANSFER_RELEASE,
-	/* Like TRANSFER_EXPORT: deletes the volume's displaced contents, and its own content if its
-	 * mark has `generation`. The output is a line for each deleted path. */
+	/* Sent like TRANSFER_EXPORT. Deletes the volume's replaced contents that were kept as old
+	 * data, and its present content if that has the version `generation`. The output is a line
+	 * for each deleted path. */
 	TRANSFER_DISCARD,
-	/* Never sent: the node's own job in an idle round (struct session_round). Its result has a
-	 * character for each copy, which is COMPARE_SAME if nothing has changed. */
+	/* Never sent: the node's own job that checks whether copies are still current (struct
+	 * session_round). Its result has a character for each copy, which is COMPARE_SAME if
+	 * nothing has changed. */
 	TRANSFER_COMPARE,
 };
 
 enum { TRANSFER_ACTIONS = TRANSFER_COMPARE + 1 };
 enum { COMPARE_SAME = '=', COMPARE_OTHER = '!' };
 
-/* A complete copy that may still be up to date. */
+/* A complete copy of volumes, which two nodes check to see whether it is still up to date. */
 struct idle_copy {
 	const char *id; /* the id of the first of its volumes */
 	uint64_t generation, step;
@@ -68,12 +82,13 @@ struct idle_copy {
 	 * time that has passed on the copy's node since then. */
 	int64_t confirmed_at;
 	uint64_t age_ms;
-	/* Only for a job: */
+	/* Only for TRANSFER_COMPARE. `slot` is the copy's folder in DATA/copies. */
 	const char *slot;
 	struct strings volumes, filled; /* as in the copy's transfer */
 	uint64_t fingerprint; /* the fingerprint of the copy's files after the last fetch */
-	int has_obstacle; /* the last fetch has reported an obstacle */
-	int needs_inspection; /* the copy's node also reads some blocks, and looks for obstacles */
+	int has_obstacle; /* the last fetch has found that the copy cannot be unpacked */
+	/* the copy's node also reads some blocks, and checks that it can unpack the copy */
+	int needs_inspection;
 };
 
 extern const struct table idle_copy_table;
@@ -100,29 +115,31 @@ struct transfer_image {
 	bool is_second_copy;
 };
 
-/* A copy of volumes that move together, from their home to the folder `slot` of another node. */
+/* A copy of volumes that move together, from the node that has them to the folder transfer.slot of
+ * another node. */
 struct transfer_copy {
 	uint64_t every_ms;
 	bool is_copied; /* the receiver has a whole copy */
 	bool is_final; /* the tasks have ended, and the next task has no node */
-	/* The receiver will become the home. Unless is_final, it gets only a preliminary copy,
+	/* The volumes will move to the receiver. Unless is_final, it gets only a preliminary copy,
 	 * which it unpacks beside the volumes (transfer_to_precopy). */
 	bool is_move;
 	bool may_reverse; /* the receiver may listen, and the sender dial */
 	struct list members; /* struct transfer_member: the volumes that a move's target creates */
 	struct strings filled; /* see transfer_filled */
-	/* From level 8 on: the tasks' images that have only a tag. Both nodes look them up in their
-	 * engines, and answer with struct session_image. */
+	/* From feature level 8 on: the tasks' images that have a tag but no digest. Both nodes look
+	 * them up in their engines, and answer with struct session_image. */
 	struct strings images;
-	uint64_t receiver_step; /* the step of the receiver's copy; the sending node sets it */
+	/* the version counter `step` of the receiver's copy; set by the sender */
+	uint64_t receiver_step;
 	uint64_t restores; /* as for a postponed restore; only distinguishes two transfers */
 };
 
 struct transfer_restore {
-	uint64_t copy_generation, copy_step; /* the mark of the oldest acceptable copy */
+	uint64_t copy_generation, copy_step; /* the version of the oldest acceptable copy */
 	struct labels labels; /* for a volume that the node must create */
-	/* struct transfer_member. For a folder or tie: the set's other folders that come from the
-	 * same copy. With is_precopy: the volumes to create. */
+	/* struct transfer_member. For a host path: the other folders that move with it and come
+	 * from the same copy. With is_precopy: the volumes to create. */
 	struct list members;
 	struct strings filled; /* see transfer_filled */
 	/* unpacks a move's preliminary copy beside the volumes, and replaces nothing */
@@ -130,8 +147,9 @@ struct transfer_restore {
 };
 
 struct transfer_check {
-	uint64_t fence_ms; /* how long the task may run without a session; 0 for no limit */
-	uint64_t added_steps; /* the steps to add to the marks; the node sets it */
+	/* how long the task may run without contact to the leader; 0: no limit */
+	uint64_t fence_ms;
+	uint64_t added_steps; /* what to add to the volumes' version counters; the node sets it */
 	struct strings filled; /* see transfer_filled */
 	/* struct tracked_folder (tracked.h): the folders whose release files the job updates, even
 	 * if `volumes` is empty. */
@@ -139,7 +157,8 @@ struct transfer_check {
 };
 
 struct transfer_remove {
-	struct strings kept_slots; /* the copies that other transfers need; the node sets them */
+	/* the folders of copies that other transfers need; set by the node */
+	struct strings kept_slots;
 	/* deletes the files of a folder that the swarm owns; any other is only forgotten */
 	int deletes_files;
 };
@@ -150,7 +169,8 @@ struct transfer_keep {
 	 * removed without the usual delay. "NAME@ID" is a name to remove, which the node then
 	 * reports as absent. */
 	struct strings doomed_images;
-	struct strings awaited_ties; /* ties whose paths must have files, and have none yet */
+	/* host paths at which tasks need files, and that have none yet */
+	struct strings awaited_ties;
 };
 
 struct transfer_list {
@@ -161,17 +181,19 @@ struct transfer_stage {
 	uint64_t strip; /* the number of leading components to remove from each path */
 	struct strings sources; /* a folder on the node to read instead of the input, or empty */
 	bool is_dump; /* the input is not an archive, but a dump for RESTIC_LOAD */
-	/* "PROJECT" or "PROJECT.NUMBER", by which the part can be dropped; or NULL. */
+	/* "PROJECT" or "PROJECT.NUMBER", by which the uploaded data can be deleted again; or
+	 * NULL. */
 	const char *owner;
-	/* If set, the job stages nothing. Instead it deletes the parts that wait for their import
-	 * and have this id, owner or project. NULL for an ordinary job. */
+	/* If set, the job stores nothing. Instead it deletes the uploaded data that waits for its
+	 * import and has this id, owner or project. NULL for an ordinary job. */
 	const char *dropped;
 };
 
 struct transfer_release {
 	struct strings sources; /* paths on the node from which it may copy files */
 	struct strings kept_versions;
-	struct list tracked; /* struct tracked_folder: all of the project's on this node */
+	/* struct tracked_folder: the project's writable folders on this node */
+	struct list tracked;
 };
 
 struct transfer_discard {
@@ -182,7 +204,7 @@ struct transfer_discard {
 
 struct transfer_compare {
 	struct list copies; /* struct idle_copy */
-	bool is_peer; /* the node checks its stored copies; else it compares its volumes */
+	bool is_peer; /* the node checks the copies that it holds; else it checks its volumes */
 };
 
 union transfer_details {
@@ -204,21 +226,22 @@ struct transfer {
 	enum transfer_action action;
 	const char *task_id; /* names the transfer; it is a task's id only if a task takes part */
 	bool is_image; /* with TRANSFER_NONE, _SEND or _FETCH: `as` holds an image, not a copy */
-	/* The level that the swarm and all nodes of the job have. It lets a node notice a swarm
-	 * that is too old. TRANSFER_REMOVE has it only for a node with nothing but a copy, which
-	 * must then report the removal. */
+	/* The feature level that the swarm and all nodes of the job have. It lets a node notice a
+	 * swarm that is too old. TRANSFER_REMOVE has it only for a node with nothing but a copy,
+	 * which must then report the removal. */
 	uint64_t level;
 	const char *peer; /* id of the node at the other end, or NULL */
 	const char *address; /* "ADDRESS:PORT" of that node, for an end that may dial; else NULL */
 	const char *slot; /* the job's folder in DATA/copies, or NULL */
 	struct strings volumes; /* their names in the engine */
-	uint64_t generation; /* as in struct volume_copy */
+	uint64_t generation; /* the data's version counter, as in struct volume_copy */
 	/* struct volume_mark: the newest known state of the node's volumes. The leader sends them
 	 * with TRANSFER_KEEP, and the node passes them on to its other jobs. */
 	struct list marks;
 	struct restic_order *backup; /* if the job runs restic; else NULL */
 	union {
-		/* An initializer that omits a union zeroes only its first member. */
+		/* This member comes first so that an initializer zeroes all of `as`: it zeroes only
+		 * a union's first member. */
 		char zeros[sizeof(union transfer_details)];
 		union transfer_details as;
 	};
@@ -247,13 +270,14 @@ bool transfer_is_final(const struct transfer *x);
 bool transfer_is_move(const struct transfer *x);
 /* Returns true for an image with is_second_copy. */
 bool transfer_is_second_copy(const struct transfer *x);
-/* Returns true if the slot is an archive's, from a client or from a backup. */
+/* Returns true if the job's folder (x->slot) is for an archive, from a client or from a backup. */
 bool transfer_has_archive(const struct transfer *x);
 /* Returns true for a valid restore, clearing or removal: task_id is the id of its one volume. */
 bool transfer_changes_volume(const struct transfer *x);
 /* Returns a copy's every_ms; 0 for the other actions. */
 uint64_t transfer_interval_ms(const struct transfer *x);
-/* Returns the ties (persistent.h) whose paths must have files on this node, or the job fails. */
+/* Returns the host paths that tasks only read (ties, see persistent.h), and that must have files on
+ * this node, or the job fails. */
 struct strings transfer_filled(const struct transfer *x);
 /* Returns the folders whose release files the job writes, as struct tracked_folder. */
 struct list transfer_tracked(const struct transfer *x);

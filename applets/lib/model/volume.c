@@ -8,7 +8,7 @@
 #include "model_private.h"
 
 enum { ANONYMOUS_LEN = 64 }; /* hex digits */
-enum { DIGEST_SHIFT = 12 }; /* a JSON number holds the rest exactly */
+enum { DIGEST_SHIFT = 12 }; /* bits dropped from a hash, so that a JSON number holds it exactly */
 
 const char *const holder_standing_names[] = { "unsorted", "home", "own", "left", "doomed", NULL };
 const char *const tie_files_names[] = { "unknown", "filled", "bare", "unmounted", NULL };
@@ -196,7 +196,8 @@ static uint64_t digest_of_pair(const char *key, struct slice value)
 	return bytes_get_u64((const char *)hash);
 }
 
-/* Podman repeats some parts of `o` as options of their own, and removes two parts. */
+/* Returns the hash of one driver option. Podman repeats some parts of `o` as options of their own,
+ * and removes two parts, so all of these are ignored. */
 static uint64_t digest_of_option(const char *key, struct slice value)
 {
 	static const char *const repeated[] = { "UID", "GID", "SIZE", "INODES", "NOQUOTA" };
@@ -309,7 +310,7 @@ bool volume_unpacks_import(const struct volume *v)
 	return v->import && v->arrival && slice_is(slice_of(v->arrival->folder), v->import);
 }
 
-/* Returns the holder whose report shows that the volume is a single file, or NULL. */
+/* Returns the host whose report shows that the volume is a single file, or NULL. */
 static const struct volume_holder *find_file_holder(const struct volume *v)
 {
 	const struct volume_holder *h = volume_source(v), *all = v ? v->holders.items : NULL;
@@ -353,7 +354,8 @@ const char *volume_argument(struct arena *a, const char *name)
 	return word;
 }
 
-/* A member that cannot move keeps the others in place until it has left their set. */
+/* A volume that cannot move blocks the volumes that must move with it. So the advice begins with
+ * copying such volumes by hand. */
 const char *volume_advise_move(struct arena *a, struct volume *const *members, uint32_t count,
 			       const struct volume *v, const char *to)
 {

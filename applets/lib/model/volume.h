@@ -2,8 +2,9 @@
  *
  * A volume outlives tasks, services and stacks. Nodes report what their engines hold, and one
  * function of the leader decides (applets/manager/volumes/set/volume_set.h). This is the record
- * that is stored for each volume. Volumes that are copied and moved together form a set, and each
- * of their records repeats the shared members: `set`, `folder`, `copy` and `move`.
+ * that is stored for each volume. A holder is a host that has data under the volume's name, and the
+ * home is the holder whose data is valid. Volumes that are copied and moved together form a set,
+ * and each of their records repeats the shared members: `set`, `folder`, `copy` and `move`.
  *
  * A generation orders the data of one name on different hosts. It is the swarm's time in ms, so it
  * also grows after the managers were restored from a backup. A node keeps it in a file beside the
@@ -20,16 +21,18 @@ enum {
 	VOLUME_NAME_MAX = 255, /* the limit of a file name */
 	VOLUMES_OF_NODE_MAX = 10000, /* volumes that one node reports */
 	VOLUME_HOLDERS_MAX = 2000,
-	VOLUME_DISPLACED_MAX = 20, /* displaced folders that a node reports for one volume */
-	/* versions with a changed file that a node reports for one volume */
+	/* folders with replaced content that a node reports per volume */
+	VOLUME_DISPLACED_MAX = 20,
+	/* release versions with a changed file that a node reports for one volume */
 	VOLUME_EDITED_MAX = 200,
-	VOLUME_STACKS_MAX = 100, /* stacks that a volume remembers; each preview may add one */
+	/* stacks that a volume's record lists; each preview stack may add one */
+	VOLUME_STACKS_MAX = 100,
 };
 
 #define VOLUME_STACK_LABEL "com.docker.stack.namespace"
 
-/* The `err` of a holder whose folder has vanished from a disk that is still there. Clients compare
- * these texts. */
+/* The values of volume_holder.err if a folder has vanished from a disk that is still there. Clients
+ * compare these texts. */
 #define VANISHED_GONE "no longer has the data at that path"
 #define VANISHED_BARE "has another folder in its place, without files"
 
@@ -44,14 +47,14 @@ enum {
 /* What a host's data means for the swarm. */
 enum holder_standing {
 	HOLDER_UNSORTED, /* found there; it may be older or newer than the others */
-	HOLDER_HOME, /* the valid data; at most one holder has it */
+	HOLDER_HOME, /* the valid data; at most one host has it */
 	HOLDER_OWN, /* the data of tasks that have a separate volume on each node */
-	HOLDER_LEFT, /* older than the home's, or given up by the operator */
+	HOLDER_LEFT, /* older than the valid data, or given up by the operator */
 	HOLDER_DOOMED, /* the node must delete it */
 };
 
-/* What a node finds at the path of a tie (persistent.h). The swarm's own folders there do not
- * count. */
+/* What a node finds at a tie: a host path that tasks need, but keep no data in (persistent.h). The
+ * swarm's own folders there are ignored. */
 enum tie_files {
 	TIE_UNKNOWN, /* it is not a tie, a boot empties it, or the node cannot tell */
 	TIE_FILLED,
@@ -63,8 +66,8 @@ struct volume_holder {
 	const char *node_id; /* the node may have been removed */
 	const char *host; /* its hostname */
 	int standing; /* enum holder_standing */
-	/* The data's mark (lineage.h). While the swarm relies on this data, it is the newest known
-	 * mark. */
+	/* The data's version, as in struct volume_mark (lineage.h). While the swarm relies on this
+	 * data, it is the newest known version. */
 	uint64_t generation, step, identity, lineage;
 	int is_seen; /* the node has reported the volume; if 0, a task will create it */
 	int is_empty;
@@ -88,16 +91,17 @@ struct volume_holder {
 	/* For a folder that was left behind: the Unix ns since when no task can write to it, or 0
 	 * if a task still may. */
 	int64_t left_at;
-	/* For a folder with HOLDER_DOOMED: the node deletes its files, and not only its mark. */
+	/* For a folder with HOLDER_DOOMED: the node deletes its files, and not only the file with
+	 * its version counter. */
 	int deletes_files;
 };
 
-/* Content that the volume's home must unpack before a task starts. */
+/* Content that the volume's node must unpack into it before a task starts. */
 struct volume_arrival {
 	const char *folder; /* in the node's DATA/copies; NULL: the volume begins empty */
-	uint64_t generation, step; /* the lowest acceptable mark of the copy in that folder */
-	const char *from; /* id of the node that is the home again if this fails; may be NULL */
-	/* the volume's loss before the home changed; restored if this fails */
+	uint64_t generation, step; /* the oldest acceptable version of the copy in that folder */
+	const char *from; /* id of the node whose data is valid again if this fails; may be NULL */
+	/* the volume's `loss` before it changed nodes; restored if the unpacking fails */
 	struct volume_loss *loss;
 };
 
@@ -111,8 +115,8 @@ struct volume_move {
 	struct volume_copy copy;
 };
 
-/* A complete copy that is no longer updated, because the set now has other members or is copied to
- * another node. It stays usable until a new complete copy replaces it. */
+/* A complete copy that is no longer updated, because other volumes are now copied together, or the
+ * copies go to another node. It stays usable until a new complete copy replaces it. */
 struct volume_former {
 	const char *folder; /* its folder in DATA/copies of the node that holds it */
 	struct strings volumes; /* all volumes in this copy */
@@ -126,15 +130,15 @@ struct volume_find {
 	struct strings volumes; /* all that the copy has */
 	uint64_t generation, step;
 	int64_t copied_at, found_at; /* Unix ns */
-	/* the node made the copy itself: it has one of these volumes, with such a mark */
+	/* the copy is of the node's own data: it has one of these volumes, in a matching version */
 	int is_own;
 };
 
 enum volume_loss_cause {
-	LOSS_FAILOVER, /* the home was lost, and tasks continue from the copy */
+	LOSS_FAILOVER, /* the volume's node was lost, and tasks continue from the copy */
 	LOSS_WAITED, /* a label or the swarm's setting let a task start without the data */
-	LOSS_FORGOTTEN, /* the operator gave the home up */
-	LOSS_VANISHED, /* a failover from a home that runs but lacks the data */
+	LOSS_FORGOTTEN, /* the operator gave up the data on the volume's node */
+	LOSS_VANISHED, /* a failover from a node that runs but lacks the data */
 };
 
 /* Records that tasks have continued without the newest data. */
@@ -150,11 +154,12 @@ struct volume {
 	struct meta meta; /* the id is volume_id(name) */
 	const char *name;
 	const char *key; /* what a project has last used it as (persistent.h); may be NULL */
-	struct labels labels; /* the last mount's labels, to create the volume on a new home */
+	struct labels labels; /* the last mount's labels, to create the volume on another node */
 	struct labels options; /* the last mount's options for the local driver */
 	struct list holders; /* struct volume_holder, in no order */
-	uint64_t generation; /* 0 if it has never had a home */
-	/* this state has issued all generations from this one on; older ones may have forked */
+	uint64_t generation; /* the version of the valid data; 0 if no node has ever had any */
+	/* the first generation that this state has issued; data with an older one may have
+	 * diverged */
 	uint64_t since;
 	/* The generation with which its content began; earlier copies are of other data. */
 	uint64_t lineage;
@@ -162,28 +167,30 @@ struct volume {
 	uint64_t turn; /* log index at which a task was last assigned to it */
 	struct strings set; /* sorted names of the volumes that move together, including this one */
 	int is_released; /* no service has used it since its last task */
-	const char *folder; /* the folder of its set's copies, in each node's DATA/copies */
+	/* the folder for copies of the volumes in `set`, in a node's DATA/copies */
+	const char *folder;
 	struct volume_copy *copy; /* NULL: it is not copied. `restores` is not used */
 	struct volume_former *former; /* may be NULL */
 	/* struct volume_find, one for each node, until the leader has evaluated them */
 	struct list finds;
 	struct volume_move *move; /* the move in progress, or NULL */
-	const char
-		*import; /* a user's request: the home's folder in DATA/copies with new content */
-	const char *import_node; /* id of the node with that folder, if it replaces a lost home */
+	const char *import; /* a user's request: the folder in DATA/copies with the new content */
+	const char *import_node; /* id of the node with that folder, if it replaces a lost node */
 	/* A copy that is newer than the data with which the operator continues. Its node unpacks
 	 * it, as data that was left behind. */
 	struct volume_find *displaced;
-	struct volume_arrival *arrival; /* content that the home must still unpack, or NULL */
+	struct volume_arrival *arrival; /* content that its node must still unpack, or NULL */
 	struct volume_loss *loss;
 	const char *err; /* why the last move, import or failover has failed; NULL: it has not */
 	int64_t failed_at; /* Unix ns */
 	/* The generation with which an import, a failover or an operator's choice has last replaced
 	 * its content; 0: never. */
 	uint64_t replaced;
-	/* Unix ns: the set is copied without delay until a copy is at least this new */
+	/* Unix ns: the volumes in `set` are copied without delay until a copy is at least this
+	 * new */
 	int64_t copy_wanted_at;
-	/* for a tie: its tasks have had files there, and start only if it has some */
+	/* for a host path without data: its tasks have had files there, and start only if it has
+	 * some */
 	int needs_files;
 	/* The project that has last written to the volume. `writers` maps each service that has
 	 * written to it to that service's backup settings
@@ -216,50 +223,54 @@ bool volume_name_is_valid(const char *name);
 bool volume_is_local(struct slice driver, struct slice device);
 /* Returns the host's folder that the local driver binds with these options, or NULL; borrowed. */
 const char *volume_bind_device(const struct labels *options);
-/* Returns a number other than 0 for a driver with its options, which may contain a password. It is
- * the same for a mount, and for what any engine says of the volume that this mount has created. */
+/* Returns a non-zero hash of a volume driver and its options, which may contain a password. A mount
+ * and the engine's description of the volume that it has created give the same hash. */
 uint64_t volume_digest(const struct driver_config *driver);
 /* These return true if a compose file declares the volume as its own, and as `external`,
  * respectively. The API has no member for that, but our client and Docker's give the stack's label
  * only to a file's own volumes. */
 bool volume_is_declared(const struct mount *m);
 bool volume_is_external(const struct container_spec *c, const struct mount *m);
-/* Return the holder with HOLDER_HOME, and that of a node; or NULL. v may be NULL. */
+/* These return the host with the volume's valid data (HOLDER_HOME), and the volume's data on a
+ * given node; or NULL. v may be NULL. */
 struct volume_holder *volume_home(const struct volume *v);
 struct volume_holder *volume_holder(const struct volume *v, const char *node_id);
-/* Returns the home; without a home, the only holder that could become it; else NULL. v may be
- * NULL. */
+/* Returns the host with the volume's valid data; if none is chosen, the only host that could be
+ * chosen; else NULL. v may be NULL. */
 struct volume_holder *volume_source(const struct volume *v);
 /* Returns true if two records name the same copy of the same volumes, or both none. */
 bool volume_shares_copy(const struct volume *a, const struct volume *b);
 /* Returns true if a has newer content than b, as far as the swarm can tell. b may be NULL. */
 bool volume_find_is_newer(const struct volume_find *a, const struct volume_find *b);
-/* Returns true if v's arrival unpacks its import. */
+/* Returns true if the content that v's node must unpack (v->arrival) comes from a user's import. */
 bool volume_unpacks_import(const struct volume *v);
 /* Returns true if the volume is a path at which its host has a single file, even a special one.
- * Until a new home has reported, the other hosts' reports decide. */
+ * Until the volume's new node has reported, the other hosts' reports decide. */
 bool volume_is_file(const struct volume *v);
 /* Returns why neither a move nor an import can replace the volume, as in "is a socket"; or NULL. */
 const char *volume_fixed_kind(const struct volume *v);
 /* Returns the name as a word for a shell, in a command that a message names; in a. */
 const char *volume_argument(struct arena *a, const char *name);
-/* Returns advice on moving v and the other members of its set to another node, as in "run 'swarmbox
- * volume move data NODE'"; in a. to: the host's name, or "NODE". */
+/* Returns advice on moving v and the volumes that move with it (`members`) to another node, as in
+ * "run 'swarmbox volume move data NODE'"; in a. to: the host's name, or "NODE". */
 const char *volume_advise_move(struct arena *a, struct volume *const *members, uint32_t count,
 			       const struct volume *v, const char *to);
-/* Returns the holder's mark. */
+/* Returns the version (lineage.h) of the volume's data on the host h. */
 struct volume_mark volume_mark(const struct volume *v, const struct volume_holder *h);
 struct session_holding;
-/* Returns the mark in a node's report; zeros for NULL. */
+/* Returns the version of a volume's data in a node's report; zeros for NULL. */
 struct volume_mark volume_mark_of_holding(const struct session_holding *in);
-/* Returns true if the holder's node lacks the data that the swarm relies on. h may be NULL. */
+/* Returns true if the host h lacks the volume's data, although the swarm relies on it. h may be
+ * NULL. */
 bool volume_is_missing(const struct volume_holder *h);
-/* Returns true for a tie whose home has no files, although its tasks need some. v may be NULL. */
+/* Returns true for a host path that tasks only need to read, if its node has no files there
+ * although they need some. v may be NULL. */
 bool volume_lacks_files(const struct volume *v);
-/* Returns true if the holder may have newer data than the home: the operator must choose. */
+/* Returns true if the data on the host h may be newer than the data that counts as valid, so that
+ * the operator must choose. */
 bool volume_may_be_newer(const struct volume_holder *h);
-/* Returns true if the holder is known to be empty. After a task has run there, the last report may
- * be too old to tell. */
+/* Returns true if the volume is known to be empty on the host h. After a task has run there, the
+ * last report may be too old to tell. */
 bool volume_is_blank(const struct volume_holder *h);
 /* Returns true if the data is not on any one host, so that tasks may run anywhere. */
 bool volume_is_shared(const struct volume *v);

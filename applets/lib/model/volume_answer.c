@@ -139,7 +139,7 @@ enum holder_node volume_answer_node_state(const struct node *n)
 
 void volume_answer_decode(struct arena *a, const struct json *object, struct volume_answer *out)
 {
-	/* A wrong value counts as absent. */
+	/* Ignore the error: a value that cannot be read is treated as absent. */
 	(void)model_decode_answer(a, &read_table, object, out, nullptr);
 	answer_fill_strings(&computed_table, out);
 	if (!out->stored.name)

@@ -88,8 +88,8 @@ void fib_restore_address(struct buf *out, int index, struct ip address, uint8_t 
 {
 	const struct slice packed = ip_packed(&address);
 	const bool is_v4 = ip_family(address) == IP_V4;
-	/* Every node has the network's gateway address, so duplicate address detection would
-	 * fail. */
+	/* Turn duplicate address detection off. It would fail, because every node has the network's
+	 * gateway address. */
 	struct ifaddrmsg head = { .ifa_family = is_v4 ? AF_INET : AF_INET6,
 				  .ifa_prefixlen = bits,
 				  .ifa_flags = is_v4 ? 0 : IFA_F_NODAD,

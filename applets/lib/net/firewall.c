@@ -45,7 +45,8 @@ static bool is_protocol_of(struct slice name, const struct firewall_port *port)
 	return slice_is(name, port->protocol) || (!port->number && slice_is(name, "112"));
 }
 
-/* A firewall's name for an interface may end with "+", which stands for any rest. */
+/* Returns true if a firewall's pattern matches the interface's name. A "+" at the pattern's end is
+ * a wildcard. */
 static bool names_interface(struct slice pattern, struct slice interface)
 {
 	if (pattern.len && pattern.data[pattern.len - 1] == '+') {
@@ -91,7 +92,7 @@ struct firewalld_view {
 	struct slice zones, services;
 };
 
-/* Returns false if the rules have no such text. */
+/* Splits firewalld's part of the rules into *view. Returns false if there is no such part. */
 static bool read_firewalld(struct slice rules, struct firewalld_view *view)
 {
 	while (rules.len) {
@@ -149,7 +150,8 @@ static struct slice zone_for_port(const struct firewalld_view *view,
 	return view->default_zone;
 }
 
-/* Reads a service's element, or a rich rule: both name their values alike. */
+/* Returns true if an XML element of a firewalld service, or a rich rule, opens the port. Both use
+ * the same attribute names. */
 static bool firewalld_element_opens(struct slice line, const struct firewall_port *port)
 {
 	struct slice whole = find_value_after(line, "protocol value=\"", '"');
@@ -303,7 +305,7 @@ void firewall_open_docker(enum ip_family family, struct slice listed, struct buf
 {
 	struct netlink_message message;
 	struct nft_listed rule;
-	struct map chains; /* name -> not NULL: it has our rule */
+	struct map chains; /* a chain's name -> non-NULL if it already has our rule */
 	size_t before = out->len;
 
 	map_init(&chains);

@@ -126,7 +126,8 @@ static bool is_for_each_request(const char *family)
 	       !is_family_of(family, RESTRICTION_OF_PORT);
 }
 
-/* Returns a route's lines, each under the name of its family. */
+/* Returns a route's lines "KEY=VALUE", each with the name of its group of related settings as the
+ * key. */
 static struct labels list_route_lines(struct arena *a, const struct lb_route *route)
 {
 	struct labels lines = { 0 };
@@ -142,7 +143,8 @@ static struct labels list_route_lines(struct arena *a, const struct lb_route *ro
 	return lines;
 }
 
-/* Returns true if the lines include `text`, which is a whole line or the name of a family. */
+/* Returns true if the route's lines include `text`, which is a whole line or the name of a group of
+ * related settings. */
 static bool has_route_line(const struct labels *lines, const char *text)
 {
 	for (uint32_t i = 0; i < lines->count; i++)
@@ -156,7 +158,8 @@ bool guest_route_lacks_guards(struct arena *a, const struct lb_route *guest,
 			      const struct lb_route *owner)
 {
 	struct labels own = list_route_lines(a, guest), owners = list_route_lines(a, owner);
-	/* Except in Traefik's routers, the same address may mean another server. */
+	/* The same forward-auth address may mean another server in another service, so the guest
+	 * counts as lacking it, unless both routes are Traefik's routers. */
 	int lacks = owner->set.forward_auth && !(owner->is_router && guest->is_router);
 
 	if (slice_has_prefix(slice_of(guest->set.redirect_scheme), "https") &&
@@ -182,8 +185,8 @@ const char *guest_route_adapt_orders(struct arena *a, const struct lb_route *gue
 	return arena_printf(a, "%s%s", select_route_lines(a, guest, keys, 0), owners);
 }
 
-/* Makes the guest remove the request headers that the owner sets or removes, so that clients cannot
- * supply them. lb handles X-Forwarded-* itself. */
+/* Appends lines that make a route remove the request headers which the host name's first route (the
+ * owner) sets or removes, so that clients cannot supply them. lb handles X-Forwarded-* itself. */
 static void remove_owners_headers(const struct strings *lines, struct buf *out)
 {
 	for (uint32_t i = 0; i < lines->count; i++) {
@@ -195,8 +198,9 @@ static void remove_owners_headers(const struct strings *lines, struct buf *out)
 	}
 }
 
-/* Returns true if the guest must use the owner's certificate. A port serves the best of its
- * certificates for a name, also to the owner's clients. */
+/* Returns true if `guest` must use the certificate of `owner`, the route that had the host name
+ * first. A port serves the best of its certificates for a name, so the guest's could also reach the
+ * owner's clients. */
 static bool needs_owners_certificate(const struct lb_settings *guest,
 				     const struct lb_settings *owner)
 {
@@ -220,7 +224,8 @@ static int is_owners_setting(const char *family, const struct labels *owners, in
 	       has_route_line(owners, family);
 }
 
-/* The state while a guest is adapted to its owner. */
+/* The state while a later route (the guest) is adapted to the route that had its host name first
+ * (the owner). */
 struct adaptation {
 	const struct lb_route *guest, *owner;
 	struct labels own, owners; /* their lines */
@@ -228,19 +233,19 @@ struct adaptation {
 	bool with_tls; /* the guest gets the owner's certificate */
 };
 
-/* Returns true if the owner's setting of that family takes the place of the guest's. */
+/* Returns true if the host name's first route imposes this group of settings on the later route. */
 static bool is_imposed(const struct adaptation *adaptation, const char *family)
 {
 	if (!is_owners_setting(family, &adaptation->owners, adaptation->with_tls))
 		return false;
-	/* A guest may be stricter than the owner. */
+	/* The later route keeps its own limit if that is stricter. */
 	return !restrictions_is_lower(slice_of(family), &adaptation->guest->set,
 				      &adaptation->owner->set);
 }
 
 enum guest_line {
 	GUEST_LINE_APPLIES,
-	GUEST_LINE_IS_IDLE, /* it stays in the text, but the pool has the owner's settings */
+	GUEST_LINE_IS_IDLE, /* it stays in the text without effect, as the owner's settings apply */
 	GUEST_LINE_YIELDS, /* the owner's lines replace it */
 };
 
@@ -258,8 +263,8 @@ static enum guest_line classify_guest_line(const struct adaptation *adaptation,
 	return GUEST_LINE_APPLIES;
 }
 
-/* Appends the guest's lines that stay, and names the settings without an effect in *lost. Returns
- * false if the guest would lose its protection. */
+/* Appends the settings that the later route (the guest) keeps, and adds the names of those without
+ * an effect to *lost. Returns false if that route would lose its protection. */
 static bool write_guests_lines(struct arena *a, const struct adaptation *adaptation,
 			       struct buf *text, struct strings *lost)
 {
@@ -291,8 +296,9 @@ static bool is_lent_to_guest(const struct adaptation *adaptation, const char *fa
 	       !has_route_line(&adaptation->own, family);
 }
 
-/* Appends the owner's lines that the guest gets. Returns false if the guest has a protection of the
- * same family, which the owner's lines would widen. */
+/* Appends the settings that the later route (the guest) gets from the host name's first route.
+ * Returns false if the guest has its own protection of the same kind, which these settings would
+ * widen. */
 static bool write_owners_lines(const struct adaptation *adaptation, struct buf *text)
 {
 	bool is_protected = true;
@@ -335,7 +341,8 @@ const char *guest_route_adapt(struct arena *a, const struct lb_route *guest,
 
 /* ---- heirs ---- */
 
-/* The state while an heir inherits one owner's settings. */
+/* The state while a route (the heir) inherits settings from a route whose requests it takes (the
+ * owner). */
 struct inheritance {
 	struct arena *arena;
 	struct inheriting_route *heir;
@@ -400,8 +407,8 @@ static void note_inherited_family(const struct inheritance *inheritance, const c
 			strings_with(inheritance->arena, &inheritance->heir->inherited, family);
 }
 
-/* Adds one of the owner's lines to the heir. Returns false if the heir has inherited different
- * protection of that family from another owner. */
+/* Adds one inherited setting to the inheriting route. Returns false if it has already inherited
+ * different protection of that kind from another route. */
 static bool inherit_line(struct inheritance *inheritance, const struct label *l)
 {
 	const int has_family = has_route_line(&inheritance->has, l->key);
@@ -477,7 +484,7 @@ const char *guest_route_inherit(struct arena *a, struct inheriting_route *heir,
 
 const char *guest_route_close(struct arena *a, const struct lb_route *route)
 {
-	/* No client has that address. */
+	/* Allow only an address that no client has. */
 	return arena_printf(a, "%sallow=255.255.255.255\n",
 			    select_route_lines(a, route, "allow", 0));
 }

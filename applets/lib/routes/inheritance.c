@@ -15,11 +15,13 @@ struct kin_list {
 	uint32_t count;
 };
 
-/* A route's working state while one scope is processed. */
+/* A route's working state while inheritance is computed for one scope. Its owners are the routes
+ * whose requests it takes, and its mates are the stack's routes with the same conditions. */
 struct kin {
 	struct inheritance_route *of;
 	const struct lb_route *own; /* without what it inherits in this scope */
-	const struct lb_route *route; /* with what it inherits; NULL if it is closed */
+	/* with what it inherits; NULL if it must refuse all requests */
+	const struct lb_route *route;
 	const char *dropped; /* the restrictions that it or its mates drop */
 	struct kin_list owners, mates;
 	uint32_t lineage; /* the number of its owners, of theirs, and so on */
@@ -85,7 +87,8 @@ static bool takes_requests_of(const struct kin *k, const struct kin *other)
 	return precedence_takes_requests(k->of->present, other->of->present);
 }
 
-/* Records whether a route of another service is an owner or a mate of k. */
+/* Adds another service's route to k->owners if k takes its requests, or to k->mates if both are in
+ * one stack and have the same conditions. */
 static void relate_to_other(struct kinship *x, struct kin *k, struct kin *other)
 {
 	const bool is_in_stack = x->scope == INHERITANCE_IN_STACK;
@@ -96,7 +99,8 @@ static void relate_to_other(struct kinship *x, struct kin *k, struct kin *other)
 	other->visit = x->visit;
 	if (is_same_stack(k, other) != is_in_stack)
 		return;
-	/* Between stacks, claims.c fits such a route to the first stack's. */
+	/* Both routes have the same conditions. If they are in different stacks, claims.c adapts
+	 * the later one instead. */
 	if (strcmp(route->match, others->match) == 0) {
 		if (is_in_stack)
 			add_kin(x->arena, &k->mates, other);
@@ -213,7 +217,8 @@ static uint32_t count_lineage(struct kinship *x, struct kin *k, struct kin **que
 	return count - 1;
 }
 
-/* Returns true if a nearer owner stands between the route and that owner. */
+/* Returns true if k inherits from `owner` only indirectly, because a narrower route that also
+ * covers k takes owner's requests. */
 static bool is_owner_hidden(const struct kin *k, const struct kin *owner)
 {
 	for (uint32_t i = 0; i < k->owners.count; i++) {
@@ -254,7 +259,8 @@ static unsigned choose_inherited_traits(const struct kin *k, const struct kin *o
 	return RESTRICTION_GUARDS;
 }
 
-/* Returns the heir's route with the lender's settings; NULL if they do not go together. */
+/* Returns the inheriting route with the settings that it gets from `lender`, or NULL if they
+ * conflict. */
 static const struct lb_route *borrow_settings(struct kinship *x, struct inheriting_route *heir,
 					      const struct lb_route *lender, const char *asker)
 {
@@ -262,7 +268,8 @@ static const struct lb_route *borrow_settings(struct kinship *x, struct inheriti
 
 	if (text && !heir->inherited.count)
 		return heir->route;
-	/* The server's name must be resolved as for the service that has configured it. */
+	/* Record the service that has configured forward-auth, because the server's name must be
+	 * resolved as for that service. */
 	if (text && asker && strings_have(&heir->inherited, "forward-auth"))
 		text = arena_printf(x->arena, "%s" ROUTE_ASKER "=%s\n", text, asker);
 	return parse_kin_text(x, text);
@@ -294,7 +301,8 @@ static const char *join_dropped_names(struct arena *a, const char *first, const 
 
 static void inherit_from_owner(struct kinship *x, struct kin *k, const struct kin *owner)
 {
-	/* The heir must not expose the requests of a closed route. */
+	/* If `owner` refuses all requests, inherit its own settings, so that k does not expose
+	 * those requests. */
 	const struct lb_route *lender = owner->route ? owner->route : owner->own;
 	const char *name = k->own->set.name, *asker = find_asker(k, owner, lender);
 	struct inheriting_route heir = { .own = k->own,
@@ -303,7 +311,8 @@ static void inherit_from_owner(struct kinship *x, struct kin *k, const struct ki
 					 .only = choose_inherited_traits(k, owner, lender) };
 
 	k->route = borrow_settings(x, &heir, lender, asker);
-	/* An automatic certificate may not fit a route for all hosts, or for a wildcard. */
+	/* Try again without the certificate: an automatic one may not fit a route for all hosts, or
+	 * for a wildcard. */
 	if (!k->route) {
 		heir.dropped = join_dropped_names(x->arena, k->dropped, "certificate");
 		heir.inherited = (struct strings){};
@@ -328,9 +337,9 @@ static void inherit_from_owner(struct kinship *x, struct kin *k, const struct ki
 				     lender->set.name));
 }
 
-/* Gives a route the restrictions of its mates. lb gives a pool the protection of any of its routes,
- * but refuses two that differ. So a route needs its mates' protection only if it will inherit
- * some. */
+/* Gives a route the restrictions of the stack's routes with the same conditions (k->mates), which
+ * share its pool of backends. lb gives a pool the protection of any of its routes, but refuses two
+ * that differ. So the route needs their protection only if it will also inherit some. */
 static void adopt_from_mates(struct kinship *x, struct kin *k)
 {
 	for (uint32_t i = 0; i < k->mates.count; i++) {
@@ -354,7 +363,8 @@ static void settle_kin(struct kinship *x, struct kin *k)
 	k->is_settled = true;
 }
 
-/* Lets all heirs inherit, owners first. An owner has a smaller `lineage` than its heirs. */
+/* Lets all routes in `heirs` inherit, wider routes first. A route's `lineage` is the number of
+ * routes from which it inherits, directly or not. */
 static void settle_heirs(struct kinship *x, const struct kin_list *heirs)
 {
 	struct kin **queue = (struct kin **)arena_array(x->arena, x->count, sizeof(void *));
@@ -367,7 +377,8 @@ static void settle_heirs(struct kinship *x, const struct kin_list *heirs)
 		k->lineage = count_lineage(x, k, queue);
 		longest = k->lineage > longest ? k->lineage : longest;
 	}
-	/* Among routes that own each other, a restriction may need several rounds. */
+	/* If routes inherit from each other, a restriction may need several rounds to reach them
+	 * all. */
 	for (uint32_t round = 0; round <= longest; round++) {
 		const uint32_t known = x->gains;
 
@@ -422,9 +433,9 @@ static void name_lacking_guards(const struct kinship *x, const struct kin *k)
 	}
 }
 
-/* Returns the route's final text. A closed route still matches its requests, because a wider route
- * would serve them without its access rules. Returns NULL for a closed route that passes TLS
- * through, and so sees no requests. */
+/* Returns the route's final text. A route that could not inherit its protection answers 403 but
+ * still matches its requests, because a wider route would serve them without its access rules.
+ * Returns NULL if such a route passes TLS through, and so sees no requests. */
 static const char *write_final_text(struct arena *a, const struct kin *k)
 {
 	if (k->route)

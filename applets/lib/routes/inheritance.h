@@ -30,7 +30,7 @@ struct inheritance_route {
 	const char *service; /* the service's id */
 	const char *stack; /* "" outside stacks */
 	const struct lb_route *present; /* the route after the previous scopes */
-	/* for a stack's scope: its text before the first scope; NULL if unchanged */
+	/* for INHERITANCE_IN_STACK: its text before any inheritance; NULL if unchanged */
 	const char *written;
 	const char *dropped; /* names of the restrictions that it drops, with commas; or NULL */
 	bool is_first; /* it is its service's first route, which has no name of its own */

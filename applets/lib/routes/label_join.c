@@ -10,7 +10,8 @@
 #define CHOOSING  "host,path,exact-path,header,method,when,priority,listen,listen-tls,passthrough"
 #define ADDING_UP "when,rate-limit,redirect-regex,request-header,response-header"
 
-/* Returns the setting that this one belongs to. */
+/* Returns the name of the protection that the setting belongs to, such as "basic-auth" for
+ * "basic-auth-realm"; or else the key itself. */
 static struct slice family_of_setting(struct slice key)
 {
 	const struct restriction *r = restrictions_find(key);
@@ -31,7 +32,7 @@ static bool is_guard_label(const struct label *l)
 	return is_guard_setting(slice_of(strrchr(l->key, '.') + 1), slice_trim(slice_of(l->value)));
 }
 
-/* Returns the label's setting if the label belongs to the group, else NULL. */
+/* Returns the setting's name if the label's key is the prefix plus one word, else NULL. */
 static const char *setting_in_group(const struct label *l, const char *prefix)
 {
 	size_t n = strlen(prefix);
@@ -39,7 +40,7 @@ static const char *setting_in_group(const struct label *l, const char *prefix)
 	return strncmp(l->key, prefix, n) == 0 && !strchr(l->key + n, '.') ? l->key + n : NULL;
 }
 
-/* Counts the group's labels that choose requests. */
+/* Counts the labels with this prefix that select requests, such as host and path. */
 static uint32_t count_choosing_labels(const struct label_join *j, const char *prefix)
 {
 	uint32_t n = 0;
@@ -74,7 +75,8 @@ bool label_join_is_for_routers(const struct label_join *j, const char *prefix)
 
 /* ---- the texts of routes ---- */
 
-/* Returns the first value of a setting, or of its family; (NULL, 0) without one. */
+/* Returns the first value in a route's text of a setting, or of another setting of the same
+ * protection; (NULL, 0) without one. */
 static struct slice find_text_setting(const char *text, const char *setting)
 {
 	for (struct slice rest = slice_of(text); rest.len;) {
@@ -168,7 +170,8 @@ static void name_unapplied_label(const struct label_join *j, const struct label 
 		add_joined_note(j, text);
 }
 
-/* Adds the group's access rules to a route if of_guards, or else its other settings. */
+/* Adds labels with this prefix to a route's text: the access rules if of_guards, or else the other
+ * settings. */
 static void lend_group(const struct label_join *j, const char *prefix, int of_guards,
 		       const char **text)
 {
@@ -216,8 +219,9 @@ static void lend_group(const struct label_join *j, const char *prefix, int of_gu
 	buf_done(&lent);
 }
 
-/* Applies the group's access rules to a router at the group's hosts. A router that also has other
- * hosts becomes two routes. Returns true if the router has one of the group's hosts. */
+/* Applies the access rules in the labels with this prefix to a Traefik router, at the hosts that
+ * these labels name. A router that also has other hosts becomes two routes. Returns true if the
+ * router has one of the named hosts. */
 static bool lend_at_hosts(const struct label_join *j, const char *prefix, uint32_t router)
 {
 	const char *hosts = labels_get(&j->all, arena_printf(j->arena, "%shost", prefix));
@@ -243,8 +247,9 @@ static bool lend_at_hosts(const struct label_join *j, const char *prefix, uint32
 	return true;
 }
 
-/* Applies the group to the routers that it is meant for. A group that selects only hosts also
- * protects the routers for these hosts. Returns 1 if the group applies to any router. */
+/* Applies the labels with this prefix to the Traefik routers that they are meant for. Labels that
+ * select only hosts also protect the routers for these hosts. Returns 1 if they apply to any
+ * router. */
 static int lend_to_routers(const struct label_join *j, const char *prefix)
 {
 	const char *start =
@@ -295,8 +300,8 @@ static bool may_replace_closed_router(const struct label_join *j, const char *te
 	return may;
 }
 
-/* Returns true if the group's own route is served. Beside protected routers, a route for every host
- * and path would bypass them. */
+/* Returns true if the route that the labels with this prefix define is served. A route for every
+ * host and path is not served beside protected Traefik routers, because it would bypass them. */
 static bool judge_own_route(const struct label_join *j, const char *prefix, const char *text,
 			    int has_guarded_router)
 {
@@ -342,7 +347,7 @@ static bool has_open_router_to(const struct label_join *j, const char *port)
 	return false;
 }
 
-/* What has become of a group of labels. */
+/* How the swarmbox labels with one prefix (a group) are used. */
 enum group_use {
 	GROUP_IS_UNUSED,
 	GROUP_IS_LENT, /* only routers have its settings */
@@ -350,7 +355,7 @@ enum group_use {
 	GROUP_IS_MISNAMED, /* it has a route for all hosts, but seems meant for another route */
 };
 
-/* Returns how the group is used. is_lent: it applies to a router. */
+/* Returns how the labels with this prefix are used. is_lent: they apply to a Traefik router. */
 static enum group_use classify_group(const struct label_join *j, const char *prefix, int has_route,
 				     int is_lent)
 {
@@ -358,10 +363,11 @@ static enum group_use classify_group(const struct label_join *j, const char *pre
 
 	if (!has_route)
 		return is_lent ? GROUP_IS_LENT : GROUP_IS_UNUSED;
-	/* It also protects a router, or there is no other route that it could be meant for. */
+	/* The route is intended if its labels also protect a router, or if there is no other route
+	 * that they could be meant for. */
 	if (is_lent || j->out->texts.count <= 1)
 		return GROUP_HAS_ROUTE;
-	/* It says which requests it wants. */
+	/* The route is intended if its labels select requests, for example by host or path. */
 	if (count_choosing_labels(j, prefix))
 		return GROUP_HAS_ROUTE;
 	/* A port of its own shows that it is meant as a route, unless a router opens that port. */
@@ -391,7 +397,8 @@ static const char *explain_idle_label(const struct label_join *j, const struct l
 	/* Access rules apply at once, and the other labels after a deploy. */
 	if (is_guard_label(l) || j->is_joined)
 		return NULL;
-	/* Before that deploy, only the labels from which the group's own route was built apply. */
+	/* Before the service is deployed again, only the labels from which the route was built
+	 * apply. */
 	if (use != GROUP_IS_LENT && labels_get(&j->read, l->key))
 		return NULL;
 	return "has no effect: deploy again";
@@ -442,7 +449,8 @@ static void apply_label_group(const struct label_join *j, const char *prefix,
 
 enum overlap { OVERLAP_NONE, OVERLAP_PART, OVERLAP_ALL };
 
-/* Returns how many of a route's hosts or paths a router has. A '*' ends a prefix. */
+/* Returns whether a Traefik router's list of hosts or paths covers none, some or all of a route's.
+ * An item that ends with '*' is a prefix. */
 static enum overlap find_list_overlap(const struct strings *own, const struct strings *router)
 {
 	uint32_t n = 0;
@@ -464,7 +472,8 @@ static enum overlap find_list_overlap(const struct strings *own, const struct st
 	return n || !own->count ? OVERLAP_PART : OVERLAP_NONE;
 }
 
-/* Returns how many of a route's requests a router takes, as far as their lists tell. */
+/* Returns whether a Traefik router matches none, some or all of a route's requests, judging by
+ * their hosts and paths. */
 static enum overlap find_route_overlap(const char *own_text, const char *router_text)
 {
 	struct lb_route *own = NULL, *router = NULL;
@@ -566,7 +575,7 @@ void label_join_apply(struct label_join *j, const struct strings *prefixes)
 
 		has_guarded_router |= is_router_text(text) && has_text_guard(text);
 	}
-	/* A router's own group comes before the group for all routers. */
+	/* Apply the labels for named routers before the labels for all routers. */
 	for (uint32_t i = 0; i < prefixes->count; i++)
 		if (strcmp(prefixes->items[i], LABEL_JOIN_FIRST) != 0)
 			apply_label_group(j, prefixes->items[i], has_guarded_router);

@@ -22,7 +22,8 @@
 #define SB_APPLETS_LIB_ROUTES_LABEL_JOIN_H
 #include "applets/lib/routes/labelled.h"
 
-#define LABEL_JOIN_FIRST "swarmbox.http." /* the prefix of the group without a name */
+/* the prefix of the labels for the route without a name */
+#define LABEL_JOIN_FIRST "swarmbox.http."
 
 /* The state while a service's routes are built. */
 struct label_join {
@@ -36,12 +37,13 @@ struct label_join {
 	struct labelled *out;
 };
 
-/* Returns the name of the group's own route, in a. */
+/* Returns the name of the route that the labels with this prefix define, in a. */
 const char *label_join_route_name(struct arena *a, const struct service_spec *spec,
 				  const char *prefix);
-/* Returns true if the group selects no requests. Its settings are then meant for Traefik's routers:
- * for all, or for the router with the group's name. */
+/* Returns true if the labels with this prefix select no requests. Their settings are then meant for
+ * Traefik's routers: for all, or for the router with the name in the prefix. */
 bool label_join_is_for_routers(const struct label_join *j, const char *prefix);
-/* Applies the groups to the routes in j->out, and adds notes about the labels that do not apply. */
+/* Applies the swarmbox labels with these prefixes to the routes in j->out, and adds notes about the
+ * labels that do not apply. */
 void label_join_apply(struct label_join *j, const struct strings *prefixes);
 #endif

@@ -47,8 +47,9 @@ struct latency latency_parse(struct slice text)
 {
 	struct latency h = {};
 
-	(void)slice_to_u64(slice_word(&text), UINT64_MAX, &h.sum_ms); /* else 0 */
+	(void)slice_to_u64(slice_word(&text), UINT64_MAX, &h.sum_ms); /* an invalid sum stays 0 */
 	for (int i = 0; i < LATENCY_BUCKETS; i++)
-		(void)slice_to_u64(slice_word(&text), UINT64_MAX, &h.counts[i]); /* else 0 */
+		/* an invalid count stays 0 */
+		(void)slice_to_u64(slice_word(&text), UINT64_MAX, &h.counts[i]);
 	return h;
 }

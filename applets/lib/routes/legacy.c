@@ -3,7 +3,9 @@
 #include "applets/lib/model/level.h"
 #include "applets/lib/routes/route.h"
 
-/* Of two values of a setting, lb takes the last that it reads. */
+/* For a route with require-tls13, appends weight=0 so that an older lb sends it no requests, and
+ * then the real weight in a line that only a newer lb reads. lb uses the last value that it
+ * reads. */
 static void close_tls13_route(const char *text, struct buf *out)
 {
 	struct lb_route *route = nullptr;

@@ -231,7 +231,7 @@ static void compile_pattern_atom(struct compilation *c)
 	memcpy(p->sets[p->set_count++], set, sizeof(set));
 }
 
-/* name: NULL if the group does not capture. */
+/* Begins a group in parentheses. name is NULL if the group does not capture. */
 static void open_pattern_group(struct compilation *c, const char *name, unsigned flags)
 {
 	struct pattern *p = c->p;
@@ -431,7 +431,7 @@ const char *pattern_compile(struct arena *a, struct slice expression, unsigned f
 /* ---- searching ---- */
 
 /* A backtracking step: after a failure, continue at `at` with instruction pc; or, if pc < 0,
- * restore a mark. */
+ * restore the saved start or end of a capturing group. */
 struct way_back {
 	int32_t pc, at;
 };

@@ -9,7 +9,8 @@ enum { HTTP_PORT = 80, HTTPS_PORT = 443 };
 /* How a route's host or path relates to those of another route. */
 enum fit { FIT_APART, FIT_WIDER, FIT_EQUAL, FIT_NARROWER };
 
-/* The best and the worst fit in a route's list of hosts or paths. */
+/* The narrowest and the widest result of comparing each of a route's hosts or paths with another
+ * route's. */
 struct fits {
 	enum fit best, worst;
 };
@@ -27,7 +28,7 @@ static void add_item_fit(struct fits *all, enum fit fit)
 	all->worst = fit < all->worst ? fit : all->worst;
 }
 
-/* Returns "" for the only item of a route without hosts. */
+/* Returns the route's host with this index. A route without hosts has one item, "". */
 static const char *host_at_index(const struct lb_settings *s, uint32_t i)
 {
 	return s->host.count ? s->host.items[i] : "";
@@ -65,7 +66,7 @@ static struct fits compare_hosts(const struct lb_settings *own, const struct lb_
 	return all;
 }
 
-/* A route without paths has one item, too. */
+/* Returns the number of the route's paths. A route without paths counts as having one. */
 static uint32_t count_path_items(const struct lb_settings *s)
 {
 	const uint32_t count = s->path.count + s->exact_path.count;
@@ -85,7 +86,8 @@ static struct lb_settings path_at_index(const struct lb_settings *s, uint32_t i)
 	return one;
 }
 
-/* As in lb, the length decides, and an exact path comes before a prefix of its length. */
+/* Returns the precedence of a single path; the higher one wins. As in lb, the length decides, and
+ * an exact path comes before a prefix of its length. */
 static size_t rank_of_path(const struct lb_settings *one)
 {
 	if (one->exact_path.count)
@@ -183,7 +185,8 @@ bool precedence_takes_requests(const struct lb_route *route, const struct lb_rou
 		return path == FIT_NARROWER;
 	if (count_conditions(route))
 		return count_conditions(route) > count_conditions(other);
-	/* In a tie, lb prefers a route with protection, so either of two such routes may win. */
+	/* If all else is equal, lb prefers a route with protection, so either of two such routes
+	 * may win. */
 	return !count_conditions(other) && route->rules.protection && other->rules.protection;
 }
 
@@ -192,7 +195,8 @@ bool precedence_reaches_paths(const struct lb_route *route, const struct lb_rout
 {
 	const struct lb_settings *own = &route->set, *set = &other->set;
 
-	/* A route with its own port and no host is like a published port. */
+	/* Routes at different ports are unrelated, unless both name hosts and `other` is the
+	 * service's first route. A route with its own port and no host is like a published port. */
 	if (!do_ports_meet(route, other) && !(is_other_first && own->host.count && set->host.count))
 		return false;
 	const enum fit host = compare_hosts(own, set).best, path = compare_paths(own, set).best;
@@ -218,7 +222,8 @@ bool precedence_covers(const struct lb_route *outer, const struct lb_route *inne
 
 	if (count_conditions(outer) || outer->set.passthrough > 0)
 		return false;
-	/* "/a*" has the rank of "/a", but matches more. */
+	/* Require a strictly narrower path if it has a "*": "/a*" has the rank of "/a", but matches
+	 * more. */
 	for (uint32_t i = 0; i < inner->set.path.count; i++)
 		if (strchr(inner->set.path.items[i], '*'))
 			least = FIT_NARROWER;

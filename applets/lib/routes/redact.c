@@ -48,7 +48,7 @@ static bool has_key_words(struct slice key, struct slice words)
 	int is_open = words.data[words.len - 1] == '.';
 
 	words.len -= (size_t)is_open;
-	/* Most keys differ in their end. */
+	/* Compare the last character first, because most keys differ there. */
 	if (!is_open && (key.len < words.len ||
 			 ascii_lower(key.data[key.len - 1]) != words.data[words.len - 1]))
 		return false;
@@ -91,7 +91,8 @@ static bool is_url_with_credential(struct slice value)
 
 bool redact_is_due(struct slice key, struct slice value)
 {
-	/* Users choose the name in "traefik.http.routers.NAME.", which may be one of the words. */
+	/* Skip "traefik.http.routers.NAME.", because users choose NAME, and it may equal a key in
+	 * hidden_rows. */
 	for (int words = slice_has_prefix(key, "traefik.http.") ? 4 : 0; words; words--)
 		(void)slice_cut(&key, '.');
 	for (size_t i = 0; value.len && i < sizeof(hidden_rows) / sizeof(*hidden_rows); i++)

@@ -1,4 +1,5 @@
-/* Implements request_log.h. A log's id becomes a file's name, and lb is not trusted. */
+/* Implements request_log.h. The spool's lines are validated, because a log's id becomes a file's
+ * name, and lb is not trusted. */
 #include "applets/lib/routes/request_log.h"
 #include "base/ascii.h"
 #include "base/id.h"

@@ -25,7 +25,8 @@
 enum {
 	/* the first level whose nodes keep requests, and report routes' figures */
 	REQUEST_LOG_LEVEL = 8,
-	REQUEST_LOG_SPACE_LEN = 15, /* so many characters of a log's id name its space */
+	/* this many first characters of a log's id name its shared size limit */
+	REQUEST_LOG_SPACE_LEN = 15,
 	REQUEST_LOG_SPOOL_MAX = 4 << 20, /* bytes: it is in memory, and fills without a daemon */
 	REQUEST_LOG_ENTRY_MAX = 4096, /* bytes: lb shortens a request's texts to half of that */
 };
@@ -36,7 +37,8 @@ struct spooled_request {
 	int64_t time_ns;
 };
 
-/* Returns the space of a log's id, or of a text that begins with that id; borrowed. */
+/* Returns the first REQUEST_LOG_SPACE_LEN characters of a log's id, or of a text that begins with
+ * that id; borrowed. Logs with the same result share one size limit. */
 struct slice request_log_space_of(struct slice log_id);
 /* Returns true, and the entry's time, if the line has the form of an entry. The line has no line
  * break. The JSON is not parsed, so any thread may call this function. */

@@ -52,7 +52,7 @@ struct lb_condition {
 struct lb_rules {
 	int is_used; /* the route has a setting of ROUTE_MIDDLEWARES */
 	int has_path_rules; /* it depends on more than a prefix of the path */
-	/* equal for routes that admit the same clients; NULL if it admits all */
+	/* a text that is equal for routes that admit the same clients; NULL if all are admitted */
 	const char *protection;
 	struct strings header_secrets; /* the file of each line of request-header-secret */
 	uint32_t router_hash; /* equal for the routes of one router; 0 if it is not a router */

@@ -16,13 +16,14 @@
 [[nodiscard]] int subjects_complete(struct lb_route *r, struct errmsg *msg);
 /* Returns the name or wildcard in the list whose certificate is valid for the host, or NULL. */
 const char *subjects_find(const struct strings *names, const char *host);
-/* Returns true if an authority must reach the route at port 80. */
+/* Returns true if a certificate authority must reach the route at port 80 for an ACME challenge. */
 bool subjects_need_http(const struct lb_settings *s);
 /* Returns true if the route's port may stay closed: it only redirects, and DNS proves the names. */
 bool subjects_spare_port(const struct lb_route *r, const struct lb_listen *at);
 /* Returns the secret or file that acme-dns names, or NULL. */
 const char *subjects_dns_secret(const struct lb_settings *s);
-/* Returns the secret with the default chain of a Traefik router that has subjects, in a; or NULL.
- * As in Traefik, a host that this chain covers needs no first order. */
+/* Returns the secret with the default certificate of a Traefik router that also orders certificates
+ * by ACME, in a; or NULL. As in Traefik, no first certificate is ordered for a host that the
+ * default one covers. */
 const char *subjects_stand_in(struct arena *a, const struct lb_route *r);
 #endif

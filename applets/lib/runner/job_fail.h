@@ -9,7 +9,8 @@
 
 /* Prints the text, and exits with the negated error. */
 _Noreturn void job_fail(int err, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Returns the result of a system call on that file; fails if the result is negative. */
+/* Returns `result`, which comes from a system call on the file `name`. Ends the job with errno's
+ * text if it is negative. */
 int job_check(long result, const char *name);
 /* Makes job_fail call `end` instead of printing. `end` must clean up, and call job_fail_print. */
 void job_fail_through(void (*end)(void *context, int err, const char *text), void *context);

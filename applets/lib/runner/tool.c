@@ -1,9 +1,9 @@
 /*
- * Implements tool.h. The container runs a shell, which reads its script from the job's
- * connection, and stops the program when that closes.
+ * Implements tool.h. The container runs a shell, which reads its script from the job's connection,
+ * and stops the program when that closes.
  *
- * Easy to get wrong: the end of the output proves nothing. Only the script's last line has the
- * status, because the engine removes the container at once.
+ * Easy to get wrong: the end of the output does not show that the program has succeeded. Its exit
+ * status comes only in the script's last line, because the engine removes the container at once.
  */
 #include "applets/lib/runner/tool.h"
 #include <poll.h>
@@ -53,7 +53,7 @@ static void end_late_job(int signal)
 	_exit(-ERR_TIMEOUT);
 }
 
-/* Uses a timer with its own signal, because the freezer uses alarm(). */
+/* Uses a timer with its own signal, because the code that freezes containers uses alarm(). */
 void tool_deadline(uint64_t ms)
 {
 	struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGVTALRM };
@@ -97,7 +97,7 @@ static struct slice post_to_engine(const struct runner *runner, struct api_clien
 	return answer;
 }
 
-/* Frees the body, and returns the new id. */
+/* Posts the body to create a container or an exec, frees the body, and returns the new id. */
 static const char *create_in_engine(const struct runner *runner, const char *target,
 				    struct buf *body)
 {
@@ -113,7 +113,8 @@ static const char *create_in_engine(const struct runner *runner, const char *tar
 	return json_text(a, answer, "Id");
 }
 
-/* login: as in the header X-Registry-Auth, or NULL. Returns the error, or NULL. */
+/* Pulls the image, and returns the error or NULL. login: as in the header X-Registry-Auth, or
+ * NULL. */
 static const char *pull_outside_image(const struct runner *runner, const char *image,
 				      const char *login)
 {
@@ -148,7 +149,8 @@ static void provide_outside_image(const struct runner *runner, const char *image
 		 image, error, *unusable.text ? "; " : "", unusable.text);
 }
 
-/* Asks without a login, which the hosts of a recovery may lack. */
+/* Returns true if the image can be pulled from a registry. Asks without a login, because the new
+ * hosts of a recovery may lack it. */
 bool tool_is_in_registry(const struct runner *runner, const char *image)
 {
 	const struct json *parts = json_get(runner_ask(runner, "/%s", "version", 0), "Components");
@@ -259,7 +261,8 @@ static const char *create_outside_container(const struct runner *runner,
 	return create_in_engine(runner, "/containers/create", &body);
 }
 
-/* The braces make the shell read the whole script first. */
+/* Returns the shell script that sets up the variables and files, and runs the program. The braces
+ * make the shell read the whole script first. */
 static const char *write_outside_script(struct arena *a, const struct tool_program *p)
 {
 	const struct labels *variables = &p->variables, *files = &p->files;
@@ -293,7 +296,8 @@ static void start_outside_program(struct attached *s)
 	const char *script = write_outside_script(&a, &p);
 
 	runner_tell(s->runner, "POST", arena_printf(&a, "/containers/%s/start", s->id), SLICE(""));
-	(void)api_client_send(&s->engine, slice_of(script)); /* else no status comes */
+	/* a failure shows as a missing status */
+	(void)api_client_send(&s->engine, slice_of(script));
 	arena_done(&a);
 }
 
@@ -320,7 +324,8 @@ static void take_program_output(struct attached *s, enum logmux_stream stream, s
 		const struct slice line = buf_slice(text);
 
 		if (stream == LOGMUX_STDOUT && slice_has_prefix(line, STATUS_LINE))
-			(void)slice_to_i64(slice_after(line, STATUS_LINE), &s->status); /* or -1 */
+			/* else -1 */
+			(void)slice_to_i64(slice_after(line, STATUS_LINE), &s->status);
 		else if (s->program->traffic && slice_has_prefix(line, TRAFFIC_LINE))
 			report_program_traffic(s->program, slice_after(line, TRAFFIC_LINE));
 		else

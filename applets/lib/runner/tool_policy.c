@@ -54,7 +54,8 @@ static void add_host_proxy(struct arena *a, struct labels *variables)
 	}
 }
 
-/* Go reads the image's /etc/ssl/certs besides this file, so a host without a list loses nothing. */
+/* Gives the program the host's certificate authorities through $SSL_CERT_FILE. Go also reads the
+ * image's /etc/ssl/certs, so nothing is lost if the host has no list. */
 static void add_host_authorities(struct arena *a, struct tool_program *p)
 {
 	struct web_trust trust;
@@ -99,13 +100,15 @@ static const char *get_login_variable(struct cli *cli, const char *name)
 static int read_login_file(struct cli *cli, const char *path, size_t max, struct buf *out,
 			   struct errmsg *msg)
 {
-	/* This folder of Podman is also on the host, but no variable points to it. */
+	/* Look for Podman's /run/containers below the host's root. No variable points to that
+	 * folder, so get_login_variable cannot redirect it. */
 	if (slice_has_prefix(slice_of(path), "/run/containers/"))
 		path = arena_printf(cli->arena, "%s%s", host_root_path(), path);
 	return file_read(path, max, out, msg);
 }
 
-/* A helper may wait for a passphrase, and its errors would go into the job's result. */
+/* Refuses to run a credential helper: it may wait for a passphrase, and its errors would go into
+ * the job's result. */
 static int refuse_login_helper(struct cli *cli, const char *const *argv, struct slice input,
 			       struct buf *out, struct errmsg *msg)
 {

@@ -24,7 +24,7 @@ struct event_firewall { /* the answer to EFFECT_FIREWALL */
 	bool forwards_ipv6; /* the engine translates IPv6 clients itself, before the chain INPUT */
 };
 
-/* What the kernel's table knows of the TCP connections to a server. */
+/* What the kernel's connection tracking shows about the TCP connections to a server. */
 enum connection_use {
 	CONNECTION_NONE,
 	CONNECTION_CLOSED, /* closed within about the last two minutes, or not yet established */
@@ -42,7 +42,7 @@ struct event_sockets { /* the answer to EFFECT_SOCKETS */
 	struct slice lines;
 };
 
-struct event_silent { /* which peers of the last EFFECT_PROBE do not answer */
+struct event_silent { /* the nodes in the last EFFECT_PROBE that do not answer */
 	struct slice peers; /* their names, 6 bytes each */
 };
 
@@ -52,7 +52,7 @@ struct effect_network { /* for the kernel */
 	int is_guard; /* the messages come from net/tunnel_rules.h */
 };
 
-/* Search the kernel's table for connections to these addresses. */
+/* Search the kernel's connection tracking table for connections to these addresses. */
 struct effect_connections {
 	const uint32_t *addresses; /* in host byte order */
 	uint32_t count;
@@ -62,7 +62,7 @@ struct effect_connections {
 		CONNECTIONS_REMOVE = 1,
 		CONNECTIONS_REMOVE_UNANSWERED = 2,
 		CONNECTIONS_REPORT = 4, /* reports them with EVENT_CONNECTED */
-		/* like CONNECTIONS_REPORT, but only for clients at a gateway */
+		/* like CONNECTIONS_REPORT, but only for clients with an address in `gateways` */
 		CONNECTIONS_REPORT_NODES = 8,
 	} action;
 	const uint32_t *gateways; /* the nodes' own addresses in the networks */

@@ -13,7 +13,8 @@ struct event_traffic {
  * not push out its errors. */
 enum request_series { REQUESTS_NOTABLE, REQUESTS_ORDINARY, REQUEST_SERIES };
 
-/* A place in a service's request log. Zeroed, it is the start; only the driver interprets it. */
+/* A position in a service's request log. Zeroed, it is the start. Only the code that reads the
+ * log's files interprets it. */
 struct request_cursor {
 	uint64_t places[REQUEST_SERIES];
 };

@@ -1,5 +1,5 @@
-/* Implements adaptive_gzip.h. A socket takes some MB at once and then blocks, so a single piece's
- * time says nothing about the link. */
+/* Implements adaptive_gzip.h. A socket accepts some MB at once and then blocks, so the time to send
+ * a single piece says nothing about the link. The times are therefore summed up in credit_us. */
 #include "applets/lib/engine/images/adaptive_gzip.h"
 #include <assert.h>
 #include "base/err.h"

@@ -10,9 +10,9 @@ enum { EXPORTED_NAME_MAX = 255 }; /* the engines' longest has 77 bytes */
 
 struct exported_file {
 	const char *name;
-	const char *target; /* of a link, or NULL */
+	const char *target; /* a link's target, or NULL */
 	struct image_blob blob;
-	char *kept; /* or NULL */
+	char *kept; /* the file's content if it is in memory, or NULL */
 };
 
 void image_export_init(struct image_export *x, struct arena *a)
@@ -98,7 +98,7 @@ static const struct exported_file *find_exported_file(const struct image_export 
 	return NULL;
 }
 
-/* file may be NULL. */
+/* Returns the file's content, or an empty slice if it is not in memory or file is NULL. */
 static struct slice kept_bytes_of(const struct exported_file *file)
 {
 	if (!file || !file->kept)

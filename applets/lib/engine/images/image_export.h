@@ -33,13 +33,15 @@ struct image_export {
 	uint64_t kept_bytes;
 };
 
-/* Begins to read an export. The resulting offer is also allocated in a. */
+/* Begins to read an export. The image's description that results (struct image_offer) is also
+ * allocated in a. */
 void image_export_init(struct image_export *x, struct arena *a);
-/* Frees the layers' `kept`. */
+/* Frees the layers that are kept in memory. Their `kept` slices become invalid. */
 void image_export_done(struct image_export *x);
 /* Takes the export's next bytes. 0, ERR_LIMIT, or an error of tar_read_next, with msg. */
 [[nodiscard]] int image_export_feed(struct image_export *x, struct slice bytes, struct errmsg *msg);
-/* Describes the image at the export's end. 0, or ERR_CORRUPT with msg: it is not whole. */
+/* Describes the image, after the whole export was fed. Returns 0, or ERR_CORRUPT with msg if the
+ * export is incomplete. */
 [[nodiscard]] int image_export_end(struct image_export *x, struct image_offer *out,
 				   struct errmsg *msg);
 /* Adds the manifests (manifest_chain.h) to the offer if a layer uses zstd. Call it after

@@ -280,7 +280,8 @@ static void pack_oci_layout(struct arena *a, const struct image_offer *o, const 
 	buf_done(&text);
 }
 
-/* An image may have a layer twice. */
+/* Returns true if the archive already has a file for the layer: an image may contain the same layer
+ * twice. */
 static bool is_layer_packed(const struct image_offer *o, const struct image_layer *l)
 {
 	for (const struct image_layer *other = o->layers; other < o->layers + o->count; other++) {

@@ -1,7 +1,8 @@
 /* image_offer.h - describes an image that a client or node sends to another engine. Pure.
  *
- * The sender describes the layers (image_export.h), and the receiver marks those that must be sent.
- * They reach the receiver's engine in an archive that has the image under OWN_TAG_LOADING.
+ * This description is called an offer. The sender lists the layers in it (image_export.h), and the
+ * receiver marks those that must be sent. They reach the receiver's engine in an archive that has
+ * the image under OWN_TAG_LOADING.
  *
  * Docker's classic store and Podman identify a layer by its diff id, and never read the file of a
  * layer that they have (Docker Image Specification 1.2). containerd's store identifies it by the
@@ -12,11 +13,12 @@
 #include "codec/json.h"
 #include "applets/lib/model/table.h"
 
-/* A client posts {"Step", "Name", "Offer"} there. If the answer has an "Offer", the client loads
- * that and reports the result; otherwise the engine has the image under that name. */
+/* A client posts {"Step", "Name", "Offer"} to this path. If the answer has an "Offer", the client
+ * sends the layers marked in it to the engine, and reports the result. Otherwise the engine already
+ * has the image under "Name". */
 #define IMAGE_OFFER_PATH "/swarm/images/offer"
-/* The prefix of the annotations in which a receiver's manifest keeps `manifests`. A number from 0
- * on follows. */
+/* The prefix of the annotations in which the manifest that a receiver writes keeps the sender's
+ * original manifests. A number from 0 on follows. */
 #define IMAGE_KEPT_MANIFEST "swarmbox.manifest."
 
 enum image_offer_step {
@@ -28,7 +30,7 @@ enum image_offer_step {
 enum {
 	IMAGE_LAYERS_MAX = 256, /* the engines allow about 128 */
 	IMAGE_CONFIG_MAX = 1 << 20, /* also for an offer's text */
-	/* an index and a manifest of the sender, and the two that it has kept */
+	/* the sender's index and manifest, and the two originals that it has kept in annotations */
 	IMAGE_MANIFESTS_MAX = 4,
 };
 #define IMAGE_LAYER_MAX (UINT64_C(1) << 40) /* so that no sum overflows */
@@ -67,11 +69,13 @@ struct image_offer {
 	uint32_t count;
 	struct strings manifests; /* see manifest_chain.h */
 	int needs_layout; /* the receiver has containerd's store */
-	/* only for the receiver: how many of the first layers one of its images shares */
+	/* only for the receiver: how many of the first layers it already has in one of its
+	 * images */
 	uint32_t common;
 };
 
-/* Bytes of a layer. Its pieces follow each other, and only an empty layer has an empty one. */
+/* A part of a layer's bytes. A layer's pieces come in order, and only an empty layer has an empty
+ * piece. */
 struct image_piece {
 	const struct image_layer *layer;
 	uint64_t at;
@@ -87,8 +91,8 @@ void image_offer_write(struct json_writer *w, const struct image_offer *o);
 /* Reads the output of image_offer_write; `from` may be NULL. Returns 0, or ERR_CORRUPT with msg. */
 [[nodiscard]] int image_offer_read(struct arena *a, const struct json *from,
 				   struct image_offer *out, struct errmsg *msg);
-/* Copies the blobs, manifests and choices from the other end's offer, which must describe the same
- * image. Returns 0, or ERR_CORRUPT with msg. */
+/* Copies the blobs, the manifests and the choice of layers to send from the other end's offer,
+ * which must describe the same image. Returns 0, or ERR_CORRUPT with msg. */
 [[nodiscard]] int image_offer_adopt(struct arena *a, const struct json *from, struct image_offer *o,
 				    struct errmsg *msg);
 /* Returns the compression of a blob, given its first bytes. */

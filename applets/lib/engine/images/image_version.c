@@ -90,7 +90,7 @@ struct task_spec image_version_uncorrected(struct arena *a, const struct task_sp
 	struct slice digest = slice_of(now->image);
 	const struct slice name = slice_cut(&digest, '@');
 
-	/* The label outlives `service update --image`. */
+	/* Ignore a label for another digest: it remains after `service update --image`. */
 	if (!digest.len || !slice_equal(slice_cut(&id, '@'), digest))
 		return uncorrected;
 	struct container_spec *c = uncorrected.container_spec = arena_new(a, sizeof(*c));

@@ -10,8 +10,9 @@
 #define IMAGE_ENGINES_BUILT "built,"
 /* On a service: the name of its image as a file or `stack set-image` has written it. */
 #define IMAGE_WRITTEN_LABEL "com.docker.stack.image"
-/* On a project's service after `stack set-image`: the image that its compose file named then, and
- * the version of it that counts for the service's configuration hash. */
+/* Two labels on a project's service after `stack set-image`: the image that its compose file named
+ * at that time, and the version of that image which is used for the service's configuration
+ * hash. */
 #define IMAGE_FILE_LABEL   "com.docker.stack.image.file"
 #define IMAGE_HASHED_LABEL "com.docker.stack.image.hashed"
 /* A label on a container whose spec used to identify a registry's image by its id: "DIGEST@ID". */
@@ -30,7 +31,8 @@ void image_version_note_hashed(struct arena *a, struct service_spec *spec);
 /* Sets the image's version in c from IMAGE_HASHED_LABEL, if the service's labels include it. */
 void image_version_use_hashed(struct arena *a, const struct labels *labels,
 			      struct container_spec *c);
-/* Replaces the pushed id in c by the same image's digest. */
+/* Makes c identify its image by the registry's digest instead of the id from `image push`. Both
+ * must refer to the same image. */
 void image_version_correct(struct arena *a, struct container_spec *c, const char *digest);
 /* Returns the spec as it was before image_version_correct. Compare specs in this form, so that a
  * correction replaces no container. */

@@ -18,7 +18,8 @@ static const struct json *take_by_digest(struct arena *a, const struct strings *
 	return NULL;
 }
 
-/* manifest may be NULL. */
+/* Returns true if the manifest has the offered image's configuration and number of layers. manifest
+ * may be NULL. */
 static bool describes_offer(const struct json *manifest, const struct image_offer *o)
 {
 	return slice_is(json_string(json_get(json_get(manifest, "config"), "digest")), o->digest) &&

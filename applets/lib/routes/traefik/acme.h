@@ -10,7 +10,7 @@
 #include "base/err.h"
 #include "applets/lib/model/table.h"
 
-/* per swarm; further domains are not shared with other routers */
+/* the most tls.domains in a swarm that other routers can share */
 enum { TRAEFIK_DOMAINS_MAX = 256 };
 
 /* Appends the list to a route's text. list: may be NULL. ERR_INVALID with msg: an unknown key, or

@@ -44,10 +44,11 @@ static const char *name_unordered_domain(struct arena *a, const struct strings *
 static int write_acme_settings(const struct traefik_certificate *c, const struct strings *domains,
 			       struct buf *text, struct errmsg *msg)
 {
-	/* Another provider cannot prove the swarm's domains. */
+	/* Omit the swarm's domains if the router has its own DNS provider, which cannot prove
+	 * them. */
 	int err = traefik_acme_add(c->shared->acme, !c->own_dns, text, msg);
 
-	if (err == 0 && c->own_dns) /* the later line counts */
+	if (err == 0 && c->own_dns) /* it overrides the line above */
 		err = route_add(text, SLICE("acme-dns"), slice_of(c->own_dns), msg);
 	if (err == 0 && c->own_domain)
 		err = route_add(text, SLICE("acme-domain"), slice_of(c->own_domain), msg);
@@ -111,7 +112,7 @@ int traefik_certificate_write(struct arena *a, struct traefik_certificate *c, st
 	}
 	if (orders)
 		err = write_acme_settings(c, &s.domains, text, msg);
-	/* A label such as "old_cert, acme" already lists it. */
+	/* Add "acme", unless swarmbox's label already lists it, as in "old_cert, acme". */
 	if (orders && !(c->own && s.secret))
 		buf_add_str(text, "certificate=" ROUTE_ACME "\n");
 	if (s.secret && err == 0)

@@ -21,9 +21,9 @@ struct chain_writer {
 	struct errmsg why; /* the first error */
 	const char *name, *type; /* of the present middleware */
 	struct labels options; /* its options, without the type */
-	int is_response; /* the second pass */
+	int is_response; /* in the second pass, which writes the response's settings */
 	enum path_stage path_stage;
-	struct labels owners; /* each part that lb has only once -> the middleware that uses it */
+	struct labels owners; /* each feature that a route has only once -> its middleware */
 	struct strings request_headers; /* names that earlier middlewares set or remove */
 	const char *login_headers; /* headers that authentication sets, with commas; "*" for any */
 };
@@ -134,7 +134,8 @@ static void note_middleware(struct chain_writer *w, const char *what, const char
 							   w->name, w->type, what, text));
 }
 
-/* Reserves something that lb has only once for the present middleware. */
+/* Records that the present middleware uses `part`, a feature that a route has only once. Refuses
+ * the middleware if another one already uses it. */
 static void own_chain_part(struct chain_writer *w, const char *part)
 {
 	const char *owner = labels_get(&w->owners, part);
@@ -158,7 +159,7 @@ static void add_chain_setting(struct chain_writer *w, const char *key, const cha
 		own_chain_part(w, "cors");
 	if (strcmp(key, "redirect-scheme") == 0)
 		w->chain.redirects_to_https = slice_has_prefix(slice_of(value), "https");
-	/* A block of YAML has line breaks where its writer means blanks. */
+	/* Replace line breaks by blanks, which is what they mean in a YAML block. */
 	char *line = arena_str(w->arena, slice_trim(slice_of(value)));
 
 	for (char *at = strpbrk(line, "\t\r\n"); at; at = strpbrk(at, "\t\r\n"))
@@ -274,7 +275,8 @@ static void apply_option_rows(struct chain_writer *w)
 
 /* ---- what the table cannot say ---- */
 
-/* Traefik reads a file; lb reads the secret that a service would have at that path. */
+/* Converts an option that names a file in /run/secrets into a setting that names the secret.
+ * Refuses any other path, because lb cannot read it. */
 static void add_secret_option(struct chain_writer *w, const char *key, const char *setting)
 {
 	struct slice path = slice_of(option_text(w, key));
@@ -419,7 +421,7 @@ static void write_rate_limit(struct chain_writer *w)
 					       (uintmax_t)(burst ? burst : 1), by));
 }
 
-/* Returns a replacement or a path as one word. */
+/* Returns an option's value, a replacement or a path, as one word, with "%20" for each blank. */
 static const char *word_of_option(struct chain_writer *w, const char *key)
 {
 	struct slice text = slice_trim(slice_of(option_text(w, key)));
@@ -434,7 +436,7 @@ static const char *word_of_option(struct chain_writer *w, const char *key)
 		*to++ = '2';
 		*to++ = '0';
 	}
-	return *word ? word : "$_"; /* a group that does not exist */
+	return *word ? word : "$_"; /* an unknown group expands to nothing */
 }
 
 /* Returns "REGEX REPLACEMENT". */

@@ -16,7 +16,8 @@ static bool has_key_prefix(const char *key, const char *prefix)
 	return true;
 }
 
-/* The dot sorts first, so that the labels of one name stay together. */
+/* Returns a character's sort order, ignoring case. The dot sorts first, so that the labels of one
+ * name stay together. */
 static int rank_key_char(char c)
 {
 	return c == '.' ? 1 : c ? (uint8_t)ascii_lower(c) + 1 : 0;

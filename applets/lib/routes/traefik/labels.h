@@ -52,10 +52,10 @@ enum traefik_kind {
 /* A service that defines or uses a name. */
 struct traefik_party {
 	const char *stack; /* its stack, or NULL */
-	int is_new; /* it has a claim_turn or has_new_nodes, so its stack's names come first */
+	int is_new; /* deployed by a version that prefers its own stack's definitions */
 };
 
-/* Returns a service's party, in a. */
+/* Returns the service's struct traefik_party, in a. */
 struct traefik_party traefik_labels_party(struct arena *a, const struct service *service);
 
 struct traefik_definition {

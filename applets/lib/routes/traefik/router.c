@@ -300,7 +300,8 @@ static bool is_tls_option_met(const struct label *l)
 	return !*l->key && !*l->value;
 }
 
-/* The options "default" apply to every router that names no others, and need no definition. */
+/* Reads the router's TLS options. The options "default" apply to every router that names no others,
+ * and need no definition. */
 static int read_tls_options(struct router_reader *r, struct router *router)
 {
 	const char *name = router_option(router, "tls.options"), *noted = "";
@@ -393,7 +394,7 @@ static int read_router(struct router_reader *r, struct router *router)
 				  "or more");
 	if (!router->priority)
 		router->priority = (int64_t)strlen(rule);
-	if (router->priority > PRIORITY_MAX) /* people write the highest number, or just below */
+	if (router->priority > PRIORITY_MAX) /* keep the order of values near INT64_MAX */
 		router->priority = INT64_MAX - router->priority < PRIORITY_MAX / 2 ?
 					   2 * PRIORITY_MAX - (INT64_MAX - router->priority) :
 					   PRIORITY_MAX;
@@ -447,7 +448,7 @@ static int check_foreign_router(struct router_reader *r, const struct router *ro
 static void adapt_to_tls_router(struct router *router, const struct router *secure)
 {
 	if (router->rank == RANK_ANY_PORT && router->chain.redirects_to_https)
-		router->rank = RANK_PLAIN; /* with HTTPS, it would let requests pass */
+		router->rank = RANK_PLAIN; /* only HTTP: with HTTPS, it would let requests pass */
 	if (router->rank == RANK_ANY_PORT) { /* else `secure` would get its requests with HTTPS */
 		router->needs_tls = 1;
 		router->has_resolver |= secure->has_resolver;
@@ -640,8 +641,8 @@ static int convert_all_routers(struct router_reader *r, const struct labels *htt
 	return 0;
 }
 
-/* Traefik drops a service with a label that it does not know. Such a label may be a misspelt
- * "middlewares". */
+/* Refuses labels below traefik.http. with an unknown section, as Traefik does. Such a label may be
+ * a misspelt "middlewares". */
 static int check_traefik_sections(struct router_reader *r, const struct labels *http)
 {
 	struct strings sections = traefik_labels_names(r->arena, http);

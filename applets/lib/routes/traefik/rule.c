@@ -14,7 +14,8 @@ enum matcher_form {
 };
 
 static const struct matcher {
-	const char *name, *subject; /* a subject with a colon takes a name first */
+	/* a subject with a colon needs a header's or parameter's name */
+	const char *name, *subject;
 	enum matcher_form form;
 } matchers[] = {
 	{ "Host", "host", FORM_EXACT },
@@ -33,7 +34,8 @@ static const struct matcher {
 	{ "ClientIP", "client", FORM_NETWORKS },
 };
 
-/* What is read of one pair of parentheses. An empty rule stands for "nothing yet". */
+/* The parser's state within one pair of parentheses: `sum` has the finished alternatives, and
+ * `product` the current && sequence. An empty rule means "nothing yet". */
 struct rule_level {
 	struct traefik_rule sum, product;
 	int is_negated;
@@ -108,7 +110,7 @@ static const char *convert_rule_template(struct arena *a, struct slice text, con
 
 		if (text.data[end - 1] != '}')
 			break;
-		(void)slice_cut(&pattern, ':'); /* the name */
+		(void)slice_cut(&pattern, ':'); /* skips the variable's name */
 		regex = arena_printf(a, "%s%s(?:%s)", regex,
 				     traefik_rule_quote(a, (struct slice){ text.data, at }),
 				     pattern.len ? traefik_rule_regex(a, arena_str(a, pattern)) :
@@ -396,7 +398,7 @@ static int join_rules(struct rule_reader *r, struct traefik_rule *rule,
 	return err;
 }
 
-/* Ends a row of operands that && joins. */
+/* Ends a sequence of operands joined by &&, and adds it to the level's alternatives. */
 static int end_rule_product(struct rule_reader *r, struct rule_level *level)
 {
 	int err = join_rules(r, &level->sum, &level->product, level->is_negated);

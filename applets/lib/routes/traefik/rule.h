@@ -9,7 +9,8 @@
 #include "applets/lib/model/table.h"
 
 enum {
-	TRAEFIK_RULE_ROUTES_MAX = 16, /* hosts, or paths, that || joins count as one */
+	/* routes per rule; hosts or paths joined by || need only one */
+	TRAEFIK_RULE_ROUTES_MAX = 16,
 	TRAEFIK_RULE_CONDITIONS_MAX = 64, /* per route, besides its hosts and its path */
 	TRAEFIK_RULE_DEPTH_MAX = 16, /* nested parentheses */
 	TRAEFIK_RULE_BYTES_MAX = 8192, /* some hundred hosts */
