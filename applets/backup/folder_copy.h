@@ -20,7 +20,7 @@ enum copied_part { COPIED_NODE, COPIED_IDENTITY, COPIED_KEY, COPIED_PARTS };
 
 struct copied_file {
 	char name[32]; /* "snapshot-" and 16 digits fit */
-	uint64_t offset, size; /* the file's position in the backup's text */
+	uint64_t offset, size; /* the file's position in the decrypted backup */
 };
 
 struct folder_copy {
@@ -29,15 +29,17 @@ struct folder_copy {
 	uint32_t count;
 };
 
-/* Reads the table into arena a. c borrows text. Returns ERR_INVALID, without msg, if the table does
- * not list a data folder's files. Other errors are those of sealed_read. */
+/* Reads the backup's table of files into arena a. c borrows `text`, the decrypted backup. Returns
+ * ERR_INVALID, without msg, if the table does not list a data folder's files. Other errors are
+ * those of sealed_read. */
 [[nodiscard]] int folder_copy_open(struct folder_copy *c, struct sealed_reader *text,
 				   struct arena *a, struct errmsg *msg);
 /* Appends a whole file to out; if it is too large for that, out->failed is set. The caller wipes
  * out. Errors as sealed_read. */
 [[nodiscard]] int folder_copy_read(const struct folder_copy *c, enum copied_part part,
 				   struct buf *out, struct errmsg *msg);
-/* Opens the log and the snapshot as a folder that discards all writes. It borrows c. */
+/* Presents the backup's Raft log and snapshot as a folder that discards all writes. The view
+ * borrows c. */
 void folder_copy_view(struct folder_copy *c, const char *path, struct folder *view);
 /* Writes the log, the snapshot and the identity into dir, durably. Errors as sealed_read and
  * daemon/store/folder.h. */

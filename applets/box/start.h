@@ -1,4 +1,4 @@
-/* start.h - what other runtimes do before main, and a static musl does not. I/O. */
+/* start.h - start-up work that other C runtimes do before main, but static musl does not. I/O. */
 #ifndef SB_BOX_START_H
 #define SB_BOX_START_H
 

@@ -3,8 +3,8 @@
 #define SB_BOX_STORED_COMMAND_H
 #include "base/slice.h"
 
-/* Replaces this process with the node's stored binary, if there is one, unless the command needs
- * the installed file. command: an applet's name, or an option such as --version. words: the rest of
- * argv after the command. */
+/* Replaces this process with the binary that `swarmbox upgrade` stored in the data folder, if there
+ * is one, unless the command needs the installed binary. command: an applet's name, or an option
+ * such as --version. words: the rest of argv after the command. */
 void stored_command_run(struct slice command, char **words, char **argv);
 #endif

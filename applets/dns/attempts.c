@@ -91,7 +91,8 @@ void attempts_heard(struct forward *f, uint32_t server, uint64_t now_ms)
 	f->servers[server].is_silent = false;
 }
 
-/* A fallback server's answer must not stay in the cache after an earlier server has recovered. */
+/* Limits how long a fallback server's answer is cached, so that the answer does not stay in use
+ * after a preferred server has recovered. */
 uint32_t attempts_ttl_s(const struct forward *f, uint32_t server, const struct dns_reply *reply)
 {
 	for (uint32_t i = 0; i < server; i++) {

@@ -23,7 +23,8 @@ enum {
 	ATTEMPTS_FALLBACK_TTL_S = 2,
 };
 
-/* The attempts for one query. Zero the struct first. All fields are private. */
+/* The attempts to resolve one query, one for each server. Zero the struct before use. All fields
+ * are private. */
 struct attempts {
 	struct attempt {
 		uint64_t began_ms, repeat_ms;

@@ -1,5 +1,6 @@
-/* Opens and closes the sockets at the node's gateways, as the netmap says. dns binds port 53 only
- * while the kernel lacks the rules that redirect that port to NETMAP_DNS_PORT. */
+/* Opens and closes the DNS sockets at the gateway addresses of the node's networks, which the
+ * netmap (the leader's routing table) lists. dns binds port 53 only while the kernel lacks the
+ * rules that redirect that port to NETMAP_DNS_PORT. */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -38,7 +39,8 @@ static int open_dns_socket(struct dns_listener *l, struct loop_watch *w, struct 
 
 	if (w->events)
 		return 0;
-	/* Other workers bind the same addresses, and so does a node's next dns process. */
+	/* Share the port unless this process is the only one: other dns worker processes bind the
+	 * same addresses, and so does the process that replaces this one. */
 	if (app->alone && app->workers == 1)
 		fd = w == &l->tcp ? sock_listen_tcp(ip_of_v4(l->address), l->port, msg) :
 				    sock_bind_udp(ip_of_v4(l->address), l->port, msg);

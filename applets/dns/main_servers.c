@@ -1,5 +1,6 @@
-/* Connects to the host's DNS servers, and probes those that are late or silent (attempts.h). A
- * probe's answer reaches no client, so its socket may be used for some time. */
+/* Connects to the host's DNS servers, and sends test queries (probes) to those that are slow or
+ * silent (attempts.h). A probe's answer reaches no client, so one socket may be reused for many
+ * probes. */
 #include <errno.h>
 #include <sys/socket.h>
 #include <unistd.h>

@@ -106,8 +106,9 @@ int cloud_insist(struct machine *m, cloud_step step, struct errmsg *msg)
 	}
 }
 
-/* Accepts a provider's "not found". The command has checked the account before, but that check may
- * have failed, or have used a secret that was refused since. */
+/* Decides whether to trust a provider's "not found", which a wrong account would also answer. The
+ * command has checked the account before, but that check may have failed, or have used an API
+ * secret that was refused since. */
 static int accept_absence(struct machine *m, struct errmsg *msg)
 {
 	return m->is_saved_secret_refused || m->is_account_unproven ? cloud_check_account(m, msg) :
@@ -128,7 +129,8 @@ int cloud_settle(struct machine *m, const struct cloud_object *o, struct errmsg 
 	return 0;
 }
 
-/* Computes a hash of the secret in use, truncated so that it does not help to guess the secret. */
+/* Computes a hash of the provider's API secret that is in use, truncated so that it does not help
+ * to guess the secret. */
 static int find_secret_mark(struct machine *m, const char **mark, struct errmsg *msg)
 {
 	uint8_t hash[SHA256_LEN];
@@ -220,9 +222,9 @@ int cloud_remove(struct machine *m, struct errmsg *msg)
 	return err < 0 ? err : cloud_delete(m, &m->driver->cloud->key, msg);
 }
 
-/* Decides whether the objects are gone, when the secret differs from the recorded one and its
- * account has neither the server nor the key. A config of docker-machine or of the first release
- * has no SECRET_MARK. Then they count as gone unless the machine's address answers. */
+/* Decides whether the machine's server and SSH key are gone, when the API secret differs from the
+ * recorded one and its account has neither. A config of docker-machine or of the first release
+ * records no secret (SECRET_MARK). Then both count as gone unless the machine's address answers. */
 static int judge_empty_account(struct machine *m, struct errmsg *msg)
 {
 	const char *noun = m->driver->cloud->server.noun;

@@ -38,8 +38,8 @@ struct cloud_object {
 	/* Returns 1 if the user provided the object, so that it must not be deleted. May be NULL if
 	 * that never happens. */
 	int (*is_borrowed)(const struct machine *m);
-	/* For configs of the first release, which lack pending_key: a member of "Driver" that is
-	 * set if the object was requested. May be NULL. */
+	/* Configs of the first release lack pending_key. For them, this names a member of "Driver"
+	 * that is set if the object was requested. May be NULL. */
 	const char *old_sign;
 };
 
@@ -58,7 +58,8 @@ struct cloud {
 	int (*secret)(struct machine *m, const char **value, struct errmsg *msg);
 	struct rate_limit rate_limit;
 	/* True if only ordering a server shows where the provider has capacity. Then a swarm's
-	 * first server is ordered alone, and is the `neighbour` of the others (machine.h). */
+	 * first server is ordered alone, and the others are placed near it (`neighbour` in
+	 * machine.h). */
 	bool is_placed_by_order;
 	/* For rest.h: the URL prefix, such as "/v2"; the JSON member that announces a next page;
 	 * and the maximum page size. */
@@ -85,7 +86,8 @@ const char *cloud_request_token(struct machine *m, const char *key);
 /* Compares two lines of public keys without their comments, which providers change. */
 bool cloud_is_same_key(const char *a, const char *b);
 
-/* Repeats the step while it returns ERR_NOT_FOUND and the machine's objects are new. */
+/* Repeats the step while it returns ERR_NOT_FOUND and the machine's server or SSH key is so new
+ * that the provider may not list it yet. */
 [[nodiscard]] int cloud_insist(struct machine *m, cloud_step step, struct errmsg *msg);
 /* Finds out whether an unanswered request created the object. Afterwards the object either has an
  * id or does not exist. Errors are those of its `search`. */

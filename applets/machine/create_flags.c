@@ -214,8 +214,8 @@ static const char *path_of_setting(struct machine *m, const struct setting *s)
 	return strchr(s->key, '.') ? s->key : arena_printf(m->arena, "Driver.%s", s->key);
 }
 
-/* flag, variable: their values, or NULL. An empty flag is stored, but an empty variable is
- * ignored. */
+/* Stores a text setting. flag and variable are the values of its flag and its environment variable,
+ * or NULL. An empty flag is stored, but an empty variable is ignored. */
 static void take_text(struct cli *cli, struct machine *m, const struct setting *s, const char *flag,
 		      const char *variable)
 {
@@ -300,7 +300,8 @@ int create_flags_take_own(struct cli *cli, struct machine *m, uint32_t index, st
 	return err;
 }
 
-/* Returns the stored value of a text or a flag if the command gives another one; else NULL. */
+/* Returns the stored value of a text or boolean setting if the command gives a different value;
+ * otherwise NULL. */
 static const char *find_changed_value(struct cli *cli, struct machine *m, const struct setting *s,
 				      const union value *v)
 {

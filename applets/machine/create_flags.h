@@ -3,10 +3,11 @@
 #define SB_MACHINE_CREATE_FLAGS_H
 #include "applets/machine/commands.h"
 
-/* Returns a copy of the row of `create`, in a, with a flag for each setting. driver may be NULL. */
+/* Returns a copy of the command table's entry for `create`, in a, with a flag added for each
+ * setting. driver may be NULL. */
 const struct command *create_flags_command(struct arena *a, const struct command *row,
 					   const struct driver *driver);
-/* Stores the settings that are the same for all names of the command. */
+/* Stores the settings that are the same for all machines that the command creates. */
 void create_flags_take(struct cli *cli, struct machine *m);
 /* Stores the per-host settings for the command's machine name at `index`. Errors are those of
  * host_values_take. */

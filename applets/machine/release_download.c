@@ -131,7 +131,8 @@ static int read_neighbour(struct machine *m, struct release_build build, struct 
 		folder, find_release_name(m->arena, build), version, version_text);
 }
 
-/* Looks in the places that the user has given, or without any, at this program and beside it. */
+/* Looks for one build of swarmbox in the files and folders of --swarm-binary. Without that option,
+ * looks at this program and in its folder. */
 static int read_one_build(struct machine *m, struct release_build build, struct strings given,
 			  struct buf *out, struct errmsg *msg)
 {

@@ -10,7 +10,7 @@
 #include "applets/lib/model/version.h"
 #include "applets/machine/machine.h"
 
-/* What a host needs. */
+/* The kind of swarmbox binary that a host needs. */
 struct release_build {
 	const char *processor; /* as `uname -m` names it */
 	/* the preferred build; for BUILD_OPENSSL, the file's name ends with -openssl */

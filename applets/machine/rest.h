@@ -16,7 +16,7 @@ enum {
 	REST_OFFERS_MAX = 6, /* as many as fit into a message */
 };
 
-/* The token, for struct cloud's `secret`. */
+/* Finds the API token: the callback `secret` of struct cloud. */
 [[nodiscard]] int rest_secret(struct machine *m, const char **value, struct errmsg *msg);
 
 /* Sends c, whose `url` is a target without the prefix: "/regions". Errors of call_provider and
@@ -50,7 +50,7 @@ int64_t rest_hundredths(const struct tree *t, const char *path);
 /* Returns 13 for ("debian-13-x64", "-x64"); 0 for a name of another form. */
 int64_t rest_debian_version(const char *name, const char *suffix);
 
-/* The cheapest things on sale; zero it first. */
+/* The cheapest offers of the provider, collected for a message. Zero the struct before use. */
 struct rest_offers {
 	const char *names[REST_OFFERS_MAX + 1];
 	int64_t cents[REST_OFFERS_MAX + 1];

@@ -44,8 +44,9 @@ service() {
 	start swarmbox
 }
 
-# node NAME WORD...: names the host, and runs `swarmbox WORD...` unless it already is a node. 4790
-# is VXLAN inside the tunnel: firewalld sees it there, and our own rules drop it elsewhere.
+# node NAME WORD...: names the host, and runs `swarmbox WORD...` unless it already is a node. Port
+# 4790 is VXLAN inside the tunnel. It is opened because firewalld sees it there; our own rules drop
+# it elsewhere.
 node() {
 	echo "$1" | tee /etc/hostname >/proc/sys/kernel/hostname
 	grep -qw "$1" /etc/hosts || echo 127.0.1.1 "$1" >>/etc/hosts
@@ -76,7 +77,8 @@ standing() {
 
 knows() { $program node inspect "$1" >/dev/null 2>&1 || echo @stranger yes; }
 
-# release ID: a demoted manager can be removed when the others have agreed.
+# release ID: demotes the node and removes it. The removal is retried, because it succeeds only once
+# the other managers have agreed to the demotion.
 release() {
 	$program node demote "$1" >/dev/null 2>&1 || :
 	for _attempt in $(seq 50); do

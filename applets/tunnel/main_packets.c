@@ -26,7 +26,7 @@ union segment_control {
 
 /* ---- to other nodes ---- */
 
-/* Sends a run's datagrams one by one. The kernel refuses a whole run if its datagrams need
+/* Sends a batch's datagrams one by one. The kernel refuses a whole batch if its datagrams need
  * fragmenting, or if the interface cannot compute checksums. */
 static void send_run_singly(const struct packets *p, struct packets_run *run)
 {

@@ -15,13 +15,14 @@
 
 enum {
 	PACKETS_READS = 64, /* device reads before other events get their turn */
-	PACKETS_RUNS = 64, /* runs sent with one system call */
-	PACKETS_RECEIVES = 16, /* runs received with one system call */
+	PACKETS_RUNS = 64, /* batches (struct packets_run) sent with one system call */
+	PACKETS_RECEIVES = 16, /* batches of datagrams received with one system call */
 	PACKETS_RUN_BYTES = 65487, /* the largest UDP payload in both families */
 	PACKETS_OUT_BYTES = 2 * PACKETS_RUN_BYTES,
 };
 
-/* Datagrams to one endpoint that follow each other in memory. Only the last may be shorter. */
+/* A batch ("run") of datagrams to one endpoint that follow each other in memory. Only the last may
+ * be shorter. */
 struct packets_run {
 	union sock_address to;
 	struct iovec bytes;

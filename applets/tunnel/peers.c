@@ -1,5 +1,6 @@
-/* The tunnel's peers: follows the netmap, reviews their traffic, and lets the next process find
- * them again. Implements a part of tunnel.h. */
+/* The tunnel's peers, which are the other nodes. Updates them from the netmap (the leader's routing
+ * table), checks their traffic regularly, and saves their endpoints for the next process.
+ * Implements a part of tunnel.h. */
 #include <stdio.h>
 #include <string.h>
 #include "applets/tunnel/private.h"
@@ -11,7 +12,8 @@ enum {
 	SLOTS_MAX = 65536,
 	/* After this many reviews without a message from a peer, all its sessions have ended. */
 	QUIET_REVIEWS = TUNNEL_REJECT_MS / TUNNEL_REVIEW_MS + 1,
-	/* With more peers, the answers to greetings would look like a flood. */
+	/* With more peers than this, a starting tunnel contacts only those that it has met before.
+	 * Otherwise their answers would look like a flood of handshakes. */
 	GREETED_MAX = TUNNEL_HANDSHAKES_MAX / 2,
 };
 

@@ -1,4 +1,4 @@
-/* Gives `web` its edge, see web.h. */
+/* The entry point of `web`: connects its pure commands to their I/O functions. See web.h. */
 #include "applets/lib/cli/terminal.h"
 #include "applets/web/web.h"
 #include "io/entropy.h"

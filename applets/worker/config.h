@@ -1,4 +1,6 @@
-/* config.h - what the driver tells a worker, and how long a worker waits for its engine. Pure. */
+/* config.h - the worker's configuration, and how long a worker waits for its engine. Pure.
+ *
+ * The "driver" is the code that runs the worker and does its I/O: the daemon, or the simulator. */
 #ifndef SB_APPLETS_WORKER_CONFIG_H
 #define SB_APPLETS_WORKER_CONFIG_H
 #include "base/ip.h"
@@ -35,7 +37,7 @@ enum exit_reason {
 	EXIT_REASON_SHUTDOWN, /* the host shuts down: replace the tasks now */
 };
 
-/* How far EXIT_REASON_SHUTDOWN has come. */
+/* The progress of a node whose host is shutting down. */
 enum shutdown_stage {
 	SHUTDOWN_AWAITED, /* tasks run, and the managers have not told them to stop */
 	SHUTDOWN_STOPPING,
@@ -80,7 +82,8 @@ struct worker_config {
 	struct slice fences;
 	struct slice confirmations; /* from the same effect as `fences`; only for worker_new */
 	struct slice saved_confirmations; /* the same, but perhaps from before the host's boot */
-	/* the last EFFECT_STORE, or why it is lost; only for worker_new */
+	/* the tasks that an autonomous node stored on disk (EFFECT_STORE), and the error if they
+	 * are lost; only for worker_new */
 	struct slice stored, stored_error;
 	/* For the node's description. If it changes between two steps, the next step reports it (a
 	 * TIMER event suffices). NULL: not reported. */
@@ -98,7 +101,8 @@ struct worker_config {
 	const int *engine_limits_logs;
 	/* the engine's or else the host's resolver options, separated by blanks; may be NULL */
 	const char *dns_options;
-	const uint32_t *emulated; /* a set of engine/processor.h; may be NULL */
+	/* the processors that this host emulates (engine/processor.h); may be NULL */
+	const uint32_t *emulated;
 	const struct session_load *load; /* reported when its number changes; may be NULL */
 	/* When the kernel's count of kills for memory was last seen to rise, or 0; may be NULL */
 	const uint64_t *oom_kill_ms;

@@ -1,7 +1,7 @@
-/* Implements array_type.h with a hash table from an array's address to its note.
- *
- * A note never leaves its bucket: it is marked as unused, and a later array takes it. So another
- * thread can free an arena without a lock, which a child process could inherit in a locked state.
+/* Implements array_type.h with a hash table from an array's address to its "note", which records
+ * the element type. A note never leaves its bucket: it is marked as unused, and a later array
+ * reuses it. So another thread can free an arena without a lock, which a child process could
+ * inherit in a locked state.
  */
 #include "base/array_type.h"
 #ifdef SB_CHECK_TYPES

@@ -35,7 +35,8 @@ static bool has_concealment(struct slice parameters)
 		const struct slice digits = slice_cut(&parts, ':');
 		uint64_t n = 0;
 
-		/* A terminal may wrap a huge number around. */
+		/* Treat a huge number as "concealed" too, because a terminal may wrap it around to
+		 * 8. */
 		if (digits.len && (slice_to_u64(digits, UINT8_MAX, &n) < 0 || n == 8))
 			return true;
 		for (int i = n == 5 ? 1 : n == 2 ? 3 : 0; is_colour_next && i > 0; i--)
@@ -69,7 +70,8 @@ static struct escape_token measure_sequence(struct slice text)
 	return unsafe_byte;
 }
 
-/* A terminal may take a stray byte, or an overlong form (RFC 3629, 3), for a C1 control. */
+/* Reads one character, and accepts only valid UTF-8. A terminal may mistake a stray byte, or an
+ * overlong form (RFC 3629, 3), for a C1 control. */
 static struct escape_token measure_character(struct slice text)
 {
 	const uint8_t *c = (const uint8_t *)text.data;

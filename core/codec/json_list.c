@@ -33,7 +33,8 @@ int json_list_parse(struct arena *a, struct slice text, const struct json **root
 {
 	struct slice rest = skip_json_blanks(text);
 
-	/* A node takes two bytes or more. */
+	/* Each JSON value takes two bytes or more, so a short text cannot exceed JSON_NODES_MAX and
+	 * is parsed as a whole. */
 	if (text.len < 2 * (size_t)JSON_NODES_MAX || !slice_has_prefix(rest, "["))
 		return json_parse(a, text, root, msg);
 	cJSON *array = arena_new(a, sizeof(*array));

@@ -391,7 +391,8 @@ static int take_tar_header(struct tar_reader *r, struct errmsg *msg)
 			"a header has a wrong checksum. A terminal, as with 'docker "
 			"run -t', changes the bytes",
 			msg);
-	/* Go skips NULs before a number. */
+	/* In an image layer, refuse a size with NULs before its digits: the engines' Go reader
+	 * skips the NULs, and would read another size. */
 	if (!parse_tar_size(h->size, sizeof(h->size), INT64_MAX, &r->stored) ||
 	    (r->is_layer && !r->stored && has_nonzero_digit(h->size, sizeof(h->size))))
 		return refuse_damaged_tar(r, "a header has an invalid number", msg);

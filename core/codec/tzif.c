@@ -5,7 +5,8 @@
 
 enum { HEADER_BYTES = 44, COUNTS_AT = 20, TYPE_BYTES = 6, WEEK_S = 7 * 86400 };
 
-/* The periods outside 2026 to 2099 are left to the rule. */
+/* Only the changes from 2026 to 2099 are listed. For other times, the zone's general rule is
+ * used. */
 static constexpr int64_t first_second = 1767225600;
 static constexpr int64_t last_second = 4102444800;
 

@@ -540,7 +540,8 @@ static SSL_CTX *new_openssl_context(const SSL_METHOD *method)
 	int is_set;
 
 	assert(x);
-	/* Which certificates to show is the operator's choice; the lists below limit the rest. */
+	/* Allow weak certificates, because they are the operator's choice. The lists below still
+	 * restrict versions and ciphers. */
 	SSL_CTX_set_security_level(x, 0);
 	is_set = SSL_CTX_set_min_proto_version(x, TLS1_2_VERSION) &&
 		 SSL_CTX_set_cipher_list(x, has_fast_aes() ? OLD_AES ":" OLD_CHACHA :
@@ -556,7 +557,8 @@ static SSL_CTX *new_openssl_context(const SSL_METHOD *method)
 	return x;
 }
 
-/* The context has the keys of the session tickets: so it ends with the sessions. */
+/* Returns the OpenSSL context for these sessions. The context contains the keys of the session
+ * tickets, so it is freed together with the sessions. */
 static SSL_CTX *find_served_context(struct site_sessions *sessions)
 {
 	static struct site_attachment without_sessions;

@@ -212,7 +212,8 @@ int dir_walk(const char *path, unsigned flags,
 	return result;
 }
 
-/* Notes the first cause of a failure. Returns 1 once the top is gone. */
+/* Removes one entry of the tree, and records the first cause of a failure. Returns 1 once the
+ * tree's top folder is gone. */
 static int remove_entry(void *context, const struct dir_entry *e)
 {
 	const int how = S_ISDIR(e->st.st_mode) ? AT_REMOVEDIR : 0;

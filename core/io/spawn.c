@@ -154,7 +154,8 @@ static pid_t start_spawned_child(const struct spawn_program *p, int report, cons
 
 pid_t spawn_start(const struct spawn_program *p, struct errmsg *msg)
 {
-	/* Emulators give the child a memory of its own, so its errno needs a pipe. */
+	/* The child reports its errno through a pipe, because under an emulator it does not share
+	 * our memory. */
 	int report[2] = { -1, -1 }, error;
 	sigset_t all, mask;
 	pid_t pid;

@@ -20,7 +20,8 @@ static void learn_from_gap(struct raft *r, uint64_t gap_ms, uint64_t now_ms)
 		r->election_ms = RAFT_ELECTION_MS + (r->election_ms - RAFT_ELECTION_MS) / 2;
 		r->election_since_ms = now_ms;
 	}
-	/* No timeout that we accept would have bridged a longer gap: it was an outage. */
+	/* Ignore usual gaps. Also ignore a gap that is longer than any timeout we accept: it was an
+	 * outage, not a delay. */
 	if (gap_ms <= USUAL_GAP_MS || gap_ms > RAFT_ELECTION_MAX_MS || wanted_ms < r->election_ms)
 		return;
 	r->election_ms = wanted_ms < RAFT_ELECTION_MAX_MS ? wanted_ms : RAFT_ELECTION_MAX_MS;

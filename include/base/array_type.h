@@ -32,8 +32,8 @@ struct array_access {
 	unsigned line;
 };
 
-/* Notes a new array of at least one element, with elements of `size` bytes. *notes: the notes of
- * the array's block of memory; NULL at first. */
+/* Records a new array of at least one element, with elements of `size` bytes. *notes: the list of
+ * such records for the array's block of memory; NULL at first. */
 void array_type_note(struct array_note **notes, const void *items, size_t size);
 /* Drops a block's notes. Call it before the block is freed or reused, in any thread. */
 void array_type_forget(struct array_note **notes);

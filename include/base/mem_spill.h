@@ -16,6 +16,6 @@ enum { MEM_PASS_BYTES = 1 << 20 };
 
 /* Installs the callbacks. Stores the pointer, without copying the struct. */
 void mem_spill_to(const struct mem_spill *spill);
-/* Notes that a loop has gone over n bytes of what may be a large allocation. */
+/* Tells the callbacks that a loop has processed n bytes of what may be a large allocation. */
 void mem_passed(size_t n);
 #endif

@@ -8,7 +8,8 @@ enum {
 	TYPOS_BYTES_MAX = 64, /* a longer text resembles no name */
 };
 
-/* A search. The caller sets `typed`, and the rest is at first zero. */
+/* A search for the known name that is nearest to a mistyped one. The caller sets `typed`, and
+ * zeroes the rest. */
 struct typos {
 	struct slice typed;
 	struct slice nearest; /* one of the offered names; empty if none is near */

@@ -14,7 +14,7 @@
 /* A longer sequence counts as text. Three colours of 24 bits take 53 bytes. */
 enum { ESCAPES_SEQUENCE_MAX = 128 };
 
-/* Begins as zeros. All fields are private. */
+/* The filter's state for one stream. Zero it before use. All fields are private. */
 struct escapes {
 	char held[ESCAPES_SEQUENCE_MAX]; /* an unfinished sequence, character or line end */
 	size_t held_len;

@@ -1,7 +1,8 @@
 /* spawn.h - starts programs and copies of this process. I/O.
  *
- * No other file calls fork, exec or their kin; tools/tidy checks that. A new process inherits all
- * that its description does not name. The caller waits for it, with waitpid or loop_child.
+ * No other file calls fork, exec or their kin; tools/tidy checks that. A new process inherits
+ * everything that the struct passed by the caller does not override. The caller waits for it, with
+ * waitpid or loop_child.
  */
 #ifndef SB_IO_SPAWN_H
 #define SB_IO_SPAWN_H

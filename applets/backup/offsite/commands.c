@@ -221,7 +221,8 @@ static int tell_recovery_joins(struct cli *cli, const struct offsite_recovery *r
 	return 0;
 }
 
-/* Warns about each part that the restored backup run failed to save. */
+/* Warns about each part (a volume, folder, dump or image) that is missing from the restored backup
+ * because it could not be saved. */
 static void warn_of_unsaved_parts(struct cli *cli, const struct offsite_status *s)
 {
 	for (uint32_t i = 0; i < s->parts.count; i++) {

@@ -22,8 +22,8 @@ enum offsite_path { PATH_FREE, PATH_FOLDER, PATH_TAKEN };
 
 /* The I/O functions that these commands find in cli->edge. */
 struct offsite_edge {
-	/* Makes this host the manager of the last state saved up to at_ns. With --list, only prints
-	 * the states. Returns 0, or an error with msg. */
+	/* Makes this host a manager, from the last swarm state that was saved up to at_ns. With
+	 * --list, only prints the saved states. Returns 0, or an error with msg. */
 	int (*recover)(struct cli *cli, const struct offsite_settings *settings, int64_t at_ns,
 		       struct errmsg *msg);
 	/* Fetches the state selected by a query of POST /swarm/offsite/get, and reads the named

@@ -20,7 +20,8 @@ struct download {
 	int is_open; /* whether edge->extract or the output stream is open */
 };
 
-/* Opens the folder that gets the first entry, and chooses its name there. */
+/* Opens the local folder into which the archive's first entry is extracted, and chooses that
+ * entry's local name. */
 static int open_target(struct download *x, const struct tar_entry *e, struct slice own_name,
 		       struct errmsg *msg)
 {
@@ -171,8 +172,8 @@ static const struct json *parse_sources(struct arena *a, const struct project_re
 	return files;
 }
 
-/* Writes OFFSITE_FETCHED_FILE, which lists the project's bound files. Without it, `up` would mount
- * an empty folder for each missing file. */
+/* Writes OFFSITE_FETCHED_FILE, which lists the files that the project bind-mounts. Without that
+ * list, `up` would mount an empty folder for each missing file. */
 static int write_fetched_file(struct cli *cli, const struct project_record *project,
 			      struct errmsg *msg)
 {

@@ -47,8 +47,9 @@ static bool is_age_given(const struct returning *r)
 	return r->options->at && duration_parse(slice_of(r->options->at), &age_ns) == 0;
 }
 
-/* Returns true if --at is an age, and some backup is dated in the future. A swarm's time stays
- * ahead once its clock has been ahead. */
+/* Returns true if --at is an age (a duration before now), and some backup is dated in the future.
+ * The age would then select the wrong backup. Such dates occur because a swarm's time stays ahead
+ * once its clock has been ahead. */
 static bool is_age_misleading(const struct returning *r, const struct list *origins)
 {
 	if (!is_age_given(r))

@@ -8,8 +8,8 @@
 #include "base/timefmt.h"
 #include "applets/lib/model/project.h"
 
-/* Lists show whole seconds, so a time means the end of that second, and a date the end of that
- * day. */
+/* `offsite` lists backups by whole seconds, so a time in --at means the end of that second, and a
+ * date means the end of that day. */
 int offsite_restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg)
 {
 	const char *text = ((const struct offsite_options *)cli->options)->at;
@@ -30,7 +30,7 @@ int offsite_restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *ms
 	return 0;
 }
 
-/* Gives the part of a query that chooses the backup. */
+/* Sets *query to the URL parameters that select the backup. */
 static int build_time_query(struct cli *cli, const char **query, struct errmsg *msg)
 {
 	const struct offsite_options *o = cli->options;
@@ -84,7 +84,8 @@ static int require_consent(struct cli *cli, const struct offsite_restore_answer 
 
 	if (o->agrees == OPTION_YES || (!shared.count && !risks.count))
 		return 0;
-	/* For another project's data, the answer depends on which settings differ. */
+	/* When another project's data is restored (--as), print the notes before asking: the user's
+	 * decision depends on which settings differ. */
 	for (uint32_t i = 0; o->as && i < preview->notes.count; i++) {
 		const char *note = preview->notes.items[i];
 
@@ -160,7 +161,8 @@ int offsite_restore_judge(struct cli *cli, const struct offsite_restore_answer *
 		result.services = texts_or_none(preview->services);
 		result.volumes = texts_or_none(preview->volumes);
 	}
-	/* The preview lacks the services that the client has created since. */
+	/* List the services again, because the preview lacks those that this command has created
+	 * since. */
 	if ((!preview || *preview->state) &&
 	    sequence_list_services(cli, o->stack, &result.services, &msg) < 0)
 		return cli_fail(cli, "%s, but its services are not known to run: %s", result.done,

@@ -56,7 +56,8 @@ static int tell_if_failed(struct cli *cli, const char *name, const char *text)
 	return *text ? cli_fail(cli, "%s: %s", name, text) : 0;
 }
 
-/* Reports a part that the backup lacks although no step failed. Returns the exit status. */
+/* Reports a part (a volume, folder, dump or image) that the backup lacks although no step failed.
+ * Returns the exit status. */
 static int tell_run_gap(struct cli *cli, const struct offsite_part_status *p)
 {
 	if (*p->excused)
@@ -163,7 +164,7 @@ static enum restore_progress classify_restores(const struct offsite_status *s, c
 	}
 	if (has_failed)
 		return RESTORE_HAS_FAILED;
-	/* The managers say when a recovery is over. */
+	/* A recovery continues until the managers remove it from their status. */
 	return !only && s->plan.recovery ? RESTORE_GOES_ON : RESTORE_IS_DONE;
 }
 
@@ -302,7 +303,7 @@ int offsite_status_await(struct cli *cli, enum offsite_goal goal, const char *re
 
 /* ---- lists ---- */
 
-/* Returns the part's most serious problem, or "". */
+/* Returns the most serious problem in backing up p (a volume, folder, dump or image), or "". */
 static const char *explain_part(struct arena *a, const struct offsite_part_status *p)
 {
 	if (*p->excused)
@@ -416,7 +417,8 @@ static const char *name_snapshot_kind(struct arena *a, const struct offsite_snap
 				json_text(a, json, "Kind");
 }
 
-/* titles: a cache of earlier results, because many snapshots have the same volume. */
+/* Returns the name by which users know the volume. titles: a cache of earlier results, because many
+ * snapshots have the same volume. */
 static const char *find_title(struct cli *cli, struct labels *titles, const char *name)
 {
 	if (!labels_get(titles, name))

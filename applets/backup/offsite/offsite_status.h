@@ -5,7 +5,8 @@
 
 enum offsite_goal { GOAL_SETTINGS, GOAL_RUN, GOAL_RESTORE, GOAL_VERIFY };
 
-/* Returns the volume that the user means: "./data" is a path. */
+/* Returns the swarm's name for the volume that the user has typed, which may be a bind's path such
+ * as "./data". */
 const char *offsite_status_volume_name(struct cli *cli, const char *typed);
 /* Sends GET /swarm/offsite. Errors as cli_get. */
 [[nodiscard]] int offsite_status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out,

@@ -1,4 +1,5 @@
-/* Implements saved_states.h. Easy to get wrong: the latest time may be that of a wrong clock. */
+/* Implements saved_states.h. The state with the latest time need not be the newest, because its
+ * swarm's clock may have been wrong. */
 #include "applets/backup/offsite/saved_states.h"
 #include "base/timefmt.h"
 #include "applets/lib/model/backup_origin.h"
@@ -16,7 +17,8 @@ static bool has_same_writer(const struct restic_origin *a, const struct restic_o
 	return strcmp(backup_origin_name(a), backup_origin_name(b)) == 0;
 }
 
-/* Returns true if the state matches, and no later one of its writer does. */
+/* Returns true if the saved state at `index` matches the query, and no later state of the same
+ * swarm does. */
 static bool is_last_of_writer(const struct saved_states_query *q, uint32_t index)
 {
 	const struct restic_origin *all = q->origins.items, *o = &all[index];
@@ -111,7 +113,8 @@ static int print_state_rows(struct cli *cli, const struct saved_states_query *q,
 	return err;
 }
 
-/* Scripts read bare times, so a change of the writer goes to standard error. */
+/* Prints the times of the matching states. Scripts read these times from standard output, so the
+ * note that another swarm wrote the next states goes to standard error. */
 static void print_state_times(struct cli *cli, const struct saved_states_query *q)
 {
 	const struct restic_origin *before = NULL;

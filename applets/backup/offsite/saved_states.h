@@ -11,10 +11,10 @@
 #include "applets/backup/offsite/commands.h"
 
 struct saved_states_query {
-	struct list origins; /* struct restic_origin, of all states */
+	struct list origins; /* a restic_origin for each saved state of a swarm */
 	/* Selects the runs that had saved all data by this time, or that began in this second. */
 	int64_t at_ns;
-	const char *writer; /* selects this writer's runs, or all runs if NULL */
+	const char *writer; /* selects the backups that this swarm wrote, or all backups if NULL */
 	/* 1 if at_ns comes from an age, so that its exact second does not select a run */
 	int is_age;
 };

@@ -202,8 +202,9 @@ int undelete_prepare(struct cli *cli, struct offsite_stack *stack, struct plan *
 	return err < 0 ? err : send_rehearsal(cli, plan, msg);
 }
 
-/* Restores the project's record, unless the swarm still has one. A removed project keeps its record
- * while its folders remain, and that record is newer. */
+/* Restores the project's record (what the swarm stores about it besides its services), unless the
+ * swarm still has one. A removed project keeps its record while its folders remain, and that record
+ * is newer. */
 static int restore_record(struct cli *cli, const struct project_record *record, struct errmsg *msg)
 {
 	const char *path = cli_path(cli->arena, "/swarm/projects/%s?version=0", record->name);

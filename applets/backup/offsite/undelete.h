@@ -13,7 +13,8 @@
  * nothing in the swarm. Returns 0, or an error with msg. */
 [[nodiscard]] int undelete_prepare(struct cli *cli, struct offsite_stack *stack, struct plan *plan,
 				   struct errmsg *msg);
-/* Sends the project's record, and then the plan. Returns 0, or an error with msg. */
+/* Sends the managers the project's record (what the swarm stores about it besides its services),
+ * and then the deploy plan. Returns 0, or an error with msg. */
 [[nodiscard]] int undelete_run(struct cli *cli, const char *name, const struct offsite_stack *stack,
 			       struct plan *plan, struct errmsg *msg);
 #endif

@@ -59,7 +59,7 @@ static void print_test_result(struct cli *cli, const struct offsite_test_result 
 
 enum { REPOSITORY, SERVICE, OUTCOME, REASON, COLUMNS };
 
-/* The repository's own row has no service. */
+/* The row for the repository as a whole has an empty service name. */
 static void add_result_rows(struct rows *rows, const struct offsite_test_result *result)
 {
 	const struct offsite_service_result whole = { "", (int)offsite_outcome_of(result),

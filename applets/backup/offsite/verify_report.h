@@ -12,8 +12,8 @@
  * of each line about something untested. */
 void verify_report_explain(struct cli *cli, const struct offsite_test_result *result,
 			   const char *word);
-/* Returns a text, in cli's arena, that says when the repository last passed and what has happened
- * since. */
+/* Returns a text, in cli's arena, that says when the repository last passed `offsite verify` and
+ * what has happened since. */
 const char *verify_report_age(struct cli *cli, const struct offsite_plan *plan,
 			      const char *repository);
 #endif

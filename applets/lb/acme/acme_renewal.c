@@ -8,7 +8,8 @@
 enum {
 	SHORT_LIFE_S = 10 * 86400,
 	HOUR_S = 3600,
-	/* overrides the authority's window: at 90 percent, lb reports a problem */
+	/* renew by this share of the lifetime, whatever the authority suggests, because lb reports
+	 * a problem at 90 percent */
 	LATEST_PERCENT = 85,
 	ATTEMPTS_MAX = 1000000,
 };

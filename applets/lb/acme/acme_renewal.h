@@ -11,15 +11,17 @@
 #include "applets/lb/acme/acme.h"
 
 enum {
-	/* each further wait is four times as long: the limit is five failures an hour */
+	/* each further wait is four times as long, because Let's Encrypt allows five failures an
+	 * hour */
 	RENEWAL_FIRST_WAIT_S = 15,
 	RENEWAL_WAIT_MAX_S = 86400,
 	RENEWAL_TOLD_MAX_S = 7 * 86400, /* for Retry-After: the longest rate limit lasts a week */
 	RENEWAL_TEXT_MAX = 8192, /* the longest text that acme_renewal_build writes */
 };
 
-/* An unfinished renewal. Zero: none. It is stored, so that a restart or another leader neither
- * orders again nor forgets to wait. Wipe it after use. */
+/* An unfinished certificate renewal; all zero if no renewal is under way. It is stored, so that a
+ * restart or another leader neither orders again nor forgets to wait. It contains a private key, so
+ * wipe it after use. */
 struct acme_renewal {
 	uint32_t settings; /* a hash of the settings with which the renewal began */
 	uint32_t attempts;
@@ -36,7 +38,7 @@ int64_t acme_renewal_due_s(const struct site_cert *cert, const struct acme_windo
 /* Counts an attempt, and sets next_s. told_s: the authority's Retry-After, or 0. end_s: when the
  * present certificate expires, or 0; before that, the waits get shorter again, down to an hour. */
 void acme_renewal_count(struct acme_renewal *r, int64_t now_s, uint32_t told_s, int64_t end_s);
-/* Appends JSON, with the order's private key. */
+/* Appends the renewal as JSON, including the private key for the ordered certificate. */
 void acme_renewal_build(const struct acme_renewal *r, struct buf *out);
 /* Parses a stored renewal. Returns ERR_INVALID if the text is not from acme_renewal_build. Limits
  * the wait to RENEWAL_TOLD_MAX_S from now_s, because the clock may have been wrong. */

@@ -100,16 +100,18 @@ int lego_prepare(const struct acme *a, const struct lego_order *order, struct le
 	if (lego_secret_read(a->arena, order->dns, order->secret, &secret, msg) < 0)
 		return ERR_INVALID;
 	const struct restic_credentials *c = &secret.lines;
-	/* A path from the user's own computer would replace the host's CA certificates. */
+	/* Drop SSL_CERT_FILE: it is a path on the user's own computer, and would replace the host's
+	 * CA certificates. */
 	struct labels variables = labels_without(a->arena, &c->variables, "SSL_CERT_FILE");
 
-	/* A signature with lego's default, P-384, takes several times as long. A flag wins. */
+	/* Default to P-256 keys, because a signature with lego's default, P-384, takes several
+	 * times as long. A flag of the user overrides this variable. */
 	if (!labels_get(&variables, "LEGO_KEY_TYPE"))
 		variables = labels_with(a->arena, &variables, "LEGO_KEY_TYPE", "EC256");
 	*lego = (struct lego){
 		.image = secret.image,
 		.command = write_lego_command(a, order->name, &secret),
-		/* Only with this variable does lego tell how long it sleeps after a GET. */
+		/* lego logs how long it sleeps after a GET only if this variable is set. */
 		.variables = labels_with(a->arena, &variables, "LEGO_DEBUG_ACME_HTTP_CLIENT", "1"),
 		.files = write_lego_files(a, c),
 		.authorities = c->authorities,
@@ -151,7 +153,8 @@ static size_t match_spelling(struct slice text, char c)
 	return text.len && (*text.data == c || (*text.data == '+' && c == ' '));
 }
 
-/* Returns how many bytes at the text's start are the value, or a longer part of it. */
+/* Returns how many bytes at the start of `text` are the secret `value`, or a part of it with at
+ * least PART_MIN bytes. */
 static size_t match_hidden_value(struct slice text, const char *value)
 {
 	size_t longest = slice_has_prefix(text, value) ? strlen(value) : 0;
@@ -167,7 +170,8 @@ static size_t match_hidden_value(struct slice text, const char *value)
 	return longest;
 }
 
-/* Appends the beginning of the line, or its replacement. Returns the number of bytes taken. */
+/* Appends the beginning of a log line, with $NAME in place of a secret value. Returns the number of
+ * the line's bytes that were consumed. */
 static size_t show_lego_piece(const struct lego *lego, struct slice line, struct buf *out)
 {
 	const char *name = NULL;
@@ -190,7 +194,8 @@ static size_t show_lego_piece(const struct lego *lego, struct slice line, struct
 	return taken;
 }
 
-/* Returns what follows the mark in the line; its data is NULL if the line lacks the mark. */
+/* Returns the part of the line after the substring `mark`. The result's data is NULL if the line
+ * lacks that substring. */
 static struct slice find_after_mark(struct slice line, const char *mark)
 {
 	for (; line.len; line = slice_skip(line, 1))
@@ -265,7 +270,8 @@ static void take_lego_entry(struct lego *lego, struct arena *a, const struct jso
 			       &lego->said);
 }
 
-/* The shell writes plain lines, and so does lego about a wrong flag. */
+/* Not every line is JSON: our shell script writes plain text, and so does lego when it rejects a
+ * flag. */
 void lego_take_line(struct lego *lego, struct slice line)
 {
 	const struct json *entry;

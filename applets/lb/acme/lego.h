@@ -14,7 +14,7 @@
 #include "applets/lib/routes/subjects.h"
 #include "applets/lib/model/table.h"
 
-/* The first five members are as in struct tool_program. */
+/* One run of the ACME client lego. The first five members are as in struct tool_program. */
 struct lego {
 	const char *image;
 	struct strings command;

@@ -23,7 +23,8 @@ static const struct label removed_providers[] = {
 	{ "iwantmyname", "another" },
 };
 
-/* word: a flag, maybe with "=VALUE", or the value of the flag before. */
+/* Returns lego 5's spelling of a word on the command line. word: a flag, maybe with "=VALUE", or
+ * the value of the flag before. */
 static const char *rename_lego_flag(struct arena *a, const char *word)
 {
 	const struct slice name = { word, strcspn(word, "=") };
@@ -52,8 +53,9 @@ static bool has_lego_flag(const struct lego_secret *s, const char *flag, const c
 	return labels_get(&s->lines.variables, variable) != nullptr;
 }
 
-/* By itself, lego 5 also waits until the host's resolver has the record. But lego has asked that
- * resolver for the name just before, so its cache may deny the name until lego gives up. */
+/* Turns off lego 5's default wait until the host's resolver has the TXT record. lego has asked that
+ * resolver for the name just before, so the resolver's cache may deny the name until lego gives
+ * up. */
 static void spare_lego_resolver(struct arena *a, struct lego_secret *s)
 {
 	if (has_lego_flag(s, WAIT_FLAG, "LEGO_DNS_PROPAGATION_WAIT"))

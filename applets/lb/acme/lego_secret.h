@@ -1,7 +1,7 @@
-/* lego_secret.h - reads the secret that acme-dns names. Pure.
+/* lego_secret.h - reads the secret with the DNS provider's credentials for acme-dns. Pure.
  *
- * A swarm may have stored it for lego 4. Therefore it keeps its meaning with lego 5, or the error
- * says what to change.
+ * The secret may have been written for version 4 of the ACME client lego. Its settings are
+ * translated for lego 5, or the error says what to change.
  */
 #ifndef SB_APPLETS_LB_ACME_LEGO_SECRET_H
 #define SB_APPLETS_LB_ACME_LEGO_SECRET_H

@@ -1,5 +1,6 @@
-/* Writes the access log: to standard output, or in a swarm to the spool (routes/request_log.h).
- * Neither may block the loop, so lines wait in app->log, or are dropped and counted. */
+/* Writes the access log: to standard output, or in a swarm to the spool, a file that the daemon
+ * collects (routes/request_log.h). Neither may block the loop, so lines wait in app->log, or are
+ * dropped and counted. */
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
@@ -64,8 +65,8 @@ static void flush_to_output(struct lb_app *app)
 	buf_consume(&app->log, app->log.len - rest.len);
 }
 
-/* The daemon removes the spool while it holds the lock. After a short write, the next write
- * completes the line. */
+/* Appends the waiting lines to the spool file, under its lock, because the daemon removes the file
+ * while it holds that lock. After a short write, the next write completes the line. */
 static void flush_to_spool(struct lb_app *app)
 {
 	char path[FILE_PATH_MAX];

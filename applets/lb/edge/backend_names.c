@@ -1,8 +1,8 @@
 /*
- * Backends by name: a thread asks the C library for their addresses, one name after the other,
- * while the loop serves. The library tells no TTL, so each name is asked at a fixed interval.
- *
- * A confined process can start no thread: see signer.c.
+ * Resolves backends that are given by host name. A thread asks the C library for their addresses,
+ * one name after the other, while the loop serves clients. The library reports no TTL, so each name
+ * is resolved at a fixed interval. The thread must start before lb enters its sandbox: see
+ * signer.c.
  */
 #include <netdb.h>
 #include <netinet/in.h>

@@ -12,7 +12,7 @@
 
 enum {
 	SESSIONS_MS = 12 * 3600 * 1000, /* RFC 5246 F.1.4 allows a session 24 hours */
-	JUDGE_MS = 60000, /* between two looks at the dates: the wall clock may jump */
+	JUDGE_MS = 60000, /* how often expiry is checked; the wall clock may jump */
 };
 
 static const enum problem_kind certificate_problems[] = {
@@ -29,7 +29,8 @@ static void clear_date_problems(const char *name, enum certificate_state kept)
 			helper_problem_clear(certificate_problems[state], name);
 }
 
-/* Updates the certificate's problems. Returns the Unix time of its next change, or 0. */
+/* Reports or clears the certificate's health problems. Returns the Unix time at which its state
+ * next changes, such as its expiry, or 0. */
 static int64_t judge_certificate(const char *name, const struct lb_certificate *c, struct arena *a)
 {
 	int64_t now_ns = clock_wall_ns(), now_s = now_ns / SECOND_NS, at_s;
@@ -80,7 +81,8 @@ static void judge_certificates(struct loop_timer *t)
 		loop_timer_set(&app->loop, t, loop_now_ms(&app->loop) + (uint64_t)wait_ms);
 }
 
-/* Reads the certificate's texts, and takes them if they have changed. name: CHAIN or CHAIN:KEY. */
+/* Reads the certificate's PEM texts, and loads them if they have changed. name: CHAIN or
+ * CHAIN:KEY. */
 static int refresh_certificate(struct lb_app *app, struct lb_certificate *c, char *name,
 			       int is_acme)
 {
@@ -135,7 +137,8 @@ static int load_certificate(struct lb_app *app, struct map *old, const struct lb
 	if (err < 0)
 		errmsg_set(msg, err, "certificate: %s%s%s", err == ERR_INVALID ? name : "",
 			   err == ERR_INVALID ? ": " : "", c->fault.text);
-	/* A worker need not have a secret, and the managers know which secrets are missing. */
+	/* A missing secret is not reported in a swarm: a worker need not have received it, and the
+	 * managers know which secrets do not exist. */
 	if (err == 0 || (err == ERR_NOT_FOUND && app->options.netmap))
 		c->fault.text[0] = '\0';
 	return err;
@@ -148,7 +151,8 @@ static bool has_loaded_certificate(const struct lb_app *app, const char *name)
 	return c && c->cert;
 }
 
-/* Until a subject's certificate is issued, its hosts use their own or the stand-in. */
+/* Loads the route's certificates. Until an automatic certificate is issued, its hosts use the
+ * route's own certificate or lb's placeholder certificate. */
 static int load_route_certificates(struct lb_app *app, struct map *old,
 				   const struct lb_route *route, struct arena *a,
 				   struct errmsg *msg)

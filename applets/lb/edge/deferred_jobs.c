@@ -9,7 +9,7 @@
 
 enum { ROUNDS_MAX = 8 }; /* runs of one job in an iteration of the loop */
 
-/* The jobs that wait are a ring through app->jobs. */
+/* The waiting jobs form a circular list whose head is app->jobs. */
 void lb_init_jobs(struct lb_app *app)
 {
 	app->jobs.next = app->jobs.previous = &app->jobs;

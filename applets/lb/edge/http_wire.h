@@ -1,5 +1,6 @@
-/* http_wire.h - moves bytes between a wire and the parsers of HTTP/1.1 and HTTP/2, for clients and
- * for backends. I/O. */
+/* http_wire.h - moves bytes between a connection and the HTTP/1.1 and HTTP/2 parsers. I/O.
+ *
+ * A `wire` is a plain or TLS connection to a client or a backend. */
 #ifndef SB_APPLETS_LB_EDGE_HTTP_WIRE_H
 #define SB_APPLETS_LB_EDGE_HTTP_WIRE_H
 #include "applets/lb/edge/main_wire.h"

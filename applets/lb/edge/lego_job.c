@@ -20,13 +20,14 @@ enum {
 	PEM_MAX = 24 << 10, /* in base64, it fits the keyring */
 };
 
-/* The job keeps this up to date, so that the parent can read it even after killing the job. */
+/* lego's latest Retry-After and log message. The child process keeps this up to date, so that the
+ * parent can read it even after killing the child. */
 struct lego_news {
 	uint32_t told_s;
 	struct errmsg said;
 };
 
-/* What is known of one image. */
+/* The result of checking whether one image has a usable lego. */
 struct lego_verdict {
 	bool is_good;
 	uint64_t due_ms; /* the time of the next check */
@@ -43,7 +44,8 @@ static _Noreturn void fail_lego_job(const struct lego *lego, int status)
 	job_fail(ERR_IO, "%s", why.text);
 }
 
-/* lego would sleep through a rate limit, and hold up all other names. */
+/* Handles a line of lego's output. lego is stopped if it begins to sleep through a rate limit,
+ * because that would delay the orders for all other names. */
 static void take_lego_output(void *context, enum logmux_stream stream, struct slice line)
 {
 	struct lego *lego = context;
@@ -60,7 +62,8 @@ static void take_lego_output(void *context, enum logmux_stream stream, struct sl
 		fail_lego_job(lego, 0);
 }
 
-/* name: of the certificate; NULL for a check of the image. */
+/* Runs lego in the child process. name: the certificate's host name, or NULL to only check the
+ * image. */
 static _Noreturn void run_lego_job(const struct runner *runner, struct lego *lego, const char *name)
 {
 	struct site_cert *cert;

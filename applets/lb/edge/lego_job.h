@@ -1,4 +1,4 @@
-/* lego_job.h - runs lego as a job (lib/runner/tool.h), beside the caller. I/O. */
+/* lego_job.h - runs the ACME client lego from a child process (lib/runner/tool.h). I/O. */
 #ifndef SB_APPLETS_LB_EDGE_LEGO_JOB_H
 #define SB_APPLETS_LB_EDGE_LEGO_JOB_H
 #include <sys/types.h>
@@ -12,7 +12,8 @@ struct lego_job {
 	uint32_t told_s; /* valid after the job has ended: the authority's Retry-After, or 0 */
 };
 
-/* The checks of images, one at a time. Begin with zeros and map_init. */
+/* The checks whether container images have a usable lego; one check runs at a time. Zero the
+ * struct, and call map_init. */
 struct lego_checks {
 	struct map verdicts; /* image -> struct lego_verdict, for the life of the process */
 	struct lego_job job;

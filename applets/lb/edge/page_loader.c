@@ -1,4 +1,4 @@
-/* Loads the routes' error pages: configs in a swarm, and else files. See main.h. */
+/* Loads the routes' error pages: from configs in a swarm, and otherwise from files. See main.h. */
 #include <stdio.h>
 #include "applets/lb/edge/main.h"
 #include "applets/lib/routes/keyring.h"

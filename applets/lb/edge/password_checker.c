@@ -1,8 +1,7 @@
 /*
- * The edge of a route's protection: loads the users, tells what is missing, and checks passwords in
- * a thread, while the loop serves other clients.
- *
- * A confined process can start no thread: see signer.c.
+ * The I/O for routes with access rules: loads the users of basic-auth, reports missing files and
+ * secrets, and checks passwords in a thread, while the loop serves other clients. The thread must
+ * start before lb enters its sandbox: see signer.c.
  */
 #include "applets/lb/middleware/access.h"
 #include "applets/lb/edge/main.h"
@@ -176,7 +175,7 @@ static bool is_only_redirected(const struct lb_app *app, const struct lb_route *
 	return !route->trust.count; /* a trusted proxy's HTTPS is not redirected */
 }
 
-/* Leaves `why` empty if all is well. */
+/* Sets `why` to the reason why the pool's access rules cannot be applied, or leaves it empty. */
 static void judge_protection(const struct lb_app *app, const struct lb_pool *p, struct errmsg *why)
 {
 	const struct strings *names = &p->guard->route->set.basic_auth;
@@ -193,7 +192,8 @@ static void judge_protection(const struct lb_app *app, const struct lb_pool *p, 
 	}
 }
 
-/* Returns the name of a route that lacks a header's value, and sets `why`; or NULL. */
+/* Returns the name of a route whose secret for a request header is missing, and sets `why`. Returns
+ * NULL if no route of the pool lacks one. */
 static const char *judge_header_files(const struct lb_app *app, const struct lb_pool *p,
 				      struct errmsg *why)
 {

@@ -134,7 +134,8 @@ static void serve_own_port(struct lb_exchange *x, struct slice path)
 	answer_with_text(x, text.len ? 200 : 404, &text);
 }
 
-/* Checked for each request, because the handshake may have named another host, or a host with a
+/* Returns true if the route requires TLS 1.3 and the client uses an older version. This is checked
+ * for each request, because the handshake may have named another host, or a host that also has a
  * route for TLS 1.2. */
 static bool has_too_old_tls(const struct lb_exchange *x)
 {
@@ -157,8 +158,9 @@ static void serve_own_request(struct lb_exchange *x)
 	} else if (app->thumbprint.len && slice_has_prefix(path, CHALLENGES) &&
 		   http_is_token(slice_after(path, CHALLENGES)) &&
 		   router_has_acme(&app->lb.router, (struct slice){ x->host, x->host_len })) {
-		/* Only the owner of the account's key can use this answer (RFC 8555 8.3). So every
-		 * node gives it, without knowing the order. */
+		/* Answer the ACME challenge. Only the owner of the account's key can use this
+		 * answer (RFC 8555 8.3), so every node gives it, without knowing which certificate
+		 * was ordered. */
 		buf_init(&text, LB_TEXT_MAX);
 		buf_printf(&text, "%.*s.%s", SLICE_ARGS(slice_after(path, CHALLENGES)),
 			   buf_str(&app->thumbprint));

@@ -1,4 +1,4 @@
-/* relay.h - runs exchanges (exchange.h) in the event loop. I/O. */
+/* relay.h - runs exchanges (a request and its response, exchange.h) in the event loop. I/O. */
 #ifndef SB_APPLETS_LB_EDGE_RELAY_H
 #define SB_APPLETS_LB_EDGE_RELAY_H
 #include "applets/lb/edge/main_wire.h"
@@ -18,7 +18,8 @@ struct visitor_stream {
 	uint8_t sent_ahead;
 };
 
-/* An exchange with its job and its timer. It frees itself when the exchange is over. */
+/* An exchange (a request and its response) with the deferred job and the timer that drive it. The
+ * relay frees itself when the exchange is over. */
 struct lb_relay {
 	struct lb_exchange exchange;
 	struct lb_client *client; /* must call relay_cut before it ends */
@@ -39,19 +40,22 @@ void relay_begin(struct lb_relay *r, struct http_stream *stream, const struct ht
 /* Ends the exchange and the relay at once. */
 void relay_cut(struct lb_relay *r, enum lb_reason reason);
 
-/* trust.c: begins TLS on a new wire to a backend, as the route says. Call trust_release for
- * *trust, which may stay NULL, after wire_close. Errors as wire_connect_tls. */
+/* Implemented in trust.c: begins TLS on a new connection to a backend, with the route's settings.
+ * After wire_close, call trust_release for *trust, which may stay NULL. Errors are those of
+ * wire_connect_tls. */
 struct lb_trust;
 [[nodiscard]] int trust_connect(struct lb_app *app, struct wire *w, const struct lb_route *route,
 				const struct lb_backend *b, int is_http2, struct lb_trust **trust);
 void trust_release(struct lb_trust *t);
 
-/* main_backends.c: `connect` and `find_login` of struct exchange_host. */
+/* Implemented in main_backends.c: the callbacks `connect` and `find_login` of struct
+ * exchange_host. */
 [[nodiscard]] int upstream_connect(struct lb_exchange *x, uint64_t age_ms,
 				   struct http_stream **stream);
 uint64_t upstream_find_login(const struct lb_exchange *x);
 /* Returns the heap bytes of a stream from upstream_connect. */
 size_t upstream_weigh(struct http_stream *stream);
-/* Closes the connections at which this client has logged in. */
+/* Closes the backend connections that are reserved for this client because it has authenticated on
+ * them. */
 void upstream_forget(struct lb_client *c);
 #endif

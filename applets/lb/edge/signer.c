@@ -1,9 +1,10 @@
 /*
- * Computes RSA signatures in a thread, one after the other, while the loop serves other clients.
- * Addresses take turns: the queue has one handshake of each, and the others wait behind that one.
+ * Computes RSA signatures for TLS handshakes in a thread, one after the other, while the loop
+ * serves other clients. Client addresses take turns: the queue has one handshake of each address,
+ * and that address's other handshakes wait behind it.
  *
- * A confined process can start no thread. So the thread starts before lb is confined, and then
- * confines itself further: it can open no file and no socket.
+ * A sandboxed process cannot start a thread. So the thread starts before lb enters its sandbox, and
+ * then restricts itself further: it can open no file and no socket.
  */
 #include "applets/lb/edge/main_wire.h"
 #include "base/mem.h"
@@ -21,7 +22,7 @@ struct lb_signer {
 	struct background thread;
 	struct lb_app *app;
 	struct lb_signing *first, **last;
-	struct map latest; /* source -> its last handshake */
+	struct map latest; /* client address -> its newest waiting handshake */
 	int must_confine;
 };
 

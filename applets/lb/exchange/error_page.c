@@ -20,7 +20,7 @@ static const char *advise_visitor(int status)
 	return status == 404 ? "There is no page at this address." : "The request was refused.";
 }
 
-/* Takes the word from the start of *rest. Returns false if *rest begins otherwise. */
+/* Removes `word` from the start of *rest. Returns false if *rest does not begin with it. */
 static bool take_placeholder(struct slice *rest, const char *word)
 {
 	if (!slice_has_prefix(*rest, word))

@@ -84,7 +84,8 @@ size_t exchange_weigh(const struct lb_exchange *x, size_t (*weigh_upstream)(stru
 	return bytes;
 }
 
-/* Returns the first middleware. Inner exchanges and plain routes have only the table's end. */
+/* Returns the first middleware to call. Returns an empty table for an exchange that exchange_ask
+ * started, and for a route without middlewares. */
 static const struct lb_middleware *first_middleware(const struct lb_exchange *x)
 {
 	static const struct lb_middleware none;
@@ -114,7 +115,8 @@ static void leave_backend(struct lb_exchange *x, enum stream_end how)
 	x->backend = NULL;
 }
 
-/* Gives back all that an exchange holds, except the answer of an inner one. */
+/* Releases the exchange's backend, streams and memory. An exchange that exchange_ask started keeps
+ * its answer. */
 static void release_exchange(struct lb_exchange *x, enum lb_reason reason, enum stream_end how)
 {
 	enum stream_end well = x->seen & REWRITE_LOGIN ? STREAM_PRIVATE : STREAM_DONE;
@@ -324,7 +326,8 @@ static bool choose_backend(struct lb_exchange *x)
 	x->choice.now_ms = x->now_ms;
 	x->held_ms = x->now_ms - x->waiting_ms;
 	x->waiter.bytes = (uint32_t)(x->held + weigh_unread_body(x));
-	/* A backend that has failed at this request must not get it again after its restart. */
+	/* Wait for a restarting backend only if no backend has failed on this request, so that the
+	 * same backend does not receive the request again after its restart. */
 	x->waiter.may_be_held = !x->sends && x->failure != LB_BACKEND_TLS;
 	x->backend = queue_pick(p, &x->waiter, &x->choice);
 	if (x->waiter.is_queued)
@@ -381,7 +384,8 @@ static bool is_backend_hanging(const struct lb_exchange *x, enum lb_reason reaso
 {
 	if (reason != LB_SLOW_BACKEND || x->status)
 		return false;
-	/* A request that has failed at another backend may itself be the cause. */
+	/* If the request has already failed at another backend, the request may be the cause, so do
+	 * not blame this backend. */
 	if (x->sends)
 		return false;
 	/* If the backend answers others, then only this request is slow. */
@@ -420,7 +424,8 @@ static bool take_further_send(struct lb_exchange *x, enum lb_reason reason, enum
 	return !client->kind->has_hung_up || !client->kind->has_hung_up(client);
 }
 
-/* Ends a try. The next step chooses another backend, if the request can do no harm there. */
+/* Ends a failed attempt. If the request can safely be repeated, the next step chooses another
+ * backend; otherwise the client receives an error. */
 static void fail_try(struct lb_exchange *x, enum lb_reason reason)
 {
 	const unsigned state = state_of_stream(x->upstream);
@@ -463,7 +468,8 @@ static void clean_request_trailers(const struct lb_exchange *x, struct http_mess
 		(void)rewrite_fields(trailers, 0);
 }
 
-/* Returns true if lb keeps this piece of the body for a further try. state: of the upstream. */
+/* Returns true if lb keeps this piece of the body for a retry. `state` is the state of the stream
+ * to the backend. */
 static bool may_keep_piece(const struct lb_exchange *x, const struct http_piece *piece,
 			   unsigned state)
 {
@@ -492,7 +498,7 @@ static void note_upload_progress(struct lb_exchange *x, size_t bytes)
 static void take_body_piece(struct lb_exchange *x, const struct http_piece *piece, unsigned state)
 {
 	x->body_bytes += piece->data.len;
-	/* The bytes of a tunnel are no body. */
+	/* The size limit does not apply to the bytes of a tunnel. */
 	if (x->body_max && x->body_bytes > x->body_max && !x->is_tunnel) {
 		exchange_refuse(x, LB_LARGE_BODY);
 		return;
@@ -638,8 +644,8 @@ enum wait_kind {
 	WAIT_FOR_BODY,
 };
 
-/* Returns true if lb soon passes on to another backend, instead of waiting for this one. state: of
- * the upstream, as in the next functions. */
+/* Returns true if lb waits only briefly for a connection to this backend before it tries another
+ * one. `state` is the state of the stream to the backend. */
 static bool may_pass_backend(const struct lb_exchange *x, unsigned state)
 {
 	const struct option_number limit = x->pool->route->set.connect_timeout;
@@ -701,9 +707,10 @@ static int64_t limit_of_silence(const struct lb_exchange *x, unsigned state)
 	return idle.value;
 }
 
-/* Returns when an exchange that would never finish is ended, or UINT64_MAX. A route's last task
- * stops only after its open requests, and all new visitors are held meanwhile. A stream whose
- * events keep coming may be an answer that is nearly complete. */
+/* Returns the time at which to abort an endless exchange with a task that is stopping, or
+ * UINT64_MAX for never. A route's last task stops only after its open requests, and all new
+ * requests wait meanwhile. A stream whose events keep coming may be an answer that is nearly
+ * complete. */
 static uint64_t find_eviction_ms(const struct lb_exchange *x)
 {
 	if (!x->backend || !x->backend->gone || x->pool->backend_count || !x->pool->hold_ms)
@@ -769,7 +776,7 @@ static bool should_leave_backend(const struct lb_exchange *x)
 	return x->choice.others && is_repeatable(x);
 }
 
-/* Acts on a time limit that has passed. Returns the time of the next look. */
+/* Handles an expired time limit. Returns the time at which to check again. */
 static uint64_t watch_exchange(struct lb_exchange *x)
 {
 	enum lb_reason reason;
@@ -835,7 +842,8 @@ static void open_exchange(struct lb_exchange *x, const struct exchange_caller *c
 	own_stream(x, caller->stream);
 }
 
-/* Finds the pool. Returns LB_FINE, also without one, or why the target is refused. */
+/* Finds the pool of backends for the request. Returns LB_FINE, even if no route matches, or the
+ * reason why the request's target is refused. */
 static enum lb_reason route_exchange(struct lb_exchange *x)
 {
 	struct lb_question q = { .request = &x->request,
@@ -848,7 +856,8 @@ static enum lb_reason route_exchange(struct lb_exchange *x)
 	x->host_len = (uint8_t)n;
 	q.host = (struct slice){ x->host, x->host_len };
 	q.path = rewrite_path(&x->request);
-	/* A browser uses one connection of HTTP/2 for all names of its certificate. */
+	/* A browser reuses one HTTP/2 connection for all names in its certificate. If this name has
+	 * a passthrough route, make the browser open a new connection. */
 	if (q.at.kind == LB_HTTPS && router_find_passthrough(x->caller.host->router, q.host, q.at))
 		return LB_MISDIRECTED;
 	x->pool = router_find(x->caller.host->router, &q);

@@ -32,7 +32,8 @@
 
 enum {
 	EXCHANGE_LOOK_MS = 250, /* how often a waiting request checks whether its backend is down */
-	EXCHANGE_QUIET_MS = 1000, /* an event stream that is silent so long delays no restart */
+	/* an event stream that is silent this long does not delay a restart */
+	EXCHANGE_QUIET_MS = 1000,
 	/* body bytes kept for a retry, in case HTTP/2 refuses the request */
 	EXCHANGE_REPLAY_MAX = 64 << 10,
 	EXCHANGE_ANSWER_MAX =
@@ -48,7 +49,8 @@ struct lb_middleware;
 struct lb_passwords;
 struct lb_rates;
 
-/* What all exchanges share, and how they reach the edge. The edge sets the first twelve members. */
+/* What all exchanges share, and their callbacks into the edge (lb's I/O code). The edge sets the
+ * first twelve members. */
 struct exchange_host {
 	const struct lb_router *router;
 	const struct lb_middleware *middlewares;
@@ -62,14 +64,15 @@ struct exchange_host {
 	/* Opens a stream to x->backend, on a connection that was used less than age_ms ago, or on a
 	 * new one. ERR_LIMIT: lb has no room. Any other error: the backend is unreachable. */
 	int (*connect)(struct lb_exchange *x, uint64_t age_ms, struct http_stream **stream);
-	/* Returns the id of the backend in x->pool at which the client's connection has logged in
-	 * (STREAM_PRIVATE), or 0. */
+	/* Returns the id of the backend in x->pool with which the client's connection has
+	 * authenticated, so that it has a reserved backend connection (STREAM_PRIVATE); or 0. */
 	uint64_t (*find_login)(const struct lb_exchange *x);
 	/* Calls exchange_answer if the request is for lb itself; x->pool may be NULL. */
 	void (*serve_own)(struct lb_exchange *x);
 	/* Counts and logs a finished exchange. */
 	void (*account)(struct lb_exchange *x, struct lb_access *access);
-	struct lb_holding holding; /* limits for held requests; the edge may lower them */
+	/* the limits for requests that wait for a backend to return; the edge may lower them */
+	struct lb_holding holding;
 	struct map error_pages; /* value of error-page -> its text; the edge fills it */
 	struct buf error_body; /* private */
 	struct http_message answer; /* private: see exchange_new_answer */
@@ -97,21 +100,24 @@ struct exchange_answer {
 
 enum exchange_phase { EXCHANGE_OVER, EXCHANGE_HOOKS, EXCHANGE_FORWARD };
 
-/* Hooks may read all members before `phase`, and change `request`, `notes`, `body_max`,
- * and the three about headers. */
+/* One request and its response. Middleware hooks may read all members before `phase`. They may
+ * change `request`, `notes`, `body_max`, `guest_rank`, `has_route_headers` and
+ * `has_late_headers`. */
 struct lb_exchange {
 	struct http_message request;
-	struct buf body; /* private: the body so far, for each try */
+	struct buf body; /* private: the request body so far, kept for retries */
 	struct exchange_caller caller;
-	struct lb_pool *pool; /* NULL: no route */
+	struct lb_pool *pool; /* the matched route's backends, or NULL without a route */
 	struct lb_backend *backend; /* the backend of the current attempt, or NULL */
 	/* the result of exchange_ask, during the hook's next call; otherwise NULL */
 	struct exchange_answer *answer;
-	void *notes; /* for the middlewares; their `end` frees it */
+	void *notes; /* the middlewares' state for this exchange; their `end` hook frees it */
 	uint64_t now_ms;
 	uint64_t body_max; /* the size limit of the request's body, or 0 for no limit */
 	uint64_t cookie; /* id of the backend that the client's cookie names, or 0 */
-	uint64_t guest_rank; /* guest_rank of the route whose headers were applied to the request */
+	/* identifies the route whose headers were applied to the request, in a pool that several
+	 * stacks share */
+	uint64_t guest_rank;
 	uint32_t source; /* origin_source of the client */
 	uint32_t prefix_len; /* the length of the path prefix that the route matched */
 	int status; /* the status sent to the client, or 0 before the response head */
@@ -124,13 +130,15 @@ struct lb_exchange {
 	enum exchange_phase phase; /* private from here on, except the last two fields */
 	const struct lb_middleware *hook;
 	struct http_stream *upstream;
-	struct http_message *trailers; /* the trailers of the first piece, or NULL */
+	/* trailers that arrived together with the request's head, or NULL */
+	struct http_message *trailers;
 	struct lb_waiter waiter;
 	struct lb_request choice;
 	uint64_t begin_ms, since_ms; /* since_ms: the time limit counts from here */
 	/* when a piece was last written to the backend, or last made progress */
 	uint64_t written_ms;
-	/* The visitor has waited since this time: begin_ms, plus the time of its own upload. */
+	/* The start of the client's wait for a response: begin_ms, plus the time that its upload
+	 * took. */
 	uint64_t waiting_ms;
 	/* upload time up to here is included in waiting_ms; 0 before the upload */
 	uint64_t upload_ms;
@@ -171,8 +179,8 @@ uint64_t exchange_run(struct lb_exchange *x, uint64_t now_ms);
 bool exchange_needs_new_connection(const struct lb_exchange *x);
 /* Returns about how many heap bytes the exchange and its streams to backends hold. */
 size_t exchange_weigh(const struct lb_exchange *x, size_t (*weigh_upstream)(struct http_stream *s));
-/* Returns the reason for a request or connection that the queue has turned away. failure: that of
- * its last try, or LB_NO_BACKEND. */
+/* Returns the error to report for a request or connection that the queue has rejected. failure: the
+ * error of its last attempt, or LB_NO_BACKEND. */
 enum lb_reason exchange_reason_of_queue(const struct lb_waiter *w, enum lb_reason failure);
 /* Ends the exchange at once, unless it is over, and aborts both streams. */
 void exchange_abort(struct lb_exchange *x, enum lb_reason reason, uint64_t now_ms);
@@ -190,11 +198,12 @@ void exchange_refuse_with(struct lb_exchange *x, enum lb_reason reason, const ch
 			  struct slice value);
 /* Lets the same hook be called again after each `wake`, until the route's response-timeout. */
 void exchange_wait(struct lb_exchange *x);
-/* Sends another request, without a body, to a backend of that pool, with the pool's retries and
- * time limits but no hooks. Takes the request's content. Meanwhile the client's body is not read.
- * Then the same hook is called again, with x->answer. */
+/* Sends another request, such as that of forward-auth, without a body to a backend of `pool`, with
+ * the pool's retries and time limits but no hooks. Takes over the content of `request`. Meanwhile
+ * the client's body is not read. Afterwards the calling hook is called again, with x->answer
+ * set. */
 void exchange_ask(struct lb_exchange *x, struct lb_pool *pool, struct http_message *request);
-/* Appends the host as the route has matched it, and the port. For a rule, "Admin.test." may be
- * another host than "admin.test". */
+/* Appends the host as the route has matched it, and the port. The client's spelling is not used,
+ * because a rule might treat "Admin.test." and "admin.test" as different hosts. */
 void exchange_add_authority(const struct lb_exchange *x, struct buf *out);
 #endif

@@ -70,7 +70,8 @@ enum lb_reason exchange_hooks_attempt(struct lb_exchange *x, struct http_message
 	struct http_message *copy = &x->caller.host->answer;
 	enum lb_reason refusal = LB_FINE;
 
-	/* Another stack may have joined the pool while the request waited. */
+	/* Another stack's backends may have joined the pool while the request waited. They must not
+	 * receive headers that were set for a different route. */
 	if (x->has_route_headers)
 		return x->backend->member->route->guest_rank == x->guest_rank ? LB_FINE :
 										LB_NO_BACKEND;

@@ -1,9 +1,9 @@
-/* exchange_hooks.h - how an exchange calls the middlewares, whose table it gets from the edge.
- * Pure.
+/* exchange_hooks.h - how an exchange (a request and its response) calls the middlewares. Pure.
  *
- * It calls the hooks of all rows in the table's order, for each request that passes
- * exchange_hooks_may_apply. A hook looks at x->pool->route to see whether it applies, and keeps no
- * pointer to the route. Any hook may be NULL.
+ * lb's I/O code supplies a table with one row of hooks for each middleware. The exchange calls the
+ * hooks of all rows in the table's order, for each request that passes exchange_hooks_may_apply. A
+ * hook looks at x->pool->route to see whether it applies, and keeps no pointer to the route. Any
+ * hook may be NULL.
  */
 #ifndef SB_APPLETS_LB_EXCHANGE_EXCHANGE_HOOKS_H
 #define SB_APPLETS_LB_EXCHANGE_EXCHANGE_HOOKS_H
@@ -11,11 +11,12 @@
 
 struct lb_middleware {
 	const char *name; /* NULL ends the table */
-	/* Acts on x->request, which has no hop-by-hop fields, and whose X-Forwarded-* are true. May
-	 * change it, answer it (exchange_answer, exchange_refuse), or wait (exchange_ask). */
+	/* Acts on x->request, which has no hop-by-hop fields, and whose X-Forwarded-* fields can be
+	 * trusted. May change the request, answer it (exchange_answer, exchange_refuse), or wait
+	 * (exchange_ask). */
 	void (*request)(struct lb_exchange *x);
-	/* In a pool with guests: acts on the copy of the request that x->backend gets. Returns
-	 * LB_FINE, or why the request is refused. */
+	/* Called if the pool has backends of several stacks: acts on the copy of the request that
+	 * x->backend receives. Returns LB_FINE, or why the request is refused. */
 	enum lb_reason (*attempt)(struct lb_exchange *x, struct http_message *copy);
 	/* Acts on the final head, also of lb's own answers, and also if `request` was not called.
 	 * To change the body's length, clear head->has_length. */
@@ -32,8 +33,9 @@ bool exchange_hooks_may_apply(const struct lb_pool *p, enum lb_kind kind);
 /* Replaces the path of a routed request by its normal form, if the client's spelling could bypass a
  * rule at the backend. Returns LB_FINE, or why the request is refused. */
 [[nodiscard]] enum lb_reason exchange_hooks_normalise_path(struct lb_exchange *x);
-/* Calls the hooks `attempt` if they are due, and then points *head to their copy, which lasts until
- * exchange_new_answer. Returns LB_FINE, or why x->backend must not get the request. */
+/* Calls the `attempt` hooks if the headers depend on the backend, and then points *head to the
+ * changed copy of the request, which lasts until exchange_new_answer. Returns LB_FINE, or why
+ * x->backend must not receive the request. */
 [[nodiscard]] enum lb_reason exchange_hooks_attempt(struct lb_exchange *x,
 						    struct http_message **head);
 #endif

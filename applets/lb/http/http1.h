@@ -14,7 +14,8 @@
 #include "http/chunk.h"
 #include "applets/lb/http/stream.h"
 
-/* What pieces point to, until the next read. All readers of a thread can share it. */
+/* The storage that the returned pieces point to, valid until the next read. All readers of a thread
+ * can share it. */
 struct http1_scratch {
 	struct http_message head, trailers;
 	struct buf bytes;
@@ -57,7 +58,8 @@ bool http1_write_request(const struct http_message *m, struct buf *out);
 /* Appends a response's head. connection: the value of that header, or NULL. */
 void http1_write_response(const struct http_message *m, int is_chunked, const char *connection,
 			  struct buf *out);
-/* Returns the content of out and then the piece's body: in out, or in the piece if no copy is
- * needed. Trailers pass only with chunks. */
+/* Returns the bytes to send: the content of `out`, followed by the piece's body. The result points
+ * into `out`, or into the piece if no copy is needed. Trailers are written only with chunked
+ * encoding. */
 struct slice http1_write_body(const struct http_piece *piece, int is_chunked, struct buf *out);
 #endif

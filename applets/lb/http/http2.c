@@ -45,7 +45,7 @@ struct http2_stream {
 	int32_t id;
 	int error; /* for `read`, once is_closed */
 	uint32_t heads_waiting; /* submitted, and not produced yet */
-	uint8_t is_owned, is_closed; /* is_closed: nghttp2 has let go */
+	uint8_t is_owned, is_closed; /* is_closed: nghttp2 has released the stream */
 	uint8_t has_interim, has_head, has_trailers; /* received, and not read yet */
 	/* final head received; end received; end read by the owner */
 	uint8_t is_in_begun, is_in_done, is_in_read;
@@ -66,7 +66,9 @@ struct frame_count {
 	uint32_t skipped; /* bytes until the next frame's head */
 	/* bytes received of the current frame header, and its length field */
 	uint32_t head_bytes, length;
-	uint32_t unpaid; /* complete heads that no callback has reported */
+	/* frame headers received that no callback has reported, and that are not charged to the
+	 * budget yet */
+	uint32_t unpaid;
 };
 
 struct http2 {
@@ -113,7 +115,7 @@ static size_t bytes_of_h2_stream(const struct http2_stream *s)
 	       s->out_trailers.bytes.capacity + s->in.capacity + s->out.capacity;
 }
 
-/* Updates the stream's part of `held`, after a buffer has grown. */
+/* Updates the stream's share of shared->held, the count of heap bytes, after a buffer has grown. */
 static void count_h2_stream(struct http2_stream *s)
 {
 	size_t now = 2 * sizeof(*s) + bytes_of_h2_stream(s); /* nghttp2 has a struct, too */
@@ -236,7 +238,8 @@ static void gain_budget(struct http2 *h, int64_t n)
 	h->budget = h->budget + n < HTTP2_BUDGET ? h->budget + n : HTTP2_BUDGET;
 }
 
-/* Returns the result for a callback. */
+/* Charges n to the client's budget against floods. Returns 0, or nghttp2's callback failure if the
+ * budget is exhausted. */
 static int spend_budget(struct http2 *h, int64_t n)
 {
 	h->budget -= h->config.is_server ? n : 0;
@@ -257,7 +260,8 @@ static void count_h2_frames(struct frame_count *c, struct slice bytes)
 	c->skipped -= (uint32_t)bytes.len;
 }
 
-/* Returns the result of nghttp2 for a failed callback if the budget is spent. */
+/* Charges the frames that nghttp2 ignored to the client's budget against floods. Returns nghttp2's
+ * callback failure if the budget is exhausted. */
 static int pay_for_ignored_frames(struct http2 *h)
 {
 	const uint32_t count = h->frames.unpaid;
@@ -382,7 +386,8 @@ static void take_h2_fields(struct http2 *h, struct http2_stream *s, int is_end)
 	count_h2_stream(s);
 }
 
-/* Adds to the budget once for each DATA frame, even if the frame arrived in several pieces. */
+/* Refills the client's budget against floods once for each DATA frame, even if the frame arrived in
+ * several pieces. */
 static void gain_for_data(struct http2 *h, size_t payload_bytes)
 {
 	if (payload_bytes)
@@ -462,7 +467,8 @@ static int on_h2_stream_closed(nghttp2_session *session, int32_t id, uint32_t co
 	struct http2_stream *s = nghttp2_session_get_stream_user_data(session, id);
 	struct http2 *h = context;
 
-	/* The next frame finds out if the budget is spent. */
+	/* An early reset is charged to the client's budget against floods. If that exhausts the
+	 * budget, the next frame ends the connection. */
 	if (s && s->is_out_begun)
 		gain_budget(h, GAIN_RESPONSE);
 	else if (!s || h->budget_ms - s->begin_ms < PATIENT_MS)
@@ -487,7 +493,8 @@ static void open_h2_window(struct http2_stream *s, size_t n, bool is_with_head)
 	if (!h || s->is_in_done || !n)
 		return;
 	(void)nghttp2_session_consume_stream(h->session, s->id, n); /* allocation cannot fail */
-	/* A new request may still wait long for a backend, and its body would pile up here. */
+	/* Do not widen the window of a new request: it may still wait long for a backend, and its
+	 * body would pile up here. */
 	const bool is_in_flow = n >= HTTP2_WINDOW / 8 && !(is_with_head && h->config.is_server);
 
 	if (!s->is_wide && h->wide < HTTP2_WIDE_MAX && is_in_flow) {
@@ -843,7 +850,8 @@ static void open_h2_session(struct http2 *h)
 	nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(options, 1);
 	nghttp2_option_set_max_send_header_block_length(options, (size_t)2 * MESSAGE_BYTES_MAX);
 	nghttp2_option_set_peer_max_concurrent_streams(options, 100);
-	/* Our budget replaces this limit, because it distinguishes cancelled calls from a flood. */
+	/* Disable nghttp2's limit on resets. Our own budget (HTTP2_BUDGET) replaces it, because it
+	 * distinguishes cancelled calls from a flood. */
 	nghttp2_option_set_stream_reset_rate_limit(options, UINT32_MAX, UINT32_MAX);
 	if (h->config.is_server) {
 		(void)nghttp2_session_server_new3(&h->session, calls, h, options, &heap);

@@ -18,7 +18,8 @@
 #include "applets/lb/http/http2_heap.h"
 #include "applets/lb/http/stream.h"
 
-/* What a client with prior knowledge sends first, as far as it looks like a head of HTTP/1. */
+/* The start of HTTP/2's connection preface, up to where an HTTP/1 parser would end the request
+ * head. */
 #define HTTP2_PREFACE "PRI * HTTP/2.0\r\n\r\n"
 
 enum {
@@ -71,7 +72,8 @@ bool http2_is_idle(const struct http2 *h);
 /* Returns the number of streams with an owner, and the owner of one of them or NULL. */
 uint32_t http2_owned(const struct http2 *h);
 void *http2_find_owner(const struct http2 *h);
-/* Return the heap bytes of a stream; and those of all streams, their owners and a partial head. */
+/* The first function returns the heap bytes of one stream. The second returns those of all streams,
+ * their owners and a partly received head. */
 size_t http2_weigh_stream(const struct http_stream *stream);
 size_t http2_weigh(const struct http2 *h, size_t (*weigh_owner)(const void *owner));
 

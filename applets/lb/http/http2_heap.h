@@ -13,7 +13,8 @@ enum {
 	HTTP2_HEAP_KEPT_MAX = 64 << 10, /* bytes kept of each size */
 };
 
-/* Zero it. Private. */
+/* The freed blocks that are kept for reuse, by size. Zero the struct before use; its fields are
+ * private. */
 struct http2_heap {
 	struct http2_block *kept[HTTP2_HEAP_SIZES];
 	size_t kept_bytes[HTTP2_HEAP_SIZES];

@@ -38,7 +38,8 @@ enum http_part {
 	HTTP_PARTS,
 };
 
-/* The position of a part's text. A copy of this struct stays valid when the part is set again. */
+/* The position of a part's text (such as the method or the target) in the message. A copy of this
+ * struct stays valid when the part is set again. */
 struct message_place {
 	uint32_t at, len;
 };
@@ -54,7 +55,7 @@ struct http_message {
 	uint8_t ends_connection; /* a response after which HTTP/1 closes, so it needs no chunks */
 };
 
-/* A place among the fields; zeroed, it is before the first one. */
+/* An iterator over a message's header fields. A zeroed iterator is before the first field. */
 struct http_field {
 	struct slice name, value;
 	uint32_t at, next; /* private */

@@ -14,7 +14,8 @@
 #define SB_APPLETS_LB_HTTP_STREAM_H
 #include "applets/lb/http/message.h"
 
-/* The reader may change and swap the messages. All is valid until the next read of any stream. */
+/* A piece of a request or response: any of its head, body data and end. The reader may change and
+ * swap the messages. The content is valid until the next read of any stream. */
 struct http_piece {
 	struct http_message *head; /* or NULL */
 	struct slice data;
@@ -24,7 +25,7 @@ struct http_piece {
 
 /* The bits of a stream's state. */
 enum {
-	STREAM_BLOCKED = 1 << 0, /* written bytes wait */
+	STREAM_BLOCKED = 1 << 0, /* written bytes have not been sent yet */
 	STREAM_BROKEN = 1 << 1, /* the peer takes no further bytes */
 	STREAM_CONNECTED = 1 << 2, /* a server has accepted the connection */
 	STREAM_SENT = 1 << 3, /* a server may have acted on the request */
@@ -45,7 +46,7 @@ struct http_stream {
 	/* Set by the owner. Announces bytes or a change of state, and must not use the stream. */
 	void (*wake)(void *owner);
 	void *owner;
-	int has_moved; /* waiting bytes have been sent; the owner clears it */
+	int has_moved; /* set when buffered bytes have been sent; the owner clears it */
 };
 
 struct http_stream_kind {

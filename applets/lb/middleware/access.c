@@ -37,7 +37,8 @@ int access_check(const struct lb_pool *p, const struct lb_passwords *passwords, 
 		       0;
 }
 
-/* Returns the route with the protection, or route_default; NULL after a refusal. */
+/* Returns the route whose access rules apply, or route_default if the pool has no rules. Returns
+ * NULL after refusing the request because the rules cannot be applied. */
 static const struct lb_route *find_protection(struct lb_exchange *x)
 {
 	if (access_check(x->pool, x->caller.host->passwords, NULL) == 0)

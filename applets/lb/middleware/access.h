@@ -1,16 +1,15 @@
-/* access.h - the middlewares that decide who gets to a backend: hooks of middleware.h. Pure.
+/* access.h - the middlewares that decide who may reach a backend: hooks of middleware.h. Pure.
  *
- * Protection comes from the pool's guard (router.h). Whatever fails, the request is refused.
- *
- * docs/reference/middlewares.md has the rules that users see.
+ * The access rules come from the route in the pool's `guard` (router.h). If a check cannot be made,
+ * the request is refused. docs/reference/middlewares.md has the rules that users see.
  */
 #ifndef SB_APPLETS_LB_MIDDLEWARE_ACCESS_H
 #define SB_APPLETS_LB_MIDDLEWARE_ACCESS_H
 #include "applets/lb/exchange/exchange.h"
 #include "applets/lb/middleware/passwords.h"
 
-/* Returns 0 if lb can give the pool its protection; else why not, with msg, which may be NULL.
- * ERR_NOT_FOUND: a file or secret is missing. ERR_INVALID: another cause. */
+/* Returns 0 if lb can apply the pool's access rules. Otherwise returns ERR_NOT_FOUND if a file or
+ * secret is missing, or ERR_INVALID for another cause, and sets msg, which may be NULL. */
 [[nodiscard]] int access_check(const struct lb_pool *p, const struct lb_passwords *passwords,
 			       struct errmsg *msg);
 

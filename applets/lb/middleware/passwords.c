@@ -154,7 +154,8 @@ int passwords_add(struct lb_passwords *passwords, struct lb_login *login)
 		return ERR_DENIED;
 	if (all == PASSWORDS_WAITING_MAX)
 		return ERR_LIMIT;
-	/* otherwise a client that sends passwords in sequence would never yield */
+	/* a client's further checks move to a later turn; otherwise a client that sends passwords
+	 * in sequence would never let others go first */
 	login->turn += !own;
 	while (*at && (*at)->turn <= login->turn)
 		at = &(*at)->next;

@@ -57,7 +57,8 @@ void passwords_forget_files(struct lb_passwords *passwords);
 const char *passwords_find_missing(const struct lb_passwords *passwords,
 				   const struct lb_settings *s);
 
-/* Fills in a login for "USER:PASSWORD". Its state is LOGIN_NEW unless the result is known. */
+/* Prepares a password check for the credentials "USER:PASSWORD". login->state is LOGIN_NEW unless
+ * the result is already known. */
 void passwords_prepare(struct lb_passwords *passwords, const struct lb_settings *s,
 		       struct slice credentials, struct lb_login *login);
 /* Returns true if both are for the same user, password and hash. */
@@ -68,6 +69,7 @@ bool passwords_are_equal(const struct lb_login *a, const struct lb_login *b);
 void passwords_cancel(struct lb_passwords *passwords, struct lb_login *login);
 /* Copies the login whose turn it is. Returns false if the queue is empty. */
 bool passwords_next(struct lb_passwords *passwords, struct lb_login *copy);
-/* Gives the result of password_matches to all logins that equal the copy. */
+/* Stores the result of password_matches in all queued checks with the same user, password and hash
+ * as `copy`. */
 void passwords_finish(struct lb_passwords *passwords, const struct lb_login *copy, int is_match);
 #endif

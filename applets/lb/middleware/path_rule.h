@@ -6,7 +6,8 @@
 #define SB_APPLETS_LB_MIDDLEWARE_PATH_RULE_H
 #include "applets/lb/exchange/exchange.h"
 
-/* A line of redirect-regex or replace-path, and what it sees around the path. */
+/* One rule of redirect-regex or replace-path, with the parts of the URL before and after the
+ * path. */
 struct path_rule {
 	const struct lb_pattern *line;
 	struct slice origin, query;

@@ -8,12 +8,14 @@ enum {
 	SECOND_US = 1000000,
 };
 
-/* The generic cell rate algorithm (ITU-T I.371): each request moves a time ahead. */
+/* One client's state in the generic cell rate algorithm (ITU-T I.371). Each request advances
+ * paid_until_us, and a request is refused if that time is too far in the future. */
 struct lb_rate {
 	uint64_t key, paid_until_us;
 };
 
-/* In a full table, a new client replaces the client that is nearest to a fresh start. */
+/* Returns the key's table entry. In a full table, a new client replaces the client whose allowance
+ * is closest to being fully restored. */
 static struct lb_rate *find_client_rate(struct lb_rates *rates, uint64_t key)
 {
 	struct lb_rate *first, *oldest;

@@ -11,7 +11,8 @@ struct lb_rates {
 /* Counts a request under that key. Returns 0, or how many microseconds it comes too early. */
 uint64_t rate_count(struct lb_rates *rates, uint64_t key, const struct lb_limit *limit,
 		    uint64_t now_ms);
-/* Counts a request of the client. Returns true if it exceeds the pool's client-rate. */
+/* Counts a request from the client address `source`. Returns true if the client exceeds the pool's
+ * client-rate. */
 bool rate_is_exceeded(struct lb_rates *rates, const struct lb_pool *pool, uint32_t source,
 		      uint64_t now_ms);
 void rate_done(struct lb_rates *rates);

@@ -76,7 +76,7 @@ static int apply_redirect_line(struct lb_exchange *x, const struct lb_pattern *l
 		found = path_rule_apply(&rule, path);
 	if (found <= 0)
 		return found;
-	/* A redirect to the client's own spelling would never end. */
+	/* Do not redirect to the exact URL that the client sent, because that would loop. */
 	return !slice_is(buf_slice(rule.out), arena_printf(a, "%s%.*s%.*s", sent, SLICE_ARGS(path),
 							   SLICE_ARGS(rule.query)));
 }

@@ -28,7 +28,8 @@ static bool admit_notable(struct lb_log_budget *budget, const struct lb_access *
 	       take_log_token(full_ms, now_ms, KEPT_NOTABLE_EVERY_MS, KEPT_NOTABLE_BURST);
 }
 
-/* Ordinary requests leave half of the buffer to the notable ones. */
+/* Returns true if an ordinary request may be logged. Half of the buffer is reserved for failed and
+ * slow requests. */
 static bool admit_ordinary(struct lb_log_budget *budget, uint64_t now_ms, const struct buf *out)
 {
 	return has_room_for_line(out, KEPT_WAITING_MAX / 2) &&
@@ -36,7 +37,8 @@ static bool admit_ordinary(struct lb_log_budget *budget, uint64_t now_ms, const 
 			      KEPT_ORDINARY_BURST);
 }
 
-/* An older manager names no log. */
+/* Returns the name of the route's request log. An older manager sends no such name, so the
+ * service's log is used. */
 static const char *log_of_member(const struct lb_member *m)
 {
 	return m->route->request_log ? m->route->request_log : m->service;

@@ -24,15 +24,16 @@ static inline bool kept_requests_has_failed(const struct lb_access *a)
 	return a->status >= 500 || (a->reason && report_reasons[a->reason].status >= 500);
 }
 
-/* Returns true if the log keeps the request even without access-log. */
+/* Returns true if the request has failed or was slow, so that the log keeps it even without
+ * access-log. */
 static inline bool kept_requests_is_notable(const struct lb_route *route, const struct lb_access *a)
 {
 	return kept_requests_has_failed(a) ||
 	       a->response_ms > (uint64_t)route->set.slow_request.value;
 }
 
-/* Appends a line of the spool for a request that is notable, or whose route has access-log. Returns
- * false if it drops the request instead. */
+/* Appends a log line for a request that has failed or was slow, or whose route has access-log.
+ * Returns false if it drops the request instead. */
 [[nodiscard]] bool kept_requests_add(struct lb_member *m, const struct lb_access *a,
 				     uint64_t now_ms, struct buf *out);
 /* Appends the lines about dropped requests that are due. Returns true if others must wait. */

@@ -5,7 +5,7 @@
 #include "base/map.h"
 #include "applets/lib/net/netmap.h"
 
-/* A service with the ingress network. */
+/* A service on the ingress network, which forward-auth can therefore use as its server. */
 struct lb_auth_server {
 	struct lb_target *targets; /* the tasks that accept connections, without port and weight */
 	const char **refused_ports; /* of each target, as in struct netmap_task */
@@ -17,8 +17,8 @@ struct lb_auth_server {
 	struct arena arena;
 };
 
-/* servers: service id -> struct lb_auth_server. Replaces or removes the record's service. Returns
- * it, borrowed until the next change, or NULL. */
+/* Replaces or removes the service that the netmap record describes. servers: service id -> struct
+ * lb_auth_server. Returns the service, borrowed until the next change, or NULL. */
 const struct lb_auth_server *auth_servers_update(struct map *servers, const struct netmap *record);
 void auth_servers_done(struct map *servers);
 /* Returns the service that has this name, or else this alias in a network of the asking service;

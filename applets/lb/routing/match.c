@@ -1,4 +1,5 @@
-/* Implements match.h. The readings of a path are made only when they are needed. */
+/* Implements match.h. The different ways in which servers may read a path are computed only when
+ * they are needed. */
 #include "applets/lb/routing/match.h"
 #include "applets/lb/routing/normal_path.h"
 #include "base/ascii.h"
@@ -26,8 +27,8 @@ static int cut_path_char(struct slice *path, unsigned how)
 	return how & ANY_CASE ? ascii_lower((char)c) : c;
 }
 
-/* Returns true if the path only has the letters of a raw prefix in another case, and goes on with
- * the same word. rest: what follows the prefix. */
+/* Returns true if the path matches a prefix that ends in '*' only in another letter case, and
+ * continues the same word, as "/APIARY" does for "/api*". rest: the path after the prefix. */
 static bool is_other_word(struct slice prefix, struct slice path, struct slice rest, unsigned how)
 {
 	if (!ascii_is_alnum(prefix.data[prefix.len - 1]))
@@ -46,10 +47,11 @@ static bool may_end_before(struct slice rest, unsigned how)
 	/* A backend that ignores the case may ignore a final slash, too. */
 	if (how & EXACT)
 		return !rest.len || ((how & ANY_CASE) && slice_is(rest, "/"));
-	/* The cast drops the mark of an encoded character: "%2F" ends a segment, too. */
+	/* The cast drops the flag NORMAL_CODE of a percent-encoded character, so that "%2F" ends a
+	 * segment, too. */
 	const uint8_t next = (uint8_t)cut_path_char(&rest, how);
 
-	/* A prefix ends with a segment, whose parameters do not count. */
+	/* A prefix matches whole segments. Parameters after ';' are not part of the segment. */
 	return next == '/' || (next == ';' && !(how & LITERAL));
 }
 
@@ -359,7 +361,8 @@ bool match_place(const struct lb_route *route, struct lb_question *q, enum match
 	return fits;
 }
 
-/* Case counts here: else "!path ^/api" would refuse "/API-guide", and "!path [A-Z]" every word. */
+/* This comparison is case-sensitive. Otherwise "!path ^/api" would refuse "/API-guide", and "!path
+ * [A-Z]" would refuse every word. */
 bool match_may_exclude(const struct lb_route *route, struct lb_question *q)
 {
 	for (uint32_t i = 0; i < route->rules.condition_count; i++) {

@@ -23,7 +23,8 @@ enum match_reading {
 	MATCH_AS_TRAEFIK, /* Traefik's routers see traefik_path; other routes match usually */
 };
 
-/* What routes look at. Zero the other members, and call match_done afterwards. */
+/* A request as the routes see it. Zero the members that you do not set, and call match_done
+ * afterwards. */
 struct lb_question {
 	const struct http_message *request;
 	struct slice host; /* in lower case, without a port */

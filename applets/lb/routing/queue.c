@@ -1,5 +1,5 @@
-/* Implements queue.h. Only a new connection ends an absence: a task that is stopping may still
- * answer the requests that it has got before. */
+/* Implements queue.h. Only an accepted new connection shows that a pool's service is back, because
+ * a task that is stopping may still answer the requests that it received earlier. */
 #include "applets/lb/routing/queue.h"
 
 enum { LIMIT_LOOK_MS = 250 }; /* a change of backend-limit wakes no waiter */
@@ -55,8 +55,9 @@ static bool has_listed_backend(const struct lb_pool *p)
 	return false;
 }
 
-/* Begins an absence, or continues one. Without traffic, no try shows that the last absence has
- * ended, so the time decides that. */
+/* Notes that the pool has no reachable backend. This either begins a new outage or continues the
+ * last one. Without traffic, no attempt shows that the last outage has ended, so the elapsed time
+ * decides. */
 static void note_absence(struct lb_queue *q, bool is_refusal, uint64_t now_ms)
 {
 	const bool was_quiet = q->is_listed && now_ms - q->absent_ms >= QUEUE_SETTLED_MS;
@@ -120,7 +121,8 @@ static bool should_be_held(const struct lb_pool *p, const struct lb_waiter *w, u
 {
 	if (!p->queue.lost_ms || !w->may_be_held || w->holding->is_closed)
 		return false;
-	/* A service that comes and goes must not keep one request for longer. */
+	/* Limit each request's total wait to hold_ms, even if the service keeps coming and
+	 * going. */
 	if (w->held_ms && now_ms - w->held_ms >= p->hold_ms)
 		return false;
 	return now_ms - p->queue.lost_ms < p->hold_ms;
@@ -187,7 +189,8 @@ static enum queue_turn classify_turn(const struct lb_pool *p, const struct lb_wa
 
 	if (should_be_held(p, w, now_ms))
 		return is_first && now_ms >= q->next_try_ms ? TURN_PICK : TURN_HOLD;
-	/* Thousands of waiters must not all try a dead address at the end of their time. */
+	/* Give up without another attempt. Otherwise thousands of waiting requests would all try a
+	 * dead address when their time runs out. */
 	if (w->held_ms && q->lost_ms)
 		return TURN_GIVE_UP;
 	if (is_first)

@@ -56,7 +56,8 @@ enum queue_outcome {
 	QUEUE_OVERFLOW, /* there is no room to hold the request */
 };
 
-/* A request or connection. Zero it, and set the first group. */
+/* A request or connection that may have to wait for a backend. Zero it, and set the members before
+ * is_queued. */
 struct lb_waiter {
 	struct lb_holding *holding;
 	void (*wake)(void *context); /* asks for a call of queue_pick, later */
@@ -66,7 +67,8 @@ struct lb_waiter {
 	bool may_be_held; /* no backend has failed at the request itself */
 
 	bool is_queued; /* this and the next three fields are read-only for callers */
-	bool is_probe; /* its backend was chosen while the pool was absent: see queue_note_return */
+	/* this attempt tests whether the pool's backends are back: see queue_note_return */
+	bool is_probe;
 	enum queue_outcome outcome; /* why the last queue_pick returned no backend */
 	uint64_t held_ms; /* when the request was first held, or 0 */
 
@@ -86,7 +88,8 @@ uint64_t queue_next_look(const struct lb_pool *p, const struct lb_waiter *w, uin
 void queue_leave(struct lb_pool *p, struct lb_waiter *w);
 /* Wakes the first waiter. Call it when a backend has finished a request. */
 void queue_wake(const struct lb_pool *p);
-/* Notes that b has accepted the connection of a waiter with is_probe. */
+/* Notes that backend b has accepted the connection of a waiter with is_probe, which shows that the
+ * pool's service is back. */
 void queue_note_return(struct lb_pool *p, struct lb_waiter *w, struct lb_backend *b,
 		       uint64_t now_ms);
 /* Records the time if the pool's backends or settings have changed. Safe to call without a

@@ -47,6 +47,6 @@ enum certificate_state site_certificates_judge(const struct site_cert *cert, int
 /* Returns true if the route takes HTTPS at that port for this server name, at any path. */
 bool site_certificates_serves_name(const struct lb_route *route, struct lb_listen at,
 				   struct slice name);
-/* Appends the end of each certificate in Prometheus' text format. */
+/* Appends the expiry time of each certificate in Prometheus' text format. */
 void site_certificates_metrics(const struct map *all, struct buf *out);
 #endif

@@ -10,7 +10,8 @@
 
 enum { RETRIES_MAX = 100 };
 
-/* These two actions have their own rate limits: a burst of 5 requests, then 2 each second. */
+/* The separate rate limit of the two actions that launch an instance. Amazon allows a burst of 5
+ * requests, then 2 each second. */
 static const struct rate_limit launches = { "amazonec2-launches", 3, 600 };
 
 const char *amazon_api_add(struct machine *m, const char *parameters, const char *name,
@@ -163,7 +164,8 @@ static int send_signed_call(struct machine *m, struct call *c, struct errmsg *ms
 		return err;
 	const char *key = *driver_text(m, "Endpoint") ? "Endpoint" : "Region";
 
-	/* Behind a proxy, a name that does not exist looks like any failure to connect. */
+	/* The user's region or endpoint may be wrong, so the error names its flag. Behind a proxy,
+	 * a host name that does not exist looks like any failure to connect. */
 	if (!c->is_unknown_host && m->world->wait(m->world, 0))
 		return err;
 	return errmsg_prefix(msg, err, "--%s %s", driver_setting(m, key)->flag,

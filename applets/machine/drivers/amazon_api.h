@@ -40,6 +40,6 @@ const char *amazon_api_filter(struct machine *m, const char *parameters, int n, 
 /* Reads all pages of a list, such as "subnetSet": *first is its first item, or NULL. */
 [[nodiscard]] int amazon_api_list(struct machine *m, struct amazon_request r, const char *set,
 				  const struct tree **first, struct errmsg *msg);
-/* For struct cloud's `secret`. */
+/* Finds the secret access key: the callback `secret` of struct cloud. */
 [[nodiscard]] int amazon_api_secret(struct machine *m, const char **value, struct errmsg *msg);
 #endif

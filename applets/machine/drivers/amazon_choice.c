@@ -24,7 +24,8 @@ static int list_offerings(struct machine *m, const char *where, const char *type
 	return amazon_api_list(m, r, "instanceTypeOfferingSet", first, msg);
 }
 
-/* Returns " a b c": the items' members `key`, except for one value. */
+/* Returns the member `key` of each item from `first` on, joined as " a b c". Leaves out the value
+ * `except`. */
 static const char *join_members(struct machine *m, const struct tree *first, const char *key,
 				const char *except)
 {
@@ -183,7 +184,8 @@ static int choose_subnets(struct machine *m, const struct tree *offers, struct e
 	for (const struct tree *t = find_next_subnet(m, subnets, offers, "");
 	     t && ids.count < NAMES_MAX;
 	     t = find_next_subnet(m, subnets, offers, tree_text(t, "availabilityZone"))) {
-		/* A private subnet is no substitute for a public one. */
+		/* Keep only the subnets of the best rank, because a private subnet is no substitute
+		 * for a public one. */
 		ids.count = rank_subnet(m, t) > best ? 0 : ids.count;
 		best = rank_subnet(m, t) > best ? rank_subnet(m, t) : best;
 		if (rank_subnet(m, t) < best)
@@ -268,7 +270,8 @@ static int find_newest_debian(struct machine *m, const char *processor, const st
 					    driver_text(m, "Region"));
 }
 
-/* *image stays NULL if the policy forbids asking. */
+/* Looks up the image that the setting AMI names. *image stays NULL if the IAM policy forbids the
+ * lookup. */
 static int find_named_image(struct machine *m, const char *processor, const struct tree **image,
 			    struct errmsg *msg)
 {

@@ -17,6 +17,7 @@
 /* Sets AMAZON_SUBNETS, VpcId, AMI, and the image's SSHUser and DeviceName. msg names the flag at
  * fault. */
 [[nodiscard]] int amazon_choice_make(struct machine *m, struct errmsg *msg);
-/* Adds to the message of a sold-out type what else the region offers. Returns ERR_FULL. */
+/* Appends the region's alternatives to the error about a sold-out instance type. Returns
+ * ERR_FULL. */
 [[nodiscard]] int amazon_choice_sold_out(struct machine *m, struct errmsg *msg);
 #endif

@@ -45,7 +45,7 @@ static struct strings wanted_group_names(struct machine *m)
 	return names;
 }
 
-/* No group's name may begin like an id. */
+/* Returns 1 if the text is a security group's id. Amazon forbids names that begin like an id. */
 static bool is_group_id(const char *name)
 {
 	return strncmp(name, "sg-", 3) == 0;
@@ -215,7 +215,8 @@ static int open_usual_ports(struct machine *m, const struct tree *group, struct 
 	}
 	if (!has_members_rule(group))
 		err = add_group_rules(m, id, write_group_rule(m, rules, n + 1, NULL, id), msg);
-	/* A faster `create` has added the members' rule, but perhaps for the other family. */
+	/* A concurrent `create` has already added the rule for the group's members, but perhaps
+	 * opened the ports for the other IP family. Retry without that rule. */
 	if (err == ERR_EXISTS && n)
 		err = add_group_rules(m, id, rules, msg);
 	return err == ERR_EXISTS ? 0 : err;
@@ -298,6 +299,7 @@ int amazon_groups_prepare(struct machine *m, struct errmsg *msg)
 			"%saddresses; --amazonec2-open-port would",
 			has_ssh ? MACHINE_ENGINE_PORT : (int)ssh_port_of(m),
 			family_of_machine(m) == IP_V6 ? "IPv6 " : "");
-	/* Rules add up, so one group is enough. */
+	/* An instance gets the rules of all its groups, so it is enough to open the ports in the
+	 * first group. */
 	return open_extra_ports(m, ids.items[0], msg);
 }

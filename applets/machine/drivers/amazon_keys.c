@@ -41,7 +41,8 @@ static int take_given_keys(struct machine *m, struct amazon_keys given, struct a
 	return 0;
 }
 
-/* from: m->secrets, or the config's "Driver". The id is always in the config. */
+/* Reads the keys given for this machine from `from`, which is m->secrets or the config's "Driver".
+ * The key's id is always in the config. */
 static int take_own_keys(struct machine *m, const struct tree *from, struct amazon_keys *keys,
 			 struct errmsg *msg)
 {
@@ -56,7 +57,8 @@ static int take_own_keys(struct machine *m, const struct tree *from, struct amaz
 	return take_given_keys(m, given, keys, msg);
 }
 
-/* A secret without an id belongs to the machine's own key. */
+/* Reads the keys from the environment. If it has a secret but no key id, the id in the machine's
+ * config is used. */
 static int take_environment_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
 {
 	const char *id = read_aws_variable(m, "AWS_ACCESS_KEY_ID");
@@ -265,7 +267,7 @@ struct profile {
 	struct tree *own, *config;
 };
 
-/* name "": the default profile, which need not exist. */
+/* Reads the AWS profile `name`. An empty name means the default profile, which need not exist. */
 static int read_aws_profile(struct machine *m, const char *name, struct profile *p,
 			    struct errmsg *msg)
 {

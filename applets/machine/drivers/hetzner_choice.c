@@ -97,7 +97,8 @@ static int check_hetzner_location(struct machine *m, const struct tree *types, s
 			     (int)strlen(names) - 1, names);
 }
 
-/* A config of 0.7 or docker-machine may not say where Hetzner has put the server. */
+/* Finds the location of m->neighbour, the swarm's machine beside which m is placed. A config of 0.7
+ * or docker-machine may lack the location; then Hetzner is asked. */
 static int locate_neighbour(struct machine *m, const char **location, struct errmsg *msg)
 {
 	const struct machine *other = m->neighbour;
@@ -227,7 +228,7 @@ static bool is_better_offer(const struct offer *a, const struct offer *b)
 
 enum offer_use { FOR_ORDER, FOR_ADVICE };
 
-/* Returns what to order or to advise, or NULL. */
+/* Returns the best type and location, either to order or to suggest to the user; or NULL. */
 static const struct offer *find_best_offer(const struct market *market, enum offer_use use)
 {
 	const struct offer *best = nullptr;

@@ -21,7 +21,7 @@ struct hetzner_refusal {
 	const char *type, *location, *reason;
 };
 
-/* The orders refused so far. Zero the struct first. */
+/* The server orders that Hetzner has refused so far. Zero the struct before use. */
 struct hetzner_refusals {
 	struct hetzner_refusal items[HETZNER_REFUSALS_MAX];
 	uint32_t count;

@@ -68,7 +68,8 @@ static void add_chat_character(struct buf *out, enum notify_format format, struc
 	}
 }
 
-/* Cuts after a line; only the first line may be cut between two characters. */
+/* Shortens a text to CHAT_TEXT_MAX at a line break. Only the first line may be cut in the middle,
+ * between two characters. */
 static const char *fit_chat_text(struct arena *a, struct slice text)
 {
 	size_t len = CHAT_TEXT_MAX, more = 0;

@@ -70,7 +70,7 @@ static bool is_number_text(struct slice text)
 	return slice_to_u64(text, UINT64_MAX, &(uint64_t){}) == 0;
 }
 
-/* Such as /api/v10/webhooks/ID/TOKEN. */
+/* Returns true for a path of Discord, such as /api/v10/webhooks/ID/TOKEN. */
 static bool is_discord_hook(const struct hook_post *p)
 {
 	struct slice rest = slice_after(slice_of(strstr(p->path, "/webhooks/")), "/webhooks/");
@@ -79,7 +79,7 @@ static bool is_discord_hook(const struct hook_post *p)
 	       is_number_text(slice_cut(&rest, '/')) && rest.len;
 }
 
-/* Such as /botID:KEY/sendMessage. */
+/* Returns true for Telegram's host, or for a path such as /botID:KEY/sendMessage. */
 static bool is_telegram_hook(const struct hook_post *p)
 {
 	if (strcmp(p->host, "api.telegram.org") == 0)
@@ -173,7 +173,8 @@ static void open_shared_object(struct json_writer *w, const struct hook_message 
 		json_write_members(w, (struct slice){ m->json.data + 1, m->json.len - 2 });
 }
 
-/* Unlike a TextBlock, a TextRun has no Markdown. */
+/* Writes the message as a Teams card. It uses a TextRun, because a TextBlock would interpret
+ * Markdown. */
 static void write_teams_card(struct json_writer *w, const struct hook_post *p, struct slice text)
 {
 	open_shared_object(w, p->message);
@@ -220,7 +221,8 @@ static void write_telegram_message(struct json_writer *w, const struct hook_post
 	json_close_object(w);
 }
 
-/* spellings: separated by blanks. */
+/* Returns true if the hook's URL has one of the parameters in `spellings`, which are separated by
+ * blanks. */
 static bool has_ntfy_parameter(const struct hook_post *p, struct slice spellings)
 {
 	while (spellings.len) {

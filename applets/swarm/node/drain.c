@@ -272,7 +272,8 @@ static int look_at_set(void *context, struct arena *a, struct errmsg *msg)
 	return 1;
 }
 
-/* Moves a volume and its set. Returns the same values as move_client_run. */
+/* Moves a volume, and the volumes that are always moved together with it. Returns the same values
+ * as move_client_run. */
 static int move_set(struct cli *cli, const char *name, const char *to, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;

@@ -9,8 +9,8 @@
 #include "applets/lib/cli/cli.h"
 #include "applets/lib/model/table.h"
 
-/* Returns the forecast for the node, in the command's arena: struct forecast_answer
- * (model/move_answer.h). It is empty if the managers give none. */
+/* Returns what a drain of the node would do to each service: a list of struct forecast_answer
+ * (model/move_answer.h), in the command's arena. It is empty if the managers give no forecast. */
 struct list drain_read_forecast(struct cli *cli, const char *node);
 /* Prints the forecast on stderr, unless all services simply continue on other nodes. */
 void drain_tell(struct cli *cli, struct list forecast);

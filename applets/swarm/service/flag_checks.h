@@ -1,4 +1,6 @@
-/* flag_checks.h - refuses restricting flags that would have no effect (flags/key_class.h). Pure. */
+/* flag_checks.h - refuses flags that should restrict a service but would have no effect. Pure.
+ *
+ * flags/key_class.h says which settings are restrictions. */
 #ifndef SB_APPLETS_SERVICE_FLAG_CHECKS_H
 #define SB_APPLETS_SERVICE_FLAG_CHECKS_H
 #include "applets/lib/cli/cli.h"

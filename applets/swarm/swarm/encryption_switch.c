@@ -58,8 +58,9 @@ static bool names_path(const struct proof *p, struct slice name, bool is_wanted)
 	return slice_is(name, p->is_of_tunnel == is_wanted ? PATH_TUNNEL : PATH_PLAIN);
 }
 
-/* Returns the first node that has not checked the wanted path, or should have left the other one;
- * or NULL. Such a node has yet to learn the swarm's setting. */
+/* Returns the first node that has not checked the wanted path (tunnel or plain VXLAN), or still
+ * uses the other one after the switch; or NULL. Such a node has not received the swarm's setting
+ * yet. */
 static const struct node *find_late_node(const struct proof *p, struct slice lines)
 {
 	const struct node *late = NULL;

@@ -5,7 +5,7 @@
 
 enum { COPY_NOW_MS = 60000 };
 
-/* Asks for the volume's set to be copied to the copy's node, and waits at most COPY_NOW_MS. Returns
- * 0, or an error with msg. */
+/* Asks the managers to update the copy of the volume, and of the volumes that are copied together
+ * with it. Waits at most COPY_NOW_MS. Returns 0, or an error with msg. */
 [[nodiscard]] int copy_now_await(struct cli *cli, const char *name, struct errmsg *msg);
 #endif

@@ -122,8 +122,9 @@ static bool is_first_staged_on_node(const struct sequence *s, const struct seque
 	return part->staged != nullptr;
 }
 
-/* A node restarts the expiry time of all parts whenever a new part arrives. So this sends each node
- * the smallest possible part, an empty dump. */
+/* Keeps the staged content from expiring. A node restarts the expiry time of everything that this
+ * command has staged whenever more arrives. So this sends each node the smallest possible upload,
+ * an empty dump. */
 void sequence_keep(struct sequence *s)
 {
 	const uint64_t now_ms = s->cli->now_ms(s->cli);

@@ -1,36 +1,36 @@
-/* sequence.h - the one sequence by which data is put in place, as a command drives it. Pure.
+/* sequence.h - the common steps by which a command replaces the data of volumes. Pure.
  *
- * The problem. A restore, a recovery, an import, a load and a move all give a volume or folder
- * other content. If each had its own checks, a fix would reach only one of them.
+ * The problem. A restore, a recovery, an import, a load and a move all replace the content of
+ * volumes or folders. Each volume or folder is called a "part". If each command had its own checks,
+ * a fix would reach only one of them.
  *
- * The design. They differ only in the source of the data: a backup, a client's stream, or a peer.
- * All take these steps, and each step is one function:
+ * The design. The commands differ only in the source of the data: a backup, a client's stream, or
+ * another node. All take these steps, and each step is one function:
  *
- *	check   obstacles_require_place (daemon/transfer/volumes/obstacles.h) looks at the target
- *	        on its node: what is there, who uses it, and whether it can be replaced. Before
- *	        that, the managers check what only they know, such as other projects
- *	fetch   the source's job stores the part in a slot of that node: as a manifest and blocks
- *	        (daemon/transfer/blocks/blocks.h), or unpacked (restore/staged_tree.h there). The
- *	        services still run, and nothing has changed
- *	stop    data_stop_find (manager/orchestrate/data_stop.h) ends the tasks of each volume, and
- *	        those of several parts stay stopped until the last part is in place
- *	swap    marks_replace (daemon/transfer/volumes/marks.h) exchanges the content, and keeps
- *	        the former content as old data. If one of several parts fails, all are swapped back
- *	start   the scheduler starts the tasks that have run before; stopped ones stay stopped
- *	judge   sequence_judge waits for the services, and says how to go back
+ *	check	obstacles_require_place (daemon/transfer/volumes/obstacles.h) looks at the target
+ *		on its node: what is there, who uses it, and whether it can be replaced. Before
+ *		that, the managers check what only they know, such as other projects
+ *	fetch	the source's job stores the part in a staging folder of that node: as a manifest
+ *		and blocks (daemon/transfer/blocks/blocks.h), or unpacked (restore/staged_tree.h
+ *		there). The services still run, and nothing has changed
+ *	stop	data_stop_find (manager/orchestrate/data_stop.h) stops the tasks of each volume.
+ *		With several parts, the tasks stay stopped until the last part is in place
+ *	swap	marks_replace (daemon/transfer/volumes/marks.h) exchanges the content, and keeps
+ *		the former content as old data. If one of several parts fails, all are swapped back
+ *	start	the scheduler starts the tasks that have run before; stopped ones stay stopped
+ *	judge	sequence_judge waits for the services, and prints how to undo the change
  *
- * The managers carry out stop, swap and start, so Ctrl-C or a lost client cannot leave a mix.
+ * The managers carry out stop, swap and start, so Ctrl-C or a lost client cannot leave a mix of old
+ * and new data. The managers also begin each fetch from a backup (manager/backups/restore_steps.h)
+ * or from another node (move_client.h). A command with a stream of several parts calls:
  *
- * For a backup, the managers also begin each fetch (manager/backups/restore_steps.h), and for a
- * peer likewise (move_client.h). A command with a stream of several parts calls:
- *
- *	sequence_check      once, with all parts
- *	sequence_ask        after it has refused the parts that other projects use
- *	sequence_fetch      for each part that is used, in the order of the stream
- *	sequence_keep       often, while it reads the stream
- *	sequence_swap       once, when the whole stream has proved to be sound
- *	sequence_drop       instead, after a failure
- *	sequence_judge
+ *	sequence_check	once, with all parts
+ *	sequence_ask	after it has refused the parts that other projects use
+ *	sequence_fetch	for each part that is used, in the order of the stream
+ *	sequence_keep	often, while it reads the stream
+ *	sequence_swap	once, when the whole stream has proved to be sound
+ *	sequence_drop	instead of sequence_swap, after a failure
+ *	sequence_judge	last
  *
  * docs/reference/volumes.md has the rules that users see.
  */
@@ -41,7 +41,8 @@
 
 struct volume_tar_exchange;
 
-/* All results are in cli->arena. Each function with a msg returns 0, or an error with msg. */
+/* The state of one command that replaces the content of volumes or folders ("parts"). All results
+ * are in cli->arena. Each function with a msg returns 0, or an error with msg. */
 struct sequence {
 	struct cli *cli;
 	const char *project; /* the project that receives the data; it may have no services yet */
@@ -57,8 +58,8 @@ struct sequence {
  * (data_origin_table) and later given as request.origin. */
 [[nodiscard]] int sequence_read_origin(struct cli *cli, const char *project,
 				       struct data_origin *out, struct errmsg *msg);
-/* Asks the managers to check all parts, and stores each part's node and result. Changes nothing in
- * the swarm. */
+/* Asks the managers to check all parts (the volumes and folders to replace), and stores each part's
+ * node and result. Changes nothing in the swarm. */
 [[nodiscard]] int sequence_check(struct sequence *s, struct errmsg *msg);
 /* Prints the plan's notes and warnings. */
 void sequence_tell(const struct sequence *s);
@@ -66,22 +67,23 @@ void sequence_tell(const struct sequence *s);
  * (see cli_require_consent). Returns ERR_DENIED if the user does not confirm. */
 [[nodiscard]] int sequence_ask(struct sequence *s, const char *step, bool has_yes,
 			       struct errmsg *msg);
-/* Lets the node check the target of one part, and sends it that part as a tar archive. The caller
- * sets `title`, `read`, `context`, `size` and `is_quiet` of the input. Changes nothing: the node
- * discards the part after 10 minutes, unless sequence_keep or sequence_swap follows. */
+/* Lets the node check one volume or folder, and sends it the new content as a tar archive. The
+ * caller sets `title`, `read`, `context`, `size` and `is_quiet` of the input. The content is only
+ * staged: the node discards it after 10 minutes, unless sequence_keep or sequence_swap follows. */
 [[nodiscard]] int sequence_fetch(struct sequence *s, struct sequence_part *part,
 				 struct volume_tar_exchange *input, struct errmsg *msg);
-/* Tells the nodes that have parts to keep them, if it has not done so recently. */
+/* Tells the nodes to keep the staged content for longer, if it has not done so recently. */
 void sequence_keep(struct sequence *s);
-/* Tells the nodes to delete the fetched parts now. Call it only after sequence_check, and never
- * during a swap. */
+/* Tells the nodes to delete the staged content now. Call it only after sequence_check, and never
+ * during sequence_swap. */
 void sequence_drop(const struct sequence *s);
 /* Tells one node to delete the fetched parts that wait there. owner: a project, or the id of a
  * staged part. */
 [[nodiscard]] int sequence_drop_on_node(struct cli *cli, const char *node_id, const char *owner,
 					struct errmsg *msg);
-/* Asks the managers to stop the services, swap all parts and start the services, and waits until
- * they are done. After ERR_IO, each part has its previous content again. */
+/* Asks the managers to stop the services, put all staged content in place and start the services,
+ * and waits until they are done. After ERR_IO, each volume and folder has its previous content
+ * again. */
 [[nodiscard]] int sequence_swap(struct sequence *s, struct errmsg *msg);
 
 /* What a command has done, as input for sequence_judge. */

@@ -39,8 +39,8 @@ struct judgement {
 	uint64_t begin_ms, moved_ms; /* when a service that has not failed was last seen starting */
 };
 
-/* Returns the time of the last failure. Unlike struct progress, this includes a failure from which
- * a container has recovered in place. */
+/* Returns the time of the service's last failure. Unlike the progress display, this includes a
+ * failure after which the same container was restarted. */
 static int64_t find_last_failure(const struct progress_look *look)
 {
 	struct condition all = { 0 };
@@ -73,7 +73,8 @@ static enum service_standing judge_service(const struct progress_look *look,
 	return working + p->slots[SLOT_FAILED] >= p->desired ? STANDING_ENDED : STANDING_DOWN;
 }
 
-/* Returns why a sealed drill does not start the service, or nullptr. */
+/* Returns why the service is not started in a sealed drill (a test recovery whose containers cannot
+ * reach the outside), or nullptr. */
 static const char *find_seal(const struct progress_look *look)
 {
 	OBJECTS_EACH(task, t, &look->tasks) {
@@ -197,8 +198,9 @@ static int tell_outcome(const struct judgement *x, const struct judged_service *
 	return 0;
 }
 
-/* Returns the path of the content that the volume's last swap has replaced; NULL if there was
- * none. That content is named after the generation which has followed it. */
+/* Returns the path at which the volume's previous content was kept when it was last replaced, or
+ * NULL if there was no such content. The path contains the version counter of the content that
+ * replaced it. */
 static const char *find_replaced_content(struct cli *cli, const char *name)
 {
 	struct errmsg ignored = { "" }; /* the command has failed already */

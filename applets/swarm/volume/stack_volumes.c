@@ -8,8 +8,8 @@ static bool is_used_by(const struct volume_answer *v, const char *stack)
 	return v->users.count && strings_have(&v->stored.stacks, stack);
 }
 
-/* Lists the stack's volumes and the other members of their sets, because a set fails over as a
- * whole. */
+/* Lists the stack's volumes, and all volumes that are copied together with them, because such
+ * volumes fail over only together. */
 static struct strings list_members(struct arena *a, const struct list *all, const char *stack)
 {
 	struct strings names = {};
@@ -84,8 +84,8 @@ int stack_volumes_to_forget(struct cli *cli, const struct volume_change_options 
 		return errmsg_set(msg, ERR_NOT_FOUND,
 				  "no service of %s uses a volume: see 'swarmbox volume ls'",
 				  o->stack);
-	/* Volumes without a copy come last: once they are given up, the rest would fail over by
-	 * itself. */
+	/* Volumes without a copy come last: once they are given up, the remaining volumes would
+	 * fail over automatically. */
 	for (int with_copy = 1; with_copy >= 0; with_copy--)
 		OBJECTS_EACH(volume_answer, v, &all)
 			if (has_whole_copy(v) == with_copy &&

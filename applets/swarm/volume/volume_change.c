@@ -102,8 +102,8 @@ static const char *describe_move(struct watch *w, struct arena *a, const struct 
 	return arena_printf(a, "copying to %s", w->host);
 }
 
-/* Remembers the other members of the volume's set during the move. Afterwards, the set may also
- * include volumes that were already on the target. */
+/* Remembers which other volumes move together with this one. This is done during the move, because
+ * afterwards the volume may also be grouped with volumes that were already on the target. */
 static void note_others(struct watch *w, const struct volume *v)
 {
 	struct arena *a = w->cli->arena;
@@ -311,7 +311,7 @@ int volume_change_forget(struct cli *cli)
 
 /* ---- rm ---- */
 
-/* Returns true if the holder is one of those that the command has addressed. */
+/* Returns true if the command's options select h, a host that has data of the volume. */
 static bool is_addressed(const struct volume_change_options *o, const struct holder_answer *h)
 {
 	if (o->spared)
@@ -349,7 +349,8 @@ static int judge_removal(struct watch *w, struct arena *a, const struct volume_a
 	return 1;
 }
 
-/* The volume is locked while the tasks of a service that was just removed end. */
+/* Tries to remove the volume. The caller retries, because the volume stays locked until the tasks
+ * of a service that was just removed have ended. */
 static int try_removal(void *context, struct arena *a, struct errmsg *msg)
 {
 	enum { LOCKED = 423 };
@@ -364,7 +365,8 @@ static int try_removal(void *context, struct arena *a, struct errmsg *msg)
 	return 0;
 }
 
-/* deletes_files: the volume is a folder that the swarm owns, and the user has agreed. */
+/* Removes a volume. deletes_files: it is a folder that the swarm owns, and the user has agreed to
+ * delete its files. */
 static int remove_volume(struct cli *cli, const char *name, bool deletes_files)
 {
 	const struct volume_change_options *o = cli->options;

@@ -1,5 +1,6 @@
-/* Implements volume_prune.h. Easy to get wrong: a folder may be inside another, and deleting the
- * inner one first would modify the outer one. So the parts are sorted by their volumes' names. */
+/* Implements volume_prune.h. A "part" is one piece of old data on one host. Easy to get wrong: a
+ * folder may be inside another, and deleting the inner one first would modify the outer one. So the
+ * parts are sorted by their volumes' names. */
 #include "applets/swarm/volume/volume_prune.h"
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +22,8 @@ const struct option volume_prune_options[] = {
 
 enum outcome { OUTCOME_SAFE, OUTCOME_SPARED, OUTCOME_DELETED, OUTCOME_FAILED };
 
-/* A struct old_data_answer, with its volume and what has become of it. */
+/* One piece of old data on one host (struct old_data_answer), with its volume and the outcome of
+ * pruning it. */
 struct part {
 	const char *volume, *node_id, *host, *path, *reason, *advice;
 	const char *size, *title;
@@ -85,7 +87,8 @@ static int read_parts(struct prune_run *p, struct errmsg *msg)
 	return err;
 }
 
-/* Returns how many parts have that outcome, and gives their size. */
+/* Returns how many pieces of old data have that outcome, and sets *size to their total size as
+ * text. */
 static size_t sum_parts(const struct prune_run *p, enum outcome outcome, const char **size)
 {
 	uint64_t bytes = 0;
@@ -101,7 +104,7 @@ static size_t sum_parts(const struct prune_run *p, enum outcome outcome, const c
 	return count;
 }
 
-/* form: ROWS_TABLE has only the parts that are safe to delete. */
+/* Prints the old data. With the form ROWS_TABLE, prints only what is safe to delete. */
 static int print_parts(const struct prune_run *p, enum rows_form form, int to, struct errmsg *msg)
 {
 	enum { TABLE_COLUMNS = 4, BYTES = 4, COLUMNS = 8 };

@@ -102,7 +102,8 @@ static const char *name_hosts(struct arena *a, const struct host_list *h)
 	return arena_printf(a, "%s and %u more", h->text, h->count - HOSTS_SHOWN);
 }
 
-/* Returns true if the volume has users, and all follow its home: none has a volume on each node. */
+/* Returns true if services use the volume, and all of them are pinned to its home, the node that
+ * has its data. False if one has a separate volume on each node. */
 static bool has_only_pinned_users(const struct volume_answer *v)
 {
 	OBJECTS_EACH(user_answer, u, &v->users)
@@ -120,7 +121,7 @@ static bool has_own_data(const struct volume_answer *v, const struct holder_answ
 	return !is_empty && !h->is_shared && !persistent_is_tie(v->stored.name);
 }
 
-/* The column in which a holder appears. */
+/* The table column that lists a host with data of the volume. */
 enum holder_column { IN_NO_COLUMN, IN_HOST, IN_LEFT_BEHIND };
 
 static enum holder_column classify_holder(const struct volume_answer *v,
@@ -145,7 +146,8 @@ static enum holder_column classify_holder(const struct volume_answer *v,
 	return has_own_data(v, h) ? IN_LEFT_BEHIND : IN_NO_COLUMN;
 }
 
-/* Sorts the holders into hosts whose data is in use, and hosts whose data was left behind. */
+/* Fills two columns: the hosts whose data of the volume is in use, and the hosts whose data was
+ * left behind. */
 static void fill_hosts(struct arena *a, const struct volume_answer *v, const char **row)
 {
 	const bool has_home = volume_answer_home(v) != nullptr;
@@ -154,7 +156,8 @@ static void fill_hosts(struct arena *a, const struct volume_answer *v, const cha
 	const char *displaced = "";
 
 	OBJECTS_EACH(holder_answer, h, &v->holders) {
-		/* Of a removed node, only the home matters: tasks wait for it. */
+		/* Show a removed node only if it was the volume's home, because tasks then wait for
+		 * it. */
 		if (h->node_state == HOLDER_NODE_REMOVED && h->standing != HOLDER_HOME)
 			continue;
 		if (h->displaced.count)
@@ -179,7 +182,8 @@ static void fill_hosts(struct arena *a, const struct volume_answer *v, const cha
 		row[LEFT] = join_word(a, row[LEFT], displaced);
 }
 
-/* Returns "h1 (12.3MB), h2 (4.0kB)" for the hosts with former contents. */
+/* Returns "h1 (12.3MB), h2 (4.0kB)" for the hosts that keep content of the volume which has since
+ * been replaced. */
 static const char *name_former_contents(struct arena *a, const struct volume_answer *v)
 {
 	const char *text = "";

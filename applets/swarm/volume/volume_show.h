@@ -1,4 +1,4 @@
-/* volume_show.h - `volume ls` and `volume inspect`, and their words for a volume. Pure.
+/* volume_show.h - `volume ls` and `volume inspect`, and the texts that describe a volume. Pure.
  *
  * docs/reference/volumes.md has the rules that users see.
  */
@@ -11,8 +11,8 @@
 [[nodiscard]] int volume_show_list(struct cli *cli);
 [[nodiscard]] int volume_show_details(struct cli *cli);
 
-/* Returns the names of the services that use the volume or the rest of its set, in the command's
- * arena; none if the volume cannot be read. */
+/* Returns the names of the services that use the volume, or a volume that is moved together with
+ * it, in the command's arena. The list is empty if the volume cannot be read. */
 struct strings volume_show_users_of_set(struct cli *cli, const char *name);
 /* Returns the node and the age of the volume's copy, or "" if the volume is not copied. */
 const char *volume_show_copy(struct cli *cli, const struct volume_answer *v);

@@ -19,7 +19,7 @@
 
 enum {
 	REDRAW_MS = 200,
-	LINE_MS = 10000, /* between two lines of progress, without a terminal */
+	LINE_MS = 10000, /* the time between two progress lines, without a terminal */
 };
 
 #define ROW(letter_, name_, kind_, member, placeholder_, help_) \
@@ -66,7 +66,7 @@ struct archive_run {
 	uint64_t shown_ms;
 	int is_drawn; /* the terminal's last line shows progress */
 	int has_ended; /* the job has ended successfully */
-	int is_written; /* the stream has taken all that the reader has seen */
+	int is_written; /* all bytes that `reader` has parsed were written to the output */
 	struct errmsg why; /* the first error */
 };
 

@@ -100,7 +100,7 @@ function runBanner(status) {
 	);
 }
 
-// A run covers the whole swarm, so a limited login cannot start it.
+// A backup covers the whole swarm, so a login that is limited to some stacks gets no button.
 function backupButton({Plan, Parts}) {
 	const saved = Parts.filter(part => !part.Omitted);
 	return (

@@ -9,9 +9,11 @@ const BRIEF_WAIT_MS = 10000;
 function isFailingTask(task) {
 	if (taskTone(task) === "bad") return true;
 	if (!task.active) return false;
-	// In a planned change, a new task's "error" may only say that it waits for its turn.
+	// During a planned change, a new task's "error" may only say that it waits for its turn. So
+	// it counts as a failure only after a start, or after a while.
 	if (task.error) return task.started > 0 || now() - task.created > BRIEF_WAIT_MS;
-	// Between two crashes, a container runs for a moment.
+	// A container in a crash loop is failing, even though it runs for a moment between two
+	// crashes.
 	return task.restarts > 0 && task.exit > 0;
 }
 
@@ -43,7 +45,8 @@ function scrolledLines(lines) {
 	return lines.map((line, i) => h("", i === first && h("span", {key: line, mount}), h(lookOfLine(line), line)));
 }
 
-// A problem's text may already quote the task's error.
+// Shows a failed task with its last log lines. problems: the service's health problems, whose texts
+// may already quote the task's error.
 function failureOfTask(task, problems) {
 	const hasLog = stateOf(task) !== "orphaned" && (task.started > 0 || task.restarts >= 0 || task.state === "failed");
 	const {poller, value: lines = [], error} = hasLog

@@ -14,7 +14,8 @@ const DRAIN_TONES = {stops: "bad", "runs on": "busy"};
 
 function forecastList(rows) {
 	const rank = row => ["runs on", "stops"].indexOf(row.Drain);
-	// A harmless row's reason is about an outage, and not about the drain.
+	// Omit the reason of a service that the drain does not harm: that reason describes an
+	// outage, not the drain.
 	const reasonOf = row => DRAIN_TONES[row.Drain] && row.Reason;
 	const alike = groups(rows.toSorted((a, b) => rank(b) - rank(a)), row => row.Drain + reasonOf(row));
 	return h(

@@ -75,7 +75,8 @@ class LogBuffer {
 		};
 	}
 
-	// Keeps only what follows the skipped lines, so that the log has no hole.
+	// Resumes following the log after a pause. If lines were skipped meanwhile, keeps only the
+	// lines after them, so that the log has no gap.
 	follow() {
 		if (!this.held) return;
 		const {waiting, lastSkipped} = this.held;
@@ -112,14 +113,14 @@ class LogBuffer {
 		}
 	}
 
-	// A hit that is kept in the extra room has gaps around it, so it is shown only during a
-	// search.
+	// Returns the lines to show. A search match that was kept beyond the line limit has gaps
+	// around it, so it is shown only during a search.
 	shown() {
 		if (!this.search.words) return this.lines.filter(line => !this.held?.apart.has(line));
 		return this.lines.filter(line => this.#isHit(line));
 	}
 
-	// Returns how many lines have come since the log is held.
+	// Returns how many lines have arrived since the log was paused.
 	newCount() {
 		if (!this.held) return 0;
 		const {room, roomOfHits, waiting, skipped} = this.held;

@@ -3,7 +3,7 @@
 /* global h, all, badge, collator, count, dueOf, health, hrefOf, isViewOld, link, rowsMax */
 /* global serviceTone, showMore, sorted, swarm */
 
-// These rules tell why replicas do not serve.
+// The health rules that explain why replicas do not serve.
 const OUTAGE_RULES = ["replicas", "restarts", "unhealthy", "starting", "not_listening", "waiting", "placement", "volume"];
 
 // Also searches the problems that a project's entry groups in its details.
@@ -11,7 +11,8 @@ function hasProblem(service, holds) {
 	return health.problems.some(entry => [entry, ...(entry.details ?? [])].some(p => p.object === service.id && holds(p)));
 }
 
-// Such a service has all its replicas, and still fails its users.
+// Returns true if the service's routes answer with errors, which can happen although all replicas
+// run.
 function hasRouteErrors(service) {
 	return hasProblem(service, p => p.rule === "route_errors");
 }

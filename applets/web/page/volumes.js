@@ -37,8 +37,8 @@ function holderLine(holder, ...more) {
 	);
 }
 
-// Returns true if the holder's data is old data. If a volume has a home, the data on other hosts is
-// old.
+// Returns true if the volume's data on this host (holder) is old data. If a volume has a home node,
+// the data on other hosts is old.
 function isLeft(volume, holder) {
 	const followed = volume.Users.length > 0 && volume.Users.every(user => user.Bound);
 	return (
@@ -103,7 +103,8 @@ function usersOfVolume(volume) {
 	);
 }
 
-// What the operator must decide or know comes before the table. A question and a loss name their volume.
+// Returns the banners above the table: what the operator must decide or know about the volume. The
+// texts of a question and of a data loss already contain the volume's name.
 function remarksOf(volume) {
 	const notes = [volume.Err, ...volume.Holders.map(holder => holder.Err)];
 	return [

@@ -1,4 +1,5 @@
-/* Decides when the node stores its assignments, and when it follows them. See autonomy.h. */
+/* Decides when the node stores its tasks on disk, and when it runs them from there. See
+ * autonomy.h. */
 #include "applets/worker/autonomy/autonomy.h"
 #include <string.h>
 
@@ -8,7 +9,8 @@ enum {
 	/* the extra wait in a session: the leader may be checking for a cloned host */
 	ANSWER_MS = 7000,
 	SAVE_DELAY_MS = 1000,
-	SAVE_COST_MS = 60000, /* a restless swarm must not wear out the node's flash memory */
+	/* the average time between writes, so that frequent changes do not wear out flash memory */
+	SAVE_COST_MS = 60000,
 	SAVE_CREDIT_MS = 20 * SAVE_COST_MS,
 };
 
@@ -165,8 +167,8 @@ static void log_damaged_store(const struct autonomy *a)
 			    p->detail);
 }
 
-/* Removes the parts of a stored order for which this process has newer facts: the leader's first
- * messages, fences, and running containers. */
+/* Removes the parts of a stored leader's message for which this process has newer facts: from the
+ * leader's first messages, from fencing, and from running containers. */
 static void update_stored_order(struct autonomy *a, struct session_order *order)
 {
 	struct session_assign *m = order->assign;

@@ -41,16 +41,17 @@ struct autonomy {
 /* Takes over the stored text of the worker's configuration. */
 void autonomy_init(struct autonomy *a);
 void autonomy_done(struct autonomy *a);
-/* Records the order's autonomy setting and keyring, and that the stored text may need an update. */
+/* Records the autonomy setting and the keyring from a message of the leader, and notes that the
+ * tasks stored on disk may need an update. */
 void autonomy_note(struct autonomy *a, const struct session_order *order);
-/* Wipes the store. */
+/* Wipes the tasks that are stored on disk. */
 void autonomy_end(struct autonomy *a);
 /* Stores the node's tasks, if a write is due. is_last: the process is about to exit. */
 void autonomy_save(struct autonomy *a, bool is_last);
 /* Handles EVENT_STORED. */
 void autonomy_stored(struct autonomy *a, struct slice why);
-/* Returns the stored orders, once, if the leader's orders have not arrived in time. The list is
- * valid during this step. */
+/* Returns the leader's messages that were stored on disk, once, if no leader has sent the node's
+ * tasks in time. The list is valid during this step. */
 struct list autonomy_recall(struct autonomy *a);
 /* Returns new netmap records if the node's own tasks have changed while it has no leader. They are
  * valid during this step. */
@@ -65,7 +66,8 @@ void stored_orders_build(struct autonomy *a, struct buf *out);
 
 /* ---- own_records.c: without a leader, the node lists its own tasks in its netmap ---- */
 
-/* Returns true if the task should get connections. t: may be NULL. is_last: of its service. */
+/* Returns true if the task should receive connections. t may be NULL. is_last: it is its service's
+ * only task in the network. */
 bool own_records_is_open(const struct worker_task *t, bool is_last);
 /* Returns a copy of the netmap record, valid during this step, in which the node's tasks accept
  * connections if they serve now. With is_blank, all of them are closed. */

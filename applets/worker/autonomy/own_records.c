@@ -1,7 +1,8 @@
-/* Opens and closes the node's own tasks in the records of its netmap. See autonomy.h.
+/* Marks the node's own tasks as accepting or refusing connections in its netmap (the routing table
+ * from the leader). See autonomy.h.
  *
- * After a boot, the leader's last netmap is wrong about these tasks: a shutdown closed them all,
- * and after a power cut some stay down. */
+ * After a boot, the leader's last netmap is wrong about these tasks: a shutdown marked them all as
+ * refusing, and after a power cut some stay down. */
 #include "applets/worker/autonomy/autonomy.h"
 #include "applets/worker/network/private.h"
 
@@ -16,7 +17,8 @@ bool own_records_is_open(const struct worker_task *t, bool is_last)
 		(run->health == HEALTH_STATUS_NONE || run->health == HEALTH_STATUS_HEALTHY));
 }
 
-/* entry: the service in the network to which its published ports lead. */
+/* Lists this node's tasks as the backends of a published port. entry: the service's data in the
+ * network to which its published ports lead. */
 static void list_own_backends(struct arena *arena, struct netmap_port *port,
 			      const struct netmap_service *entry, const struct netmap_node *own)
 {
@@ -46,7 +48,8 @@ static void open_own_tasks(struct worker_tasks *tasks, const struct netmap *map,
 			   const struct netmap_service *s, bool is_blank)
 {
 	for (struct netmap_task *to = s->tasks; to < s->tasks + s->task_count; to++) {
-		/* A user's container has a record with its own id. */
+		/* Skip other nodes' tasks. Also skip a container that belongs to no service; its
+		 * netmap record has the same id as its task. */
 		if (!to->node || !slice_is(slice_of(to->node->id), tasks->step->config.node_id) ||
 		    slice_is(slice_of(to->id), map->id))
 			continue;

@@ -1,6 +1,7 @@
-/* Writes and reads the text of the stored assignments. See autonomy.h.
+/* Writes and reads the text in which the node stores its tasks on disk. See autonomy.h.
  *
- * Easy to get wrong: the text must stay the same when only the link has come and gone. */
+ * Easy to get wrong: the text must stay the same when only the connection to the leader has come
+ * and gone. */
 #include "applets/worker/autonomy/autonomy.h"
 #include "applets/lib/model/payload.h"
 
@@ -19,7 +20,8 @@ static void add_assignment_line(struct session_assign m, struct buf *out)
 	add_stored_line(&(struct session_order){ .assign = &m }, out);
 }
 
-/* written: the ids of the payloads that the text has. */
+/* Appends a line for each referenced secret or config. written: the ids of those that the text
+ * already contains. */
 static void add_payload_lines(const struct autonomy *a, const struct list *references,
 			      struct map *written, struct buf *out)
 {
@@ -57,8 +59,8 @@ static void add_task_line(const struct worker_task *t, struct buf *out)
 	add_assignment_line((struct session_assign){ .tasks = { &task, 1 } }, out);
 }
 
-/* Returns the duties to store. A task with a fence must not run without managers, so it is left
- * out, and its id is added to `fenced`. */
+/* Returns the leader's orders about volumes that should be stored on disk. A task that is subject
+ * to fencing must not run without managers, so it is left out, and its id is added to `fenced`. */
 static struct list list_lasting_duties(const struct autonomy *a, struct strings *fenced)
 {
 	struct list all = { 0 };

@@ -25,7 +25,8 @@ struct task_bridge {
 	/* NULL if the network exists in the engine but is not assigned */
 	const struct network *spec;
 	const char *name; /* the network's name in the engine */
-	/* The id in the bridge's label and interface: `id`, unless it reuses a leftover. */
+	/* The network id in the bridge's label and interface name. It equals `id`, unless the
+	 * network reuses a bridge that the engine could not remove. */
 	char made_for[WORKER_ID_MAX + 1];
 	struct bridge_layout layout;
 	uint64_t generation;
@@ -40,9 +41,11 @@ struct task_bridge {
 	int has_interface; /* on Podman: its bridge exists */
 	int is_unrestored; /* the engine lists it, but has started without its bridge */
 	int checking; /* a network of that name exists: check whether it is ours */
-	int is_early; /* 0.1 has created it, with an interface that the data plane cannot use */
+	/* swarmbox 0.1 created it, with an interface that our network code cannot use */
+	int is_early;
 	int replaces_early; /* the kernel may not have reported the removal of the 0.1 bridge yet */
-	/* keep the network until then, for the task that follows a preflight task */
+	/* keep the network until this time, for the real task that follows a preflight (test)
+	 * task */
 	uint64_t kept_ms;
 	uint64_t retry_ms;
 	unsigned tries;
@@ -94,7 +97,8 @@ void bridge_assign(struct bridges *bridges, const struct network *spec);
 void bridge_remove(struct bridges *bridges, struct task_bridge *n);
 /* Returns 1 if the network exists, 0 if it will be created, ERR_NOT_FOUND if it is unknown. */
 [[nodiscard]] int bridge_need(struct bridges *bridges, struct slice id);
-/* Fails a running task if its container has lost a MAC address with a renewed network. */
+/* Fails a running task if its container has lost its MAC address because a network was
+ * recreated. */
 void bridge_check_macs(struct bridges *bridges, struct worker_task *t, const struct container *c);
 /* Checks the task's networks again before the next use, after a container could not be created. */
 void bridge_doubt(struct bridges *bridges, const struct task *t);
@@ -119,7 +123,8 @@ void bridge_arrived(struct bridges *bridges, struct task_bridge *n, const char *
 void bridge_try_later(struct bridges *bridges, struct task_bridge *n);
 /* Resets the state after the connection to the engine is lost and its calls are cancelled. */
 void bridge_lost(struct bridges *bridges);
-/* Compares the networks with the engine's list of struct bridge. */
+/* Compares the node's networks with those that the engine has listed in `found`, a list of struct
+ * bridge. */
 void bridge_adopt(struct bridges *bridges, const struct list *found);
 /* Looks at all networks again: one may have lost its last container. */
 void bridge_recheck(struct bridges *bridges);
@@ -138,16 +143,18 @@ struct netview shown_networks_view(const struct bridges *bridges, struct arena *
 /* Returns the options that the engine should get for a container with these settings, which may be
  * NULL, if an option would keep names from reaching dns. Otherwise the list is empty. */
 struct strings resolver_safe_options(struct bridges *bridges, const struct dns_config *own);
-/* Returns the texts of the task's file and then of each pre_start step's, valid in this step. An
- * item is NULL if that container has no file of its own, and the list is empty if none has. */
+/* Returns the resolv.conf texts of the task's container and then of each pre_start step, valid in
+ * this step. An item is NULL if that container needs no resolv.conf from us, and the list is empty
+ * if no container does. */
 struct strings resolver_texts(struct bridges *bridges, const struct worker_task *t);
-/* Sets has_resolver if the inspected container mounts that file, as after the daemon's restart. */
+/* Sets has_resolver if the inspected container mounts our resolv.conf, as it may after the daemon's
+ * restart. */
 void resolver_note_mount(const struct bridges *bridges, struct worker_task *t,
 			 const struct container *c);
-/* Adds the file to the mounts of t, a shallow copy of the task for its create request. */
+/* Adds our resolv.conf to the mounts of t, a shallow copy of the task for its create request. */
 void resolver_mount(struct bridges *bridges, struct task *t);
-/* Works like resolver_mount, for the owner's pre_start step with this index, if the step needs its
- * own file. */
+/* Works like resolver_mount, for the pre_start step with this index of the task `owner`, if the
+ * step needs its own resolv.conf. */
 void resolver_mount_for_step(struct bridges *bridges, struct task *t,
 			     const struct worker_task *owner, uint32_t index);
 /* Returns one network of the task, with the names that the engine must not look up there. */
@@ -157,7 +164,7 @@ struct network_attachment resolver_attachment(struct bridges *bridges, const str
  * place, also keeps its own host name from resolving to the ingress network. Removes the resolver
  * options that would keep names from reaching dns. */
 void resolver_hide_names(struct bridges *bridges, struct task *t);
-/* As resolver_mount, but with the file of the task whose network t shares, if that has one. Does
- * nothing if owner is t. */
+/* Works like resolver_mount, but mounts the resolv.conf of `owner`, the task whose network t
+ * shares, if that task has one. Does nothing if owner is t. */
 void resolver_share(struct bridges *bridges, struct task *t, const struct task *owner);
 #endif

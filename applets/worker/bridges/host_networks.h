@@ -29,8 +29,9 @@ void host_networks_event(struct bridges *bridges, const struct docker_event *eve
 /* Asks for the engine's list, if that is due. */
 void host_networks_pump(struct bridges *bridges);
 void host_networks_reply(struct bridges *bridges, const struct event_engine_reply *ev);
-/* Adds the local networks to the attachments of a task that was just assigned, and gives each
- * attachment its options. Leaves out the ingress network if another one takes the clients. */
+/* Adds the node's local networks to the attachments of a task that was just assigned, and gives
+ * each attachment its options. Leaves out the ingress network if clients reach the task through
+ * another network. */
 void host_networks_attach(struct worker_task *t);
 /* Fills what depends on the network's driver, or on the engine. */
 void host_networks_describe(const struct bridges *bridges, struct network_attachment *n);

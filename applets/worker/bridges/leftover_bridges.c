@@ -27,7 +27,7 @@ struct task_bridge *leftover_bridges_find_overlap(struct bridges *bridges,
 	return NULL;
 }
 
-/* The networks of a container without an assigned task are not known. */
+/* The networks of a container without an assigned task are unknown, so assume that it is in n. */
 bool leftover_bridges_is_vacant(const struct bridges *bridges, const struct task_bridge *bridge)
 {
 	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
@@ -142,7 +142,8 @@ bool leftover_bridges_are_all_stuck(const struct bridges *bridges)
 
 /* ---- reuse ---- */
 
-/* A container that holds the bridge must not get into another project's network. */
+/* Reuse an old bridge only for a network of the same name, so that a container that is still on the
+ * bridge does not end up in another project's network. */
 static bool has_same_name(struct arena *a, const struct task_bridge *bridge,
 			  const struct task_bridge *leftover)
 {

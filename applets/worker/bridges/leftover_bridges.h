@@ -11,7 +11,8 @@
 #define SB_APPLETS_WORKER_BRIDGES_LEFTOVER_BRIDGES_H
 #include "applets/worker/bridges/bridges.h"
 
-/* Returns a leftover whose subnet overlaps n's, or NULL. */
+/* Returns a bridge whose network is no longer assigned to this node, and whose subnet overlaps n's;
+ * or NULL. */
 struct task_bridge *leftover_bridges_find_overlap(struct bridges *bridges,
 						  const struct task_bridge *bridge);
 /* Returns true if no task of this node may have a container in n. */
@@ -21,7 +22,7 @@ void leftover_bridges_note_stuck(struct bridges *bridges, struct task_bridge *br
 				 const char *why);
 /* Clears n's stuck state, if set, because the bridge is gone or in use again. */
 void leftover_bridges_clear_stuck(struct bridges *bridges, struct task_bridge *bridge);
-/* Returns the leftover whose bridge n may take over, or NULL. */
+/* Returns a bridge of a network that is no longer assigned, if network n may reuse it; or NULL. */
 struct task_bridge *leftover_bridges_find_reusable(struct bridges *bridges,
 						   const struct task_bridge *bridge);
 /* Renews held_subnets, which include the bridges that only the kernel shows, and sets held_ms. */
@@ -30,7 +31,8 @@ void leftover_bridges_review(struct bridges *bridges);
 struct strings leftover_bridges_add_to_routes(const struct bridges *bridges, struct strings routes);
 /* Returns true if the node has no bridge left that its engine can remove. */
 bool leftover_bridges_are_all_stuck(const struct bridges *bridges);
-/* Returns, in a, why the leftover keeps a network from being created. */
+/* Returns, in a, a message that explains why this old bridge keeps a new network from being
+ * created. */
 const char *leftover_bridges_blame(struct arena *a, const struct task_bridge *leftover);
 /* Returns why one of the task's networks does not exist yet, valid in this step; or NULL. */
 const char *leftover_bridges_explain_wait(struct bridges *bridges, const struct task *t);

@@ -1,11 +1,11 @@
-/* Follows a user's container in a network of the swarm, see clients.h.
+/* Tracks a container that belongs to no service but has joined a network of the swarm. See
+ * clients.h.
  *
  * The engine cannot change the DNS servers of an existing container. So a container that joins
- * later gets the network's gateway as the first line of its resolv.conf. dns refuses it every
- * name that the network lacks, and so the container asks its former servers next.
- *
- * A container in an internal network gets that line, too, before Docker 26: the engine's
- * server then asks no other server. */
+ * later gets the network's gateway as the first line of its resolv.conf. Our dns refuses every name
+ * that the network lacks, and so the container asks its former servers next. Before Docker 26, a
+ * container in an internal network gets that line, too, because the engine's DNS server then asks
+ * no other server. */
 #include "applets/worker/clients/clients.h"
 #include <string.h>
 
@@ -44,7 +44,8 @@ static void note_resolver(struct bridges *bridges, struct worker_task *t, const 
 }
 
 /* Notes what the managers must know about the container: its MAC address, and whether it asks other
- * DNS servers, too. index: of the task's network in c; or the number of c's networks. */
+ * DNS servers, too. index: the position of the task's network among c's networks, or their count if
+ * c is not in it. */
 static void attached_saw(struct bridges *bridges, struct worker_task *t, const struct container *c,
 			 uint32_t index)
 {

@@ -38,7 +38,8 @@ void attach_take(struct attach_requests *attach, const struct event_request *ev)
 void attach_pump(struct attach_requests *attach);
 void attach_reply(struct attach_requests *attach, struct attach_request *r,
 		  const struct event_engine_reply *ev);
-/* Handles an event of a user's container: it may have left a network. */
+/* Handles an engine event about a container outside any service, which may have left a network of
+ * the swarm. */
 void attach_event(struct attach_requests *attach, const struct docker_event *event);
 /* After losing the engine: refuses the requests that it had received, and repeats the other calls
  * later. */
@@ -52,7 +53,8 @@ void attach_done(struct attach_requests *attach);
 /* Ends a task whose container is no longer in its network, so that the managers can use the address
  * again. */
 void attach_end(struct bridges *bridges, struct worker_task *t);
-/* Checks whether a user's container still has the task's address. */
+/* Checks whether a container outside any service still has the address that task t reserves for
+ * it. */
 void attached_inspected(struct bridges *bridges, struct worker_task *t, const struct container *c);
 
 /* ---- prune.c: a client prunes volumes, images or containers ---- */
@@ -66,7 +68,7 @@ bool prune_is_of_cache(struct slice method, struct slice target);
 void prune_cache(struct pruner *pruner, const struct event_request *ev);
 /* Handles a request for which prune_serves returned 1. */
 void prune_take(struct pruner *pruner, const struct event_request *ev);
-/* Begins or refuses a request that waits. */
+/* Begins or refuses a prune request that is waiting. */
 void prune_pump(struct pruner *pruner);
 void prune_reply(struct pruner *pruner, const struct event_engine_reply *ev);
 /* After losing the engine: refuses a request that has begun. */

@@ -4,7 +4,7 @@
 #include "applets/lib/engine/project_labels.h"
 #include "applets/lib/model/condition.h"
 
-/* Returns the name of the task's slot, or NULL. */
+/* Returns Compose's container name for the task's replica, or NULL. */
 static const char *name_slot_of(struct arena *a, const struct worker_task *t)
 {
 	if (t->removed || !t->container[0])

@@ -12,7 +12,8 @@ static bool is_spared(const struct pruner *pruner, const struct json *container)
 
 	if (!t)
 		return false;
-	/* Without the assignments, any container of a project's task may have to stay. */
+	/* Until the leader has sent the node's tasks, spare every container of a project's task,
+	 * because it may have to stay. */
 	if (!t->spec && !pruner->session->settled)
 		return json_get(labels, PROJECT_NAME_LABEL) != NULL;
 	return task_keeps_container(t);

@@ -73,7 +73,8 @@ static void spare_used_images(struct pruner *pruner, const struct json *containe
 	}
 }
 
-/* An image with our tags is left to retained.h, which removes it soon after the last need. */
+/* Returns 1 if the prune must keep the image that has this name. An image with swarmbox's own tags
+ * is left to retained.h, which removes it soon after no service needs it. */
 static bool is_spared_name(struct pruner *pruner, struct slice name)
 {
 	const struct map *spared = &pruner->prune->spared;
@@ -145,7 +146,8 @@ static struct strings names_to_remove(struct pruner *pruner, const struct json *
 	return names.count ? names : strings_with(a, &names, id);
 }
 
-/* The engine lists the newest image first, so an image goes before its base. */
+/* Chooses the images to remove. The engine lists the newest image first, so an image is removed
+ * before its base image. */
 static void choose_images(struct pruner *pruner, const struct json *images)
 {
 	struct prune *p = pruner->prune;

@@ -11,7 +11,8 @@ enum {
 	PODMAN_PRUNE_ALL = 6, /* from this version on, Podman spares them */
 };
 
-/* The engine gets the request with a version that it knows. Podman goes by its own version. */
+/* Returns 1 if the prune may delete named volumes. Docker decides by the request's API version, and
+ * Podman by its own version. */
 static bool takes_named_volumes(const struct pruner *pruner)
 {
 	const struct json *all = json_get(pruner->prune->filters, "all");
@@ -157,7 +158,8 @@ static void answer_prune(struct pruner *pruner)
 	prune_request_answer(pruner, &writer, &text);
 }
 
-/* Asks what is needed before each removal: a service may have been deployed meanwhile. */
+/* Removes the next chosen volume. Checks again which volumes are needed before each removal,
+ * because a service may have been deployed meanwhile. */
 static void remove_next_volume(struct pruner *pruner)
 {
 	struct arena *a = pruner->step->arena;

@@ -28,7 +28,8 @@ void prune_request_answer(struct pruner *pruner, struct json_writer *writer, str
 	prune_done(pruner);
 }
 
-/* Large volumes may take any time, and a timeout would count as a silent engine. */
+/* The call has no time limit: removing large volumes may take any time, and a timeout would make
+ * the engine count as not responding. */
 void prune_request_call(struct pruner *pruner, const char *method, const char *target)
 {
 	struct docker_request request =
@@ -62,7 +63,8 @@ static size_t count_filter_labels(struct pruner *pruner, const struct json *obje
 	return count;
 }
 
-/* Podman takes a key with '*' for a pattern. This file has no patterns. */
+/* Returns 1 if a label key in the filter contains '*'. Podman treats such a key as a pattern, which
+ * this file does not implement. */
 static bool has_label_pattern(const struct json *filter)
 {
 	for (const struct json *f = json_first(filter); f; f = json_next(f)) {

@@ -14,7 +14,7 @@ bool reconnect_can_set_mac(const struct bridges *bridges)
 	return v->is_podman || v->highest >= API_CONNECT_MAC;
 }
 
-/* Returns the task that keeps the container in the network, or NULL. */
+/* Returns the task that reserves the container's address in the network, or NULL. */
 static const struct worker_task *find_former_task(const struct bridges *bridges,
 						  const char *container, const char *network)
 {

@@ -12,7 +12,7 @@
 struct reconnect {
 	const char *address; /* the address to keep, or NULL to get a new one */
 	const char *task; /* the id of the task that owns `address` */
-	uint64_t mac; /* the user's own MAC address there, or 0 */
+	uint64_t mac; /* the MAC address that the user set in that network, or 0 */
 	const char *stays_in; /* the network's name, if leaving it would lose `mac`; else NULL */
 	uint64_t fixed_mac; /* the MAC address that the engine cannot change, or 0 */
 	const char *first_network; /* the network to which fixed_mac applies */

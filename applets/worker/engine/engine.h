@@ -53,7 +53,8 @@ struct engine_request {
 	uint64_t id;
 	enum call_kind kind;
 	int slow;
-	/* struct worker_task, task_bridge, log_stream, attach_request, pull or task_command. */
+	/* What the call is for: a worker_task, task_bridge, log_stream, attach_request, pull or
+	 * task_command. */
 	void *owner;
 };
 
@@ -69,20 +70,21 @@ enum engine_state {
 struct worker_engine {
 	struct step_context *step;
 	enum engine_state state;
-	struct errmsg why; /* why it does not answer; "": it answers */
+	struct errmsg why; /* why the engine does not answer, or "" if it does */
 	unsigned tries;
 	struct docker_versions versions;
 	char dir[256];
 	char log_driver[32]; /* the engine's default log driver, or "" if it reports none */
-	int remaps_users; /* userns-remap */
-	int lacks_memory_limits; /* the engine accepts and discards them */
+	int remaps_users; /* the engine runs with userns-remap */
+	int lacks_memory_limits; /* the engine accepts memory limits, but ignores them */
 	int keeps_containers; /* containers outlive the engine's process: live-restore, or Podman */
 	/* containers stop with the engine's process, as of when it was last up */
 	int ends_containers;
-	int has_left; /* it has closed its connections, and is not back yet */
-	int64_t since_ns; /* Unix ns of its last start that may have ended the containers */
+	int has_left; /* the engine has closed its connections, and is not back */
+	/* the engine's last start that may have ended the containers, in Unix ns */
+	int64_t since_ns;
 	uint64_t retry_ms, up_ms;
-	uint64_t heard_ms; /* when it last sent something */
+	uint64_t heard_ms; /* when the engine last sent something */
 	uint64_t check_ms; /* when to check whether it still answers */
 	uint64_t check_call; /* the call for that check, or 0 */
 	/* when to ask for the engine's description again, and the id of that call */
@@ -125,10 +127,10 @@ void engine_sync_probe(struct worker_engine *engine);
 void engine_sync_check(struct worker_engine *engine);
 /* Returns what templates know of this node. */
 struct template_node task_template_node(const struct worker_engine *engine);
-/* Enters one of the states of connecting, with its call. */
+/* Enters one of the states of connecting to the engine, and sends that state's request. */
 void engine_state_ask(struct worker_engine *engine, enum engine_state state,
 		      struct docker_request request);
-/* Stores a copy of the description. Returns true if that has changed. */
+/* Stores a copy of the node's description. Returns true if the description has changed. */
 bool engine_state_describe(struct worker_engine *engine, const struct node_description *d);
 /* Sets a size limit for the log of t, a shallow copy of a task, unless the log is already
  * limited. */

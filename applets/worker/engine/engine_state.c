@@ -18,7 +18,8 @@ void engine_sync_probe(struct worker_engine *engine)
 	engine_state_ask(engine, ENGINE_VERSION, docker_version_request(engine->step->arena));
 }
 
-/* Podman has neither labels nor plug-ins that change while it runs. */
+/* Asks the engine for its description again, when that is due. Podman is skipped, because it has
+ * neither labels nor plug-ins that change while it runs. */
 static void ask_description(struct worker_engine *engine)
 {
 	struct docker_request request = docker_info_request(engine->step->arena);
@@ -69,8 +70,9 @@ bool engine_state_describe(struct worker_engine *engine, const struct node_descr
 	return true;
 }
 
-/* Other drivers have a limit of their own, or no file. Podman does not name its default, and its
- * other drivers ignore the size. Docker's own options apply only to its default driver. */
+/* On Docker, only the log driver json-file needs our size limit: other drivers have a limit of
+ * their own, or no file. Podman does not report its default driver, and its other drivers ignore
+ * the size. Docker's own log options apply only to its default driver. */
 void engine_state_limit_log(const struct worker_engine *engine, struct task *t)
 {
 	const int *has_limit = engine->step->config.engine_limits_logs;

@@ -1,9 +1,7 @@
 /*
- * Implements pulls.h.
- *
- * An attempt answers only the specifications that arrived before it began: a user may have pushed
- * to the registry in between. The order of such events comes from ticks, because many of them share
- * a millisecond.
+ * Implements pulls.h. A pull counts only for the task specs that arrived before it began, because a
+ * user may have pushed to the registry in between. Such events are ordered by a counter (`ticks`),
+ * because many of them share a millisecond.
  */
 #include "applets/worker/images/pulls.h"
 #include <stdio.h>
@@ -93,7 +91,8 @@ static void digest_task_spec(const struct task *t, uint8_t digest[SHA256_LEN])
 	buf_done(&text);
 }
 
-/* Scaling raises spec_version too, so only the digest shows an update. */
+/* Returns what is known about the task's service. A service update is detected by the digest of the
+ * task's spec, because scaling raises spec_version too. */
 static struct pull_service *service_of_pull(struct pulls *pulls, const struct task *t)
 {
 	struct pull_service *s = map_get(&pulls->services, slice_of(t->service_id));
@@ -117,7 +116,8 @@ static struct pull_service *service_of_pull(struct pulls *pulls, const struct ta
 	return s;
 }
 
-/* A service without a login must not fail another service that has one, nor use its pull. */
+/* Returns the key under which tasks share a pull. It includes the registry login, so that a service
+ * without a login neither fails another service that has one, nor uses that service's pull. */
 static struct slice key_of_pull(struct pulls *pulls, const struct task *t)
 {
 	const char *id = task_image_id(t);
@@ -320,8 +320,8 @@ void pulls_data(struct pulls *pulls, struct pull *p, struct slice piece)
 	}
 }
 
-/* Returns true if the node should stop asking. Status 429 proves that a registry exists, so it goes
- * on. */
+/* Returns true if the node should stop asking the registry whether an image of unknown origin came
+ * from there. Status 429 proves that a registry exists, so the node then keeps asking. */
 static bool is_last_doubt(const struct pull *p, int status)
 {
 	return status != 429 && p->failures + 1 >= PULLS_DOUBTS_MAX;

@@ -35,7 +35,8 @@ struct pulls {
 	struct worker_tasks *tasks;
 	struct map images; /* image, pushed id and the login's digest -> struct pull */
 	struct map services; /* id -> its newest specification on this node */
-	uint64_t ticks; /* orders attempts, specifications and tasks' inspections */
+	/* a logical clock that orders pull attempts, new task specs and image inspections */
+	uint64_t ticks;
 	unsigned running;
 	uint64_t review_ms; /* 0: nothing to review */
 };
@@ -60,9 +61,10 @@ const char *pulls_running_image(const struct pulls *pulls, const struct worker_t
 /* Ends IMAGE_STEP_COMPARE with the architecture of the running container's image, or NULL. If that
  * equals the task's foreign architecture, the service's builds are mislabelled but do run here. */
 void pulls_compare(struct pulls *pulls, struct worker_task *t, const char *architecture);
-/* Continues after a fetch, with the engine's answer. If the name is missing, the task looks for the
- * tag of our pull: Docker's prune leaves a container's image only one name. Then it looks for the
- * tag of a loan: only a pull gives an image its digest. */
+/* Continues after fetching an image from another node, with the engine's description of it. If the
+ * image's name is missing, the task looks for the tag that we add after a pull, because Docker's
+ * prune leaves a container's image only one name. Then it looks for the tag of an image borrowed
+ * from another node, because only a pull gives an image its digest. */
 void pulls_after_fetch(struct pulls *pulls, struct worker_task *t, const struct image *found);
 void pulls_done(struct pulls *p);
 /* Returns true if the task needs no pull, although the engine has only now described its image. */
@@ -72,13 +74,13 @@ enum pull_outcome pulls_ask(struct pulls *pulls, struct worker_task *t);
 /* Notes that the task has got its image, perhaps from an earlier process: its replacements with the
  * same specification keep what the engine has. */
 void pulls_served(struct pulls *pulls, const struct worker_task *t);
-/* Rejects a task that has got its image from nowhere, and reports that as a problem. If a
- * silent registry may still answer, the task waits for that instead. */
+/* Rejects a task whose image neither a registry nor another node has supplied, and reports that as
+ * a problem. If a silent registry may still answer, the task waits for that instead. */
 void pulls_reject(struct pulls *pulls, struct worker_task *t, const char *why);
 void pulls_data(struct pulls *pulls, struct pull *p, struct slice piece);
 void pulls_reply(struct pulls *pulls, struct pull *p, const struct event_engine_reply *ev);
 /* Resets the pulls after the connection to the engine is lost and its calls are cancelled. */
 void pulls_lost(struct pulls *pulls);
-/* Repeats the pulls that are owed, and ends pulls that no task wants. */
+/* Retries the failed pulls that are still needed, and ends pulls that no task wants. */
 void pulls_pump(struct pulls *pulls);
 #endif

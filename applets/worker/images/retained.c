@@ -186,8 +186,8 @@ static void note_retained_tag(struct retained *retained, struct slice key, struc
 		map_set(&retained->to_remove, key, NULL);
 }
 
-/* Returns the doomed name that is due first, or NULL. Returns NULL without a leader, because a new
- * project may have built the same image again. */
+/* Returns the next image name of a destroyed project to remove, or NULL. Returns NULL without a
+ * leader, because a new project may have built the same image again. */
 static struct map_entry *find_next_doomed(const struct retained *retained)
 {
 	struct map_entry *next = NULL;
@@ -203,8 +203,9 @@ static struct map_entry *find_next_doomed(const struct retained *retained)
 	return next;
 }
 
-/* Removes all our tags of an unneeded image, if one of the tags is doomed. The doomed names are
- * removed first, because a tag may be the only way to identify their image. */
+/* Removes all our tags of an unneeded image, if it belongs to a destroyed project. The project's
+ * names for the image are removed first, because our tag may be the only way to identify their
+ * image. */
 static void remove_if_doomed(struct retained *retained, const struct json *names)
 {
 	bool is_doomed = false;
@@ -376,7 +377,8 @@ static bool is_image_of_id(struct arena *a, const struct json *about, struct sli
 	return slice_equal(json_string(json_get(about, "Id")), id);
 }
 
-/* Removes a doomed name only if it still refers to the doomed image. A build may have moved it. */
+/* Removes a destroyed project's image name only if the name still refers to that project's image. A
+ * build may have moved the name to another image. */
 static void saw_doomed_name(struct retained *retained, const struct event_engine_reply *ev)
 {
 	struct sought_image *image = map_get(&retained->doomed_names, slice_of(retained->name));
@@ -471,7 +473,7 @@ static void inspect_due_name(struct retained *retained)
 	}
 }
 
-/* Inspects the next doomed name. Returns false if no name is due. */
+/* Inspects the next image name of a destroyed project. Returns false if no name is due. */
 static bool inspect_doomed_name(struct retained *retained)
 {
 	const struct map_entry *e = find_next_doomed(retained);

@@ -1,16 +1,16 @@
-/* retained.h - the images that this node holds for the swarm, by our tags (engine/own_tags.h).
- * Pure.
+/* retained.h - keeps the images that the swarm needs on this node, by adding tags to them. Pure.
  *
- * The node tells the leader which of them it has, and the leader answers with the images
- * services need (TRANSFER_KEEP). The node tags these, and removes its other tags after a while.
- * The engine deletes an image with its last tag, unless a container uses it.
+ * swarmbox's own tags (engine/own_tags.h) are identified by "keys". The node tells the leader which
+ * tagged images it has, and the leader answers with the images that services need (TRANSFER_KEEP).
+ * The node tags these, and removes its other tags after a while. The engine deletes an image with
+ * its last tag, unless a container uses it. The same report says whether the node that holds a
+ * volume's copy also has the images of the volume's tasks (transfer_copy.images).
  *
- * The same report answers what a volume's copy asks about the images of its tasks
- * (transfer_copy.images). Calls step_context.h, engine/ and session/, and reads tasks/ and pulls.h.
+ * The leader also lists the images of destroyed projects, called "doomed"
+ * (transfer_keep.doomed_images). The node removes their tags without the usual delay, and also the
+ * names that their builds have given them.
  *
- * The leader also lists the images of destroyed projects (transfer_keep.doomed_images). The node
- * removes their tags without the usual delay, and the names that their builds have given.
- *
+ * Calls step_context.h, engine/ and session/, and reads tasks/ and pulls.h.
  * docs/reference/images.md has the rules that users see.
  */
 #ifndef SB_APPLETS_WORKER_RETAINED_H
@@ -27,7 +27,8 @@ enum {
 	/* how long it stays for an image that the engine may still be unpacking */
 	RETAINED_LOADING_MS = 3600000,
 	RETAINED_LIST_MS = 30000, /* between two lists, while the node has or needs such images */
-	RETAINED_DOOMED_MS = 2000, /* between two attempts to remove a doomed image */
+	/* the pause between attempts to remove a destroyed project's image */
+	RETAINED_DOOMED_MS = 2000,
 	RETAINED_NAME_SIZE = 512, /* a repository has at most 255 bytes, and a tag 128 */
 };
 
@@ -39,9 +40,9 @@ enum retained_call {
 	RETAINED_USERS, /* lists the containers that use the image's name */
 	RETAINED_UNNAME, /* removes the image's name */
 	RETAINED_REMOVE,
-	RETAINED_SEEK, /* inspects a name that a copy asks about */
-	RETAINED_DOOMED_LOOK, /* whether a doomed name still means its image */
-	RETAINED_DOOMED_UNNAME, /* removes the doomed name */
+	RETAINED_SEEK, /* inspects an image that the tasks of a copied volume need */
+	RETAINED_DOOMED_LOOK, /* checks that a destroyed project's image still has its name */
+	RETAINED_DOOMED_UNNAME, /* removes the name of a destroyed project's image */
 };
 
 struct pulls;
@@ -52,8 +53,10 @@ struct retained {
 	const struct worker_session *session;
 	const struct worker_tasks *tasks;
 	const struct pulls *pulls;
-	struct map sought; /* a name that a copy asks about -> what the engine has shown */
-	struct map doomed_names; /* a doomed "NAME@ID" -> what the engine has shown */
+	/* image name that the tasks of a copied volume need -> the engine's answer */
+	struct map sought;
+	/* "NAME@ID" of a destroyed project's image -> the engine's answer */
+	struct map doomed_names;
 	struct map doomed_keys;
 	struct map tags; /* key of our tag -> what the last list has shown */
 	struct map needed; /* the keys that the leader needs */
@@ -71,8 +74,8 @@ struct retained {
 };
 
 void retained_done(struct retained *retained);
-/* Takes the keys of TRANSFER_KEEP, and the names that copies ask about, from the leader's list of
- * struct transfer_message. */
+/* Reads from the leader's list of struct transfer_message which images to keep (TRANSFER_KEEP), and
+ * which images the tasks of copied volumes need. */
 void retained_assign(struct retained *retained, const struct list *transfers);
 /* Gives our tag to a pushed image that the engine knows only by its id. */
 void retained_hold(struct retained *retained, const char *id);
@@ -91,11 +94,12 @@ void retained_reply(struct retained *retained, const struct event_engine_reply *
 void retained_pump(struct retained *retained);
 /* Returns when retained_pump must run although nothing has happened; 0: never. */
 uint64_t retained_due_ms(struct retained *retained);
-/* Sends the report, if it has changed. spares: the second copies that this node should get, as
- * struct session_image from arena_grow. */
+/* Reports the node's images to the leader, if they have changed. spares: the images of which this
+ * node should fetch a second copy, as struct session_image from arena_grow. */
 void retained_report(struct retained *retained, struct list spares);
 bool retained_is_report_due(const struct retained *retained);
-/* Returns the name that a key stands for, from the image's inspection, in a; or NULL. Returns no
- * digest beside a foreign tag: containerd's store would remove that tag with the digest. */
+/* Returns the image name that `key`, the key of one of our own tags, stands for, from the image's
+ * inspection, in a; or NULL. Returns no digest if the image also has someone else's tag, because
+ * containerd's store would remove that tag with the digest. */
 const char *retained_find_name(struct arena *a, const struct json *about, const char *key);
 #endif

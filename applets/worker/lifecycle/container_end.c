@@ -14,7 +14,8 @@ void container_end_as_asked(struct lifecycle *life, struct worker_task *t)
 {
 	group_members_explain_end(t);
 	task_observe(life->tasks, t, TASK_SHUTDOWN);
-	/* The next step of a project's move, release or `down` waits for the last of its stops. */
+	/* If this was the last running stop, report it at once, because the next step of a
+	 * project's move, release or `down` waits for it. */
 	if (t->restart.is_in_place && t->ran && task_desired(t) >= TASK_SHUTDOWN &&
 	    !life->engine->slow)
 		life->tasks->is_awaited = 1;
@@ -83,7 +84,8 @@ static enum end_kind judge_end(const struct lifecycle *life, const struct worker
 	/* The node itself stopped the container. */
 	if (t->restart.halt)
 		return t->restart.halt;
-	/* In Docker's swarm, `docker stop` is an end like any other. */
+	/* A task that does not restart in place treats `docker stop` like the program's own exit,
+	 * as Docker's swarm does. */
 	if (!t->restart.is_in_place)
 		return END_OWN;
 	return t->restart.is_signalled || c->is_stopped_by_user ? END_BY_HAND : END_OWN;

@@ -55,7 +55,8 @@ static bool is_stage_wanted(const struct worker_task *t, enum hook_stage stage)
 	const bool is_start_desired = desired && desired->kind == DESIRED_START;
 	const bool is_stop_desired = desired && desired->kind == DESIRED_STOP;
 
-	/* A copy of its volumes may take over on another node, so nothing may write to them. */
+	/* The task is fenced: a copy of its volumes may take over on another node, so no hook may
+	 * write to them. */
 	if (t->restart.is_fenced)
 		return false;
 	/* pre_stop runs before a final stop and before a user's stop or restart, if the container
@@ -161,7 +162,8 @@ static const char *image_of_hook(struct arena *a, const struct worker_task *t, c
 	return pushed ? pushed : own;
 }
 
-/* Gives a step the addresses of its task, whose container does not run yet. */
+/* Gives a pre_start step's container the addresses of its task, whose own container does not run
+ * yet. */
 static void lend_networks(struct lifecycle *life, struct worker_task *t, struct task *task)
 {
 	struct network_attachment *n = task->networks_attachments.items;
@@ -177,7 +179,8 @@ static void lend_networks(struct lifecycle *life, struct worker_task *t, struct 
 	t->attached = task->networks_attachments.count = task_networks_at_create(life->tasks, t);
 }
 
-/* Gives a step the namespaces that its task shares, and the mounts of the task's container. */
+/* Gives a pre_start step's container the namespaces that its task shares, and the mounts of the
+ * task's container. */
 static void lend_shares(struct lifecycle *life, const struct worker_task *t, struct task *task)
 {
 	struct list *all = &task->shares;

@@ -17,8 +17,9 @@ static enum readiness refuse_need(struct worker_task *t, const char *why)
 }
 
 /* Returns true if only our nftables rules keep the task from reaching the outside through the
- * ingress network. The managers set a level on such a task (manager/pass/confinement.h). The netmap
- * cannot be used here, because a staged task is not in it yet. */
+ * ingress network. The managers recognise such a task and set its `level`
+ * (manager/pass/confinement.h). The netmap cannot be used here, because it does not yet list a
+ * replacement task that is being prepared. */
 static bool needs_own_rules(const struct lifecycle *life, const struct task *task)
 {
 	const struct network_attachment *all = task->networks_attachments.items;
@@ -38,7 +39,8 @@ static bool needs_own_rules(const struct lifecycle *life, const struct task *tas
 	return internal && ingress && internal + ingress == task->networks_attachments.count;
 }
 
-/* bridges.c runs the waiting tasks when a network was created. */
+/* Checks that the task's networks exist. bridges.c queues the waiting tasks again when a network
+ * has been created. */
 static enum readiness need_networks(struct lifecycle *life, struct worker_task *t)
 {
 	const struct list *nets = &t->spec->networks_attachments;

@@ -23,13 +23,15 @@ static bool has_manager(const struct lifecycle *life)
 	return life->session->synced && life->session->settled;
 }
 
-/* A manager's own worker has a session even without a leader. */
+/* Returns 1 if no leader gives this node orders. Having a session is not enough, because a
+ * manager's own worker has a session even without a leader. */
 static bool is_on_its_own(const struct lifecycle *life)
 {
 	return session_is_alone(life->session) || life->session->is_recalled;
 }
 
-/* Returns true if no replacement can be on its way to another node. */
+/* Returns true if the container may start again, because the managers cannot be starting a
+ * replacement task on another node. */
 static bool may_start_again(const struct lifecycle *life, const struct worker_task *t)
 {
 	/* The managers replace the tasks of a host that shuts down. */
@@ -42,7 +44,7 @@ static bool may_start_again(const struct lifecycle *life, const struct worker_ta
 	/* With a manager, a task that does not restart in place gets a replacement. */
 	if (!t->restart.is_in_place)
 		return false;
-	/* The spec may be outdated until the assignments are complete. */
+	/* The task's spec may be outdated until the leader has sent all of the node's tasks. */
 	if (!has_manager(life))
 		return false;
 	/* The managers may have given the task up, or the node may have asked them to. */
@@ -77,7 +79,8 @@ static bool is_fresh_start(const struct worker_task *t)
 {
 	if (is_start_desired(t))
 		return true;
-	/* Only `docker start` brings back a container that was at rest. */
+	/* A container that was stopped or had ended for good can only have been started by `docker
+	 * start`. */
 	if (restartable_is_at_rest(t))
 		return true;
 	return t->restart.is_in_place && t->restart.end == END_INTERRUPTED;
@@ -109,8 +112,8 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 	if (is_fresh_start(t))
 		restart->run.restarts = restart->forgiven = restart->backoff_ms = restart->paid_ms =
 			0;
-	/* A start that began before the desired state arrived has outdated files, so it does not
-	 * fulfil that state. */
+	/* A start that began before the user asked for it has outdated secrets and configs, so it
+	 * does not fulfil the user's request. */
 	if (is_start_desired(t) && !t->has_outdated_files)
 		note_desired_state_reached(life, t);
 	if (restart->is_in_place && !task_has_failed(t))
@@ -159,7 +162,7 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 	restartable_report(life->tasks, t);
 }
 
-/* past_ms: how much of the pause is over already. */
+/* Plans the next start after a growing pause. past_ms: how much of the pause is over already. */
 static void back_off(struct lifecycle *life, struct worker_task *t, int64_t past_ms)
 {
 	const struct restart_policy *p = t->spec->spec.restart_policy;
@@ -223,8 +226,8 @@ static enum activity plan_after_end(struct lifecycle *life, struct worker_task *
 	/* A `compose run` never runs twice. */
 	if (settings_of_task(t).is_one_off)
 		return ACTIVITY_ENDED;
-	/* This daemon stopped the container for the desired state, or the previous daemon may
-	 * have. */
+	/* This daemon stopped the container because a user asked for a stop or a restart, or the
+	 * previous daemon may have. */
 	if (restartable_find_desired_state(t) && (t->restart.halt || !t->restart.is_watched))
 		return in_place_is_stopped(t->spec) ? ACTIVITY_STOPPED : ACTIVITY_RESTARTING;
 	/* Not ACTIVITY_ENDED: exit status 0 after the engine's signal would look like a
@@ -556,7 +559,7 @@ static bool is_left_to_managers(const struct lifecycle *life, const struct worke
 		return false;
 	if (t->restart.is_in_place)
 		return false;
-	/* The managers have withdrawn their grant. */
+	/* The managers no longer allow the node to restart the task by itself. */
 	if (!t->spec->may_restart_alone)
 		return true;
 	/* The managers have stored the report of the container's end, so the link to them works. */

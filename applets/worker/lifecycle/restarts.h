@@ -31,7 +31,8 @@ void restarts_refused(struct lifecycle *life, struct worker_task *t, const char 
 
 /* ---- what to do next ---- */
 
-/* Stops a running container if a desired state or its health asks for that. */
+/* Stops a running container if a user has asked for a stop or a restart, or if it must restart
+ * because it is unhealthy. */
 void restarts_review_running(struct lifecycle *life, struct worker_task *t);
 /* Returns true if the container must wait in PHASE_RESTARTABLE. */
 bool restarts_hold_start(const struct lifecycle *life, const struct worker_task *t);

@@ -29,8 +29,8 @@ static bool is_shutting_down(const struct lifecycle *life)
 	return step_context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN;
 }
 
-/* Returns true if it matters whether the task's process runs. No stop reaches a silent engine, so a
- * task that was told to end still writes to its volumes. */
+/* Returns true if it matters whether the task's process runs. This includes a task that was told to
+ * end: an engine that does not answer cannot stop it, so it still writes to its volumes. */
 static bool is_watched(const struct lifecycle *life, const struct worker_task *t)
 {
 	if (is_wanted(t))
@@ -138,8 +138,8 @@ static void fail_ended_tasks(struct lifecycle *life, uint32_t living)
 
 		if (!must_fail_without_engine(life, t))
 			continue;
-		/* The program is blamed only if it ran, and other containers have outlived the
-		 * engine. */
+		/* Blame the failure on the program only if it ran, and other containers have
+		 * outlived the engine. Otherwise report an interruption. */
 		if (!living || !t->pid || !life->engine->keeps_containers)
 			t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
 		task_fail(life->tasks, t, "its process has ended, and the %s",

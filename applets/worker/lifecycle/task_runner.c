@@ -39,7 +39,8 @@ static void pump_both_queues(struct lifecycle *life)
 		 effects_room(life->step->fx) >= EFFECTS_MAX / 4);
 }
 
-/* Any event may end these waits: the timer, a session, a desired state or an owner's start. */
+/* Checks the waiting tasks again. Any event may end their waits: the timer, a new session, a user's
+ * stop or start, or the start of a sidecar's main container. */
 static void review_waiting_tasks(struct lifecycle *life)
 {
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {

@@ -94,7 +94,8 @@ static bool is_first_in_round(struct round_planning *p, const char *key)
 	return !map_set(&p->done, slice_of(key), p);
 }
 
-/* Returns NULL if the visit has no room for so many probes. */
+/* Adds a check with that many probes to the current visit (the probes of one service at one node).
+ * Returns NULL if the visit has no room for them. */
 static struct round_check *add_round_check(struct round_planning *p, enum check_kind kind,
 					   uint32_t probes, const char *what)
 {
@@ -157,7 +158,8 @@ static bool is_silent_in_ingress(const struct round_planning *p, const struct ne
 	return is_node_silent(p->d, node, p->ingress && p->ingress->is_encrypted);
 }
 
-/* kind: CHECK_PORT, or CHECK_CALL for the connections of p->caller. */
+/* Plans the probes of a published port. kind: CHECK_PORT to connect from this host, or CHECK_CALL
+ * to connect from the address of the local task p->caller. */
 static void plan_port_check(struct round_planning *p, const struct netmap_port *port,
 			    enum check_kind kind)
 {
@@ -301,7 +303,8 @@ static const struct netmap_node *find_round_node(const struct data_plane *d, con
 	return NULL;
 }
 
-/* The answer returns to a task, so the service needs a task on both nodes. */
+/* Plans a DNS query to the probed node. The answer returns to a task, so the service needs a task
+ * on both nodes. */
 static void plan_name_check(struct round_planning *p, const struct netmap_network *network)
 {
 	const struct netmap_task *asker = find_open_task_on(network, p->own);
@@ -431,10 +434,11 @@ static void plan_service_visit(struct round_planning *p, const struct netmap *ma
 
 	if (map->is_unprobed)
 		return;
-	/* The round has no room for a whole visit. */
+	/* This batch has no room for all probes of one service at one node. */
 	if (p->r->probe_count + VISIT_PROBES_MAX > ROUND_PROBES_MAX)
 		return;
-	/* The round has already made this visit, for a suspect. */
+	/* Skip the service at this node if this batch already probes it, because it failed
+	 * earlier. */
 	if (!begin_round_visit(p, map->id, node))
 		return;
 	plan_network_checks(p, map);
@@ -674,7 +678,8 @@ static bool has_probe_failed(const struct connectivity_probe *probe)
 	return probe->outcome == PROBE_UNANSWERED || probe->outcome == PROBE_REJECTED;
 }
 
-/* A reset is blamed on the task, unless a task accepts the direct probe. */
+/* Evaluates the probes of a published port. A TCP reset is blamed on the task, unless a task
+ * accepts the probe that was sent to it directly. */
 static struct round_finding judge_port_check(struct connectivity_probes *r,
 					     const struct round_check *c)
 {
@@ -741,8 +746,8 @@ static struct round_finding judge_round_check(struct connectivity_probes *r,
 	return (struct round_finding){ PROBLEM_KINDS, NULL };
 }
 
-/* Returns the visit's first problem. Services may publish unused ports, so one listening port is
- * enough. */
+/* Returns the first problem in the probes of one service at one node. Services may publish unused
+ * ports, so one listening port is enough. */
 static struct round_finding judge_round_visit(struct connectivity_probes *probes,
 					      const struct round_visit *v)
 {
@@ -771,7 +776,8 @@ static void note_round_finding(struct connectivity_probes *probes, const struct 
 	struct round_suspect *s = map_get(&probes->suspects, slice_of(v->key));
 	bool is_of_service = finding.kind == PROBLEM_NOT_LISTENING;
 
-	/* Services that do not listen must leave room for network problems. */
+	/* Services that do not listen may fill only a quarter of the table of failures, which
+	 * leaves room for network problems. */
 	if (!s && probes->suspects.count < (is_of_service ? SUSPECTS_MAX / 4 : SUSPECTS_MAX)) {
 		s = mem_new(sizeof(*s));
 		map_set(&probes->suspects, slice_of(v->key), s);

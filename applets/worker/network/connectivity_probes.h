@@ -1,27 +1,26 @@
-/* connectivity_probes.h - a node probes the other nodes' ports, routes, tasks and dns, a few at a
- * time. Pure.
+/* connectivity_probes.h - probes the other nodes' ports, routes, tasks and dns. Pure.
  *
  * A firewall, a cloud's filter or a small MTU can break traffic while every task runs, and no part
  * of swarmbox knows the cause. So each node sends probes as a client would, and reports those that
- * keep failing. This file plans and judges them in rounds; daemon/network/prober.h sends them.
+ * keep failing. This file plans and evaluates the probes; daemon/network/prober.h sends them.
  *
- * pace.h says when a pass over the services begins. A pass takes two peers: the next node in the
- * netmap, so that every node is probed, and one more in turn. Each round continues the pass, until
- * ROUND_PROBES_FRESH probes are planned. What has failed is probed again in the next round, and
- * later less often. It becomes a problem when it has failed ROUNDS_TO_CONFIRM times in a row, and
- * stays until it works or has left the netmap.
+ * A "round" is one small batch of probes. A "pass" goes through the services, over several rounds;
+ * pace.h says when a pass begins. A pass probes two other nodes: the next node in the netmap, so
+ * that every node is probed, and one more in turn. Each round continues the pass, until
+ * ROUND_PROBES_FRESH probes are planned. What has failed (a "suspect") is probed again in the next
+ * round, and later less often. It becomes a problem when it has failed ROUNDS_TO_CONFIRM times in a
+ * row, and stays until it works or has left the netmap.
  *
- * A node probes its own dns and ports in the name of one of its tasks: the host's own packets are
- * not forwarded, so they pass firewalls that stop all others.
- * A node itself probes the ports at its other addresses, such as 127.0.0.1. No UDP port is probed:
- * the program would get the datagram, and need not answer.
+ * A node probes its own dns and ports from the address of one of its tasks: the host's own packets
+ * are not forwarded, so they pass firewalls that stop all others. A node itself probes the ports at
+ * its other addresses, such as 127.0.0.1. No UDP port is probed: the program would get the
+ * datagram, and need not answer.
  *
  * No task notices a probe: a connection is reset before its handshake is complete. A published port
- * gets as many probes as it has tasks, so each task is probed and the clients' order stays.
- *
- * Ports in host mode are not probed, because the engine serves them. HTTPS ports are probed only on
- * nodes that have the certificates. A node cannot probe itself if its firewall closes UDP port 4790
- * on the loopback interface (without encryption, 4789).
+ * gets as many probes as it has tasks, so each task is probed and the round-robin order for real
+ * clients is unchanged. Ports in host mode are not probed, because the engine serves them. HTTPS
+ * ports are probed only on nodes that have the certificates. A node cannot probe itself if its
+ * firewall closes UDP port 4790 on the loopback interface (without encryption, 4789).
  *
  * docs/reference/health.md lists what is probed, with the rules of `health`.
  */
@@ -87,7 +86,8 @@ struct connectivity_probes {
 };
 
 void connectivity_probes_done(struct connectivity_probes *probes);
-/* Plans the next round. Call connectivity_probes_judge before, unless it is the first. */
+/* Plans the next batch ("round") of probes. Call connectivity_probes_judge for the previous round
+ * first. */
 void connectivity_probes_plan(struct connectivity_probes *probes, const struct data_plane *d);
 /* Reads the outcomes of the round, and updates the problems. */
 void connectivity_probes_judge(struct connectivity_probes *probes);

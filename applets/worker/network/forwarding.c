@@ -21,7 +21,8 @@ static const struct nft_set forwarded = {
 };
 static const struct nft_set stand_ins = { "stand_ins", 0, NFT_TYPE_ZONE, NFT_TYPE_ADDRESS, 2, 4 };
 
-/* The managers keep the nodes' tunnel addresses unique, so the stand-ins are unique too. */
+/* The managers keep the nodes' tunnel addresses unique, so the placeholder addresses derived from
+ * them are unique too. */
 uint32_t forwarding_stand_in(const struct netmap_node *node)
 {
 	return (uint32_t)STAND_IN_FIRST_BYTE << 24 |

@@ -17,7 +17,8 @@
 #include "applets/worker/network/data_plane.h"
 #include "applets/lib/net/nft.h"
 
-/* Returns the node's stand-in. It is in 248.0.0.0/6, which no network uses (RFC 1112, 4). */
+/* Returns the placeholder address that replaces the address of a client that entered at this node,
+ * while replies are routed. It is in 248.0.0.0/6, which no network uses (RFC 1112, 4). */
 uint32_t forwarding_stand_in(const struct netmap_node *node);
 /* Returns true for the address of a task on this node that no interface has. */
 bool forwarding_is_virtual_address(const struct data_plane *d, const struct netmap_network *network,
@@ -34,8 +35,8 @@ void forwarding_add_after_routing(struct buf *out, struct nft_table table, const
 void forwarding_add_translation(struct buf *out, struct nft_table table, const char *passing_chain,
 				const char *own_chain);
 
-/* These add desired rules to the current round: for the ingress network, for another node with this
- * conntrack zone, and for a record's tasks. */
+/* These add to the set of desired rules that is being computed: for the ingress network, for
+ * another node with this conntrack zone, and for the tasks of a service's netmap record. */
 void forwarding_want_ingress(struct data_plane *d, struct buf *out);
 void forwarding_want_node(struct data_plane *d, const struct netmap_node *node, uint16_t zone,
 			  struct buf *out);

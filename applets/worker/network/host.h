@@ -9,7 +9,8 @@ void repair_link(struct data_plane *d, const struct link *before, const struct l
 void repair_link_gone(struct data_plane *d, const struct link *link);
 void repair_address(struct data_plane *d, const struct link_address *removed);
 void repair_message(struct data_plane *d, const struct netlink_message *message);
-/* Appends what the network's bridge needs, before the network's round. */
+/* Appends the messages that repair the network's bridge. Call it before the network's desired
+ * settings are computed. */
 void repair_network(struct data_plane *d, struct plane_network *n, struct buf *out);
 void repair_done(struct data_plane *d);
 
@@ -32,6 +33,7 @@ bool may_be_parent(const struct link *link);
 bool has_traefik_record(const struct data_plane *d);
 /* Returns true if this host has the address. */
 bool has_host_address(const struct data_plane *d, struct ip address);
-/* Records the addresses and ports at which the record's routes and published ports listen. */
+/* Records the addresses and ports at which a service's routes and published ports listen. r and map
+ * are the service's netmap record. */
 void closed_ports_record(struct data_plane *d, struct plane_record *r, const struct netmap *map);
 #endif

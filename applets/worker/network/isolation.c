@@ -47,7 +47,8 @@ static void match_ct_bits(struct nft_rule *rule, uint32_t key, uint32_t bits)
 	nft_differs(rule, NFT_REG_1, &(uint32_t){ 0 }, sizeof(uint32_t));
 }
 
-/* key: NFT_META_IIFNAME or NFT_META_OIFNAME. */
+/* Matches packets whose interface is, or with `is` 0 is not, the network's bridge. key:
+ * NFT_META_IIFNAME or NFT_META_OIFNAME. */
 static void match_link(struct nft_rule *rule, uint32_t key, const struct plane_network *n, int is)
 {
 	nft_meta(rule, key, NFT_REG_1);
@@ -258,7 +259,8 @@ static void add_entering_rules(const struct data_plane *d, struct nft_table tabl
 	nft_meta(&rule, NFT_META_OIFNAME, NFT_REG_2);
 	nft_lookup(&rule, &inside, NFT_REG_1, 0);
 	decide_and_go_on(&rule, NF_ACCEPT, ENTERING);
-	/* Older engines translate a neighbour's packet for 127.0.0.1 to a port in host mode. */
+	/* Older engines translate a packet for 127.0.0.1 from another host on the LAN to a port in
+	 * host mode. */
 	if (table.family == IP_V4) {
 		nft_ct(&rule, NFT_CT_DST_IP, NFT_ORIGINAL, NFT_REG_1);
 		nft_mask(&rule, NFT_REG_1, htobe32(0xff000000));

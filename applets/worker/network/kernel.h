@@ -45,8 +45,8 @@ struct worker_kernel {
 	int engine_needs_forwarding;
 	struct buf firewall_rules; /* the firewall's rules, from the last answer */
 	enum tunnel_state { TUNNEL_UNKNOWN, TUNNEL_STOPPED, TUNNEL_RUNS } tunnel;
-	/* The rules of net/tunnel_rules.h. UNKNOWN: also after a refusal, or another program's
-	 * change. */
+	/* Whether the kernel has the rules of net/tunnel_rules.h. The state is also UNKNOWN after
+	 * the kernel has refused them, or another program has changed them. */
 	enum guard_state { GUARD_UNKNOWN, GUARD_REMOVED, GUARD_SENT } guard;
 	struct kernel_refusal {
 		int is_open; /* the kernel refused the last messages */
@@ -87,8 +87,8 @@ void kernel_check_firewall(struct worker_kernel *kernel);
 void kernel_firewall(struct worker_kernel *kernel, const struct event_firewall *ev);
 /* Stops new connections to the tasks of these nodes. */
 void kernel_silent(struct worker_kernel *kernel, struct slice peers);
-/* Sends the changed settings to the kernel. If kernel_is_rebuild_due, also creates the missing
- * ones among the bridges: struct expected_bridge. */
+/* Sends the changed settings to the kernel. If kernel_is_rebuild_due, also creates those of
+ * `bridges`, a list of struct expected_bridge, that are missing. */
 void kernel_run(struct worker_kernel *kernel, struct list bridges);
 /* While leaving: returns 1 if the kernel has none of our settings left. */
 int kernel_is_clean(const struct worker_kernel *kernel);
@@ -102,7 +102,8 @@ void kernel_done(struct worker_kernel *kernel);
 
 /* Emits an EFFECT_SOCKETS, if one is due. Returns 1 until its answer has come. */
 int listeners_ask(struct worker_kernel *kernel);
-/* Handles EVENT_SOCKETS, and sets the tasks' refusals. */
+/* Handles EVENT_SOCKETS, the list of listening sockets, and records the ports at which each task
+ * refuses connections. */
 void listeners_take(struct worker_kernel *kernel, struct slice lines);
 
 /* ---- port_errors.c: published ports that lb cannot serve here ---- */

@@ -14,7 +14,8 @@
 
 enum { KNOWN_NAMES_MAX = 1024 }; /* for one network of a task: the engine stores each */
 
-/* Returns the names of a record, as a text that the caller frees (mem_free). */
+/* Returns the DNS names in a service's netmap record, as a text that the caller frees
+ * (mem_free). */
 char *known_names_of_record(const struct netmap *map);
 /*
  * Returns, in the arena, the names that the engine must not look up in one network of the task. For

@@ -20,7 +20,7 @@
 
 enum {
 	LOOK_MIN_MS = 100,
-	/* while a listener is expected, the pause is the age divided by this */
+	/* while a task should soon listen, the pause is the task's age divided by this */
 	LOOK_AGE_PARTS = 16,
 	LOOK_AWAITED_MS = 3000, /* the longest pause while a release may wait */
 	/* the longest pause for any missing listener; also the end of frequent queries */

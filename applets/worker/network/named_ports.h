@@ -1,13 +1,14 @@
-/* named_ports.h - leads published ports and routes to a server that listens at its name. Pure.
+/* named_ports.h - reaches a server that listens only at the address of its own host name. Pure.
  *
- * Clients arrive at one address of a task: that of forwarding.h, or else the one in the ingress
- * network. The names of a task that restarts in place may stand for another of its addresses. If
- * its server listens only there, the task's node exchanges the two addresses in each packet: after
- * conntrack on the way in, and before it on the way out. The packets keep their way, so other nodes
- * need to know nothing. Other servers' packets stay as they are.
+ * Clients of published ports and routes arrive at one address of a task: that of forwarding.h, or
+ * else the one in the ingress network. The names of a task that restarts in place may resolve to
+ * another of its addresses. If its server listens only there, the task's node exchanges the two
+ * addresses in each packet: after conntrack on the way in, and before it on the way out. The
+ * packets keep their route, so other nodes need to know nothing. Other servers' packets stay as
+ * they are.
  *
- * The node finds such a listener before a healthy replica gets clients, or at the pace of
- * listeners.c, and then sets `rp_filter` to 2 on the bridge where clients arrive. This needs
+ * The node finds such a listener before a healthy replica gets clients, or when listeners.c next
+ * queries the kernel, and then sets `rp_filter` to 2 on the bridge where clients arrive. This needs
  * nftables and a listener for IPv4. It does not work with `--routable`, or for a port that is also
  * published with `mode: host`.
  */
@@ -50,6 +51,7 @@ bool named_ports_read(struct data_plane *d, const struct task *task, struct slic
 const struct named_task *named_ports_find(const struct data_plane *d,
 					  const struct netmap_network *network,
 					  const struct netmap_task *task);
-/* Adds the desired rules for a record's tasks to the current round. */
+/* Adds the rules for the tasks of a service's netmap record to the set of desired rules that is
+ * being computed. */
 void named_ports_want(struct data_plane *d, const struct netmap *map, struct buf *out);
 #endif

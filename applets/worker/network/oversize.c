@@ -46,7 +46,8 @@ void oversize_add(struct buf *out, struct nft_table table, const char *chain)
 	nft_rule_end(&rule);
 }
 
-/* key: NFT_META_IIFNAME or NFT_META_OIFNAME. */
+/* Adds a rule that lowers the TCP MSS at the network's bridge. key: NFT_META_IIFNAME or
+ * NFT_META_OIFNAME. */
 static void add_clamp_rule(struct data_plane *d, struct nft_table table,
 			   const struct plane_network *n, uint32_t key)
 {

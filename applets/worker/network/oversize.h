@@ -18,7 +18,7 @@
 /* Adds the chain that lowers the MSS to a new table, and a jump to it in `chain`, which belongs to
  * the hook "forward". */
 void oversize_add(struct buf *out, struct nft_table table, const char *chain);
-/* Adds the desired rules of the MSS chain to the current round. */
+/* Adds the rules of the MSS chain to the set of desired rules that is being computed. */
 void oversize_clamp_mss(struct data_plane *d, struct buf *out);
 /* Appends the message that lets full packets into the tunnel, if a network needs that. */
 void oversize_widen_tunnel(const struct data_plane *d, struct buf *out);

@@ -59,7 +59,8 @@ bool pace_asks(struct peer_pace *p, const struct probe_peer *peer, struct pace_t
 	return asks;
 }
 
-/* A probe at a published port may end on any node, so the longest heartbeat counts. */
+/* Returns the heartbeat interval, measured in batches of probes. A probe at a published port may
+ * end on any node, so the longest heartbeat of all nodes is used. */
 static uint64_t rounds_of_heartbeat(const struct data_plane *d)
 {
 	uint64_t longest_ms = 0;
@@ -72,8 +73,8 @@ static uint64_t rounds_of_heartbeat(const struct data_plane *d)
 	return longest_ms / SESSION_LOAD_MS;
 }
 
-/* Returns a number that changes with what the probes depend on in the record of the nodes. That
- * record also changes with each new key of a tunnel. */
+/* Returns a hash of those parts of the netmap's node list that the probes depend on. The list's own
+ * change count is not used, because it also changes with each new key of a tunnel. */
 static uint64_t digest_neighbours(const struct data_plane *d, const struct netmap_node *own)
 {
 	const struct netmap *all = &d->nodes;

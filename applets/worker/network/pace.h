@@ -21,7 +21,7 @@ enum {
 	PACE_MISSES_IDLE = 10,
 };
 
-/* Zero it when the peer has answered. */
+/* When to probe one other node. Zero the struct when that node has answered. */
 struct peer_pace {
 	uint64_t silent_ms; /* read-only: since when the peer has been silent, or 0 */
 	uint64_t again_ms; /* when to ask the silent peer */
@@ -43,7 +43,8 @@ bool pace_asks(struct peer_pace *p, const struct probe_peer *peer, struct pace_t
 
 /* ---- passes over the services (connectivity_probes.h) ---- */
 
-/* Zeroed at first. */
+/* The schedule of passes. A pass probes the services once, over several batches ("rounds") of
+ * probes. Zeroed at first. */
 struct pass_pace {
 	bool is_invited; /* set by the caller: the rules of a node that we probe have changed */
 	uint64_t probes; /* the number of probes in this pass; the caller counts them */
@@ -54,10 +55,12 @@ struct pass_pace {
 	uint64_t neighbours, rest;
 };
 
-/* Begins a pass, if one is due. Returns true if this host's rules have changed since the last. */
+/* Begins a pass (probing the services once), if one is due. Returns true if this host's firewall
+ * rules have changed since the last pass. */
 bool pace_begin_round(struct pass_pace *p, const struct data_plane *d,
 		      const struct netmap_node *own);
-/* Ends the pass. After a pass over all services, the pause before the next one begins. */
+/* Ends the pass, in which the services were probed once. If it covered all services, the pause
+ * before the next pass begins. */
 void pace_end_pass(struct pass_pace *p, const struct data_plane *d, const struct netmap_node *own);
 /* Returns how many rounds to wait before probing a failure again. `repeats` is the number of probes
  * since the failure became a problem. */

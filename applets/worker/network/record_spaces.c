@@ -1,4 +1,5 @@
-/* Implements record_spaces.h. A service that has lost its routes keeps the log of its own id. */
+/* Implements record_spaces.h. A service that has lost its routes keeps the request log that is
+ * named by the service's id. */
 #include "applets/worker/network/record_spaces.h"
 #include "applets/lib/routes/request_log.h"
 #include "applets/worker/network/private.h"

@@ -65,7 +65,7 @@ void rules_end(struct buf *out, size_t empty);
 
 /* ---- plane_state.c ---- */
 
-/* Adds a desired element of a set to the current round. */
+/* Adds an element of an nftables set to the desired state that is being computed. */
 void want_element(struct data_plane *d, int family, const struct nft_set *set,
 		  const struct nft_value *element, struct buf *out);
 /* Works like want_element, for an element that is one address, in the table of its family. */
@@ -79,7 +79,8 @@ void want_address(struct data_plane *d, const struct nft_set *set, struct ip add
 void isolation_add(struct buf *out, struct nft_table table, const char *chain);
 /* Works like isolation_add, for a chain of the hook "input". */
 void isolation_add_input(struct buf *out, struct nft_table table, const char *chain);
-/* These add desired rules to the current round: for all networks, and for a record's tasks. */
+/* These add to the set of desired rules that is being computed: for all networks, and for the tasks
+ * of a service's netmap record. */
 void isolation_networks(struct data_plane *d, struct buf *out);
 void isolation_record(struct data_plane *d, const struct netmap *map, struct buf *out);
 #endif

@@ -164,7 +164,7 @@ static void add_loopback_guard(struct target to, enum nft_end end)
 	nft_rule_end(&rule);
 }
 
-/* Continues with the VXLAN packets of our networks. */
+/* Matches the VXLAN packets of our networks. */
 static void match_overlay(struct nft_rule *rule)
 {
 	match_protocol(rule, IPPROTO_UDP);
@@ -239,7 +239,7 @@ static void add_translation(struct target to, const char *chain, struct nft_hook
 	nft_meta(&rule, NFT_META_L4PROTO, NFT_REG_1);
 	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, PORT_TO, 2, NFT_REG32_01);
 	nft_lookup(&rule, &plane_sets[SET_PORTS], NFT_REG_1, NFT_REG_VERDICT);
-	/* A neighbour can send packets for 127.0.0.1, too. */
+	/* Another host on the LAN can send packets for 127.0.0.1, too. Do not translate those. */
 	if (hook.hook == NF_INET_PRE_ROUTING) {
 		nft_rule_next(&rule, chain);
 		match_loopback(&rule, NFT_DESTINATION);
@@ -286,9 +286,9 @@ static void add_broadcast_source(struct target to)
 	nft_rule_end(&rule);
 }
 
-/* Adds a chain that refuses connections to an idle virtual IP. The caller completes the rule for
- * protocols other than TCP. Answers pass: a single service connects from its virtual IP also while
- * it starts or stops. */
+/* Adds a chain that refuses connections to a virtual IP without a healthy task. The caller
+ * completes the rule for protocols other than TCP. Replies pass, because a service with one replica
+ * connects from its virtual IP also while it starts or stops. */
 static void begin_refusal(struct nft_rule *rule, struct target to, const char *chain,
 			  struct nft_hook hook)
 {
@@ -316,7 +316,7 @@ static void begin_refusal(struct nft_rule *rule, struct target to, const char *c
 	nft_reject(rule, 0);
 }
 
-/* Continues with ICMP redirects from this node to its tasks. */
+/* Matches ICMP redirects from this node to its tasks. */
 static void match_own_redirect(struct nft_rule *rule)
 {
 	const uint8_t type = rule->table.family == IP_V4 ? ICMP_REDIRECT : ICMPV6_REDIRECT;
@@ -367,7 +367,8 @@ void data_plane_ask_used(struct ip path, struct buf *out)
 	nft_ask_element(out, plane_table((int)ip_family(path)), &used, key.bytes);
 }
 
-/* Uses the chain that sees all packets to this node: each further chain costs time. */
+/* Refuses connections to published ports without a healthy task. The rule goes into the existing
+ * chain that sees all packets to this node, because each further chain costs time. */
 static void add_port_refusal(struct target to)
 {
 	struct nft_rule rule;

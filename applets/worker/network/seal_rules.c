@@ -23,7 +23,7 @@ enum { SEALED_BRIDGES = sizeof(sealed_bridges) / sizeof(*sealed_bridges) };
 
 bool seal_rules_are_wanted(const struct data_plane *d)
 {
-	/* On a node that leaves, the containers take some time to stop. */
+	/* A node that leaves keeps the rules until its containers have stopped. */
 	return d->leaving ? d->has_seal && !d->is_vacated : d->nodes.is_sealed;
 }
 

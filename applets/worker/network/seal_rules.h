@@ -1,11 +1,12 @@
 /* seal_rules.h - keeps the containers of a sealed drill inside their swarm. Pure.
  *
- * The rules know containers by their bridge, so a container that changes its address gains
- * nothing. They cover our bridges and the engine's default one; the managers start no task in any
- * other network (manager/backups/drill_seal.h). Connections from outside are still answered.
+ * A sealed drill is a test recovery from backups whose containers must not reach the outside.
  *
- * The rules are part of each new table while the netmap says so. A task with is_sealed starts only
- * when the kernel has accepted them, also after a boot.
+ * The rules recognise containers by their bridge, so a container that changes its address gains
+ * nothing. They cover our bridges and the engine's default one; the managers start no task in any
+ * other network (manager/backups/drill_seal.h). Connections from outside are still answered. The
+ * rules are part of each new table while the netmap says so. A task with is_sealed starts only when
+ * the kernel has accepted them, also after a boot.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_SEAL_RULES_H
 #define SB_APPLETS_WORKER_NETWORK_SEAL_RULES_H

@@ -106,8 +106,9 @@ void vip_source_want_networks(struct data_plane *d, struct buf *out)
 
 /* ---- tasks ---- */
 
-/* Broadcasts keep their source, as their answers belong to no connection. So do packets for other
- * subnets, which a task may route through a neighbour. */
+/* Adds the chain that makes a task's connections come from its virtual IP. Broadcasts keep their
+ * source, because their answers belong to no connection. So do packets for other subnets, which a
+ * task may route through another container. */
 static void add_task_chain(struct data_plane *d, const struct plane_network *n, const char *chain,
 			   struct ip vip)
 {

@@ -19,8 +19,9 @@
 /* Adds this module's sets to a new table, and appends the last rules to `chain`, which does source
  * NAT. */
 void vip_source_add(struct buf *out, struct nft_table table, const char *chain);
-/* These add desired rules to the current round: for all networks, and for a record's tasks in one
- * network and family. vip_source_want_tasks needs a network that reaches other nodes. */
+/* These add to the set of desired rules that is being computed: for all networks, and for a
+ * service's tasks in one network and IP family. vip_source_want_tasks needs a network that reaches
+ * other nodes. */
 void vip_source_want_networks(struct data_plane *d, struct buf *out);
 void vip_source_want_tasks(struct data_plane *d, const struct netmap_network *network,
 			   enum ip_family family, struct buf *out);

@@ -1,7 +1,7 @@
-/* Names the retained containers that have files outside their volumes. See reports.h.
+/* Reports the kept containers of ended tasks that have files outside their volumes. See reports.h.
  *
- * Such a container has ended, so one look is enough. Only one call runs at a time: the engine
- * compares all files of the container with its image. */
+ * Such a container has ended, so one check is enough. Only one call runs at a time, because the
+ * engine compares all files of the container with its image. */
 #include <string.h>
 #include "applets/worker/reports/reports.h"
 #include "base/mem.h"

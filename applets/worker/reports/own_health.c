@@ -4,7 +4,8 @@
 
 enum { REPEATED_FAILURES = 3, RECENT_FAILURE_S = 60 };
 
-/* Returns true if the slot has just failed, and several times before: in place, or in its tasks. */
+/* Returns true if the task's replica has just failed, and has failed several times before, in the
+ * same container or in earlier tasks. */
 static bool keeps_failing_here(const struct worker_tasks *tasks, const struct worker_task *t)
 {
 	const int64_t recent_ns = tasks->step->wall_ns - RECENT_FAILURE_S * SECOND_NS;

@@ -16,7 +16,7 @@ struct status_reports {
 	const struct port_errors *ports;
 	const struct worker_kernel *kernel;
 	const struct bridges *bridges;
-	const struct problems *unmanaged; /* `others` of struct unmanaged */
+	const struct problems *unmanaged; /* points to the member `others` of struct unmanaged */
 	int description_due;
 	int left; /* this session has been told that the node has left */
 	/* the problem lists' total change count at this session's last report */
@@ -60,7 +60,8 @@ void problems_report(struct status_reports *status);
 
 /* ---- usage.c: what tasks use ---- */
 
-/* Measures what these tasks use, and reports each. Tasks of earlier orders come first. */
+/* Measures the resource usage of these tasks, and reports each. Tasks that the leader requested
+ * earlier come first. */
 void usage_order(struct usage_meter *meter, const struct strings *task_ids);
 /* Asks for lb's counters, and then reports the requests of each service. */
 void usage_order_traffic(struct usage_meter *meter);
@@ -89,7 +90,8 @@ void old_containers_reply(struct old_containers *old, struct worker_tasks *tasks
 /* ---- unmanaged.c: the containers of Docker's Compose on this node ---- */
 
 struct unmanaged {
-	int is_current; /* the caller clears it when a user's container may have changed */
+	/* the caller clears this when a container outside any service may have changed */
+	int is_current;
 	/* tasks, and tasks stopped through the engine, at the last listing */
 	size_t task_count, stopped_count;
 	uint64_t call;

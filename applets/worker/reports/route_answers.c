@@ -47,7 +47,8 @@ void route_answers_done(struct route_answers *all)
 
 /* ---- lb's counters ---- */
 
-/* A redirect or a refusal by lb, or a client that gave up, does not show that the tasks work. */
+/* Reads a route's counters. A redirect or a refusal by lb, or a client that gave up, is not counted
+ * as a good answer, because it does not show that the tasks work. */
 static struct lb_counters read_lb_counters(const struct json *route)
 {
 	struct lb_counters counters = {};
@@ -83,7 +84,8 @@ static bool is_route_explained(const struct route_answers *all, const struct jso
 	return problems && problems_find(problems, PROBLEM_PROTECTION, name);
 }
 
-/* The driver delivers only changed counters, so an older reading says that lb was idle. */
+/* Returns when the period since the last reading began, at most SESSION_LOAD_MS ago. Only changed
+ * counters are delivered, so an older reading means that lb was idle. */
 static uint64_t start_of_period_ms(const struct route_answers *all)
 {
 	const uint64_t now_ms = all->step->now_ms;

@@ -1,9 +1,10 @@
-/* Ignores the orders of a swarm below LEVEL_OLDEST. See session.h.
+/* Ignores the leader's messages ("orders") if the swarm's protocol level is below LEVEL_OLDEST. See
+ * session.h.
  *
- * No leader states its level, so the node infers it from the orders. Below level 5, struct
- * session_node lacks wants_mounts. From level 5 on, each transfer states the level; without
- * transfers, the orders equal those of LEVEL_OLDEST. Both signs also depend on the level that the
- * leader has stored for this node, which is briefly outdated after an upgrade. */
+ * No leader states its level, so the node infers it from the orders. Below level 5, session_node
+ * lacks wants_mounts. From level 5 on, each transfer states the level; without transfers, the
+ * orders equal those of LEVEL_OLDEST. Both signs also depend on the level that the leader has
+ * stored for this node, which is briefly outdated after an upgrade. */
 #include "applets/worker/session/session.h"
 #include "applets/lib/model/level.h"
 
@@ -16,8 +17,8 @@ static bool has_older_transfer(const struct session_assign *assign)
 		const struct transfer_message *t =
 			LIST_AT(&assign->transfers, struct transfer_message, i);
 
-		/* An order to keep a copy that has no peer names the lowest level that its leader
-		 * knows, whatever the swarm's level is. */
+		/* Skip an order that only keeps a volume's copy. It states the lowest protocol
+		 * level that its leader knows, whatever the swarm's level is. */
 		if (t->action == TRANSFER_NONE)
 			continue;
 		if (t->level && t->level < LEVEL_OLDEST)

@@ -1,7 +1,8 @@
-/* session.h - the session with the leader, and how much of the assignments has arrived. Pure.
+/* session.h - the node's session with the leader, and whether all its tasks have arrived. Pure.
  *
- * Sends each report at once; nothing waits here for the next session. Calls only step_context.h,
- * and reads engine/. */
+ * An "order" is a message from the leader. An "assignment" is an order that lists the node's tasks,
+ * or changes to them. Each report is sent at once; nothing waits here for the next session. Calls
+ * only step_context.h, and reads engine/. */
 #ifndef SB_APPLETS_WORKER_SESSION_H
 #define SB_APPLETS_WORKER_SESSION_H
 #include "applets/worker/engine/engine.h"
@@ -13,7 +14,7 @@
 #define HOST_SHUTDOWN_TEXT "its host shuts down"
 #define LEAVING_TEXT	   "its host leaves the swarm"
 
-/* What the orders say about a swarm below LEVEL_OLDEST. */
+/* What the leader's messages show about a swarm whose protocol level is below LEVEL_OLDEST. */
 struct older_swarm {
 	/* the session's last order of this kind showed an older swarm */
 	bool by_node, by_transfers;
@@ -54,7 +55,7 @@ static inline bool session_is_alone(const struct worker_session *session)
 
 /* ---- send.c: messages to the leader ---- */
 
-/* Asks the leader for a complete assignment. */
+/* Asks the leader to send the complete list of the node's tasks again. */
 void status_resync(struct worker_session *session);
 void status_log(const struct worker_session *session, const struct session_log *log);
 /* Sends at most LOG_TEXT_MAX bytes of a log as `data`, which needs no credit. */
@@ -63,19 +64,22 @@ void status_log_text(const struct worker_session *session, uint64_t id, enum log
 void status_output(const struct worker_session *session, struct session_output *output);
 /* Sends a report without statuses, if there is a session. */
 void status_usage(const struct worker_session *session, struct session_report *report);
-/* Asks for attachments: struct task (model/session.h). */
+/* Asks the managers for network addresses for containers outside any service. attach: a list of
+ * struct task (model/session.h). */
 void status_attach(const struct worker_session *session, const struct list *attach);
 /* Sends a report with statuses, in as many messages as they need. */
 void send_in_parts(const struct worker_session *session, struct session_report *report);
 
 /* ---- older_swarm.c: a swarm below LEVEL_OLDEST ---- */
 
-/* Returns true if the order must be ignored. The node keeps its session, so it does not count as
- * down. It asks for a complete assignment as soon as an order shows that the level has risen. */
+/* Returns true if the leader's message must be ignored because the swarm's protocol level is too
+ * old. The node keeps its session, so it does not count as down. It asks for all its tasks as soon
+ * as a message shows that the level has risen. */
 bool older_swarm_refuses(struct worker_session *session, const struct session_order *order);
 /* Returns true while the present session's orders are ignored. */
 bool older_swarm_is_seen(const struct worker_session *session);
-/* If orders stay ignored, reports that once: in the log, as a problem, and to the leader, which
- * then gives the node no tasks. Call it after each event. */
+/* If the leader's messages stay ignored because the swarm is too old, reports that once: in the
+ * log, as a problem, and to the leader, which then gives the node no tasks. Call it after each
+ * event. */
 void older_swarm_pump(struct worker_session *session);
 #endif

@@ -1,9 +1,9 @@
 /*
- * The jobs that export a volume or stage an archive. commands.c moves their bytes, like those of a
- * command in a container. See streams.h.
+ * The jobs that export a volume, or unpack an archive for an import. commands.c moves their bytes,
+ * like those of a command in a container. See streams.h.
  *
  * Easy to get wrong: an export freezes the containers that ran when it began. A task that starts
- * during the capture would write unnoticed.
+ * while the volume is being read would write unnoticed.
  */
 #include "applets/worker/streams/streams.h"
 #include "applets/worker/transfers/transfers.h"

@@ -46,7 +46,8 @@ void log_stream_hook(struct log_streams *logs, const struct worker_task *t, stru
 void log_stream_checked(struct log_streams *logs, const struct event_checked *ev, int is_blocked);
 /* Handles EVENT_REQUESTS. */
 void log_stream_requests(struct log_streams *logs, const struct event_requests *ev);
-/* Sends what the flows have credit for, and pauses the engine's logs that must wait. */
+/* Sends as much log data as the manager's flow control allows, and pauses the engine's logs that
+ * must wait. */
 void log_stream_pump(struct log_streams *logs);
 /* Ends a stream with the engine's answer, or with status 0. */
 void log_stream_reply(struct log_streams *logs, struct log_stream *l,

@@ -24,13 +24,13 @@ static bool is_in_namespace_of(struct worker_tasks *tasks, const struct worker_t
 	return share_needs_running(&shares, owner->spec->service_name);
 }
 
-/* Returns true if the owner's container exists, has run, and does not start again by itself. */
+/* Returns true if the main container o exists, has run, and does not start again by itself. */
 static bool has_finished(const struct worker_task *o)
 {
 	return o->container[0] && o->ran && (task_has_failed(o) || restartable_is_at_rest(o));
 }
 
-/* Returns true if the owner's container runs, and is not about to stop. */
+/* Returns true if the main container o runs, and is not about to stop. */
 static bool is_up_to_stay(const struct worker_task *o)
 {
 	return o->running && o->state >= TASK_STARTING && !task_must_halt(o) && !o->restart.end;
@@ -58,7 +58,8 @@ static const char *find_awaited_step(const struct worker_task *t, const struct w
 	return NULL;
 }
 
-/* Returns true if an owner that the managers still keep has ended, and its container is gone. */
+/* Returns true if the main container's task o has ended and its container is gone, although the
+ * managers still keep the task. */
 static bool has_lost_container(const struct worker_task *o)
 {
 	if (o->phase != PHASE_DEAD || o->container[0])

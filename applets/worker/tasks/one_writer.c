@@ -86,7 +86,7 @@ static bool may_be_running(const struct worker_task *t)
 	/* For a container without an assigned task, only the engine's state is known. */
 	if (!t->spec)
 		return t->running;
-	/* The container is a user's own. */
+	/* The container belongs to no service; the task only connects it to a network. */
 	if (task_is_attachment(t->spec))
 		return false;
 	/* The container of a preflight never starts. */
@@ -150,7 +150,7 @@ static bool stays_beside(const struct worker_task *other, const struct worker_ta
 	/* `other` only replaces another task. */
 	if (other->spec->replaces)
 		return false;
-	/* A `compose run` says nothing about which services share a place. */
+	/* A `compose run` says nothing about which services share a volume or folder. */
 	if (is_one_off_task(other) || is_one_off_task(starting))
 		return false;
 	/* A project that is stopped may be making way for another. */
@@ -164,8 +164,8 @@ static bool is_of_same_service(const struct worker_task *a, const struct worker_
 	return strcmp(a->spec->service_id, b->spec->service_id) == 0;
 }
 
-/* The exemption: returns true if the ending task's service has another task here that writes to the
- * place, and stays. */
+/* Returns true if the ending task's service has another task here that writes to `place`, a volume
+ * or folder, and keeps running. The starting task then need not wait. */
 static bool is_shared_anyway(struct worker_tasks *tasks, const struct worker_task *starting,
 			     const struct worker_task *ending, const char *place)
 {
@@ -215,7 +215,8 @@ static bool may_have_same_folders(struct worker_tasks *tasks, const struct worke
 	return runs_same_program(tasks, starting, ending);
 }
 
-/* Returns the place for which the starting task must wait for the ending one, or NULL. */
+/* Returns the volume or folder for which the starting task must wait until the ending task has
+ * stopped, or NULL. */
 static const char *find_contested_place(struct worker_tasks *tasks,
 					const struct worker_task *starting,
 					struct worker_task *ending)
@@ -223,7 +224,7 @@ static const char *find_contested_place(struct worker_tasks *tasks,
 	const struct strings *wanted = &starting->writes.places, *held = find_places(tasks, ending);
 
 	assert(wanted->count > 0);
-	/* A container with unknown places may write anywhere. */
+	/* A container whose volumes and folders are unknown may write anywhere. */
 	if (!held)
 		return wanted->items[0];
 	const bool may_have_moved = may_have_same_folders(tasks, starting, ending);
@@ -276,8 +277,8 @@ bool one_writer_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 		}
 	}
 	set_awaited(tasks, t, NULL);
-	/* While the assignments are incomplete, an order to stop the task's predecessor may still
-	 * follow. */
+	/* While the node has only a part of the leader's changes, an order to stop the task's
+	 * predecessor may still follow. */
 	return tasks->session->is_partial && !t->ran;
 }
 

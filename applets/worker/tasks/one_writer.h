@@ -22,12 +22,14 @@
 #include <stdbool.h>
 #include "applets/worker/tasks/tasks.h"
 
-/* Returns true if neither the task's container nor its pre_start may start now. The task is
- * queued again when that may have changed. */
+/* Returns true if neither the task's container nor its pre_start may start now, because a container
+ * that is stopping may still write to the same volumes. The task is queued again when that may have
+ * changed. */
 bool one_writer_hold_task(struct worker_tasks *tasks, struct worker_task *t);
 /* Returns true if the task's container may write to any volume or folder. */
 bool one_writer_may_write(struct worker_tasks *tasks, struct worker_task *t);
-/* Queues the waiting tasks after an assignment, which may exempt them. */
+/* Queues the waiting tasks after the leader has changed the node's tasks, because the change may
+ * allow them to start. */
 void one_writer_reassigned(struct worker_tasks *tasks);
 /* Once in each step: times the stops, and queues the tasks whose wait is over. */
 void one_writer_run(struct worker_tasks *tasks);

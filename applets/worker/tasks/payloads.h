@@ -13,12 +13,14 @@ struct task_payloads {
 
 void payloads_done(struct task_payloads *payloads);
 void payloads_take(struct task_payloads *payloads, const struct session_payload *payload);
-/* Returns the payload as the leader has sent it; its data is in `text`, or NULL if unknown. */
+/* Returns the secret or config as the leader has sent it. Its data is in `text`, or NULL if
+ * unknown. */
 struct session_payload payloads_encode(const struct task_payloads *payloads, const char *id,
 				       struct buf *text);
-/* Notes that an assignment was applied: the tasks of earlier payloads have arrived. */
+/* Notes that the leader's changes were applied, so the tasks that use the secrets and configs
+ * received earlier have arrived. */
 void payloads_assigned(struct task_payloads *payloads);
-/* Wipes payloads that no living task uses. Called at the end of a step. */
+/* Wipes the secrets and configs that no living task uses. Called at the end of a step. */
 void payloads_sweep(struct task_payloads *payloads);
 /* Returns 1 if the task uses secrets or configs. */
 int payloads_has(const struct worker_task *t);

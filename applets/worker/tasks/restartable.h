@@ -89,7 +89,8 @@ struct restart_state {
 	uint64_t backoff_ms;
 	/* the end of the restart policy's window; the restarts before the window */
 	uint64_t window_ms, forgiven;
-	uint64_t paid_ms; /* its reports have used up their budget until then */
+	/* the rate limit for reports: earlier reports have used it up until this time */
+	uint64_t paid_ms;
 	int is_report_owed;
 	int told_rank; /* the rank (down, up or well) in the last report */
 };
@@ -101,13 +102,15 @@ struct worker_tasks;
 bool restartable_applies(const struct worker_task *t);
 /* Returns true if the node starts the container after a boot, even without a manager. */
 bool restartable_outlasts_boot(const struct worker_tasks *tasks, const struct worker_task *t);
-/* Returns the desired state that the node has yet to carry out, or NULL. */
+/* Returns a user's request to stop, start or restart the container that the node has yet to carry
+ * out, or NULL. */
 const struct desired_container *restartable_find_desired_state(const struct worker_task *t);
 /* Returns true if the container waits for its next start. */
 bool restartable_is_waiting(const struct worker_task *t);
 /* Returns true if the container stays down until a user starts it. */
 bool restartable_is_at_rest(const struct worker_task *t);
-/* Returns task_status.restarts_alone. */
+/* Returns how often the node has restarted the container by itself, for
+ * task_status.restarts_alone. */
 uint64_t restartable_restarts_alone(const struct worker_task *t);
 /* Stops a running container. It starts again, unless a desired state says otherwise. */
 void restartable_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why);

@@ -38,7 +38,7 @@ enum phase {
 	PHASE_RESTARTABLE, /* does not run, and may start later (restartable.h) */
 	PHASE_DEAD, /* ended; the container may be kept as history */
 	PHASE_REMOVE,
-	PHASE_ATTACHED, /* only keeps a user's container in a network (attach.c) */
+	PHASE_ATTACHED, /* only keeps a container outside any service in a network (attach.c) */
 	PHASE_COUNT,
 };
 
@@ -66,7 +66,8 @@ enum task_presence {
  * stopped. */
 enum stop_pace { PACE_USUAL, PACE_SLOW, PACE_HANGS, PACE_HIDDEN };
 
-/* Only one_writer.c changes this. */
+/* Where a task's container writes, and which container it waits for. Only one_writer.c changes
+ * this. */
 struct task_writes {
 	struct arena arena; /* owns places */
 	struct strings places; /* where its container may write (engine/writable.h) */
@@ -89,7 +90,8 @@ enum drain_stage {
 	DRAIN_OVER,
 };
 
-/* lifecycle/drain.c changes this, and the container's end zeroes it. */
+/* The wait for a task's open connections before its stop. lifecycle/drain.c changes this, and the
+ * container's end zeroes it. */
 struct drain_state {
 	enum drain_stage stage;
 	enum drain_scope scope;
@@ -100,7 +102,7 @@ struct drain_state {
 	uint64_t end_ms; /* after this time, open connections no longer postpone the stop */
 };
 
-/* The fields are as in struct task_refusal. */
+/* The ports at which a task refuses connections. The fields are as in struct task_refusal. */
 struct seen_refusal {
 	int stage;
 	char ports[128], listeners[128];
@@ -112,7 +114,8 @@ struct worker_task {
 	struct arena arena; /* owns spec */
 	struct task *spec; /* the manager's last version; NULL: not assigned (yet) */
 	struct list given_networks; /* its networks_attachments, before the worker adapts them */
-	uint64_t generation; /* the last complete assignment that contained it */
+	/* the number of the leader's last complete task list that contained this task */
+	uint64_t generation;
 	int removed; /* remove the container, then forget the task */
 	enum phase phase;
 	enum need need; /* in PHASE_PREPARE: the first prerequisite that it lacks */
@@ -197,7 +200,8 @@ struct worker_task {
 	int has_other_dns;
 	struct arena seen; /* owns all below */
 	struct strings image_volumes, anonymous; /* as in struct container_status */
-	/* These two are NULL, except for a user's container that was created without this network's
+	/* The path of the container's resolv.conf, and the gateway to list in it. Both are NULL,
+	 * except for a container outside any service that was created without this network's
 	 * dns. */
 	const char *resolv_path, *gateway;
 	struct list ports; /* struct port_config */
@@ -270,7 +274,7 @@ int task_must_halt(const struct worker_task *t);
 uint32_t task_networks_at_create(const struct worker_tasks *tasks, const struct worker_task *t);
 /* Returns the time between the stop signal and the kill; -1 if only the engine knows it. */
 int64_t task_grace_ns(const struct worker_task *t);
-/* Returns 1 if the task must stop because a namespace of its container has ended. */
+/* Returns 1 if the task must stop because the container whose namespace it shares has ended. */
 int task_has_lost_owner(const struct worker_task *t);
 /* Returns the run queue for the task's phase. */
 struct run_queue *task_queue_of(struct worker_tasks *tasks, const struct worker_task *t);
@@ -289,7 +293,7 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event);
 void task_files_written(struct worker_tasks *tasks, const struct event_task_files *ev);
 /* Queues the tasks whose retry is due. */
 void task_retry(struct worker_tasks *tasks);
-/* Lets every task continue from the engine's list of struct container. */
+/* Lets every task continue from the state in `found`, the engine's list of struct container. */
 void task_events_adopt(struct worker_tasks *tasks, const struct list *found);
 /* After losing the engine, whose calls are cancelled: holds all tasks. */
 void task_events_lost(struct worker_tasks *tasks);

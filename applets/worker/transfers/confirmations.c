@@ -1,11 +1,12 @@
-/* Remembers, on the node that holds copies, when they were last current (idle_rounds.c). See
- * transfer_assignment.h.
+/* Remembers, on the node that holds copies of volumes, when each copy was last confirmed to be
+ * current (idle_rounds.c). See transfer_assignment.h.
  *
- * An entry outlives its assignment, which the leader replaces when the home is lost. The driver
- * keeps the entries in the run folder, so they also outlive the daemon, and need no fsync.
+ * A confirmation outlives the leader's order for the copy, which the leader replaces when the
+ * volume's home is lost. The daemon keeps the confirmations in the run folder, so they also outlive
+ * the daemon, and need no fsync.
  *
- * A power cut may restart the managers and the peer, and destroy the home. So the driver also
- * saves the entries in the data folder, about once a minute and again without a sync. After a
+ * A power cut may restart the managers and this node, and destroy the home. So the daemon also
+ * saves the confirmations in the data folder, about once a minute and again without a sync. After a
  * boot, only the wall clock gives their age, as it does for a stored copy. */
 #include "applets/worker/transfers/transfer_assignment.h"
 #include "base/mem.h"
@@ -33,7 +34,8 @@ void confirmations_keep(struct duties *duties, struct slice id, struct confirmat
 	mem_free(map_set(&duties->confirmations, id, kept));
 }
 
-/* Returns true if the saved text is too far behind, and then counts all entries as saved. */
+/* Returns true if the confirmations in the data folder are so old that they must be saved again,
+ * and then marks all of them as saved. */
 static bool take_turn_to_save(struct duties *duties)
 {
 	bool is_due = false;

@@ -25,8 +25,9 @@
 
 enum {
 	IDLE_ROUND_LEVEL = 8,
-	/* After so many transfers in a row with changes, a round would only add a scan. A single
-	 * write may take two: its file gets no stamp while it is very recent. */
+	/* After this many transfers in a row with changes, checking for changes first would only
+	 * add a scan. A single write may cause two such transfers, because a very recently changed
+	 * file is not trusted to be unchanged. */
 	BUSY_CHANGES = 3,
 	/* rounds that this node begins at once; each needs a process on both nodes */
 	OWN_ROUNDS_MAX = 4,
@@ -50,7 +51,8 @@ struct idle_round {
 
 /* ---- both ends ---- */
 
-/* Returns the assignment that regularly copies that set, or nullptr. */
+/* Returns the leader's order that regularly copies the group of volumes with this id, or
+ * nullptr. */
 static struct transfer_assignment *find_assignment(const struct duties *duties,
 						   enum transfer_action action, const char *id,
 						   const char *node_id)
@@ -174,7 +176,8 @@ void idle_rounds_fetched(struct duties *duties, struct transfer_assignment *assi
 	idle->has_obstacle = copied->obstacle != nullptr;
 	idle->took_ms = copied->age_ms;
 	idle->inspected_ms = duties->step->now_ms;
-	/* A sender that dials must get the question before it calls again. */
+	/* If the sending node opens the connections, check early, so that it receives our question
+	 * before it connects again. */
 	if (idle->step && assignment->what->level >= IDLE_ROUND_LEVEL &&
 	    reverse_dial_is_needed(duties, assignment))
 		assignment->due_ms =
@@ -202,7 +205,8 @@ static bool may_ask(const struct duties *duties, const struct transfer_assignmen
 	       !shares_folder(duties, assignment);
 }
 
-/* Returns true if d may be checked early, in the round that is due for `first`. */
+/* Returns true if d's copy may be checked for changes early, together with the copy `first`, which
+ * is due. */
 static bool may_join(const struct duties *duties, const struct transfer_assignment *assignment,
 		     const struct transfer_assignment *first)
 {
@@ -273,8 +277,9 @@ static void plan_next_round(struct duties *duties, const struct idle_round *r,
 		assignment->due_ms = now_ms + rest_ms;
 }
 
-/* Schedules an immediate transfer for each of the round's copies that is not in `kept`. If `answer`
- * is given, it confirms the kept copies. If it is nullptr, they go into the question. */
+/* Schedules an immediate transfer for each copy in this check for changes that is not in `kept`. If
+ * the home's `answer` is given, it confirms that the kept copies are current. If it is nullptr, the
+ * kept copies go into the question to the home. */
 static void sort_copies(struct duties *duties, const struct idle_round *r, const struct list *kept,
 			const struct session_round *answer)
 {

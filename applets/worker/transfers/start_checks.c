@@ -35,8 +35,8 @@ void start_checks_begin(struct duties *duties, struct transfer_assignment *assig
 	struct transfer_check *check = &what->as.check;
 
 	assert(what->action == TRANSFER_CHECK);
-	/* Without managers, do not advance the marks: restarts on older data could catch up with
-	 * the newest mark. */
+	/* Without managers, do not advance the volumes' version counters: restarts on older data
+	 * could otherwise catch up with the newest counter. */
 	if (!duties->session->is_recalled)
 		check->added_steps = !session_is_alone(duties->session) ||
 				     start_checks_is_first(duties, assignment);
@@ -115,7 +115,8 @@ void start_checks_list(struct duties *duties, struct list *all)
 	}
 }
 
-/* reverse_dial_listen has written the lines: "TASK-ID FENCE-MS ALONE-MS". */
+/* Restores the fencing timers from the text that reverse_dial_listen wrote, with lines "TASK-ID
+ * FENCE-MS ALONE-MS". */
 void start_checks_recall_fences(struct duties *duties, struct slice text)
 {
 	while (text.len) {
@@ -171,7 +172,8 @@ static void fence_task(struct duties *duties, struct transfer_assignment *assign
 	worker_retry_at(duties->step, duties->step->now_ms);
 }
 
-/* Resets the fencing timer. A leader hears this node, so no copy takes over. */
+/* Resets the fencing timer. The node is in contact with a leader, so no copy of a volume will take
+ * over elsewhere. */
 static void pause_fences(struct duties *duties)
 {
 	if (!duties->alone_ms)

@@ -1,10 +1,16 @@
-/* transfer_assignment.h - one entry of the leader's list of transfers, as its node keeps it; for
- * the files of this folder. Pure.
+/* transfer_assignment.h - the node's state for one transfer that the leader has ordered. Pure.
+ *
+ * Only for the files of this folder. An "assignment" is one entry of the leader's list of
+ * transfers, and a "job" is one attempt to carry it out. A "draft" is a copy that a move makes
+ * while the tasks still run. An "idle round" checks that copies are still current without
+ * transferring them. A "second copy" of an image is a spare on another node.
  *
  * The leader repeats its whole list after each change, and a job may fail or take hours. So the
- * node keeps this state for each entry, and starts one job after another until the entry is over or
- * leaves the list. Calls go one way: from duties.c, which keeps the list, to transfer_jobs.c, which
- * decides when a job starts, to the files for each kind of job.
+ * node keeps this state for each assignment, and starts one job after another until the assignment
+ * is done or leaves the list.
+ *
+ * Calls go one way: from duties.c, which keeps the list, to transfer_jobs.c, which decides when a
+ * job starts, to the files for each kind of job.
  */
 #ifndef SB_APPLETS_WORKER_TRANSFERS_TRANSFER_ASSIGNMENT_H
 #define SB_APPLETS_WORKER_TRANSFERS_TRANSFER_ASSIGNMENT_H
@@ -21,7 +27,8 @@ enum {
 struct idle_state {
 	/* as in struct idle_copy, or "" if the assignment is not a periodic copy */
 	char id[ID_LEN + 1];
-	uint64_t step; /* the stored copy's step, or 0 if the next check must be a transfer */
+	/* the stored copy's version counter, or 0 if the next check must be a transfer */
+	uint64_t step;
 	uint64_t digest, fingerprint; /* these two and has_obstacle are as in struct idle_copy */
 	bool has_obstacle;
 	unsigned changes; /* the number of consecutive transfers that brought changes */
@@ -31,7 +38,7 @@ struct idle_state {
 };
 
 struct transfer_assignment {
-	const struct transfer *what; /* in duties.arena */
+	const struct transfer *what; /* the leader's order; allocated in duties.arena */
 	/* the result of a finished backup, in duties.arena; or NULL */
 	struct restic_report *result;
 	uint64_t job; /* the id of the running job, or 0 */
@@ -40,12 +47,13 @@ struct transfer_assignment {
 	unsigned failures; /* failed jobs for a second copy or a draft, not counting refusals */
 	int is_listed, is_over;
 	int is_change; /* restores, clears or removes a volume, without a task */
-	int has_marked; /* the transfer restores, clears or removes a volume, without a task */
+	int has_marked; /* a job has sent the volumes, and so set their version counters */
 	int has_failed; /* the last report had an error, which a refusal must not overwrite */
 	uint64_t step; /* receiver_step of its next job */
 	uint64_t checked_id; /* each job with a higher id has begun after the last check or draft */
-	int needs_rest; /* jobs with a higher id began after the last check or draft */
 	/* the job copies a stopped container's volumes, and is cancelled if the container starts */
+	int needs_rest;
+	/* the check before the container's start has passed */
 	int is_passed;
 	int needs_files; /* no job has copied the check's current `tracked` files yet */
 	/* the job copies only the `tracked` files, because its task is not about to start */
@@ -71,15 +79,15 @@ void transfer_jobs_cancel(struct duties *duties, const struct transfer_assignmen
 
 /* ---- idle_rounds.c ---- */
 
-/* Handles an entry of the leader's list. is_fresh: the entry is new, or has a new session or
+/* Handles a transfer in the leader's list. is_fresh: the transfer is new, or has a new session or
  * interval. */
 void idle_rounds_assign(struct transfer_assignment *assignment, bool is_fresh);
 /* Handles the report that a copy was stored. `facts` is "SAME,DIGEST,FINGERPRINT" from the job's
  * result. */
 void idle_rounds_fetched(struct duties *duties, struct transfer_assignment *assignment,
 			 const struct session_copied *copied, struct slice facts);
-/* Call it for an assignment that is due. Returns true if an idle round replaces the assignment's
- * job. */
+/* Call it for a copy that is due. Returns true if a cheap check for changes (an idle round)
+ * replaces the transfer. */
 bool idle_rounds_replace_fetch(struct duties *duties, struct transfer_assignment *assignment);
 /* Handles the end of a job. Returns false if the job does not belong to a round. */
 bool idle_rounds_ended(struct duties *duties, const struct event_transfer_done *ev);
@@ -95,7 +103,7 @@ void image_transfers_end_fetch(struct duties *duties, int is_over, int has_image
  * list has an entry for the task. */
 void image_transfers_await_sources(struct duties *duties, const struct worker_task *fetcher,
 				   int is_answered);
-/* These handle the end of an image fetch: for a task, and for a second copy. */
+/* These handle the end of an image fetch: for a task, and for a spare copy of the image. */
 void image_transfers_fetch_ended(struct duties *duties, struct transfer_assignment *assignment,
 				 const struct event_transfer_done *ev);
 void image_transfers_copy_ended(struct duties *duties, struct transfer_assignment *assignment,
@@ -137,12 +145,12 @@ struct confirmation {
 	uint64_t saved_ms; /* the began_ms that would outlive a boot; 0: none */
 };
 
-/* Stores a confirmation. `id` is as in struct idle_copy. */
+/* Stores when a volume's copy was confirmed to be current. `id` is as in struct idle_copy. */
 void confirmations_keep(struct duties *duties, struct slice id, struct confirmation c);
 /* Adds the confirmations to the effect, as a text for confirmations_recall. Drops those that are no
  * longer needed. */
 void confirmations_write(struct duties *duties, struct effect_transfers *x);
-/* Sends the confirmations to a new leader. */
+/* Tells a new leader when each copy on this node was last confirmed to be current. */
 void confirmations_remind(struct duties *duties);
 
 /* ---- reverse_dial.c: the sender of volumes dials, if the receiver cannot reach it ---- */
@@ -162,8 +170,8 @@ bool reverse_dial_ended(struct duties *duties, struct transfer_assignment *assig
 /* Notes at the sender that an idle round has asked about the copy, or has found a change. */
 void reverse_dial_scanned(struct duties *duties, struct transfer_assignment *assignment,
 			  bool is_same);
-/* Tells the driver whether other nodes may connect to this one, and gives it the fences and
- * confirmations to store. */
+/* Tells the daemon whether other nodes may connect to this one. Also gives it two things to store:
+ * the fencing timers, and the times at which copies were confirmed to be current. */
 void reverse_dial_listen(struct duties *duties);
 /* Returns when the next copy should begin. Call it after a copy's job has ended. */
 uint64_t reverse_dial_next_copy_ms(const struct duties *duties,

@@ -20,8 +20,8 @@ static unsigned *jobs_like(struct duties *duties, const struct transfer_assignme
 	return &duties->jobs[assignment->what->action][assignment->what->is_image];
 }
 
-/* Returns true if the assignment would give one node all job slots of a kind. That node may
- * hang. */
+/* Returns true if starting this job would leave all concurrent jobs of its kind talking to the same
+ * node, which may hang. */
 static bool would_starve_others(struct duties *duties, const struct transfer_assignment *assignment)
 {
 	unsigned same = 0;
@@ -174,8 +174,8 @@ static void fetching_ended(struct duties *duties, struct transfer_assignment *as
 	const int is_quiet = reverse_dial_ended(duties, assignment, ev->err);
 
 	/* No engine event reports new files, so list the volumes again. The leader must know of
-	 * other data under these names before it gets the draft's report, because it then stops the
-	 * tasks. */
+	 * other data under these names before it learns that a move's preliminary copy is unpacked,
+	 * because it then stops the tasks. */
 	if (assignment->is_unpacking) {
 		volume_report_changed(duties->volumes, 0);
 		assignment->checked_id = duties->step->last_id;
@@ -307,7 +307,8 @@ static void update_assignment(struct duties *duties, struct transfer_assignment 
 	}
 	if (assignment->what->action == TRANSFER_CHECK)
 		start_checks_pump(duties, assignment);
-	/* The leader has now received the list of volumes, so the draft may be reported. */
+	/* The leader has now received the list of volumes, so the move's preliminary copy may be
+	 * reported. */
 	if (assignment->awaits_list &&
 	    volume_report_is_sent(duties->volumes, assignment->checked_id)) {
 		assignment->awaits_list = 0;

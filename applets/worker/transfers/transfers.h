@@ -30,14 +30,14 @@ struct volume_report {
 	struct list sizes; /* struct session_holding, by name */
 	struct list stored, contents, logs; /* as in struct session_holdings */
 	bool sends_logs; /* the leader has asked for the sizes of logs */
-	/* Each maps a volume's name to its struct volume_mark: */
+	/* Each maps a volume's name to its version counters (struct volume_mark): */
 	struct map known; /* the newest marks that the managers know */
 	struct map expected; /* the content of `known` when list_job began */
 	struct map listed; /* the result of the job `listed_id` */
 	uint64_t listed_id;
 };
 
-/* The node's transfer assignments. */
+/* The transfers of volumes and images that the leader has ordered this node to carry out. */
 struct duties {
 	struct step_context *step;
 	const struct worker_engine *engine;
@@ -49,7 +49,7 @@ struct duties {
 	struct map all; /* of struct transfer_assignment */
 	struct map reversed; /* pairs of nodes for which the sender connects (reverse_dial.c) */
 	struct map rounds; /* id of its job -> an open round of idle_rounds.c */
-	struct map confirmations; /* id of a set's first volume -> struct confirmation */
+	struct map confirmations; /* id of the first volume in a copy -> struct confirmation */
 	struct arena arena;
 	/* running jobs for each action: [0] for volumes, [1] for images */
 	unsigned jobs[TRANSFER_ACTIONS][2];
@@ -80,14 +80,16 @@ bool transfer_jobs_is_fetching(const struct duties *duties);
 
 /* Handles an idle round's message that the leader has forwarded. */
 void idle_rounds_take(struct duties *duties, const struct session_round *message);
-/* Takes over the confirmations of an earlier process's last EFFECT_TRANSFERS. */
+/* Takes over the times at which copies were confirmed to be current, from an earlier process's last
+ * EFFECT_TRANSFERS. */
 void confirmations_recall(struct duties *duties, struct slice text, bool is_of_this_boot);
 
 /* ---- image_transfers.c: images from other nodes ---- */
 
 /* Asks for the image of a task at IMAGE_STEP_FETCH, unless another task is fetching. */
 void image_transfers_fetch(struct duties *duties, struct worker_task *t);
-/* Returns the second copies that this node should get: struct session_image, for this step. */
+/* Returns the images of which this node should fetch a spare copy, as a list of struct
+ * session_image, valid in this step. */
 struct list image_transfers_second_copies(struct duties *duties);
 
 /* ---- volume_transfers.c: what the transfers of volumes mean for tasks and for prunes ---- */
@@ -99,14 +101,17 @@ bool volume_transfers_hold_task(struct duties *duties, const struct worker_task 
 bool volume_transfers_copy_task(struct duties *duties, const struct task *t);
 /* Adds the names of the volumes that the swarm needs here to the map, as its keys. */
 void volume_transfers_needed(struct duties *duties, struct map *names);
-/* Returns true if the swarm may need this node's copy in that folder. */
+/* Returns true if the swarm may need the copy of volumes that this node stores in the folder named
+ * `slot`. */
 bool volume_transfers_keep_copy(const struct duties *duties, const char *slot);
 
 /* ---- start_checks.c and backup_results.c ---- */
 
-/* Appends the checks and the known marks to a list of struct transfer_message, for this step. */
+/* Appends the checks before container starts, and the volumes' known version counters, to a list of
+ * struct transfer_message that is valid in this step. */
 void start_checks_list(struct duties *duties, struct list *all);
-/* Takes over an earlier process's fences (start_checks.c), until the first duties_assign. */
+/* Takes over an earlier process's fencing timers (start_checks.c), until the first
+ * duties_assign. */
 void start_checks_recall_fences(struct duties *duties, struct slice text);
 /* Reports a line of progress, and returns 1, if the data is from the job of a backup. */
 int backup_results_progress(struct duties *duties, const struct event_engine_data *ev);
@@ -131,15 +136,16 @@ void writers_list(struct worker_tasks *tasks, const struct worker_task *first,
 void volume_report_done(struct volume_report *volumes);
 /* Starts or stops the volume reports. Call it with 0 when a session begins or ends. */
 void volume_report_want(struct volume_report *volumes, int is_wanted);
-/* Reads the known marks from the leader's list of struct transfer_message. */
+/* Reads the volumes' version counters that the managers know from the leader's list of struct
+ * transfer_message. */
 void volume_report_assign(struct volume_report *volumes, const struct list *transfers);
-/* Returns the newest mark that the managers know of this volume; zeros: none. */
+/* Returns the newest version counters of this volume that the managers know, or zeros. */
 struct volume_mark volume_report_known(const struct volume_report *volumes, const char *name);
 /* Returns true if a job with an id above after_id has listed the volumes for the leader. Also true
  * if the node keeps failing to list them, or that job hangs. */
 bool volume_report_is_sent(const struct volume_report *volumes, uint64_t after_id);
-/* Works like volume_report_is_sent, but the managers must also have stored these volumes' marks
- * from that list. */
+/* Works like volume_report_is_sent, but the managers must also have stored these volumes' version
+ * counters from that list. */
 bool volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
 			    uint64_t after_id);
 /* Handles measure_volumes. with_logs: the order has measure_logs, too. */

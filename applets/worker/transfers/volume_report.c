@@ -53,7 +53,8 @@ struct volume_mark volume_report_known(const struct volume_report *volumes, cons
 	return get_mark(&volumes->known, name);
 }
 
-/* Returns true if the last list differs from the mark in more than the steps of copies. */
+/* Returns true if the volume's version counters in the last listing differ from `mark`, apart from
+ * the counter that each copy advances. */
 static bool differs_from_list(const struct volume_report *volumes, struct volume_mark mark)
 {
 	const struct volume_mark listed = get_mark(&volumes->listed, mark.name);
@@ -62,8 +63,8 @@ static bool differs_from_list(const struct volume_report *volumes, struct volume
 	       !map_find(&volumes->listed, slice_of(mark.name));
 }
 
-/* The leader compares each list with the marks that it expects, so it needs a new list when those
- * marks change. */
+/* The leader compares each list of volumes with the version counters that it expects, so it needs a
+ * new list when those counters change. */
 void volume_report_assign(struct volume_report *volumes, const struct list *transfers)
 {
 	struct map old = volumes->known;

@@ -9,7 +9,8 @@ enum {
 	TOO_SLOW_MS = 300000, /* the pause after a snapshot that froze the task for too long */
 	CHANGE_AGAIN_MS = 2500, /* the leader withdraws a failed change, if it gets the report */
 	CHANGE_AGAIN_MAX_MS = 60000,
-	/* after a slower first draft, so much has changed that another draft follows */
+	/* a move makes another preliminary copy if the first took longer, since much has changed
+	 * meanwhile */
 	QUICK_DRAFT_MS = 5000,
 	QUICK_REDRAFT_MS = 600000, /* the limit for a later draft, which mostly compares files */
 	LONG_DRAFT_MS = 60000,
@@ -36,7 +37,8 @@ bool volume_transfers_is_resting(struct duties *duties, const struct transfer *x
 	return t && t->phase == PHASE_RESTARTABLE;
 }
 
-/* A draft need not be consistent, so any container may run or start during it. */
+/* A move's preliminary copy (a draft) need not be consistent, so any container may run or start
+ * during it. */
 bool volume_transfers_may_send(struct duties *duties, const struct transfer_assignment *assignment)
 {
 	const struct transfer *x = assignment->what;
@@ -139,8 +141,8 @@ bool volume_transfers_hold_task(struct duties *duties, const struct worker_task 
 	return t->phase == PHASE_READY && !is_checked;
 }
 
-/* Returns true while a volume of the task must still be restored or cleared. A check would set
- * marks that hide this. */
+/* Returns true while a volume of the task must still be restored or cleared. The check before the
+ * start must wait, because it would write version counters that hide this. */
 bool volume_transfers_await_content(struct duties *duties, const struct worker_task *t)
 {
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
@@ -207,8 +209,8 @@ void volume_transfers_fetch_ended(struct duties *duties, struct transfer_assignm
 		if (++assignment->drafts < DRAFTS_MAX && took_ms > quick_ms &&
 		    !assignment->has_failed)
 			return;
-		/* The tasks stop now. Start no further draft, because their end would cancel its
-		 * unpacking. */
+		/* The tasks stop now. Start no further preliminary copy, because the tasks' end
+		 * would cancel its unpacking. */
 		assignment->due_ms = duties->step->now_ms + TOO_SLOW_MS;
 	}
 	if (ev->err == ERR_DENIED && (assignment->tries < QUIET_TRIES || assignment->has_failed))
@@ -276,7 +278,7 @@ void volume_transfers_send_ended(struct duties *duties, struct transfer_assignme
 	if (err < 0 || !assignment->has_marked) /* the peer reports each further step */
 		volume_report_changed(duties->volumes, 0);
 	assignment->has_marked = err == 0;
-	/* A copy has no step while one of its volumes does not exist yet. */
+	/* A copy has no version counter while one of its volumes does not exist yet. */
 	for (uint32_t i = 0; i < assignment->what->volumes.count; i++) {
 		if (!volume_report_known(duties->volumes, assignment->what->volumes.items[i])
 			     .generation)
