@@ -1,9 +1,10 @@
 /*
- * Gives each manager the leader's clock (model/leader_clock.h). Implements the clocks part of
- * private.h.
+ * Sends the leader's time to the other managers (model/leader_clock.h). Implements the clocks part
+ * of private.h.
  *
- * A manager advances a reading with its own monotonic clock. So the leader sends a reading only to
- * a new connection, after a jump, and now and then to correct drift.
+ * A manager extrapolates the last time that it has received with its own monotonic clock. So the
+ * leader sends its time only to a new connection, after its clock has jumped, and now and then to
+ * correct drift.
  */
 #include "applets/manager/private.h"
 #include "base/bytes.h"

@@ -1,8 +1,11 @@
 /*
- * Passes on the messages of idle rounds (worker/transfers/idle_rounds.c), and notes which copies
- * they confirm (mounts/whole_copy.h). Implements the idle_copies part of private.h.
+ * Relays the checks that a volume's copy is still current. Implements the idle_copies part of
+ * private.h.
  *
- * Each manager answers reads and may become the leader, so the leader tells all of them.
+ * In such a check (an idle round, worker/transfers/idle_rounds.c), the node with the copy (the
+ * peer) asks the volume's home node through the leader. An answer that the volume is unchanged
+ * confirms the copy (mounts/whole_copy.h). Each manager answers reads and may become the leader, so
+ * the leader tells all of them about a confirmation.
  *
  * Easy to get wrong: any clock may have jumped or stood still since a confirmation. So a
  * confirmation has both the swarm's time and an age, and the earlier of the two moments is used.
@@ -96,7 +99,8 @@ void idle_copies_tell_all(struct step *s, const struct peer_up *p)
 
 /* ---- the nodes' messages ---- */
 
-/* Returns true if the state has that very copy, and its nodes are those of the message. */
+/* Returns true if the state has exactly the version of the volume's copy that c describes, and the
+ * message is between the volume's home and the node with that copy. */
 static bool is_known_copy(const struct step *s, const char *from, const struct session_round *in,
 			  const struct idle_copy *c)
 {
@@ -116,7 +120,8 @@ static bool is_known_copy(const struct step *s, const char *from, const struct s
 	       slice_is(slice_of(is_answer ? from : in->node_id), volume_home(v)->node_id);
 }
 
-/* Returns the confirmation that an answer or a reminder gives for that copy. */
+/* Returns c with the time at which the volume's copy was known to be current, according to the
+ * node's message. */
 static struct idle_copy date_copy(const struct step *s, const struct session_round *in,
 				  const struct idle_copy *c)
 {
@@ -162,12 +167,13 @@ void idle_copies_report(struct step *s, const char *from, const struct session_r
 	case ROUND_QUESTION:
 		out.asked_at = s->ev->wall_ns;
 		if (!out.copies.count || !pass_on(s, in->node_id, &out))
-			(void)pass_on(s, from, /* otherwise the peer times out */
+			(void)pass_on(s, from, /* so that the asking node need not time out */
 				      &(struct session_round){ ROUND_ANSWER, in->id,
 							       .node_id = in->node_id });
 		break;
 	case ROUND_ANSWER:
-		/* A peer that has gone meanwhile may no longer have the copies. */
+		/* Confirm the copies only if their node is still connected; otherwise it may have
+		 * lost them. */
 		if (pass_on(s, in->node_id, &out))
 			confirm_copies(s, &dated);
 		break;

@@ -1,6 +1,6 @@
 /*
- * Keeps a log away from binaries that do not understand it. Implements the levels part of
- * private.h; see also model/level.h.
+ * Keeps the Raft log away from binaries that are too old to understand it. Implements the levels
+ * part of private.h; a level is a format version, see model/level.h.
  *
  * Such a binary would drop fields and skip entries. Two rules prevent that. Both use the level of
  * our log, which includes entries that are not committed yet:
@@ -31,7 +31,8 @@ static uint32_t log_level(const struct manager *m)
 	return applied;
 }
 
-/* Returns 0 if that manager is not connected. */
+/* Returns the level that the binary of the manager with that Raft id supports, or 0 if that manager
+ * is not connected. */
 static uint32_t level_of_peer(const struct manager *m, uint64_t id)
 {
 	const struct peer_up *p = membership_peer(m, id);

@@ -53,8 +53,8 @@ void monitor_done(struct monitor *m)
 	view_health_done(&m->health);
 }
 
-/* A removed node's absence is kept while it has tasks: they are given up later, and have been
- * missing since the node fell silent. */
+/* Forgets since when a removed node has been silent, once its last task is gone. Its tasks are
+ * given up only later, and count as missing since that time. */
 static void forget_absence(struct monitor *m, const struct state *state, const char *node_id)
 {
 	struct state_tasks it;

@@ -5,16 +5,18 @@
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/settings.h"
 
-/* No release has an order that shows a text. But each release logs 64 bytes of an invalid value,
- * and ignores the order that contains it. So the refusal is sent as an invalid role. */
+/* Old nodes understand no message that shows a text. But each release logs 64 bytes of an invalid
+ * value, and ignores the message that contains it. So the refusal is sent as an invalid role. */
 #define REFUSAL \
 	"{\"Node\":{\"Role\":\"this swarmbox is too old: install the managers' version here\"}}"
-/* The first piece of an assignment replaces the node's transfers, which have the fences. Tasks and
- * the netmap would only change with the last piece. */
+/* Turns a node's fencing off. It looks like the first piece of a new assignment, which replaces the
+ * node's list of transfers, including their fencing. The node's tasks and netmap would only change
+ * with the last piece, which never comes. */
 #define NO_TRANSFERS "{\"Assign\":{\"Complete\":true,\"More\":true,\"NetmapMore\":true}}"
 
-/* An order is lost if its session ends. But the node answers REFUSAL with a request for all
- * assignments, and so confirms the order before it. */
+/* How far the leader has got in turning the node's fencing off. A message is lost if its session
+ * ends. But the node answers REFUSAL with a request for all assignments, and so confirms that it
+ * has received NO_TRANSFERS before that. */
 enum fence {
 	FENCE_UNTOUCHED,
 	FENCE_LIFTING, /* this session has got NO_TRANSFERS, and then REFUSAL */
@@ -86,13 +88,15 @@ bool older_nodes_refuse(struct older_nodes *o, const struct state *s, const char
 			    node_id,
 			    stored->description.hostname ? stored->description.hostname : "");
 	n->is_logged = true;
-	/* While it awaits the assignment's next piece, the node would restart no container. */
+	/* The fencing is off now, but the node awaits the rest of the assignment, and would restart
+	 * no container meanwhile. So restart its session. */
 	if (n->fence == FENCE_LIFTING && report->resync) {
 		n->fence = FENCE_LIFTED;
 		n->is_restarting = true;
 		return true;
 	}
-	/* A copy may have taken over from a node that is down. */
+	/* Leave the fencing on for a node that is marked as down: a copy may have taken over
+	 * already. */
 	if (n->fence == FENCE_UNTOUCHED && stored->status.state != NODE_DOWN &&
 	    has_fenced_container(s, report)) {
 		n->fence = FENCE_LIFTING;

@@ -2,10 +2,12 @@
  *
  * Such a node keeps its connection, but its session is not served, and only its description is
  * read. A closed connection would make it dial again at once, and SESSION_REMOVED would be final.
- * Without orders it keeps its containers, as it does whenever there is no leader.
+ * Without instructions from the leader it keeps its containers, as it does whenever there is no
+ * leader.
  *
- * One thing would still stop the containers: the fence of a copied volume (COPY_FENCE_LABEL). No
- * copy takes over from a refused node, so the leader lifts that fence.
+ * One thing would still stop the containers: fencing (COPY_FENCE_LABEL), by which a node that is
+ * cut off stops the tasks of a copied volume, so that the copy can take over. No copy takes over
+ * from a refused node, so the leader turns that node's fencing off.
  *
  * sessions.c calls this module, and owns the sessions.
  */
@@ -18,7 +20,8 @@
 /* The refused nodes of one leadership. Zeroed at first. */
 struct older_nodes {
 	struct map all; /* private: node id -> struct older_node */
-	uint64_t checked_index; /* private: the state had all of these nodes at this entry */
+	/* private: the Raft index at which all these nodes were last known to exist */
+	uint64_t checked_index;
 };
 
 void older_nodes_done(struct older_nodes *o);

@@ -36,7 +36,8 @@ void audit_change(struct call *c);
  * handler may go on. Otherwise the entry must be committed first: the handler must return
  * API_RECORD, without having done anything. */
 [[nodiscard]] bool audit_admit(struct call *c, const char *result);
-/* Returns true if the log already has the same event by the same author, from the last hour. */
+/* Returns true if the audit log already has the call's event, by the same author, from the last
+ * hour. */
 bool audit_is_repeated(const struct call *c);
 /* Writes the audit event only to this node's log, and at a limited rate. */
 void audit_mention(struct call *c, const char *result);

@@ -60,7 +60,8 @@ static bool is_outcome_entry(const struct audit_entry *e)
 	       strcmp(result, "done: " AUDIT_OUTCOMES_FORCED) == 0;
 }
 
-/* Returns the service for which the request can still have an outcome, or NULL. */
+/* Returns the service that audit entry `number` is about. Returns NULL if that request can no
+ * longer get an outcome: its entry or its service is gone, or it is over an hour old. */
 static const struct service *find_requested_service(const struct pass *pass, uint64_t number)
 {
 	if (number < audit_log_first(&pass->state->audit))
@@ -130,9 +131,9 @@ static const char *word_failure(struct arena *a, const char *reason)
 	return arena_printf(a, FAILED_PREFIX "...%s", tail + strcspn(tail, " "));
 }
 
-/* Returns true if a forced update without a status has yet to replace tasks. (The status is also
- * missing if there was nothing to replace.) A task that has ended permanently is not active, but
- * the update replaces it, too. */
+/* Returns true if a forced update of a service, which has no update status yet, must still replace
+ * tasks. (The status is also missing if there was nothing to replace.) A task that has ended
+ * permanently is not active, but the update replaces it, too. */
 static bool is_replacement_awaited(const struct conditions *all, int64_t asked_ns)
 {
 	bool has_new_task = false;
@@ -147,7 +148,8 @@ static bool is_replacement_awaited(const struct conditions *all, int64_t asked_n
 	return all->count > 0 && !has_new_task;
 }
 
-/* This function and the next return the request's result, or NULL while the request is open. */
+/* judge_start and judge_forced_update return the result for the audit log ("done" or "failed:
+ * ..."), or NULL while the request is still being carried out. */
 static const char *judge_start(const struct pass *pass, const struct service *s, int64_t asked_ns)
 {
 	const struct conditions all = service_slots(pass->arena, pass->state, s);

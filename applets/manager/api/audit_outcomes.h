@@ -24,8 +24,8 @@ struct audit_outcomes {
 
 void audit_outcomes_init(struct audit_outcomes *all);
 void audit_outcomes_done(struct audit_outcomes *all);
-/* Returns true if an audit event with this action and detail gets an outcome. detail may be
- * NULL. */
+/* Returns true if the leader later logs "done" or "failed" for an audit event with this action and
+ * detail. detail may be NULL. */
 bool audit_outcomes_follow(const char *action, const char *detail);
 /* Adds outcome entries for finished requests to the pass's transaction, a limited number at a
  * time. */

@@ -83,7 +83,7 @@ const struct node *autonomous_unreached(const struct api_context *context, const
 		       n;
 }
 
-/* names: at least one. */
+/* Sorts the names, of which there must be at least one, and returns "a, b, c and N more". */
 static const char *join_first_names(struct arena *a, struct strings names)
 {
 	strings_sort(&names);

@@ -38,7 +38,8 @@ static int check_all_nodes(struct call *c, bool turns_on)
 	return 0;
 }
 
-/* The tunnel carries no jumbo frames, and a container's MTU cannot change. */
+/* Refuses encryption if a network's MTU is too large: the encrypted tunnel carries no jumbo frames,
+ * and a container's MTU cannot change. Returns 0, or -1 after replying with an error. */
 static int check_all_networks(struct call *c)
 {
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NETWORK); e;

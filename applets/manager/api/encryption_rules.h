@@ -1,8 +1,9 @@
-/* encryption_rules.h - what the API refuses about encryption (model/encryption.h). Pure.
+/* encryption_rules.h - checks requests that switch encryption between nodes on or off. Pure.
  *
- * All nodes switch between the plain and the encrypted path at once, and a node that missed the
- * switch could reach no other node. So each node must be ready and able to switch, and the client
- * must first have asked the nodes to check both paths (swarm/swarm/encryption_switch.h).
+ * All nodes switch between plain traffic and the encrypted tunnel (model/encryption.h) at once, and
+ * a node that missed the switch could reach no other node. So each node must be ready and able to
+ * switch, and the client must first have asked the nodes to test both kinds of connection
+ * (swarm/swarm/encryption_switch.h).
  */
 #ifndef SB_APPLETS_MANAGER_API_ENCRYPTION_RULES_H
 #define SB_APPLETS_MANAGER_API_ENCRYPTION_RULES_H

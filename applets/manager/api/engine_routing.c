@@ -179,8 +179,8 @@ static struct engine_route route_container(struct arena *a, struct engine_routin
 	return r;
 }
 
-/* Returns the node that holds the best data of the tasks' volume, or NULL if the data of the
- * client's node is as good. v may be NULL. */
+/* Returns v's record of the node that has the volume's most current data, or NULL if the data on
+ * the client's own node is as good. v may be NULL. */
 static const struct volume_holder *find_far_holder(struct engine_routing_origin o,
 						   const struct volume *v)
 {
@@ -242,7 +242,7 @@ static const char *with_tasks_id(struct arena *a, struct engine_routing_origin o
 
 	if (!*to.word || !to.node_id)
 		return arena_str(a, text);
-	/* on failure, no local name takes precedence */
+	/* If parsing fails, no local container's name takes precedence over the task's name. */
 	(void)json_parse(a, o.locals, &locals, NULL);
 	for (const struct json *e = json_first(locals); e; e = json_next(e))
 		for (const struct json *n = json_first(json_get(e, "Names")); n; n = json_next(n))
@@ -290,7 +290,8 @@ static void route_creation(struct arena *a, struct engine_routing_origin o, stru
 	buf_done(&b.text);
 }
 
-/* For the requests that connect a container to a network, or disconnect it. */
+/* Handles a request that connects a container to a network, or disconnects it: replaces a task's
+ * name in the body by the id of the task's container. */
 static void route_connection(struct arena *a, struct engine_routing_origin o,
 			     struct engine_route *r)
 {
@@ -310,8 +311,9 @@ static void route_connection(struct arena *a, struct engine_routing_origin o,
 	buf_done(&b.text);
 }
 
-/* Refuses Docker's Compose for a project that the swarm runs. Refusing the list is enough: each of
- * its commands lists the project's containers before it changes one. */
+/* Returns an error text if Docker's Compose lists the containers of a project that the swarm runs,
+ * or else NULL. Refusing the list is enough: each Compose command lists the project's containers
+ * before it changes one. */
 static const char *refuse_dockers_compose(struct arena *a, const struct state *state,
 					  const struct http_head *head, struct slice query)
 {
@@ -356,7 +358,8 @@ static const char *copy_parameter(struct arena *a, struct slice query, const cha
 	return arena_str(a, value);
 }
 
-/* Replaces the container in the query, if the request goes to a task's container. */
+/* Routes `docker commit`. If the query's container belongs to a task, replaces its name in *query
+ * by the container's id. */
 static struct engine_route route_commit(struct arena *a, struct engine_routing_origin o,
 					struct slice method, struct slice *query)
 {
@@ -489,7 +492,8 @@ static enum request_subject classify_request(struct slice method, struct slice p
 	return ABOUT_OTHER;
 }
 
-/* path: without the API's version. May replace the query. */
+/* Decides which engine answers the request, and may replace *query. path: the request's path
+ * without the API version. */
 static struct engine_route route_request(struct arena *a, struct engine_routing_origin o,
 					 const struct http_head *head, struct slice path,
 					 struct slice *query)

@@ -25,7 +25,8 @@ enum { ENGINE_ROUTING_ID_LEN = 64 }; /* the length of an engine's ids */
 /* All texts are in the arena. */
 struct engine_route {
 	const char *refusal; /* why no engine may answer; or NULL */
-	/* the node to ask; NULL if `exec` determines it, or the request concerns no task */
+	/* the node whose engine answers; NULL if the node follows from `exec`, or the request
+	 * concerns no task */
 	const char *node_id;
 	const char *target; /* the request target to send to that node's engine */
 	const char *word; /* the name or id by which the client refers to the container, or NULL */

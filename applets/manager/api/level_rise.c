@@ -27,7 +27,8 @@ static void find_blockers(const struct api_context *context, uint32_t level, str
 		const struct node *n = state_entry(e);
 		const struct api_manager *m = api_manager_find(context, n->meta.id);
 		int is_ready = n->status.state == NODE_READY;
-		/* Managers that have left, or were lost to --force-new-cluster, keep their role. */
+		/* The role alone is not enough: managers that have left, or were lost to
+		 * --force-new-cluster, keep it. */
 		int manages = m || (n->spec.role == ROLE_MANAGER && is_ready);
 
 		if (manages && (node_level(n) < level || (m && m->level && m->level < level)))
@@ -38,7 +39,8 @@ static void find_blockers(const struct api_context *context, uint32_t level, str
 		else if (n->description.is_on_trial && (manages || is_ready))
 			list_name(context, &b->trying, monitor_node_name(n));
 	}
-	/* A member whose node the state lacks, or the second member of a node. */
+	/* The level is also unknown for a Raft member that has no node object, and for a second
+	 * Raft member of the same node. */
 	for (uint32_t i = 0; i < context->manager_count; i++) {
 		const struct api_manager *m = &context->managers[i];
 

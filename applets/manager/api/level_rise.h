@@ -1,9 +1,9 @@
-/* level_rise.h - when the swarm's level may rise, and what keeps it down. Pure.
+/* level_rise.h - when the swarm's feature level may rise, and what keeps it down. Pure.
  *
- * The level (model/level.h) rises by one when every manager is connected and supports the next
- * level, no node is in the test run of a new binary, and the operator does not hold the level. It
- * never falls. The leader decides by this rule, and refusals and `health` use it for their
- * explanations.
+ * The level (model/level.h) determines which features and formats the swarm may use. It rises by
+ * one when every manager is connected and supports the next level, no node is in the test run of a
+ * new binary, and the operator has not set --hold-level. It never falls. The leader decides by this
+ * rule, and error messages and `health` use it for their explanations.
  */
 #ifndef SB_APPLETS_MANAGER_API_LEVEL_RISE_H
 #define SB_APPLETS_MANAGER_API_LEVEL_RISE_H
@@ -27,7 +27,8 @@ struct state;
 [[nodiscard]] const char *level_rise_excludes(const struct api_context *context, uint32_t level);
 /* Returns true if that manager is connected, but its binary is too old to work with this one. */
 bool level_rise_is_behind(const struct api_context *context, const struct api_manager *m);
-/* Returns the message for users while migrate_is_held is true. */
+/* Returns the message for users if --hold-level keeps the swarm at a level that is too low for this
+ * binary (migrate_is_held). */
 const char *level_rise_held(const struct state *s, struct arena *a);
 /* Returns the message for users of a manager that is too old for the swarm
  * (context->lacks_level). */

@@ -7,7 +7,8 @@
 
 struct near {
 	const char *stack, *prefix;
-	struct slice names, networks, keys; /* each with commas between its words */
+	/* the query's parameters, each a comma-separated list */
+	struct slice names, networks, keys;
 };
 
 struct near *near_read(struct arena *a, struct slice query)
@@ -69,8 +70,8 @@ static bool shares_network(const struct near *n, const struct state *s, const st
 	return false;
 }
 
-/* A service with the same key and with mounts may be the same service under the project's former
- * name, and write to the same data. */
+/* Returns true if the service has mounts, and its name in its compose file is among n->keys. It may
+ * be the same service under the project's former name, and write to the same data. */
 static bool is_mounting_namesake(const struct near *n, const struct service_spec *spec)
 {
 	const struct container_spec *c = spec->task_template.container_spec;

@@ -13,14 +13,14 @@ struct near;
 /* Reads the parameters near, names, networks and keys into a. Returns NULL if `near` is absent. */
 struct near *near_read(struct arena *a, struct slice query);
 /*
- * Returns true for an object of the stack, and for one whose name begins with "STACK_" or is among
- * `names`. Also for these:
+ * Returns true if the object concerns the stack: it belongs to the stack, or its name begins with
+ * "STACK_" or is among `names`. Also returns true for:
  *
- *	a service in a network of the stack, with that prefix, or among `networks`
- *	a service with mounts whose key in its compose file is among `keys`
- *	a task whose service is the stack's, or was removed
- *	a folder, a volume that the stack has mounted, and a volume that no stack has mounted
- *	an object of any other kind than these, networks, secrets and configs
+ * - a service in a network that belongs to the stack, begins with "STACK_", or is among `networks`;
+ * - a service that has mounts, and whose name in its compose file is among `keys`;
+ * - a task whose service belongs to the stack, or was removed;
+ * - a folder, a volume that the stack has mounted, and a volume that no stack has mounted;
+ * - any object that is not a service, task, volume, network, secret or config.
  */
 bool near_includes(const struct near *n, const struct state *s, enum object_kind kind,
 		   const void *object);

@@ -70,7 +70,8 @@ bool payload_versions_is_superseded(const struct payload *p, const char *data)
 	return has_superseded_digest(p, slice_of(digest));
 }
 
-/* Returns true if a later version has this data, and a rollback has given its name back to p. */
+/* Returns true if a later version of the secret or config p has data with this digest, and a
+ * rollback has made p the current version again. */
 static bool was_rolled_back(const struct call *c, const struct payload *p, struct slice digest)
 {
 	for (struct map_entry *e = state_first(c->turn->state, c->kind); e; e = map_next(e)) {
@@ -106,9 +107,9 @@ void payload_versions_note_source(struct call *c, struct payload *p)
 	p->file = read_source_hash(c, "file");
 }
 
-/* Returns true if the file has an earlier content of the object, and so is outdated. The exception
- * is the checkout that sent the current content: if its file returns to an earlier one, that is an
- * edit. */
+/* Returns true if the client's file, given by its digest, has an earlier content of the secret or
+ * config, and so is outdated. The exception is the checkout that sent the current content: if its
+ * file returns to an earlier content, that is an edit. */
 static bool is_former_file(struct call *c, const struct payload *p, struct slice digest)
 {
 	const struct payload *named = state_find_name(c->turn->state, c->kind, p->spec.name);

@@ -15,11 +15,13 @@ enum { PAYLOAD_COMPARED_MAX = 16 << 20 }; /* the most bytes that are hashed for 
 
 /* Returns true if the service is in the object's stack. */
 bool payload_versions_is_of_stack(const struct payload *p, const struct service *s);
-/* Returns the value of the field `superseded` for the object that replaces `old`, or NULL. */
+/* Returns the field `superseded` for the secret or config that replaces `old`: a salted hash of the
+ * data that a manual rotation has replaced; or NULL. */
 const char *payload_versions_supersede(struct call *c, const struct payload *old);
-/* Returns true if a rotation by hand has superseded this data, which may be NULL. */
+/* Returns true if p got its content by a manual rotation that replaced `data`. data may be NULL. */
 bool payload_versions_is_superseded(const struct payload *p, const char *data);
-/* Fills in `former`, `sender` and `file` of an object that receives its name by this request. */
+/* Records where the content of a secret or config comes from, when this request gives it its name:
+ * the name's earlier contents (`former`), the sending checkout (`sender`) and the `file`. */
 void payload_versions_note_source(struct call *c, struct payload *p);
 
 /* POST /secrets/compare and /configs/compare, with {"ID":"SHA-256 of the base64 of a file"}.

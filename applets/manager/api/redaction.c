@@ -9,7 +9,8 @@
 
 enum { HIDDEN_TEXT_MAX = 16 << 10 }; /* several times the longest problem or warning */
 
-/* A claim is a host, "host PATTERN", or a port. Ports are not names, and are skipped. */
+/* Adds the host names that the service's routes have reserved (its claims) to `names`. A claim is a
+ * host, "host PATTERN", or a port. Ports are not names, and are skipped. */
 static void note_claimed_hosts(struct map *names, const struct service *s)
 {
 	for (uint32_t i = 0; i < s->claims.count; i++) {

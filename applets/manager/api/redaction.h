@@ -9,7 +9,7 @@
 #include "applets/manager/state/state.h"
 
 struct redaction {
-	struct map own, others; /* private: their keys are names */
+	struct map own, others; /* private: the names that the reader may see, and those to hide */
 };
 
 /* Collects the names of stacks, and of their services, networks, secrets, configs, volumes and

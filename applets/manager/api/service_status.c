@@ -52,7 +52,7 @@ struct service_counts service_count(const struct state *state, const struct serv
 	struct service_counts n = { 0 };
 	struct state_tasks it;
 	struct arena a;
-	uint64_t resting = 0; /* slots between two runs */
+	uint64_t resting = 0; /* replicas that are idle between two runs of their container */
 
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {

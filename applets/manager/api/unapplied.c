@@ -1,5 +1,5 @@
-/* Implements unapplied.h. A released version has accepted all these settings, so this file only
- * warns. */
+/* Implements unapplied.h. A released version of swarmbox has accepted all these settings, so this
+ * file only warns about them, and refuses none. */
 #include "applets/manager/api/unapplied.h"
 #include <string.h>
 #include "applets/manager/api/volumes/volume_options.h"
@@ -379,7 +379,8 @@ static void warn_of_ports(struct call *c, const struct service_spec *spec)
 			     NETMAP_BACKENDS_MAX);
 }
 
-/* In a network of the swarm, swarmbox's own DNS server takes the first place in the list. */
+/* Warns if the spec has more name servers than a container uses. In a network of the swarm,
+ * swarmbox's own DNS server takes the first place in the list. */
 static void warn_of_servers(struct call *c, const struct service_spec *spec)
 {
 	const struct dns_config *dns = spec->task_template.container_spec->dns_config;

@@ -93,15 +93,15 @@ const char *backup_jobs_obstacle(const struct backup_pass *backups, const char *
 	return NULL;
 }
 
-/* Returns true if the managers have given the volume's data, or a task on it, to that node. Being
- * the home is not enough: a node becomes the home just by reporting a mark, if the managers know of
- * no home in their era. */
+/* Returns true if the managers have given the volume's data, or a task that mounts it, to that
+ * node. Being the volume's home is not enough: after a restore of the managers, they may know of no
+ * home, and then a node becomes the home just by reporting that it has the volume. */
 static bool was_given_volume(const struct backup_pass *backups, const struct repository *r,
 			     const struct volume *v, struct slice node_id)
 {
 	struct state_tasks it;
 
-	/* The managers have assigned a task to the volume in this era. */
+	/* The managers have assigned a task to the volume since they were last restored. */
 	if (v->turn && v->era == backups->control->era)
 		return true;
 	/* The managers have moved the volume, or imported into it. */
@@ -230,7 +230,8 @@ static const char *name_test_slot(struct arena *a, const struct state *s)
 	return v && v->node_id ? arena_printf(a, ARCHIVE_FOLDER "%s", v->service_id) : NULL;
 }
 
-/* Adds what the node must know about the target. */
+/* Completes a job that fetches data from a backup with what the node must know about the volume or
+ * database that receives the data. */
 static void complete_fetch(struct arena *a, const struct state *s, const struct repository *r,
 			   struct restic_order *order)
 {
@@ -263,7 +264,7 @@ static void plan_backup_job(struct transfer_plan *p, const struct state *s,
 
 	order.repository =
 		restic_is_restore(order.verb) && r->restore.source ? r->restore.source : r->name;
-	/* A dump that a client has staged needs no backups. */
+	/* A dump that a client has uploaded is loaded without access to the backups. */
 	if (!r->restore.is_staged || order.verb != RESTIC_LOAD)
 		backup_jobs_complete(&p->arena, s, &order);
 	if (order.verb == RESTIC_FETCH)

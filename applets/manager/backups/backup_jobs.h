@@ -1,7 +1,8 @@
-/* backup_jobs.h - gives the repositories' jobs to the nodes, and keeps their reports. Pure.
+/* backup_jobs.h - gives restic jobs to the nodes, and keeps their reports. Pure.
  *
- * A repository's object stores its one job, so a new leader sends the same job again. Reports are
- * only in the leader's memory; a node repeats its last one in each session.
+ * Each backup repository has at most one job at a time, such as a save or a check. The repository's
+ * object in the state stores that job, so a new leader sends the same job again. Reports are only
+ * in the leader's memory; a node repeats its last one in each session.
  *
  * The node of a job learns the repository's password. So that node must be a manager, or must
  * already have received the stack's data or a task of the stack from the managers.
@@ -16,13 +17,15 @@ struct transfer_plan;
 /* Returns why the node can run no job, or NULL. */
 [[nodiscard]] const char *backup_jobs_obstacle(const struct backup_pass *backups,
 					       const char *node_id);
-/* Returns why the volume's home must not learn r's password, or NULL. v may be NULL. */
+/* Returns why the volume's home node must not learn the password of repository r, or NULL. v may be
+ * NULL. */
 [[nodiscard]] const char *backup_jobs_distrust(const struct backup_pass *backups,
 					       const struct repository *r, const struct volume *v);
 /* Notes that the job's node is busy. */
 void backup_jobs_count(struct backup_pass *backups, const struct offsite_job *job);
-/* Gives r a job, unless r or the node already has one. A restore does not wait for the node's dump
- * or load jobs, because these may hang. Copies the order. */
+/* Starts a restic job for repository r on that node, unless r or the node already has one. A
+ * restore does not wait for the node's dump or load jobs, because these may hang. `order` describes
+ * the job, and is copied. */
 void backup_jobs_begin(struct backup_pass *backups, struct repository *r, const char *node_id,
 		       struct restic_order order);
 /* Works like backup_jobs_begin, but does not wait for the node's other jobs. r must have no job. */
@@ -32,9 +35,11 @@ void backup_jobs_begin_now(struct backup_pass *backups, struct repository *r, co
 const struct restic_report *backup_jobs_result(const struct backup_pass *backups,
 					       const struct repository *r);
 
-/* Adds the nodes' jobs to their transfers. No other code gives a node a password. */
+/* Adds each repository's job to the transfer instructions that the leader sends to the job's node.
+ * No other code gives a node a repository's password. */
 void backup_jobs_plan(struct transfer_plan *p, const struct state *s);
-/* Adds the destination, and the password of order->repository. New texts are in a. */
+/* Adds the backup destination, and the password of order->repository, to a job's description. New
+ * texts are in a. */
 void backup_jobs_complete(struct arena *a, const struct state *s, struct restic_order *order);
 
 /* Copies the report of a node's job. Returns false if that node does not have the job. */

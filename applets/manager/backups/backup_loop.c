@@ -12,9 +12,10 @@
 #include "applets/manager/backups/verification.h"
 #include "applets/manager/backups/drill_seal.h"
 
-/* the delay of the one retry; a dead host's lock lasts 30 minutes */
-#define RETRY_NS	    (35 * MINUTE_NS)
-#define PENDING_SETTINGS_NS (2 * MINUTE_NS) /* includes the pull of restic's image */
+/* the delay before a failed backup is retried; restic's lock from a dead host lasts 30 minutes */
+#define RETRY_NS (35 * MINUTE_NS)
+/* the time to test new settings, including the pull of restic's image */
+#define PENDING_SETTINGS_NS (2 * MINUTE_NS)
 
 void backup_loop_done(struct backup_loop *c)
 {
@@ -63,7 +64,7 @@ static void adopt_pending_settings(struct backup_pass *backups, struct offsite_p
 	/* A swarm without a usable backup starts one now, without waiting for the schedule. */
 	if (!plan->is_on || plan->since == now)
 		plan->is_wanted = 1;
-	/* New rules of retention do not wait for the weekly sweep. */
+	/* If --keep has changed, delete expired snapshots without waiting for the weekly prune. */
 	if (strcmp(old.keep, next.keep) != 0)
 		plan->sweep_asked_at = now;
 	/* A new schedule of verifications starts now. */
@@ -176,7 +177,8 @@ static void begin_stack_run(struct backup_pass *backups, struct repository *r)
 		(struct strings){ plan->wanted_only.items + 1, plan->wanted_only.count - 1 };
 }
 
-/* r: the state's repository, without a job. */
+/* Takes the next step for the backups as a whole: tests new settings, continues a recovery, or ends
+ * or starts a backup run. r: the repository of the swarm's state, which must have no job. */
 static void advance_plan(struct backup_pass *backups, struct repository *r)
 {
 	struct offsite_plan *plan = r->plan;
@@ -200,8 +202,8 @@ static void advance_plan(struct backup_pass *backups, struct repository *r)
 		plan->ended_at = backups->is_running ? 0 : backups->pass->wall_ns;
 		return;
 	}
-	/* A recovery holds up the runs only while it advances: one stack that cannot return must
-	 * not leave all others without backups. */
+	/* A recovery delays backup runs only while it makes progress: one stack that cannot be
+	 * restored must not leave all others without backups. */
 	if (awaits_hosts || backups->is_advancing)
 		return;
 	if (find_next_run(backups->pass, plan, &is_retry) <= backups->pass->wall_ns)
@@ -244,7 +246,9 @@ static void follow_job(struct backup_pass *backups, struct repository *r)
 	r->job = NULL;
 }
 
-/* Managers that have returned to an older state must not repeat a restore. */
+/* Called after the managers were restored to an older state. Drops the repository's job, and
+ * cancels a restore or verification that this older state still lists, so that it is not
+ * repeated. */
 static void enter_era(struct backup_pass *backups, struct repository *r)
 {
 	r->job = NULL;
@@ -292,7 +296,8 @@ static void step_repository(struct backup_pass *backups, struct repository *r)
 		advance_plan(backups, r);
 }
 
-/* Returns false if the transaction is full. */
+/* Takes the next step for the repository with that name, and stores the result. Returns false if
+ * the transaction is full. */
 static bool run_repository(struct backup_pass *backups, const char *name)
 {
 	const struct repository *stored = repository_find(backups->state, name);
@@ -337,7 +342,7 @@ static int64_t find_next_work(const struct backup_pass *backups)
 	return run < verify ? run : verify;
 }
 
-/* Fills in what the pass knows of all repositories, and adds their names. */
+/* Fills in the pass's summary of all backup repositories, and adds their names to `names`. */
 static void list_repositories(struct backup_pass *backups, struct map *names)
 {
 	for (struct map_entry *e = state_first(backups->state, OBJECT_REPOSITORY); e;
@@ -366,7 +371,8 @@ static void list_repositories(struct backup_pass *backups, struct map *names)
 			NULL);
 }
 
-/* Returns when to look again. */
+/* Takes the next step for each repository that has work. Returns when to call it again, in Unix
+ * ns. */
 static int64_t run_repositories(struct backup_pass *backups)
 {
 	const int64_t next = find_next_work(backups), now = backups->pass->wall_ns;
@@ -393,7 +399,8 @@ static int64_t run_repositories(struct backup_pass *backups)
 
 void backup_loop_run(struct backup_loop *c, struct pass *pass)
 {
-	/* Staged parts need the steps of a restore even if backups have never been on. */
+	/* Archives that a client has uploaded are imported by the steps of a restore. So the loop
+	 * needs a plan even if backups have never been on. */
 	const struct offsite_plan off = { .era = c->era, .ended_at = 1 };
 	const struct offsite_plan *plan = repository_plan(pass->state);
 	struct backup_pass backups = { c, pass, pass->state, pass->arena,

@@ -44,8 +44,8 @@ static void close_part(struct backup_pass *backups, struct offsite_part *p, cons
 
 /* ---- sources ---- */
 
-/* The node on which a part can be saved, or an error. If both are NULL, there is nothing to
- * save. */
+/* The node from which a volume, dump or image can be saved, or an error. If both are NULL, there is
+ * nothing to save. */
 struct part_source {
 	const char *node_id, *err;
 };
@@ -70,7 +70,8 @@ static struct part_source find_volume_source(const struct backup_pass *backups,
 										   NULL };
 }
 
-/* Prefers a manager to a worker, because a recovery loads the image on a manager. t may be NULL. */
+/* Returns the node from which to save an image. Prefers a manager to a worker, because a recovery
+ * loads the image on a manager. t: the service's last task, or NULL. */
 static struct part_source find_image_source(const struct backup_pass *backups, const struct task *t,
 					    const struct offsite_part *p, int is_earlier)
 {
@@ -89,10 +90,11 @@ static struct part_source find_image_source(const struct backup_pass *backups, c
 	}
 	if (best)
 		return (struct part_source){ .node_id = best->meta.id };
-	/* An image that only a rollback needs may be gone. */
+	/* It is no error if an image that only a rollback needs is gone. */
 	if (is_earlier)
 		return (struct part_source){ 0 };
-	/* An unpushed image may be gone, too, if no task has run on it, or a registry had it. */
+	/* Nor is it an error for an image that the swarm has not pushed to the nodes, if no task
+	 * has run it or a registry had it. */
 	if (own_tags_kind(slice_of(p->name)) != OWN_TAG_PUSHED && (!t || p->is_needless))
 		return (struct part_source){ 0 };
 	return (struct part_source){ .err = "neither a manager nor its task's node has it" };
@@ -149,8 +151,9 @@ static struct part_source check_part_source(const struct backup_pass *backups,
 		from.err = backup_jobs_obstacle(backups, from.node_id);
 	if (from.err || p->captured_on)
 		return from;
-	/* Only a volume's node needs this check, because it may merely have reported the volume.
-	 * The managers have chosen the nodes of all other parts. */
+	/* Check that the node may learn the repository's password. Only a volume's node needs this
+	 * check, because it may merely have reported the volume; the managers have chosen the nodes
+	 * of dumps and images. */
 	if (p->kind == RESTIC_VOLUME && !c->is_loose)
 		from.err = backup_jobs_distrust(backups, r, state_volume(backups->state, p->name));
 	return from;
@@ -175,9 +178,9 @@ static const char *find_dump_beside(const struct backup_pass *backups, const str
 	return strings_have(&emptied, c->part.name) ? c->service->spec.name : NULL;
 }
 
-/* Returns the name of the group with which the part gets a separate job after a failure: the name
- * of its database, or its own name if it is a folder outside the project. Otherwise returns NULL. c
- * may be NULL. */
+/* After a failed save, a database's volumes and each folder outside the project are saved by
+ * separate jobs. Returns the name that identifies c's separate job: its database's name, or the
+ * folder's. Returns NULL for any other data. c may be NULL. */
 static const char *name_group(const struct backup_pass *backups, const struct covered *c)
 {
 	const char *db = find_dump_beside(backups, c);
@@ -200,7 +203,8 @@ static struct offsite_run_part note_volume(struct backup_pass *backups, const st
 	const struct volume *v = state_volume(backups->state, p->name);
 	const char *dump = find_dump_beside(backups, c);
 
-	/* A volume's failure is excused if this run has a dump of its data. */
+	/* A volume that could not be saved does not fail the backup if this run has a dump of its
+	 * data. */
 	if (p->err && dump && time_of_last_save(r, RESTIC_DUMP, dump) == p->run_at) {
 		p->excused = p->err;
 		p->err = NULL;
@@ -219,7 +223,7 @@ static bool is_captured_whole(const struct backup_pass *backups, const struct re
 	const struct offsite_run_part *saved = runs_find_part(run, RESTIC_VOLUME, name);
 	const struct offsite_snapshot *snapshot = saved ? runs_snapshot(r, run, saved) : nullptr;
 
-	/* For a snapshot without captured_at, this is unknown. */
+	/* A snapshot without captured_at may have been read while the files changed. */
 	if (!snapshot || !snapshot->captured_at)
 		return false;
 	if (repository_part(r, RESTIC_VOLUME, name)->err)
@@ -227,7 +231,8 @@ static bool is_captured_whole(const struct backup_pass *backups, const struct re
 	return !coverage_find(&backups->covered, RESTIC_VOLUME, name)->part.is_live;
 }
 
-/* run: already has its volumes. If these have no files, the database's data is stored elsewhere. */
+/* Returns the backup run's record of a database dump. `run` already has the records of its volumes.
+ * If the database's volumes have no files, its data is stored elsewhere. */
 static struct offsite_run_part note_dump(struct backup_pass *backups, const struct repository *r,
 					 const struct covered *c, const struct offsite_run *run)
 {
@@ -279,7 +284,8 @@ static void note_run(struct backup_pass *backups, struct repository *r)
 			p->captured_on = NULL;
 			p->asked.count = 0;
 		}
-		/* The run is whole without a part that had nothing to save, or was excused. */
+		/* Omit data that had nothing to save, or whose failure a dump makes up for: the run
+		 * is complete without it. */
 		if (p->run_at != run.run_at || !(p->is_needless || p->excused))
 			*(struct offsite_run_part *)repository_append(backups->arena, &run.parts,
 								      sizeof(part)) = part;
@@ -320,7 +326,8 @@ static const char *find_restore_obstacle(const struct backup_pass *backups,
 	return NULL;
 }
 
-/* Closes the part if it needs no job. Otherwise adds it to `unsaved`. */
+/* Finishes the volume, dump or image c for this backup run if it needs no job, because it is saved
+ * already or cannot be saved. Otherwise adds it to `unsaved`. */
 static void sort_part(struct backup_pass *backups, struct repository *r, const struct covered *c,
 		      struct list *unsaved)
 {
@@ -377,7 +384,7 @@ static bool awaits_database(const struct backup_pass *backups, const struct cove
 	return false;
 }
 
-/* What becomes of a part that the run has yet to close. */
+/* What happens next with a volume, dump or image that the backup run has yet to save. */
 enum part_step {
 	PART_LATER,
 	PART_FAILS_FOR_RESTORE,
@@ -385,7 +392,8 @@ enum part_step {
 	PART_IS_DUE,
 };
 
-/* restore: from find_restore_obstacle. has_due_data: an earlier volume or dump needs a job. */
+/* Decides what happens next with c, which this backup run has yet to save. restore: why a restore
+ * is in the way, or NULL. has_due_data: an earlier volume or dump needs a job. */
 static enum part_step classify_open_part(const struct backup_pass *backups,
 					 const struct repository *r, const struct covered *c,
 					 const char *restore, bool has_due_data)
@@ -393,7 +401,8 @@ static enum part_step classify_open_part(const struct backup_pass *backups,
 	const struct offsite_part *p = repository_part(r, c->part.kind, c->part.name);
 	const bool is_data = p->kind <= RESTIC_DUMP;
 
-	/* The job may be for this part. The attempts of a failed restore hold up no run. */
+	/* Wait for the repository's current job, which may be saving c. But do not wait for the
+	 * retries of a failed restore. */
 	if (r->job && !r->restore_err)
 		return PART_LATER;
 	/* A stack that waits for its data has nothing to save. */
@@ -475,10 +484,11 @@ static int64_t find_capture_time(const struct backup_pass *backups, const struct
 	return last;
 }
 
-/* Splits a failed job. A large or busy database must not keep the job's other volumes from being
- * saved, and must not be excused for an error of those volumes. The same holds for a folder outside
- * the project. Returns true if the job mixed such parts with others. Such parts then have the node
- * in `asked`, and get their own jobs. */
+/* Splits a failed save into smaller jobs. A large or busy database must not keep the job's other
+ * volumes from being saved, and an error of those volumes must not be blamed on the database. The
+ * same holds for a folder outside the project. So this adds the job's node to `asked` of such
+ * volumes and folders, which gives them their own jobs. Returns true if the job mixed them with
+ * other data. */
 static bool set_groups_apart(struct backup_pass *backups, struct repository *r)
 {
 	const struct restic_part *parts = r->job->order.parts.items;
@@ -498,8 +508,8 @@ static bool set_groups_apart(struct backup_pass *backups, struct repository *r)
 	return is_shared;
 }
 
-/* Returns true if the volume's last snapshot is known to have files, which needs its
- * captured_at. */
+/* Returns true if the volume's last snapshot is known to have files. That is unknown for a snapshot
+ * without captured_at. */
 static bool was_saved_with_files(const struct repository *r, const char *name)
 {
 	const struct offsite_snapshot *last = repository_newest(r, RESTIC_VOLUME, name, INT64_MAX);
@@ -550,7 +560,8 @@ enum save_result {
 	SAVE_DONE,
 };
 
-/* err: from find_save_error. */
+/* Returns the outcome of a save job for the volume, dump or image `name`. err: the job's error,
+ * from find_save_error. */
 static enum save_result classify_save(const struct restic_report *in, const char *err, int kind,
 				      const char *name)
 {
@@ -565,8 +576,8 @@ static enum save_result classify_save(const struct restic_report *in, const char
 	return in->snapshots.count ? SAVE_DONE : SAVE_NEEDLESS;
 }
 
-/* Returns false if the snapshot is not valid for the part, whose previous backup stays the
- * newest. */
+/* Records a save job's outcome for p, one of its volumes, dumps or images. Returns false if the new
+ * snapshot is not valid for p, whose previous backup then stays the newest. */
 static bool take_saved_part(struct backup_pass *backups, const struct repository *r,
 			    struct offsite_part *p, const struct restic_report *in, const char *err)
 {
@@ -681,7 +692,8 @@ void backup_run_take_result(struct backup_pass *backups, struct repository *r,
 
 /* ---- the steps of a run ---- */
 
-/* If the destination itself fails, each further part would only wait for the same error. */
+/* Starts a job that tests whether the backup destination works. If it does not, each further save
+ * would only wait for the same error. */
 static void probe_destination(struct backup_pass *backups, struct repository *r)
 {
 	const uint64_t deadline_ms = (uint64_t)(backups->plan->settings.deadline_ns / MS_NS);
@@ -710,15 +722,17 @@ static bool is_state_closed(const struct backup_pass *backups, const struct repo
 	return last && last->run_at == backups->plan->run_at;
 }
 
-/* The state's snapshot lists the snapshots of all other repositories. So the state waits for them,
- * and they save nothing while the state is being saved. */
+/* Returns true if r may save now. The snapshot of the swarm's state lists the snapshots of all
+ * other repositories. So the state's repository waits for them, and they save nothing while the
+ * state is being saved. */
 static bool is_turn_to_save(const struct backup_pass *backups, const struct repository *r,
 			    const struct repository *state)
 {
 	return r->plan ? !backups->is_saving : !state->job;
 }
 
-/* has_state: from is_state_closed, before this step. */
+/* Returns what the backup run does next with r. has_state: before this step, the run had saved the
+ * swarm's state, or failed to. */
 static enum run_stage classify_run_stage(const struct backup_pass *backups,
 					 const struct repository *r, const struct repository *state,
 					 bool has_state)

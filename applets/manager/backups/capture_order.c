@@ -1,4 +1,5 @@
-/* Implements capture_order.h. A step is the parts that one job reads together. */
+/* Implements capture_order.h. A step is the volumes or the dump that one job reads together. To
+ * capture them is to take a snapshot that stays on their host until it is uploaded. */
 #include "applets/manager/backups/capture_order.h"
 #include <assert.h>
 #include <string.h>
@@ -31,7 +32,7 @@ static bool is_same_step(const struct unsaved_part *a, const struct unsaved_part
 	return slice_equal(slice_of(a->apart), slice_of(b->apart));
 }
 
-/* The services that use a part, and the services on which those users depend. */
+/* The services that use a volume or dump, and the services on which those users depend. */
 struct part_users {
 	struct strings users, needs;
 };
@@ -71,7 +72,8 @@ static bool is_dependent(const struct part_users *p, const struct part_users *on
 	return false;
 }
 
-/* Returns, for each part, 1 if another step has yet to capture a part that it depends on. */
+/* Returns a flag for each volume or dump in the list: 1 if it must wait, because another job must
+ * first take a snapshot of data that it depends on. */
 static int *find_waiting_parts(const struct backup_pass *backups, const struct list *list)
 {
 	const struct unsaved_part *all = list->items;
@@ -97,7 +99,8 @@ static int rank_step(const struct unsaved_part *p)
 	return *p->apart == '/' ? 2 : 0;
 }
 
-/* Returns the part whose step is uploaded next. All are captured. */
+/* Returns a volume or dump of the job that uploads next; folders outside the project come last. All
+ * elements of the list already have their local snapshots. */
 static const struct unsaved_part *choose_upload(const struct list *list)
 {
 	const struct unsaved_part *all = list->items;
@@ -109,10 +112,11 @@ static const struct unsaved_part *choose_upload(const struct list *list)
 	return all;
 }
 
-/* Returns a part of the step to capture next, or NULL. Steps in which no part waits come first, and
- * among these a dump, then a database. If there is no such step, the dependencies lead from one
- * host to another and back, and the first host's parts are split. If every part waits, the services
- * share volumes in a cycle. */
+/* Returns a volume or dump of the job that takes the next local snapshot, or NULL. waits: flags the
+ * elements that depend on data which has no snapshot yet. Jobs in which nothing waits come first,
+ * and among these a dump, then a database. If there is no such job, the dependencies lead from one
+ * host to another and back, and the first host's volumes are split into two jobs. If every element
+ * waits, the services share volumes in a cycle. */
 static const struct unsaved_part *choose_capture(const struct list *list, const int *waits)
 {
 	const struct unsaved_part *all = list->items, *best = NULL;

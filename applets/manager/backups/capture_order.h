@@ -11,7 +11,7 @@
 #define SB_APPLETS_MANAGER_BACKUPS_CAPTURE_ORDER_H
 #include "applets/manager/backups/private.h"
 
-/* A part that the run has yet to save. */
+/* A volume, folder or dump that the backup run has yet to save. */
 struct unsaved_part {
 	const struct covered *covered;
 	const char *node_id;
@@ -24,6 +24,7 @@ struct unsaved_part {
  * empty. */
 void capture_order_begin_next(struct backup_pass *backups, struct repository *r,
 			      const struct list *list);
-/* Returns an order of the present run, without parts. */
+/* Returns the description of a restic job for the current backup run. The caller adds what to
+ * save. */
 struct restic_order capture_order_new(const struct backup_pass *backups, enum restic_verb verb);
 #endif

@@ -106,7 +106,8 @@ static bool is_of_project(const struct service *s)
 	return labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) != NULL;
 }
 
-/* Returns true if the service has been deployed since gaps began to fail the runs for its kind. */
+/* Returns true if data of this service that is left out unasked fails the backup run, instead of
+ * causing a warning. That begins with the service's first deploy after an upgrade. */
 static bool needs_whole_backup(const struct service *s)
 {
 	return s->needs_whole_backup || (s->is_confined && is_of_project(s));
@@ -156,12 +157,12 @@ static const char *find_folder_node(const struct coverage_scan *scan, const stru
 	return home ? home->node_id : NULL;
 }
 
-/* A part is identified by its path alone, so only one host's folder can be saved. Returns 1 after
- * it has recorded a second host's folder as omitted. A folder that tasks follow is never the
- * omitted one. */
+/* Handles two services that bind the same path on different hosts. The backups identify a folder by
+ * its path alone, so only one host's folder can be saved. Returns 1 after it has recorded the other
+ * folder as omitted. A folder to which tasks are pinned is never the omitted one. */
 static int omit_second_host(struct coverage_scan *scan, struct covered *known, struct covered c)
 {
-	/* A folder that tasks follow has only one host. */
+	/* A folder to which tasks are pinned has only one host. */
 	if (!known->is_loose && !c.is_loose)
 		return 0;
 	if (known->omission || c.omission || !c.service)
@@ -182,8 +183,8 @@ static int omit_second_host(struct coverage_scan *scan, struct covered *known, s
 	return 1;
 }
 
-/* A volume belongs to one repository. An image belongs to the repository of each service that uses
- * it. */
+/* Returns the key in scan->found. A volume belongs to one repository, but an image belongs to the
+ * repository of each service that uses it, so an image's key includes the repository. */
 static struct slice key_of_covered(const struct coverage_scan *scan, int kind, const char *name)
 {
 	return slice_of(arena_printf(scan->arena, "%d%s\1%s", kind, name,
@@ -237,7 +238,7 @@ static bool is_within_dump(const struct coverage_scan *scan, const struct covere
 
 	if (!scan->set.backup_dump || coverage_has_shards(scan->service))
 		return false;
-	/* A load must be able to empty it, as a volume of its own. */
+	/* To load the dump, a restore must be able to empty the folder like a volume. */
 	if (c->is_loose || c->is_only_read)
 		return false;
 	if (v && volume_is_file(v))
@@ -317,7 +318,8 @@ static void scan_mounted(struct coverage_scan *scan, const struct mounted *m,
 		c.omission = OMITS_UNFOLLOWED;
 	else
 		c.is_outside = data_writers_is_outside(key);
-	/* A tie is saved only if its path is inside its project. */
+	/* A host path that the tasks only need, without keeping data there, is saved only if it is
+	 * inside the project. */
 	if (c.is_loose && (c.omission || c.is_outside))
 		return;
 	if (c.is_outside)
@@ -360,7 +362,8 @@ static bool is_on_one_host(const struct coverage_scan *scan, const struct mount 
 			     is_in_label(scan, scan->set.backup_include, m->source, m->source));
 }
 
-/* Returns the default omission for a bind that tasks do not follow. */
+/* Returns whether the backups by default omit a bind to which the service's tasks are not pinned,
+ * and why. */
 static enum omission judge_loose(const struct coverage_scan *scan, const struct covered *c)
 {
 	if (data_writers_is_hosts_path(c->part.name) || host_path_is_volatile(c->part.name))
@@ -505,7 +508,8 @@ struct strings coverage_plain_data(struct arena *a, const struct state *state,
 	return plain;
 }
 
-/* The image of an earlier spec is saved only if it was pushed: a tag may have changed since. */
+/* Adds the service's current image, and the images of earlier specs that a rollback may need. An
+ * earlier image is saved only if it was pushed to the nodes by id: a tag may have changed since. */
 static void scan_images(struct coverage_scan *scan)
 {
 	struct list specs = { 0 };
@@ -625,7 +629,8 @@ static void scan_unused(struct coverage_scan *scan, const struct repository *r)
 	}
 }
 
-/* Returns true if the labels of the volume's former writers override the service that omits it. */
+/* Returns true if the backup labels of services that once wrote to the volume take precedence over
+ * `known`, the entry of a current service that would omit the volume. */
 static bool may_overrule(const struct volume *v, const struct covered *known)
 {
 	if (known->omission == OMITS_UNUSED)
@@ -633,8 +638,8 @@ static bool may_overrule(const struct volume *v, const struct covered *known)
 	return known->omission == OMITS_EXCLUDED && !data_writers_include(v, known->service);
 }
 
-/* Returns true if the volume needs no backup, whatever its writers have asked. project: the
- * volume's project, or NULL. scan->repository is that project's repository. */
+/* Returns true if the volume needs no backup, whatever the labels of the services that wrote to it
+ * say. project: the volume's project, or NULL. scan->repository is that project's repository. */
 static bool is_given_up(const struct coverage_scan *scan, const struct volume *v,
 			const char *project)
 {
@@ -649,7 +654,8 @@ static bool is_given_up(const struct coverage_scan *scan, const struct volume *v
 	return r && v->turn < r->forgotten;
 }
 
-/* Returns what the labels of the volume's former writers mean for it. */
+/* Returns whether the backups omit the volume, according to the labels of the services that once
+ * wrote to it. */
 static enum omission judge_claim(const struct coverage_scan *scan, const struct volume *v)
 {
 	const enum writer_claim claim = data_writers_claim(v);
@@ -657,7 +663,8 @@ static enum omission judge_claim(const struct coverage_scan *scan, const struct 
 
 	if (!is_outside_folder(v) && bind_volume_is_of_host(scan->arena, scan->state, v->name))
 		return OMITS_HOSTS_PATH;
-	/* An outside folder of the host's own is saved only on request. */
+	/* A folder outside the project that belongs to the host's system is saved only if a label
+	 * includes it. */
 	if (is_outside_folder(v) && has_no_label && data_writers_is_hosts_path(v->name))
 		return OMITS_HOSTS_PATH;
 	switch (claim) {
@@ -676,8 +683,8 @@ static enum omission judge_claim(const struct coverage_scan *scan, const struct 
 	return OMITS_NOTHING;
 }
 
-/* Adds any other volume, as the labels of its former writers have asked. A service that only reads
- * a volume cannot override those labels. */
+/* Adds a volume that no current service saves, according to the labels of the services that once
+ * wrote to it. A service that only reads the volume cannot override those labels. */
 static void scan_written(struct coverage_scan *scan, const struct volume *v)
 {
 	struct covered *known = map_get(&scan->found, key_of_covered(scan, RESTIC_VOLUME, v->name));
@@ -861,9 +868,9 @@ const char *coverage_title(struct arena *a, const struct restic_part *part, cons
 			    part->name);
 }
 
-/* A pushed image never changes, so later runs reuse its snapshot. Such a run is taken as the time
- * of the save only if it has reached the destination, which its snapshot of the state proves. p may
- * be NULL. */
+/* Returns when p was last saved; `last` is its newest snapshot. A pushed image never changes, so
+ * later backup runs reuse its snapshot. Such a run counts as a save only if it has reached the
+ * destination, which its snapshot of the swarm's state proves. p may be NULL. */
 static int64_t find_saved_time(const struct state *s, const struct offsite_part *p,
 			       const struct offsite_snapshot *last)
 {

@@ -4,15 +4,15 @@
  * restore. But services also mount sockets, caches, and folders of terabytes.
  *
  * The design. coverage_all derives the list from the state, each time. The list has an entry for
- * all data that it finds, either to be saved or with the reason for its omission. It looks at each
- * service's mounts, dump and images, where labels overrule the defaults; then at the volumes that
- * were saved before; then at the volumes to which a project has written. If services disagree about
- * a part, saving wins over excluding. An omission that no user has asked for is a gap, which fails
- * the run.
+ * each part (a volume, folder, dump or image) that it finds, either to be saved or with the reason
+ * for its omission. It looks at each service's mounts, dump and images, where labels overrule the
+ * defaults; then at the volumes that were saved before; then at the volumes to which a project has
+ * written. If services disagree about a part, saving wins over excluding. An omission that no user
+ * has asked for is a gap, which fails the backup run.
  *
- * An upgrade alone must neither fail the runs nor add terabytes to them. So until a service's next
- * deploy, a gap is only a warning, and a bind that the swarm does not treat as a volume is not
- * saved.
+ * An upgrade of swarmbox alone must neither fail the runs nor add terabytes to them. So until a
+ * service's next deploy, a gap is only a warning, and a bind that the swarm does not treat as a
+ * volume is not saved.
  *
  * Results are in `a`, or borrowed from the state.
  */
@@ -23,7 +23,8 @@
 #include "applets/manager/mounts/database.h"
 #include "applets/manager/mounts/data_writers.h"
 
-/* Why a part is not saved. If services disagree about a volume, the earliest value wins. */
+/* Why a volume, folder or dump is not saved. If services disagree about a volume, the earliest
+ * value wins. */
 enum omission {
 	OMITS_NOTHING,
 	OMITS_DUMPED,
@@ -70,7 +71,7 @@ struct list coverage_all(struct arena *a, const struct state *s);
 const struct covered *coverage_find(const struct list *all, int kind, const char *name);
 /* Returns true if the part is in `all`, and is not omitted. */
 bool coverage_is_saved(const struct list *all, const struct restic_part *part);
-/* Returns what the part's omission means for a run. */
+/* Returns the consequence of not saving c for a backup run: none, a warning, or a failure. */
 enum offsite_gap coverage_gap(struct arena *a, const struct state *s, const struct covered *c);
 
 /* Returns true if the spec's constraints and platforms admit at most one node of the swarm. */
@@ -81,8 +82,8 @@ struct database coverage_database(struct arena *a, const struct state *state,
 /* Returns the volumes that have nothing but the database's data. */
 struct strings coverage_plain_data(struct arena *a, const struct state *state,
 				   const struct service *s);
-/* Returns the volumes that the load of a dump may empty, as far as labels and other services
- * allow. */
+/* Returns the service's volumes that may be emptied before its dump is loaded. Omits those that
+ * labels protect, or that other services use. */
 struct strings coverage_replaceable(struct arena *a, const struct state *state,
 				    const struct service *s);
 /* Returns true if the service's tasks have separate data, so that one task's dump cannot cover it

@@ -147,7 +147,8 @@ static enum content_origin find_exact_origin(const struct state *s, const char *
 	return origin;
 }
 
-/* Of the folders that contain a path, the innermost known folder decides. */
+/* Returns whether the drill has restored this volume or path, or has found existing data in it. For
+ * a path, the innermost known folder that contains it decides. */
 static enum content_origin find_origin(const struct seal_look *x, const char *name)
 {
 	char *folder = arena_printf(x->arena, "%s", name);
@@ -199,7 +200,8 @@ static const char *explain_bind(const struct seal_look *x, const struct mount *m
 		return nullptr;
 	const enum content_origin origin = find_origin(x, path);
 
-	/* A project's own folder lies in the data folder of the drill's node. */
+	/* A project's folder under /var/lib/swarmbox-projects is on the drill's own node, so
+	 * writing there is harmless. */
 	if (origin == CONTENT_UNKNOWN && projects_is_own(path))
 		return nullptr;
 	if (origin == CONTENT_FILLED && stays_with_folder(x, path))
@@ -213,7 +215,8 @@ struct volume_storage {
 	const char *device; /* the host's folder that it binds, or nullptr */
 };
 
-/* A volume that exists keeps its driver and options, whatever the mount asks for. */
+/* Returns where the mounted volume stores its data. A volume that exists keeps its driver and
+ * options, whatever the mount asks for. */
 static struct volume_storage find_storage(const struct seal_look *x, const struct mount *m,
 					  const char *name)
 {
@@ -294,7 +297,8 @@ static const char *explain_own_settings(struct arena *a, const struct state *s,
 	return why ? why : explain_mounts(&x);
 }
 
-/* Returns a service that must run before this one, and that the seal keeps from starting. */
+/* Returns a service that must run before this one, but may not start while the drill is sealed; or
+ * NULL. */
 static const char *find_barred_dependency(struct arena *a, const struct state *s,
 					  const struct service *service)
 {
@@ -383,7 +387,8 @@ void drill_seal_note_filled(struct arena *a, const struct state *s, struct repos
 
 		if (request->part.kind != RESTIC_VOLUME || request->part.is_only_checked)
 			continue;
-		/* A recovery only adopts the data that it finds, unlike a user's restore. */
+		/* A recovery leaves existing data in place, unlike a user's restore, so the drill
+		 * has not filled this volume. */
 		if (is_recovering && strings_have(&r->kept, offsite_target(request)))
 			continue;
 		if (request->stage == OFFSITE_RESTORED)

@@ -1,14 +1,15 @@
-/* drill_seal.h - keeps a drill from changing anything outside its swarm. Pure.
+/* drill_seal.h - keeps a recovery drill from changing anything outside its swarm. Pure.
  *
- * The problem. A drill runs production's services with production's secrets, and its hosts may
- * reach production's servers and mount its storage.
+ * The problem. A drill is a test recovery of a swarm from its backups. It runs production's
+ * services with production's secrets, and its hosts may reach production's servers and mount its
+ * storage.
  *
  * The design. recovery_begin sets cluster.is_sealed before any manager starts, and only `offsite
- * unseal` clears it. The netmap carries the flag to the nodes, whose rules and dns then keep each
- * container inside the swarm (worker/network/seal_rules.h). Schedules, alerts and ACME read the
- * same field. A task is not scheduled if it could get around those rules, or could write to data
- * that the drill has not restored. Each repository stores which volumes the drill has filled, and
- * in which it has found existing data.
+ * unseal` clears it. The netmap carries the flag to the nodes, whose firewall rules and DNS then
+ * keep each container inside the swarm (worker/network/seal_rules.h). Schedules, alerts and ACME
+ * read the same field. A task is not scheduled if it could get around those rules, or could write
+ * to data that the drill has not restored. Each repository stores which volumes the drill has
+ * filled from the backups, and in which it has found existing data.
  *
  * docs/reference/backups.md has the rules that users see.
  */

@@ -22,7 +22,8 @@ struct strings dumps_emptied(struct arena *a, const struct state *state, const s
 /* Returns the emptied volumes that are PostgreSQL's data folder. PostgreSQL does not initialise a
  * folder that has any entry. */
 struct strings dumps_bare(struct arena *a, const struct state *state, const struct service *s);
-/* Returns the volumes that 0.5 has omitted for the service's dump, and whose node was removed. */
+/* Returns the database's volumes that are lost for good: backups by version 0.5 have omitted them
+ * in favour of the dump, and their node was removed. */
 struct strings dumps_lost_volumes(struct arena *a, const struct state *state,
 				  const struct service *s);
 /* Returns the volumes whose files can be restored instead of the service's dump. This excludes a
@@ -30,9 +31,10 @@ struct strings dumps_lost_volumes(struct arena *a, const struct state *state,
  * elsewhere. */
 struct strings dumps_substitutes(struct arena *a, const struct state *state,
 				 const struct service *s);
-/* Returns why the service cannot be restored from its volumes, or NULL. dump: the service's part of
- * a run. saved: that run's saved volumes, by the names under which they would be restored. If the
- * user asks for the volumes, only those that a load would empty are required. */
+/* Returns why the database service cannot be restored from its volumes, or NULL. dump: the backup
+ * run's record of the service's dump. saved: that run's saved volumes, by the names under which
+ * they would be restored. If `from` asks for the volumes, only those are required that loading the
+ * dump would empty. */
 const char *dumps_why_needed(struct arena *a, const struct state *state, const struct service *s,
 			     const struct offsite_run_part *dump, const struct offsite_run *saved,
 			     enum offsite_from from);

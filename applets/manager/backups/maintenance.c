@@ -18,7 +18,8 @@ enum {
 	RECORDS_BYTES_MAX = 640 << 10,
 	SHARES_MAX = 256, /* restic's limit */
 	PERCENT = 100,
-	EXPIRED_MAX = 500, /* snapshots that wait for a sweep; each is an argument of restic */
+	/* the most snapshots that await deletion; each is an argument of restic */
+	EXPIRED_MAX = 500,
 };
 #define SWEEP_NS    (MINUTE_NS * 60 * (24 * 7 - 1)) /* a week, also if the clocks change */
 #define READ_ALL_NS (MINUTE_NS * 60 * 24 * 30) /* by default, all data is read in this time */
@@ -91,7 +92,8 @@ static bool has_new_snapshot(const struct backup_pass *backups, const struct rep
 		       backups->plan->run_at;
 }
 
-/* A check that fails is repeated with the same share, so that the damage keeps being reported. */
+/* Starts a restic check, which reads one fraction of the repository's data. After a failure, the
+ * next check reads the same fraction, so that the damage keeps being reported. */
 static void begin_check(struct backup_pass *backups, struct repository *r)
 {
 	const int64_t shares = count_shares(backups->plan);
@@ -217,8 +219,8 @@ static void expire_snapshots(struct backup_pass *backups, struct repository *r,
 				  (struct list){ 0 });
 }
 
-/* A repository without new snapshots, such as a removed stack's, is mostly skipped: its check would
- * lengthen every run. */
+/* Returns true if this backup run must check the repository. A repository without new snapshots,
+ * such as a removed stack's, is mostly skipped: its check would lengthen every run. */
 static bool needs_check(struct backup_pass *backups, const struct repository *r,
 			const struct repository *state)
 {
@@ -261,26 +263,29 @@ static bool is_being_read(const struct backup_pass *backups, const struct reposi
 static bool may_prune(const struct backup_pass *backups, const struct repository *r,
 		      const struct repository *state)
 {
-	/* Without this run's state, a recovery needs the older snapshots. */
+	/* If this run has failed to save the swarm's state, a recovery needs the older
+	 * snapshots. */
 	if (repository_has_failure(state, backups->plan->run_at))
 		return false;
-	/* After a failed check or sweep, the newer snapshots may be damaged. */
+	/* After a failed check or prune, the newer snapshots may be damaged. */
 	if (r->err)
 		return false;
-	/* A failed part prevents pruning, except in a full object: then no later run could save. */
+	/* A failed save prevents pruning, unless the repository's object has no room for more
+	 * snapshot records: then no later run could save anything. */
 	if (repository_has_failure(r, backups->plan->run_at) && maintenance_has_room(r))
 		return false;
 	/* Another swarm may need these snapshots. */
 	if (ownership_judge(state) != OWNERSHIP_PROVEN)
 		return false;
-	/* A recovery can still choose an expired state until that is deleted. */
+	/* Keep a stack's snapshots while expired snapshots of the swarm's state still exist: a
+	 * recovery can choose such a state, which refers to them. */
 	if (!r->plan && state->expired.count)
 		return false;
 	return !is_being_read(backups, r);
 }
 
-/* Deletion would make up half of all calls of restic, so expired snapshots wait for a weekly
- * sweep. */
+/* Returns true if restic should delete the expired snapshots now. That normally happens once a
+ * week, because deleting in each run would make up half of all calls of restic. */
 static bool is_sweep_due(const struct backup_pass *backups, const struct repository *r)
 {
 	if (!r->expired.count)
@@ -305,7 +310,8 @@ void maintenance_step(struct backup_pass *backups, struct repository *r,
 
 	assert(!r->job && !r->requests.count && r->pruned_at != run_at);
 	drop_former_parts(backups, r);
-	/* A new repository's first week begins now. */
+	/* For a new repository, the week until the first deletion of expired snapshots begins
+	 * now. */
 	if (!r->swept_at && !r->expired.count && !r->checked_at)
 		r->swept_at = run_at;
 	/* An earlier run's error was about snapshots that are gone. */

@@ -16,7 +16,8 @@
  * r. */
 void maintenance_step(struct backup_pass *backups, struct repository *r,
 		      const struct repository *state);
-/* Processes the result of r's job: a check or a sweep. */
+/* Processes the result of r's job: a check of the repository, or the deletion of expired
+ * snapshots. */
 void maintenance_take_result(struct backup_pass *backups, struct repository *r,
 			     const struct restic_report *in);
 /* Returns true if the repository's object can list one more run. */

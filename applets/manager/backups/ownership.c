@@ -23,13 +23,16 @@ enum ownership ownership_judge(const struct repository *r)
 		return OWNERSHIP_UNPROVEN;
 	const struct offsite_plan *plan = r->plan;
 
-	/* A drill has not even taken over the backup that it has come from. */
+	/* A drill is a recovered swarm that has backups off, and has not accepted even the backup
+	 * from which it was recovered. */
 	if (plan->is_recovered && !plan->is_on && r->checked_at < plan->run_at)
 		return OWNERSHIP_DRILL;
-	/* Only a takeover or a new destination clears a foreign writer. */
+	/* Another swarm has saved here. Only --take-over or a new destination clears that
+	 * finding. */
 	if (plan->foreign_writer)
 		return OWNERSHIP_UNPROVEN;
-	/* Each run must look again, after it has saved its own state. */
+	/* Each backup run must check for other swarms' backups again, after it has saved its own
+	 * state. */
 	return r->checked_at == plan->run_at ? OWNERSHIP_PROVEN : OWNERSHIP_UNPROVEN;
 }
 
@@ -59,7 +62,7 @@ static bool is_accepted_backup(const struct repository *r, const struct restic_o
 	return is_listed_run(r, o) || backup_origin_is_accepted(&plan->accepted, o);
 }
 
-/* Returns the writer of a backup that is not accepted, or NULL. */
+/* Returns the name of another swarm that has saved one of these backups, or NULL. */
 static const char *find_foreign_writer(const struct repository *r, const struct list *origins)
 {
 	for (uint32_t i = origins->count; i-- > 0;) {
@@ -128,7 +131,8 @@ void ownership_close_run(struct repository *r)
 	accept_runs_until(r, r->plan->run_at);
 }
 
-/* The leader's host name tells the operator which swarm is meant. */
+/* Returns a new random name with which this swarm tags its backups. It begins with the leader's
+ * host name, which tells the operator which swarm is meant. */
 static const char *draw_writer_name(const struct backup_pass *backups)
 {
 	struct slice domain = slice_of(holder_hostname(
@@ -169,7 +173,8 @@ void ownership_checked(const struct backup_pass *backups, struct repository *r,
 		plan->foreign_writer = foreign_writer;
 		if (slice_is(slice_of(plan->writer), foreign_writer))
 			ownership_drop_name(backups->arena, plan);
-	} else if (origins->count) { /* an empty list lacks even this swarm's own state */
+		/* an empty list proves nothing: it lacks even our own backup */
+	} else if (origins->count) {
 		accept_all_origins(backups->arena, plan, origins);
 		r->checked_at = plan->run_at;
 		assert(ownership_judge(r) == OWNERSHIP_PROVEN);
@@ -226,8 +231,8 @@ const char *ownership_check_pending(const struct backup_pass *backups, struct re
 		return "that destination has backups of another swarm: choose an empty one, or "
 		       "add --take-over if that swarm no longer saves there";
 	case DESTINATION_OWN:
-		/* A foreign writer and its error belong to the old destination. Other errors still
-		 * apply. */
+		/* The error about another swarm's backups belongs to the old destination. Other
+		 * errors still apply. */
 		if (r->plan->foreign_writer)
 			r->plan->foreign_writer = r->err = nullptr;
 		break;

@@ -29,18 +29,22 @@ extern const char ownership_drill_text[];
 
 /* Returns the swarm's rights. r may be NULL. */
 enum ownership ownership_judge(const struct repository *r);
-/* Accepts all backups in `origins` as this swarm's own past. New texts are in a. */
+/* Accepts all backups in `origins` as made by this swarm, so that they no longer prevent pruning.
+ * New texts are in a. */
 void ownership_take_over(struct arena *a, struct repository *r, const struct list *origins);
-/* Gives up the writer's name, because another swarm may have it, too. */
+/* Discards the name with which this swarm tags its backups, because a copy of the swarm may have
+ * the same name. */
 void ownership_drop_name(struct arena *a, struct offsite_plan *plan);
-/* Accepts the last run's state, which a failed job may have saved. Call it before the next run. */
+/* Accepts the last backup run's snapshot of the state as this swarm's own, because even a failed
+ * job may have saved it. Call it before the next run. */
 void ownership_close_run(struct repository *r);
 
 struct backup_pass;
 /* Returns the tags for a snapshot of the state. First picks a random writer name if there is
  * none. */
 struct strings ownership_sign(const struct backup_pass *backups, struct repository *r);
-/* Processes the result of a successful check. Sets r->err if there is a foreign writer. */
+/* Processes the result of a successful check of the state's repository. Sets r->err if another
+ * swarm has saved backups at the destination. */
 void ownership_checked(const struct backup_pass *backups, struct repository *r,
 		       const struct list *origins);
 /* Checks the backups found at the destination of plan->pending. Returns why those settings are

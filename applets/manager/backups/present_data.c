@@ -1,5 +1,6 @@
-/* Implements present_data.h. Easy to get wrong: a volume with is_emptied is swapped back after a
- * failure, which would delete the data that it has kept. So a kept volume never has that flag. */
+/* Implements present_data.h. Easy to get wrong: after a failure, a restore undoes each volume with
+ * is_emptied, which would delete existing data that the recovery has kept. So such a volume never
+ * has that flag. */
 #include "applets/manager/backups/present_data.h"
 #include <string.h>
 #include "applets/manager/backups/drill_seal.h"
@@ -86,7 +87,8 @@ static void warn_of_kept(struct backup_pass *backups, struct repository *r,
 		r->restore_warnings = strings_with(a, &r->restore_warnings, text);
 }
 
-/* Returns the name of a database whose spare dump would replace the volume, or NULL. */
+/* Returns the name of a database whose fallback dump would replace the volume, or NULL. That dump
+ * is loaded only if the database does not start on its restored volumes. */
 static const char *find_spare_dump(struct backup_pass *backups, const struct repository *r,
 				   const char *name)
 {
@@ -105,8 +107,9 @@ static const char *find_spare_dump(struct backup_pass *backups, const struct rep
 	return nullptr;
 }
 
-/* Replaces a dump's request by requests for the volumes that it would have emptied. These volumes
- * need a home, and get it from the dump's staging folder. */
+/* Replaces the request to load a dump by restore requests for the volumes that the load would have
+ * emptied. These volumes need a home node, so the requests use the dump's node and staging
+ * folder. */
 static void replace_dump(struct backup_pass *backups, struct repository *r,
 			 const struct restore_request *dump)
 {

@@ -13,8 +13,8 @@
 #define SETTLE_NS	    (5 * SECOND_NS)
 #define UNCHECKED_SETTLE_NS (20 * SECOND_NS)
 
-/* The context of one pass. A function that takes this and a repository changes a copy of the
- * repository, which backup_loop.c stores. */
+/* The context of one iteration (pass) of the backup loop. A function that takes this and a
+ * repository changes a copy of the repository, which backup_loop.c stores. */
 struct backup_pass {
 	const struct backup_loop *control;
 	struct pass *pass;

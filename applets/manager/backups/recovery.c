@@ -36,8 +36,8 @@ static void ignore_rewrite(void *context, const struct change *change)
 	(void)change;
 }
 
-/* Applies the changes as a part of the state's last entry. Pointers to changed objects become
- * invalid. */
+/* Applies w->txn to the saved state, without advancing its Raft index. Pointers to changed objects
+ * become invalid. */
 static void apply_rewrite(struct rewriting *w)
 {
 	struct slice entry = { 0 };
@@ -75,7 +75,9 @@ static void lose_node(struct rewriting *w, struct node *n, struct offsite_recove
 	n->spec = (struct node_spec){ .role = ROLE_MANAGER };
 }
 
-/* Returns NULL for a service that is stopped or scaled to 0: all others would wait for its task. */
+/* Returns the command that loads the service's dump, or NULL. Also returns NULL for a service that
+ * is stopped or scaled to 0: it gets no task for the load, so all other services would wait
+ * forever. */
 static const char *find_load_command(const struct service *s)
 {
 	const struct replicated_mode *mode = s->spec.mode.replicated;
@@ -85,7 +87,8 @@ static const char *find_load_command(const struct service *s)
 	return data_writers_settings(s).backup_load;
 }
 
-/* r has the requests for the database's dump and for its volumes; only one of them may stay. */
+/* Chooses whether the database is restored from its dump or from its volumes. r has restore
+ * requests for both, and this drops those that are not needed. */
 static void choose_database_way(struct rewriting *w, struct repository *r, const struct service *db,
 				int64_t at_ns)
 {
@@ -113,7 +116,8 @@ static void choose_database_way(struct rewriting *w, struct repository *r, const
 	}
 	const bool is_of_run = run && runs_snapshot(r, run, runs_find_part(run, RESTIC_DUMP, name));
 
-	/* The dump stays as a spare, if the user allows that and it could replace the volumes. */
+	/* Keep the dump as a fallback in case the database does not start, if the user allows that
+	 * and the dump could replace the volumes. */
 	if (from != OFFSITE_FROM_VOLUMES && emptied.count && is_of_run)
 		repository_find_request(r, RESTIC_DUMP, name)->is_spare = 1;
 	else
@@ -173,8 +177,9 @@ static const struct offsite_run_part *find_gap(const struct rewriting *w,
 	return nullptr;
 }
 
-/* A project's parts are consistent only within one run. Returns when the last run without a gap
- * began, or INT64_MAX if that is the newest run, or if there is no such run. */
+/* Chooses the backup run to restore, because a project's data is consistent only within one run.
+ * Returns when the last run without a failed save began, or INT64_MAX if that is the newest run, or
+ * if there is no such run. */
 static int64_t choose_run(struct rewriting *w, const struct repository *r)
 {
 	const struct offsite_run *all = r->runs.items;
@@ -225,7 +230,8 @@ static void request_all_parts(struct rewriting *w, struct repository *r, const s
 		const struct offsite_snapshot *last =
 			repository_newest(r, c->part.kind, c->part.name, at_ns);
 
-		/* The services are those of the last run, which may have added a part. */
+		/* The services come from the newest run, and may have data that the chosen run
+		 * lacks. For such data, and for images, use the newest snapshot. */
 		if (!last || c->part.kind == RESTIC_OWN_IMAGE)
 			last = repository_newest(r, c->part.kind, c->part.name, INT64_MAX);
 		if (!last || !is_to_return(w, r, c))
@@ -274,7 +280,8 @@ static void rewrite_objects(struct rewriting *w, enum object_kind kind,
 	arena_done(&scratch);
 }
 
-/* The state was saved before its own run pruned, so it may list snapshots that no longer exist. */
+/* Drops the records of state snapshots that the destination no longer has. The recovered state was
+ * saved before its own backup run pruned, so it may still list them. */
 static void drop_pruned_states(const struct rewriting *w, struct repository *r)
 {
 	const struct list *found = &w->request->origins;
@@ -348,7 +355,8 @@ static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 	apply_rewrite(w);
 }
 
-/* The seal needs level 8. The level can rise at once, because a drill has no older manager. */
+/* Seals the swarm if this is a drill (drill_seal.h). That needs level 8, and the level can rise at
+ * once, because a drill has no older manager. */
 static void rewrite_seal(struct rewriting *w)
 {
 	struct cluster c = *state_cluster(w->state);
@@ -414,8 +422,8 @@ static const char *find_heir(const struct offsite_recovery *recovery, const char
 	return NULL;
 }
 
-/* Data without a service may only go to a manager or to the heir, because the node learns the
- * repository's password. */
+/* Data without a service may only go to a manager or to the lost node's replacement (its heir),
+ * because the node learns the repository's password. */
 const char *recovery_choose_node(const struct backup_pass *backups, const char *former,
 				 const struct service *s)
 {
@@ -453,8 +461,9 @@ static bool was_deploying_host(const struct backup_pass *backups, const struct o
 	return was;
 }
 
-/* Returns the node with the lost host's name, or else the node that replaces the fewest hosts.
- * *places: how many hosts that node already replaces, by its name or as an heir. */
+/* Returns the new node that replaces the lost host h: the node with the same hostname, or else the
+ * node that replaces the fewest hosts so far. *places: how many hosts that node already
+ * replaces. */
 static const struct node *choose_heir(const struct backup_pass *backups, const struct list *hosts,
 				      const struct offsite_host *h, uint32_t *places)
 {
@@ -499,7 +508,8 @@ static bool put_if_free(struct backup_pass *backups, enum object_kind kind,
 	return true;
 }
 
-/* Chooses the host's heir. A node inherits the labels of at most one host. */
+/* Chooses the new node that replaces the lost host h (its heir), and gives it h's labels. A node
+ * inherits the labels of at most one host. */
 static void appoint_heir(struct backup_pass *backups, const struct list *hosts,
 			 struct offsite_host *h)
 {
@@ -517,8 +527,8 @@ static void appoint_heir(struct backup_pass *backups, const struct list *hosts,
 		h->heir = n.meta.id;
 }
 
-/* Returns true if the service's constraint has the id of a lost node, and replaces it by the heir's
- * id. */
+/* If a constraint of the service has the id of a lost node, puts the id of the replacement node
+ * there, and returns true. */
 static bool pass_on_constraint(struct backup_pass *backups, const struct service *stored)
 {
 	const struct placement *p = stored->spec.task_template.placement;
@@ -561,7 +571,8 @@ const char *recovery_awaited_dump(struct arena *a, const struct state *state)
 	return NULL;
 }
 
-/* Returns true for a tie, and for a volume with a host's own files that no backup brings back. */
+/* Returns true if the volume stands for files of the host that no backup restores: a path that
+ * tasks need but keep no data in, or one of the host's own folders. */
 static bool has_hosts_files(const struct backup_pass *backups, const struct volume *v)
 {
 	if (persistent_is_tie(v->name))
@@ -574,8 +585,8 @@ static bool has_hosts_files(const struct backup_pass *backups, const struct volu
 	return bind_volume_is_of_host(backups->arena, backups->state, v->name);
 }
 
-/* Returns true if has_hosts_files holds for the volume, and it needs a new home. It has no files to
- * wait for, so it is assigned to the heir at once. */
+/* If the volume stands for a lost host's own files (has_hosts_files), assigns it to the replacement
+ * node at once, because there is no data to wait for. Returns true if the volume needed that. */
 static bool pass_on_tie(struct backup_pass *backups, const struct volume *stored)
 {
 	const struct volume_holder *home = volume_home(stored);
@@ -593,8 +604,8 @@ static bool pass_on_tie(struct backup_pass *backups, const struct volume *stored
 	return true;
 }
 
-/* Returns a host without an heir, or NULL. Hosts that were deployed from come first, because they
- * should get the manager. */
+/* Returns a lost host that has no replacement node yet, or NULL. Hosts on which projects were
+ * deployed come first, because the manager should replace them. */
 static struct offsite_host *find_host_without_heir(const struct backup_pass *backups,
 						   const struct list *hosts)
 {

@@ -37,7 +37,8 @@ struct recovery_request {
 /* Waits for the new hosts, and lets them take the places of the lost ones. Call it until all
  * data is back: a service's constraints may fit a node only later. */
 void recovery_place(struct backup_pass *backups, struct offsite_recovery *recovery);
-/* Returns the id of the node for data that was on `former`, or NULL if none fits. s may be NULL. */
+/* Returns the id of the node that gets the data of the lost node `former`, or NULL if none fits. s:
+ * the service that uses the data, or NULL. */
 const char *recovery_choose_node(const struct backup_pass *backups, const char *former,
 				 const struct service *s);
 /* Returns the name of a service that would be empty if the recovery ended now, or NULL. */

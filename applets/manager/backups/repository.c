@@ -175,13 +175,15 @@ void repository_drop_request(struct repository *r, int kind, const char *target)
 		(size_t)(all + r->requests.count - request) * sizeof(*request));
 }
 
-/* had: the stored request for the same target, or NULL. */
+/* Returns true if the new restore request asks for the same as `had`, the stored request for the
+ * same target. had may be NULL. */
 static bool is_same_request(const struct restore_request *had,
 			    const struct restore_request *request)
 {
 	if (!had || strcmp(had->snapshot, request->snapshot) != 0)
 		return false;
-	/* A spare dump that has come into use is still the same request. */
+	/* A dump that was requested as a fallback, and is now being loaded, is still the same
+	 * request. */
 	return request->part.kind != RESTIC_DUMP ||
 	       request->is_spare == (had->is_spare || had->is_fallback);
 }

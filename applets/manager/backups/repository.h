@@ -16,7 +16,8 @@ struct offsite_part *repository_part(const struct repository *r, int kind, const
 const char *repository_stack(const char *repository);
 /* Returns the service whose dump has newer data of the volume than the volume's backup, or NULL. */
 const char *repository_dump_for(const struct repository *r, const char *volume);
-/* Returns the part's last snapshot from a run that began at or before at_ns, or NULL. */
+/* Returns the last snapshot of that volume, dump or image from a backup run that began at or before
+ * at_ns, or NULL. */
 const struct offsite_snapshot *repository_newest(const struct repository *r, int kind,
 						 const char *name, int64_t at_ns);
 /* Works like repository_newest, but searches all repositories. Sets *in to the snapshot's
@@ -37,13 +38,14 @@ struct offsite_test_result *repository_test_result(const struct offsite_plan *pl
 struct repository *repository_edit(struct arena *a, const struct state *s, const char *name);
 /* Moves the list to `a`, and returns a new, zeroed last element. */
 void *repository_append(struct arena *a, struct list *list, size_t size);
-/* Adds the request for a part of that snapshot, in the place of an earlier one. Returns it. */
+/* Adds a request to restore `part` from that snapshot, replacing any earlier request for the same
+ * target. Returns the new request. */
 struct restore_request *repository_request(struct arena *a, struct repository *r,
 					   const struct restic_part *part,
 					   const struct offsite_snapshot *from);
-/* Removes the request for that target, if there is one. */
+/* Removes the restore request for that volume, service or image, if there is one. */
 void repository_drop_request(struct repository *r, int kind, const char *target);
-/* Returns the request for that volume, service or image, or NULL. */
+/* Returns the restore request for that volume, service or image, or NULL. */
 struct restore_request *repository_find_request(const struct repository *r, int kind,
 						const char *target);
 /* Returns true if the repository is already working on all of these struct restore_request. */

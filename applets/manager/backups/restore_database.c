@@ -71,8 +71,8 @@ enum database_way {
 	DATABASE_REFUSED, /* --from asks for volumes that cannot be restored */
 };
 
-/* db: the service that gets the data, or NULL. *why: from explain_dump; may be set to another
- * reason. */
+/* Decides whether a database is restored from its dump or its volumes. db: the service that gets
+ * the data, or NULL. *why: why the volumes cannot be used, or NULL; this may set a reason. */
 static enum database_way classify_database(const struct restore_query *q,
 					   const struct offsite_run_part *dump,
 					   const struct service *db, const char **why)

@@ -36,7 +36,8 @@ bool restore_destination_is_release_folder(const struct restore_planner *x, cons
 		return false;
 	if (is_written_by_stack(x->arena, x->state, c->repository, name))
 		return false;
-	/* The swarm has a tie for such a folder. After a recovery, it is a volume instead. */
+	/* The swarm tracks such a folder under the name "STACK:PATH". After a recovery, it is an
+	 * ordinary volume instead, which the second test covers. */
 	return state_volume(x->state, arena_printf(x->arena, "%s:%s", x->query->stack, name)) ||
 	       database_has_release_files(x->arena, x->state, c->service, name);
 }
@@ -66,8 +67,8 @@ static bool is_mounted_in(const struct covered *c, const char *repository)
 	       strcmp(c->repository, repository) == 0;
 }
 
-/* Returns the volume that the stack mounts in the part's place. An anonymous one may have got
- * another name since, but has the same key. */
+/* Returns the volume that the stack now mounts in place of the saved volume `part`. An anonymous
+ * volume may have got another name since the backup, but has the same key. */
 static const char *find_replacement(const struct restore_planner *x,
 				    const struct offsite_run_part *part)
 {
@@ -88,8 +89,8 @@ static const char *find_replacement(const struct restore_planner *x,
 	return part->name;
 }
 
-/* Returns a name or key of the stack as the stack `as` would have it, or NULL if it does not have
- * the stack's prefix. text may be NULL. */
+/* Replaces the prefix `stack` of a volume's or service's name or key by `as`. Returns NULL if text
+ * is NULL, or lacks that prefix. */
 static const char *rename_for_target(struct arena *a, const char *stack, const char *as,
 				     const char *text)
 {
@@ -100,7 +101,8 @@ static const char *rename_for_target(struct arena *a, const char *stack, const c
 	return arena_printf(a, "%s%s", as, text + n);
 }
 
-/* Returns the part's counterpart in the stack of --as, or NULL. Only that stack may use it. */
+/* Returns the volume or service of the --as stack that corresponds to the saved `part`, or NULL.
+ * The result is never a volume that the original stack uses under that name. */
 static const char *find_counterpart(const struct restore_planner *x,
 				    const struct offsite_run_part *part)
 {
@@ -132,6 +134,7 @@ const char *restore_destination_find(const struct restore_planner *x, const stru
 {
 	const char *target = *x->query->as ? find_counterpart(x, part) : find_replacement(x, part);
 
-	/* If the run has that volume too, each of the two gets its own data. */
+	/* If the backup also has a volume with the target's name, restore each of the two under its
+	 * own name. */
 	return target && runs_find_part(run, part->kind, target) ? part->name : target;
 }

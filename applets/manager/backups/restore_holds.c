@@ -11,7 +11,7 @@
 #define SEE_STATUS    ": see 'swarmbox offsite status'"
 #define YET_TO_RETURN "its data has not been restored from the backup yet" SEE_STATUS
 
-/* What one repository's requests mean for one task. */
+/* What one repository's restore requests mean for one task. */
 struct task_stake {
 	int is_own; /* the task's service belongs to the repository */
 	int mounts_target;
@@ -94,7 +94,8 @@ static bool awaits_first_data(const struct repository *r, const struct task_stak
 	return r->restore.phase == RESTORE_FETCHING && (is->awaits_fetch || is->awaits_dump);
 }
 
-/* is_blank: the repository's services have no data to run on. */
+/* Returns true if r's restore keeps the task described by `is` from running. is_blank: the
+ * repository's services have no data to run on. */
 static bool is_held_by(const struct repository *r, const struct task_stake *is, bool is_blank)
 {
 	const bool is_unsettled = is->awaits_volume || r->restore.phase >= RESTORE_REVERTING;
@@ -105,18 +106,20 @@ static bool is_held_by(const struct repository *r, const struct task_stake *is, 
 	/* A stack without data waits as a whole. */
 	if (is->is_own && is_blank && (is_unsettled || awaits_first_data(r, is)))
 		return true;
-	/* The users of any target wait until all volumes have their content. */
+	/* A task that mounts any of the restored volumes waits until all of them have their
+	 * content. */
 	if (is->mounts_target && is_unsettled)
 		return true;
 	if (!is->has_dump || is->serves_dump)
 		return false;
-	/* While a dump is loaded, any other such task may be a client of the database. */
+	/* While a dump is loaded, any other task of the stack or of these volumes may be a client
+	 * of the database, and must wait. */
 	return is->is_own || is->mounts_target;
 }
 
-/* Returns the task's service if a restore may hold the task. The container of a `compose run` is
- * left to its user, who may need it for a repair. It only must not start while the data is being
- * replaced. */
+/* Returns the task's service if a restore may keep the task from running, or else NULL. The
+ * container of a `compose run` is left to its user, who may need it for a repair. It only must not
+ * start while the data is being replaced. */
 static const struct service *find_held_service(const struct state *state,
 					       const struct repository *r, const struct task *t)
 {
@@ -167,11 +170,11 @@ struct restore_hold restore_holds_find(const struct pass *pass, const struct tas
 	}
 	if (!plan || !plan->recovery || !state_service(pass->state, t->service_id))
 		return (struct restore_hold){};
-	/* In a recovery, no task starts before the lost hosts have their heirs. */
+	/* In a recovery, no task starts before each lost host has a replacement node. */
 	if (!plan->recovery->is_placed)
 		return (struct restore_hold){ .why = YET_TO_RETURN };
-	/* Other stacks may be a database's clients, too. But a failed restore holds none of
-	 * them. */
+	/* Tasks of other stacks may be a database's clients, too, so they wait for its dump. But
+	 * they do not wait for a restore that has failed. */
 	return (struct restore_hold){ .why = awaits_dump && !serves_dump ? YET_TO_RETURN :
 									   nullptr };
 }
@@ -216,7 +219,8 @@ int restore_holds_check_databases(struct arena *a, const struct state *s,
 
 			if (!v || !holder_is_lost(s, volume_home(v)))
 				continue;
-			/* The load gives it a new, empty home. */
+			/* A lost volume is no obstacle if loading the dump creates it again,
+			 * empty. */
 			if (strings_have(&emptied, name) ||
 			    (!request->is_spare && strings_have(&gone, name)))
 				continue;

@@ -166,7 +166,8 @@ bool restore_name_is_requested(const struct restore_planner *x, int kind, const 
 				       target) != NULL;
 }
 
-/* Returns the volumes that the part's task needs beside it. */
+/* Returns the other volumes that a task needs together with the volume or dump `part`: all volumes
+ * of the database, or the volumes that move together with that volume. */
 static struct strings list_companions(const struct restore_planner *x,
 				      const struct restic_part *part)
 {
@@ -187,8 +188,8 @@ static struct strings list_companions(const struct restore_planner *x,
 	return names;
 }
 
-/* Also requests another volume of the task if that is lost, because the task would still wait for
- * it. */
+/* Also restores the volume `name`, which the same task mounts, if its host is lost: the task would
+ * otherwise still wait for it. */
 static int request_if_lost(struct restore_planner *x, const char *name)
 {
 	const struct volume *v = state_volume(x->state, name);
@@ -236,7 +237,8 @@ static bool find_undumped_database(const struct restore_planner *x, struct saved
 	return true;
 }
 
-/* f: the service's last dump, if any. Its volumes may be of a later run, whose dump has failed. */
+/* Plans the restore of one database, from its dump or its volumes. part: the service's last dump,
+ * if any. Its volumes may come from a later backup run, whose dump has failed. */
 static int plan_database(struct restore_planner *x, const struct saved_part *part)
 {
 	const char *name = part->part.name;
@@ -322,7 +324,8 @@ static int plan_under_other_name(struct restore_planner *x, struct saved_part pa
 	const struct saved_part volume =
 		restore_name_find_of_kind(x, RESTIC_VOLUME, x->query->name);
 
-	/* A dump needs a service, so any other new name is for the volume's files. */
+	/* A dump can only be restored into a service. So if --as names no service, restore the
+	 * volume. */
 	if (!into && volume.snapshot)
 		part = volume;
 	take_source(x, &part);

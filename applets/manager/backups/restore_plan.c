@@ -5,8 +5,8 @@
 #include "applets/manager/backups/restore_holds.h"
 #include "applets/manager/backups/restore_steps.h"
 
-/* Returns true if r's current restore can take the new requests. source: as in struct
- * offsite_restore. has_failed: the restore had failed before this command. */
+/* Returns true if the new requests can be added to r's current restore. source: the repository that
+ * they read, or NULL for r itself. has_failed: the restore had failed before this command. */
 static bool join_restore(const struct restore_planner *x, struct repository *r, const char *source,
 			 bool has_failed)
 {
@@ -41,7 +41,8 @@ static int store_requests(struct restore_planner *x, struct repository *r)
 		r->restore.awaits_services = x->undeleted->run_at;
 		r->restore.is_blank = 1;
 	}
-	/* an earlier attempt may have chosen differently */
+	/* Drop conflicting requests: an earlier attempt may have chosen differently between dump
+	 * and volumes. */
 	for (uint32_t i = 0; i < x->emptied.count; i++)
 		repository_drop_request(r, RESTIC_VOLUME, x->emptied.items[i]);
 	for (uint32_t i = 0; i < x->unloaded.count; i++)

@@ -1,13 +1,13 @@
 /* restore_plan.h - what a user's restore replaces, and where. Pure.
  *
- * The problem. A user names a stack or a part, and a time. The stack may have changed since: it has
- * other volumes, shares some with other stacks, or has a newer release. And a database has both
- * volumes and a dump, of which only one may be restored.
+ * The problem. A user names a stack or a part (one volume, folder or database dump), and a time.
+ * The stack may have changed since: it has other volumes, shares some with other stacks, or has a
+ * newer release. And a database has both volumes and a dump, of which only one may be restored.
  *
  * The design. This module turns the query into one request for each part, with its target, and into
  * notes for the user; restore_steps.h carries the requests out. A stack gets exactly the parts of
- * one run (runs.h). Each part is restored, or stays as it is with a note. If neither is right, the
- * whole restore is refused before anything changes. Three functions have the rules:
+ * one backup run (runs.h). Each part is restored, or stays as it is with a note. If neither is
+ * right, the whole restore is refused before anything changes. Three functions have the rules:
  *
  *	classify_name      whether a name means a volume or a dump
  *	classify_database  whether a database is restored from its volumes or from its dump
@@ -52,9 +52,9 @@ struct restore_plan {
 [[nodiscard]] int restore_plan_build(struct arena *a, const struct state *s,
 				     const struct restore_query *q, struct restore_plan *out,
 				     struct errmsg *msg);
-/* Builds the order that fetches one part for a client. For a stack, it fetches the state that has
- * the stack's services. A folder's name may continue with a path inside it. out->run_at is the time
- * of the backup. */
+/* Builds the description of the restic job that fetches one volume, folder or dump for a client.
+ * For a stack, the job fetches the saved state that has the stack's services. A folder's name may
+ * continue with a path inside it. out->run_at is the time of the backup. */
 [[nodiscard]] int restore_plan_fetch(struct arena *a, const struct state *s,
 				     const struct restore_query *q, struct restic_order *out,
 				     struct errmsg *msg);

@@ -94,7 +94,7 @@ static int check_volume_target(struct restore_planner *x, const char *name)
 
 	if (!c || !c->service)
 		return 0;
-	/* A restore stops only the tasks that follow the volume; any other task would keep
+	/* A restore stops only the tasks that are pinned to the volume; any other task would keep
 	 * writing. */
 	if (c->omission == OMITS_UNFOLLOWED || c->omission == OMITS_REMOTE)
 		return errmsg_set(

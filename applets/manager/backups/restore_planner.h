@@ -31,7 +31,7 @@ struct restore_planner {
 		*undeleted; /* the run whose services the client creates, or NULL */
 };
 
-/* A part with its snapshot. */
+/* A volume, folder or dump, with its snapshot. */
 struct saved_part {
 	struct restic_part part;
 	const struct offsite_snapshot *snapshot; /* NULL if the part has no backup */
@@ -43,13 +43,13 @@ struct saved_part {
 const char *restore_planner_time_as_text(struct arena *a, int64_t at_ns);
 const char *restore_planner_title_of(const struct restore_planner *x, int kind, const char *name);
 void restore_planner_add_note(struct restore_planner *x, const char *text);
-/* list: x->shared or x->risks. */
+/* Adds a note that the user must confirm. list: x->shared or x->risks. */
 void restore_planner_add_question(struct restore_planner *x, struct strings *list,
 				  const char *text);
 void restore_planner_leave_part(struct restore_planner *x, const struct offsite_run_part *part,
 				const char *why);
 const char *restore_planner_up_to_then(const struct restore_planner *x);
-/* s may be NULL. */
+/* Adds a note if the service is stopped, because the restore will start it. s may be NULL. */
 void restore_planner_note_start(struct restore_planner *x, const struct service *s);
 [[nodiscard]] int restore_planner_check_dump_target(struct restore_planner *x, const char *name);
 [[nodiscard]] int restore_planner_request_part(struct restore_planner *x, int kind,
@@ -76,8 +76,8 @@ const char *restore_destination_find(const struct restore_planner *x, const stru
 [[nodiscard]] int restore_database_refuse_partial_run(const struct restore_planner *x,
 						      const struct offsite_run *run,
 						      const struct offsite_run_part *missing);
-/* Adds the database to x->unloaded, or its volumes to x->emptied. target: the database's current
- * name. */
+/* Decides how a database is restored. For its volumes, adds the database to x->unloaded; for its
+ * dump, adds its volumes to x->emptied. target: the database's current name. */
 [[nodiscard]] int restore_database_choose_way(struct restore_planner *x,
 					      const struct offsite_run *run,
 					      const struct offsite_run_part *dump,

@@ -31,13 +31,15 @@ static const char *find_key(const struct restore_sharers *x, const char *name)
 	return v ? v->key : NULL;
 }
 
-/* A project in the root directory has no paths of its own. checkout may be NULL. */
+/* Returns true if the path is inside the checkout, which may be NULL. The checkout "/" contains no
+ * path, or else all of the host would belong to the project. */
 static bool is_in_checkout(const char *path, const char *checkout)
 {
 	return checkout && checkout[0] == '/' && checkout[1] && host_path_is_within(path, checkout);
 }
 
-/* A project's folders stay where they are when a later `up` comes from another checkout. */
+/* Returns true if the path belongs to the project. That includes folders of an earlier checkout,
+ * which stay where they are when a later `up` comes from another one. */
 static bool is_in_project(const struct restore_sharers *x, const char *name, const char *path)
 {
 	const struct project_record *record = state_project(x->state, x->stack);
@@ -84,8 +86,9 @@ static bool may_share_host(const struct restore_sharers *x, const struct service
 	return !home || !last || s->spec.mode.global || strcmp(last->node_id, home->node_id) == 0;
 }
 
-/* A bind above the path is ignored: a file manager, for example, binds the folders of all projects.
- * path: where the data is on its host, or NULL. */
+/* Returns true if the service mounts the volume or folder `name`. A bind above the path is ignored:
+ * a file manager, for example, binds the folders of all projects. path: where the data is on its
+ * host, or NULL. */
 static bool is_user(const struct restore_sharers *x, const struct service *s, const char *name,
 		    const char *path)
 {

@@ -61,7 +61,7 @@ static int skip_if_shared(struct restore_planner *x, const struct offsite_run_pa
 	return 1;
 }
 
-/* What a stack's restore does with one part of its run. */
+/* What a stack's restore does with one volume, folder or dump of the chosen backup. */
 enum part_fate {
 	FATE_RETURNS,
 	FATE_OTHER_WAY, /* its database is restored the other way: by dump, or by volumes */
@@ -90,7 +90,8 @@ static enum part_fate classify_without_target(const struct restore_planner *x,
 	return FATE_NO_COUNTERPART;
 }
 
-/* c: what has the part's name today, or NULL. target: from restore_destination_find. */
+/* Decides whether a stack's restore restores this volume, folder or dump. c: the current data with
+ * the same name, or NULL. target: the name under which it would be restored, or NULL. */
 static enum part_fate classify_part(const struct restore_planner *x,
 				    const struct offsite_run_part *part, const struct covered *c,
 				    const char *target)
@@ -184,8 +185,8 @@ static bool is_left_over(const struct restore_planner *x, const struct covered *
 	       !has_newer_release(x, c);
 }
 
-/* A run without a serial number may have skipped a part. Such a part is restored from its last
- * earlier backup. */
+/* Requests the stack's volumes and dumps that the chosen backup run lacks, each from its last
+ * earlier backup. An old run without a serial number may have skipped them. */
 static int plan_older_parts(struct restore_planner *x)
 {
 	int err = 0;

@@ -41,8 +41,8 @@ static void end_restore(struct repository *r)
 	r->restore = (struct offsite_restore){ 0 };
 }
 
-/* Returns the first request of that kind and stage, or NULL. Skips a spare dump and an image that
- * has failed. */
+/* Returns the first restore request of that kind and stage, or NULL. Skips a dump that is only a
+ * fallback, and an image that has failed. */
 static struct restore_request *find_request_at(const struct repository *r, int kind, int stage)
 {
 	for (uint32_t i = 0; i < r->requests.count; i++) {
@@ -63,8 +63,8 @@ static const struct service *find_database(const struct backup_pass *backups,
 
 /* ---- failures ---- */
 
-/* Returns true for a part that is restored, and that no revert has touched, as it had no former
- * data. */
+/* Returns true if the request's volume or image keeps its restored content when the restore is
+ * undone, because it had no former data to put back. */
 static bool stays_restored(const struct restore_request *request)
 {
 	if (request->stage != OFFSITE_RESTORED || request->part.kind == RESTIC_DUMP)
@@ -95,7 +95,8 @@ static void enter_stuck(struct repository *r)
 	for (uint32_t i = 0; i < r->requests.count; i++) {
 		if (has_switched && !stays_restored(&all[i]))
 			all[i] = renew_request(&all[i]);
-		/* The next switch finds the volumes to empty again. */
+		/* Drop the requests that only empty a volume for a dump: the next attempt adds them
+		 * again. */
 		if (!all[i].is_emptied)
 			all[count++] = all[i];
 	}
@@ -105,7 +106,7 @@ static void enter_stuck(struct repository *r)
 /* Returns true if the step that the request has taken cannot be undone. */
 static bool is_irreversible(const struct restore_request *request)
 {
-	/* A dump has gone into the present data. */
+	/* Loading a dump into a database's existing data cannot be undone. */
 	if (request->part.kind == RESTIC_DUMP)
 		return request->had_data;
 	if (request->part.kind != RESTIC_VOLUME || request->part.is_only_checked)
@@ -213,7 +214,8 @@ static const struct service *find_request_user(const struct backup_pass *backups
 static const char *choose_request_node(const struct backup_pass *backups,
 				       const struct restore_request *request)
 {
-	/* The leader takes images, and the parts that are only read. */
+	/* Images are fetched to the leader's node, and so is data that a verification only
+	 * reads. */
 	if (request->part.kind == RESTIC_OWN_IMAGE ||
 	    (request->part.is_only_checked && !request->part.is_dry_run))
 		return backups->control->node_id;
@@ -377,7 +379,8 @@ static void await_services(struct backup_pass *backups, struct repository *r)
 
 /* ---- switching ---- */
 
-/* Returns a staged request whose volume has moved to another node meanwhile, or NULL. */
+/* Returns a restore request whose data was fetched to one node, although its volume has since moved
+ * to another; or NULL. */
 static struct restore_request *find_moved_request(const struct backup_pass *backups,
 						  const struct repository *r)
 {
@@ -420,8 +423,9 @@ static void request_empty_volume(struct backup_pass *backups, struct repository 
 	request->is_emptied = 1;
 }
 
-/* A backup of 0.5 lacks the database's other folders. If their host is lost, the database would
- * wait for them, so they begin empty. */
+/* Adds requests that empty the volumes into which the dump at `index` is loaded. A backup by
+ * version 0.5 lacks the database's other folders. If their host is lost, the database would wait
+ * for them, so they are emptied, too. */
 static void request_empty_volumes(struct backup_pass *backups, struct repository *r, uint32_t index)
 {
 	const struct restore_request dump = *LIST_AT(&r->requests, struct restore_request, index);
@@ -459,9 +463,9 @@ static void begin_switch(struct backup_pass *backups, struct repository *r)
 	r->restore_at = backups->pass->wall_ns;
 }
 
-/* Starts the databases that were stopped, or have crashed permanently: they would get no task for
- * their new content. Call this only while the restore holds them. Returns 1 until each has a
- * task. */
+/* Starts the databases that were stopped, or have crashed permanently: otherwise no task would run
+ * on their restored data. Call this only while the restore keeps their tasks from running. Returns
+ * 1 until each database has a task. */
 static int wake_databases(struct backup_pass *backups, const struct repository *r)
 {
 	int is_waking = 0;
@@ -554,7 +558,7 @@ static struct condition find_start(const struct backup_pass *backups, const stru
 	return all.count ? all.slots[0] : (struct condition){ 0 };
 }
 
-/* What a database has shown about its restored volumes. */
+/* The result of starting a database on its restored volumes. */
 enum database_start {
 	START_IS_OPEN,
 	START_HAS_PASSED,
@@ -562,7 +566,8 @@ enum database_start {
 	START_HAS_FAILED, /* the database gets its dump instead */
 };
 
-/* t: the task that has failed, else the present one; or NULL. */
+/* Returns whether the database has started on its restored volumes. t: its task that has failed, or
+ * else its current task; or NULL. */
 static enum database_start classify_start(const struct backup_pass *backups,
 					  const struct repository *r, const struct service *db,
 					  const struct condition *c, const struct task *t)
@@ -589,7 +594,8 @@ static enum database_start classify_start(const struct backup_pass *backups,
 	return START_HAS_FAILED;
 }
 
-/* w: the database's spare dump. */
+/* Checks whether the database has started on its restored volumes, and falls back to its dump if it
+ * has failed. request: the restore request for that dump. */
 static void judge_start(struct backup_pass *backups, struct repository *r,
 			struct restore_request *request, const struct service *db)
 {
@@ -724,7 +730,7 @@ static void run_switch(struct backup_pass *backups, struct repository *r)
 	struct restore_request *next = find_request_at(r, RESTIC_VOLUME, OFFSITE_STAGED);
 	const struct task *running = next ? restore_holds_find_running(backups->pass, r) : NULL;
 
-	/* No volume is replaced before all held tasks have ended. */
+	/* No volume is replaced before all tasks that the restore stops have ended. */
 	if (running) {
 		wait_or_fail(
 			backups, r, next,
@@ -823,7 +829,8 @@ static bool rest_or_reopen(struct backup_pass *backups, struct repository *r)
 
 void restore_steps_next(struct backup_pass *backups, struct repository *r)
 {
-	/* Managers that have returned to an older state must not swap anything back. */
+	/* If the managers were restored since the import began, their record of it is outdated. End
+	 * it without undoing anything. */
 	if (r->restore.is_staged && r->restore.era != backups->control->era) {
 		r->restore_err = "a load was cancelled, because the managers were restored";
 		end_restore(r);
@@ -847,7 +854,7 @@ void restore_steps_next(struct backup_pass *backups, struct repository *r)
 		break;
 	case RESTORE_STUCK:
 		if (!map_find(&backups->deployed, slice_of(r->name)))
-			end_restore(r); /* there are no services to hold */
+			end_restore(r); /* there are no services to keep stopped */
 		break;
 	}
 }

@@ -3,7 +3,8 @@
  * The problem. A restore replaces live data, on several hosts, and any step can fail. The services
  * must end up with all of the backup or with all of their former data, and never run on a mix.
  *
- * The design. These are the only changes of phase; enter_phase asserts them:
+ * The design. A request restores one part: a volume, folder, database dump or image. These are the
+ * only changes of phase; enter_phase asserts them:
  *
  *	FETCHING ---> SWITCHING ---> the end
  *	 ^ |              |
@@ -12,17 +13,18 @@
  *	 | v              |
  *	STUCK <-----------+          there is no former data
  *
- * All parts are fetched while the services run, so a damaged backup changes nothing. Then the
- * services are stopped (restore_holds.h), the volumes are replaced, and each dump is loaded into
- * emptied volumes. Any failure after that, even a power cut, brings the former content back. A
- * stuck restore waits for the user; a recovery fetches again, after ever longer pauses.
+ * All parts are fetched into staging folders while the services run, so a damaged backup changes
+ * nothing. Then the services are stopped (restore_holds.h), the volumes are replaced, and each dump
+ * is loaded into emptied volumes. Any failure after that, even a power cut, brings the former
+ * content back. A stuck restore waits for the user; a recovery fetches again, after ever longer
+ * pauses.
  *
- * A client may also stage all parts itself, from any source (api/volumes/staged_parts.h). Such
+ * A client may also upload all parts itself, from any source (api/volumes/staged_parts.h). Such
  * requests have nothing to fetch, and work even if backups are off.
  *
  * In a recovery, and with OFFSITE_FROM_EITHER, a database that gets its volumes keeps its dump as a
- * spare. SWITCHING then lasts until the database has started. If it does not start, its volumes are
- * emptied, and the dump is loaded.
+ * fallback (a "spare"). SWITCHING then lasts until the database has started. If it does not start,
+ * its volumes are emptied, and the dump is loaded.
  */
 #ifndef SB_APPLETS_MANAGER_BACKUPS_RESTORE_STEPS_H
 #define SB_APPLETS_MANAGER_BACKUPS_RESTORE_STEPS_H

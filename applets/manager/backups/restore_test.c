@@ -78,7 +78,8 @@ static bool has_first_test_passed(const struct verifier *x)
 		       OFFSITE_PASSED;
 }
 
-/* A service has passed only if both of its tests have. */
+/* Adds a service's result to the verification. A database is tested twice, on its volumes and with
+ * its dump, and has passed only if both tests have. */
 static void add_result(struct verifier *x, const struct offsite_service_result *result)
 {
 	struct list *all = &x->v->test_result.results;
@@ -91,7 +92,8 @@ static void add_result(struct verifier *x, const struct offsite_service_result *
 		*result;
 }
 
-/* reason: NULL only for OFFSITE_PASSED. */
+/* Records the outcome of the current service's restore test. reason: NULL only for
+ * OFFSITE_PASSED. */
 static void end_service(struct verifier *x, enum offsite_outcome outcome, const char *reason)
 {
 	if (reason && has_first_test_passed(x))
@@ -129,7 +131,9 @@ static void end_without_data(struct verifier *x, const char *what)
 				 x->v->services.items[0], what));
 }
 
-/* A failure is excused if the test lacks something, unless the same test has passed before. */
+/* Records that the service has not started in its restore test. If the isolated test lacks
+ * something that the service has, such as its network, the service is only reported as untried,
+ * unless the same test has passed before. */
 static void end_failed_start(struct verifier *x, const struct restore_test_spec *t,
 			     const char *reason)
 {
@@ -181,7 +185,7 @@ static void take_last_lines(struct verifier *x)
 	for (uint32_t i = 0; i < x->plan->test_results.count; i++)
 		stored += count_result_lines(
 			LIST_AT(&x->plan->test_results, struct offsite_test_result, i));
-	/* Half of the room is reserved for failures. */
+	/* Half of STORED_LINES_MAX is reserved for the log lines of failed tests. */
 	const int has_room = stored < (result->outcome == OFFSITE_FAILED ? STORED_LINES_MAX :
 									   STORED_LINES_MAX / 2);
 
@@ -211,7 +215,8 @@ static void begin_copy(struct verifier *x, const struct restore_test_bind *b)
 							      order);
 }
 
-/* A backup lacks the files of a later release, so these are copied from the host instead. */
+/* Processes the result of a job that has copied a bind's files for the restore test. A backup lacks
+ * the files of a later release, so missing files are copied from the host instead. */
 static void take_copy(struct verifier *x, const struct restic_report *in)
 {
 	struct arena *a = x->k->arena;
@@ -306,8 +311,8 @@ static void prepare_test(struct verifier *x, const struct service *s,
 
 /* ---- the start ---- */
 
-/* Returns true if the original has ended by itself, too. An exit status of 0 is not enough: some
- * servers exit with 0 when they cannot read their data. */
+/* Returns true if the real service, s, normally ends by itself. The test's exit status of 0 is
+ * not enough to pass: some servers exit with 0 when they cannot read their data. */
 static bool is_meant_to_end(const struct verifier *x, const struct service *s)
 {
 	const struct task *last = coverage_task(x->k->state, s, 0);
@@ -363,8 +368,9 @@ static bool is_data_server(const struct verifier *x, const struct service *s)
 	return writes && !s->job_status && !is_meant_to_end(x, s);
 }
 
-/* A reader or a one-time step, such as a chown, also works on a damaged database. So its test
- * verifies the stack only if the stack has no server. */
+/* Returns true if a passed test of s shows that the stack's backup is sound. A reader or a one-time
+ * step, such as a chown, also works on a damaged database. So its test counts only if the stack has
+ * no server that writes data. */
 static bool can_verify_stack(const struct verifier *x, const struct service *s)
 {
 	const struct list all = coverage_services(x->k->arena, x->k->state, x->source->name);
@@ -405,7 +411,8 @@ static void follow_test(struct verifier *x, const struct service *s,
 	const int64_t since =
 		x->requests->restore_at > x->v->step_at ? x->requests->restore_at : x->v->step_at;
 
-	/* A dump waits in vain for a task that never becomes healthy. */
+	/* The restore of a dump has timed out because the test's task never became healthy. Report
+	 * that as a failed start. */
 	if (x->requests->restore_err && t && t->status.state == TASK_STARTING)
 		end_failed_start(x, test, x->requests->restore_err);
 	else if (x->requests->restore_err)
@@ -422,7 +429,8 @@ static void follow_test(struct verifier *x, const struct service *s,
 		end_failed_start(x, test, reason ? reason : "it is not healthy after ten minutes");
 }
 
-/* Returns the service to try, or NULL after it has ended the step. */
+/* Returns the real service that is being tested. If it or its backup has changed, fails the test
+ * and returns NULL. */
 static const struct service *require_original(struct verifier *x)
 {
 	const struct service *s =

@@ -18,8 +18,8 @@
 struct verifier {
 	struct backup_pass *k;
 	struct offsite_plan *plan; /* a copy, like the next two */
-	/* While the test result is open, a nonzero succeeded_at in it means that a service has
-	 * passed. */
+	/* The verification's progress. While its test result is unfinished, a nonzero succeeded_at
+	 * there means that a service has passed. */
 	struct offsite_verification *v;
 	struct repository *requests; /* RESTORE_TEST_REPOSITORY */
 	const struct repository *source; /* the repository being verified, or NULL */
@@ -31,7 +31,8 @@ void restore_test_begin(struct verifier *x);
 /* Takes the next step within VERIFY_SERVICE. */
 void restore_test_step(struct verifier *x);
 
-/* Empties the requests, for a restore from the source. is_blank: as in struct offsite_restore. */
+/* Clears x->requests, so that a new restore from x->source can begin. is_blank: the services have
+ * no data to run on, as in struct offsite_restore. */
 void restore_test_begin_requests(struct verifier *x, int is_blank);
 /* Adds a sentence about something that was not tried to the test result. */
 void restore_test_note(struct verifier *x, const char *text);

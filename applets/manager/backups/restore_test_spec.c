@@ -28,7 +28,7 @@ struct test_builder {
 	const struct backup_pass *k;
 	struct arena *arena;
 	const struct service *original;
-	struct task first; /* the original's task for slot 1 */
+	struct task first; /* the real service's task for replica 1 */
 	const struct offsite_run *run;
 	const struct offsite_verification *v;
 	struct container_spec *container; /* the test's container */
@@ -49,7 +49,8 @@ static void note_gap(struct test_builder *b, const char *what)
 
 /* ---- other services ---- */
 
-/* What a one-time step has done to saved data is in the backup, so the test does not lack it. */
+/* Returns true if the test does not need `step`, a one-time dependency such as a migration, because
+ * the restored data already has its effects. */
 static bool is_step_done(const struct test_builder *b, const struct service *step)
 {
 	const char *awaited = arena_printf(b->arena, "%s:completed", step->spec.name);
@@ -58,8 +59,9 @@ static bool is_step_done(const struct test_builder *b, const struct service *ste
 	       !b->has_empty_volume && !b->test.takes_dump;
 }
 
-/* Nearly every service has a network. So the missing network excuses only a job, and a service that
- * shares a network with another stack, which depends_on cannot refer to. */
+/* Records the other services that the isolated test lacks, which may excuse a failed start. Nearly
+ * every service has a network. So the missing network excuses only a job, and a service that shares
+ * a network with another stack, which depends_on cannot refer to. */
 static void note_lacking_services(struct test_builder *b)
 {
 	const struct service *s = b->original;
@@ -100,7 +102,7 @@ static bool gets_saved_files(const struct test_builder *b, const char *name)
 	return runs_find_part(b->run, RESTIC_VOLUME, name) && !strings_have(&b->test.emptied, name);
 }
 
-/* why may be NULL. */
+/* Returns "what it mounts at TARGET (WHY)" for a test's result. why may be NULL. */
 static const char *describe_mount(struct test_builder *b, const struct mount *m, const char *why)
 {
 	return arena_printf(b->arena, why ? "what it mounts at %s (%s)" : "what it mounts at %s",
@@ -126,8 +128,8 @@ static void add_scratch_mount(struct test_builder *b, const struct mount *m, con
 					      m->read_only, .volume_options = options });
 }
 
-/* A volume that no backup has would also be empty after a real loss, so it does not excuse a
- * failure. */
+/* Gives the test a scratch volume in place of the named volume. A volume that no backup has would
+ * also be empty after a real loss, so it does not excuse a failed start. */
 static void copy_volume_mount(struct test_builder *b, const struct mount *m, const char *name)
 {
 	const struct covered *c = coverage_find(&b->k->covered, RESTIC_VOLUME, name);
@@ -173,7 +175,8 @@ static bool is_system_setting(const char *path)
 	       (host_path_is_within(path, "/etc") || host_path_is_within(path, "/usr"));
 }
 
-/* If a restore empties nothing for the dump, any writable folder may have the database. */
+/* Returns true if the test may load its dump into that bind's folder. If a restore empties no known
+ * folder for the dump, any writable folder may have the database. */
 static bool may_get_dump(const struct test_builder *b, const char *source)
 {
 	const struct strings *emptied = &b->test.emptied;
@@ -196,11 +199,11 @@ enum bind_supply {
 	SUPPLY_COPY, /* from the backup if it has the path, else from the host */
 };
 
-/* v: the volume of that path, or NULL. */
+/* Decides what the test gets in place of a bind. v: the swarm's record of that path, or NULL. */
 static enum bind_supply classify_bind(const struct test_builder *b,
 				      const struct restore_test_bind *bind, const struct volume *v)
 {
-	/* A restore fills only whole parts. */
+	/* A restore fills only a whole saved folder, so a path inside one is copied instead. */
 	if (!bind->part || strcmp(bind->part->name, bind->source) != 0)
 		return SUPPLY_COPY;
 	/* A volume cannot stand for a single file. */
@@ -219,7 +222,8 @@ static bool may_copy_path(const char *path)
 	       slice_has_prefix(slice_of(path), "/var/log/");
 }
 
-/* is_folder: the swarm knows that the path is one, so an empty volume can stand for it. */
+/* Gives the test its copy of the bind's files, or records that the copy is missing. is_folder: the
+ * swarm knows that the path is a folder, so an empty volume can stand for it. */
 static void mount_copy(struct test_builder *b, const struct mount *m,
 		       const struct restore_test_bind *bind, bool is_folder)
 {
@@ -296,7 +300,8 @@ static void copy_mounts(struct test_builder *b)
 	}
 }
 
-/* Notes the service's data that is newer than the backup, and a dump that nothing can load. */
+/* Records data that the backup cannot give the test: volumes that are newer than the backup, and a
+ * dump that the service has no command to load. */
 static void note_gaps(struct test_builder *b)
 {
 	for (uint32_t i = 0; i < b->k->covered.count; i++) {
@@ -317,7 +322,8 @@ static void note_gaps(struct test_builder *b)
 
 /* ---- the service ---- */
 
-/* A program may store its data under its host name, or call itself by any of its names. */
+/* Gives the test the real service's host name, and resolves the service's names to 127.0.0.1. A
+ * program may store its data under its host name, or connect to itself by any of its names. */
 static void copy_names(struct test_builder *b)
 {
 	const struct list *networks = &b->first.spec.networks;
@@ -383,7 +389,7 @@ static struct container_spec *copy_container(struct arena *a, const struct conta
 	return c;
 }
 
-/* The original's node has its secrets and its repository's password already. */
+/* Prefers the real service's node, which already has its secrets and its repository's password. */
 const char *restore_test_spec_node(const struct backup_pass *backups, const struct service *s)
 {
 	const struct task *t = coverage_task(backups->state, s, 0);
@@ -419,7 +425,8 @@ static struct labels build_labels(struct arena *a, const struct service *s)
 	return all;
 }
 
-/* The first test chooses between dump and volumes as a real restore would. */
+/* Decides whether the test loads the database's dump or starts on its volumes. The first test
+ * chooses as a real restore would; a second test always loads the dump. */
 static void choose_test_way(struct test_builder *b)
 {
 	const struct service *s = b->original;
@@ -469,8 +476,9 @@ struct restore_test_spec restore_test_spec_build(const struct backup_pass *backu
 	};
 	choose_test_way(&b);
 	copy_names(&b);
-	/* Only the first lack is recorded. Gaps and mounts come first, because they can change
-	 * while the settings stay the same, and must then change the digest. */
+	/* Only the first thing that the test lacks is recorded. Missing data and mounts come first,
+	 * because they can change while the settings stay the same, and must then change
+	 * restore_test_spec_digest. */
 	note_gaps(&b);
 	copy_mounts(&b);
 	note_lacking_services(&b);

@@ -12,7 +12,7 @@
 #define SB_APPLETS_MANAGER_BACKUPS_RESTORE_TEST_SPEC_H
 #include "applets/manager/backups/private.h"
 
-/* A file or folder of which the test needs a copy. */
+/* A bind's file or folder, of which the restore test needs its own copy. */
 struct restore_test_bind {
 	const char *source;
 	const struct offsite_run_part *part; /* the saved part that has it, or NULL */
@@ -33,14 +33,16 @@ struct restore_test_spec {
 	int has_second; /* a test with its dump follows */
 };
 
-/* v: has the new service's id, and the copies so far. */
+/* Returns the isolated service that tests s on the backup `run`. v: has the new service's id, and
+ * the copies of binds so far. */
 struct restore_test_spec restore_test_spec_build(const struct backup_pass *backups,
 						 const struct service *s,
 						 const struct offsite_run *run,
 						 const struct offsite_verification *v);
 /* Returns the id of the node on which the test should run, or NULL for any. */
 const char *restore_test_spec_node(const struct backup_pass *backups, const struct service *s);
-/* Returns the name under which a restore brings the part to the test, or NULL. */
+/* Returns the name of the test's scratch volume or service into which `part` is restored, or
+ * NULL. */
 const char *restore_test_spec_target(const struct restore_test_spec *t, const struct service *s,
 				     const struct offsite_run_part *part);
 /* Returns true for a folder outside the project that is read live. It may be larger than the node's

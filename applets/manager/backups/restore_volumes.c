@@ -18,7 +18,8 @@ static struct set_event import_of_request(const struct restore_request *request)
 				   .folder = request->folder };
 }
 
-/* Returns the project if the request puts one of its volumes under another name, or nullptr. */
+/* Returns the project's name if the request restores one of its volumes under another name, or else
+ * nullptr. */
 static const char *find_origin_of_copy(const struct backup_pass *backups,
 				       const struct repository *r,
 				       const struct restore_request *request)
@@ -51,7 +52,8 @@ static bool has_new_content(const struct backup_pass *backups,
 
 /* ---- new content ---- */
 
-/* Returns true if the volume's data is at or below the path of the request's target. */
+/* Returns true if the request has also replaced the data of v, because v is on the same node and at
+ * or below `around`, the path of the request's target. */
 static bool is_carried_by(const struct backup_pass *backups, const struct restore_request *request,
 			  const char *around, const struct volume *v)
 {
@@ -90,7 +92,8 @@ static bool accept_inner_folders(struct backup_pass *backups, const struct repos
 	return is_done;
 }
 
-/* A failed import has changed nothing, so its request is wanted again. */
+/* Updates the restore requests whose imports have ended, and returns the first failure. A failed
+ * import has changed nothing, so its request returns to OFFSITE_WANTED. */
 static struct import_outcome follow_imports(struct backup_pass *backups, struct repository *r)
 {
 	struct import_outcome failed = { 0 };
@@ -117,8 +120,9 @@ static struct import_outcome follow_imports(struct backup_pass *backups, struct 
 	return failed;
 }
 
-/* The import of an outer folder would replace the inner one, so the outer import comes first. A
- * volume that binds a folder is treated as being inside that folder. */
+/* Returns true if another request restores a folder that contains this request's target, and has
+ * not reached the stage `done`. The outer import must come first, because it would replace the
+ * inner folder. A volume that binds a folder is treated as being inside that folder. */
 static bool awaits_outer_folder(const struct backup_pass *backups, const struct repository *r,
 				const struct restore_request *request, int done)
 {
@@ -163,13 +167,14 @@ static void note_former_content(const struct backup_pass *backups, const struct 
 	const struct covered *c =
 		coverage_find(&backups->covered, RESTIC_VOLUME, request->part.target);
 
-	/* A recovery has no former content. A fallback keeps the former content from its first
-	 * import. */
+	/* A recovery has no former content to put back. When a database falls back to its dump, the
+	 * former content stays as its first import has recorded it. */
 	if (repository_is_recovering(backups->plan, r) || request->is_fallback)
 		return;
 	if (home && strcmp(home->node_id, request->node_id) != 0)
 		request->lost_home = home->node_id;
-	/* a staged restore cannot be retried, so all must be undone */
+	/* a restore of uploaded archives cannot be retried, so each volume must be undone on
+	 * failure */
 	else if (r->restore.is_staged)
 		request->had_data = 1;
 	else
@@ -233,14 +238,15 @@ struct import_outcome restore_volumes_import(struct backup_pass *backups, struct
 
 /* ---- the way back ---- */
 
-/* Restored files may stay if there was no former content. A half-loaded database must be undone. */
+/* Returns true if a failed restore must undo this volume. Restored files may stay if there was no
+ * former content, but a half-loaded database must be undone. */
 static bool must_revert(const struct restore_request *request)
 {
 	return is_volume_at(request, OFFSITE_RESTORED) &&
 	       (request->is_emptied || request->had_data || request->lost_home);
 }
 
-/* Returns true if the volume's set has accepted the event. */
+/* Applies the event to its volume, if the transaction has room. Returns true if it was accepted. */
 static bool submit_if_free(struct backup_pass *backups, struct set_event event)
 {
 	if (!txn_has_room(backups->pass->txn, SET_MEMBERS_MAX + 1))
@@ -264,7 +270,8 @@ static bool has_tried_revert(const struct restore_request *request)
 	return slice_has_prefix(slice_of(request->folder), ARCHIVE_FORMER);
 }
 
-/* v may be NULL. former: id of the node with the former content. */
+/* Decides how the volume v, which may be NULL, gets back its content from before the restore.
+ * former: the id of the node that has this content. */
 static enum revert_way classify_revert(const struct backup_pass *backups,
 				       const struct repository *r,
 				       const struct restore_request *request,
@@ -274,13 +281,14 @@ static enum revert_way classify_revert(const struct backup_pass *backups,
 
 	if (!v || !home || !volume_holder(v, former))
 		return REVERT_IMPOSSIBLE;
-	/* A removed node cannot import. A lost home needs no import. */
+	/* A removed node cannot import the former content. If the volume's home was already lost
+	 * before the restore (lost_home), no import is needed. */
 	if (!request->lost_home && !state_node(backups->state, former))
 		return REVERT_IMPOSSIBLE;
 	/* The restore has chosen another node, or a failover has since. */
 	if (strcmp(home->node_id, former) != 0)
 		return REVERT_BY_HOME;
-	/* The restore has never touched a lost home's data. */
+	/* The volume's former home was lost, so the restore has never touched its data. */
 	if (request->lost_home)
 		return REVERT_IS_DONE;
 	if (!node_query_is_up(backups->state, former))
@@ -295,7 +303,8 @@ static void import_former_content(struct backup_pass *backups, struct restore_re
 {
 	struct restore_request next = *request;
 
-	/* After a fallback, the former content is that from before the first of two imports. */
+	/* A fallback to the dump has imported twice, so use the content from before the first
+	 * import. */
 	if (!has_tried_revert(request))
 		next.folder = arena_printf(backups->arena, ARCHIVE_FORMER "%ju",
 					   request->is_fallback ? request->first_generation :
@@ -316,12 +325,12 @@ static void begin_revert(struct backup_pass *backups, struct repository *r,
 	switch (classify_revert(backups, r, request, v, former)) {
 	case REVERT_IMPOSSIBLE:
 		request->stage = OFFSITE_REVERTED;
-		request->had_data = 0; /* so the services stay held */
+		request->had_data = 0; /* so the services stay stopped */
 		request->lost_home = nullptr;
 		break;
 	case REVERT_BY_HOME:
-		/* Unless the former node is a lost home, the former content must still be imported
-		 * there. */
+		/* Make the former node the volume's home again. If the restore has replaced the
+		 * data there, a later step must still import the former content. */
 		if (submit_if_free(backups,
 				   (struct set_event){ SET_RETURN, .volume = v->name, former }) &&
 		    request->lost_home)
@@ -338,7 +347,8 @@ static void begin_revert(struct backup_pass *backups, struct repository *r,
 	}
 }
 
-/* An outer folder's former content includes the former content of the inner one. */
+/* Returns true if undoing an outer folder also undoes this request, because the outer folder's
+ * former content includes the inner one's. */
 static bool is_reverted_with_outer(const struct backup_pass *backups, const struct repository *r,
 				   const struct restore_request *request)
 {
@@ -354,7 +364,8 @@ static void step_revert(struct backup_pass *backups, struct repository *r,
 					 nullptr;
 	const bool is_importing = v && v->import;
 
-	/* A fallback that has not got far still has the content of its first import. */
+	/* A fallback to the dump has not emptied the volume yet, so the volume still has the
+	 * restored files, which must be undone. */
 	if (v && request->is_fallback && request->stage <= OFFSITE_STAGED)
 		request->stage = OFFSITE_RESTORED;
 	/* The import of the former content has ended. If it has failed, it is repeated. */

@@ -96,8 +96,9 @@ static int64_t period_of_run(int rule, int64_t at_ns)
 	return periods[rule];
 }
 
-/* Each rule keeps the newest run of each of its last periods. The rules see the runs of the whole
- * swarm, and those of the repository `only`, which may be nullptr. */
+/* Sets stays[i] for each snapshot that a rule keeps: the newest one of each of the rule's last
+ * periods. Considers the backup runs of the whole swarm, and those of only the repository `only`,
+ * which may be nullptr. only_whole: ignore runs with a failure. */
 static void keep_by_rules(const struct repository *r, struct retention_rules rules, bool only_whole,
 			  const char *only, bool *stays)
 {
@@ -292,8 +293,8 @@ static const struct offsite_snapshot *find_replacing_dump(const struct repositor
 
 		if (!dump || !strings_have(&dump->replaces, volume))
 			continue;
-		/* While runs still try to save the volume, it has more data than the dump, and is
-		 * not replaced. */
+		/* If the latest run has tried to save the volume and failed, the dump does not
+		 * replace it: the volume has more data than the dump. */
 		if (failed_at < dump->run_at)
 			return later;
 	}
@@ -322,7 +323,8 @@ static const struct offsite_snapshot *find_replacing_volume(const struct reposit
 	return NULL;
 }
 
-/* next: the part's next snapshot, or that of the part which has taken its place; or NULL. */
+/* Returns true if the snapshot of a volume, dump or image must stay. next: the next snapshot of the
+ * same data, or of the data that has taken its place; or NULL. */
 static bool is_snapshot_needed(const struct offsite_snapshot *snapshot,
 			       const struct offsite_snapshot *next, const struct repository *r,
 			       const struct repository *state)
@@ -332,19 +334,20 @@ static bool is_snapshot_needed(const struct offsite_snapshot *snapshot,
 			repository_part(r, snapshot->kind, snapshot->names.items[0]) :
 			nullptr;
 
-	/* A part's last snapshot stays. Images are the exception: no state needs an image after the
-	 * last run that has listed it. */
+	/* The last snapshot of a volume or dump stays. That of an image need not: no saved state
+	 * needs an image after the last backup run that has listed it. */
 	if (!next && !image)
 		return true;
-	/* Any other snapshot stays if a kept state dates from when it was the part's newest
-	 * snapshot. */
+	/* Any other snapshot stays if it was the newest one at the time of a saved state that is
+	 * kept. */
 	const struct offsite_snapshot *user = repository_newest(
 		state, RESTIC_STATE, OFFSITE_SWARM, next ? next->run_at - 1 : image->run_at);
 
 	return user && user->run_at >= snapshot->run_at;
 }
 
-/* A snapshot stays if any of its parts is needed. */
+/* Sets stays[i] for each snapshot of a stack's repository in which any volume, dump or image is
+ * still needed. */
 static void keep_needed_parts(struct arena *a, const struct repository *r,
 			      const struct repository *state, bool *stays)
 {

@@ -1,7 +1,8 @@
 /* retention.h - which snapshots stay. Pure.
  *
- * The problem. Each stack has its own repository, and a part may fail in some runs. If each
- * repository applied the user's rules by itself, a state could be kept while its data is deleted.
+ * The problem. Each stack has its own repository, and the save of a part (a volume, dump or image)
+ * may fail in some backup runs. If each repository applied the user's rules by itself, a snapshot
+ * of the swarm's state could be kept while its data is deleted.
  *
  * The design. The user's rules choose only among the snapshots of the state. They apply twice, to
  * all runs and to the complete ones, so runs with a failure never push out a complete one. Each
@@ -9,8 +10,9 @@
  * its run. The last snapshot of a volume or a dump stays until `offsite forget`, unless a dump or
  * another volume has replaced it.
  *
- * The rules are applied once more for each stack that has runs of its own, and only there are these
- * runs considered. So they push out neither a run of the whole swarm nor a run of another stack.
+ * The rules are applied once more for each stack that has been backed up alone, and only there are
+ * these runs considered. So they push out neither a run of the whole swarm nor a run of another
+ * stack.
  *
  * maintenance.h decides whether a run may apply these rules.
  */
@@ -27,7 +29,7 @@ enum {
 	RETENTION_EMPTIED_MAX = 20, /* runs that stay only for the files of emptied volumes */
 };
 
-/* The default of the levels before RETENTION_WITHIN_LEVEL. It stands for OFFSITE_KEEP. */
+/* The default for --keep below RETENTION_WITHIN_LEVEL. Where stored, it now means OFFSITE_KEEP. */
 #define RETENTION_FORMER_DEFAULT "last=3,daily=7,weekly=4,monthly=6"
 
 struct retention_rules {
@@ -35,7 +37,8 @@ struct retention_rules {
 	int64_t within_ns; /* a run stays until the newest run is this much newer */
 };
 
-/* Returns the rules that a stored text stands for. text may be NULL. */
+/* Returns the --keep rules that apply for a stored text: today's default in place of the former
+ * default, or else the text itself, which may be NULL. */
 const char *retention_in_force(const char *text);
 /* Reads a text like OFFSITE_KEEP. 0, or ERR_INVALID with msg. */
 [[nodiscard]] int retention_parse(const char *text, struct retention_rules *out,

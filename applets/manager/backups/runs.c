@@ -178,7 +178,8 @@ void runs_drop_spent(struct repository *r, const struct repository *state)
 		if (is_anything_left_of(&all[i], r, state))
 			all[count++] = all[i];
 		else if (i + 1 < r->runs.count && !all[i + 1].variables.count)
-			all[i + 1].variables = all[i].variables; /* the next run relied on these */
+			/* the next run stores no variables if they equal these */
+			all[i + 1].variables = all[i].variables;
 	}
 	r->runs.count = count;
 }

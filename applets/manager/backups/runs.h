@@ -1,7 +1,8 @@
-/* runs.h - the runs that a repository has backups of, each with its parts. Pure.
+/* runs.h - queries on the backup runs that a repository has snapshots of. Pure.
  *
- * A project's data is consistent only within one run. So code that wants several parts chooses a
- * run here, and takes exactly its parts. A run without a serial number was made by 0.4, and may
+ * A run is one backup; its parts are the volumes, folders and dumps that it should save. A
+ * project's data is consistent only within one run. So code that wants several parts chooses a run
+ * here, and takes exactly its parts. A run without a serial number was made by version 0.4, and may
  * have parts from the runs just before it.
  *
  * Results are in `a`, or borrowed from the arguments.
@@ -20,9 +21,10 @@ const struct offsite_run *runs_find(const struct repository *r, int64_t run_at);
  * the dump; or NULL. */
 const struct offsite_run *runs_choose_for_dump(const struct repository *r, const char *service,
 					       int64_t at_ns);
-/* Returns at_ns, or the moment before a run that began up to then but has read data later.
- * may_be_listed: at_ns may come from a listing, so a time within the second in which a run began
- * selects that run. r may be NULL. */
+/* Returns the time up to which a restore for at_ns may use backups. That is at_ns, unless a run
+ * began by then but read its data later: then it is the moment before that run. may_be_listed:
+ * at_ns may come from a listing, so a time within the second in which a run began selects that run.
+ * r may be NULL. */
 int64_t runs_limit_time(const struct repository *r, int64_t at_ns, int may_be_listed);
 /* Returns a run whose only parts are this one's volumes that have a snapshot. */
 struct offsite_run runs_list_volumes(struct arena *a, const struct repository *r,

@@ -41,7 +41,8 @@ static const char *shorten_name(const char *name, const char *project)
 	return n && strncmp(name, project, n) == 0 && name[n] == '_' ? name + n + 1 : name;
 }
 
-/* Adds the service's entries, in the format of struct data_origin. */
+/* Adds a digest of each of the service's environment variables to `all`, in the format of struct
+ * data_origin. */
 static void add_variables(struct arena *a, const struct service *s, const char *project,
 			  struct labels *all)
 {
@@ -213,7 +214,8 @@ static const char *list_changed_variables(const struct settings_comparison *x,
 	return names;
 }
 
-/* A database that is initialised for its dump takes its password from the current secret. */
+/* Returns true if the secret is used by a database that is initialised again to load its dump. Such
+ * a database takes its password from the current secret. */
 static bool is_of_dumped_database(const struct settings_comparison *x, const char *secret)
 {
 	for (uint32_t i = 0; i < x->requests.count; i++) {

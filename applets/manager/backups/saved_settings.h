@@ -22,7 +22,7 @@ void saved_settings_record(struct arena *a, const struct state *state, const str
 /* Returns the settings that one of r's runs has recorded. */
 struct data_origin saved_settings_of_run(const struct repository *r, const struct offsite_run *run);
 
-/* Data that is about to be put in place. */
+/* Saved data that is about to be restored, with the settings that it was saved under (`origin`). */
 struct settings_comparison {
 	struct arena *arena;
 	const struct state *state;

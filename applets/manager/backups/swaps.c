@@ -144,8 +144,9 @@ static const struct label *find_replacement(const struct labels *then, const str
 	return best;
 }
 
-/* Returns a new service's mount at the saved target, if the restore leaves that mount's data alone;
- * or NULL. The saved mount's service may be an orphan, which the swarm cannot tell. */
+/* Returns a mount of a service that is new since the backup, if it has the saved mount's target and
+ * the restore does not fill its volume; or NULL. The new service may have replaced the saved
+ * mount's service, which may still run as an orphan; the swarm cannot tell. */
 static const struct label *find_heir(const struct swaps_restore *x, const struct labels *then,
 				     const struct labels *now, const struct label *saved)
 {
@@ -178,7 +179,8 @@ static struct swap find_swap(const struct swaps_restore *x, const struct labels 
 	return (struct swap){ 0 };
 }
 
-/* Returns a restored volume that the writer has not used since it got v, or NULL. */
+/* Returns a volume that the restore fills, and that the service `writer` used before it changed to
+ * v; or NULL. */
 static const char *find_left_volume(const struct state *state, const struct swaps_restore *x,
 				    const struct volume *v, const char *writer)
 {
@@ -195,8 +197,9 @@ static const char *find_left_volume(const struct state *state, const struct swap
 	return NULL;
 }
 
-/* The lists of mounts lack a service that was not deployed, then or now. Its volumes still record
- * it as a writer, but without its targets. A removed stack is restored with the run's mounts. */
+/* Finds a swapped volume of a service that is missing from the mounts `then` or `now`, because it
+ * was not deployed at that time. Its volumes still record it as a writer, but without its mount
+ * targets. A removed stack is restored with the backup run's mounts. */
 static struct swap find_swap_of_writer(struct arena *a, const struct state *state,
 				       const struct swaps_restore *x, const struct labels *then,
 				       const struct labels *now)
@@ -227,7 +230,8 @@ static struct swap find_swap_of_writer(struct arena *a, const struct state *stat
 	return (struct swap){ 0 };
 }
 
-/* A run by 0.6 or before has no mounts, but the history may still have its revision. */
+/* Returns the stack's mounts at the time of the backup. A backup by version 0.6 or earlier does not
+ * record them, so they are taken from the revision of that time, if the history still has it. */
 static struct labels recall_mounts(struct arena *a, const struct state *state,
 				   const struct swaps_restore *x)
 {

@@ -8,9 +8,10 @@
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/offsite.h"
 
-/* Returns the present data_writers_mounts of the stack's services, for a run's record. */
+/* Returns the current mounts of the stack's services, as "SERVICE:TARGET" -> volume
+ * (data_writers_mounts), for a backup run's record. */
 struct labels swaps_mounts(struct arena *a, const struct state *state, const char *stack);
-/* Returns true if such a list of mounts has the volume or folder. */
+/* Returns true if `all`, a result of swaps_mounts, has the volume or folder. */
 bool swaps_has_volume(const struct labels *all, const char *name);
 
 /* A restore of a stack into itself. */
@@ -21,7 +22,8 @@ struct swaps_restore {
 	struct strings emptied; /* the volumes that a dump fills */
 };
 
-/* Returns 0, or ERR_INVALID with a msg that names a swap and the rollback that undoes it. */
+/* Returns 0, or ERR_INVALID if a service has swapped a saved volume for another. msg then names
+ * both volumes, and the rollback that undoes the swap. */
 [[nodiscard]] int swaps_check(struct arena *a, const struct state *state,
 			      const struct swaps_restore *restore, struct errmsg *msg);
 #endif

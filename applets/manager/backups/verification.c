@@ -89,7 +89,8 @@ static void add_service_to_try(struct verifier *x, const struct service *s)
 		x->v->services = strings_with(x->k->arena, &x->v->services, s->spec.name);
 }
 
-/* Adds the services that have data in the part to those to try. */
+/* Adds the services that have data in this saved volume or dump to x->v->services, which get
+ * restore tests. Returns how these tests use the data. */
 static enum part_use add_part_users(struct verifier *x, const struct list *services,
 				    const struct offsite_run_part *part)
 {
@@ -118,7 +119,8 @@ static enum part_use add_part_users(struct verifier *x, const struct list *servi
 	return use;
 }
 
-/* A bind may use only a piece of its part, so the whole part is read here, too. */
+/* Requests a read of each saved volume and dump that no test restores as a whole. That includes a
+ * folder of which a test's bind uses only a piece. */
 static void request_data_checks(struct verifier *x)
 {
 	struct arena *a = x->k->arena;
@@ -161,7 +163,8 @@ static void request_data_checks(struct verifier *x)
 	}
 }
 
-/* Also notes the parts that are newer than the backup, and data that only seems to be in it. */
+/* Requests a read of each saved image. Also adds notes for data that is newer than the backup, and
+ * for data that only seems to be in it. */
 static void request_image_checks(struct verifier *x)
 {
 	struct arena *a = x->k->arena;
@@ -207,7 +210,8 @@ static bool has_data_to_save(const struct verifier *x)
 	return false;
 }
 
-/* Returns the earlier test result's digests, for the services that still exist. */
+/* Returns which services have passed earlier restore tests, each with a digest of its settings at
+ * that time. Omits services that no longer exist. */
 static struct labels recall_passes(const struct verifier *x)
 {
 	const struct offsite_test_result *known =
@@ -235,7 +239,8 @@ static void begin_reading(struct verifier *x)
 	enter_step(x->v, VERIFY_PARTS, x->k->pass->wall_ns);
 }
 
-/* Notes a refusal, and else requests a dry run for each volume that the restore would replace. */
+/* Plans a real restore without running it. Records the error if it would be refused; otherwise
+ * requests a dry run for each volume that it would replace. */
 static void ask_for_restore(struct verifier *x, const char *stack, const char *name)
 {
 	struct arena *a = x->k->arena;
@@ -284,7 +289,8 @@ static void begin_dry_run(struct verifier *x)
 	enter_step(x->v, VERIFY_PARTS, x->k->pass->wall_ns);
 }
 
-/* The tests run even after a refused dry run: the operator must know whether the data is intact. */
+/* Continues the verification after its dry run or its reading of the backup has ended. It goes on
+ * even after a refused dry run: the operator must know whether the data is intact. */
 static void end_parts(struct verifier *x)
 {
 	if (!x->v->is_dry_run) {

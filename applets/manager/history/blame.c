@@ -97,7 +97,7 @@ struct bake_status blame_bake_status(struct pass *pass, const struct service *s,
 	/* Nothing has failed, so there is nothing to excuse. */
 	if (!bake.failure && !bake.is_shaky)
 		return bake;
-	/* The updater has judged the version itself. */
+	/* The update has paused, so the updater has already found this version at fault. */
 	if (update_state_is_paused(s))
 		return bake;
 	const int64_t calm_ns = time_after(find_outage_end(pass, s), WARM_UP_NS);

@@ -9,7 +9,8 @@
 #define SB_APPLETS_MANAGER_HISTORY_BLAME_H
 #include "applets/manager/orchestrate/last_good.h"
 
-/* Like last_good_bake_status, without the failures that have another cause. While that cause lasts,
- * the version neither fails nor works, so its revisions keep their outcomes. */
+/* Returns whether the service's current version works, like last_good_bake_status, but ignores
+ * failures that a dependency or a host has caused. While that cause lasts, the version neither
+ * fails nor works, so its revisions keep their outcomes. */
 struct bake_status blame_bake_status(struct pass *pass, const struct service *s, int64_t since_ns);
 #endif

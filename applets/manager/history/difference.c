@@ -57,7 +57,8 @@ static void name_other_payloads(struct difference *d, const char *noun, const st
 	}
 }
 
-/* Lists the variables, configs, secrets and labels of a that b lacks, or has with other values. */
+/* Adds to d the variables, configs, secrets and labels that spec `a` has, and that spec `b` lacks
+ * or has with other values. */
 static void name_other_items(struct difference *d, const struct service_spec *a,
 			     const struct service_spec *b)
 {
@@ -99,7 +100,8 @@ static void name_other_fields(struct difference *d, const struct table *table, c
 	}
 }
 
-/* The platforms belong to the image. */
+/* Returns the spec without its placement platforms. They follow from the image, so they are not
+ * reported as a change of their own. */
 static struct task_spec without_platforms(struct arena *a, struct task_spec task)
 {
 	struct placement *placement = arena_new(a, sizeof(*placement));
@@ -119,7 +121,8 @@ bool difference_is_release(const struct service_spec *a, const struct service_sp
 		rest.mode = b->mode;
 	rest.task_template.force_update = b->task_template.force_update;
 	rest.stored_routers = b->stored_routers; /* they follow from the labels */
-	/* A revision keeps the form in which an older release has stored it. */
+	/* An older swarmbox may have stored a revision's spec in another form, which is no
+	 * difference. */
 	return !model_equal(&service_spec_table, &rest, b) &&
 	       !old_projects_is_same_release(&rest, b);
 }

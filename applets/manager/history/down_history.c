@@ -13,7 +13,8 @@ void down_history_end(const struct api_context *context, const char *stack)
 		txn_remove(context->txn, OBJECT_REVISION, r->meta.id, r->meta.version);
 }
 
-/* Makes room for one more history. The time of a project's `down` is the last change of its newest
+/* If REVISIONS_DOWN_KEPT projects that are down have a history, removes the history of the project
+ * that has been down longest. The time of a project's `down` is the last change of its newest
  * revision. */
 static void end_oldest_history(const struct api_context *context)
 {
@@ -64,8 +65,9 @@ bool down_history_is_foreign(const struct api_context *context, const struct rev
 	return true;
 }
 
-/* `down` has removed the configs and secrets, so equal ones have new ids. Gives `now` the old ids.
- * The managers keep no old secret, and a rollback would not restore it. */
+/* Makes the references in `now` comparable with those in `then`. `down` has removed the configs and
+ * secrets, so equal ones have new ids; this puts the old ids back. A secret always counts as equal:
+ * the managers keep no old secret, and a rollback would not restore it. */
 static void use_former_payloads(const struct state *s, enum object_kind kind,
 				const struct list *then, struct list *now)
 {

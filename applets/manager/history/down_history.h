@@ -9,9 +9,10 @@
 #define SB_APPLETS_MANAGER_HISTORY_DOWN_HISTORY_H
 #include "applets/manager/history/history.h"
 
-/* Call it for an interim step that removes services of `last`: stores the facts that only their
- * tasks can show. is_down: no service is left. Then the oldest history beyond REVISIONS_DOWN_KEPT
- * is removed. */
+/* Call it when `compose down` or a similar step before a deploy removes services of `last`, the
+ * newest revision. Stores in that revision the facts that only their tasks can show, such as which
+ * services run once. is_down: no service is left. Then the oldest project's history beyond
+ * REVISIONS_DOWN_KEPT is removed. */
 void down_history_keep(const struct api_context *context, const struct revision *last,
 		       bool is_down);
 /* Removes all revisions of the stack. */

@@ -37,7 +37,8 @@ struct call;
  * ?routes=keep, a batch's revision fails if it breaks a working route of its stack. ?routes=end
  * accepts such a change, also for the previous revision. */
 void revision_log_record(struct call *c);
-/* Checks the origin in a batch's query. Returns 0, or -1 after replying with an error. */
+/* Checks the git commit and the message in a deploy's query. Returns 0, or -1 after replying with
+ * an error. */
 [[nodiscard]] int revision_log_check_origin(struct call *c);
 /* Returns the newest revision of the stack in the path; NULL after replying with an error. */
 const struct revision *revision_log_find_newest(struct call *c);
@@ -66,15 +67,16 @@ const char *difference_image(const struct service *s);
 /* When the leader must evaluate the revisions again. Zeroed at first; private. */
 struct rollout_watch {
 	int is_current; /* nothing has changed since the last scan began */
-	int64_t baking_seen_ns; /* the time of the last scan of the baking revisions */
+	int64_t baking_seen_ns; /* the last scan of successful revisions that are still monitored */
 	int64_t at_ns; /* the time of the next scan, or 0 for only after a change */
 	/* A scan of many services takes several passes. */
 	char next[ID_LEN + 1]; /* the revision at which the scan continues, or "" if done */
-	int64_t baking_due_ns; /* the scan skips the baking revisions until this time */
+	int64_t baking_due_ns; /* the scan skips those monitored revisions until this time */
 };
 
 void rollout_status_note(struct rollout_watch *w, const struct change *change);
-/* Stores new outcomes. Returns a failed revision that the leader must undo now, or NULL. */
+/* Evaluates the revisions, and stores whether they have succeeded or failed. Returns a failed
+ * revision that the leader must roll back now, or NULL. */
 const struct revision *rollout_status_run(struct rollout_watch *w, struct pass *pass);
 /* Returns a shallow copy of the newest revision, in the final form that it gets when the next one
  * is made. */

@@ -8,8 +8,8 @@ static bool changes_service(const struct api_context *context, const struct revi
 {
 	const struct service *old = state_find_name(context->state, OBJECT_SERVICE, name);
 
-	/* The service is new, or is a migration that a rollback has exempted and that now runs
-	 * again. */
+	/* The service is new, or is a one-off service, such as a database migration, that a
+	 * rollback has kept from running and that now runs again. */
 	if (!old || strings_have(&last->spared, name))
 		return true;
 	const struct map_entry *e = map_find(&context->txn->services, slice_of(old->meta.id));
@@ -40,7 +40,8 @@ void release_scope_add_repeated(const struct api_context *context, const struct 
 	}
 }
 
-/* Returns true if one of r's changed services cannot start before that one has completed. */
+/* Returns true if one of r's changed services cannot start before the service `name` has
+ * completed. */
 static bool is_awaited_by_change(const struct api_context *context, const struct revision *r,
 				 const char *name)
 {
@@ -115,7 +116,8 @@ bool release_scope_is_empty(struct arena *a, const struct revision *base, const 
 	return true;
 }
 
-/* Returns true if a container from before r still serves in that version. */
+/* Returns true if a container that was created before revision r is still ready, and runs the given
+ * version of the service. */
 static bool still_serves(const struct state *s, const struct revision *r,
 			 const struct service *version)
 {

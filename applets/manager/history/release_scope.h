@@ -18,11 +18,14 @@ bool release_scope_is_repetition(const struct api_context *context, const struct
  * r's changes. The deploy's outcome then depends on them. */
 void release_scope_add_repeated(const struct api_context *context, const struct revision *last,
 				struct revision *r);
-/* Sets `base` and `excused` of r, which follows `last`. If r repeats or corrects a release that the
- * leader would still undo, r takes that release over. */
+/* Sets two fields of r, the revision after `last`: `base`, the revision that an automatic rollback
+ * restores, and `excused`, the services on which r's outcome does not depend. If r repeats or
+ * corrects a release that the leader would still roll back, r becomes responsible for that
+ * release's changes, too. */
 void release_scope_set(const struct api_context *context, const struct revision *last,
 		       bool is_repetition, struct revision *r);
-/* Returns true if the rollback of r to its base has nothing to undo. a: scratch memory. */
+/* Returns true if a rollback from r to the revision `base` has nothing to undo. a: scratch
+ * memory. */
 bool release_scope_is_empty(struct arena *a, const struct revision *base, const struct revision *r);
 /* Returns the revision that has the version in which a service ran before r. That is the base,
  * unless the service had rolled itself back, or its update had paused and left the older containers

@@ -45,8 +45,8 @@ static bool is_followed(const struct call *c, const struct revision *r)
 	return r->rolls_back || (c->turn->is_batch && c->ref);
 }
 
-/* Fills in r's changes. Mere scaling and restarts are mostly left out, because they would push the
- * releases out of the history. */
+/* Fills in r->changes: for each service of the stack, what the transaction changes. Mere scaling
+ * and restarts are mostly left out, because they would push the releases out of the history. */
 static void describe_transaction(const struct call *c, const struct revision *last,
 				 struct revision *r)
 {
@@ -98,7 +98,9 @@ static bool continues_deploy(const struct revision *last, const struct revision 
 	return true;
 }
 
-/* Removes the revisions that r displaces, except its base, `good` and `stable`, which may be NULL.
+/* Removes the revisions that are too old to keep once r is added. Spares r's rollback target
+ * (r->base), the last successful revision `good`, and the last revision that has run stably,
+ * `stable`. Both may be NULL.
  */
 static void remove_revisions(const struct api_context *context, const struct revision *r,
 			     const struct revision *good, const struct revision *stable)
@@ -120,9 +122,9 @@ static bool asks_for_run(const struct service *old, const struct service *now)
 	return !old->wish || old->wish->serial != now->wish->serial;
 }
 
-/* Returns true if the request ends a rollback's exemption of that one-off service. For that, the
- * request must include the service. A batch writes the service even if it is unchanged
- * (router/batch.c). */
+/* A rollback keeps a one-off service, such as a migration, from running again. Returns true if this
+ * request ends that exemption for the service `name`, for which it must include the service. A
+ * batch writes the service even if it is unchanged (router/batch.c). */
 static bool ends_exemption(const struct call *c, const struct revision *r, const char *name)
 {
 	const struct service *old = state_find_name(c->turn->state, OBJECT_SERVICE, name);
@@ -134,7 +136,8 @@ static bool ends_exemption(const struct call *c, const struct revision *r, const
 	return now && (c->turn->is_batch || asks_for_run(old, now));
 }
 
-/* Another run of an exempted one-off service needs a revision, so that a rollback can exempt it
+/* Adds to r's changes each one-off service that a rollback has kept from running, and that this
+ * request runs again. That needs a revision, so that a later rollback can exempt the service
  * again. */
 static void describe_new_attempts(const struct call *c, const struct revision *last,
 				  struct revision *r)
@@ -187,7 +190,8 @@ static void follow_revision(const struct call *c, const struct revision *last, b
 	release_scope_set(context, last, is_repetition, r);
 	struct revision closed = rollout_status_close(context, last);
 
-	/* A user who undoes a rollout does not want to return to it. */
+	/* A user who rolls back an unfinished rollout does not want to return to it, so it must not
+	 * count as a success. */
 	if (r->restores && last->outcome != REVISION_SUCCEEDED &&
 	    closed.outcome == REVISION_SUCCEEDED)
 		closed.outcome = REVISION_SUPERSEDED;
@@ -218,7 +222,8 @@ int revision_log_check_origin(struct call *c)
 	return -1;
 }
 
-/* A rollback reads no origin from the request: it has the origin of its target. */
+/* Returns true if the new revision takes its git commit and message from the request. A rollback
+ * instead keeps the commit of the revision that it restores. */
 static bool takes_origin(const struct api_context *context)
 {
 	return context->is_batch && !context->rollback;
@@ -233,7 +238,8 @@ static struct provenance read_origin(struct call *c)
 				    .note = *note ? note : NULL };
 }
 
-/* Returns why a revision fails for a route, or NULL. r may be NULL. */
+/* Returns a sentence about a route that worked before revision r and no longer does, or NULL. r may
+ * be NULL. */
 static const char *find_ended_route(const struct api_context *context, const struct revision *r)
 {
 	if (!r)
@@ -288,7 +294,8 @@ static bool has_same_files(const struct revision *a, const struct revision *b)
 	return a->files.count == b->files.count;
 }
 
-/* `down && up` of the same files is not a new release, but the services have new ids. */
+/* Continues the revision `last` after `down && up` of the same files. That is not a new release,
+ * but the revision must record the services again, because they have new ids. */
 static void resume_revision(const struct api_context *context, const struct revision *last,
 			    const struct revision *r)
 {
@@ -300,7 +307,8 @@ static void resume_revision(const struct api_context *context, const struct revi
 	txn_put(context->txn, OBJECT_REVISION, &resumed);
 }
 
-/* Returns the number of the revision that it has put, or 0. */
+/* Adds a revision of the stack to the transaction if the request needs one. Returns its number, or
+ * 0. */
 static uint64_t record_release(struct call *c, const char *stack, const struct revision *last)
 {
 	const struct api_context *context = c->turn;
@@ -342,7 +350,8 @@ static uint64_t record_release(struct call *c, const char *stack, const struct r
 	return r.number;
 }
 
-/* Returns the number of the revision that it has put, or 0. */
+/* Updates the stack's history for the request's changes. Returns the new revision's number, or
+ * 0. */
 static uint64_t record_stack(struct call *c, const char *stack)
 {
 	const struct api_context *context = c->turn;
@@ -375,7 +384,7 @@ void revision_log_record(struct call *c)
 	struct strings stacks = { 0 };
 	uint64_t number = 0;
 
-	if (context->is_batch) /* it may change no service */
+	if (context->is_batch) /* a batch may need a revision even if it changes no service */
 		add_stack_name(context->arena, &stacks, c->ref ? c->ref : query_text(c, "stack"));
 	for (struct map_entry *e = map_first(&context->txn->services); e; e = map_next(e)) {
 		add_stack_name(context->arena, &stacks, revisions_stack_of(e->value));

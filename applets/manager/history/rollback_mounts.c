@@ -43,8 +43,9 @@ static struct labels with_present_care(struct arena *a, struct labels labels,
 	return labels;
 }
 
-/* A node reports a task's change of a file within a minute, or at once for a client that has asked
- * for sizes. */
+/* Warns that a rollback may leave behind a task's latest change of a mounted file, unless the
+ * node's report is recent. A node reports such a change within a minute, or at once for a client
+ * that has asked for sizes. */
 static void warn_of_late_change(const struct mounts_rollback *x, const struct mount *has)
 {
 	const struct state *s = x->call->turn->state;
@@ -57,8 +58,9 @@ static void warn_of_late_change(const struct mounts_rollback *x, const struct mo
 			     x->wanted->name, has->target, has->source);
 }
 
-/* Returns the revision's mount of a single file within the current folder, or its mount of a folder
- * around the current file; or NULL. The file's version and the folder have separate data. */
+/* `has` is a current mount. Returns the revision's mount of a single file inside that folder, or
+ * its mount of a folder that contains that file; or NULL. The two mounts do not share their data,
+ * because a single file is stored separately. */
 static const struct mount *find_other_shape(const struct mounts_rollback *x,
 					    const struct mount *has)
 {
@@ -78,8 +80,8 @@ static const struct mount *find_other_shape(const struct mounts_rollback *x,
 	return NULL;
 }
 
-/* Returns true if the project has the former folder under another path than the present one, and
- * has not copied it elsewhere since. */
+/* Returns true if the revision's bind `former` and the current bind `present` are different folders
+ * of the project, and not one folder that has moved. */
 static bool is_other_folder(const struct mounts_rollback *x, const char *former,
 			    const char *present)
 {
@@ -119,7 +121,8 @@ static bool has_data_moved(const struct mounts_rollback *x, const char *former, 
 	return !is_other_folder(x, former, present);
 }
 
-/* former: the revision's mount with the same target, or NULL. */
+/* Returns what a rollback would do to the data of `has`, a current mount. former: the revision's
+ * mount with the same target, or NULL. */
 static enum mount_relation classify_mount(const struct mounts_rollback *x, const struct mount *has,
 					  const struct mount *former)
 {
@@ -141,7 +144,8 @@ static enum mount_relation classify_mount(const struct mounts_rollback *x, const
 	return former_spec_has_other_version(has, former) ? DATA_HAS_OTHER_VERSION : DATA_IS_SAFE;
 }
 
-/* The revision's tasks would start on outdated data, or on none. Returns -1. */
+/* Refuses the rollback, because the revision's tasks would start on outdated data, or on none.
+ * Returns -1. */
 static int refuse_former_source(const struct mounts_rollback *x, const struct mount *has,
 				const struct mount *former)
 {
@@ -153,7 +157,8 @@ static int refuse_former_source(const struct mounts_rollback *x, const struct mo
 	return -1;
 }
 
-/* has: one of the current mounts. Returns 0, or -1 after replying with an error. */
+/* Makes sure that the rollback keeps the data of `has`, one of the current mounts. Returns 0, or -1
+ * after replying with an error. */
 static int keep_mounted_data(const struct mounts_rollback *x, const struct mount *has)
 {
 	struct mount *former =
@@ -262,7 +267,8 @@ static bool has_read_later_files(const struct mounts_rollback *x, const struct s
 	return false;
 }
 
-/* A task of the revision may have outlived a failed update, and have seen that update's files. */
+/* Adapts the spec's release files for the rollback, and forces a restart where needed: a task of
+ * the old revision may have outlived a failed update, and have seen that update's files. */
 static void adapt_files(const struct mounts_rollback *x, const struct service *now)
 {
 	const int had_originals = labels_get(&x->wanted->labels, SOURCES_LABEL) != NULL;

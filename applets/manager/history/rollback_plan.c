@@ -69,7 +69,8 @@ static void choose_default_target(struct rollback *x)
 			     good->number, good->message, revisions_stable(s, good)->number);
 }
 
-/* A deploy token can use only the `stack` commands. */
+/* Returns the command that shows the history, for error messages. A deploy token gets `stack
+ * history`, because it can use only the `stack` commands. */
 static const char *name_history_command(const struct rollback *x)
 {
 	const struct service *first = x->newest->services.items;
@@ -80,7 +81,8 @@ static const char *name_history_command(const struct rollback *x)
 	return arena_printf(x->arena, "swarmbox stack history %s", x->call->ref);
 }
 
-/* Returns the last earlier revision whose success is withdrawn, or NULL. */
+/* Returns the last earlier revision that first succeeded and then failed while it was still
+ * monitored, or NULL. */
 static const struct revision *find_withdrawn(const struct rollback *x)
 {
 	const struct revision *r = x->newest;
@@ -141,7 +143,7 @@ static int choose_rollback_target(struct rollback *x)
 	return -1;
 }
 
-/* body: NULL for a removal. */
+/* Adds one API request to the rollback's batch: a POST with `body`, or a DELETE if body is NULL. */
 static void add_rollback_part(struct rollback *x, const char *name, const char *path,
 			      const struct table *table, const void *body)
 {
@@ -170,7 +172,8 @@ static bool belongs_to_target(const struct rollback *x, const struct labels *lab
 	return slice_is(slice_of(labels_get(labels, VOLUME_STACK_LABEL)), x->target->stack);
 }
 
-/* Gives the stack's own config or file its name back, so that the revision's files match again. */
+/* Makes the revision's version of one of the stack's configs or bind files the current one under
+ * its name again, so that it matches the revision's files. */
 static void restore_name(struct rollback *x, enum object_kind kind,
 			 const struct payload_reference *r)
 {
@@ -210,9 +213,9 @@ static const struct payload *find_secret_in_file(const struct state *state, cons
 	return NULL;
 }
 
-/* Replaces a rotated secret by its current version: the old value may have leaked. file: the
- * secret's path in the container if it holds a bind's file, which older versions did not keep; else
- * NULL. */
+/* Makes the reference r point to the secret's current version, because a rotated value may have
+ * leaked. file: the secret's path in the container if the secret holds a bind's file, whose earlier
+ * content older versions of swarmbox did not keep; else NULL. */
 static int renew_secret(struct rollback *x, const struct service *now, struct payload_reference *r,
 			const char *file)
 {
@@ -266,7 +269,8 @@ static int restore_payloads(struct rollback *x, const struct service *now,
 	return 0;
 }
 
-/* A network's settings change only by creating it again, which would stop all of its services. */
+/* Warns if the network's settings differ from the revision's. The rollback leaves them, because
+ * they change only by creating the network again, which would stop all of its services. */
 static void warn_of_network_settings(struct rollback *x, const struct network_spec *then,
 				     struct network_spec now)
 {
@@ -346,7 +350,7 @@ static bool was_declared(const struct rollback *x, const struct service_spec *se
 	       labels_get(&spec->labels, PROJECT_NETWORK_LABEL);
 }
 
-/* A subnet of the swarm's pool may have gone to another network. */
+/* Returns true if another network has got this subnet since the revision's network was removed. */
 static bool is_subnet_taken(const struct rollback *x, const struct ipam_config *ours)
 {
 	for (struct map_entry *e = state_first(&x->draft->state, OBJECT_NETWORK); e;
@@ -411,8 +415,9 @@ static int restore_network(struct rollback *x, struct service_spec *service,
 	return 0;
 }
 
-/* Returns true if a deploy after the target may have set the replicas, as opposed to mere scaling.
- * A revision that is no longer stored may have set them, but that doubt must not block a token. */
+/* Returns true if a deploy after the target revision may have set the service's replicas, as
+ * opposed to mere scaling. A revision that is no longer stored may have set them, too. That doubt
+ * is ignored with ?only, so that it cannot block a deploy token's rollback. */
 static bool has_deployed_replicas(const struct rollback *x, const char *name)
 {
 	for (uint64_t n = x->target->number; n < x->newest->number; n++) {
@@ -463,7 +468,9 @@ static int check_rollback_scope(const struct rollback *x, const char *name,
 	return -1;
 }
 
-/* A built image exists only on nodes. The leader cannot ask a registry, but the daemon can. */
+/* Checks that the revision's image is still available. A built image exists only on nodes, and must
+ * be on one of them. The leader cannot ask a registry, so other images are added to x->pulls for
+ * the daemon to check. */
 static int check_restored_image(struct rollback *x, const struct service *now,
 				const struct service *wanted)
 {
@@ -538,7 +545,8 @@ static void warn_of_stopped_tasks(struct rollback *x, const struct service *now)
 			     now->spec.name);
 }
 
-/* A rollback cannot undo a migration, and must not repeat it. `now` may be NULL. */
+/* Leaves a one-off service, such as a database migration, as it is: a rollback cannot undo it, and
+ * must not repeat it. `now` may be NULL. */
 static void spare_one_off(struct rollback *x, const struct service *now,
 			  const struct service_spec *then)
 {
@@ -563,7 +571,8 @@ static int restore_references(struct rollback *x, const struct service *now,
 	return rollback_mounts_adapt(x->call, x->target->number, now, spec);
 }
 
-/* Another number of forced updates would restart the service. Returns true if that is unwanted. */
+/* Returns true if the rollback must keep the service's current force_update counter, because the
+ * revision's value would cause an unwanted restart. */
 static bool keeps_force_update(const struct service *now, const struct service_spec *wanted)
 {
 	/* A forced update would run a scheduled job. */

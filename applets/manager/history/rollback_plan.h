@@ -32,10 +32,11 @@
 struct call;
 struct draft;
 
-/* Returns the requests of a batch, in the API context's arena, and sets the API context's
- * `rollback`. The batch must run against the draft, which has begun. Returns NULL after a refusal
- * or a check's answer. */
+/* Returns the API requests that carry out the rollback, in the API context's arena, and sets the
+ * API context's `rollback`. The caller must run them as one batch against `draft`, after
+ * draft_begin. Returns NULL if the call has been answered, with a refusal or with the result of
+ * ?check. */
 const struct json *rollback_plan_make(struct call *c, struct draft *draft);
-/* Returns true if a rollback without a number has a plan now. Changes nothing. */
+/* Returns true if the stack could be rolled back now to the default revision. Changes nothing. */
 bool rollback_plan_exists(struct api *api, const struct api_context *context, const char *stack);
 #endif

@@ -15,6 +15,8 @@
  *    Nothing is rolled back, because the client has left, and the new version may have written
  *    data. The withdrawal only keeps rollbacks from choosing these revisions. When the culprits
  *    recover, so do the revisions.
+ *
+ * A slot is one replica of a service, across the tasks that replace each other in it.
  */
 #include "applets/manager/history/history.h"
 #include <assert.h>
@@ -45,17 +47,18 @@ struct evaluation {
 	int64_t stall_ns; /* when the rollout fails unless it makes progress */
 	/* why a service has failed, and why one is unfinished; or NULL */
 	const char *failure, *wait;
-	struct labels culprits; /* name of a service that fails while it bakes -> the message */
+	/* name of a service that has failed after the rollout -> the message */
+	struct labels culprits;
 	const struct route_records *routes; /* the leader's; may be NULL */
 };
 
-/* One entry of a service's start_after. */
+/* One dependency of a service: an element of its start_after, as "NAME" or "NAME:completed". */
 struct dependency {
 	const char *entry;
 	const struct service *service;
 };
 
-/* The slots of one service. */
+/* The counts of one service's replicas, by their progress. */
 struct tally {
 	uint64_t done, running, succeeded, unfinished, failures;
 	int64_t moved_ns; /* when the revision was made, or a task last began to run */
@@ -156,7 +159,9 @@ static bool is_left_behind(const struct evaluation *x, const struct service *s,
 		(n->status.state != NODE_READY || n->spec.availability != AVAILABILITY_ACTIVE));
 }
 
-/* A revision may change only a route, and then an older task's report is about another port. */
+/* Returns whether the replica's task accepts connections at its routes' ports. A revision may
+ * change only a route, and then an older task's report is about another port, so this waits for a
+ * new report. */
 static enum refusal_stage judge_port(const struct evaluation *x, const struct service *s,
 				     const struct condition *c)
 {
@@ -170,8 +175,8 @@ static enum refusal_stage judge_port(const struct evaluation *x, const struct se
 	return REFUSAL_AWAITED;
 }
 
-/* Returns true if a stop after the deploy only hides that the slot cannot run. Stopping a service
- * never turns a failed revision into a success. */
+/* Returns true if a user has stopped the replica after the deploy, which only hides that it cannot
+ * run. Stopping a service never turns a failed revision into a success. */
 static bool was_stopped_in_trouble(const struct evaluation *x, const struct condition *c)
 {
 	return c->is == SLOT_STOPPED &&
@@ -194,7 +199,8 @@ static bool is_slot_in_progress(const struct condition *c)
 	       c->is == SLOT_UNHEALTHY || causes_await_timely_stop(c->task->status.causes);
 }
 
-/* must_end: the slot is done only when its program has completed. */
+/* Counts one replica in *n as done, unfinished or failed. must_end: the replica is done only when
+ * its program has completed. */
 static void tally_slot(struct evaluation *x, const struct service *s, const struct condition *c,
 		       int must_end, struct tally *n)
 {
@@ -236,7 +242,9 @@ static struct tally tally_tasks(struct evaluation *x, const struct service *s)
 		if (autonomy_awaited_node(x->pass, s, t))
 			n.done++;
 		else if (!task_is_of_run(s, t) || task_is_dirty(&sc, t))
-			/* A closing evaluation may see the old task of start-first. */
+			/* A task of an earlier spec is unfinished work. But when the next revision
+			 * is being made, the old task of a start-first update may still run, and is
+			 * ignored. */
 			n.unfinished += task_is_active(t) && !(x->is_closing && t->slot) &&
 					!is_left_behind(x, s, t);
 		else if (time_after(update_began_at(t), delay_ns) > n.moved_ns)
@@ -313,7 +321,8 @@ static bool is_service_done(const struct evaluation *x, const struct service *s,
 		return false;
 	if (n->done < tasks_to_succeed(x, s))
 		return false;
-	/* Without the time to watch the tasks, a single failure casts doubt on them. */
+	/* The next revision is being made, so there is no time to watch the tasks: a single failure
+	 * means that the service is not done. */
 	if (x->is_closing)
 		return !n->failures;
 	return !update_state_is_running(s);
@@ -348,7 +357,8 @@ static const char *explain_progress(struct arena *a, const struct service *s, co
 	return arena_printf(a, "%s: %.300s", s->spec.name, why);
 }
 
-/* wanted: the revision's version of the stored service s. */
+/* Adds one service's progress or failure to the evaluation. wanted: the revision's version of the
+ * stored service s. */
 static void weigh_service(struct evaluation *x, const struct service *wanted,
 			  const struct service *s)
 {
@@ -402,11 +412,12 @@ static const struct service *find_judged_service(const struct evaluation *x,
 		return s;
 	if (strings_have(&r->excused, s->spec.name))
 		return nullptr;
-	/* A first revision that a migration has made lists no changes. */
+	/* The first revision that an upgrade of swarmbox has made lists no changes, so all of its
+	 * services count. */
 	if (labels_get(&r->changes, s->spec.name) || r->number == 1)
 		return s;
-	/* A baking revision and a rollback are also responsible for what the revisions in between
-	 * have changed. */
+	/* A revision that is monitored after its success, and a rollback, are also responsible for
+	 * all that has changed since the revision `good`. */
 	if ((r->is_baking || r->restores) &&
 	    (!proven || update_state_of(s) == UPDATE_ROLLBACK_STARTED ||
 	     difference_is_release(&proven->spec, &wanted->spec)))
@@ -415,8 +426,9 @@ static const struct service *find_judged_service(const struct evaluation *x,
 	return is_prerequisite(x, s) ? s : nullptr;
 }
 
-/* A step before the next deploy has removed the service, which proves nothing. A failure would
- * start a rollback beside that deploy. */
+/* Makes the evaluation wait, because a step before the next deploy, such as `compose down`, has
+ * removed the service. That is no failure of this revision, and a failure would start a rollback
+ * beside that deploy. */
 static void await_next_deploy(struct evaluation *x, const struct service *wanted)
 {
 	x->wait = arena_printf(x->pass->arena, "%s: it has been removed", wanted->spec.name);
@@ -539,7 +551,8 @@ enum bake_outcome {
 	BAKE_UNDECIDED, /* the next revision was made just after a failure */
 };
 
-/* all: the sum of the judged services. */
+/* Decides whether a successful revision stays successful while it is monitored. all: the combined
+ * status of the services on which its outcome depends. */
 static enum bake_outcome classify_bake(const struct evaluation *x, const struct bake_status *all)
 {
 	if (x->culprits.count)
@@ -553,7 +566,8 @@ static enum bake_outcome classify_bake(const struct evaluation *x, const struct 
 	return x->is_closing && all->is_shaky ? BAKE_UNDECIDED : BAKE_GOES_ON;
 }
 
-/* Returns the excused services that still do not work. The others are monitored again. */
+/* Returns the services in r->excused that still do not work. The revision's outcome does not depend
+ * on these; the others are monitored again. */
 static struct strings list_still_excused(const struct evaluation *x)
 {
 	const struct revision *r = x->revision;
@@ -571,7 +585,8 @@ static struct strings list_still_excused(const struct evaluation *x)
 	return names;
 }
 
-/* Returns a baking revision, with its present outcome. */
+/* Evaluates a revision that has succeeded and is still monitored. Returns a copy with its current
+ * outcome. */
 static struct revision judge_baking(struct evaluation *x)
 {
 	const struct revision *stable = revisions_stable(x->pass->state, x->revision);
@@ -641,7 +656,8 @@ static bool has_same_version(const struct revision *r, const struct service *s)
 	return recorded && !difference_is_release(&recorded->spec, &s->spec);
 }
 
-/* The transaction may be full, or be refused, so the leader looks again. */
+/* Adds r to the transaction, and schedules another evaluation at once, because the transaction may
+ * be full or be refused. */
 static void store_outcome(struct pass *pass, const struct revision *r)
 {
 	judge_again_at(pass, pass->wall_ns);
@@ -649,8 +665,8 @@ static void store_outcome(struct pass *pass, const struct revision *r)
 		txn_put(pass->txn, OBJECT_REVISION, r);
 }
 
-/* An earlier revision with the same version of a culprit has failed, too: it just did not run long
- * enough to show it. */
+/* Marks the earlier revision r as failed if it has the same version of a service that has now
+ * failed: r just did not run long enough to show the failure. */
 static void withdraw_if_equal(const struct evaluation *x, const struct revision *r)
 {
 	struct revision failed = *r;
@@ -681,8 +697,8 @@ static void withdraw_equal_revisions(const struct evaluation *x)
 		withdraw_if_equal(x, r);
 }
 
-/* Returns true if a deploy since r's withdrawal has changed the service or a dependency. That
- * deploy may be the cure, so the service's recovery says nothing about r. */
+/* Returns true if a deploy has changed the service or a dependency since revision r was marked as
+ * failed. That deploy may be the cure, so the service's recovery says nothing about r. */
 static bool is_corrected_since(const struct state *state, const struct revision *r,
 			       const struct service *s)
 {
@@ -699,7 +715,8 @@ static bool is_corrected_since(const struct state *state, const struct revision 
 	return false;
 }
 
-/* Gives an earlier revision its outcome back when all its culprits work again. */
+/* Gives an earlier revision its outcome back when all services for which it was marked as failed
+ * (its culprits) work again. */
 static void restore_if_recovered(struct pass *pass, const struct revision *r)
 {
 	struct revision restored = *r;
@@ -722,8 +739,8 @@ static void restore_if_recovered(struct pass *pass, const struct revision *r)
 	store_outcome(pass, &restored);
 }
 
-/* A failed revision may have returned a service to the version of the last success, whose bake
- * time then goes on. */
+/* Goes on monitoring the last successful revision before `failed`, whose version of a service may
+ * run again because the failed update was undone. */
 static void judge_former_success(struct pass *pass, const struct revision *failed)
 {
 	const struct state *state = pass->state;
@@ -772,7 +789,9 @@ struct revision rollout_status_close(const struct api_context *context, const st
 		const struct service *recorded = LIST_AT(&r->services, struct service, i);
 		const struct service *s = state_service(context->state, recorded->meta.id);
 
-		/* Under Compose, a server without `restart` has a one-off's restart condition. */
+		/* Skip services that cannot be one-offs. The restart condition alone does not
+		 * identify a one-off: under Compose, a server without `restart` has the same
+		 * condition. */
 		if (!task_may_succeed(s ? s : recorded) ||
 		    settings_of_service(&recorded->spec).schedule.is_set ||
 		    strings_have(&r->one_offs, recorded->spec.name))
@@ -854,7 +873,8 @@ static bool judge_newest_revision(struct pass *pass, const struct revision *r)
 
 static void begin_look(struct rollout_watch *w, int64_t wall_ns)
 {
-	/* Bake times are long, and tasks may change all the time. */
+	/* Evaluate the monitored revisions at most once a second: their monitoring lasts long, and
+	 * tasks may change all the time. */
 	w->baking_due_ns = time_after(w->baking_seen_ns, SECOND_NS);
 	if (wall_ns >= w->baking_due_ns) {
 		w->baking_seen_ns = wall_ns;
@@ -871,8 +891,8 @@ enum revision_work {
 	WORK_JUDGE,
 };
 
-/* Returns true if the revision may need evaluations for a long time: it bakes, or it has failed
- * because of a route, which may work again. */
+/* Returns true if the revision may need evaluations for a long time: it is still monitored after
+ * its success, or it has failed because of a route, which may work again. */
 static bool may_stay_open(const struct revision *r)
 {
 	return r->is_baking || (r->outcome == REVISION_FAILED && r->routes.count && !r->rolls_back);
@@ -883,14 +903,14 @@ static enum revision_work choose_revision_work(const struct rollout_watch *w, co
 {
 	if (!r->stack)
 		return WORK_NONE;
-	/* A success that has passed its bake time is final. */
+	/* A success whose monitoring period is over is final. */
 	if (r->outcome == REVISION_SUCCEEDED && !r->is_baking)
 		return WORK_NONE;
 	if (!revisions_has_services(s, r->stack))
 		return WORK_NONE;
 	const bool is_newest = !revisions_next(s, r->stack, r->number);
 
-	/* An earlier revision changes here only if its culprits recover. */
+	/* An earlier revision changes here only if services that have made it fail recover. */
 	if (!is_newest && !r->culprits.count)
 		return WORK_NONE;
 	/* Such revisions are evaluated at most once a second (begin_look). */

@@ -14,8 +14,8 @@
  * has done since its last report. */
 
 enum {
-	FIRST_ERA = 1, /* a later era means restored managers, where newer marks must win */
-	FIRST_GENERATION = 1, /* level 1 used log indexes as generations */
+	FIRST_ERA = 1, /* a higher value would mean that the managers have been restored */
+	FIRST_GENERATION = 1, /* level 1 used Raft log indexes as the volumes' version numbers */
 };
 
 static bool is_unlisted(const struct state *s, const char *node_id)
@@ -25,8 +25,9 @@ static bool is_unlisted(const struct state *s, const char *node_id)
 	return n && n->counted_era == ERA_UNLISTED;
 }
 
-/* Any node may have the data of a removed service, whose volumes' names are forgotten. So a volume
- * without a home waits for the first list of each node; its marks then show the newest data. */
+/* Marks each node as not having listed its volumes yet. Level 1 has forgotten the volumes of
+ * removed services, and any node may have their data. So a volume without a home waits until each
+ * node has listed its volumes; the version counters in these lists then show the newest data. */
 static void await_first_lists(struct pass *pass)
 {
 	const struct state *s = pass->state;
@@ -44,7 +45,8 @@ static void await_first_lists(struct pass *pass)
 	}
 }
 
-/* The nodes' first lists are more reliable than the stored homes of removed services. */
+/* Drops the cluster's stored list of where the data of removed services is. The volumes that the
+ * nodes will report are more reliable. */
 static void drop_homes_of_removed(struct pass *pass)
 {
 	const struct cluster *stored = state_cluster(pass->state);
@@ -57,13 +59,14 @@ static void drop_homes_of_removed(struct pass *pass)
 	txn_put(pass->txn, OBJECT_CLUSTER, &c);
 }
 
-/* Where level 1 had a slot's data. */
+/* Where level 1 had the data of one replica (slot). */
 struct slot_data {
 	const char *home; /* the node's id, or NULL if it is not known */
 	struct volume_copy copy; /* its generation is 0 if there is no copy */
 };
 
-/* A rejection alone is not enough: a node that has restarted also rejects a task whose container
+/* Returns true if the task's node has failed to unpack the copy of its volumes. The state
+ * TASK_REJECTED alone is not enough: a node that has restarted also rejects a task whose container
  * has run and failed. */
 static bool has_failed_to_unpack(const struct task *t)
 {
@@ -79,7 +82,8 @@ static bool has_unpacked(const struct task *t)
 	return t->running_at || (task_ended_by_itself(t) && !has_failed_to_unpack(t));
 }
 
-/* Returns what the task would have passed on to its replacement. */
+/* Returns where the data of the task's replica is: the home node and the copy that level 1 would
+ * have passed on to the replacement task. */
 static struct slot_data find_slot_data(const struct task *t)
 {
 	struct slot_data d = { .home = t->home };
@@ -115,11 +119,12 @@ static void add_holder(struct pass *pass, struct volume *v, const char *node_id,
 }
 
 /*
- * Gives v the copy of the task's slot. The home must show the mark that it wrote with that copy.
+ * Gives the volume v the copy that level 1 has stored in the task. The volume's home must later
+ * report the version counter (mark) that it wrote with that copy.
  *
  * In a move or failover, the new home may or may not have unpacked the copy, and its task may have
  * written since. To unpack it again, or to return to the former home, would lose those writes. So
- * the home must show the new mark, too; if it cannot, it fails over to the copy that it has.
+ * the home must report the new counter, too; if it cannot, it fails over to the copy that it has.
  */
 static void take_slot_copy(struct pass *pass, struct volume *v, const struct task *t,
 			   struct slot_data d)
@@ -147,12 +152,12 @@ static void take_slot_copy(struct pass *pass, struct volume *v, const struct tas
 	else if (d.copy.restores)
 		copy = (struct volume_copy){ d.copy.restores, d.home,
 					     .copied_at = d.copy.copied_at };
-	copy.is_only = 0; /* the home's missing mark implies it */
+	copy.is_only = 0; /* implied when the home reports no version counter */
 	v->copy = model_copy(pass->arena, &volume_copy_table, &copy);
 }
 
-/* Without a copy, the generation is lower than any that the swarm may have assigned since a
- * backup. */
+/* Creates the record of a volume that the task mounts. Without a copy, its generation (version
+ * number) is lower than any that the swarm may have assigned since a backup. */
 static void create_volume(struct pass *pass, const struct mounted *m, const struct task *t,
 			  struct slot_data d)
 {
@@ -191,8 +196,9 @@ static enum witness rate_witness(struct pass *pass, const struct task *t, const 
 	return task_occupies_node(t) ? WITNESS_RUNNING : WITNESS_WAITING;
 }
 
-/* Returns the most reliable task, and among equals the newest. Returns NULL if no task knows the
- * home, or if a service that is being scaled down has yet to choose its last slot. */
+/* Returns the task that shows most reliably which node has the volume's data, and among equals the
+ * newest. Returns NULL if no task shows that, or if a service that is being scaled down has yet to
+ * choose its last replica. */
 static const struct task *find_witness(struct pass *pass, const char *volume_id)
 {
 	enum witness best_rating = WITNESS_NONE;
@@ -282,7 +288,8 @@ static void drop_homes_of_stopped_slots(struct pass *pass)
 	}
 }
 
-/* Returns true if a task on a node of level 1 may have unpacked v's arrival, and written since. */
+/* Returns true if a task on a node of level 1 may have unpacked the copy that was sent to v's new
+ * home, and may have written since. */
 static bool may_have_arrived(const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;
@@ -297,7 +304,8 @@ static bool may_have_arrived(const struct state *s, const struct volume *v)
 	return false;
 }
 
-/* Brings what later leaders have stored for nodes of level 1 to the shape of create_volume. */
+/* Completes a volume's record that a later release has stored for a node of level 1, so that it
+ * looks like a record from create_volume. */
 static void complete_volume(const struct state *s, struct volume *v)
 {
 	struct volume_holder *home = volume_home(v);
@@ -338,8 +346,8 @@ static void complete_volumes(struct pass *pass)
 	}
 }
 
-/* A task's `copy` also kept its node from starting it before the volumes were checked, so
- * awaits_check replaces it. */
+/* Removes the field `copy` from all tasks. It also kept a node from starting the task before the
+ * volumes were checked, so this sets awaits_check instead. */
 static void drop_copies_of_tasks(struct pass *pass)
 {
 	for (struct map_entry *e = state_first(pass->state, OBJECT_TASK);
@@ -412,8 +420,9 @@ static void drop_manager_statuses(struct pass *pass)
 
 /* ---- lb served only the simplest of Traefik's routers ---- */
 
-/* Returns the spec with its stored_routers; the same pointer if it has them, or is NULL. 0.7 keeps
- * the field when it changes the labels, so a stored value may be outdated. */
+/* Returns the spec with stored_routers set to the routes that 0.2 derived from its Traefik labels.
+ * Returns the same pointer if the field is already right, or spec is NULL. 0.7 keeps the field when
+ * it changes the labels, so a stored value may be outdated. */
 static struct service_spec *with_stored_routers(struct arena *a, struct service_spec *spec)
 {
 	if (!spec)
@@ -429,7 +438,8 @@ static struct service_spec *with_stored_routers(struct arena *a, struct service_
 	return converted;
 }
 
-/* Revisions need no stored_routers, because a stack's rollback is a deploy. */
+/* Sets stored_routers in all specs of each service that has not been deployed since. Revisions need
+ * no stored_routers, because a stack's rollback is a deploy. */
 static void store_simple_routers(struct pass *pass)
 {
 	for (struct map_entry *e = state_first(pass->state, OBJECT_SERVICE);

@@ -7,13 +7,14 @@
 
 /* ---- backups off site ---- */
 
-/* 0.4 did not number its runs. */
+/* Returns true if a backup run of version 0.4, which did not number its runs, is unfinished. */
 static bool is_unnumbered_run_open(const struct offsite_plan *plan)
 {
 	return !plan->serial && !plan->ended_at;
 }
 
-/* A backup of the state is made before its own snapshot is listed. */
+/* Returns true if any save has failed in the backup run of that time. A state that was read from a
+ * backup does not list its own run's snapshot yet, so then the repositories' errors decide. */
 static bool has_run_failed(const struct state *s, int64_t run_at)
 {
 	const struct offsite_snapshot *snapshot =
@@ -26,8 +27,9 @@ static bool has_run_failed(const struct state *s, int64_t run_at)
 	return has_failed;
 }
 
-/* Returns the time from which snapshots belong to the run. A run that followed a failure saved only
- * what had failed, and a failed run lacks parts that the last whole one has. */
+/* Returns the time from which snapshots belong to the backup run that began at run_at. In 0.4, a
+ * run after a failure saved only what had failed, and a failed run lacks data that the last
+ * complete one has. */
 static int64_t find_run_start(const struct state *s, int64_t run_at)
 {
 	const struct repository *state = repository_find(s, OFFSITE_STATE);
@@ -80,9 +82,10 @@ static void prepend_run(struct arena *a, struct repository *r, const struct offs
 	r->runs = (struct list){ all, r->runs.count + 1 };
 }
 
-/* If several run records share a snapshot, only one gets its volume's key. Otherwise a pruning
+/* Adds a record for each backup run of 0.4, derived from the snapshots. If several records share a
+ * snapshot, only one gets the volume's key, which identifies a renamed volume. Otherwise a pruning
  * would mistake that snapshot for its own replacement, and delete it. If the repository's object is
- * full, the oldest runs get no record, and their parts can only be restored by name. */
+ * full, the oldest runs get no record, and their data can only be restored by name. */
 static void add_run_records(struct pass *pass, struct repository *r)
 {
 	int64_t keyed_from = INT64_MAX;
@@ -105,7 +108,7 @@ static void add_run_records(struct pass *pass, struct repository *r)
 	}
 }
 
-/* 0.4 has loaded a dump with the job that fetched it. */
+/* Returns true for a job of version 0.4 that both fetches a dump and loads it. */
 static bool is_loading_fetch(const struct offsite_job *job)
 {
 	const struct restic_part *part = job->order.parts.items;
@@ -144,14 +147,14 @@ static int64_t find_accepted_time(const struct repository *r)
 	/* A recovery has taken the destination over without recording what it found. */
 	if (plan->is_recovered && r->checked_at < plan->run_at)
 		return plan->ended_at;
-	/* The error may name another writer, which the next check must find again. */
+	/* The error may be about another swarm's backups, which the next check must find again. */
 	if (r->err || r->checked_at > plan->run_at)
 		return r->checked_at;
 	return plan->run_at;
 }
 
-/* A swarm of 0.4 has no name at its destination, and knows the backups there only by their time. A
- * run that it has left open begins again, with a number. */
+/* Converts the backup plan of 0.4, which did not tag its backups with a name: it knows its own
+ * backups only by their time. An unfinished backup run begins again, with a serial number. */
 static void convert_offsite_plan(struct pass *pass)
 {
 	const struct repository *stored = repository_find(pass->state, OFFSITE_STATE);

@@ -4,7 +4,8 @@
 #include "applets/lib/model/older.h"
 #include "applets/lib/model/project.h"
 
-/* No control loop may treat an older node as ready, and give it tasks or data. */
+/* Marks nodes that are too old as disconnected, so that no control loop gives them tasks or
+ * data. */
 static void refuse_older_nodes(struct pass *pass)
 {
 	for (struct map_entry *e = state_first(pass->state, OBJECT_NODE); e; e = map_next(e)) {
@@ -24,7 +25,8 @@ static void refuse_older_nodes(struct pass *pass)
 	}
 }
 
-/* A spec keeps its version, so no task is replaced, and no job runs again. */
+/* Adds the labels for host-dependent settings to the services of older Compose projects
+ * (old_projects.h). A spec keeps its version, so no task is replaced, and no job runs again. */
 static void give_projects_needs(struct pass *pass)
 {
 	for (struct map_entry *e = state_first(pass->state, OBJECT_SERVICE);

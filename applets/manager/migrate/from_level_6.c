@@ -10,7 +10,8 @@
 
 enum { HTTP_PORT = 80, HTTPS_PORT = 443 };
 
-/* Returns true if 0.7 left all of Traefik's routers to such a service, unless it has_new_nodes. */
+/* Returns true if 0.7 took the service for a Traefik: it runs Traefik, or publishes port 80. Unless
+ * the service had has_new_nodes, 0.7 then served no Traefik routers itself. */
 static bool may_be_traefik(const struct service_spec *spec)
 {
 	const struct endpoint_spec *e = spec->endpoint_spec;
@@ -40,7 +41,8 @@ static bool has_front_port(const struct service_spec *spec)
 	return false;
 }
 
-/* A Traefik that was deployed without replicas and ports only keeps its middlewares. */
+/* Returns true for a service that was deployed without replicas and ports. Such a Traefik serves
+ * nothing, and only keeps its middlewares defined. */
 static bool is_retired_service(const struct service *s)
 {
 	const struct replicated_mode *mode = s->spec.mode.replicated;
@@ -50,7 +52,7 @@ static bool is_retired_service(const struct service *s)
 	return !s->spec.endpoint_spec || !s->spec.endpoint_spec->ports.count;
 }
 
-/* Returns true if 0.7 serves no router beside this service. */
+/* Returns true if 0.7 leaves all Traefik routers to this service, and serves none itself. */
 static bool takes_all_routers(const struct service *s)
 {
 	if (!may_be_traefik(&s->spec) || is_retired_service(s))
@@ -96,7 +98,7 @@ static struct traefik_survey survey_traefik(struct arena *a, const struct state 
 	return found;
 }
 
-/* Returns the setting's new value, or NULL if it stays. */
+/* Returns the new value of the swarm's setting --traefik-labels, or NULL if it stays. */
 static const char *choose_traefik_labels(struct arena *a, const struct state *s)
 {
 	const struct traefik_survey found = survey_traefik(a, s);

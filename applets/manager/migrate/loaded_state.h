@@ -7,7 +7,7 @@
 #define SB_APPLETS_MANAGER_MIGRATE_LOADED_STATE_H
 #include "applets/manager/state/state.h"
 
-/* The changes become a part of the state's last entry, and a lower level rises to LEVEL_OLDEST,
- * even if it is held. Returns 0, or ERR_INVALID with msg. */
+/* Runs all migrations on s. Their changes do not advance the state's Raft index, and a lower level
+ * rises to LEVEL_OLDEST, even with --hold-level. Returns 0, or ERR_INVALID with msg. */
 [[nodiscard]] int loaded_state_migrate(struct state *s, struct errmsg *msg);
 #endif

@@ -30,7 +30,7 @@ struct migration {
 
 /* Returns true if a new leader must run the migrations first. */
 bool migrate_is_due(const struct state *s);
-/* Returns true if the hold on the swarm's level forbids the migrations. */
+/* Returns true if --hold-level keeps the swarm below LEVEL_OLDEST, which forbids the migrations. */
 bool migrate_is_held(const struct state *s);
 /* Returns the first step that the state's level may need. */
 struct migration migrate_begin(const struct state *s);

@@ -97,7 +97,8 @@ static void add_other_member(struct conversion *x, const struct service_spec *sp
 		add_member(x, *spec);
 }
 
-/* The given spec becomes the first member. */
+/* Collects the specs of all services of the given spec's project in x->project, with that spec
+ * first. */
 static void gather_project(struct conversion *x, const struct service_spec *spec)
 {
 	x->project.name = old_projects_of_spec(spec);
@@ -134,7 +135,8 @@ static bool is_persistent_path(const struct labels *folders, const char *path)
 	return false;
 }
 
-/* Returns true if only a constraint keeps the container with one of its mounts. */
+/* Returns true if the container mounts data that the swarm does not track, so that only a node
+ * constraint keeps the container on that data's host. */
 static bool has_transient_mount(struct arena *a, const struct container_spec *c)
 {
 	const struct labels folders = persistent_folders(a, c);
@@ -162,7 +164,8 @@ static bool has_hosts_gateway(const struct container_spec *c)
 
 enum search_result { FILES_UNKNOWN, FILES_NAME_A_NODE, FILES_NAME_NO_NODE };
 
-/* Searches the compose and env files of the project's last `up`. */
+/* Searches the compose and env files of the project's last `up` for "node.id", which shows whether
+ * the user may have written the node constraint. */
 static enum search_result search_files(const struct conversion *x)
 {
 	const struct project_record *r = state_project(x->state, x->project.name);
@@ -225,8 +228,8 @@ static bool is_bridge_on(const struct node *n, const struct network_target *t)
 	return n && interface_is_local(t) && !interface_is_direct_driver(driver);
 }
 
-/* Only the node constraint shows that a service needs the bridge of one host, and not just any
- * host's bridge. */
+/* Returns the service's settings that depend on the host. Only the node constraint shows that a
+ * service needs the bridge of one host, and not just any host's bridge. */
 static struct list find_own_needs(const struct conversion *x, const struct service_spec *spec)
 {
 	struct arena *a = x->arena;
@@ -258,7 +261,8 @@ static bool is_guest_of(struct arena *a, const struct service_spec *guest,
 	return false;
 }
 
-/* Returns the host-dependent settings of the first member, including those of its sidecar group. */
+/* Returns the host-dependent settings of the service being converted, which is first in x->project,
+ * including those of its sidecar group. */
 static struct list find_needs(const struct conversion *x)
 {
 	const struct service_spec *all = x->project.specs.items;
@@ -284,7 +288,8 @@ static struct list find_needs(const struct conversion *x)
 	return needs;
 }
 
-/* Returns the id of the node where the service runs or is tied, or NULL. */
+/* Returns the id of the node that the service's constraint names, or else of the node on which it
+ * was deployed or runs; or NULL. */
 static const char *find_origin(const struct state *s, const struct service_spec *spec)
 {
 	const struct service *service = state_find_name(s, OBJECT_SERVICE, spec->name);
@@ -324,8 +329,8 @@ bool old_projects_convert(struct arena *a, const struct state *s, const struct r
 {
 	struct conversion x = { a, s, .revision = r };
 	const bool had_needs = affinity_label_is_set(spec);
-	/* The `up` of 0.7 has left the constraint on a job. Only the current files can confirm
-	 * that. */
+	/* The `up` of 0.7 may have left its node constraint on a job. Only the project's current
+	 * files can confirm that, so a revision's spec is not examined. */
 	const bool is_tied_job =
 		!r && old_projects_of_spec(spec) && spec->mode.replicated_job && find_tie(spec);
 
@@ -342,7 +347,7 @@ bool old_projects_convert(struct arena *a, const struct state *s, const struct r
 	return !had_needs || loses_tie;
 }
 
-/* *spec may be NULL. */
+/* Replaces *spec by a converted copy, unless it is NULL. Returns true if the copy differs. */
 static bool convert_stored_spec(struct arena *a, const struct state *s, struct service_spec **spec)
 {
 	if (!*spec)
@@ -362,7 +367,8 @@ struct service *old_projects_convert_service(struct arena *a, const struct state
 	*service = *stored;
 	bool is_changed = old_projects_convert(a, s, NULL, &service->spec);
 
-	/* The service's tasks also show that host, but it may have no tasks. */
+	/* Remember the host of the removed constraint. The service's tasks also show that host, but
+	 * it may have no tasks. */
 	if (find_tie(&stored->spec) && !find_tie(&service->spec))
 		service->needed_host = find_tie(&stored->spec);
 	is_changed |= convert_stored_spec(a, s, &service->previous_spec);
@@ -434,7 +440,8 @@ static bool mounts_one_of(const struct container_spec *c, const struct strings *
 	return false;
 }
 
-/* A node's last list may be older than a task's first write, so each task counts as data. */
+/* Returns true if the service's volumes, `names`, may have data on several nodes. A node's last
+ * report may be older than a task's first write, so each node with a task counts as having data. */
 static bool has_split_data(struct arena *a, const struct state *s, const struct service *service,
 			   const struct strings *names)
 {
@@ -501,12 +508,13 @@ const char *old_projects_of_volume(struct arena *a, const struct volume *v)
 	const bool is_path =
 		slice_is(path, ".") || slice_has_prefix(path, "./") || slice_has_prefix(path, "/");
 
-	if (!volume_home(v)) /* a record is removed with the last home of its folders */
+	if (!volume_home(v)) /* a project's record ends when none of its folders has a home */
 		return NULL;
 	return is_path && persistent_path(v->name) && projects_name_is_valid(name) ? name : NULL;
 }
 
-/* Of several folders with one key, the one in use has the data, or else the newest. */
+/* v and `other` (which may be NULL) stand for the same folder of a project. Returns true if v has
+ * the project's data: the one in use does, or else the newest. */
 static bool is_better_folder(const struct volume *v, const struct volume *other)
 {
 	if (!other)
@@ -545,7 +553,9 @@ static void add_folders_of_service(struct arena *a, const struct service_spec *s
 	}
 }
 
-/* An image that is named after its service says nothing of the application. */
+/* Adds the service's image to the project's record, where images identify the application. A built
+ * image that is only named PROJECT-SERVICE is left out, because its name says nothing of the
+ * application. */
 static void add_image(struct arena *a, const struct service_spec *spec, struct project_record *r)
 {
 	const char *image = labels_get(&spec->labels, IMAGE_LABEL);

@@ -26,12 +26,14 @@ struct service *old_projects_convert_service(struct arena *a, const struct state
 					     const struct service *stored);
 /* Returns true if two specs differ only in what these migrations change. */
 bool old_projects_is_same_release(const struct service_spec *a, const struct service_spec *b);
-/* Returns TOGETHER_LABEL for a service from before that label, or NULL if it needs none. */
+/* Returns the value of TOGETHER_LABEL, the volumes that keep the service's replicas on one host,
+ * for a service from before that label; NULL if it needs none. */
 const char *old_projects_list_volumes(struct arena *a, const struct state *s,
 				      const struct service *service);
 /* Returns a record derived from the project's services and volumes, or NULL if it has a record. */
 struct project_record *old_projects_derive_record(struct arena *a, const struct state *s,
 						  const char *name);
-/* Returns the name of the project whose folder or tie the volume is, if it has a home; or NULL. */
+/* Returns the name of the project if the volume stands for one of its host paths, and has a home
+ * node; or NULL. */
 const char *old_projects_of_volume(struct arena *a, const struct volume *v);
 #endif

@@ -1,6 +1,6 @@
-/* Runs before and after each handler for the audit log (api/audit.h). Before, it sets the author
- * and the audit event. Afterwards, it writes the entry or the refusal. Implements audit_event_* of
- * router.h. */
+/* Runs before and after each API handler, for the audit log (api/audit.h). Before, it sets the
+ * call's author and audit event. Afterwards, it writes the log entry, or logs the refusal.
+ * Implements audit_event_* of router.h. */
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/audit_outcomes.h"
 #include "applets/manager/api/scope.h"
@@ -18,7 +18,8 @@ void audit_event_begin(struct call *c, const char *pattern, const char *action)
 
 	c->author = author_read(c->turn->arena, c->query);
 	c->deed.action = action;
-	/* A limited login's reads get no entry, but a refused read is logged. */
+	/* Reads get no audit entry. But a refused read is logged if the login is limited to some
+	 * stacks. */
 	c->deed.is_read = !action && c->author.stacks.count;
 	if (c->deed.is_read)
 		c->deed.action = "read";
@@ -54,7 +55,8 @@ static void summarise_object(struct call *c, const struct draft *draft, enum obj
 					 audit_name_of(a, kind, object)));
 }
 
-/* A batch is a deploy, a removal or a `compose run` of one stack, unless a script has made it. */
+/* Chooses the audit action for a batch of requests. A batch is a deploy, a removal or a `compose
+ * run` of one stack, unless a script has made it. */
 void audit_event_name_batch(struct call *c, const struct draft *draft)
 {
 	static const enum object_kind kinds[] = { OBJECT_SERVICE, OBJECT_NETWORK, OBJECT_SECRET,
@@ -92,7 +94,8 @@ static const char *describe_same_settings(const struct service *old, const struc
 	return is_rollback ? "a restart is undone" : AUDIT_OUTCOMES_FORCED;
 }
 
-/* Names the settings that an update changes. difference_describe begins with the replicas. */
+/* Sets the audit event's detail to the names of the settings that a service update changes.
+ * difference_describe lists "replicas" first, and this adds their numbers. */
 static void describe_service_update(struct call *c)
 {
 	const struct service *now = c->deed.service;

@@ -336,8 +336,9 @@ static void doom_names(struct call *c, struct list *all)
 	}
 }
 
-/* These entries only speed up a deletion, so they use at most half of the list, and leave the rest
- * for named images. */
+/* Adds the ids of the images in the project's revisions to `all`, the list of images to delete.
+ * That only speeds up their deletion, so they use at most half of the list, and leave the rest for
+ * named images. */
 static void doom_own_tags(struct call *c, struct list *all)
 {
 	const struct state *s = c->turn->state;

@@ -123,8 +123,9 @@ static bool needs_new_attempt(const struct state *state, const struct service *s
 	return has_failed && !settings_of_service(&s->spec).schedule.is_set;
 }
 
-/* The next deploy compares its file with these labels. `stack deploy` returns to the file's image,
- * and `compose up` keeps the new one until the file changes. */
+/* Updates the labels that record the service's image, with which the next deploy compares its file.
+ * `stack deploy` returns to the file's image, and `compose up` keeps the new one until the file
+ * changes. */
 static void label_new_image(struct arena *a, struct service_spec *spec, const char *image)
 {
 	const char *written = labels_get(&spec->labels, IMAGE_WRITTEN_LABEL);
@@ -165,7 +166,8 @@ static void write_image_update(struct call *c, struct json_writer *w, const stru
 	json_close_object(w);
 }
 
-/* r: NULL for the present services. */
+/* Returns true if each chosen service already has its chosen image in revision r, or in the current
+ * state if r is NULL. */
 static bool has_chosen_images(const struct state *state, const struct revision *r,
 			      const struct labels *chosen)
 {

@@ -1,8 +1,8 @@
 /* What the web page asks for beside its view: the tasks' usage and the swarm's recent changes. See
  * private.h.
  *
- * Easy to get wrong: looking at a service must not change how it scales. The autoscaler takes each
- * report, so a service that scales by usage gets no further measurements. */
+ * Easy to get wrong: looking at a service must not change how it scales. The autoscaler uses every
+ * usage report, so the page requests no further measurements of a service that scales by usage. */
 #include "applets/manager/web/private.h"
 #include <string.h>
 #include "base/mem.h"
@@ -13,9 +13,9 @@ enum {
 	USAGE_PAUSE_MS = 2000, /* between two measurements of a task, however many pages ask */
 	USAGE_LIST_PAUSE_MS = 8000, /* longer, because a list of services may stay open all day */
 	USAGE_OLD_MS = 40000, /* older figures are dropped; the autoscaler measures more often */
-	USAGE_TASKS_MAX = 200, /* per service; each needs an order and a call of the engine */
+	USAGE_TASKS_MAX = 200, /* per service; each needs a message to a node and an engine call */
 	USAGE_SERVICES_MAX = 100, /* per request: the rows of two screens */
-	USAGE_ALL_TASKS_MAX = 1000, /* per request: their orders fit into one step */
+	USAGE_ALL_TASKS_MAX = 1000, /* per request: their messages fit into one step */
 };
 
 struct watched_task {
@@ -48,7 +48,8 @@ struct usage_answer {
 	uint32_t task_count;
 };
 
-/* The CPU share needs two measurements, so the second one is requested soon. */
+/* Asks the task's node to measure its usage, at most once in pause_ms. The CPU share needs two
+ * measurements, so the second one is requested sooner. */
 static void ask_for_usage(struct call *c, const struct task *t, struct watched_task *u,
 			  uint64_t pause_ms)
 {

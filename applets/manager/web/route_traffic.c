@@ -58,7 +58,8 @@ void monitor_figures(struct monitor *m, const char *node_id, const struct sessio
 	mem_free(map_set(&m->figures, slice_of(node_id), n));
 }
 
-/* Returns what the node has reported so far; nullptr if it cannot report. */
+/* Asks the node for its routes' traffic figures, unless it was asked recently. Returns what it has
+ * reported so far; nullptr if it cannot report. */
 static const struct node_figures *ask_for_figures(struct call *c, const struct node *node)
 {
 	const struct api_context *context = c->turn;

@@ -1,4 +1,7 @@
-/* backup_parts.h - a part of the backups, as the API's answers describe it. Pure. */
+/* backup_parts.h - describes one backed-up item for the API's answers. Pure.
+ *
+ * Such an item is called a part: a volume or folder, a database dump, an image, or the swarm's
+ * state. */
 #ifndef SB_APPLETS_MANAGER_API_BACKUPS_BACKUP_PARTS_H
 #define SB_APPLETS_MANAGER_API_BACKUPS_BACKUP_PARTS_H
 #include "applets/manager/backups/coverage.h"

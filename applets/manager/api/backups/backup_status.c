@@ -10,7 +10,8 @@
 #include "applets/manager/state/sealed.h"
 
 #define SLOW_NS (30 * SECOND_NS) /* a database that takes longer to start is reported as slow */
-/* how long a restore's warnings are shown: the other stacks of a recovery may take long */
+/* how long a restore's warnings are shown; when a whole swarm is recovered, restoring its other
+ * stacks may take long */
 #define WARNED_NS (SECOND_NS * 3600 * 24)
 
 bool backup_status_is_readable(const struct strings *stacks, const char *repository)
@@ -18,8 +19,8 @@ bool backup_status_is_readable(const struct strings *stacks, const char *reposit
 	return scope_allows(stacks, repository_stack(repository));
 }
 
-/* Returns the part of the plan that a login limited to some stacks may see: the schedule, and the
- * verifications of its own stacks. */
+/* Returns what a login that is limited to some stacks may see of the backup plan: the schedule, and
+ * the results of its own stacks' restore tests. */
 static struct offsite_plan limit_plan(struct call *c, const struct offsite_plan *plan)
 {
 	const struct offsite_settings *set = &plan->settings;
@@ -77,7 +78,7 @@ static const char *describe_backup_job(const struct api_context *context,
 			    node_query_name(context->state, r->job->node_id));
 }
 
-/* Returns what a restore waits for between its jobs, or "". */
+/* Returns a status text that says what a restore waits for while no restic job runs, or "". */
 static const char *describe_restore(const struct api_context *context, const struct repository *r)
 {
 	const struct restore_request *dump = NULL;
@@ -165,7 +166,8 @@ static struct offsite_repository_status describe_repository(const struct api_con
 	};
 }
 
-/* all: the result of coverage_all, here and in the next function. */
+/* Returns the status of each repository that the client may see. all: everything that the backups
+ * cover (coverage_all), here and in list_part_statuses. */
 static struct list list_repository_statuses(struct call *c, const struct list *all)
 {
 	const struct state *s = c->turn->state;
@@ -225,8 +227,8 @@ enum api_outcome backup_status_read(struct call *c)
 	return body_send(c, 200, &b);
 }
 
-/* Omits jobs and requests: they contain dump commands, which the page must not show
- * (routes/redact.h). */
+/* Writes a repository for the web page. Omits its jobs and restore requests: they contain dump
+ * commands, which the page must not show (routes/redact.h). */
 static void write_pages_repository(struct call *c, struct body *b, const void *object,
 				   const struct filters *f)
 {

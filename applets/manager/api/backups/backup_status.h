@@ -14,7 +14,7 @@
 
 /* Returns true if a login that is limited to these stacks may see the repository. */
 bool backup_status_is_readable(const struct strings *stacks, const char *repository);
-/* Returns the error of a failed restore, with its consequences, or "". */
+/* Returns the error of a failed restore, and what that failure means for the services; or "". */
 const char *backup_status_restore_error(const struct api_context *context,
 					const struct repository *r);
 /* Returns the warnings of a restore that has succeeded. */

@@ -18,8 +18,11 @@
 #include "applets/manager/mounts/volume_alias.h"
 
 enum { SETTINGS_MAX = 2 * RESTIC_CREDENTIALS_MAX, DEADLINE_DAYS_MAX = 30, UPLOAD_RATE_MIN = 1024 };
-enum { STACK_RUN_LEVEL = 8 }; /* the first level at which a run may save a single stack */
-enum { NOTES_BYTES_MAX = ENTRY_BODY_MAX / 2 }; /* with room for JSON's escapes */
+/* the lowest swarm level at which a backup run may save a single stack */
+enum { STACK_RUN_LEVEL = 8 };
+/* the most bytes of notes in a restore's answer; the other half of the Raft entry is room for
+ * JSON's escapes */
+enum { NOTES_BYTES_MAX = ENTRY_BODY_MAX / 2 };
 
 static enum api_outcome refuse_while_off(struct call *c)
 {
@@ -62,7 +65,7 @@ static const char *cancel_other_jobs(struct call *c, int with_restores)
 			refusal = restore_steps_cancel(c->turn->arena, s, r);
 			r->restore_at = c->turn->wall_ns;
 		} else if (with_restores) {
-			r->restore_err = NULL; /* the user has seen it */
+			r->restore_err = NULL; /* the user has seen this error */
 			r->restore_warnings.count = 0;
 		}
 		if (refusal)
@@ -85,11 +88,12 @@ static void cancel_run(struct call *c, struct repository *state)
 	plan->wanted_only.count = 0;
 	plan->ended_at = c->turn->wall_ns;
 	plan->outage = NULL;
-	if (plan->pending) /* not a failure: the run restarts with the new settings */
+	/* New settings are pending, so record no failure: the backup restarts with them. */
+	if (plan->pending)
 		return;
 	state->parts.count = 0;
 	*(struct offsite_part *)repository_append(c->turn->arena, &state->parts, sizeof(cut)) = cut;
-	plan->is_retry = 1; /* so that no retry follows */
+	plan->is_retry = 1; /* so that the cancelled backup run is not retried */
 }
 
 /* Returns the text that is given, or else the old one. An empty text removes the setting. */
@@ -233,7 +237,7 @@ enum api_outcome backups_enable(struct call *c)
 	return store_repository(c, r);
 }
 
-/* Returns true if a run would save something of that stack. */
+/* Returns true if a backup run would save any data or service into that stack's repository. */
 static bool has_anything_to_save(struct call *c, const char *repository)
 {
 	const struct list covered = coverage_all(c->turn->arena, c->turn->state);
@@ -415,7 +419,8 @@ enum api_outcome backups_forget(struct call *c)
 
 /* ---- restores ---- */
 
-/* Failed steps are tried again at once: the operator may have removed their cause. */
+/* Lets the recovery of a swarm go on with the number of nodes that `text` gives. Its failed restore
+ * steps are tried again at once: the operator may have removed their cause. */
 static enum api_outcome resume_recovery(struct call *c, const char *text)
 {
 	const struct state *s = c->turn->state;
@@ -437,8 +442,8 @@ static enum api_outcome resume_recovery(struct call *c, const char *text)
 	return store_repository(c, r);
 }
 
-/* Lowers the query's time where needed, because a backup run may read data long after it
- * started. */
+/* Moves the requested restore time back where needed. A backup run may read data long after it
+ * started, so a run that began before that time may contain later data. */
 static void limit_query_time(struct call *c, struct restore_query *q, int is_age)
 {
 	const struct state *s = c->turn->state;
@@ -462,8 +467,8 @@ static const char *read_volume_name(struct call *c, const char *key)
 	return volume_alias_resolve(c->turn->arena, c->turn->state, query_text(c, key));
 }
 
-/* An age (?ago) is measured from the swarm's time, which may be ahead of all clocks. Returns 0, or
- * -1 after replying with an error. */
+/* Reads the parameters of a restore request into *q. An age (?ago) is measured from the swarm's
+ * time, which may be ahead of all hosts' clocks. Returns 0, or -1 after replying with an error. */
 static int read_restore_query(struct call *c, struct restore_query *q)
 {
 	const char *at = query_text(c, "at"), *ago = query_text(c, "ago"),
@@ -532,7 +537,8 @@ static struct offsite_restore_answer describe_plan(struct call *c, const struct 
 	};
 }
 
-/* This answer is stored in a log entry of limited size, so notes that do not fit are dropped. */
+/* Writes the answer to a restore request. It is stored in a Raft log entry of limited size, so
+ * notes that do not fit are dropped. */
 static void write_short_answer(struct call *c, struct body *b, const struct restore_query *q,
 			       const struct restore_plan *chosen)
 {

@@ -30,7 +30,8 @@
  * restore. Answers like the export of a volume. The archive has one folder, which contains the
  * requested file or folder. */
 [[nodiscard]] enum api_outcome backups_get(struct call *c);
-/* POST /swarm/offsite/unseal: lifts a drill's seal (backups/drill_seal.h). */
+/* POST /swarm/offsite/unseal: lifts the restrictions (the seal) under which a swarm runs during a
+ * recovery drill; see backups/drill_seal.h. */
 [[nodiscard]] enum api_outcome backups_unseal(struct call *c);
 /* GET /swarm/offsite/key: struct offsite_key_answer */
 [[nodiscard]] enum api_outcome backups_key(struct call *c);

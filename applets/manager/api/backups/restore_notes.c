@@ -81,8 +81,8 @@ static bool is_in_plan(const struct restore_plan *chosen, const char *name)
 	       strings_have(&chosen->named, name);
 }
 
-/* Returns why the part is not restored. A volume that two stacks share is in the backups of only
- * one. */
+/* Returns why the restore leaves out the volume or folder c. A volume that two stacks share is in
+ * the backups of only one of them. */
 static const char *explain_omission(const struct notes *x, const struct covered *c)
 {
 	const struct offsite_snapshot *saved =
@@ -115,7 +115,8 @@ static void note_omission(struct notes *x, const struct covered *c)
 				 coverage_title(x->arena, &c->part, NULL), explain_omission(x, c)));
 }
 
-/* Returns true if the part is the stack's data, unlike host paths and what the stack only reads. */
+/* Returns true if c is a volume or folder with data of the stack that is being restored. Paths that
+ * belong to the host, and mounts that the stack only reads, are not its data. */
 static bool is_data_of_stack(const struct notes *x, const struct covered *c)
 {
 	if (c->part.kind != RESTIC_VOLUME ||
@@ -157,8 +158,8 @@ static void note_omissions(struct notes *x)
 		note_shared_omissions(x, *LIST_AT(&services, const struct service *, i));
 }
 
-/* A removed stack has no labels left, but its backup run records the mounts that its services wrote
- * to. */
+/* Adds a note for each mount of the stack that the chosen backup lacks. A removed stack has no
+ * labels left, so this uses the backup run's list of the mounts that the services wrote to. */
 static void note_unsaved_mounts(struct notes *x)
 {
 	const struct offsite_run *run = x->chosen->run;
@@ -181,8 +182,8 @@ static void note_unsaved_mounts(struct notes *x)
 	}
 }
 
-/* A removed stack's volumes are still saved, and may have changed after its last complete
- * backup. */
+/* Adds a note for each volume that has a newer backup than the chosen one. That happens because a
+ * removed stack's volumes are still saved, and may have changed after its last complete backup. */
 static void note_newer_backups(struct notes *x, int64_t at_ns)
 {
 	const struct offsite_run *run = x->chosen->run;
@@ -204,7 +205,8 @@ static void note_newer_backups(struct notes *x, int64_t at_ns)
 
 /* ---- secrets and variables ---- */
 
-/* A volume or dump that is restored under another name has no services to compare. */
+/* Returns true if the services' current secrets and variables can be compared with the backup's. A
+ * volume or dump that is restored under another name has no services to compare. */
 static bool has_comparison(const struct restore_query *query, const struct restore_plan *chosen)
 {
 	return chosen->run && (*query->stack || !*query->as);
@@ -332,7 +334,7 @@ struct strings restore_notes_volumes(struct arena *a, const struct state *state,
 	return all;
 }
 
-/* Asks nothing while the home still has the data: the user has asked to replace exactly that
+/* Skips a volume whose home node still has its data: the user has asked to replace exactly that
  * data. */
 void restore_notes_ask_about_old_data(struct arena *a, const struct state *state,
 				      struct restore_plan *chosen)

@@ -129,7 +129,7 @@ static void warn_of_closing(struct call *c, const struct claims *after)
 	}
 }
 
-/* A service, and what its labels ask for. */
+/* A service, and the routes that its labels define. */
 struct asked_routes {
 	const struct service *service;
 	struct labelled routes;
@@ -142,8 +142,8 @@ static struct asked_routes read_asked_routes(struct call *c, const struct servic
 							    shared) };
 }
 
-/* Works like read_asked_routes, but takes the routes from the claims instead of parsing the
- * labels. */
+/* Returns the routes that the service's labels define. Takes them from `all`, which has already
+ * parsed the labels. */
 static struct asked_routes find_asked_routes(const struct claims *all, const struct service *s)
 {
 	const struct claimant *by = claims_find(all, s->meta.id);
@@ -153,7 +153,8 @@ static struct asked_routes find_asked_routes(const struct claims *all, const str
 	return asked;
 }
 
-/* is_left: lb leaves Traefik's labels to Traefik. */
+/* Adds the warnings about one service's routes. is_left: the load balancer ignores Traefik's
+ * labels, and leaves them to Traefik. */
 static void warn_of_routes(struct call *c, const struct state *after, struct asked_routes asked,
 			   const struct traefik_shared *shared, int is_left, struct strings *notes)
 {
@@ -235,7 +236,7 @@ static void warn_of_held_ports(struct call *c, const struct claims_ports *ports,
 	}
 }
 
-/* Returns true if a batch has written s, a service of `after`. */
+/* Returns true if the current batch of requests has created or changed s, a service of `after`. */
 static bool is_of_batch(const struct call *c, const struct state *after, const struct service *s)
 {
 	return after != c->turn->state && s != state_service(c->turn->state, s->meta.id);
@@ -308,7 +309,8 @@ static void warn_of_dead_route(struct call *c, const struct state *after, const 
 	route_free(r);
 }
 
-/* If a deploy changes nothing else, the service keeps its claim_turn, and therefore its version. */
+/* Stores in s the hosts and ports that its routes have been granted. If the deploy changes nothing
+ * else, the service keeps its old claim_turn, so that it gets no new version. */
 static void take_settled_claims(const struct call *c, const struct claims *all, struct service *s)
 {
 	const struct service *stored = state_service(c->turn->state, s->meta.id);
@@ -324,7 +326,8 @@ static void take_settled_claims(const struct call *c, const struct claims *all, 
 		*s = same;
 }
 
-/* One sentence is enough for all deployed services. */
+/* Advises the user to let the load balancer serve Traefik's labels, if a deployed service needs
+ * that. Adds at most one such warning for all deployed services. */
 static void advise_following(struct call *c, const struct state *after, const struct claims *all)
 {
 	const char *advice = NULL;
@@ -346,7 +349,8 @@ static bool decrypts_https(const struct claimant *by)
 	return false;
 }
 
-/* Returns the workers without certificates, except those that the label excludes on purpose. */
+/* Returns the host names of the workers that get no TLS keys. Omits workers on which the operator
+ * has set TLS_LABEL to either value. */
 static struct strings list_keyless_workers(struct arena *a, const struct state *s)
 {
 	struct strings names = { 0 };
@@ -386,7 +390,8 @@ static void warn_of_keyless_workers(struct call *c, const struct claims *all)
 			     workers.count > 1 ? "a worker such as " : "worker ", workers.items[0]);
 }
 
-/* changed: the request's service, which `after` lacks; NULL for a batch. */
+/* Adds a deploy's warnings about routes, and returns which service gets which host and port.
+ * changed: the request's service, which the state `after` lacks; NULL for a batch. */
 static const struct claims *warn_of_deploy(struct call *c, const struct state *after,
 					   const struct service *changed)
 {
@@ -526,8 +531,8 @@ bool deploy_routes_is_only_scaled(const struct service_spec *before,
 	       model_equal(&service_spec_table, before, &unscaled);
 }
 
-/* Returns the routes of all services after the request, or NULL in a batch, which settles its
- * claims at the end. */
+/* Stores in the service which hosts and ports its routes get, and adds the warnings. Returns these
+ * claims for all services, or NULL in a batch, which computes them after its last request. */
 static const struct claims *claim_and_warn(struct call *c, struct service *service)
 {
 	if (labelled_has_routes(&service->spec)) {
@@ -576,8 +581,8 @@ static const char *keep_refused_ports(struct arena *a, const char *ports, const 
 	return kept ? kept : "none";
 }
 
-/* A version whose update has not completed excuses no further port. A port is no longer excused
- * once a task serves it. */
+/* An excused port is one at which the service's tasks already refuse connections. No port is added
+ * while the previous update is incomplete, and a port is dropped once a task serves it. */
 const char *deploy_routes_excused_ports(const struct call *c, const struct service *before,
 					const struct service_spec *spec)
 {
@@ -634,7 +639,8 @@ static void warn_of_limited_networks(struct call *c, const struct service *servi
 	}
 }
 
-/* Warns of the access that an existing service loses when it gets the flag is_confined. */
+/* Warns of the network access that an existing service loses when this deploy begins to enforce its
+ * network restrictions (is_confined). */
 static void warn_of_confining(struct call *c, const struct service *before,
 			      const struct service *service)
 {

@@ -70,7 +70,7 @@ int desired_container_read_for_added(struct call *c, struct service *service)
 	if (!http_query_bool(c->query, "stopped") || !had ||
 	    *service->spec.mode.replicated->replicas <= *had->replicas)
 		return 0;
-	/* The replicas of a stopped service begin stopped anyway. */
+	/* If the whole service is stopped, its new replicas begin stopped anyway. */
 	if (service->wish && service->wish->kind == DESIRED_STOP)
 		return 0;
 	if (state_level(c->turn->state) < ADDED_STOPPED_LEVEL) {
@@ -105,7 +105,8 @@ static bool begins_job_run(const struct state *s, const struct service *job,
 	return !settings_of_service(&job->spec).schedule.is_set;
 }
 
-/* A job's task has no desired state, so it gets the user's timeout as its grace period. */
+/* Sets the stop grace period of the job's active tasks to the user's timeout. Unlike other tasks,
+ * they have no desired container state that could carry the timeout. */
 static void set_job_grace(struct call *c, const struct service *job, int64_t *timeout)
 {
 	struct state_tasks it;
@@ -121,7 +122,8 @@ static void set_job_grace(struct call *c, const struct service *job, int64_t *ti
 	}
 }
 
-/* A job keeps no container, so it stores only a stop. A start is a new run. */
+/* Stops, starts or restarts a job. A job keeps no container to start again, so only a stop is
+ * stored as its desired state; a start may begin a new run instead. */
 static enum api_outcome store_for_job(struct call *c, const struct service *stored,
 				      enum desired_action kind)
 {
@@ -144,8 +146,8 @@ static enum api_outcome store_for_job(struct call *c, const struct service *stor
 	return reply_later(c, 200, "{}");
 }
 
-/* Gives the desired state only to the current task of one slot. The slot's other tasks follow
- * it. */
+/* Stops, starts or restarts one replica, given by its number (`slot`) or its node. Stores the
+ * desired state only in that replica's current task; the replica's other tasks follow that task. */
 static enum api_outcome store_for_replica(struct call *c, const struct service *service,
 					  struct slice slot, struct slice node)
 {
@@ -228,9 +230,9 @@ static int check_several_services(struct call *c, const struct json *names)
 	return -1;
 }
 
-/* Returns true if the transaction may have lacked room for the desired state of s, or has no room
- * left for the audit entries and a revision. Without room, a renewal and a job's timeout would skip
- * tasks. */
+/* Returns true if the transaction may have been too full for all changes to s, or has no room left
+ * for the audit entries and a revision. In a full transaction, some tasks would not get their
+ * renewed secrets or a job's stop timeout. */
 static bool is_change_crowded(const struct call *c, const struct service *s)
 {
 	const bool changes_tasks = s->job_status || json_get(c->body, "Renew");
@@ -260,7 +262,8 @@ static enum api_outcome store_one_of_several(struct call *c, enum desired_action
 	return API_PROPOSED;
 }
 
-/* Each service gets the entry in the audit log that it would get alone. */
+/* Stops, starts or restarts the service in the path, or all services in the body. Each service gets
+ * its own entry in the audit log. */
 static enum api_outcome store_desired_state(struct call *c, enum desired_action kind)
 {
 	const struct deed blank = c->deed;

@@ -86,8 +86,8 @@ static void warn_of_member(struct call *c, const struct group *group, const stru
 			     spec->name, network);
 }
 
-/* Gives s the number of replicas of the group's other services, unless one of them already has as
- * many replicas as s. */
+/* A service and its sidecars (a group) have the same number of replicas. So this gives s the number
+ * of the group's other services, unless one of them already has as many replicas as s. */
 static void take_group_replicas(struct call *c, const struct group *group, struct service *s)
 {
 	const struct service *first = NULL;
@@ -140,7 +140,8 @@ static int scale_followers(struct call *c, const struct group *group, struct txn
 	return 0;
 }
 
-/* Returns a slot number above the service's number of replicas that a scale down has kept, or 0. */
+/* Returns the slot (replica number) of an active task that is higher than the service's replica
+ * count, or 0. Scaling down can leave such a task, for example slot 3 of 2 replicas. */
 static uint64_t find_high_slot(const struct state *state, const struct service *s)
 {
 	uint64_t high = 0, low_count = 0;
@@ -156,8 +157,9 @@ static uint64_t find_high_slot(const struct state *state, const struct service *
 	return s->spec.mode.replicated && low_count < group_replicas(s) ? high : 0;
 }
 
-/* A service uses the slot numbers of its group. Refuses it if it would thereby start on a new
- * per-slot volume instead of its existing data. */
+/* A service and its sidecars use the same slots (replica numbers). Refuses the group's first
+ * service if it would therefore start on a new per-replica volume instead of its existing data.
+ * Returns 0, or -1 after replying with an error. */
 static int check_slot_volumes(struct call *c, const struct group *group)
 {
 	const struct state *state = c->turn->state;
@@ -208,11 +210,13 @@ int group_rules_apply(struct call *c, const struct state *after, struct txn *txn
 		return 0;
 	if (!was.count && check_slot_volumes(c, &group) < 0)
 		return -1;
-	/* A batch specifies by itself which services run. */
+	/* If no service of the group runs, a single request starts them all. A batch does not,
+	 * because it specifies by itself which services run. */
 	if (old && group_replicas(old) != group_replicas(s))
 		return scale_followers(c, &group, txn, after == before);
 	take_group_replicas(c, &group, s);
-	/* The service may connect groups that have different numbers of replicas. */
+	/* The service may join two sidecar groups that have different numbers of replicas. If so,
+	 * scale them all to the same number. */
 	return group_replicas(s) && group.count != was.count ? scale_followers(c, &group, txn, 0) :
 							       0;
 }

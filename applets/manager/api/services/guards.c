@@ -9,7 +9,8 @@
 #include "applets/manager/state/claims.h"
 #include "http/url.h"
 
-/* Only `offsite restore` sends both of these parameters even if they are empty. */
+/* Returns true if the request is `offsite restore` creating a service. Only that command sends both
+ * the parameters `started` and `registryAuth` even if they are empty. */
 static bool restores_service(const struct call *c)
 {
 	struct slice query = c->query, name, value;
@@ -28,8 +29,8 @@ static bool is_way_back(const struct call *c)
 	return c->turn->rollback || restores_service(c);
 }
 
-/* The routers of a spec that uses middlewares depend on other services, which the same deploy may
- * still change. */
+/* Returns true if the spec's labels use Traefik middlewares. Its routers cannot be checked alone
+ * then: they depend on other services, which the same deploy may still change. */
 static bool names_middlewares(const struct service_spec *spec)
 {
 	for (uint32_t i = 0; service_labels_at(spec, i); i++)
@@ -48,8 +49,8 @@ static const char *find_void_guard(struct arena *a, const struct service_spec *s
 	return routes.texts.count ? routes.unguarded : NULL;
 }
 
-/* Below that level, a manager of 0.8 may lead again, and would open routes that only 0.9
- * protects. */
+/* Returns true if the swarm's level lets routes inherit access rules. Below that level, a manager
+ * of version 0.8 may become the leader again, and would serve such routes unprotected. */
 static bool may_inherit_guards(const struct call *c)
 {
 	return state_level(c->turn->state) >= LABELLED_INHERITANCE_LEVEL;
@@ -74,7 +75,9 @@ static bool is_only_scaled_or_restarted(const struct service_spec *before,
 	       !model_equal(&service_spec_table, before, after);
 }
 
-/* Returns true if the label may stay, because the request is no deploy, or has no alternative. */
+/* Returns true if the stored service already has the label l and may keep it unchecked: the request
+ * only scales or restarts the service, or the swarm's level is too low for inherited access
+ * rules. */
 static bool keeps_stored_label(const struct call *c, const struct service *stored,
 			       const struct service_spec *spec, const struct label *l)
 {

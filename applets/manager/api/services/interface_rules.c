@@ -79,7 +79,8 @@ static int find_wanted_vip(const struct service *s, const char *address)
 	return -1;
 }
 
-/* The state still has the old virtual IP, so the allocator picks a different one. */
+/* Gives s another virtual IP in place of the one at `index`. The state still has the old address,
+ * so the allocator picks a different one. */
 static void move_virtual_ip(struct call *c, const struct service *s, uint32_t index)
 {
 	const struct virtual_ip *old = s->endpoint.virtual_ips.items;
@@ -96,7 +97,8 @@ static void move_virtual_ip(struct call *c, const struct service *s, uint32_t in
 	txn_put(c->turn->txn, OBJECT_SERVICE, &changed);
 }
 
-/* The services of a stack may swap addresses in one deploy. The stack's loader checks for
+/* Returns true if `other` belongs to the same stack, and the request is part of a deploy's batch.
+ * Such services may swap addresses; the client that loads the stack's file checks for
  * duplicates. */
 static bool is_deployed_together(const struct wanted_interface *w, const struct service_spec *other)
 {

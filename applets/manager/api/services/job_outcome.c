@@ -23,7 +23,8 @@ static const char *const job_result_names[] = {
 
 enum which_run { RUN_PRESENT, RUN_BEFORE };
 
-/* A task of the previous run is ignored if the job has been updated since. */
+/* Returns true if t belongs to the job's current or previous run, as `run` selects. A task of the
+ * previous run is ignored if the job has been updated since. */
 static bool is_task_of(const struct service *s, const struct task *t, enum which_run run)
 {
 	if (run == RUN_PRESENT)
@@ -49,7 +50,8 @@ static struct conditions slots_of_run(const struct api_context *context, const s
 	return all;
 }
 
-/* The slot with the worst result decides. Among equal results, the latest one does. */
+/* Merges one replica's result into the job's outcome. The worst result wins, and among equal
+ * results the latest one. */
 static void weigh_result(struct job_outcome *outcome, enum job_result result, const struct task *t)
 {
 	if (result < outcome->result)

@@ -29,7 +29,7 @@ struct job_outcome {
 	enum job_result result;
 	const struct task *task; /* the last task that ended with that result, or NULL; borrowed */
 	uint64_t slots,
-		completed; /* slots of the current run: all so far, and the completed ones */
+		completed; /* replicas of the current run: all so far, and the completed ones */
 	int64_t next_ns; /* the next scheduled time by the host's clock, in Unix ns, or 0 */
 };
 

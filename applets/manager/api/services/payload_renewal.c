@@ -9,10 +9,12 @@ struct renewal {
 	const struct service *service;
 	enum desired_action kind;
 	struct strings outdated; /* ids of secrets and configs */
-	const struct payload *fresh; /* their new version, if the state lacks it yet; or NULL */
+	/* the new secret or config, if the state lacks it yet; or NULL */
+	const struct payload *fresh;
 };
 
-/* A rollback has chosen the older content, so only later content replaces it. */
+/* Returns true if the service was rolled back after the secret or config p was created. The
+ * rollback has chosen the older content, so only content from after the rollback may replace it. */
 static bool is_rolled_back_from(const struct service *s, const struct payload *p)
 {
 	const struct update_status *update = s->update_status;
@@ -45,7 +47,8 @@ static int renew_references(const struct renewal *r, const struct list *referenc
 	return has_changed;
 }
 
-/* Replaces the spec by a renewed copy. Returns true if the copy differs. */
+/* Replaces *spec by a copy that refers to the current versions of the outdated secrets and configs.
+ * Returns true if the copy differs. */
 static bool renew_task_spec(const struct renewal *r, struct task_spec *spec)
 {
 	*spec = *(struct task_spec *)model_copy(r->arena, &task_spec_table, spec);
@@ -57,8 +60,8 @@ static bool renew_task_spec(const struct renewal *r, struct task_spec *spec)
 	return has_new_secret || has_new_config;
 }
 
-/* Returns true if the task is its slot's current one. Other tasks are history, and keep their
- * content. */
+/* Returns true if the task is its replica's current one. Earlier tasks are only history, and keep
+ * their old secrets and configs. */
 static bool is_slots_task(const struct task *t)
 {
 	return in_place_is_at_rest(t) || (t->desired_state <= TASK_RUNNING && !task_is_dead(t));
@@ -116,7 +119,8 @@ static int read_outdated_ids(struct call *c, struct strings *ids)
 	return 0;
 }
 
-/* A job's next tasks are new ones, so they need nothing but its spec. */
+/* Returns true if the outdated secrets and configs can be replaced for all containers. For a job,
+ * changing the service's spec is enough, because each run creates new tasks. */
 static bool can_renew(const struct renewal *r, const struct txn *txn)
 {
 	return r->outdated.count && (r->service->job_status || can_renew_all_tasks(r, txn));

@@ -1,9 +1,9 @@
-/* payload_renewal.h - gives containers the current content of secrets and configs in place. Pure.
+/* payload_renewal.h - updates the secrets and configs of containers without replacing them. Pure.
  *
  * Under Compose, a restarted container sees a changed file. To match that, a start or restart
- * request may list outdated versions. The service and its tasks then switch to the current
- * versions, in the transaction that stores the desired state. No task is replaced: each node writes
- * the files again before the container starts.
+ * request may list outdated versions of secrets and configs. The service and its tasks then switch
+ * to the current versions ("are renewed"), in the transaction that stores the start or restart. No
+ * task is replaced: each node writes the files again before the container starts.
  *
  * docs/reference/secrets.md has the rules that users see, and api.md the request.
  */
@@ -18,9 +18,9 @@
  * replying with an error. */
 [[nodiscard]] int payload_renewal_put_service(struct call *c, const struct service *service,
 					      enum desired_action kind);
-/* Handles a rotation for a stopped program that only a user may run again. An update would run it,
- * so the service only gets the fresh content for its next start. Returns true if the service was
- * stored in this way. */
+/* Handles the rotation of a secret or config for a stopped service that only a user may start
+ * again. An update would start the service, so this only stores the new version, `fresh`, for its
+ * next start. Returns true if the service was stored in this way. */
 bool payload_renewal_put_resting(struct call *c, const struct service *service,
 				 const struct payload *fresh);
 #endif

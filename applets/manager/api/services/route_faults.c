@@ -15,7 +15,8 @@ struct route_scan {
 	const struct state *state;
 	const struct route_cache *cache; /* may be NULL */
 	const struct service *service; /* the service whose routes are being added */
-	struct map *faults; /* key -> why no such route works, or NULL */
+	/* a route's key -> why no route with that key works, or NULL if one does */
+	struct map *faults;
 };
 
 struct labels route_faults_of_secrets(struct arena *a, const struct state *s,
@@ -104,8 +105,8 @@ const char *route_faults_of_port(struct arena *a, const struct state *s, struct 
 	return by ? arena_printf(a, "service %s publishes port %u", by->spec.name, at.port) : NULL;
 }
 
-/* why: NULL if the route works. A working route overrides the problem of another one with this
- * key. */
+/* Records whether the route with this identifying key works. why: its problem, or NULL if it works.
+ * If several routes have the key, a working route takes precedence. */
 static void note_route_key(struct route_scan *x, const char *key, const char *why)
 {
 	if (!why)
@@ -118,7 +119,8 @@ static void note_route_key(struct route_scan *x, const char *key, const char *wh
 				     x->service->spec.name, why));
 }
 
-/* port: 0 for the route as a whole. */
+/* Records whether the route works at that port, both under its name and under the hash of its
+ * conditions. port: 0 for the route as a whole. */
 static void note_route_port(struct route_scan *x, const struct lb_route *r, unsigned port,
 			    const char *why)
 {
@@ -127,7 +129,8 @@ static void note_route_port(struct route_scan *x, const struct lb_route *r, unsi
 		       why);
 }
 
-/* refusal: why lb does not get these routes, or NULL. */
+/* Records for each of the routes in `texts` whether it works. refusal: why the load balancer does
+ * not get these routes, or NULL. */
 static void scan_route_texts(struct route_scan *x, const struct strings *texts, const char *refusal)
 {
 	struct lb_route *r;
@@ -148,7 +151,8 @@ static void scan_route_texts(struct route_scan *x, const struct strings *texts, 
 			if (at->kind != LB_HTTP || !redirects)
 				note_route_port(x, r, 0, why);
 		}
-		/* A refused router has no text, so one key stands for all routers of a service. */
+		/* A Traefik router that is refused yields no route text to identify it by. So the
+		 * service's name serves as one key for all of its routers. */
 		if (r->is_router && !fault)
 			note_route_key(x, x->service->spec.name, NULL);
 		route_free(r);

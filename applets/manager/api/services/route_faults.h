@@ -1,7 +1,8 @@
-/* route_faults.h - why lb cannot serve a route. Pure.
+/* route_faults.h - explains why the load balancer (lb) cannot serve a route. Pure.
  *
  * A deploy's warnings, `health` and a release's rollout status use this module. model/condition.h
- * decides whether the tasks answer, and state/claims.h which routes a service gets at all.
+ * decides whether the tasks answer, and state/claims.h which routes a service gets at all. A
+ * route's keys are strings that identify the route from one release to the next.
  */
 #ifndef SB_APPLETS_MANAGER_API_SERVICES_ROUTE_FAULTS_H
 #define SB_APPLETS_MANAGER_API_SERVICES_ROUTE_FAULTS_H
@@ -16,8 +17,8 @@ struct labels route_faults_of_secrets(struct arena *a, const struct state *s,
  * considered only with counts_tasks. */
 const char *route_faults_of_port(struct arena *a, const struct state *s, struct lb_listen at,
 				 int counts_tasks);
-/* Returns `keys` plus the keys of the stack's routes that work now, in a. known: the leader's
- * routes, or NULL. */
+/* Returns `keys` plus the keys (identifying strings) of the stack's routes that work now, in a.
+ * known: the leader's cached routes, or NULL. */
 struct strings route_faults_add_working(struct arena *a, const struct state *s,
 					const struct route_records *known, const char *stack,
 					struct strings keys);

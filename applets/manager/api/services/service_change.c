@@ -48,8 +48,8 @@ static bool is_rotation_open(const struct call *c, const struct service *s)
 	       payload_is_rotating(c->before ? c->before : c->turn->state, s);
 }
 
-/* Returns true if the service's update waits until t serves its route, or has paused for a
- * project's container that may yet recover. */
+/* Returns true if the service's update waits for task t: either until t serves its route, or
+ * because the update has paused for t, a Compose project's container that may yet recover. */
 static bool is_awaited_by_update(const struct service *s, const struct task *t)
 {
 	const struct update_status *update = s->update_status;
@@ -61,8 +61,9 @@ static bool is_awaited_by_update(const struct service *s, const struct task *t)
 	       labels_get(&s->spec.labels, PERSISTENT_COMPOSE_LABEL) && condition_may_recover(t);
 }
 
-/* Returns true if the update waits for a task that `after` would not replace. A restarted update
- * would wrongly treat that task's slot as done. */
+/* Returns true if the service's current update must continue across the change from `before` to
+ * `after`, because it waits for a task that `after` would not replace. A restarted update would
+ * wrongly treat that replica as done. */
 static bool keeps_update(const struct call *c, const struct service *before,
 			 const struct service *after)
 {
@@ -120,8 +121,8 @@ static int64_t find_change_time(const struct call *c, const struct service *befo
 									c->turn->wall_ns;
 }
 
-/* An earlier request of the same batch may have changed the service, too: then the spec before the
- * batch is the one to return to. */
+/* An earlier request of the same batch may have changed the service, too. In that case, a rollback
+ * must return to the spec from before the whole batch. */
 void service_change(struct call *c, const struct service *stored, const struct service_spec *spec,
 		    const struct endpoint *endpoint, int rollback)
 {
@@ -152,7 +153,9 @@ void service_change(struct call *c, const struct service *stored, const struct s
 	service.rebalancing_since = 0;
 	if (!in_place_is_set(&spec->task_template))
 		service.wish = NULL;
-	/* A rollback must return to the last content that has worked. */
+	/* While the rotation of a secret or config is still unfinished, keep the earlier
+	 * previous_spec: a rollback must return to the last version of that secret or config that
+	 * has worked. */
 	if (!rollback && is_rotation_open(c, before ? before : stored)) {
 		service.previous_spec = (before ? before : stored)->previous_spec;
 		service.replaces_spec = 0;

@@ -1,4 +1,4 @@
-/* credit.h - flow control: how many pieces the sender of a stream may send in total. Pure.
+/* credit.h - flow control: how many pieces (chunks) the sender of a stream may send in total. Pure.
  *
  * The limit stays one window (model/window.h) ahead of the pieces that have reached their reader.
  * So a slow reader or link stops the sender, and little data is buffered in between.
@@ -9,18 +9,20 @@
 #include "applets/lib/model/window.h"
 
 struct credit {
-	struct window window; /* the owner sets its first size */
+	/* the pieces that may be in transit; the caller sets its first size */
+	struct window window;
 	/* the largest size to which the window adapts, or 0 for a fixed window */
 	uint32_t window_max;
 	uint64_t pieces; /* read-only: the pieces counted so far */
-	uint64_t limit; /* the total that may be sent; the owner may set only its first value */
+	/* the total number of pieces that may be sent; the caller may set only its first value */
+	uint64_t limit;
 	/* Private. The round trip being timed: its last piece (or 0), its start time, and its
 	 * number of full pieces. */
 	uint64_t round_end, round_ms;
 	uint32_t round_pieces;
 };
 
-/* Counts a piece. Returns false if that exceeds the limit. */
+/* Counts one sent piece of the stream. Returns false if the sender has exceeded its limit. */
 [[nodiscard]] bool credit_count(struct credit *c, size_t size_bytes);
 /* Records that `passed` pieces have reached the reader; UINT64_MAX means all. Returns true if the
  * limit has risen. The limit rises in steps, not with each piece. */

@@ -4,7 +4,8 @@
 #include "base/mem.h"
 
 enum {
-	/* Pieces of one window, which the nodes of a stream share: 50 Mbit/s at 80 ms. */
+	/* the largest window, in pieces, shared by a stream's nodes: 50 Mbit/s at a round trip of
+	 * 80 ms */
 	PIECES_MAX = 32,
 	QUEUE_SHORT_BYTES = 4 * LOG_PIECE_MAX,
 };

@@ -15,7 +15,8 @@
 #include "applets/lib/model/session.h"
 #include "applets/lib/step/step.h"
 
-/* The logs of one node in a stream: a flow of struct session_logs. */
+/* One node that sends logs into a client's stream, with that node's credit (struct
+ * session_logs). */
 struct log_sender;
 
 struct client_log_flow {
@@ -24,20 +25,22 @@ struct client_log_flow {
 	size_t sent_bytes; /* the bytes of the queue that have been sent */
 	struct credit credit;
 	uint64_t passed; /* the pieces that the client has received */
-	struct map senders; /* by session */
+	struct map senders; /* struct log_sender, by the address of the node's session */
 };
 
 void log_flow_init(struct client_log_flow *f, struct address client);
 /* Frees the memory, without notifying the nodes or the client. */
 void log_flow_done(struct client_log_flow *f);
 
-/* Adds the log of an order that has its id, and sets the order's flow and credit. */
+/* Adds one log to the client's stream, and returns the sender for that log's node. `order` is the
+ * request to the node, and must already have its id; this sets its flow and credit. */
 struct log_sender *log_flow_join(struct client_log_flow *f, struct address session,
 				 struct session_logs *order);
 /* Removes a log. Removing a node's last log frees the sender. fx: NULL if the node is
  * unreachable. */
 void log_flow_leave(struct client_log_flow *f, struct log_sender *from, struct effects *fx);
-/* Counts a node's piece. Returns false if the node had no credit for it. */
+/* Counts a chunk of log that the node has sent. Returns false if the node has exceeded its
+ * credit. */
 [[nodiscard]] bool log_flow_count(struct log_sender *from, size_t size_bytes);
 
 /* Records how many pieces the client has received; UINT64_MAX means all. */

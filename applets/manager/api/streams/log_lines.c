@@ -129,7 +129,8 @@ static void write_line(struct log_lines *r, struct open_line *line, struct slice
 	if (!to->is_raw)
 		logmux_add_head(to->out, line->stream,
 				(uint32_t)(head_bytes + line->text.len + text.len));
-	/* Without frames, a second head would be part of the line. */
+	/* Raw output has no frames, so a second timestamp would appear in the middle of the
+	 * line. */
 	if (!to->is_raw || line->state != LINE_BEGUN) {
 		buf_add_slice(to->out, stamp);
 		buf_add_slice(to->out, buf_slice(&line->attributes));
@@ -142,8 +143,8 @@ static void write_line(struct log_lines *r, struct open_line *line, struct slice
 	buf_add_slice(to->out, text);
 	to->last = r;
 	to->has_written = true;
-	/* A hook's lines overtake the engine's, so they must not move the position in the engine's
-	 * log. */
+	/* The output of a lifecycle hook may arrive before older lines of the engine's log, so it
+	 * must not advance the recorded position in that log. */
 	const bool is_hook = r->has_frames && line == &r->plain[line->stream];
 
 	if (r->at && line->taken.time_ns && !is_hook)
@@ -162,7 +163,8 @@ static uint32_t checksum_of(struct slice text)
 	return sum;
 }
 
-/* Returns true if an earlier reader has sent the message. */
+/* Returns true if the client already got the message before the log was interrupted. `skip` is the
+ * position that was reached then. */
 static bool is_sent_already(struct log_mark *skip, int64_t ns, uint32_t checksum)
 {
 	if (skip->time_ns && ns < skip->time_ns)
@@ -176,7 +178,7 @@ static bool is_sent_already(struct log_mark *skip, int64_t ns, uint32_t checksum
 	return false;
 }
 
-/* Removes the head from a text that begins a message, and counts that message. */
+/* If the text begins a message, removes its timestamp and attributes, and counts that message. */
 static void take_message_head(const struct log_lines *r, struct open_line *line, struct slice *text)
 {
 	struct slice rest = *text, attributes = { NULL, 0 };

@@ -1,10 +1,13 @@
 /* log_lines.h - reads a task's log as the engine sends it, and writes whole lines for a client.
  * Pure.
  *
- * An engine sends messages, each with its own time in front: Docker cuts a line after 16 KiB, and
- * Podman after 8 KiB or wherever the program pauses. The nodes' pieces end anywhere. This is the
- * only reader of that form. It joins the messages of a line, and writes one frame for the line,
- * with the time of its first message. So the lines of several tasks can share a stream.
+ * An engine sends a log as messages, each with its own timestamp in front, and a line may span
+ * several: Docker cuts a line after 16 KiB, and Podman after 8 KiB or wherever the program pauses.
+ * The chunks in which a node forwards these messages may end anywhere. Only this module parses that
+ * format. It joins the messages of a line, and writes one frame of Docker's log stream for the
+ * line, with the time of its first message. So the lines of several tasks can share a stream. A
+ * reader (struct log_lines) handles one task's log; if the log is requested again, a new reader
+ * continues.
  *
  * docs/reference/api.md describes what a client gets.
  */
@@ -24,16 +27,17 @@ struct log_output {
 	bool is_raw; /* no frames, as for a terminal */
 	bool is_brief; /* the parameter `lines`: repeated details are empty, and each line ends */
 	bool has_written; /* read-only: a frame has been written */
-	size_t held_bytes; /* private, as is the next */
-	const struct log_lines *last; /* the reader of the last frame */
+	size_t held_bytes; /* private: the bytes of all unfinished lines */
+	const struct log_lines *last; /* private: the reader that wrote the last frame */
 };
 
 /* A place in the stdout or stderr of a task. Podman's times may be whole seconds. */
 struct log_mark {
 	int64_t time_ns;
 	uint64_t messages; /* the number of messages with exactly that time */
-	/* The checksum of the last message, if its time is a whole second. A reader with a tail may
-	 * have begun within that second, and then has not counted all of that second's messages. */
+	/* The checksum of the last message, if its time is a whole second. It identifies that
+	 * message, because a log requested with --tail may have begun within that second, so that
+	 * `messages` is too low. */
 	uint32_t checksum;
 };
 
@@ -44,11 +48,12 @@ struct log_position {
 	bool has_begun; /* the log has had a reader; the first reader skips nothing */
 };
 
-/* Returns the Unix time from which a further reader must ask for the log. */
+/* Returns the Unix time from which an interrupted log must be requested again, to lose no line. */
 int64_t log_lines_resume_s(const struct log_position *at);
 
-/* Returns a reader, which borrows `to` and `at`, and skips what `at` counts as sent. at: NULL for
- * text without times. details: copied. has_attributes: the engine sends details of its own. */
+/* Returns a reader for one task's log. It borrows `to` and `at`, and skips the messages that the
+ * client already has according to `at`. at: NULL for text without timestamps. details: the text to
+ * put before each line; copied. has_attributes: the engine sends details of its own. */
 struct log_lines *log_lines_new(struct log_output *to, struct log_position *at, const char *details,
 				bool has_attributes);
 /* Frees the reader and drops its unfinished lines, which the next reader receives again. */

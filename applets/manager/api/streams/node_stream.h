@@ -23,7 +23,8 @@ struct node_stream {
 	struct asker asker;
 };
 
-/* Reads the value of the parameter `asker`, which the client's daemon sets; it may be "". */
+/* Parses the query parameter `asker`, "GROUP.PROCESS", by which the client's daemon identifies the
+ * client for quotas. The text may be "". */
 struct asker node_stream_asker(const char *text);
 
 /* Adds a stream with an unused id. Returns its struct, which the table owns; the rest is zeroed. */

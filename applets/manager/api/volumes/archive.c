@@ -1,4 +1,5 @@
-/* Implements archive.h. Staging may take hours, so the import checks everything again. */
+/* Implements archive.h. Uploading an archive (`stage`) may take hours, so the `import` request that
+ * follows repeats all checks. */
 #include "applets/manager/api/volumes/archive.h"
 #include "applets/manager/api/volumes/old_data.h"
 #include "applets/manager/api/volumes/volume_use.h"
@@ -167,7 +168,8 @@ static enum api_outcome drop_staged_parts(struct call *c)
 		&(struct transfer){ .action = TRANSFER_STAGE, .as.stage.dropped = c->ref });
 }
 
-/* An import belongs to the project whose `destroy` would remove the volume. */
+/* Returns the owner to record with an uploaded archive, or NULL. Unless ?owner is given, that is
+ * the project whose `destroy` would remove the volume. */
 static const char *choose_stage_owner(struct call *c, const char *node_id)
 {
 	const struct volume *v = state_volume(c->turn->state, c->ref);
@@ -227,7 +229,8 @@ enum api_outcome archive_import(struct call *c)
 
 /* ---- old data ---- */
 
-/* Deletes the paths in the body, which the user has seen, if all are still safe. */
+/* Deletes the old data that the body's "Paths" list and the user has confirmed, but only if all of
+ * it is still safe to delete. */
 static enum api_outcome prune_paths(struct call *c, const struct volume *v,
 				    const struct volume_holder *h)
 {

@@ -1,5 +1,6 @@
-/* Implements evacuation.h. A project moves as a whole. The volumes of a stack move one set after
- * the other, so they only prefer a common target. */
+/* Implements evacuation.h. A project moves as a whole. A stack's volumes move in sets, one after
+ * the other, so they only prefer a common target node. A set is a group of volumes that must move
+ * together. A leaver is a project or a set that must leave the node. */
 #include "applets/manager/api/volumes/evacuation.h"
 #include <stdlib.h>
 #include <string.h>
@@ -63,9 +64,10 @@ enum api_outcome evacuation_forecast(struct call *c)
 
 /* ---- what must leave ---- */
 
-/* The order of the moves. The moves that are most likely to fail go first: whether a target lacks a
- * tie's files shows only during the move. But a tie inside a folder comes after the folders,
- * because the folder's move may bring all its files. */
+/* The order in which data leaves the node. The moves that are most likely to fail go first. Those
+ * are the moves of ties (host paths that tasks need, but keep no data in), because only the move
+ * shows whether the target has such a path's files. But a tie inside a folder comes after the
+ * folders, because the folder's move may bring all its files. */
 enum leaver_rank {
 	LEAVER_PROJECT_WITH_TIE,
 	LEAVER_PROJECT,
@@ -73,14 +75,15 @@ enum leaver_rank {
 	LEAVER_FOLDER,
 	LEAVER_NESTED_TIE,
 	LEAVER_VOLUME,
-	LEAVER_FOLLOWER, /* a project whose target depends on another's */
+	LEAVER_FOLLOWER, /* a project whose target node depends on another project's */
 };
 
 struct leaver {
 	const char *name;
-	const struct project_data *data; /* the project, or NULL for a set of volumes */
-	const struct volume *volume; /* for a set: one of its volumes */
-	const char *stack; /* the stack of the set, or "" */
+	/* the project, or NULL for a group of volumes that move together */
+	const struct project_data *data;
+	const struct volume *volume; /* for a group of volumes: one of them */
+	const char *stack; /* the stack of that group of volumes, or "" */
 	enum leaver_rank rank;
 	int is_in_use;
 	const struct node *to; /* the target, or NULL if there is an obstacle */
@@ -91,7 +94,7 @@ struct evacuation {
 	struct call *c;
 	struct pass *view;
 	const char *node_id;
-	struct move_search search; /* what all searches share */
+	struct move_search search; /* the settings that all searches for a target node share */
 	struct leaver *all;
 	uint32_t count;
 };
@@ -181,9 +184,9 @@ static bool has_pinned_user(const struct list *users)
 	return i < users->count;
 }
 
-/* Returns the stack of the volume's users, or the volume's own stack if it has no user; or "". The
- * volumes of slots above 1 get no stack, so that replicas with their own data do not gather on one
- * node. */
+/* Returns the stack of the services that use the volume, or the volume's own stack if no service
+ * uses it; or "". The volumes of replicas 2 and higher get no stack, so that replicas with their
+ * own data do not gather on one node. */
 static const char *find_stack(const struct evacuation *e, const struct volume *v)
 {
 	const struct list users = volume_use_users(e->view->arena, e->view->state, v->name);
@@ -294,7 +297,8 @@ static void list_leavers(struct evacuation *e)
 
 /* ---- where to ---- */
 
-/* Returns true if moving one project's volume sets would also move data of the other project. */
+/* Returns true if the projects must move together, because a volume of `other` is among the volumes
+ * that always move with a volume of `one`. */
 static bool share_set(const struct project_data *one, const struct project_data *other)
 {
 	for (uint32_t i = 0; i < one->part_count; i++) {
@@ -340,8 +344,8 @@ static void choose_for_project(struct evacuation *e, struct leaver *p)
 	}
 }
 
-/* Returns the node to which other data of the set's stack has moved, or will move, from this node;
- * or NULL. */
+/* `set` is a group of volumes that must leave this node. Returns the node to which other data of
+ * the same stack has moved or will move, or NULL. */
 static const char *find_stacks_node(const struct evacuation *e, const struct leaver *set)
 {
 	const struct state *s = e->view->state;
@@ -360,7 +364,8 @@ static const char *find_stacks_node(const struct evacuation *e, const struct lea
 	return NULL;
 }
 
-/* Prefers a node that fits the whole stack. Only if there is none does the set move by itself. */
+/* Chooses the target node for a group of volumes that move together. Prefers a node that fits all
+ * volumes of their stack; only if there is none, looks for a node for this group alone. */
 static void choose_for_set(struct evacuation *e, struct leaver *set)
 {
 	struct move_search search = e->search;

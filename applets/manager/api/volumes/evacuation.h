@@ -13,6 +13,7 @@
  * target or its obstacle. ?avoid=ID,ID rules out targets. The later targets depend on the earlier
  * moves, so a command asks again after each move. */
 [[nodiscard]] enum api_outcome evacuation_moves(struct call *c);
-/* GET /swarm/rebalance: the moves of project_placement/spreading.h. */
+/* GET /swarm/rebalance: the moves that spread projects over the nodes
+ * (project_placement/spreading.h). */
 [[nodiscard]] enum api_outcome evacuation_rebalance(struct call *c);
 #endif

@@ -44,7 +44,8 @@ static const char *advise_one_volume(struct arena *a, const struct state *s, con
 			    t->service_name, v->name, v->name);
 }
 
-/* Under Compose all containers see the same data, and the project's author relies on that. */
+/* Only Compose projects get this warning: under Compose all containers see the same data, and the
+ * project's author relies on that. */
 const char *loose_replicas_split(struct arena *a, const struct state *s, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
@@ -72,8 +73,8 @@ const char *loose_replicas_split(struct arena *a, const struct state *s, const s
 			    apart->service_name, advise_one_volume(a, s, v, apart));
 }
 
-/* Returns a replica that writes to the volume. Returns NULL if a task may still be placed on any
- * node. */
+/* Returns a replica that writes to the volume. Returns NULL if there is none, or if a task that
+ * uses the volume may still be placed on any node. */
 static const struct task *find_settled_writer(struct arena *a, const struct state *s,
 					      const struct volume *v)
 {

@@ -1,9 +1,9 @@
-/* loose_replicas.h - warns about the data of replicas that do not follow their volume. Pure.
+/* loose_replicas.h - warns about the data of replicas that are not pinned to their volume. Pure.
  *
- * Such replicas use whatever their node has under the volume's name (manager/mounts/pinned.h). So
- * their data may be split between nodes, or stay behind on a node that has no replica. A service
- * whose labels say that it needs no data, such as a cache, is ignored. Each function returns a
- * sentence in `a`, or NULL.
+ * Such replicas may run on any node, and use whatever that node has under the volume's name
+ * (manager/mounts/pinned.h). So their data may be split between nodes, or stay behind on a node
+ * that has no replica. A service whose labels say that it needs no data, such as a cache, is
+ * ignored. Each function returns a sentence in `a`, or NULL.
  */
 #ifndef SB_APPLETS_MANAGER_API_VOLUMES_LOOSE_REPLICAS_H
 #define SB_APPLETS_MANAGER_API_VOLUMES_LOOSE_REPLICAS_H

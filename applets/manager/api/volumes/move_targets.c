@@ -59,7 +59,8 @@ static const char *refuse_users(struct arena *a, const struct state *s, const st
 	return NULL;
 }
 
-/* checked: the names of the volumes whose users are known to fit. Adds the members of v's set. */
+/* Returns why v and the volumes that move together with it cannot move to that node, or NULL.
+ * checked: the names of the volumes whose services are known to fit that node; this adds to it. */
 static const char *refuse_set(struct arena *a, const struct state *s, const struct volume *v,
 			      const struct node *to, struct strings *checked)
 {
@@ -136,8 +137,8 @@ static bool is_peer(const struct state *s, const struct move_search *search, con
 	return has_copy;
 }
 
-/* Returns a number that is higher for a better node. The node with the copy already has most
- * data. */
+/* Rates n as the target of a move; higher is better. A node that keeps a copy of the volumes rates
+ * higher, because it already has most of the data. */
 static uint64_t rate_target(const struct state *s, const struct move_search *search,
 			    const struct node *n)
 {

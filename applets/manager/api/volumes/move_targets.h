@@ -5,19 +5,22 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/mounts/project_data.h"
 
-/* Each member may be zero. Nodes are given by their ids. */
+/* What must move, and which target nodes to avoid or prefer. Each member may be zero. Nodes are
+ * given by their ids. */
 struct move_search {
 	const struct project_data *data;
 	struct list companions; /* const struct project_data *: projects that must move, too */
-	struct strings volumes; /* names of further volumes, each with its set */
+	/* names of further volumes, each with the volumes that must move together with it */
+	struct strings volumes;
 	struct strings avoided;
 	const char *preferred;
 	const char *emptied; /* as in move_check_find_obstacle */
 	struct strings planned; /* a node for each service that earlier moves will bring there */
 };
 
-/* The first function returns why nothing can move to that node, and the second why v's set cannot.
- * The text is in a, or NULL if there is no obstacle. */
+/* move_targets_refuse_node returns why nothing can move to that node. move_targets_refuse_volume
+ * returns why v, and the volumes that move together with it, cannot. The text is in a, or NULL if
+ * there is no obstacle. */
 [[nodiscard]] const char *move_targets_refuse_node(struct arena *a, const struct node *to);
 [[nodiscard]] const char *move_targets_refuse_volume(struct arena *a, const struct state *s,
 						     const struct volume *v, const struct node *to);

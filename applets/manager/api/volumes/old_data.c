@@ -26,7 +26,8 @@ bool old_data_is_needed(const struct state *s, const struct volume *v)
 	return v->move || v->arrival || v->import;
 }
 
-/* A folder includes its inner folders, so replacing one of them changes the folder, too. */
+/* Returns true if the volume is a folder, and a folder inside it has been replaced since that
+ * generation (version of the content). That changes the outer folder, too. */
 static bool is_inner_folder_replaced(const struct site *x, uint64_t generation)
 {
 	if (*x->volume->name != '/')
@@ -40,8 +41,8 @@ static bool is_inner_folder_replaced(const struct site *x, uint64_t generation)
 	return false;
 }
 
-/* Returns true if an import, a loss or a restore of the managers has happened since that
- * generation. */
+/* Returns true if the volume's current data may not descend from that generation (version of its
+ * content), because of an import, a data loss or a restore of the managers since then. */
 static bool is_set_back_since(const struct volume *v, uint64_t generation)
 {
 	/* The current content began after that generation. */
@@ -50,16 +51,19 @@ static bool is_set_back_since(const struct volume *v, uint64_t generation)
 	/* An import, a failover or the operator has replaced the content since. */
 	if (generation < v->replaced)
 		return true;
-	/* Generations from before a restore of the managers may have forked. */
+	/* After a restore of the managers, an older generation number may stand for different
+	 * data. */
 	return generation < v->since;
 }
 
-/* Returns true if the current data descends from that generation by complete moves only. */
+/* Returns true if the volume's current data descends from that generation (version of its content)
+ * by complete moves only, and so includes all of its writes. */
 static bool is_continued(const struct site *x, uint64_t generation)
 {
 	const struct volume *v = x->volume;
 
-	/* Without a lineage, it is unknown when the current content began. */
+	/* v->lineage is the generation at which the current content began; 0 means that this is
+	 * unknown. */
 	if (!v->lineage)
 		return false;
 	/* The data is not older than the present data. */
@@ -70,7 +74,7 @@ static bool is_continued(const struct site *x, uint64_t generation)
 	return !is_inner_folder_replaced(x, generation);
 }
 
-/* Returns true if `up` needs files in the folder. */
+/* Returns true if the folder contains a project's checkout or release files, which `up` needs. */
 static bool has_checkout(const struct site *x)
 {
 	const struct volume *v = x->volume;
@@ -86,8 +90,8 @@ static bool has_checkout(const struct site *x)
 	return nested_has_release_files(x->arena, x->state, v->key);
 }
 
-/* Returns the obstacle to deleting right now, whatever the content is. is_own: see
- * judge_content. */
+/* Returns what prevents deleting this old data right now, whatever it contains; or OLD_DATA_SAFE.
+ * is_own: the data is the volume itself on that host, not a replaced content that was set aside. */
 static enum old_data_safety judge_moment(const struct site *x, bool is_own)
 {
 	const struct state *s = x->state;
@@ -116,7 +120,8 @@ static enum old_data_safety judge_moment(const struct site *x, bool is_own)
 	return OLD_DATA_SAFE;
 }
 
-/* Returns the obstacle to deleting the holder's own content that follows from the state alone. */
+/* Returns what prevents deleting the volume itself on that host, as far as the managers' state
+ * shows; or OLD_DATA_SAFE. */
 static enum old_data_safety judge_own_content(const struct site *x)
 {
 	/* Only data that the swarm has left behind is known to be older than the current data. */
@@ -129,7 +134,8 @@ static enum old_data_safety judge_own_content(const struct site *x)
 	return OLD_DATA_SAFE;
 }
 
-/* Returns the obstacle to deleting that follows from the node's report. */
+/* Returns what prevents deleting the old data according to its node's report, `found`; or
+ * OLD_DATA_SAFE. */
 static enum old_data_safety judge_report(const struct site *x, bool is_own,
 					 const struct session_content *found)
 {
@@ -137,7 +143,7 @@ static enum old_data_safety judge_report(const struct site *x, bool is_own,
 		return OLD_DATA_UNKNOWN;
 	if (found->state == CONTENT_CHECKOUT)
 		return OLD_DATA_CHECKOUT;
-	/* The report is about other data than the holder has now. */
+	/* The report is about another version of the data than the host has now. */
 	if (is_own && found->generation != x->holder->generation)
 		return OLD_DATA_UNKNOWN;
 	if (!is_continued(x, found->generation))
@@ -157,14 +163,14 @@ static bool may_be_last(const struct site *x, const struct session_content *foun
 		return true;
 	if (holder_is_lost(x->state, home))
 		return true;
-	/* Something has emptied the present data. */
+	/* The current data is empty, but the old data is not: something has emptied the volume. */
 	return home->is_empty && found->bytes;
 }
 
-/* Decides whether a prune may delete one content. It may only if no check finds an obstacle.
+/* Returns OLD_DATA_SAFE if a prune may delete this old data, or else the first obstacle.
  *
- * is_own: the content is the holder's volume itself, and was not set aside. found: the node's
- * report about the content, or nullptr. */
+ * is_own: the data is the volume itself on that host, not a replaced content that was set aside.
+ * found: the node's report about the data, or nullptr. */
 static enum old_data_safety judge_content(const struct site *x, bool is_own,
 					  const struct session_content *found)
 {
@@ -179,7 +185,7 @@ static enum old_data_safety judge_content(const struct site *x, bool is_own,
 	return safety;
 }
 
-/* Returns true if the volume has users, and all of them are pinned to its home. */
+/* Returns true if services use the volume, and all of them are pinned to the volume's home node. */
 static bool has_only_pinned_users(const struct site *x)
 {
 	const struct list users = volume_use_users(x->arena, x->state, x->volume->name);
@@ -191,17 +197,19 @@ static bool has_only_pinned_users(const struct site *x)
 	return users.count > 0;
 }
 
-/* Returns true if no task will use the holder's volume again. */
+/* Returns true if no task will use the volume's data on x's host again. */
 static bool is_own_content_old(const struct site *x)
 {
 	const struct volume_holder *h = x->holder;
 
 	if (h->standing == HOLDER_DOOMED)
 		return true;
-	/* The host has no content: its driver keeps that elsewhere, or a tie has none. */
+	/* The host has no content: the volume's driver stores the data elsewhere, or the volume
+	 * only stands for a host path in which tasks keep no data. */
 	if (h->is_shared || persistent_is_tie(x->volume->name))
 		return false;
-	/* After a task has run there, the last report may be too old to call the volume empty. */
+	/* An empty volume is not old data. This uses volume_is_blank, because after a task has run
+	 * there, the node's last report may be too old to call the volume empty. */
 	if (volume_is_blank(h))
 		return false;
 	switch ((enum holder_standing)h->standing) {
@@ -211,7 +219,8 @@ static bool is_own_content_old(const struct site *x)
 		/* If the volume has no home, this data may yet be chosen as the current data. */
 		return volume_home(x->volume) != nullptr;
 	case HOLDER_OWN:
-		/* Replicas that have a volume on each node would use it again. */
+		/* Replicas that are not pinned use the volume on each node, and would use this data
+		 * again. */
 		return volume_home(x->volume) && has_only_pinned_users(x);
 	case HOLDER_LEFT:
 	case HOLDER_DOOMED:
@@ -276,10 +285,11 @@ bool old_data_may_remove(struct arena *a, const struct state *s, const struct si
 
 	if (!state_node(s, h->node_id) || h->standing != HOLDER_LEFT)
 		return false;
-	/* The driver may delete the data for all hosts. */
+	/* The volume is on shared storage, whose driver may delete the data for all hosts. */
 	if (h->is_shared)
 		return false;
-	/* The node reports at most that many contents, so it may have more. */
+	/* A node reports at most VOLUME_DISPLACED_MAX replaced contents, so it may have unknown
+	 * ones. */
 	if (h->displaced.count >= VOLUME_DISPLACED_MAX)
 		return false;
 	/* Removing the volume would remove the container, too. */

@@ -5,9 +5,11 @@
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/volumes/failover_forecast.h"
 
-/* Returns the view of the state that affinity.h needs. It is created once for each request. */
+/* Returns a read-only struct pass, which the functions of affinity.h need in order to read the
+ * state. It is created once for each request. */
 struct pass *placement_view(struct call *c);
-/* Returns the input for a failover forecast, with that pass. It is valid until the step ends. */
+/* Returns the input for a failover forecast. pass: from placement_view. The result is valid until
+ * the step ends. */
 struct failover_site placement_site(const struct api_context *context, struct pass *pass);
 /* Returns the member "SwarmboxPlacement" as JSON text, in the call's arena; or the empty slice for
  * a service without settings that depend on the host. */

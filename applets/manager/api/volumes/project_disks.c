@@ -17,7 +17,7 @@
 
 /* ---- volumes and folders ---- */
 
-/* bytes: -1 if they are not known. */
+/* Appends `place`, one location of a volume's data, to `all`. bytes: its size, or -1 if unknown. */
 static void add_place(struct arena *a, struct list *all, struct disk_place place, int64_t bytes)
 {
 	place.bytes = bytes < 0 ? nullptr : answer_number(a, (uint64_t)bytes);
@@ -46,7 +46,8 @@ static void add_holder(struct call *c, const struct volume *v, const struct volu
 	add_place(c->turn->arena, all, place, own < 0 ? -1 : outdated + beside);
 }
 
-/* Returns true if the holder's host has joined again, and lists that old data as its new node. */
+/* Returns true if h's host has joined the swarm again as a new node, under which the volume lists
+ * the same old data a second time. */
 static bool is_listed_anew(const struct state *s, const struct volume *v,
 			   const struct volume_holder *h)
 {
@@ -78,7 +79,8 @@ static struct list list_places(struct call *c, const struct volume *v)
 		if (!holder_removes_only_copy(s, h) && !is_listed_anew(s, v, h))
 			add_holder(c, v, h, &old_data, &all);
 	}
-	/* Any node may still have a copy. */
+	/* Any node may still store a copy of the volume, even if it no longer receives the
+	 * copies. */
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 		const char *id = n->meta.id;
@@ -160,7 +162,8 @@ static struct strings list_other_users(struct call *c, const struct volume *v)
 	return names;
 }
 
-/* A volume without a home has no stored options, so the device comes from its nodes' reports. */
+/* Returns the host path in the volume's option `device`, or nullptr. A volume without a home node
+ * has no stored options, so the path then comes from the nodes' reports. */
 static const char *find_device(const struct volume *v)
 {
 	const char *device = labels_get(&v->options, "device");
@@ -194,8 +197,8 @@ static struct list list_items(struct call *c)
 
 /* ---- images ---- */
 
-/* Returns the image's entry, which is valid until the next call. id: of a pushed image, or
- * nullptr. */
+/* Adds the image to `all` unless it is there, and returns its element, which is valid until the
+ * next call. id: the image's id if it was pushed to the nodes, or else nullptr. */
 static struct disk_image *add_image(struct arena *a, struct list *all, const char *reference,
 				    const char *id)
 {

@@ -31,7 +31,7 @@ static void add_given_image(struct arena *a, struct list *to, struct project_ima
 	*LIST_AT(to, struct project_image, to->count++) = image;
 }
 
-/* Stores these images in the record, or removes a record that would then be empty. */
+/* Stores these images in the project's record, or removes the record if it would then be empty. */
 static void put_given_images(struct call *c, struct project_record r, struct list images)
 {
 	if (!images.count && has_only_images(&r)) {
@@ -117,8 +117,9 @@ static bool uses_image_name(struct arena *a, const struct service *s, const char
 	return strcmp(reference_familiar(a, arena_str(a, slice_cut(&image, '@'))), name) == 0;
 }
 
-/* A project without a record of that image name is reported as the origin of the image that it
- * runs. ids: the images that have been written so far. */
+/* Writes the image that service s runs, as if its project had recorded it under `name`. This covers
+ * projects that have no record of that image name. ids: the images that have been written so
+ * far. */
 static void write_unrecorded_image(struct call *c, struct body *b, const struct service *s,
 				   const char *name, struct strings *ids)
 {
@@ -142,7 +143,8 @@ static void write_unrecorded_image(struct call *c, struct body *b, const struct 
 	write_given_image(c->turn->arena, b, project, &x);
 }
 
-/* users: const struct service *, of other projects. */
+/* Writes the member "Images": which project was given which image under that name. users: the other
+ * projects' services that use the name, each a const struct service *. */
 static void write_given_images(struct call *c, struct body *b, const char *name,
 			       const struct list *users)
 {
@@ -165,8 +167,9 @@ static void write_given_images(struct call *c, struct body *b, const char *name,
 	json_close_array(&b->w);
 }
 
-/* Only `compose up` changes a service's configuration hash. So the first revision with the present
- * hash has the file's image, in case the service lacks IMAGE_FILE_LABEL. */
+/* Returns true if `name`, the image in the service's compose file, has been replaced by `stack
+ * set-image`. If the service lacks IMAGE_FILE_LABEL, the file's image is that of the first revision
+ * with the current configuration hash, because only `compose up` changes that hash. */
 static bool has_replaced_image(struct call *c, const struct service *s, const char *name)
 {
 	const char *hash = labels_get(&s->spec.labels, PROJECT_HASH_LABEL);
@@ -256,7 +259,8 @@ struct strings project_images_list_sharers(struct call *c, const struct project_
 	return names;
 }
 
-/* Adds the service's image for each manager, if it has the name that a build gives by default. */
+/* If the service's image has the default name of a build, PROJECT-SERVICE:latest, adds it to `all`
+ * once for each manager. */
 static void add_default_images(struct call *c, const struct service *s, struct list *all)
 {
 	struct arena *a = c->turn->arena;
@@ -293,8 +297,8 @@ struct list project_images_list_built(struct call *c)
 		if (x->is_built)
 			add_given_image(c->turn->arena, &all, *x);
 	}
-	/* The record lacks the builds made by the previous release, and those from before a
-	 * restore. */
+	/* The project's record lacks images that an older swarmbox has built, or that were built
+	 * before a restore. So infer those from the last revision's services. */
 	for (uint32_t i = 0; last && i < last->services.count; i++)
 		add_default_images(c, LIST_AT(&last->services, struct service, i), &all);
 	return all;
@@ -307,7 +311,8 @@ static bool is_image_text(const char *text)
 	return slice_of(text).len && strlen(text) <= IMAGE_TEXT_MAX;
 }
 
-/* A project no longer holds a name that now refers to another image. */
+/* Clears holds_name in the project's record r for each image name that another project has now
+ * built or pulled, as `reported` shows. */
 static void release_moved_names(struct call *c, const struct project_record *r,
 				const struct list *reported)
 {

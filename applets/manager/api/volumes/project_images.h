@@ -19,7 +19,8 @@
 
 struct call;
 
-/* Removes the record, except for the names that the project still holds. */
+/* Removes the project's record. Keeps only its images whose names the project still holds, which
+ * means that its build or pull was the last to change the name. */
 void project_images_remove_record(struct call *c, const struct project_record *r);
 /*
  * GET /swarm/projects/NAME/images?node=ID&name=IMAGE answers with these members:

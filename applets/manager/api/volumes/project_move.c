@@ -1,4 +1,4 @@
-/* Implements project_move.h. Each refusal comes before anything has changed. */
+/* Implements project_move.h. All checks come first, so a refused request changes nothing. */
 #include "applets/manager/api/volumes/project_move.h"
 #include "applets/lib/model/move_answer.h"
 #include "applets/manager/api/volumes/move_targets.h"
@@ -39,7 +39,7 @@ static enum api_outcome cancel_move(struct call *c, const char *name,
 	return reply_later(c, 200, NULL);
 }
 
-/* Adds the services that move to the answer's target, and their settings that depend on the
+/* Adds to the answer the services that move to out->node_id, and their settings that depend on the
  * host. */
 static void add_services(struct pass *pass, const struct project_data *data,
 			 struct move_answer *out)
@@ -62,7 +62,7 @@ static void add_services(struct pass *pass, const struct project_data *data,
 	}
 }
 
-/* Adds the volumes that move to the answer's target. */
+/* Adds to the answer the volumes that move to out->node_id. */
 static void add_volumes(struct pass *pass, const struct project_data *data, struct move_answer *out)
 {
 	const struct list volumes = move_check_list_volumes(pass, data, out->node_id);
@@ -177,7 +177,7 @@ enum api_outcome project_move_post(struct call *c)
 
 /* ---- the first home ---- */
 
-/* The services' specs have a network's id, but a request has its name. */
+/* Replaces the network names in the request's specs by ids, which stored specs use. */
 static void resolve_networks(const struct state *s, const struct list *specs)
 {
 	for (uint32_t i = 0; i < specs->count; i++) {

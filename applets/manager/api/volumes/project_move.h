@@ -1,10 +1,12 @@
 /* project_move.h - POST /swarm/projects/NAME/move. Pure. Only for the API.
  *
- * ?node=NODE begins the move (volumes/project_moves.h), and answers with what moves. Without a
- * node, the managers choose a node other than the home. ?try=1 gives the same answer or refusal,
- * and begins nothing. ?cancel=1 cancels a move. docs/reference/api.md has the members.
+ * ?node=NODE begins to move the project to that node (volumes/project_moves.h), and answers with
+ * what moves. Without a node, the managers choose one other than the project's current home. ?try=1
+ * gives the same answer or refusal, and begins nothing. ?cancel=1 cancels a move.
+ * docs/reference/api.md has the answer's members.
  *
- * For a project without services, the request only sets the first host.
+ * For a project without services, the request only sets the host on which the project will
+ * start.
  */
 #ifndef SB_APPLETS_MANAGER_API_VOLUMES_PROJECT_MOVE_H
 #define SB_APPLETS_MANAGER_API_VOLUMES_PROJECT_MOVE_H

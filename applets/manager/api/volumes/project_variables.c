@@ -1,4 +1,5 @@
-/* Implements project_variables.h. A line inside a quoted value must not be taken for an entry. */
+/* Implements project_variables.h. A quoted value may span lines, and such a line must not be
+ * mistaken for another variable. */
 #include "applets/manager/api/volumes/project_variables.h"
 #include <string.h>
 #include "base/ascii.h"

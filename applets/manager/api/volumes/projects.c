@@ -52,7 +52,8 @@ enum api_outcome projects_list(struct call *c)
 	return listing_of(c, OBJECT_PROJECT, &(struct filters){ 0 }, write_listed_record);
 }
 
-/* Returns the project's tasks with RETENTION_KEPT: const struct task *. */
+/* Returns the project's ended tasks whose containers the nodes keep (RETENTION_KEPT), each a const
+ * struct task *. */
 static struct list list_kept_tasks(struct call *c)
 {
 	const struct state *s = c->turn->state;
@@ -75,7 +76,8 @@ static struct list list_kept_tasks(struct call *c)
 	return all;
 }
 
-/* Tasks that do not fit into the transaction keep their containers until the next `up`. */
+/* Lets the nodes remove the containers that they have kept of the project's ended tasks. Tasks that
+ * do not fit into the transaction keep their containers until the next `up`. */
 static void end_retention(struct call *c)
 {
 	const struct list all = list_kept_tasks(c);
@@ -105,8 +107,9 @@ enum api_outcome projects_inspect(struct call *c)
 	return body_send(c, 200, &b);
 }
 
-/* Keeps the stored facts about folders if an older client has omitted them, or if an older manager
- * could not read new ones. old may be NULL. */
+/* Copies `identities` and `edits_kept`, which describe the project's folders, from the old record
+ * to r in two cases: an older client has omitted them, or the swarm's level is too low for new
+ * values. old may be NULL. */
 static void keep_folder_facts(const struct call *c, const struct project_record *old,
 			      struct project_record *r)
 {
@@ -207,7 +210,7 @@ static bool can_take_folder(struct call *c, const struct node *n, const struct p
 	       constraints_match(c->turn->state, placement, n);
 }
 
-/* Returns NULL after replying with an error. */
+/* Returns the node that receives the project's files, or NULL after replying with an error. */
 static const struct node *choose_folder_node(struct call *c, const struct placement *placement)
 {
 	const struct state *s = c->turn->state;
@@ -281,7 +284,8 @@ static void note_mounted_versions(struct arena *a, const struct container_spec *
 	}
 }
 
-/* Returns the versions that a task uses, or to which a service may return. */
+/* Returns the versions of the project's release files that a task uses, or that a service would
+ * need after a rollback. */
 static struct strings find_needed_versions(struct call *c, const char *folder)
 {
 	struct arena *a = c->turn->arena;

@@ -21,9 +21,10 @@
 [[nodiscard]] enum api_outcome projects_inspect(struct call *c);
 [[nodiscard]] enum api_outcome projects_store(struct call *c);
 [[nodiscard]] enum api_outcome projects_remove(struct call *c);
-/* GET /swarm/projects/NAME/files: reports unfit_files.h for the project's folder on the hosts. */
+/* GET /swarm/projects/NAME/files: the result of the checks of unfit_files.h for the project's
+ * folder on the hosts. */
 [[nodiscard]] enum api_outcome projects_files(struct call *c);
-/* POST /swarm/projects/NAME/files: starts TRANSFER_RELEASE on the node ?node. With ?any=1, another
- * node will do if that one does not meet the body's "Constraints". */
+/* POST /swarm/projects/NAME/files: sends a release's files to the node ?node (TRANSFER_RELEASE).
+ * With ?any=1, another node will do if that one does not meet the body's "Constraints". */
 [[nodiscard]] enum api_outcome projects_deliver(struct call *c);
 #endif

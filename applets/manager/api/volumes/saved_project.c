@@ -14,14 +14,15 @@
 
 enum { EXPORTED_MAX = 500 }; /* the most that `compose load` accepts */
 
-/* Returns const struct service *. */
+/* Returns the services of the project c->ref, each a const struct service *. */
 static struct list list_services(const struct call *c)
 {
 	return coverage_services(c->turn->arena, c->turn->state,
 				 arena_printf(c->turn->arena, "stack-%s", c->ref));
 }
 
-/* Returns true if the path is a folder or tie of the service, or a version that it binds. */
+/* Returns true if the service binds that host path, and the path is either tracked like a volume or
+ * a version of the project's release files. */
 static bool binds_folder(struct arena *a, const struct service *s, const char *path)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
@@ -46,7 +47,8 @@ static bool is_mounted(const struct call *c, const struct list *services, const 
 	return false;
 }
 
-/* Returns false after replying with an error. */
+/* Returns true if the project mounts the volume `name`, and that node can export it. Otherwise
+ * replies with an error. */
 static bool may_export(struct call *c, const struct list *services, const char *name,
 		       const char *node_id)
 {

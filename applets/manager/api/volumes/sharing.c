@@ -89,7 +89,8 @@ static void find_sharers(struct arena *a, const struct state *state, const struc
 	}
 }
 
-/* Returns true if a node meets the constraints of the sharers from `first` up to before `end`. */
+/* Returns true if some node meets the constraints of all->services[first] to all->services[end -
+ * true]. */
 static bool has_common_node(const struct state *state, const struct sharers *all, uint32_t first,
 			    uint32_t end)
 {
@@ -144,7 +145,8 @@ static const char *name_sharers(struct arena *a, const struct sharers *all)
 	return text;
 }
 
-/* Notes the sharers that need no search of their own, because it would find no further service. */
+/* `all` are services that must run on one node. If some node fits them all, adds to `settled` those
+ * that need no check of their own, because it would find no further service. */
 static void note_settled(struct arena *a, const struct state *state, const struct sharers *all,
 			 struct strings *settled)
 {
@@ -159,7 +161,8 @@ static void note_settled(struct arena *a, const struct state *state, const struc
 	}
 }
 
-/* settled: as in struct sharing; or NULL. */
+/* Returns an error text if no node meets the constraints of s and of all services that must run on
+ * its node; else NULL. settled: collects the services that need no further check; may be NULL. */
 static const char *find_conflict(struct arena *a, const struct state *state,
 				 const struct service *s, struct strings *settled)
 {
@@ -227,7 +230,9 @@ static struct strings constraints_of(const struct service *s)
 	return p ? p->constraints : (struct strings){ 0 };
 }
 
-/* Other variables, or another subpath or node, may give each server its own files. */
+/* Returns true if both services run the same database program on the same files. If their
+ * environment variables, subpath or placement differ, each server may have its own files, so the
+ * result is false. */
 static bool is_same_database(struct arena *a, const struct service *s, const struct service *other)
 {
 	const struct task_spec *ours = &s->spec.task_template, *theirs = &other->spec.task_template;
@@ -345,7 +350,8 @@ static size_t count_copied_volumes(struct arena *a, const struct state *state,
 	return count;
 }
 
-/* A project that already exceeded the limit can still be updated, and `health` warns of it. */
+/* Returns an error text if the request makes a copy include too many volumes, or else nullptr. A
+ * project that already exceeded the limit can still be updated, and `health` warns of it. */
 static const char *find_oversized_copy(struct sharing *sh, const struct service *s)
 {
 	const struct service *old = state_service(sh->before, s->meta.id);

@@ -1,8 +1,8 @@
-/* sharing.h - what a new or changed service means for its volumes. Pure.
+/* sharing.h - checks a new or changed service against the others that share its volumes. Pure.
  *
- * Services that are pinned to one volume, and a service and its sidecars, run on one node. So one
- * node must meet all their constraints. A request must not add such a conflict; an existing
- * conflict blocks no update.
+ * Services that are pinned to the same volume, and a service and its sidecars, run on one node;
+ * they are called sharers here. So one node must meet all their placement constraints. A request
+ * must not add a conflict between these constraints; an existing conflict blocks no update.
  *
  * `swarmbox stack deploy` can change the constraints of several such services at once.
  */
@@ -16,15 +16,17 @@ struct sharing {
 	const struct state *after; /* has at least the changes of all other services */
 	struct strings warnings; /* the result, for the caller to read */
 	struct strings warned; /* private: names of the volumes that have a warning */
-	struct strings settled; /* private: ids of services whose sharers have a node in common */
-	const char *counted; /* private: a project already known to be within the copy's limit */
+	/* private: ids of services that are known to fit one node with their sharers */
+	struct strings settled;
+	/* private: a project already known not to have too many volumes for a copy */
+	const char *counted;
 };
 
 /* Returns the error if the service adds a conflict, is a second server for a database, or asks for
  * a copy of too many volumes; else NULL. s: the service with the request's changes. */
 [[nodiscard]] const char *sharing_conflict(struct sharing *sh, const struct service *s);
-/* Returns the error if the spec adds a folder whose newest data lies elsewhere (nested.h), else
- * NULL. stored may be NULL. */
+/* Returns an error text if the spec adds a bind of a folder whose newest files are on another node,
+ * as part of an inner or outer folder (nested.h); else NULL. stored may be NULL. */
 [[nodiscard]] const char *sharing_stale_folder(struct arena *a, const struct state *state,
 					       const struct service *stored,
 					       const struct service_spec *spec);

@@ -1,5 +1,5 @@
-/* Implements staged_parts.h. Staging may take hours, so the real request checks everything
- * again. */
+/* Implements staged_parts.h. The upload may take hours, so the final request repeats all checks of
+ * the dry run (?try=1). */
 #include "applets/manager/api/volumes/staged_parts.h"
 #include "applets/manager/api/backups/restore_notes.h"
 #include "applets/manager/api/scope.h"
@@ -15,7 +15,7 @@
 #include "applets/manager/state/mounted.h"
 #include "applets/lib/model/project.h"
 
-enum { PARTS_MAX = 500 }; /* all requests must fit into one stored object */
+enum { PARTS_MAX = 500 }; /* the restore requests of all parts must fit into one stored object */
 
 static const char *name_repository(const struct call *c)
 {
@@ -54,8 +54,9 @@ enum api_outcome staged_parts_read(struct call *c)
 
 /* ---- dumps ---- */
 
-/* Returns the volumes that the part's dump replaces, or none if the volumes' files can be used. The
- * files are used unless they would bring another project's passwords. */
+/* Returns the database's volumes that must be emptied to load its dump, or an empty list if the
+ * saved volumes are imported instead. The volumes are preferred, unless they would bring another
+ * project's passwords. */
 static struct strings list_emptied(struct call *c, const struct sequence_request *request,
 				   const struct sequence_part *dump)
 {
@@ -73,7 +74,8 @@ static struct strings list_emptied(struct call *c, const struct sequence_request
 	return saved_settings_find_risks(&both, &emptied).count ? emptied : (struct strings){};
 }
 
-/* Marks either a dump or its volumes as unused. */
+/* A database is loaded either from its dump or from its volumes. Chooses one way, and marks the
+ * other's archives as unused. */
 static void choose_database_way(struct call *c, const struct sequence_request *request,
 				struct sequence_part *dump)
 {
@@ -96,7 +98,7 @@ static bool fits_part(const struct state *s, const struct sequence_part *part, c
 	       constraints_match(s, &(struct placement){ .constraints = part->constraints }, n);
 }
 
-/* Returns the part's node; "" stands for the home of its volume. */
+/* Returns the id of the node that receives this archive; "" stands for its volume's home node. */
 static const char *choose_node(const struct call *c, const struct sequence_part *part)
 {
 	const struct state *s = c->turn->state;
@@ -116,7 +118,8 @@ static const char *choose_node(const struct call *c, const struct sequence_part 
 	return "";
 }
 
-/* The same path on another host is a different folder. */
+/* Returns true if the service binds the host path of the volume that is being imported. The same
+ * path on another host is a different folder, and is ignored. */
 static bool binds_path(struct call *c, const struct service *s, const struct sequence_part *part)
 {
 	struct arena *a = c->turn->arena;
@@ -153,8 +156,8 @@ static const char *find_other_user(struct call *c, const struct sequence_part *p
 	return nullptr;
 }
 
-/* Gives the part its node, and adds its request to r. Returns false after replying with an
- * error. */
+/* Chooses the node for one archive, and adds its restore request to r. Returns false after replying
+ * with an error. */
 static bool request_part(struct call *c, struct sequence_part *part, struct repository *r)
 {
 	const char *project = c->ref, *staged = part->staged ? part->staged : "";
@@ -213,7 +216,8 @@ static bool request_parts(struct call *c, const struct sequence_request *request
 
 /* ---- the whole request ---- */
 
-/* r: the repository, which already has the request of each part. */
+/* Returns the answer that describes the import: affected services, shared data and risks. r: the
+ * project's backup repository, which already has a restore request for each archive. */
 static struct sequence_plan describe_plan(struct call *c, const struct sequence_request *request,
 					  struct repository *r)
 {

@@ -1,9 +1,10 @@
-/* staged_parts.h - puts several archives in place that a client has staged: all, or none. Pure.
- * Only for the API.
+/* staged_parts.h - imports several uploaded archives into a project: all, or none. Pure. Only for
+ * the API.
  *
- * Each part is checked like a single import (archive.h), and becomes a request of the
- * project's repository. From there on, it takes the steps of a restore (backups/restore_steps.h).
- * model/sequence_answer.h has the bodies.
+ * A part is one volume, folder or database dump that the client has uploaded ("staged") to a node.
+ * Each part is checked like a single import (archive.h), and becomes a restore request in the
+ * project's backup repository. From there on, it takes the steps of a restore
+ * (backups/restore_steps.h). model/sequence_answer.h has the bodies.
  */
 #ifndef SB_APPLETS_MANAGER_API_VOLUMES_STAGED_PARTS_H
 #define SB_APPLETS_MANAGER_API_VOLUMES_STAGED_PARTS_H

@@ -1,5 +1,6 @@
-/* POST /swarm/volumes/NAME/move and /copy, see volumes.h. The volume's set refuses a move that
- * would hide data, and move_targets.h refuses a move after which no task could start. */
+/* POST /swarm/volumes/NAME/move and /copy, see volumes.h. A volume moves with its set, the volumes
+ * that must stay together. volumes_submit refuses a move that would hide data, and move_targets.h
+ * refuses a move after which no task could start. */
 #include <string.h>
 #include "applets/manager/api/volumes/move_targets.h"
 #include "applets/manager/api/volumes/placement.h"
@@ -41,7 +42,7 @@ static enum api_outcome reply_to_move(struct call *c, const struct volume *v, co
 	return is_stored ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }
 
-/* Moves a volume that takes no project along. */
+/* Moves a volume whose move does not involve a whole project. */
 static enum api_outcome move_volume(struct call *c, const struct volume *v, const struct node *to)
 {
 	const struct volume_holder *from = volume_source(v);
@@ -53,7 +54,7 @@ static enum api_outcome move_volume(struct call *c, const struct volume *v, cons
 
 	if (why)
 		return fail(c, 409, "%s", why);
-	/* This move is under way already: the set refuses a second target. */
+	/* This move is already under way; a move to another node would have been refused above. */
 	if (v->move && !v->move->is_automatic)
 		return reply_to_move(c, v, to, 0);
 	if (!volumes_submit(c, (struct set_event){ SET_MOVE, .node_id = to->meta.id }))

@@ -26,7 +26,8 @@ static bool asks_for_options(const struct mount *m)
 	return driver.options.count || is_other_driver(&driver);
 }
 
-/* Evaluates the options' templates. Returns false if one fails, or depends on the node. */
+/* Evaluates the templates in the driver's options. Returns false if a template fails, or depends on
+ * the node. */
 static bool expand_driver(struct arena *a, const struct task *t, struct driver_config *driver)
 {
 	for (uint32_t i = 0; i < driver->options.count; i++) {
@@ -116,7 +117,8 @@ struct strings volume_options_of_spec(struct arena *a, const struct state *s,
 	return found;
 }
 
-/* Returns a warning if the service has stranded data (required_volumes.h), even without a task. */
+/* Returns a warning if the service asks for a volume on remote storage, but that volume's data is
+ * on a node's own disk (required_volumes.h); else NULL. Works even if the service has no task. */
 static const char *name_stranded(struct arena *a, const struct state *s,
 				 const struct service *service)
 {

@@ -1,5 +1,5 @@
-/* POST /swarm/volumes/NAME/forget and DELETE /swarm/volumes/NAME, see volumes.h. Both check what
- * needs --force, and submit an event to the volume's set. */
+/* POST /swarm/volumes/NAME/forget and DELETE /swarm/volumes/NAME, see volumes.h. Both check whether
+ * the request needs --force, and then make the change with volumes_submit. */
 #include <string.h>
 #include "applets/manager/api/volumes/old_data.h"
 #include "applets/manager/api/volumes/volume_use.h"
@@ -13,9 +13,10 @@
 #include "base/timefmt.h"
 #include "applets/manager/mounts/volume_alias.h"
 
-/* Returns the holder with that node id or hostname, or a prefix of the id; NULL after replying with
- * an error. A host that has joined again has two holders: its name means the current node.
- * is_chosen: also accept a node that has the data without listing it. */
+/* Returns v's record of the host that `ref` names by node id, id prefix or hostname; NULL after
+ * replying with an error. A host that has joined the swarm again has two records, and its name
+ * means the current node. is_chosen: also accept a node that has the data, but has not reported
+ * it. */
 static const struct volume_holder *resolve_holder(struct call *c, const struct volume *v,
 						  const char *ref, int is_chosen)
 {
@@ -177,8 +178,8 @@ static bool has_pinned_user(const struct list *users)
 	return false;
 }
 
-/* Returns true if tasks write to v on that node, and none of v's services follows a home. node_id:
- * NULL for any node. */
+/* Returns true if tasks write to v on that node, and none of v's services is pinned to the volume's
+ * home node. node_id: NULL for any node. */
 static bool is_used_without_home(const struct state *s, const struct volume *v,
 				 const struct list *users, const char *node_id)
 {
@@ -196,7 +197,8 @@ enum forget_kind {
 	FORGET_OTHERS, /* the data of all nodes but one */
 };
 
-/* h: the holder that the request names; for FORGET_SOURCE, it may be NULL. */
+/* Gives up the volume's data on the hosts that `kind` selects. h: the volume's record of the host
+ * that the request names; for FORGET_SOURCE, it may be NULL. */
 static enum api_outcome forget_data(struct call *c, const struct volume *v, enum forget_kind kind,
 				    const struct volume_holder *h)
 {
@@ -260,7 +262,7 @@ enum api_outcome volume_removal_forget(struct call *c)
 
 /* ---- rm ---- */
 
-/* Returns true if the holder has data that nothing has superseded. */
+/* Returns true if h's host has data of the volume that no newer data has superseded. */
 static bool has_valid_data(const struct state *s, const struct volume_holder *h)
 {
 	return h->standing != HOLDER_LEFT && h->standing != HOLDER_DOOMED && !volume_is_blank(h) &&
@@ -272,8 +274,8 @@ static bool is_task_ending(const struct state *s, const struct task *t)
 	return !task_is_active(t) || !state_service(s, t->service_id);
 }
 
-/* Returns a task that is still stopping on a node that must delete the data. only: the one holder
- * to look at, or NULL for all. */
+/* Returns a task that still writes to the volume on a node that must delete the data, or NULL.
+ * only: the one host to look at, or NULL for all. */
 static const struct task *find_last_writer(const struct state *s, const struct volume *v,
 					   const struct volume_holder *only)
 {
@@ -288,7 +290,7 @@ static const struct task *find_last_writer(const struct state *s, const struct v
 	return NULL;
 }
 
-/* Returns why that holder's data must stay, or NULL. */
+/* Returns why the volume's data on h's host must not be deleted, or NULL. */
 static const char *refuse_deleting(struct call *c, const struct volume *v,
 				   const struct volume_holder *h)
 {
@@ -346,7 +348,8 @@ static const char *refuse_one(struct call *c, const struct volume *v, const stru
 	return why;
 }
 
-/* Reads which holders keep their data. Returns 0, or -1 after replying with an error. */
+/* Reads ?spare, the hosts that keep their data of the volume, into *spared. Returns 0, or -1 after
+ * replying with an error. */
 static int read_spared_nodes(struct call *c, const struct volume *v, struct strings *spared)
 {
 	struct arena *a = c->turn->arena;
@@ -422,7 +425,7 @@ static const struct volume *find_needed_overlap(struct call *c, const struct vol
 	return NULL;
 }
 
-/* Returns why the event must not delete the folder's files, or NULL. */
+/* Returns why the removal must not delete the files of the folder v, or NULL. */
 static const char *refuse_files(struct call *c, const struct volume *v,
 				const struct set_event *event)
 {

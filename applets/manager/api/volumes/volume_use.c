@@ -89,7 +89,8 @@ struct list volume_use_shown_users(struct arena *a, const struct state *s, const
 	return list_users(a, s, v->name, volume_is_shared(v));
 }
 
-/* The state has no index for the tasks of a volume whose data is on no node. */
+/* Returns true if v is on shared storage, and a task on some node mounts it. This scans the tasks
+ * of `users`, because the state has no index of the tasks of such a volume. */
 static bool has_running_user(const struct state *s, const struct volume *v,
 			     const struct list *users)
 {
@@ -145,7 +146,7 @@ const char *volume_use_reason(struct pass *pass, const struct volume *v)
 		return t->status.err;
 	if (volume_home(v) && v->holders.count == 1 && !holder_is_lost(s, volume_home(v)) &&
 	    !volume_lacks_files(v))
-		return NULL; /* the usual case, without loading the set */
+		return NULL; /* the usual case: nothing to wait for */
 	return set_store_ask(pass, (struct set_event){ SET_WAIT, .volume = v->name }).wait;
 }
 
@@ -238,8 +239,9 @@ const char *volume_use_host(const struct state *s, const struct volume *v, const
 	return holder_hostname(s, h ? h : &(struct volume_holder){ .node_id = node_id });
 }
 
-/* Returns the members of v's set that have lost their data on the holder's node, v first. They are
- * listed together, because returning to only some of them would mix data from two moments. */
+/* Returns the names of v and of the volumes that move together with it, as far as they have lost
+ * writes on h's node. They are listed together, because returning to only some of them would mix
+ * data from two moments. */
 static const char *name_lost_members(struct arena *a, const struct state *s, const struct volume *v,
 				     const struct volume_holder *h)
 {
@@ -264,7 +266,8 @@ const char *volume_use_advise_removal(struct arena *a, const struct volume *v, c
 			    host, *v->name == '/' ? " --old-data" : "");
 }
 
-/* Returns where the data is that the loss has left behind, and what ends the warning. */
+/* After a volume has lost data, returns a sentence that says which host still has the old data, and
+ * which command ends the warning. */
 static const char *tell_remains(struct arena *a, const struct state *s, const struct volume *v)
 {
 	const char *force = pinned_writer(s, v, NULL) ? " --force" : "";
@@ -288,14 +291,15 @@ static const char *tell_remains(struct arena *a, const struct state *s, const st
 			    volume_argument(a, v->name));
 }
 
-/* A restore or an import that replaces a lost home is a failover without a copy. */
+/* Returns true if a restore or an import has replaced the data of the volume's lost host. v->loss
+ * records that as a failover without a copy. */
 static bool is_loss_by_import(const struct volume *v)
 {
 	return v->loss->cause == LOSS_FAILOVER && !v->loss->copied_at;
 }
 
-/* After a restore or an import, the operator has chosen the content. So the loss is not reported
- * until the lost host is back. */
+/* Returns true if the volume's data loss is not reported yet. After a restore or an import, the
+ * operator has chosen the content, so the loss is reported only when the lost host is back. */
 static bool is_loss_untold(const struct state *s, const struct volume *v)
 {
 	for (uint32_t i = 0; i < v->holders.count; i++) {

@@ -10,9 +10,9 @@
 
 struct volume_user {
 	const struct service *service;
-	uint64_t slot; /* the slot that has this volume, or 0 if all slots do */
+	uint64_t slot; /* the number of the replica that has this volume, or 0 if all replicas do */
 	int is_pinned; /* its tasks run where the data is */
-	int is_scaled_down; /* the service does not have that slot now, or has no replicas */
+	int is_scaled_down; /* the service does not have that replica now, or has no replicas */
 };
 
 /* Returns the services that mount the volume, or would after scaling up: struct volume_user,
@@ -30,17 +30,19 @@ bool volume_use_is_awaited(const struct task *t);
 struct task_status volume_use_status(struct arena *a, const struct state *s, const struct task *t);
 /* Returns a task that mounts this volume, and for which volume_use_is_awaited holds; or NULL. */
 const struct task *volume_use_waiter(const struct state *s, const struct volume *v);
-/* Returns the answer of the volume's set to an event, and stores nothing. */
+/* Returns what an event, such as a move, would do to the volume and to those that move together
+ * with it, including any refusal. Stores nothing. */
 struct set_result volume_use_ask(struct arena *a, const struct state *s, struct set_event event);
 /* Returns why tasks wait for the volume, or would, and what the user can do; or NULL. */
 const char *volume_use_reason(struct pass *pass, const struct volume *v);
-/* Returns volume_advise_move for the volume's set if a member of the set cannot move; else NULL. */
+/* Returns advice on how to move the data by hand (volume_advise_move) if the swarm cannot move v,
+ * or a volume that must move together with v; else NULL. */
 const char *volume_use_by_hand(struct arena *a, const struct state *s, const struct volume *v);
-/* Returns true if the holder has data that no task will use again. */
+/* Returns true if h's host has data of the volume that no task will use again. */
 bool volume_use_is_left(const struct state *s, const struct volume_holder *h);
 enum volume_state volume_use_state(struct arena *a, const struct state *s, const struct volume *v,
 				   const struct list *users);
-/* Returns what has happened to the host of v->loss, as in "was lost". */
+/* Returns what has happened to the host whose data of v was lost (v->loss), as in "was lost". */
 const char *volume_use_loss_cause(const struct volume *v);
 /* Returns v->loss as a sentence: which services continue from which data, and where the newer data
  * is. Returns NULL if there is nothing to report. */

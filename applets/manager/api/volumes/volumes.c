@@ -79,7 +79,8 @@ static int compare_holders(const void *left, const void *right)
 	return order ? order : strcmp(a->node_id, b->node_id);
 }
 
-/* Returns the holders with their nodes' current hostnames, sorted by hostname. */
+/* Returns a copy of v->holders, the hosts that have data of the volume, with their current
+ * hostnames and sorted by these. */
 static const struct volume_holder *sort_holders(struct call *c, const struct volume *v)
 {
 	struct volume_holder *all = arena_array(c->turn->arena, v->holders.count + 1, sizeof(*all));
@@ -266,7 +267,8 @@ static void add_copy_facts(struct call *c, const struct volume *v, struct volume
 	out->failover_obstacle = !f.why && f.staying.count ? f.staying.items[0] : f.why;
 }
 
-/* Adds the volume's alias, and puts aliases into the answer's sentences. */
+/* Adds the short name under which users know the volume (its alias), and replaces volume names by
+ * their aliases in the answer's sentences. */
 static void add_aliases(struct arena *a, const struct state *s, struct volume_answer *out)
 {
 	const char *alias = volume_alias_show(a, s, out->stored.name);
