@@ -1,5 +1,5 @@
-/* Implements duplicate_sessions.h. A probe asks for the log of no task: agents answer that at once,
- * with the request's id. */
+/* Implements duplicate_sessions.h. The probe that tests whether an agent is alive is a request for
+ * the log of a task that does not exist. Agents answer that at once, with the request's id. */
 #include "applets/manager/dispatch/duplicate_sessions.h"
 #include <stdio.h>
 #include "applets/manager/dispatch/recipient.h"

@@ -18,7 +18,9 @@
 enum {
 	/* Longer than an agent's pause between two attempts, and shorter than NODE_GRACE_MS. */
 	DUPLICATE_WAIT_MS = 10000,
-	DUPLICATES_MAX = 1000, /* each step looks at all; further agents must connect again */
+	/* Each step looks at all duplicates, so their number is limited. Further agents must
+	 * reconnect. */
+	DUPLICATES_MAX = 1000,
 	DUPLICATE_NAME_MAX = 64, /* the longest hostname on Linux */
 };
 
@@ -30,7 +32,7 @@ enum duplicate_stage {
 	DUPLICATE_CLONE,
 };
 
-/* A session that the leader does not serve. */
+/* A duplicate: a second session that claims to be a node. The leader sends it no tasks. */
 struct duplicate_session {
 	struct address at;
 	char node_id[ID_LEN + 1];
@@ -48,15 +50,16 @@ struct duplicate_sessions {
 	uint64_t probes;
 };
 
-/* Adds a copy of the duplicate, and probes the node's first session. Returns ERR_LIMIT if there are
- * DUPLICATES_MAX already. */
+/* Adds a copy of the duplicate, and sends a probe to the node's first session to see whether its
+ * agent is still alive. Returns ERR_LIMIT if there are DUPLICATES_MAX duplicates already. */
 [[nodiscard]] int duplicate_sessions_add(struct duplicate_sessions *r,
 					 const struct duplicate_session *duplicate,
 					 struct effects *fx);
 /* Returns the duplicate, borrowed until duplicate_sessions_forget; or NULL. */
 struct duplicate_session *duplicate_sessions_find(const struct duplicate_sessions *r,
 						  struct address at);
-/* To be called when a session, duplicate or not, ends or is no longer served. */
+/* Removes a session from the bookkeeping. Call it when any session, duplicate or not, ends or is no
+ * longer served. */
 void duplicate_sessions_forget(struct duplicate_sessions *r, struct address at);
 /* Processes a report from any session, which may be the answer to a probe. */
 void duplicate_sessions_report(struct duplicate_sessions *r, struct address from,

@@ -15,8 +15,8 @@ struct guest_names {
 	uintptr_t most; /* private: the highest number in `running` */
 };
 
-/* Collects the sidecars of `owner`, which may be NULL. The names are borrowed from the state, or
- * allocated in `a`. */
+/* Collects the sidecars that share the network of the service `owner`, which may be NULL. The names
+ * are borrowed from the state, or allocated in `a`. */
 void guest_names_init(struct guest_names *g, struct arena *a, const struct state *s,
 		      const struct service *owner);
 void guest_names_done(struct guest_names *g);

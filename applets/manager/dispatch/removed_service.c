@@ -41,7 +41,8 @@ void removed_service_fill(struct arena *a, const struct state *s, const char *la
 	map->node_count = last.node_count;
 	map->networks = last.networks;
 	for (uint32_t i = 0; i < last.network_count; i++) {
-		struct netmap_service *service = last.networks[i].services; /* the only one */
+		/* the record's only service */
+		struct netmap_service *service = last.networks[i].services;
 
 		keep_ending_tasks(s, map->id, service);
 		if (service->task_count)

@@ -8,8 +8,9 @@
 #include "applets/lib/net/netmap.h"
 #include "applets/manager/state/state.h"
 
-/* Fills the empty record *map with the tasks of the service's last record that have not ended. They
- * are closed. Without such tasks, *map stays empty. Allocates in a. */
+/* Fills the empty netmap record *map with those tasks of the removed service's last record that
+ * have not ended. The tasks are marked as closed, so they receive no new requests. Without such
+ * tasks, *map stays empty. Allocates in a. */
 void removed_service_fill(struct arena *a, const struct state *s, const char *last_record,
 			  struct netmap *map);
 /* Returns true for a record that removed_service_fill has filled. */

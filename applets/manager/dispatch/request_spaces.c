@@ -1,8 +1,10 @@
-/* Implements request_spaces.h. A history's record has the id that its revision 0 would have. */
+/* Implements request_spaces.h. The netmap record of a revision history has the id that revision 0
+ * of that history would have. */
 #include "applets/manager/dispatch/request_spaces.h"
 #include "applets/lib/routes/request_log.h"
 
-/* r: any revision of the history. Returns NULL if r is NULL, or the history has no lasting name. */
+/* Returns the id of the named service's request log. r is any revision of its project or stack.
+ * Returns NULL if r is NULL, or if the swarm's level is too low to store when a history began. */
 static const char *name_request_log(struct arena *a, const struct state *s,
 				    const struct revision *r, const char *service_name)
 {

@@ -149,7 +149,8 @@ void route_records_renew(struct route_records *r, const struct state *s, struct 
 		r->is_due = 0;
 		return;
 	}
-	/* In a large swarm, parsing and settling each take whole steps. */
+	/* In a large swarm, parse the routes and resolve their conflicts in separate steps, so that
+	 * each step stays short. */
 	const bool is_large = state_is_large(s);
 
 	if (parse_some_routes(r, s) >= (is_large ? PARSED_PER_STEP / 4 : PARSED_PER_STEP))
@@ -215,7 +216,8 @@ static struct labels list_route_ports(const struct route_records *r, struct aren
 	return ports;
 }
 
-/* Returns former_ports (struct netmap_task) for the tasks of that version. */
+/* Returns "PORT ROUTE" for each route whose target port in the spec `former` differs from the
+ * current one. This is former_ports of struct netmap_task. */
 static struct strings list_former_ports(const struct route_records *r, struct arena *a,
 					const struct service *s, const struct service_spec *former)
 {
@@ -232,8 +234,8 @@ static struct strings list_former_ports(const struct route_records *r, struct ar
 	return changed;
 }
 
-/* Lets the tasks of the last working version keep that version's ports until the update has
- * replaced them. */
+/* Routes requests for the tasks of the service's last working version to that version's ports,
+ * until the update has replaced these tasks. */
 static void fill_former_ports(const struct route_records *r, const struct state *state,
 			      struct arena *a, struct netmap *map)
 {
@@ -284,7 +286,7 @@ void route_records_fill(const struct route_records *r, const struct state *s, st
 
 			if (!claims_has_port(&r->claims->ports, p))
 				continue;
-			/* by default, all addresses */
+			/* without a host IP, the port is held on all addresses */
 			(void)ip_parse(slice_of(p->host_ip), &address);
 			held = strings_with(
 				a, &held,

@@ -11,7 +11,7 @@ struct netmap;
 /* All members but the first two are private. */
 struct route_records {
 	int is_due; /* read: route_records_renew has work to do */
-	struct route_cache cache; /* read */
+	struct route_cache cache; /* read: the parsed routes */
 	int is_shared_due, are_claims_due;
 	/* the state being tracked; NULL at first, like the next three members */
 	const struct state *state;

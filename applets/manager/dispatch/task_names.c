@@ -37,8 +37,9 @@ static const char *task_hostname(struct arena *a, const struct task *t, const st
 		       NULL;
 }
 
-/* Adds what the node has reported about a user's own container that is attached to the network.
- * Ignores a MAC address that may belong to another container. */
+/* Adds what the node has reported about a container that a user has attached to the network outside
+ * any service: its DNS settings and its MAC address. Ignores a MAC address that may belong to
+ * another container. */
 static void add_attached_facts(const struct task *t, struct netmap_task *to)
 {
 	const struct container_status *seen = t->status.container_status;
@@ -83,7 +84,7 @@ void task_names_make_sole(const struct strings *aliases, struct netmap_task *to)
 		to->name_count--;
 }
 
-/* Returns the number of replicas of a project's service that has the mark is_confined, else 0. */
+/* Returns the number of replicas if s belongs to a project and has is_confined set, else 0. */
 static uint64_t count_project_replicas(const struct service *s)
 {
 	const struct replicated_mode *mode = s->spec.mode.replicated;
@@ -131,8 +132,8 @@ void task_names_fill(struct arena *a, const struct task *t, const struct node *h
 	to->names[to->name_count++] = task_name(a, t);
 	if (hostname && *hostname && strlen(hostname) <= TASK_NAMES_HOST_MAX)
 		to->names[to->name_count++] = hostname;
-	/* The task's node is about to drain its connections and stop it. A node that is not ready
-	 * would not do so. */
+	/* The task's node is about to drain the task's connections and stop it, so send it no new
+	 * clients. A node that is not ready would not stop the task. */
 	if (in_place_must_halt(t) && home->status.state == NODE_READY)
 		to->closed = 1;
 	if (awaits_own_health(t) && task_is_active(t) && home->status.state != NODE_DOWN)

@@ -16,8 +16,9 @@ enum { TASK_NAMES_SHORT_ID = 12, TASK_NAMES_HOST_MAX = 64 };
  * which removes it from DNS and routes even if it is the service's last task. */
 void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
 		     struct netmap_task *to);
-/* Returns true for a project's service or job with one replica, once it has been deployed under the
- * rules of NETMAP_SINGLE. */
+/* Returns true for a project's service or job that has one replica, once a deploy has set its
+ * is_confined (pass/confinement.h). Its task then connects from the service's virtual IP
+ * (NETMAP_SINGLE). */
 bool task_names_is_single(const struct service *s);
 /* Returns the alias that only the first of several replicas has, such as "shop-web-1"; NULL if all
  * aliases lead to the service. */

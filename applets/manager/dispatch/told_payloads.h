@@ -16,8 +16,8 @@ struct told_payloads {
  * allocated in `a`. */
 size_t told_payloads_send(struct told_payloads *told, struct arena *a, struct recipient *session,
 			  const struct state *state, const struct task *t, struct effects *fx);
-/* Returns true if a live task now refers to versions other than those sent
- * (services/payload_renewal.h). */
+/* Returns true if a live task now refers to other versions of its secrets or configs than those
+ * that were sent to its node (services/payload_renewal.h). */
 bool told_payloads_are_outdated(const struct told_payloads *told, const struct state *state,
 				const struct task *t);
 /* Releases the task's references to its secrets and configs. */

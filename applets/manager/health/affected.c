@@ -10,7 +10,8 @@
 #include "applets/lib/model/encryption.h"
 #include "applets/lib/model/offsite.h"
 
-/* Selects the tasks of a node that a problem affects. The last four also compare a name. */
+/* Selects the tasks of a node that a problem affects. The last four values also compare the name of
+ * a network, an image or a task. */
 enum task_choice {
 	TASKS_ALL,
 	TASKS_WITH_NETWORK,
@@ -249,7 +250,8 @@ static void note_all_uses(struct affected *x, const struct service *s)
 	}
 }
 
-/* Hundreds of certificates may have a problem at once, so the routes are parsed only once. */
+/* Adds the services that use the named port, host, certificate or other resource. The first call
+ * indexes all services' uses, because hundreds of certificates may have a problem at once. */
 static void add_users_of(struct affected *x, enum use_kind kind, const char *name)
 {
 	for (struct map_entry *e = state_first(x->call->turn->state, OBJECT_SERVICE);
@@ -263,7 +265,7 @@ static void add_users_of(struct affected *x, enum use_kind kind, const char *nam
 
 /* ---- what nodes report ---- */
 
-/* Nodes name a service by its id or by its name. */
+/* Adds the service that a node's report refers to. `name` is the service's id or its name. */
 static void add_named_service(struct affected *x, const char *name)
 {
 	const struct state *state = x->call->turn->state;

@@ -8,7 +8,8 @@
 #define SB_APPLETS_MANAGER_HEALTH_AFFECTED_H
 #include "applets/manager/health/private.h"
 
-/* Zero it at first, except for `call`. It is valid only during the call's turn. */
+/* A search for the services that a problem affects. Zero it at first, except for `call`. It is
+ * valid only while that API call is being handled. */
 struct affected {
 	struct call *call;
 	struct map names; /* read: the keys name the affected services that the caller may see */

@@ -9,7 +9,8 @@
 #define HOUR_NS	  (3600 * SECOND_NS) /* the delay that is tolerated for a backup */
 #define RUN_AGAIN ". 'swarmbox offsite run' tries again"
 
-/* Returns true if two scheduled runs have passed since the part's last backup. */
+/* Returns true if two scheduled backup runs have passed since this volume, dump or other part of
+ * the backups was last saved. */
 static bool is_backup_old(const struct offsite_plan *plan, const struct backup_standing *is,
 			  int64_t now)
 {
@@ -20,7 +21,8 @@ static bool is_backup_old(const struct offsite_plan *plan, const struct backup_s
 		       now - HOUR_NS;
 }
 
-/* The parts or repositories that have failed for one reason. */
+/* The backed-up items ("parts": volumes, dumps, images) or the repositories that have failed for
+ * the same reason. They are reported as one problem. */
 struct shared_cause {
 	const char *object, *title; /* those of the first part or repository */
 	int64_t saved_at; /* the time of the oldest last backup */
@@ -66,8 +68,9 @@ static void judge_omitted_part(const struct volume_rules *rules, const struct co
 					  volume_argument(a, c->part.name)));
 }
 
-/* Reports the problems of one part of the backups. Parts that have no backup yet are collected in
- * `unsaved` by title, since several stacks may use the same image. */
+/* Reports the problems of one part of the backups, such as a volume, a dump or an image. Parts that
+ * have no backup yet are collected in `unsaved` by title, since several stacks may use the same
+ * image. */
 static void judge_backup_part(const struct volume_rules *rules, const struct offsite_plan *plan,
 			      const struct covered *c, struct map *causes, struct map *unsaved)
 {

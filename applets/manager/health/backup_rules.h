@@ -5,7 +5,8 @@
 
 struct metrics;
 
-/* Sets *object to what each problem is about, before it reports that problem. */
+/* Reports the problems of the backups. Before it reports a problem, it sets *object to what that
+ * problem is about. */
 void backup_rules_judge(const struct volume_rules *rules, const char **object);
 void backup_rules_metrics(const struct state *s, struct metrics *out);
 #endif

@@ -81,13 +81,15 @@ static void add_ends(struct crash_series *s, const struct change *change, uint64
 		t->meta.updated_at + (has_failed ? FAILURES_APART_S : EXITS_APART_S) * SECOND_NS;
 }
 
-/* Returns the slot's series if it follows the changed task, or NULL. */
+/* Returns the replica's series of exits, which it creates at the first exit. Returns NULL if there
+ * is no series, or if the series tracks another task than the changed one. */
 static struct crash_series *find_series(struct map *all, struct slice key,
 					const struct change *change, uint64_t ends)
 {
 	const struct task *t = change->object;
 	struct crash_series *s = map_get(all, key);
-	/* A series passes to the slot's next task, and to a task that restarts in place. */
+	/* The series of exits continues with the replica's next task, and with a task that restarts
+	 * its container in place. */
 	bool takes_over = !change->old || (ends && !task_is_dead(t));
 
 	if (!s && !ends)
@@ -125,7 +127,8 @@ uint64_t crashes_note(struct map *all, const struct change *change)
 
 	if (!s)
 		return ends;
-	/* A series is over when its task is removed, or the slot gets another version. */
+	/* Forget the series of exits when its task is removed, or the replica gets another version
+	 * of the service's spec. */
 	if (!t || t->spec_version != s->spec_version) {
 		mem_free(map_remove(all, key));
 		return ends;
@@ -152,7 +155,7 @@ enum crash_loop crashes_find_loop(const struct map *all, const struct task *t, i
 	/* The last exit was too long ago. */
 	if (now_ns > s->until_ns)
 		return LOOP_NONE;
-	/* Only the slot's newest task stands for the series. */
+	/* Report the loop only for the replica's newest task. */
 	if (strcmp(s->task_id, t->meta.id) != 0)
 		return LOOP_NONE;
 	/* A job or a task that has succeeded is meant to exit. */

@@ -1,5 +1,6 @@
-/* Implements error_rule.h. A streak's duration is measured from its first to its last error, so it
- * does not grow while the route receives no requests. */
+/* Implements error_rule.h. A streak is a period in which a route answers nearly only with 5xx. Its
+ * duration is measured from its first to its last error, so it does not grow while the route
+ * receives no requests. */
 #include "applets/manager/health/error_rule.h"
 #include "applets/manager/api/services/deploy_routes.h"
 #include "applets/manager/api/scope.h"
@@ -12,15 +13,18 @@
 
 /* The precision of the times in a node's reports. */
 static constexpr int64_t PERIOD_NS = SESSION_LOAD_MS * MS_NS;
-/* A shorter streak may be a single burst, or lack the good answers of other nodes. */
+/* The shortest streak of errors that is reported. A shorter one may be a single burst, or the other
+ * nodes may not have reported their successful answers yet. */
 static constexpr int64_t SHORTEST_NS = 2 * PERIOD_NS;
 /* After the leader asks them to watch a route, the other nodes report within this time. */
 static constexpr int64_t GATHER_NS = SECOND_NS;
 /* A notice ends this long after the last error. */
 static constexpr int64_t NOTICE_NS = 30 * SECOND_NS;
-/* A release is not blamed if the route still worked this long after its rollout. */
+/* A release is not blamed for a route's errors if the route still worked this long after the
+ * release's rollout. */
 static constexpr int64_t PROVEN_NS = 30 * SECOND_NS;
-/* A release is not blamed if the first error comes more than this long after it. */
+/* A release is not blamed for a route's errors if the first error comes more than this long after
+ * the release. */
 static constexpr int64_t BLAMED_NS = SECOND_NS * 24 * 3600;
 
 enum { FINDINGS_MAX = 100 }; /* for each severity, which is as many as `health` lists */
@@ -65,7 +69,8 @@ static enum route_health judge_failing_route(const struct api_context *context,
 
 /* ---- the release that it began with ---- */
 
-/* Returns true if the streak has begun with a release that was made at that time. */
+/* Returns true if the route's streak of errors began with the release that was made at
+ * release_ns. */
 static bool began_with_release(const struct service *s, const struct failing_route *r,
 			       int64_t release_ns)
 {
@@ -135,7 +140,8 @@ static const char *blame_stack_revision(struct call *c, const struct service *s,
 	const struct revision *newest = revisions_newest(state, stack);
 
 	if (newest->restores)
-		return blame; /* advice would invite a second rollback */
+		/* the newest revision is itself a rollback, so do not advise another one */
+		return blame;
 	if (release != newest && !has_task_of_errors(state, r))
 		return blame; /* the later release has yet to show whether it fails, too */
 	if (release != newest)

@@ -77,7 +77,8 @@ static struct failing_route *new_failing_route(const struct session_answers *a, 
 	return &s->route;
 }
 
-/* Ends the streak if a node without errors has answered well since it began. */
+/* Records when the route last answered successfully on the reporting node. Ends the route's streak
+ * of errors if that was after the streak began, and the node has seen no errors. */
 static void note_good_past(struct failing_route *r, const struct session_answers *a, int64_t now_ns)
 {
 	const int64_t good_ns = now_ns - (int64_t)a->good_ms * MS_NS;

@@ -1,8 +1,9 @@
 /* failing_routes.h - sums the answers of the routes that fail at some node. Pure.
  *
- * A node reports a route by itself only during an error streak (worker/reports/route_answers.h).
- * The leader then orders all nodes to watch that service, so the sum has their good answers, too.
- * Nothing of this is in the log: a new leader learns the streaks' ages from the nodes.
+ * A node reports a route by itself only during an error streak: a period in which the route answers
+ * nearly only with 5xx (worker/reports/route_answers.h). The leader then orders all nodes to report
+ * that service's routes ("watch" it), so the sum includes their successful answers, too. None of
+ * this is in the Raft log: a new leader learns the streaks' ages from the nodes.
  *
  * Calls dispatch/ and state/.
  */
@@ -13,13 +14,14 @@
 
 struct pass;
 
-/* Times are the swarm's. */
+/* A route for which some node has reported a streak of errors. All times are by the swarm's
+ * clock. */
 struct failing_route {
 	const char *service_id, *name;
 	struct error_streak streak; /* summed over all nodes; it may have ended */
 	int64_t good_ns; /* when the route last worked, or 0 if unknown */
 	int64_t reported_ns; /* the time of the first report */
-	/* private: the time of the last report after which a streak was still open */
+	/* private: the time of the last report after which the route was still failing */
 	int64_t failing_ns;
 	struct map nodes; /* private: the ids of the nodes that have reported */
 };

@@ -25,7 +25,8 @@ struct health_run {
 	size_t shown_services;
 };
 
-/* Begins an evaluation for the call's author. The arena must outlive the evaluation. */
+/* Begins an evaluation of `health`, limited to what the API's caller may see. The arena must
+ * outlive the evaluation. */
 void health_run_begin(struct health_run *run, struct arena *a, struct call *c);
 /* Adds the next problems to the open JSON array. Returns true when all have been written. */
 bool health_run_continue(struct health_run *run, struct call *c, struct json_writer *w);

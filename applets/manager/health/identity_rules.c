@@ -11,8 +11,8 @@ static int family_of_manager(const char *text)
 	return (int)ip_family(address);
 }
 
-/* Returns true if the node's contacts may include a current manager. An address of the other IP
- * family may be a manager's second address. */
+/* Returns true if `contacts`, the managers' addresses that a node has stored, may include a current
+ * manager. An address of the other IP family may be a manager's second address. */
 static bool may_know_a_manager(const struct api_context *context, const struct strings *contacts)
 {
 	for (uint32_t i = 0; i < context->manager_count && contacts->count; i++) {

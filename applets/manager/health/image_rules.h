@@ -17,7 +17,9 @@ struct image_search {
 	struct arena *arena; /* owns `named` */
 	/* the lost images reported so far, kept over all steps of an evaluation */
 	struct strings *named;
-	struct map seen; /* private; zeroed at first: an image's id with a service's name */
+	/* private; zeroed at first: the pairs of image id and service name that have been
+	 * checked */
+	struct map seen;
 };
 
 /* These functions report each lost image only once, so call them in this order. The first warns if

@@ -8,7 +8,7 @@
 #include "codec/metrics.h"
 #include "applets/lib/model/container_state.h"
 
-/* kind: nodes or tasks. */
+/* Writes the number of nodes or tasks in each state, as `kind` says. */
 static void write_states(const struct state *state, enum object_kind kind, const char *const *names,
 			 struct metrics *out)
 {
@@ -26,7 +26,8 @@ static void write_states(const struct state *state, enum object_kind kind, const
 
 enum { FAMILY_DESIRED, FAMILY_RUNNING, FAMILY_COMPLETED, FAMILY_RESTARTS, FAMILY_UPDATE, FAMILIES };
 
-/* The text is sorted by family, but each service is read only once. */
+/* The metric values of one service. They are collected first, because the output is sorted by
+ * metric family, and each service should be read only once. */
 struct service_samples {
 	const char *name, *stack, *update;
 	uint64_t values[FAMILIES];
@@ -45,7 +46,7 @@ static struct service_samples read_service_samples(const struct monitor *m,
 		s->spec.name,
 		monitor_stack(&s->spec.labels),
 		update ? update_state_names[update] : "none",
-		/* Unlike in Docker's status, a job that has ended wants no tasks. */
+		/* Unlike in Docker's status, a job that has ended counts 0 desired tasks. */
 		{ [FAMILY_DESIRED] = replicated ? *replicated->replicas : n.active,
 		  [FAMILY_RUNNING] = n.running,
 		  [FAMILY_COMPLETED] = s->job_status ? n.completed : n.succeeded,
@@ -162,8 +163,9 @@ void monitor_metrics(const struct monitor *m, const struct state *state, int64_t
 	node_problems_metrics(&m->problems, state, out);
 }
 
-/* Each node is in the shard of one manager. The leader has the sessions, so it takes all nodes that
- * cannot answer themselves. */
+/* Returns true if Prometheus should scrape the node through this manager. Each manager serves its
+ * own metrics. The leader, which has the nodes' sessions, also serves the workers and the
+ * unreachable managers. */
 static bool is_in_own_shard(const struct call *c, const struct node *n)
 {
 	const char *own_id = c->api->config->node_id;
@@ -177,8 +179,9 @@ static bool is_in_own_shard(const struct call *c, const struct node *n)
 	return !manager || !manager->reachable;
 }
 
-/* This manager's own metrics need no leader. Prometheus keeps the last targets of a lost manager,
- * and the label `via` keeps their `up` apart from that of their successors. */
+/* Lists the targets that Prometheus scrapes, which needs no leader. Prometheus keeps the last
+ * targets of a lost manager. The label `via` names the manager, so their metric `up` does not
+ * collide with that of the targets that replace them. */
 enum api_outcome monitor_targets(struct call *c)
 {
 	const char *address = query_text(c, "address");

@@ -11,10 +11,13 @@
 #include "applets/lib/model/settings.h"
 
 enum {
-	NAMED_NODES_MAX = 3, /* in a finding; the others are counted */
+	/* the most nodes that a finding names; further nodes are only counted */
+	NAMED_NODES_MAX = 3,
 	/* how long a node tries to connect before it reports `not_listening` */
 	REFUSED_BEFORE_S = 60,
-	RETURN_SETTLES_S = 30, /* the tunnel needs up to three reviews to clear a silent peer */
+	/* After a node's return, the tunnel needs up to three of its periodic checks to stop
+	 * reporting that node as silent. */
+	RETURN_SETTLES_S = 30,
 	FINDINGS_MAX = 1000, /* `health` lists fewer, and a step must stay short */
 	SHARED_KEY_MAX = sizeof(struct errmsg) + PROBLEM_SUBJECT_MAX + PROBLEM_DETAIL_MAX,
 };
@@ -153,7 +156,7 @@ static bool is_of_kind(const struct problem *problem, enum problem_kind kind)
 	return strcmp(problem->kind, problem_kinds[kind].name) == 0;
 }
 
-/* Returns true if a node would report this about a peer that is switched off. */
+/* Returns true if a node would report this problem about another node that is switched off. */
 static bool is_peers_silence(const struct problem *problem)
 {
 	static const enum problem_kind kinds[] = {
@@ -191,7 +194,8 @@ static bool may_stem_from_outage(const struct node_problems *p, struct slice rep
 					     map_find(&p->returns, slice_of(problem->subject)));
 }
 
-/* list: the entry of the node that reports the problem. */
+/* Returns false for a problem that an absent node, a recent outage or another problem explains.
+ * `list` is the entry in p->lists of the node that reports the problem. */
 static bool is_worth_showing(const struct node_problems *p, const struct state *state,
 			     const struct map_entry *list, const struct problem *problem)
 {

@@ -35,9 +35,9 @@ void node_problems_forget(struct node_problems *p, const char *node_id);
 /* Notes that a node is back after an outage. Probes from or to that node that failed meanwhile are
  * hidden until there has been time to repeat them. */
 void node_problems_note_return(struct node_problems *p, const char *node_id);
-/* Raises the node's `not_listening` to a warning once it has lasted for the service's alert-after.
- * Also ends the period in which node_problems_note_return hides probes. Call it after each of the
- * node's reports, and regularly. */
+/* Raises the node's problem `not_listening` to a warning once it has lasted for the service's
+ * alert-after. Also ends the period in which failed probes of a returned node are hidden
+ * (node_problems_note_return). Call it after each of the node's reports, and regularly. */
 void node_problems_age(struct node_problems *p, const struct state *state, const char *node_id,
 		       int64_t wall_ns);
 /* Calls `found` for each finding, with texts in the API context's arena. Leaves out reports from or

@@ -9,8 +9,8 @@
 #include "applets/manager/mounts/pinned.h"
 #include "applets/lib/model/settings.h"
 
-/* Returns true if the project has data that should be copied. Reads the services' mounts, because a
- * volume joins the project's data only with its first task. */
+/* Returns true if the project has data that should be copied to another host. Reads the services'
+ * mounts, because a volume joins the project's data only with its first task. */
 static bool has_data_to_copy(struct pass *pass, const struct project_data *data)
 {
 	for (uint32_t i = 0; i < data->service_count; i++) {
@@ -80,7 +80,7 @@ static void add_copy_gap(struct arena *a, struct list *all, const char *text, bo
 	*LIST_AT(all, struct copy_gap, all->count++) = (struct copy_gap){ text, is_unintended };
 }
 
-/* Adds what would keep the project's copies from being used, once for each reason. */
+/* Adds a message for each reason that would prevent a failover to the project's copies. */
 static void add_forecasts(struct call *c, const struct project_data *data, struct list *all)
 {
 	const struct failover_site site = placement_site(c->turn, placement_view(c));

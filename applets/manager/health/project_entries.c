@@ -10,7 +10,8 @@
 #include "applets/manager/project_placement/live_migration.h"
 #include "applets/manager/state/revisions.h"
 
-constexpr uint32_t DETAILS_MAX = 1000; /* in all entries of one answer */
+/* the most individual problems that all projects' reports list in one answer */
+constexpr uint32_t DETAILS_MAX = 1000;
 
 /* The condition under which a project's trouble explains a problem that a rule has found. */
 enum link {
@@ -64,11 +65,12 @@ static struct project_trouble find_trouble(struct call *c, const char *project, 
 			 project_trouble_find_outage(c, project);
 }
 
-/* Returns the project's group, and creates it on first use, so each project is analysed once. */
+/* Returns the group that collects the problems of the project's outage or data loss. Creates the
+ * group on first use, so each project is analysed once. */
 static struct group *find_group(struct project_entries *x, struct call *c, const char *project,
 				bool is_loss)
 {
-	/* The rules judge a project's services one after the other. */
+	/* Search backwards: the rules check a project's services one after the other. */
 	for (uint32_t i = x->groups.count; i > 0; i--) {
 		struct group *g = LIST_AT(&x->groups, struct group, i - 1);
 
@@ -115,7 +117,8 @@ static bool has_waiting_task(struct call *c, const struct project_trouble *troub
 	return false;
 }
 
-/* One of s and v is the problem's object, and the other is nullptr. */
+/* Returns true if the project's outage or data loss t explains a problem of the service s or of the
+ * volume v. One of s and v is nullptr. */
 static bool is_explained(struct call *c, const struct project_trouble *t, enum link link,
 			 const struct service *s, const struct volume *v)
 {

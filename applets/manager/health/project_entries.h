@@ -22,14 +22,15 @@ struct project_entries {
 	uint32_t next, detail_count; /* private */
 };
 
-/* Returns true if the problem has become a part of its project's entry. */
+/* Merges the problem into the single report of `health` about its project, if the project's outage
+ * or data loss explains it. Returns true if it did; the caller then omits the problem. */
 bool project_entries_absorb(struct project_entries *x, struct call *c,
 			    const struct problem_answer *problem);
 /* Call this after all rules. Returns the next problems, as struct problem_answer in the call's
- * arena, or an empty list at the end. The list holds one project's entry, or only its details if
- * the trouble has ended since an earlier step. */
+ * arena, or an empty list at the end. The list holds the combined problem of one project. If the
+ * project's outage has ended since an earlier step, it holds the individual problems instead. */
 struct list project_entries_next(struct project_entries *x, struct call *c);
-/* Returns an entry for each project with data on that node, which may have been removed, whether or
- * not a task waits yet: struct problem_answer, in the call's arena. */
+/* Returns one problem for each project with data on that node, even if no task waits yet. The node
+ * may have been removed. The list holds struct problem_answer, in the call's arena. */
 struct list project_entries_of_node(struct call *c, const char *node_id);
 #endif

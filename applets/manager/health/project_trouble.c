@@ -112,7 +112,8 @@ struct project_trouble project_trouble_find_outage(struct call *c, const char *p
 	if (t.kind != TROUBLE_NONE || !project_data_exists(placement_view(c), project))
 		return t;
 	t.node_id = project_home_id(placement_view(c), project);
-	/* If no move helps, the services' own problems have the better advice. */
+	/* Report the unavailable home node only if the project could move. Otherwise the problems
+	 * of the individual services give better advice. */
 	if (t.node_id && classify_data_host(c->turn->state, t.node_id) != TROUBLE_NONE &&
 	    choose_target(c, &t, &why))
 		t.kind = TROUBLE_HOME_CLOSED;
@@ -148,7 +149,8 @@ struct project_trouble project_trouble_find_on_node(struct call *c, const char *
 
 	if (t.kind != TROUBLE_NONE)
 		return t;
-	/* A removal begins a failover at once. */
+	/* Removing a node begins a failover at once, so the project may already run without that
+	 * node's newest data. */
 	const struct project_trouble loss = project_trouble_find_loss(c, project);
 
 	for (uint32_t i = 0; i < loss.volumes.count; i++) {
@@ -323,7 +325,8 @@ static const char *offer_restore(const struct wording *w, int64_t saved_at)
 		word_age(w, saved_at), w->trouble->project);
 }
 
-/* Offers a host's old data, if it is newer than the backup and has all of the lost volumes. */
+/* Returns a sentence that offers to continue with the old data on another host, if that data is
+ * newer than the backup and includes all of the lost volumes. Otherwise returns "". */
 static const char *offer_old_data(const struct wording *w, struct last_backup saved)
 {
 	const struct volume_holder *old = last_backup_find_newer(w->state, w->first, saved);

@@ -13,11 +13,13 @@
 
 enum trouble_kind {
 	TROUBLE_NONE,
-	TROUBLE_DATA_LOST, /* the host with its data is down or removed */
-	TROUBLE_DATA_DRAINED, /* that host is drained */
-	TROUBLE_HOME_CLOSED, /* its home is down, removed or drained, and holds none of its data */
-	TROUBLE_SET_BACK, /* it continues without the newest data of a lost host */
-	TROUBLE_DATA_IDLE, /* the host has only data that none of its services uses */
+	TROUBLE_DATA_LOST, /* the host with the project's data is down or removed */
+	TROUBLE_DATA_DRAINED, /* the host with the project's data is drained */
+	/* the node on which the project runs is down, removed or drained, and holds none of its
+	 * data */
+	TROUBLE_HOME_CLOSED,
+	TROUBLE_SET_BACK, /* the project continues without the newest data of a lost host */
+	TROUBLE_DATA_IDLE, /* the host has only data that none of the project's services uses */
 };
 
 struct project_trouble {
@@ -31,7 +33,8 @@ struct project_trouble {
 const char *project_trouble_owner(struct call *c, const struct volume *v);
 /* Returns why the project's services cannot run: one of the first four kinds. */
 struct project_trouble project_trouble_find_outage(struct call *c, const char *project);
-/* Returns TROUBLE_SET_BACK or TROUBLE_NONE. */
+/* Returns whether the project continues without the newest data of a lost host: TROUBLE_SET_BACK or
+ * TROUBLE_NONE. */
 struct project_trouble project_trouble_find_loss(struct call *c, const char *project);
 /* Returns what a drained or removed node means for a project with these volumes on it. */
 struct project_trouble project_trouble_find_on_node(struct call *c, const char *project,

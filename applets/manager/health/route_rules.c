@@ -92,7 +92,8 @@ static void judge_inheritance(const struct volume_rules *r, const struct service
 				      is_held ? "repeat that in its labels" :
 						"deploy the service again to inherit that, or "
 						"set the label to \"off\""));
-	/* Below that level, an empty value is the only way to drop a restriction. */
+	/* Below LABELLED_INHERITANCE_LEVEL, an empty label value is the only way to drop an access
+	 * restriction, so it is not reported. */
 	if (empty && !is_held)
 		r->found(r->context, SEVERITY_NOTICE, RULE_GUARD,
 			 arena_printf(a, "service %s: %s", s->spec.name, empty));
@@ -136,7 +137,8 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 				 RULE_ROUTE_HOST, f->text);
 	const char *idle = labelled_find_idle_guard(a, &s->spec, shared, &by->routes);
 
-	/* A service without routes may keep middlewares for services to come. */
+	/* A service without routes may define middlewares for services that are deployed later, so
+	 * an unused access rule is only a notice there. */
 	if (idle)
 		r->found(r->context,
 			 by->routes.texts.count || by->routes.unguarded ? SEVERITY_WARNING :

@@ -50,7 +50,7 @@ struct evidence {
 	struct service_counts n;
 	const struct task *first[AIL_NONE];
 	uint64_t ailing[AIL_NONE];
-	uint64_t explained; /* missing replicas that an ailment or a volume accounts for */
+	uint64_t explained; /* missing replicas that a task's problem or a volume accounts for */
 	const struct task *preparing; /* any task in TASK_PREPARING, or NULL */
 	const char *awaited; /* what a preparing task waits for according to its node, or NULL */
 	const struct node *absent; /* an autonomous node that a task waits for, or NULL */
@@ -148,7 +148,8 @@ static int64_t later_time(int64_t a, int64_t b)
 
 /* ---- the tasks ---- */
 
-/* Returns true if the stored status may be outdated, as after a power cut. */
+/* Returns true if the task's node has not confirmed the task's stored status, which may therefore
+ * be outdated, as after a power cut. */
 static bool is_task_unheard(const struct evidence *e, const struct task *t)
 {
 	const struct node *n = state_node(e->look.state, t->node_id);
@@ -182,7 +183,7 @@ static bool is_refusal_late(const struct evidence *e, const struct task *t)
 									     t->meta.updated_at);
 }
 
-/* Records what is wrong with t, which is a task of the slot c. */
+/* Records what is wrong with the task t. c is the condition of the replica that t belongs to. */
 static void note_ailment(struct evidence *e, const struct condition *c, const struct task *t)
 {
 	const enum crash_loop loop =
@@ -274,7 +275,8 @@ static void note_waiting(struct evidence *e, const struct task *t)
 		e->waiting_ns = due_ns;
 }
 
-/* Gathers the evidence of t, which is the slot's current task or its replacement. */
+/* Records in e what the rules need to know about t, which is a replica's current task or its
+ * replacement. */
 static void weigh_task(struct evidence *e, const struct condition *c, const struct task *t)
 {
 	const struct node *absent = autonomous_unreached(e->out->api_context, t);
@@ -368,7 +370,8 @@ static void tell_stopped_rollout(const struct evidence *e, const struct update_s
 		tell_finding(e, SEVERITY_WARNING, RULE_UPDATE, text, reason);
 }
 
-/* Returns what else a running update waits for, or NULL. */
+/* Returns what a running update waits for, such as a dependency or a node that is too old; or
+ * NULL. */
 static const char *find_update_wait(struct evidence *e, const struct update_status *u)
 {
 	const struct service *s = e->service;
@@ -519,7 +522,7 @@ static const char *describe_stay(const struct evidence *e, const struct task *t,
 			    t->slot, monitor_node_name(n));
 }
 
-/* Returns true if the slot's task must leave its node, and has no replacement. */
+/* If a replica's task must leave its node but has no replacement, reports that and returns true. */
 static bool judge_leaver(const struct evidence *e, const struct condition *c)
 {
 	const struct task *t = c->task;
@@ -667,14 +670,15 @@ static void judge_finished(struct evidence *e, const struct conditions *all)
 			       "it has a port or a route, but does not restart", step);
 }
 
-/* Returns true if missing replicas have been reported. */
+/* Reports the service's missing replicas. Returns true if they have been reported, here or as a
+ * crash loop. */
 static bool judge_replicas(const struct evidence *e)
 {
 	const struct service_counts *n = &e->n;
 	struct arena *a = e->look.arena;
 
-	/* An alert tracks one problem per rule, and that problem must not change with each
-	 * restart. */
+	/* The crash loop is already reported under this rule. Add no second problem: an alert
+	 * tracks one problem per rule, and that problem must not change with each restart. */
 	if (e->first[AIL_LOOP] && !has_restarted_in_place(e->first[AIL_LOOP]))
 		return true;
 	if (e->service->spec.mode.global && !n->due && !n->succeeded && !n->stopped && !e->absent)
@@ -774,7 +778,8 @@ static void judge_waits(const struct evidence *e)
 			     e->awaited);
 }
 
-/* Returns true if the service is not started because this is a sealed drill, and reports that. */
+/* Returns true if the service is not started because the swarm is a sealed recovery drill (until
+ * `swarmbox offsite unseal`), and reports that. */
 static bool tell_seal(const struct evidence *e, const struct conditions *all)
 {
 	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {

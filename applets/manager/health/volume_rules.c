@@ -70,8 +70,9 @@ static bool is_data_coming(const struct volume_rules *r, const struct task *t)
 	return false;
 }
 
-/* Returns true if only some of the tasks that share t's volumes mount a tie (a host path without
- * data). The other tasks fail over whatever the copy's node has at that path. */
+/* Returns true if only some of the tasks that share t's volumes mount a tie (a host path that tasks
+ * need, but keep no data in). The other tasks can fail over even if the copy's node lacks that
+ * path. */
 static bool may_fail_over_in_part(const struct volume_rules *r, const struct task *t)
 {
 	const struct state *s = r->api_context->state;
@@ -197,7 +198,7 @@ static const struct task *find_running_writer(const struct state *s, const struc
 	return t;
 }
 
-/* Checks one copy for each host that holds some of the project's data. */
+/* Checks the project's copies: one for each host that holds some of the project's data. */
 static void judge_project_copies(const struct volume_rules *r, const struct project_data *data)
 {
 	struct arena *a = r->api_context->arena;
@@ -355,7 +356,8 @@ static int64_t find_stop_time(const struct state *s, const struct volume *v)
 	return stopped_ns ? stopped_ns : v->meta.updated_at;
 }
 
-/* Returns true if the home lacks a volume of v's set. That has a warning of its own. */
+/* Returns true if one of the volumes that are copied together with v is missing on its home node.
+ * Another warning reports that. */
 static bool is_set_incomplete(const struct state *s, const struct volume *v)
 {
 	for (uint32_t i = 0; i < v->set.count; i++) {
@@ -371,7 +373,8 @@ static void judge_last_copy(const struct volume_rules *r, const struct volume *v
 
 	if (!stopped_ns || (!v->copy->err && r->api_context->wall_ns - stopped_ns < COPY_GRACE_NS))
 		return;
-	/* A volume that no service uses is not assigned another node for its copy. */
+	/* A volume that no service uses is not assigned another node for its copy, so do not warn
+	 * while the copy's node is down. */
 	if (v->is_released && v->copy->peer &&
 	    !node_query_is_up(r->api_context->state, v->copy->peer))
 		return;
@@ -394,8 +397,8 @@ static void judge_replicas(const struct volume_rules *r, const struct volume *v)
 		r->found(r->context, SEVERITY_WARNING, RULE_VOLUME_LEFT, left);
 }
 
-/* Returns true if the volume's home is lost, but a task reports that it waits for something
- * else. */
+/* Returns true if the node with the volume's data is lost, but a task reports that it waits for
+ * something else. */
 static bool is_loss_hidden(const struct volume_rules *r, const struct volume *v)
 {
 	const struct state *s = r->api_context->state;
@@ -574,7 +577,7 @@ static bool may_lack_last_copy(const struct volume *v)
 	/* The volume is copied again after the move or the import. */
 	if (v->move || v->arrival)
 		return false;
-	/* A home that has never had the volume has nothing to copy. */
+	/* If the volume has never existed on its home node, there is nothing to copy. */
 	return !home || home->is_seen;
 }
 

@@ -31,7 +31,7 @@ void volume_rules_project(const struct volume_rules *r, const struct service *s)
 /* Reports conflicts that the user must resolve, lost data, failed moves, and missing final
  * copies. */
 void volume_rules_volume(const struct volume_rules *r, const struct volume *v);
-/* Finds the sets that have failed a check. Sets *object to each volume's id, which the state may
- * lack. */
+/* Reports the volumes that the leader leaves unchanged because an internal assertion has failed
+ * (volumes/set_faults.h). Sets *object to each volume's id, which the state may lack. */
 void volume_rules_faults(const struct volume_rules *r, const char **object);
 #endif

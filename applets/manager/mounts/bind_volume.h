@@ -19,7 +19,8 @@ struct labels bind_volume_options(struct arena *a, const struct state *state,
  * NULL for other volumes. */
 const char *bind_volume_path(struct arena *a, const struct state *state,
 			     const struct repository *saved, const char *name);
-/* Returns true for a volume that binds one of its host's own paths (data_writers.h). */
+/* Returns true for a volume that binds a socket or a part of its host's operating system
+ * (data_writers_is_hosts_path). */
 bool bind_volume_is_of_host(struct arena *a, const struct state *state, const char *name);
 /* Returns true if the task mounts that path or a path below it, as a bind or through a volume. */
 bool bind_volume_has_path(struct arena *a, const struct state *state, const struct task *t,

@@ -1,5 +1,5 @@
-/* Implements data_writers.h. A writer is stored under its name in the Compose file, so that each
- * `compose run` replaces the claim of the previous run. */
+/* Implements data_writers.h. A service that writes to a volume is stored under its name in the
+ * Compose file, so that each `compose run` replaces the backup setting of the previous run. */
 #include "applets/manager/mounts/data_writers.h"
 #include <string.h>
 #include "applets/manager/state/mounted.h"
@@ -68,7 +68,8 @@ bool data_writers_lies_outside(struct arena *a, const struct state *state, const
 	       !host_path_is_within(name, record->checkout);
 }
 
-/* A recovery must not write these over the files of a new host. */
+/* The list has the operating system's paths, which a recovery must not write over the files of a
+ * new host. */
 bool data_writers_is_hosts_path(const char *path)
 {
 	static const char *const parts[] = {

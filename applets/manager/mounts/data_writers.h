@@ -13,7 +13,8 @@
 /* the most writers that a volume remembers; each renamed service adds one */
 enum { WRITERS_MAX = 50 };
 
-/* How a writer wants the volume backed up. If writers differ, the value listed first applies. */
+/* How a service that writes to a volume wants the volume backed up. If such services differ, the
+ * value listed first applies. */
 enum writer_claim {
 	CLAIM_LIVE,
 	CLAIM_SAVED, /* also with `dump-only`: without its service, there is no dump */
@@ -41,7 +42,8 @@ bool data_writers_lies_outside(struct arena *a, const struct state *state, const
 /* Returns true for a path that belongs to its host, although a service can write to it: a socket, a
  * part of the operating system, or a folder around such a part. */
 bool data_writers_is_hosts_path(const char *path);
-/* Returns the writable mounts of the service's slot, as "SERVICE:TARGET" -> volume or folder. */
+/* Returns the writable mounts of the service's replica with the number `slot`, as "SERVICE:TARGET"
+ * -> volume or folder. */
 struct labels data_writers_mounts(struct arena *a, const struct service *s, uint64_t slot);
 /* Returns true if the service has a writable bind at or below the folder. */
 bool data_writers_can_write(struct arena *a, const struct service *s, const char *folder);
@@ -54,11 +56,11 @@ void data_writers_note(struct arena *a, const struct state *state, const struct 
 		       struct volume *v);
 /* Returns true if the service is among v->writers. */
 bool data_writers_include(const struct volume *v, const struct service *s);
-/* Returns the claim that applies among those of the volume's writers. */
+/* Returns how the volume is backed up, given the settings of all services that write to it. */
 enum writer_claim data_writers_claim(const struct volume *v);
 /* Returns the volume's project, or NULL. If it has no writers, its labels or its key are used. */
 const char *data_writers_project(struct arena *a, const struct volume *v);
-/* Returns true if any volume has writers of that project. */
+/* Returns true if any volume records a service of that project as a writer. */
 bool data_writers_has_project(const struct state *state, const char *project);
 /* Returns true if an unused anonymous volume or folder has been replaced by another, as after `up
  * -V`. */

@@ -259,7 +259,8 @@ struct database database_find(struct arena *a, const struct state *state, const 
 			break;
 		}
 	}
-	/* An image may declare further VOLUMEs, such as MongoDB's for a configuration server. */
+	/* The data is in a mount, so ignore unmounted VOLUMEs. An image may declare further ones,
+	 * such as MongoDB's for a configuration server. */
 	if (paths.is_in_mount)
 		return db;
 	if (db.pgdata)

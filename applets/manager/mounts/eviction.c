@@ -19,7 +19,8 @@ static bool waits_in_place(const struct task *t)
 /* Returns true if the task stays although its node lacks the data. */
 static bool outlasts_loss(const struct state *s, const struct volume *v, const struct task *t)
 {
-	/* With a copy, a replacement task could start. */
+	/* If the volume has a copy on another node, stop the task: a replacement could start
+	 * there. */
 	if (v->copy || v->former)
 		return false;
 	/* A label or the swarm's setting could also let a replacement start, without the data. */
@@ -38,7 +39,7 @@ static bool is_start_undecided(const struct state *s, const struct volume *v, co
 	return is_undecided;
 }
 
-/* Returns true if t, which runs on v's home, must stop now for v's move. */
+/* Returns true if t, which runs on the node that has v's data, must stop now for v's move. */
 static bool must_stop_for_move(const struct volume *v, const struct task *t)
 {
 	/* No task starts during a move. */
@@ -48,8 +49,8 @@ static bool must_stop_for_move(const struct volume *v, const struct task *t)
 	 * its node stops when its turn comes. */
 	if (v->move->copy.copied_at && !t->leaves_at)
 		return true;
-	/* The move may find nothing to copy. Such a home can be given up only once no task runs
-	 * there. */
+	/* The copy has failed, and the volume has never been seen on its home node. Stop the task,
+	 * because the leader can give up that home only once no task runs there. */
 	return v->move->copy.err && !volume_home(v)->is_seen;
 }
 

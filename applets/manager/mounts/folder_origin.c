@@ -6,7 +6,8 @@
 #include "applets/manager/placement/node_query.h"
 #include "applets/lib/model/settings.h"
 
-/* Returns the node of the last task that has used the data without keeping it, or NULL. */
+/* Returns the node of the service's last task that has used this volume or folder before the swarm
+ * tracked it as persistent, or NULL. */
 static const struct node *find_last_user(struct pass *pass, const struct service *s,
 					 const char *name)
 {

@@ -1,7 +1,8 @@
 /* folder_origin.h - chooses the first home of folders, ties and anonymous volumes. Pure.
  *
- * Nodes report these only when asked (model/persistent.h), so their first home is the node on which
- * their service ran before.
+ * A volume's home is the node that has its valid data. A tie is a host path that tasks need, but
+ * keep no data in. Nodes report these kinds of volume only when asked (model/persistent.h), so
+ * their first home is the node on which their service ran before.
  */
 #ifndef SB_APPLETS_MANAGER_MOUNTS_FOLDER_ORIGIN_H
 #define SB_APPLETS_MANAGER_MOUNTS_FOLDER_ORIGIN_H

@@ -14,7 +14,8 @@
 
 /* Returns true if the mounts have two versions of one writable file. former may be NULL. */
 bool former_spec_has_other_version(const struct mount *now, const struct mount *former);
-/* Returns the home of the volume that stores the mount's version of a file, or NULL. */
+/* Returns the node (as a holder) that has the volume in which the mount's version of a file is
+ * stored, or NULL. */
 const struct volume_holder *former_spec_home(struct arena *a, const struct state *s,
 					     const struct mount *now);
 /* Returns true if both specs have the same small read-only files (model/projected.h). */

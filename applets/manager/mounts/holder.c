@@ -46,7 +46,9 @@ bool holder_is_back_on_lost_host(const struct state *s, const struct volume *v)
 
 	if (!v->loss || !home || v->arrival || v->loss->cause == LOSS_VANISHED)
 		return false;
-	/* The loss itself started a new generation, and each later move started another. */
+	/* The generation counts the versions of v's data. The loss raised it to v->replaced, and
+	 * each later move raised it again. So without a higher value, v has not moved since the
+	 * loss. */
 	if (!v->replaced || v->generation <= v->replaced)
 		return false;
 	return slice_is(slice_of(v->loss->host), holder_hostname(s, home));
@@ -65,7 +67,7 @@ bool holder_removes_only_copy(const struct state *s, const struct volume_holder 
 
 /* ---- the contenders ---- */
 
-/* Returns true if the home has no data as far as the swarm knows. */
+/* Returns true if the volume is empty on its home node, as far as the swarm knows. */
 static bool is_home_empty(const struct state *s, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
@@ -88,7 +90,7 @@ static bool may_have_written(const struct volume *v, const struct task *t)
 	return t->running_at || task_has_begun(t) || task_has_succeeded(t);
 }
 
-/* Returns true if there is no home, or if the home has never had data. */
+/* Returns true if the volume has no home node, or has never had data there. */
 static bool is_unwritten(const struct state *s, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
@@ -107,7 +109,7 @@ static bool is_unwritten(const struct state *s, const struct volume *v)
 	return true;
 }
 
-/* Returns true if the holder may have the newest data. */
+/* Returns true if the host h may have the volume's newest data. */
 static bool is_contender(const struct state *s, const struct volume *v,
 			 const struct volume_holder *h)
 {
@@ -146,7 +148,7 @@ bool holder_is_under_task(struct arena *a, const struct state *s, const struct t
 
 /* ---- the choice ---- */
 
-/* Returns true if the task's constraints allow the holder's node. A removed node is always allowed,
+/* Returns true if the task's constraints allow the node of h. A removed node is always allowed,
  * because it may return with any labels. */
 static bool may_run_at(const struct state *s, const struct task *t, const struct volume_holder *h)
 {
@@ -155,8 +157,9 @@ static bool may_run_at(const struct state *s, const struct task *t, const struct
 	return !t || !n || node_query_fits(s, &t->spec, n);
 }
 
-/* Returns true if the task has already waited its full time for this holder. Replicas claim a
- * home's data as soon as it is given up, and the task must not wait for that data again. */
+/* Returns true if the task has already waited its full time for the data on the host h. When the
+ * leader gives up a lost home node, that node's data counts as written by replicas (HOLDER_OWN),
+ * and the task must not wait for it again. */
 static bool is_waited_out(const struct state *s, const struct volume *v, const struct task *t,
 			  const struct volume_holder *h)
 {
@@ -172,10 +175,12 @@ static bool is_waited_out(const struct state *s, const struct volume *v, const s
 
 struct contenders {
 	uint32_t count;
-	const struct volume_holder *newest; /* the contender with the highest generation */
-	bool has_unsorted; /* a contender has data whose age relative to the others is unknown */
-	uint32_t fitting_count; /* the number of contenders that meet the task's constraints */
-	/* a contender that meets them, if possible on a node that accepts tasks */
+	/* the host with the highest version counter (generation) */
+	const struct volume_holder *newest;
+	/* one of the hosts has data whose age relative to the others is unknown */
+	bool has_unsorted;
+	uint32_t fitting_count; /* the number of these hosts that meet the task's constraints */
+	/* a host that meets the task's constraints, and if possible accepts tasks */
 	const struct volume_holder *fitting;
 };
 
@@ -203,8 +208,9 @@ static struct contenders find_contenders(const struct state *s, const struct vol
 	return found;
 }
 
-/* Returns true if the generations show that a task has run on other data since it last ran on the
- * data that fits its constraints. The constraints then do not justify using that data. */
+/* Returns true if the data on the host that meets the task's constraints is outdated: the version
+ * counters (generations) show that a task has since run on another host's data. The constraints
+ * then do not justify choosing that host. */
 static bool is_fitting_outdated(const struct volume *v, const struct contenders *c)
 {
 	if (volume_home(v) || !c->fitting)
@@ -234,7 +240,8 @@ static enum choice_kind classify_choice(const struct state *s, const struct volu
 	/* Replicas keep writing on each node, so no choice would last. */
 	if (t && !is_home_contested && pinned_is_used_on_each_node(s, v))
 		return CHOICE_BEST_GUESS;
-	/* Constraints answer the question only if they admit exactly one contender. */
+	/* The task's constraints decide only if they admit exactly one of the hosts that may have
+	 * the newest data. */
 	if (c->fitting_count != 1)
 		return CHOICE_UNDECIDED;
 	if (!home)

@@ -10,14 +10,16 @@ struct use {
 	const struct mounted *volume;
 	const struct service *service;
 	uint64_t slot;
-	/* the task that the slot would get, shared by all its uses; zeroed until needed */
+	/* the task that this replica would get, shared by all its mounts; zeroed until needed */
 	struct task *task;
 };
 
 struct volume_users {
-	struct use *uses; /* the mounts of each service's first slot, sorted by the volume's name */
+	/* the mounts of each service's first replica, sorted by the volume's name */
+	struct use *uses;
 	uint32_t count;
-	struct list slotted; /* const struct service *, with volumes for each slot */
+	/* const struct service *: the services with separate volumes for each replica */
+	struct list slotted;
 	struct remote_volume_users remote;
 };
 
@@ -65,7 +67,7 @@ static struct volume_users *index_users(struct pass *pass)
 	return u;
 }
 
-/* Returns the uses of the volume with that name by slots other than the first. */
+/* Returns the mounts (struct use) of the named volume by replicas other than the first. */
 static struct list find_later_uses(struct pass *pass, const struct list *slotted, const char *name)
 {
 	struct list found = { 0 };
@@ -86,7 +88,7 @@ static struct list find_later_uses(struct pass *pass, const struct list *slotted
 	return found;
 }
 
-/* Returns the uses of that name: struct use. */
+/* Returns the services' mounts of the named volume, as a list of struct use. */
 static struct list find_uses(struct pass *pass, const char *name)
 {
 	const struct volume_users *u = index_users(pass);

@@ -7,7 +7,8 @@
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 
-/* Returns the name that this key has in the present spec, or else in its project's record. */
+/* Returns the name (the host path) that the folder with this key has in the service's present spec,
+ * or else in its project's record; or NULL. */
 static const char *find_present_name(struct arena *a, const struct state *s,
 				     const struct service_spec *now, const char *key)
 {
@@ -24,7 +25,8 @@ static const char *find_present_name(struct arena *a, const struct state *s,
 	return project ? labels_get(&project->folders, key) : NULL;
 }
 
-/* Returns the folder's or tie's present name, if that is another path in a checkout; else NULL. */
+/* Returns the present name of a bound folder if it has moved to another path in a checkout, else
+ * NULL. */
 static const char *find_new_name(struct arena *a, const struct state *s,
 				 const struct service_spec *now, const struct label *folder)
 {
@@ -39,7 +41,8 @@ static const char *find_new_name(struct arena *a, const struct state *s,
 		       name;
 }
 
-/* The swarm forgets a vanished folder as soon as no service uses it. */
+/* Returns whether the folder has vanished from its host. An unknown folder counts as vanished,
+ * because the swarm forgets a vanished folder as soon as no service uses it. */
 static bool is_folder_gone(const struct state *s, const char *name)
 {
 	const struct volume_holder *home = volume_home(state_volume(s, name));

@@ -7,8 +7,9 @@
 #include "applets/manager/state/state.h"
 
 /* If one of the spec's folders is gone, and its project now has another path for it, changes the
- * spec to that path. The spec's ties (model/persistent.h) are then changed, too. Edits the mounts
- * in place, so `former` must be a deep copy. `now` is the service's current spec, or NULL. */
+ * spec to that path. The spec's ties (host paths without data, model/persistent.h) are then
+ * changed, too. Edits the mounts in place, so `former` must be a deep copy. `now` is the service's
+ * current spec, or NULL. */
 void moved_folders_follow(struct arena *a, const struct state *s, const struct service_spec *now,
 			  struct service_spec *former);
 #endif

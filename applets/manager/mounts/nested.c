@@ -46,7 +46,7 @@ const struct volume *nested_left_behind(const struct state *s, const struct volu
 	return NULL;
 }
 
-/* Returns true if one folder lies within the other, and their homes differ. */
+/* Returns true if one folder lies within the other, and their valid data is on different nodes. */
 static bool are_apart(const struct volume *inner, const struct volume *outer)
 {
 	return nested_is_within(inner, outer) && volume_home(inner) && volume_home(outer) &&

@@ -9,15 +9,16 @@
 
 /* Returns true for two folders of which the first lies below the second. */
 bool nested_is_within(const struct volume *inner, const struct volume *outer);
-/* Returns a folder inside the tie that a move would leave behind: it is not in `moving`, and the
- * tie has no other files at its home. Otherwise returns NULL, also for a volume with a home that is
- * not a tie. */
+/* `tie` is a host path that tasks need, but keep no data in. Returns a folder inside that path
+ * which a move would leave behind: the folder is not in `moving`, and the path has no other files
+ * on its node. Otherwise returns NULL, also if `tie` is an ordinary volume that has a home. */
 const struct volume *nested_left_behind(const struct state *s, const struct volume *tie,
 					const struct strings *moving);
 /* Returns another folder within or around v that has valid data on that node, or NULL. */
 const struct volume *nested_overlap(const struct state *s, const struct volume *v,
 				    const char *node_id);
-/* Returns a folder whose present data v would displace on that node, or NULL. */
+/* Returns a folder inside v whose valid data is on that node, and would be replaced if v moved
+ * there; or NULL. */
 const struct volume *nested_tenant(const struct state *s, const struct volume *v,
 				   const char *node_id);
 /* Returns a folder around v that has moved from v's home to that node and taken v's files along, or

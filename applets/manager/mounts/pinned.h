@@ -51,7 +51,8 @@ bool pinned_all_fit(const struct state *s, const struct task *const *tasks, uint
 
 /* An iterator over the tasks that should run and are pinned to a volume. Zero it first. */
 struct pinned_tasks {
-	/* input: also visit tasks that only follow the volume (struct mounted) */
+	/* input: also visit tasks that only run beside the volume's users (is_followed of struct
+	 * mounted) */
 	bool with_followers;
 	const struct mounted *mount; /* read: the current task's mount of the volume */
 	struct state_tasks all;

@@ -1,8 +1,9 @@
 /* Implements project_data.h.
  *
- * Easy to get wrong: a lookup from any part must give the same project_data, or the checks of two
- * volumes would undo each other's sets forever. So a volume is a part only if the project can also
- * be found from the volume. */
+ * Easy to get wrong: a lookup from any of a project's volumes must give the same project_data.
+ * Otherwise the checks of two volumes would disagree on which volumes are copied together, and undo
+ * each other's changes forever. So a volume belongs to the project's data only if the project can
+ * also be found from the volume. */
 #include "applets/manager/mounts/project_data.h"
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +20,7 @@
 #include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/session.h"
 
-/* One service's mount of a part. */
+/* One service's mount of one of the project's volumes or folders. */
 struct use {
 	const struct volume *volume;
 	const struct service *service;
@@ -237,8 +238,8 @@ static bool overlaps_part(const struct project_data *data, const struct volume *
 	return false;
 }
 
-/* Returns true if a move can take the idle volume along. Data that cannot move must not keep the
- * project on its host. */
+/* Returns true if the project's move can take along v, which no service mounts. Data that cannot
+ * move must not keep the project on its host. */
 static bool can_go_along(struct pass *pass, const struct project_data *data, const struct volume *v)
 {
 	if (volume_is_shared(v) || volume_fixed_kind(v) ||
@@ -281,7 +282,8 @@ static bool is_in_move(const struct project_move *move, const struct volume *v)
 	return v->err && v->failed_at >= move->at;
 }
 
-/* An idle part follows a service without a constraint, as the project's other data does. */
+/* Adds to `uses` the unmounted volumes that the project's move takes along. Each is attributed to a
+ * service without a constraint, so that it is treated like the project's other data. */
 static void add_idle_uses(struct pass *pass, const struct project_data *data, struct list *uses)
 {
 	uint32_t lead = 0;
@@ -443,8 +445,8 @@ bool project_data_is_spared(const struct project_data *data, const struct projec
 	return part->kind == PART_EXCLUDED || (data->is_copied && !data->is_too_large);
 }
 
-/* Returns true if the part is moving. Data that is created during a move goes along with the other
- * data on its host. */
+/* Returns true if this volume or folder of the project is moving. Data that is created during a
+ * move goes along with the other data on its host. */
 static bool is_part_moving(const struct project_data *data, const struct project_part *part)
 {
 	const struct volume *v = part->volume;
@@ -466,8 +468,9 @@ static bool is_plain_part(const struct project_part *part)
 	return part->kind == PART_COPIED || part->kind == PART_OUTSIDE;
 }
 
-/* Returns true if the part must join a move of another part. A service that must run beside another
- * takes its volume along, and the rest of the project's data must not stay behind. */
+/* Returns true if this volume or folder must join the move of another of the project's volumes. A
+ * service that must run beside another takes its volume along, and the rest of the project's data
+ * must not stay behind. */
 static bool is_part_drawn_along(const struct project_data *data, const struct project_part *part)
 {
 	const struct volume *v = part->volume;

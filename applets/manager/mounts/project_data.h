@@ -26,10 +26,11 @@
 #include "applets/manager/pass/pass.h"
 #include "applets/lib/model/project.h"
 
-/* Whether the project's copy includes a part, and if not, why. */
+/* Whether the project's failover copy includes one of its volumes or folders, and if not, why. */
 enum part_kind { PART_COPIED, PART_EXCLUDED, PART_OUTSIDE, PART_FIXED, PART_PLACED, PART_IDLE };
 
-/* A volume, folder or tie that has a home. */
+/* One piece of a project's data: a volume, a folder, or a host path that tasks need (a tie). It has
+ * a home node. */
 struct project_part {
 	const struct volume *volume;
 	const struct service *user; /* a service that mounts it, preferably without a constraint */
@@ -44,7 +45,8 @@ struct project_data {
 	struct project_part *parts; /* sorted by name */
 	uint32_t part_count;
 	int is_copied; /* a service asks for copies */
-	/* there are more parts than fit into a set, so each is handled separately */
+	/* the project has more volumes than can be copied together, so each is handled
+	 * separately */
 	int is_too_large;
 	const struct project_move *move; /* the move under way, or NULL */
 	struct live_migration *live_migration; /* private to project_placement/live_migration.c */
@@ -56,20 +58,21 @@ struct project_data *project_data_find(struct pass *pass, const char *name);
 bool project_data_exists(struct pass *pass, const char *project);
 /* Returns the data of the service's project, or NULL. s may be NULL. */
 struct project_data *project_data_of_service(struct pass *pass, const struct service *s);
-/* Returns the data of which v is a part. v may be NULL. */
+/* Returns the data of the project that v belongs to, or NULL. v may be NULL. */
 struct project_data *project_data_of_volume(struct pass *pass, const struct volume *v);
-/* Returns the part with this name, or NULL. data may be NULL. */
+/* Returns the project's volume or folder with this name, or NULL. data may be NULL. */
 const struct project_part *project_data_part(const struct project_data *data, const char *name);
 
 /* Returns true if the service, or another member of its sidecar group, has a constraint. */
 bool project_data_is_placed(struct pass *pass, const struct service *s);
-/* Returns true if the part must not be in any copy. part may be NULL. */
+/* Returns true if this volume or folder of the project must not be in any failover copy. part may
+ * be NULL. */
 bool project_data_is_spared(const struct project_data *data, const struct project_part *part);
-/* Returns true if the part is now in the set that holds all the project's data on its host. part
- * may be NULL. */
+/* Returns true if this volume or folder is now copied and moved together with the project's other
+ * data on its host. part may be NULL. */
 bool project_data_is_in_set(const struct project_data *data, const struct project_part *part);
-/* Returns how long to wait for a lost home before a failover, or 0 without a copy. data may be
- * NULL. */
+/* Returns how long to wait for the lost node with the project's data before a failover, or 0 if the
+ * project is not copied. data may be NULL. */
 int64_t project_data_wait_ns(const struct project_data *data);
 
 /* Returns the unmounted data that a move takes along from that node, as a list of const struct

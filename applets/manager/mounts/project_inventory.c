@@ -134,7 +134,7 @@ static struct strings list_last_mounts(struct arena *a, const struct volume *v, 
 
 /* ---- what the project's files say ---- */
 
-/* Names of volumes. */
+/* The names of the volumes that a Compose file declares as its own, and as external. */
 struct declarations {
 	struct strings own, external;
 };
@@ -179,7 +179,8 @@ static struct list list_declarations(struct arena *a, const struct state *state,
 
 enum declared_as { DECLARED_NOWHERE, DECLARED_OWN, DECLARED_EXTERNAL };
 
-/* The latest release that mounts the volume decides. */
+/* Returns whether the project declares the named volume as its own or as external. The latest
+ * release that mounts the volume decides. */
 static enum declared_as find_declaration(const struct list *all, const char *name)
 {
 	for (uint32_t i = all->count; i-- > 0;) {
@@ -217,7 +218,8 @@ static bool is_owned_by(struct arena *a, const struct volume *v, const char *pro
 		return strcmp(owner, project) == 0;
 	if (v->restored_from && !v->stacks.count && declared == DECLARED_NOWHERE)
 		return strcmp(v->restored_from, project) == 0;
-	/* `load` also fills the volume of a job that has yet to run. */
+	/* `compose load` may fill the volume of a job that has not run yet. The project owns such a
+	 * volume although it has never mounted it. */
 	const bool awaits_first_task = v->replaced && !v->stacks.count;
 
 	return declared == DECLARED_OWN && (may_have_mounted(v, project) || awaits_first_task);

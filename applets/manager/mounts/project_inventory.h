@@ -19,8 +19,9 @@ struct inventory_item {
 	bool is_mounted; /* a service of the project mounts it now */
 };
 
-/* Returns all that the project has made or mounted, also after `down`: struct inventory_item,
- * sorted by name. Ties (model/persistent.h) have no data, and are omitted. */
+/* Returns the volumes and folders that the project has created or mounted, also after `down`:
+ * struct inventory_item, sorted by name. Host paths that hold no data (ties, model/persistent.h)
+ * are omitted. */
 struct list project_inventory_list(struct arena *a, const struct state *s, const char *project);
 /* Returns the project that has created the volume or folder. Returns NULL for a path of the host,
  * and for a volume that its users declare as external. */

@@ -11,8 +11,8 @@
 	"%s has files of another release in %s: run 'swarmbox " \
 	"compose up' with the files that you want"
 
-/* Returns a bind whose current version is not the wanted one, or NULL. Skips a bind that contains a
- * bind of another release, because it has no single version to compare. */
+/* Returns a bind whose files on the host are not of the wanted release, or NULL. Skips a bind that
+ * contains a bind of another release, because it has no single version to compare. */
 static const char *find_unfit_bind(struct arena *a, struct strings wanted, struct strings present)
 {
 	for (uint32_t i = 0; i < present.count; i++) {
@@ -34,7 +34,8 @@ static const char *find_unfit_bind(struct arena *a, struct strings wanted, struc
 	return NULL;
 }
 
-/* A folder without a store has the files of the last `up`, unless its data was replaced. */
+/* Returns the versions of the binds' files that the project's last `up` recorded. A folder whose
+ * node stores no earlier versions has these files, unless its data was replaced. */
 static struct strings list_recorded(struct arena *a, const struct state *s, const char *project,
 				    struct strings wanted)
 {

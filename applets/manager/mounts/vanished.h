@@ -9,7 +9,7 @@
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/volume.h"
 
-/* Returns true if the holder's folder has vanished. h may be NULL. */
+/* Returns true if the folder has vanished from the host h. h may be NULL. */
 bool vanished_is_holder(const struct volume_holder *h);
 /* Returns a task that should run, and still runs on the vanished folder of v's home; or NULL. */
 const struct task *vanished_find_task(const struct state *s, const struct volume *v);

@@ -103,7 +103,8 @@ static const char *find_anonymous_key(struct arena *a, const struct state *s, co
 	return v && v->key ? v->key : find_key_in_service(a, s, name);
 }
 
-/* Returns the alias without an id, or nullptr for a volume with a name of its own. */
+/* Returns the volume's alias without the suffix "~ID", or nullptr for a volume with a name of its
+ * own. */
 static const char *describe_place(struct arena *a, const struct state *s, const char *name)
 {
 	if (persistent_path(name)) {
@@ -140,8 +141,8 @@ static const char *find_by_id(struct arena *a, const struct state *s, const char
 	return nullptr;
 }
 
-/* Returns the volume for a service's name in its file, as `down` and `df` print it. Returns nullptr
- * unless all stacks with such a service and target mean the same volume. */
+/* Resolves an alias whose service name lacks the stack's prefix, as `down` and `df` print it.
+ * Returns nullptr unless all stacks with such a service and target mean the same volume. */
 static const char *find_in_any_stack(struct arena *a, const struct state *s,
 				     struct replica_name owner, const char *target)
 {
@@ -213,7 +214,7 @@ const char *volume_alias_rewrite(struct arena *a, const struct state *s, const c
 
 		while (len && at[len - 1] == '.') /* the end of a sentence */
 			len--;
-		/* A name within a path is a folder on some host. */
+		/* Skip a name within a path: it is a folder on some host. */
 		const bool is_word = len >= SHORTEST && (at == text || at[-1] != '/');
 		const char *word = is_word ? arena_str(a, (struct slice){ at, len }) : "";
 		const char *alias = is_word && persistent_looks_anonymous(word) ?

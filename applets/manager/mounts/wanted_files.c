@@ -6,7 +6,8 @@
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/settings.h"
 
-/* A bind without tracked files has no entry. A path may contain commas. */
+/* Returns the version of a bind's release files, as "BIND=VERSION", from the container's label. A
+ * bind without tracked files is not in the label. A path may contain commas. */
 static const char *find_version(struct arena *a, const struct container_spec *c, const char *bind)
 {
 	const char *label = labels_get(&c->labels, PROJECTS_FILES_LABEL);
@@ -40,7 +41,8 @@ void wanted_files_of_spec(struct arena *a, const struct service_spec *spec,
 	}
 }
 
-/* Adds the versions that a service has gained. old may be NULL. */
+/* Adds to `gained` the versions of bound release files that `now` wants and `old` did not. old may
+ * be NULL. */
 static void add_gained(struct arena *a, const struct service *old, const struct service *now,
 		       struct strings *gained)
 {
@@ -60,8 +62,8 @@ static bool is_version_within(struct arena *a, const char *inner, const char *ou
 	return host_path_is_within(tracked_bind(a, inner), tracked_bind(a, outer));
 }
 
-/* Adds the versions to `files`, replacing all entries within their binds. unsure_at is the value to
- * store, as in a revision's `files`. */
+/* Adds these versions of binds' release files to `files`, replacing all entries within the same
+ * binds. unsure_at is the value to store, as in a revision's `files`. */
 static void overlay_versions(struct arena *a, struct labels *files, struct strings versions,
 			     const char *unsure_at)
 {
@@ -77,8 +79,8 @@ static void overlay_versions(struct arena *a, struct labels *files, struct strin
 		*files = labels_with(a, files, versions.items[k], unsure_at);
 }
 
-/* Returns the versions of the outermost binds. Within one release, a bind's version covers the
- * binds inside it. */
+/* Returns only those versions of release files that belong to outermost binds. Within one release,
+ * a bind's version covers the binds inside it. */
 static struct strings list_outermost(struct arena *a, struct strings versions)
 {
 	struct strings outermost = { 0 };

@@ -11,12 +11,13 @@
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/model/tracked.h"
 
-/* Adds the versions of the spec's writable binds, if `compose up` has made the spec. */
+/* Adds to `versions` the version of the release files in each of the spec's writable binds, if
+ * `compose up` has made the spec. */
 void wanted_files_of_spec(struct arena *a, const struct service_spec *spec,
 			  struct strings *versions);
 /* Sets the `files` of a new revision, and returns true if they differ from the current ones.
- * `changed` is the `services` of the revision's transaction. `synced` lists the versions that `up`
- * has sent, one per line. */
+ * `changed` is the `services` of the revision's transaction. `synced` lists the versions of the
+ * binds' files that `up` has sent, one per line. */
 bool wanted_files_revise(struct arena *a, const struct state *s, const struct map *changed,
 			 struct slice synced, struct revision *r);
 

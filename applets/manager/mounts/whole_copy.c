@@ -59,7 +59,8 @@ const struct volume_copy *whole_copy_find(const struct state *s, const struct vo
 
 	if (!is_whole(s, copy))
 		return former;
-	/* The home's own copy is the newest, but of no use while that node is down. */
+	/* A copy on the volume's own home node is the newest, but of no use while that node is
+	 * down. */
 	if (former && is_on_home(v, copy) && !node_query_is_up(s, copy->peer))
 		return former;
 	return copy;

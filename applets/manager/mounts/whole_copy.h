@@ -15,22 +15,26 @@
 
 #define COPY_GRACE_NS (60 * SECOND_NS) /* the delay that is tolerated for a copy */
 
-/* A value of the state's `confirmed_copies`, whose key is the name of a set's first volume. */
+/* A confirmation that a failover copy is still current. It is a value of the state's
+ * `confirmed_copies`, whose key is the name of the first of the volumes that are copied
+ * together. */
 struct confirmed_copy {
 	uint64_t generation, step;
 	int64_t at_ns; /* the swarm's time at which that copy still had all writes */
 };
 
 void whole_copy_confirm(struct state *s, const struct volume *first, struct confirmed_copy c);
-/* Drops the confirmation of a volume that has been removed. */
+/* Forgets when the copy of a removed volume was last confirmed to be current. */
 void whole_copy_forget(struct state *s, const struct volume *v);
-/* Returns the stored volume's copy, which may be nullptr. If the copy has a confirmation, the
- * result is in a, and has that time. */
+/* Returns the stored volume's copy, which may be nullptr. If the nodes have since confirmed that
+ * the copy is still current, the result is allocated in a, and its copied_at is the time of that
+ * confirmation. */
 struct volume_copy *whole_copy_confirmed(struct arena *a, const struct state *s,
 					 const struct volume *v);
 
-/* Returns the complete copy from which v can continue: its set's `copy`, or else the previous copy,
- * or else nullptr. copy may be nullptr. */
+/* Returns the complete failover copy from which v can continue: `copy`, which is the current copy
+ * of v and the volumes copied with it, or else the previous copy, or else nullptr. copy may be
+ * nullptr. */
 const struct volume_copy *whole_copy_find(const struct state *s, const struct volume *v,
 					  const struct volume_copy *copy);
 /* Returns what v should store as its former copy once `copy` is replaced; in `a`. `folder` and
@@ -44,6 +48,7 @@ bool whole_copy_is_old(const struct volume_copy *copy, int64_t every_ns, int64_t
 /* Returns the age of a complete copy. now_ns is the swarm's time, which dates each copy and may be
  * ahead of every clock. So clients receive this age, and must not compute it from `copied_at`. */
 uint64_t whole_copy_age_ns(const struct volume_copy *copy, int64_t now_ns);
-/* Returns how long the service's labels say to wait for a lost home, or 0 if they do not say. */
+/* Returns how long the service's labels say to wait for the lost node with its data before a
+ * failover, or 0 if they do not say. */
 int64_t whole_copy_wait_ns(const struct service *s);
 #endif

@@ -55,7 +55,7 @@ void netmap_set_address(struct arena *a, struct node *node, struct slice text)
 		*labels = labels_with(a, labels, ADDRESS_LABEL, arena_str(a, text));
 }
 
-/* Sets the entry's main address. `address` may be unset. */
+/* Sets the main address in a node's netmap entry. `address` may be unset. */
 static void set_main_address(struct netmap_node *to, struct ip address)
 {
 	const int is_ipv6 = ip_is_set(address) && ip_family(address) == IP_V6;

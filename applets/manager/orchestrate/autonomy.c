@@ -29,7 +29,8 @@ static bool is_held_by_data(struct pass *pass, const struct service_spec *spec,
 			continue;
 		if (v->copy || v->former || v->move || v->arrival)
 			return false;
-		/* Until a task has used a volume, the managers may choose another home. */
+		/* Until a task has used a volume, the managers may choose another node for it, so
+		 * the volume does not pin the task yet. */
 		is_held |= strcmp(volume_home(v)->node_id, t->node_id) == 0 &&
 			   (!v->is_released || (t->running_at && !m->is_of_group));
 	}

@@ -70,7 +70,8 @@ static bool add_member_needs(struct arena *a, struct task *whole, const struct t
 	return fits;
 }
 
-/* If a member depends on its host, bars all other nodes for the whole group. */
+/* If a service of the sidecar group depends on its host, bars all other nodes for the whole
+ * group. */
 static void confine_group(const struct placing *all, const struct group_needs *n)
 {
 	for (uint32_t i = 0; i < n->view->group.count; i++) {
@@ -144,8 +145,10 @@ struct joining {
 	struct task *task;
 	struct group_place at;
 	const struct task *beside; /* the task beside which this task must run, or NULL */
-	int is_apart; /* its owners are on several nodes */
-	int is_early; /* an owner is about to get its node, so the task needs no status */
+	int is_apart; /* the tasks that it shares with are on several nodes */
+	/* a task that it shares with is about to get its node, so no reason for waiting is
+	 * stored */
+	int is_early;
 };
 
 /* Returns the task's name, such as "vpn.1", or "vpn" for a global service. */
@@ -179,7 +182,8 @@ static bool must_be_healthy(const struct service *guest, const char *owner)
 	return strings_have(&guest->start_after, owner) && !strings_have(&guest->start_only, owner);
 }
 
-/* Sets the task's owners. Returns why it must wait, or NULL. */
+/* Sets the sidecar task's `owners`: the tasks whose namespaces or volumes it shares. Returns why it
+ * must wait, or NULL. */
 static const char *find_owner_tasks(struct joining *j, const struct list *shares)
 {
 	const struct group *group = &j->needs->view->group;
@@ -204,7 +208,8 @@ static const char *find_owner_tasks(struct joining *j, const struct list *shares
 	return NULL;
 }
 
-/* Returns the task of another root that has its node, and stays there; or NULL. */
+/* Returns a task that has its node and stays there, and whose service is another main service of
+ * the group (a service that is no sidecar itself); or NULL. */
 static const struct task *find_other_root(const struct joining *j)
 {
 	const struct group_view *v = j->needs->view;
@@ -233,8 +238,9 @@ static bool is_place_changing(const struct joining *j)
 	return false;
 }
 
-/* Returns true if room on the node may soon be free, because a task of this slot of the group is
- * ending there, was changed in this pass, or is replaced by the waiting task. */
+/* Returns true if room on the node may soon be free, because one of the sidecar group's tasks with
+ * this replica number is ending there, was changed in this pass, or is replaced by the waiting
+ * task. */
 static bool is_being_vacated(const struct joining *j, const char *node_id)
 {
 	const struct group_view *v = j->needs->view;
@@ -274,7 +280,8 @@ static const char *find_data_node(const struct joining *j, int *is_clear)
 	return node_id;
 }
 
-/* Returns true if the task's spec is the one for which the roots choose their node. */
+/* Returns true if the task has its service's current spec, for which the group's main services
+ * choose their node. */
 static bool has_current_spec(const struct joining *j)
 {
 	const struct service_pass sc = { .turn = j->all->turn,
@@ -366,9 +373,9 @@ static const char *name_other_members(struct arena *a, const struct group *group
 	return names ? arena_printf(a, "it needs a node together with %.200s", names) : NULL;
 }
 
-/* Narrows the nodes for the first task of a place. Waits while the old sidecars stop on the slot's
- * last node, which only seems too full: with a volume on each node, that node has the replica's
- * data. */
+/* Narrows the nodes for the first task of one replica of a sidecar group. If the replica's last
+ * node is too full only because the old sidecars are still stopping, the task waits for it: with a
+ * volume on each node, that node has the replica's data. */
 static struct group_choice begin_place(const struct joining *j)
 {
 	struct placing *all = j->all;
@@ -399,7 +406,8 @@ struct group_choice group_placing_narrow(struct placing *all, const struct group
 	const char *why;
 
 	if (!model_equal_lists(&mount_table, &volumes, &t->group_volumes))
-		return (struct group_choice){ .why = NULL }; /* group_slots_reconcile comes first */
+		/* wait until group_slots_reconcile has updated group_volumes */
+		return (struct group_choice){ .why = NULL };
 	j.at = group_tasks_place(needs->view, t->slot, t->node_id);
 	why = find_owner_tasks(&j, &shares);
 	if (why || is_place_changing(&j))

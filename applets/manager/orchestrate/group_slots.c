@@ -35,9 +35,9 @@ static bool is_missed_by_guest(struct group_place at, const struct task *t)
 	return false;
 }
 
-/* Returns true if the group needs a new task in this slot, whatever the restart policy says. A
- * sidecar runs again for each new task of its main service. A main service that only provides
- * volumes runs again where its sidecars need them. */
+/* Returns true if the sidecar group needs a new task for this replica, whatever the restart policy
+ * says. A sidecar runs again for each new task of its main service. A main service that only
+ * provides volumes runs again where its sidecars need them. */
 static bool must_run_again(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct group_place at = group_tasks_place(sc->group, slot->number, slot->node_id);

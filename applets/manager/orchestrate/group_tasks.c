@@ -1,4 +1,5 @@
-/* The places of a group, and what the control loops do for them. Implements group_tasks.h. */
+/* Finds the tasks of a sidecar group that must run together, and stops, updates and scales them
+ * together. Implements group_tasks.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/project_placement/affinity.h"
 #include "applets/manager/mounts/holder.h"
@@ -33,8 +34,8 @@ static bool is_older_service(const struct service *a, const struct service *b)
 	return strcmp(a->meta.id, b->meta.id) < 0;
 }
 
-/* Chooses the member whose slot numbers the group uses. All members must choose the same one, and a
- * new member must not restart the others. */
+/* Chooses the service whose replica numbers the whole sidecar group uses. All of the group's
+ * services must choose the same one, and a new service must not restart the others. */
 static void choose_lead(struct group_view *v)
 {
 	int best = 0;
@@ -207,7 +208,8 @@ static bool has_lost_owner(struct pass *pass, const struct task *t)
 	return false;
 }
 
-/* A task that is newer than the request was placed for the whole group. */
+/* Ignores a request to move that is older than t, because t's node was then chosen for the whole
+ * group. */
 bool group_tasks_is_asked_to_move(struct group_place at, const struct task *t)
 {
 	for (const struct group_task *p = at.first; p != at.end; p++) {
@@ -362,8 +364,8 @@ bool group_tasks_are_starting(struct service_pass *sc, const struct task *t)
 	return false;
 }
 
-/* A new main container would receive clients before its sidecars run, and two sidecars in one
- * network would need the same ports. */
+/* Two kinds of service must stop first. A new main container would receive clients before its
+ * sidecars run, and two sidecars in one network would need the same ports. */
 bool group_tasks_stop_first(const struct group_member *m)
 {
 	return m->is_owner || share_network_owner(m->service->spec.task_template.container_spec);

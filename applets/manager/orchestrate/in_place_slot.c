@@ -15,7 +15,8 @@ const struct desired_container *in_place_slot_desired_state(const struct service
 {
 	const struct desired_container *desired = sc->service->wish;
 
-	/* The slot's first task passes this stop on to later ones. */
+	/* A replica that scaling adds may have to begin stopped (added_wish). Its first task passes
+	 * that stop on to later ones. */
 	if (!slot->count && slot->number >= sc->service->added_from)
 		desired = in_place_newer_state(desired, sc->service->added_wish);
 	for (uint32_t i = 0; i < slot->count; i++)
@@ -28,13 +29,13 @@ bool in_place_slot_is_at_rest(const struct slot *slot)
 	return in_place_is_at_rest(slot_active(slot) ? slot_active(slot) : slot->tasks[0]);
 }
 
-/* Returns true if the task may be given the desired state now. */
+/* Returns true if the task may be told now to start, stop or restart, as `desired` says. */
 static bool is_desired_state_due(struct service_pass *sc, const struct slot *slot,
 				 const struct desired_container *desired, const struct task *t)
 {
 	const struct task *next = slot_active(slot);
 
-	/* An ordered start waits for the service's dependencies. */
+	/* A start that follows `depends_on` (is_ordered) waits for the service's dependencies. */
 	if (desired->is_ordered && start_order_holds_wish(sc))
 		return false;
 	if (desired->kind != DESIRED_START)
@@ -82,7 +83,8 @@ bool in_place_slot_needs_task(struct service_pass *sc, const struct slot *slot)
 	/* A program that must not run twice may already have been started by this request. */
 	if (may_have_carried_out(last, desired))
 		return false;
-	/* The start is older than the last task, or that task has carried it out. */
+	/* No new task is needed if the request to start is older than the last task, or if that
+	 * task has carried it out. */
 	if (desired->serial <= (uint64_t)(last->meta.created_at / MS_NS))
 		return false;
 	if (last->status.run && last->status.run->fulfilled >= desired->serial)
@@ -124,7 +126,8 @@ static bool is_restart_under_way(const struct service_pass *sc, const struct tas
 		return false;
 	const struct node *n = state_node(sc->turn->state, t->node_id);
 
-	/* The others must not wait for an absent node, a hanging stop or a crash loop. */
+	/* The other replicas' restarts must not wait for an absent node, a hanging stop or a crash
+	 * loop. */
 	if (!n || n->status.state != NODE_READY || (t->status.causes & CAUSE_STOP_HANGS))
 		return false;
 	if (in_place_is_pending(t))
@@ -151,8 +154,8 @@ static uint32_t count_restarts_left(const struct service_pass *sc,
 	return at_once > under_way ? at_once - under_way : 0;
 }
 
-/* Returns true if t may begin the service's restart now, and counts it then. A replica that does
- * not serve needs no turn. */
+/* Returns true if t may begin the service's rolling restart now, and then counts t among the
+ * replicas that restart at once. A replica that serves no clients may always restart. */
 static bool take_restart_turn(struct service_pass *sc, const struct task *t,
 			      const struct desired_container *restart)
 {
@@ -224,7 +227,7 @@ static void update_restart_rules(struct service_pass *sc, const struct task *t,
 		dependencies_of_task(sc->turn->state, sc->service, changed, sc->turn->arena);
 }
 
-/* Compares the members that this file sets. */
+/* Returns true if the two tasks differ in a member that this file sets. */
 static bool has_changed(const struct task *t, const struct task *changed)
 {
 	return changed->wish != t->wish || changed->is_held != t->is_held ||

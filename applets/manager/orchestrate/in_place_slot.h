@@ -24,8 +24,8 @@
  * The slot may have no tasks. */
 const struct desired_container *in_place_slot_desired_state(const struct service_pass *sc,
 							    const struct slot *slot);
-/* Returns true if a user has stopped the slot or its container has ended for good, according to its
- * newest task. */
+/* Returns true if a user has stopped the replica or its container has ended for good, according to
+ * its newest task. */
 bool in_place_slot_is_at_rest(const struct slot *slot);
 /* Returns true if the slot's last task is gone and a new one is needed, because a user has asked
  * for a start or another program has recreated the container (CAUSE_TWIN). */

@@ -50,7 +50,8 @@ struct conditions last_good_slots(struct pass *pass, const struct service *s, in
 		       since_ns);
 	for (const struct task *t = state_service_tasks(pass->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		/* An equal spec may have failed before, in another roll-out. */
+		/* Skip the stopped tasks of earlier spec versions: an equal spec may have failed in
+		 * another rollout. */
 		const int is_past = !since_ns && t->spec_version != s->spec_version &&
 				    !task_is_active(t) && !task_has_succeeded(t);
 
@@ -69,7 +70,7 @@ const char *last_good_blame(struct arena *a, const struct condition *c)
 	return why ? why : "a task has ended";
 }
 
-/* Returns true if the task has run for the bake time. For a container that has restarted in place,
+/* Returns true if the task has run for BAKE_TIME_NS. For a container that has restarted in place,
  * only the mean duration of its runs is known. */
 static bool has_run_stably(const struct task *t, int64_t now_ns)
 {
@@ -88,8 +89,8 @@ static bool has_run_stably(const struct task *t, int64_t now_ns)
 	       (uint64_t)(end_ns - t->running_at) / runs >= BAKE_TIME_NS;
 }
 
-/* Returns true if the last update completed at least a bake time ago. An absent node may resume the
- * update, so the time counts from its end. */
+/* Returns true if the last update completed at least BAKE_TIME_NS ago. An absent node may resume
+ * the update, so the time counts from its end. */
 static bool is_rollout_settled(const struct service *s, int64_t now_ns)
 {
 	const struct update_status *update = s->update_status;
@@ -98,7 +99,8 @@ static bool is_rollout_settled(const struct service *s, int64_t now_ns)
 	       (update->completed_at && now_ns >= time_after(update->completed_at, BAKE_TIME_NS));
 }
 
-/* Returns why the slot shows that its version has failed, or `otherwise` if it does not. */
+/* Returns why the replica's condition c shows that the service's version has failed, or `otherwise`
+ * if it does not. */
 static const char *find_slot_failure(const struct pass *pass, const struct condition *c,
 				     const char *otherwise)
 {
@@ -107,7 +109,7 @@ static const char *find_slot_failure(const struct pass *pass, const struct condi
 		return condition_reason(pass->arena, c);
 	if (!condition_has_failed(c))
 		return otherwise;
-	/* A slot that is ready, a whole bake time after its last failure, has recovered. */
+	/* A replica that is ready BAKE_TIME_NS after its last failure has recovered. */
 	if (c->is == SLOT_READY && pass->wall_ns >= time_after(c->failed_ns, BAKE_TIME_NS))
 		return otherwise;
 	return last_good_blame(pass->arena, c);
@@ -161,7 +163,8 @@ void last_good_review(struct service_pass *sc)
 	struct service changed = *sc->service;
 	struct state_tasks it;
 
-	/* Only a working spec that is still in its bake time has an older fallback version. */
+	/* Only a working spec that has not yet run for BAKE_TIME_NS has an older fallback version
+	 * to drop. */
 	if (!changed.is_good || !changed.reserve_spec)
 		return;
 	if (!is_rollout_settled(&changed, pass->wall_ns))
@@ -190,18 +193,20 @@ static bool makes_same_tasks(const struct service_spec *a, const struct service_
 			   b->endpoint_spec ? b->endpoint_spec : &none);
 }
 
-/* Stores the previous working version in `to` as the fallback, because the spec of s works but is
- * still in its bake time. */
+/* Stores the previous working version of the service in `to` as the fallback, because the spec of s
+ * works but has not yet run for BAKE_TIME_NS. */
 static void keep_last_known_good(const struct service *s, struct service *to)
 {
 	struct service_spec *earlier = s->good_spec ? s->good_spec : s->previous_spec;
 
 	if (!s->good_version || !earlier)
 		return;
-	/* A version that has passed its bake time is not replaced by a version that has not. */
+	/* Keep a fallback version that has run for BAKE_TIME_NS, rather than replace it with a
+	 * version that has not. */
 	if (to->reserve_spec && to->is_reserve_stable)
 		return;
-	/* A version with the same tasks would fail in the same way. */
+	/* An earlier version with the same tasks is useless as a fallback: it would fail in the
+	 * same way. */
 	if (makes_same_tasks(earlier, &s->spec))
 		return;
 	to->reserve_spec = earlier;
@@ -267,10 +272,10 @@ static bool has_taken_over(struct pass *pass, const struct service *s)
 /* What a spec has proved by the time that a change replaces it. */
 enum replaced_spec_record {
 	SPEC_NEVER_RAN,
-	SPEC_STABLE, /* it has passed its bake time */
+	SPEC_STABLE, /* it has run without failure for BAKE_TIME_NS */
 	SPEC_BAKING, /* it runs, and has not failed so far */
 	SPEC_FAILED_EARLY, /* it ran, but has failed before it was stored as good */
-	SPEC_WITHDRAWN, /* it was stored as good, and has failed within its bake time */
+	SPEC_WITHDRAWN, /* it was stored as working, and has failed within BAKE_TIME_NS */
 	SPEC_IRREPLACEABLE, /* it ran and has failed, but nothing is gained by dropping it */
 };
 
@@ -301,15 +306,18 @@ static enum replaced_spec_record judge_replaced_spec(struct pass *pass,
 		return SPEC_STABLE;
 	if (!bake.failure && !bake.is_shaky)
 		return SPEC_BAKING;
-	/* The spec is failing. It loses its place only if an older version can take it. */
+	/* The spec is failing. It loses its status as the last working version only if an older
+	 * version can take over. */
 	if (!before->is_good)
 		return before->good_version ? SPEC_FAILED_EARLY : SPEC_IRREPLACEABLE;
 	if (!before->reserve_spec)
 		return SPEC_IRREPLACEABLE;
-	/* Scaling alone decides nothing: the same tasks continue their bake time. */
+	/* If the change only scales the service, keep the spec's status: the same tasks keep
+	 * running. */
 	if (makes_same_tasks(&before->spec, &after->spec))
 		return SPEC_IRREPLACEABLE;
-	/* The older version would fail in the same way. */
+	/* Keep the spec if the older fallback version has the same tasks, and would fail in the
+	 * same way. */
 	if (makes_same_tasks(&before->spec, before->reserve_spec))
 		return SPEC_IRREPLACEABLE;
 	return SPEC_WITHDRAWN;
@@ -321,13 +329,14 @@ struct good_version {
 	uint64_t version;
 };
 
-/* Returns the last good version before the service's current spec. */
+/* Returns the service's last working version before its current spec. */
 static struct good_version find_earlier_good(const struct pass *pass, const struct service *s)
 {
 	const enum update_state update = update_state_of(s);
 	struct good_version good = { retained_specs_fallback(s), s->good_version };
 
-	/* That version may have come to run only during an update that is still open. */
+	/* If no working version is stored, the earlier spec may have first run during an update
+	 * that is still open, so look at its tasks. */
 	if (!good.version && (update == UPDATE_UPDATING || update == UPDATE_PAUSED))
 		good.version = find_version_that_ran(pass, s, good.spec);
 	return good;

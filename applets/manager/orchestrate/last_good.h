@@ -26,16 +26,18 @@
 #include "applets/lib/model/condition.h"
 
 #define BAKE_TIME_NS (600 * SECOND_NS)
-#define SHAKY_NS     (60 * SECOND_NS) /* for this long after a failure, a version is not judged */
+/* after a task's failure, its service's version is not judged for this long */
+#define SHAKY_NS (60 * SECOND_NS)
 
-/* How a service's current spec has fared in its bake time. */
+/* How a service's current spec has fared in its bake time: the first BAKE_TIME_NS that it runs,
+ * during which it can still lose its status as the last working version. */
 struct bake_status {
 	int has_stumbled; /* a task has failed, if only once */
 	const char *failure; /* why the spec has failed, in the pass's arena; or NULL */
-	int is_shaky; /* a slot has just failed, and is down or has failed before */
+	int is_shaky; /* a replica has just failed, and is down or has failed before */
 	int has_passed; /* a task has run stably, and the roll-out is over */
-	int is_working; /* a slot is ready, or has done its work */
-	int is_idle; /* no slot has to run now */
+	int is_working; /* a replica is ready, or has done its work */
+	int is_idle; /* no replica has to run now */
 };
 
 /* Returns the slots with the tasks of the current spec, in the pass's arena. Ignores failures
@@ -46,23 +48,26 @@ const char *last_good_blame(struct arena *a, const struct condition *c);
 /* Judges the current spec by its failures since that time. */
 struct bake_status last_good_bake_status(struct pass *pass, const struct service *s,
 					 int64_t since_ns);
-/* Stores that the spec has passed its bake time, once a task that has run long enough has ended.
+/* Stores that the service's spec is stable, once a task that has run for BAKE_TIME_NS has ended.
  * Otherwise a crash loop after months would look like a bad release. */
 void last_good_review(struct service_pass *sc);
 
 /* Returns when the task will have served for the whole monitor period, or INT64_MAX while it is not
  * ready. */
 int64_t last_good_task_shown_at(const struct service *s, const struct task *t);
-/* Returns the earliest last_good_task_shown_at of the current spec's tasks, or INT64_MAX. */
+/* Returns the earliest time at which a task of the current spec will have served for the whole
+ * monitor period, or INT64_MAX. */
 int64_t last_good_shown_at(struct service_pass *sc);
-/* Notes that the spec of s is good. */
+/* Marks the current spec of s as its last working version. */
 void last_good_mark(struct service *s);
-/* Copies both remembered versions from `before` to `after`, whose spec is unchanged. */
+/* Copies the service's last working version and its older fallback version from `before` to
+ * `after`, whose spec is unchanged. */
 void last_good_keep(const struct service *before, struct service *after);
 /* Carries the last working version over from `before` to `after`, whose spec and previous spec are
  * already set. Uses the pass's state, arena and time. */
 void last_good_pass_on(struct pass *pass, const struct service *before, struct service *after);
-/* Returns retained_specs_fallback, or NULL if a secret, config or network of that spec is gone. */
+/* Returns the spec to which a failed update of s returns (retained_specs_fallback), or NULL if a
+ * secret, config or network of that spec is gone. */
 const struct service_spec *last_good_usable(const struct state *state, const struct service *s);
 /* Returns the service in its last working version, for creating a task; in the pass's arena.
  * Returns NULL if no usable version precedes the current spec. */

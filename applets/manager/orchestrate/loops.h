@@ -11,7 +11,8 @@ void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int
 /* Works like slot_add for a new replica, which may have to wait for a removed task
  * (predecessors.h). */
 void slot_add_first(struct service_pass *sc, const struct slot *slot);
-/* Creates the staged replacement of the slot's task `old` (replace.h). */
+/* Creates a replacement for the task `old` that is prepared while `old` keeps running (a staged
+ * task, replace.h). */
 void slot_add_staged(struct service_pass *sc, const struct slot *slot, const struct task *old,
 		     int starts_first);
 /* Returns the spec_version that a new task in this slot would get now. */
@@ -30,8 +31,8 @@ int task_ports_fit(const struct service_pass *sc, const struct task *t);
 
 /* Replaces tasks that ended, and starts those whose delay is over. */
 void restart_slot(struct service_pass *sc, struct slot *slot);
-/* Returns 1 if a task should run, if the restart policy ended the slot for good, or if its task of
- * the job's current run has completed. */
+/* Returns 1 if the replica needs no new task: a task should run, the restart policy has ended the
+ * replica for good, or its task of the job's current run has completed. */
 int slot_is_occupied(const struct service_pass *sc, const struct slot *slot);
 
 /* ---- scaling, updates, history: after restart_slot on every slot ---- */
@@ -52,7 +53,7 @@ void rebalance_run(struct service_pass *sc);
 
 /* ---- start_order.c ---- */
 
-/* Returns why a new task waits for the hooks of slot 1 (model/hooks.h), or NULL. */
+/* Returns why a new task waits for the first replica's pre_start hooks (model/hooks.h), or NULL. */
 const char *start_order_hooks(struct pass *turn, const struct task *t);
 /* Return what the service waits for before its first task starts, or before an update of a running
  * service begins; else NULL. In the pass's arena. service may be NULL. start_order_update also sets
@@ -65,7 +66,7 @@ int start_order_needs_server(const struct service *s, const char *name);
 /* Returns 1 if the service's first tasks need not wait any longer. Otherwise schedules another
  * check. */
 int start_order_is_over(struct service_pass *sc);
-/* Returns 1, and sets sc->awaited, if an ordered start must wait for a dependency. */
+/* Returns 1, and sets sc->awaited, if a user's start of the service must wait for a dependency. */
 int start_order_holds_wish(struct service_pass *sc);
 /* Returns what a task that an outage has stopped must wait for, or NULL. It waits only while no
  * task of its service is up, and never for a dependency's completion, which still holds. */

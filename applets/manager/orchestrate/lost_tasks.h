@@ -14,17 +14,20 @@
 /* Marks t as lost, and returns 1, if it may be running on a node that is down. First call
  * service_pass_room. */
 int lost_tasks_mark(struct service_pass *sc, struct slot *slot, const struct task *t);
-/* Reinstates a lost task of the slot, or stops it, as soon as that can be decided. */
+/* Decides on a replica's task whose node went down: reinstates it if the node has returned, or
+ * stops it, as soon as that can be decided. */
 void lost_tasks_settle(struct service_pass *sc, struct slot *slot);
-/* Returns the slot's newest lost task, or NULL. */
+/* Returns the replica's newest task that is marked as lost because its node went down, or NULL. */
 const struct task *lost_tasks_find(const struct slot *slot);
-/* Returns true if lost_tasks_settle must run before the service's waiting tasks get nodes. */
+/* Returns true if a node has returned with a lost task of the service, so that lost_tasks_settle
+ * must run before the service's waiting tasks get nodes. */
 bool lost_tasks_are_back(const struct state *s, const char *service_id);
 
 /* Removes t from its networks if its node is down and it is not active. After that, t cannot be
  * reinstated. */
 void lost_tasks_detach(struct pass *pass, const struct task *t);
-/* For a waiting task that lacks an address: detaches its predecessor on that node, and the tasks
- * there that must stop anyway. Leaves room for one change. */
+/* Frees network addresses for a waiting task that lacks one: detaches its predecessor on the down
+ * node n, and the tasks there that must stop anyway. Leaves room for one change in the
+ * transaction. */
 void lost_tasks_free_addresses(struct pass *pass, const struct node *n, const struct task *waiting);
 #endif

@@ -30,8 +30,8 @@ static bool stays_behind(struct service_pass *sc, const struct slot *slot)
 {
 	const struct update_status *status = sc->service->update_status;
 	bool is_behind = slot->count && task_is_dirty(sc, slot->tasks[0]);
-	/* Scaling resumes an update, so a new slot may have tried the spec before it paused
-	 * again. */
+	/* Scaling resumes a paused update. So a new replica also counts as new if its first task
+	 * has tried the new spec and was rejected. */
 	const int is_new = !slot->count || slot->tasks[0]->status.state == TASK_REJECTED;
 
 	if (!(status && status->state == UPDATE_PAUSED) && !start_order_update(sc))
@@ -54,8 +54,9 @@ static bool leaves_with_older_version(struct service_pass *sc, const struct slot
 	return slot_is_leaving(slot) && task_is_dirty(sc, slot->tasks[i < slot->count ? i : 0]);
 }
 
-/* Returns the version of the service for the slot's next task. A task keeps its previous version if
- * it must leave its node, or if it ends while the current spec is only staged. */
+/* Returns the version of the service for the replica's next task. That is the last working version
+ * if the replica must leave its node, or if its task ends while a task of the current spec is still
+ * being prepared. */
 static const struct service *service_for_slot(struct service_pass *sc, const struct slot *slot,
 					      int is_restart)
 {

@@ -30,7 +30,7 @@ enum replace_need {
 	REPLACE_REBALANCED, /* rebalance.c has staged a replacement on another node */
 };
 
-/* What a pass does with a staged task. */
+/* What to do next with a staged task: a replacement that is prepared while the old task runs. */
 enum staged_step {
 	STAGED_WAITS,
 	STAGED_HAS_FAILED, /* it could not be prepared, and stays to show why */
@@ -97,7 +97,8 @@ static bool must_leave_node(const struct service_pass *sc, const struct task *t)
 	/* A drained node loses its tasks, and a paused node keeps them. */
 	if (n->spec.availability != AVAILABILITY_ACTIVE)
 		return n->spec.availability == AVAILABILITY_DRAIN;
-	/* A global service removes its tasks from unfit nodes by itself. */
+	/* A task of a global service has no slot number. Such a service removes its tasks from
+	 * unfit nodes by itself. */
 	if (!t->slot)
 		return false;
 	if (t->status.state < TASK_ASSIGNED)
@@ -146,7 +147,8 @@ static bool is_too_early_to_stop(struct pass *pass, const struct task *t)
 	return migration->phase == LIVE_MIGRATION_PREPARING;
 }
 
-/* A stop_order_test. It is false for a `compose run`, which is never stopped. */
+/* Returns 1 if a drain or a move is about to stop t (a stop_order_test). It is 0 for a `compose
+ * run`, which is never stopped. */
 static int is_about_to_stop(struct pass *pass, const struct task *t)
 {
 	const struct service *s = state_service(pass->state, t->service_id);
@@ -154,7 +156,8 @@ static int is_about_to_stop(struct pass *pass, const struct task *t)
 
 	if (settings_of_container(t->spec.container_spec).is_one_off)
 		return 0;
-	/* A task that only waits for its target needs its dependencies until then. */
+	/* On a drained node, a task whose project cannot move yet keeps running, and still needs
+	 * its dependencies. */
 	if (node_fitness(pass, t->node_id) == NODE_DRAINED)
 		return !(migration && migration->phase == LIVE_MIGRATION_BLOCKED &&
 			 is_too_early_to_stop(pass, t));
@@ -261,7 +264,8 @@ static bool is_rebalanced(const struct service_pass *sc, const struct slot *slot
 		return false;
 	if (slice_is(slice_of(affinity_destination(sc->turn, t, is_asked)), to))
 		return true;
-	/* A move that only spreads the replicas is staged if it must stop first. */
+	/* A move that only spreads the replicas is handled here if the old task must stop before
+	 * the new one starts. */
 	return is_asked && !affinity_is_confined(sc->turn, sc->service) &&
 	       !replace_may_start_first(sc->turn, sc->service, nullptr);
 }
@@ -275,7 +279,8 @@ static bool is_failed_before_next_update(const struct service_pass *sc, const st
 	       update_state_is_running(sc->service);
 }
 
-/* The first rule that applies decides. */
+/* Returns why the replica needs another task, or REPLACE_NOTHING. The first rule that applies
+ * decides. */
 static enum replace_need find_need(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct state *state = sc->turn->state;
@@ -325,14 +330,17 @@ static void stage_replacement(struct service_pass *sc, struct slot *slot, const 
 	drop_staged_task(sc, slot);
 }
 
-/* Returns true if the staged task itself can run. Else a new task follows it on its node. */
+/* Returns true if the prepared replacement task itself can start. Otherwise it is deleted, and a
+ * new task is created on its node. */
 static bool may_promote(const struct service_pass *sc, const struct slot *slot,
 			const struct task *staged)
 {
-	/* A preflight task lacks its volumes, owners or addresses. */
+	/* A preflight task only tests its node: it lacks its volumes, its addresses or the
+	 * containers that it shares with. */
 	if (staged->is_trial)
 		return false;
-	/* A group's task gets its owners together with its node. */
+	/* A task of a sidecar group is linked to its main containers only when it gets its node, so
+	 * a task that already has a node is not used. */
 	if (sc->group && task_occupies_node(staged))
 		return false;
 	/* A slot's newest task must be the last that was created. */
@@ -378,7 +386,8 @@ bool replace_is_prepared(struct service_pass *sc, const struct slot *slot)
 		return false;
 	if (!predecessors_may_keep_volume(sc->turn, sc->service))
 		return true;
-	service_pass_wake(sc, sc->turn->wall_ns + SECOND_NS); /* polls another service's task */
+	/* check again in a second, because the wait is for another service's task */
+	service_pass_wake(sc, sc->turn->wall_ns + SECOND_NS);
 	return false;
 }
 
@@ -465,8 +474,8 @@ static bool leaves_by_starting_first(const struct service_pass *sc, const struct
 	       !pinned_volumes(sc->turn->arena, sc->turn->state, t).count;
 }
 
-/* Begins to replace a task that must leave its node. A project's live migration first stages all
- * replacements; a slot that is not running only waits for the migration. */
+/* Begins to replace a task that must leave its node. If its whole project moves, all replacements
+ * are prepared first; a replica that is not running only waits for the move. */
 static void begin_leaving(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
 	const struct live_migration *migration = live_migration_of_service(sc->turn, sc->service);
@@ -475,7 +484,8 @@ static void begin_leaving(struct service_pass *sc, struct slot *slot, const stru
 		return;
 	if (in_place_never_repeats(&t->spec) || !t->slot)
 		return;
-	/* An earlier failure is no reason to let an operator's move wait. */
+	/* When an operator moves the project, try at once, even if an earlier replacement has just
+	 * failed. */
 	const int is_first_attempt = migration && !migration->from && !migration->failure;
 
 	if (!is_first_attempt && must_pause_attempts(sc, slot, t))
@@ -580,7 +590,8 @@ static bool has_lost_its_node(const struct service_pass *sc, const struct task *
 	return !n || n->status.state != NODE_READY || must_leave_node(sc, staged);
 }
 
-/* Returns true if the staged task suits the reason for which the slot needs another task now. */
+/* Returns true if the prepared replacement suits the reason for which the replica needs another
+ * task now. */
 static bool suits_need(struct service_pass *sc, const struct slot *slot, enum replace_need need)
 {
 	const struct task *t = slot->staged;
@@ -593,7 +604,7 @@ static bool suits_need(struct service_pass *sc, const struct slot *slot, enum re
 		return false;
 	case REPLACE_LEAVER: /* a moving project has one destination */
 		return live_migration_accepts(live_migration_of_service(sc->turn, sc->service), t);
-	case REPLACE_STALLED: /* a speculative task helps only on another node */
+	case REPLACE_STALLED: /* a second task helps a stalled one only on another node */
 		return !has_found_no_node(t) &&
 		       !slice_is(slice_of(t->node_id), slot_active(slot)->node_id);
 	case REPLACE_OUTDATED:
@@ -613,13 +624,14 @@ static bool is_still_wanted(struct service_pass *sc, const struct slot *slot,
 		return false;
 	if (!suits_need(sc, slot, need))
 		return false;
-	/* It must have the version that a new task would get: the spec, or the last good one. */
+	/* The replacement must have the version that a new task would get: the service's current
+	 * spec, or its last working one. */
 	return version == sc->service->spec_version ? !task_is_dirty(sc, t) :
 						      t->spec_version == version;
 }
 
-/* Returns true if the replacements of all other group members are prepared. A group leaves
- * together, since sidecars stop with their main container. */
+/* Returns true if the replacements of the sidecar group's other services are all prepared. A group
+ * leaves its node together, since sidecars stop with their main container. */
 static bool is_group_prepared(const struct service_pass *sc, const struct slot *slot)
 {
 	for (uint32_t i = 1; sc->group && i < sc->group->group.count; i++) {
@@ -701,7 +713,8 @@ static void advance_staged_task(struct service_pass *sc, struct slot *slot, enum
 	}
 }
 
-/* Notes until when the tasks that must leave may stay. */
+/* Sets the deadline (leaves_at) of the replica's tasks that must leave their node, and clears it
+ * for those that may stay. */
 static void time_leavers(struct service_pass *sc, struct slot *slot)
 {
 	for (uint32_t i = 0; i < slot->count; i++) {

@@ -36,9 +36,9 @@
 struct group;
 
 /* Returns false if the service's updates must ignore start-first, because two tasks must not use
- * any of these at once: a slot's volume, a copied volume, a database's volume, a network volume
- * with one writer, a fixed address, or a sidecar group's namespaces. `group` is the service's
- * group, or NULL. Uses only the pass's state and arena. */
+ * any of these at once: a replica's own volume, a copied volume, a database's volume, a network
+ * volume with one writer, a fixed address, or a sidecar group's namespaces. `group` is the
+ * service's sidecar group, or NULL. Uses only the pass's state and arena. */
 bool replace_may_start_first(const struct pass *pass, const struct service *s,
 			     const struct group *group);
 /* Gives the slot a replacement. The slot must not be busy, and the transaction must have room for
@@ -49,7 +49,8 @@ void replace_begin(struct service_pass *sc, struct slot *slot, int order);
  * the transaction as replace_begin. */
 bool replace_is_prepared(struct service_pass *sc, const struct slot *slot);
 void replace_switch(struct service_pass *sc, struct slot *slot);
-/* Takes any other step that is due. Call it after restart_slot. */
+/* Advances the replacement of a replica's task by any step that the updater does not take itself.
+ * Call it after restart_slot. */
 void replace_run(struct service_pass *sc, struct slot *slot);
 /* Returns true if the task must end now, because its node is drained or no longer meets the
  * constraints, and it cannot wait for a replacement. */
@@ -57,6 +58,7 @@ bool replace_is_overdue(struct service_pass *sc, const struct slot *slot, const 
 /* Returns true if a task must keep running although its volume is ready to move: the rest of its
  * project is not ready, or a task that depends on it has not ended. */
 bool replace_delays_move(struct service_pass *sc, const struct task *t);
-/* Returns the slot's staged task, unless that has ended; else NULL. */
+/* Returns the replacement task that is being prepared for this replica, unless that task has ended;
+ * else NULL. */
 const struct task *replace_find_staged(const struct slot *slot);
 #endif

@@ -45,7 +45,8 @@ bool confinement_limits(const struct service *service, const struct network *n)
 
 	if (!service->is_confined || !is_of_networks_project(service, n))
 		return false;
-	if (project_labels_is_one_off(labels)) /* it may remain from an earlier file */
+	/* a one-off may remain from an earlier Compose file */
+	if (project_labels_is_one_off(labels))
 		return false;
 	return has_network_target(&service->spec.task_template, n) &&
 	       !http_list_has(slice_of(labels_get(labels, PROJECT_ATTACHABLE_LABEL)), n->spec.name);

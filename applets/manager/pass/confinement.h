@@ -21,8 +21,8 @@ bool confinement_is_internal(const struct state *s, const struct service *servic
 /* Returns true if the service limits the network to its project's hosts and the managers: that
  * project has made the network, the service uses it, and the file lacks `attachable: true`. */
 bool confinement_limits(const struct service *service, const struct network *n);
-/* Returns true if confinement_limits keeps users' own containers on that node out of the
- * network. */
+/* Returns true if containers outside any service must not attach to the network on that node,
+ * because of confinement_limits. */
 bool confinement_keeps_out(const struct state *s, const struct network *n, const char *node_id);
 /* Returns the names of the nodes whose engines do not manage the firewall. The list is allocated in
  * `a`. */

@@ -7,8 +7,8 @@
 #include "applets/manager/state/state.h"
 #include "applets/lib/model/condition.h"
 
-/* Returns the condition of t's slot, which may be empty. Only t's service, slot and node must be
- * set. */
+/* Returns the condition of the replica (slot) that t belongs to, which may have no tasks. Only t's
+ * service, slot and node must be set. */
 struct condition current_task_slot(const struct state *state, const struct task *t);
 /* Returns the newest of the service's current tasks for which `fits` is true, or NULL. If a current
  * task does not fit, an earlier task may be returned instead, but never a replacement. If fits is

@@ -28,7 +28,8 @@ static bool is_one_off_over(struct service_pass *sc, const struct task *t)
 {
 	const enum node_fitness fitness =
 		t->node_id ? node_fitness(sc->turn, t->node_id) : NODE_FITS;
-	/* A client that has died leaves its task stopped. */
+	/* A one-off whose `compose run` client has died is left stopped, which counts as
+	 * finished. */
 	const int rests = task_is_dead(t) || in_place_has_ended(t) ||
 			  (in_place_is_stopped(t) && !in_place_is_pending(t));
 
@@ -58,7 +59,8 @@ bool one_off_run(struct service_pass *sc)
 		return false;
 	const struct task *t = sc->slots[0].tasks[0];
 
-	/* Frees its ports and volumes. The container stays, as that of any ended task. */
+	/* Shut the ended task down, to free its ports and volumes. The container stays, as that of
+	 * any ended task. */
 	if (task_is_active(t) && (in_place_has_ended(t) || task_is_dead(t)) && !sc->slots[0].busy &&
 	    service_pass_room(sc, 1))
 		slot_desire(sc, &sc->slots[0], t, TASK_SHUTDOWN);

@@ -43,7 +43,8 @@ static bool differs_only_in_files(struct arena *a, const struct service_spec *be
 	return model_equal(&service_spec_table, &rest_before, &rest_after);
 }
 
-/* Returns the last success before the newest revision; without one, the oldest revision. */
+/* Returns the stack's last successful revision before `newest`; without one, its oldest
+ * revision. */
 static const struct revision *find_base_revision(const struct state *state,
 						 const struct revision *newest)
 {

@@ -12,7 +12,8 @@
 /* On the same node, a slow predecessor may still hold its replacement's ports and names. */
 #define SAME_NODE_MIN_NS (60 * SECOND_NS)
 #define USUAL_STOP_NS	 (STOP_GRACE_DEFAULT + STOP_TIME_DRAIN_MS * MS_NS)
-#define REMOVED_POLL_NS	 (200 * MS_NS) /* the end of another service's task starts no pass */
+/* polling is needed: the end of another service's task does not wake this service */
+#define REMOVED_POLL_NS (200 * MS_NS)
 
 static int64_t time_to_stop_ns(struct arena *a, const struct task_spec *spec)
 {
@@ -26,7 +27,7 @@ static bool is_yet_to_end(const struct pass *pass, const struct task *t)
 
 static const struct template_node any = { "", "", "", "" };
 
-/* Returns where the service's tasks write; nothing for a `compose run`. */
+/* Returns the volumes and paths to which the service's tasks write; nothing for a `compose run`. */
 static struct strings places_of_service(struct arena *a, const struct service *s)
 {
 	if (!s || settings_of_container(s->spec.task_template.container_spec).is_one_off)
@@ -75,7 +76,7 @@ const struct task *predecessors_find_removed(const struct pass *pass, const stru
 	return slowest;
 }
 
-/* Returns true if the service's last task that has run wrote there. */
+/* Returns true if the service's last task that has run wrote to `place`, a volume or a path. */
 static bool is_writing_at(const struct pass *pass, const struct service *s, const char *place)
 {
 	const struct task *last = NULL;
@@ -111,7 +112,8 @@ bool predecessors_may_hand_over(const struct state *state)
 	return false;
 }
 
-/* Returns the place that t, an outdated task of another service, hands over to s; or NULL. */
+/* Returns the volume or path that t, an outdated task of another service, hands over to s; or
+ * NULL. */
 static const char *find_handed_place(const struct pass *pass, const struct service *s,
 				     const struct strings *wanted, const struct task *t)
 {

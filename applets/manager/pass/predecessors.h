@@ -19,7 +19,8 @@
 #define SB_APPLETS_MANAGER_PASS_PREDECESSORS_H
 #include "applets/manager/pass/service_pass.h"
 
-/* Returns the removed task that a single replica must wait for longest, or NULL. */
+/* Returns the removed task that a service with one replica must wait for longest before it starts,
+ * or NULL. */
 const struct task *predecessors_find_removed(const struct pass *pass, const struct service *s);
 /* Returns why the tasks of s must get no node yet, or NULL: another service hands a volume or
  * folder over to it, and that service's old task runs on until its replacement is prepared. This
@@ -31,8 +32,8 @@ bool predecessors_may_hand_over(const struct state *state);
 /* Returns true if a task that must hand a volume over to s has no prepared replacement, so that the
  * handover may still fail. The old tasks of s must then keep running, too. */
 bool predecessors_may_keep_volume(const struct pass *pass, const struct service *s);
-/* Returns until when the slot's task t waits at most, which may be past; 0 if it has no
- * predecessor. Makes the pass check the service again in time. */
+/* Returns the latest time until which t waits for earlier tasks to stop, which may be past; 0 if it
+ * has no such task. Schedules another check of the service in time. */
 int64_t predecessors_await(struct service_pass *sc, const struct slot *slot, const struct task *t);
 /* Returns a status text for a task that has waited longer than a usual stop takes; else NULL. */
 const char *predecessors_explain(const struct pass *pass, const struct task *t);

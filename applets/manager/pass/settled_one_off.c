@@ -4,8 +4,8 @@
 #include "applets/manager/state/revisions.h"
 #include "applets/lib/model/settings.h"
 
-/* The undone release may have turned the service into a server or a scheduled job, which must still
- * work. */
+/* Excludes a service that the undone release has turned into a server or a scheduled job, because
+ * that must still work. */
 bool settled_one_off_applies(const struct state *state, const struct service *s)
 {
 	if (!task_may_succeed(s) || !revisions_spare(state, s))

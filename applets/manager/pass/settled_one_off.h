@@ -11,7 +11,8 @@
 #include "applets/manager/state/state.h"
 
 bool settled_one_off_applies(const struct state *state, const struct service *s);
-/* Returns the newest task of a settled service's slot that has not completed, or NULL. Borrowed. */
+/* If a rollback has skipped the one-off service s, returns the newest task of a replica that has
+ * not completed. Otherwise returns NULL. The task is borrowed. */
 const struct task *settled_one_off_find_unfinished(const struct state *state,
 						   const struct service *s);
 #endif

@@ -11,7 +11,8 @@
 
 /* ---- the services ---- */
 
-/* The local driver also mounts these file systems, which no other host can reach. */
+/* Returns true for the file systems that the local driver mounts, but that no other host can
+ * reach. */
 static bool is_private_file_system(const struct driver_config *driver)
 {
 	const struct slice type = slice_of(labels_get(&driver->options, "type"));
@@ -55,7 +56,8 @@ static bool is_rule_turned_off(const struct state *s, const struct container_spe
 	       settings_of_container(c).is_one_off;
 }
 
-/* Returns the mounts to which the rule applies: struct mount, with their sources evaluated. */
+/* Returns the task's mounts of network volumes that allow only one writer: struct mount, with their
+ * sources evaluated. */
 static struct list list_guarded_mounts(const struct pass *pass, const struct service_spec *spec,
 				       const struct task *t)
 {
@@ -109,7 +111,7 @@ static struct service_spec spec_of_writer(const struct state *s, const struct ta
 
 static bool may_have_container(const struct state *s, const struct task *t)
 {
-	/* A staged task never starts. */
+	/* A replacement that is only being prepared (t->replaces) has not started. */
 	if (task_is_dead(t) || t->status.state < TASK_ASSIGNED || t->replaces)
 		return false;
 	return t->slot && t->spec.container_spec && state_node(s, t->node_id);
@@ -138,8 +140,9 @@ static bool is_of_same_service(const struct pass *pass, const struct task *t,
 	       writable_is_same_program(pass->arena, &older->spec, &t->spec);
 }
 
-/* Returns true if a later task of t's slot has already run, because the rule did not apply then. To
- * wait now would only stop a service that has been running. */
+/* Returns true if a task of t's replica has already run since `older` was created, because the
+ * single-writer rule did not apply then. To wait for `older` now would only stop a service that has
+ * been running. */
 static bool is_superseded(const struct state *s, const struct task *t, const struct task *older)
 {
 	struct state_tasks it;
@@ -164,8 +167,8 @@ static struct strings list_written_places(struct arena *a, const struct task *t,
 	return writable_of_task(a, &narrowed, &any);
 }
 
-/* Returns true if `older` must end before t starts. `guarded` lists the places to which t must be
- * the only writer. */
+/* Returns true if `older` must end before t starts. `guarded` lists the network volumes to which t
+ * must be the only writer. */
 static bool must_end_first(const struct pass *pass, const struct task *t,
 			   const struct strings *guarded, const struct task *older)
 {

@@ -27,7 +27,8 @@
  * nullptr. t supplies the values for the name's template. */
 const char *sole_writer_volume(const struct pass *pass, const struct service_spec *spec,
 			       const struct task *t);
-/* Returns sole_writer_volume for the service's first slot. */
+/* Returns the network volume to which only one task of the service may write, as its first replica
+ * mounts it; or nullptr. */
 const char *sole_writer_volume_of_service(const struct pass *pass, const struct service *s);
 /* Returns true if t may still write to a network volume that allows only one writer, so that t must
  * stay in the state. */

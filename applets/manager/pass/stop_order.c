@@ -43,7 +43,7 @@ bool stop_order_holds(struct service_pass *sc, const struct task *t, stop_order_
 
 		if (!other || !other->start_after.count || !is_ending(pass, o, is_next))
 			continue;
-		/* In a cycle, neither can wait. */
+		/* If two services depend on each other, neither waits for the other. */
 		if (!depends_on(pass, other, sc->service->spec.name) ||
 		    depends_on(pass, sc->service, other->spec.name))
 			continue;

@@ -13,8 +13,8 @@ bool node_query_fits(const struct state *s, const struct task_spec *spec, const 
 bool node_query_has_rejoined(const struct node *was, const struct node *is);
 /* Returns the node's hostname; without one, node_id. */
 const char *node_query_name(const struct state *s, const char *node_id);
-/* Returns the level to use in an order to the node: the highest that both the swarm and the node
- * support. Returns LEVEL_OLDEST for a node that can receive no order, because it was removed or is
- * too old. */
+/* Returns the protocol level for the leader's instructions to the node: the highest that both the
+ * swarm and the node support. Returns LEVEL_OLDEST for a node that can receive none, because it was
+ * removed or is too old. */
 uint32_t node_query_level(const struct state *s, const char *node_id);
 #endif

@@ -40,7 +40,7 @@ struct task_spec required_volumes_as_local(struct arena *a, const struct task_sp
 	return local;
 }
 
-/* Returns true if the holder has the volume on its local disk. An empty volume counts, because a
+/* Returns true if the host h has the volume on its local disk. An empty volume counts, because a
  * task may have written to it since the node's report. */
 static bool is_on_disk(const struct volume_holder *h)
 {

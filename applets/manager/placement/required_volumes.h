@@ -25,8 +25,8 @@ bool required_volumes_has_remote(const struct task_spec *spec);
 /* Returns the spec with only its remote mounts, turned into plain volumes, for use with
  * mounted.h. */
 struct task_spec required_volumes_as_local(struct arena *a, const struct task_spec *spec);
-/* Returns a holder whose local data a remote mount of v would leave unused, or NULL. v may be
- * NULL. */
+/* Returns a host that has local data of v, which a mount of v with NFS or another driver would
+ * leave unused; or NULL. v may be NULL. */
 const struct volume_holder *required_volumes_stranded(const struct volume *v);
 /* Returns true if the volume has local data that some service's remote mount leaves unused. */
 bool required_volumes_strands(struct pass *pass, struct remote_volume_users *users,
@@ -34,8 +34,8 @@ bool required_volumes_strands(struct pass *pass, struct remote_volume_users *use
 /* Returns true if a task may run only where this volume exists. a: scratch memory. */
 bool required_volumes_is_needed(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns why each node of p cannot take the task, for placing_narrow, in the pass's arena. Returns
- * NULL if any node can. If of_slot is 1, checks the volumes of the task's slot; otherwise its other
- * volumes. */
+ * NULL if any node can. If of_slot is 1, checks the volumes that only this replica has; otherwise
+ * the task's other volumes. */
 const struct unfitness *required_volumes_rate(const struct placing *p, const struct task *t,
 					      int of_slot);
 #endif

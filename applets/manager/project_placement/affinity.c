@@ -40,7 +40,8 @@ static struct affinity_choice require_node(const struct placing *all,
 
 /* ---- a node that the task should have ---- */
 
-/* Returns a number that is higher for a better node. wanted may be nullptr. */
+/* Rates a node for the service r; a higher number is better. `wanted` is the id of the preferred
+ * node, or nullptr. */
 static uint64_t rate_candidate(struct pass *pass, struct project_service *r,
 			       const struct candidate *c, const char *wanted)
 {
@@ -53,7 +54,8 @@ static uint64_t rate_candidate(struct pass *pass, struct project_service *r,
 	return 2 * rating + !node_is_autonomous(c->node, &cluster->spec);
 }
 
-/* Returns the wanted node, unless another fits more neighbours or the task cannot run there. */
+/* Returns the wanted node, unless the task cannot run there, or another node fits more of the
+ * services that must share a host with r. */
 static const struct candidate *choose_best(const struct placing *all, struct project_service *r,
 					   const char *wanted)
 {
@@ -144,7 +146,7 @@ static struct affinity_choice choose_freely(const struct placing *all, struct pr
 		return (struct affinity_choice){
 			.node = choose_best(all, r, settings_of_service(&r->service->spec).origin)
 		};
-	/* Replicas that need nothing spread, as in Docker. */
+	/* Replicas without data or host-dependent settings spread over the nodes, as in Docker. */
 	if (is_alone && !r->is_single && !r->host_need && !r->volumes.count)
 		return (struct affinity_choice){ .node = nullptr };
 	return (struct affinity_choice){ .node = choose_best(all, r, home->refuge_id) };
@@ -176,9 +178,9 @@ static struct affinity_choice require_target(const struct placing *all,
 
 /* What decides a new task's node. The first rule that applies wins. */
 enum deciding_rule {
-	BY_LIVE_MIGRATION, /* it is staged for its project's next host */
+	BY_LIVE_MIGRATION, /* it is prepared on the host to which its project moves */
 	BY_VOLUMES, /* ../volumes/pinning.c decides */
-	BY_NOTHING_POSSIBLE, /* it needs one host, and follows data on another */
+	BY_NOTHING_POSSIBLE, /* it depends on one host, but must run beside data on another */
 	BY_REBALANCING,
 	BY_NEEDED_HOST,
 	BY_NEEDED_HOME,
@@ -187,8 +189,9 @@ enum deciding_rule {
 	BY_PREFERENCE, /* see choose_freely */
 };
 
-/* Returns true if the service cannot follow the data, because it depends on another host. `pin` is
- * that host, or nullptr; `followed` is the node with the data. */
+/* Returns true if the service cannot follow the data of a service that it must run beside, because
+ * it depends on another host. `pin` is that host, or nullptr; `followed` is the node with the
+ * data. */
 static bool is_left_behind(const struct state *s, const struct project_service *r, const char *pin,
 			   const char *followed)
 {
@@ -197,7 +200,8 @@ static bool is_left_behind(const struct state *s, const struct project_service *
 	/* The operator has asked the service to follow the data. */
 	if (r->service->rebalancing_since)
 		return false;
-	/* `--move-volumes` moves the data first, and drains the node afterwards. */
+	/* The service may follow the data once the operator has released it from its host
+	 * (lifts_needs): `--move-volumes` moves the data first, and drains the node afterwards. */
 	return !state_node(s, pin)->lifts_needs;
 }
 
@@ -212,11 +216,13 @@ static bool may_follow_rebalancing(const struct placing *all, const struct proje
 		return false;
 	if (!placing_is_usable(placing_find(all, t->move_to)))
 		return false;
-	/* Only the service's own need for a host outweighs a neighbour that cannot come along. */
+	/* The task stays if a service that must share its host cannot come along, unless the task
+	 * itself depends on a host. */
 	return project_service_pin(s, r) || !beside || !project_service_is_fixed(s, beside);
 }
 
-/* Returns true if the task is the first to need a host, and the home must be that host. */
+/* Returns true if the task is its service's first with a host-dependent setting, and so must run on
+ * its project's home node. */
 static bool needs_home(const struct placing *all, struct project_service *r, const struct task *t,
 		       const struct project_service *beside)
 {
@@ -226,8 +232,9 @@ static bool needs_home(const struct placing *all, struct project_service *r, con
 	if (!project_service_needs_host(r) || r->needed_id || !home || home->unfit != FILTER_NONE ||
 	    project_service_is_lifted(all->turn->state, home_id))
 		return false;
-	/* Clients reach a service in the host's network at the home's address, even if a constraint
-	 * keeps a neighbour away from there. */
+	/* Clients reach a service with `network_mode: host` at the address of the project's home
+	 * node. So it runs there even if a constraint keeps away a service that should share its
+	 * host. */
 	if (!neighbours_all_fit(all->turn, r, home_id))
 		return r->host_need->kind == AFFINITY_NETWORK && node_query_is_open(home->node);
 	return !t->home && (!beside || neighbours_would_follow(all->turn, r, home_id));
@@ -238,8 +245,8 @@ static bool must_join(const struct state *s, const struct task *t,
 {
 	if (node_query_is_open(state_node(s, project_service_place(s, beside))))
 		return true;
-	/* A task waits for a neighbour's unavailable node, unless an operator has given up the
-	 * task's data so that it can run again. */
+	/* The node of a service that must run beside the task is unavailable. The task waits for
+	 * it, unless an operator has given up the task's data so that it can run again. */
 	return !t->home;
 }
 
@@ -278,7 +285,8 @@ static enum deciding_rule classify_task(const struct placing *all, struct projec
 		return BY_NEEDED_HOME;
 	if (beside && must_join(s, t, beside))
 		return BY_NEIGHBOUR;
-	/* Replicas with neighbours stay on one node. */
+	/* If the service must share a host with other services, all its replicas stay on one
+	 * node. */
 	if (r->has_replicas && r->site_id && neighbours_find(pass, r)->count > 1)
 		return BY_OTHER_REPLICAS;
 	return BY_PREFERENCE;
@@ -363,7 +371,8 @@ void affinity_note_assigned(struct pass *pass, struct task *t)
 	project_home_note_assigned(r);
 }
 
-/* A `compose run` needs the host of the service that it is made from. */
+/* Returns the id of the host on which r depends, or NULL. A `compose run` needs the host of the
+ * service that it is made from. */
 static const char *find_needed_host(struct pass *pass, const struct project_service *r)
 {
 	const char *key = labels_get(&r->service->spec.labels, PROJECT_SERVICE_LABEL);
@@ -387,8 +396,8 @@ static bool is_neighbour_rebalanced(struct pass *pass, struct project_service *r
 	return neighbours->count > 1 && i < neighbours->count;
 }
 
-/* A task that began before its service had host-dependent settings follows its project's home only
- * once it has run there, or once an operator rebalances a neighbour. */
+/* A task that began before its service had host-dependent settings follows its project's home node
+ * only once it has run there, or once an operator rebalances a service that must share its host. */
 void affinity_mark(struct pass *pass, struct task *t)
 {
 	struct project_service *r = project_service_of_task(pass, t);

@@ -56,11 +56,11 @@ struct affinity_choice {
  * rules, because its slot is there or was sent there; or NULL. */
 struct affinity_choice affinity_choose(const struct placing *all, const struct task *t,
 				       const struct candidate *usual);
-/* Returns true if the service's task has waited long enough for a lost home. Else checks the
- * service again in time. */
+/* Returns true if the service's task has waited long enough for its project's home node, which is
+ * down. Otherwise schedules another check of the service. */
 bool affinity_has_waited(struct service_pass *sc);
-/* Completes a task that has just got its node. The rest of the pass takes that node into
- * account. */
+/* Records a task's dependence on its host after the task has got its node. The rest of this pass of
+ * the control loops takes that node into account. */
 void affinity_note_assigned(struct pass *pass, struct task *t);
 /* Sets needed_host and follows_home of a new task, or of a running task of the present spec. */
 void affinity_mark(struct pass *pass, struct task *t);
@@ -107,7 +107,8 @@ struct affinity_report {
 	 * elsewhere */
 	const char *left_behind;
 	int is_single, has_neighbours;
-	int is_away; /* the service is away from its home, to which rebalancing would return it */
+	/* the service is away from its project's home node, to which rebalancing would return it */
+	int is_away;
 };
 
 /* Fills *out and returns 1, or returns 0 for a service without the affinity label. */

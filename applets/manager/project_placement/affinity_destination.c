@@ -1,5 +1,6 @@
-/* Where a running task without data belongs: with its neighbours, on the host that it needs, or on
- * its project's home. Implements affinity_destination of affinity.h. */
+/* Finds where a running task without data belongs: with the services that must share its host, on
+ * the host that it depends on, or on its project's home node. Implements affinity_destination of
+ * affinity.h. */
 #include "applets/manager/project_placement/private.h"
 
 static const char *find_destination(struct pass *pass, struct project_service *r,
@@ -25,8 +26,9 @@ static const char *find_destination(struct pass *pass, struct project_service *r
 		       nullptr;
 }
 
-/* Returns true if a neighbour is preparing a live migration. Its place is then already the target,
- * although it may keep serving here for a long time. */
+/* Returns true if a service that must share a host with r is preparing to move with its project.
+ * That service already counts as being on the target node, although it may keep serving here for a
+ * long time. */
 static bool is_neighbour_preparing(struct pass *pass, struct project_service *r)
 {
 	const struct neighbours *neighbours = neighbours_find(pass, r);

@@ -237,7 +237,8 @@ static const struct task *find_running_task(const struct state *state, const str
 	return found;
 }
 
-/* Returns the error of a task that follows a volume on another host than its own; or NULL. */
+/* Returns the error of a task that must run beside another service's volume, but is tied to another
+ * host than that volume's; or NULL. */
 static const char *find_left_behind(struct pass *pass, const struct project_service *r)
 {
 	const struct state *s = pass->state;
@@ -317,7 +318,8 @@ static const char *describe_split_in_exile(struct pass *pass, struct project_ser
 			    node_query_name(s, project_home_find(pass, r)->node_id));
 }
 
-/* A service that returns by itself, or that cannot run on the home, needs no advice. */
+/* Gives no advice for a service that returns to its project's home node by itself, or that cannot
+ * run there. */
 const char *affinity_report_split(struct pass *pass, const struct service *s, int *is_notice)
 {
 	struct project_service *r = project_service_find(pass, s);

@@ -1,4 +1,5 @@
-/* Chooses a project's home. Implements the home_rules part of private.h.
+/* Chooses a project's home: the node on which its one-replica services run. Implements the
+ * home_rules part of private.h.
  *
  * The first of these rules that gives a node decides:
  *
@@ -13,7 +14,8 @@
 #include "applets/manager/project_placement/private.h"
 #include "applets/lib/model/interface.h"
 
-/* An `up` may build images between the choice and the deploy, or it may fail. */
+/* How long a new project's expected tasks count against its chosen node. An `up` may build images
+ * between the choice and the deploy, or it may fail. */
 #define AWAITED_MAX_NS (600 * SECOND_NS)
 
 /* ---- where the project is ---- */
@@ -32,7 +34,8 @@ static bool has_side_data(struct pass *pass, const struct project_service *r)
 	return data && project_data_is_spared(data, project_data_part(data, v->name));
 }
 
-/* Returns the node on which r is kept for the reason `tie`, or nullptr. */
+/* Returns the node on which the service r is kept for the given reason (its data, a host-dependent
+ * setting, or its running task), or nullptr. */
 static const char *find_tie(struct pass *pass, const struct project_service *r, enum tie tie)
 {
 	if (r->is_one_off)
@@ -114,9 +117,9 @@ static bool has_fixed_address(const struct project_service *r)
 	return r->is_single && interface_is_fixed(&r->service->spec.task_template);
 }
 
-/* Programs on the host of the first deploy may use a fixed address, and can reach it only there.
- * Tasks see changes to a read-only bind only on the host with the original files
- * (model/projected.h). */
+/* A service prefers a host in two cases. Programs on the host of the first deploy may use its fixed
+ * address, and can reach it only there. Its tasks see changes to a read-only bind only on the host
+ * with the original files (model/projected.h). */
 const char *home_rules_find_preferred(struct pass *pass, const struct project_service *r)
 {
 	struct slice lines = slice_of(settings_of_service(&r->service->spec).sources_text);
@@ -159,8 +162,8 @@ static struct stored_home choose_by_origin(struct pass *pass, const struct proje
 
 /* ---- rule 3: beside another project ---- */
 
-/* Only a service with the engine's socket that is older than any such service of r's own project
- * counts, so that no two projects follow each other. */
+/* Considers only services with the engine's socket that are older than any such service of r's own
+ * project, so that no two projects follow each other. */
 const struct project_service *home_rules_find_watcher(struct pass *pass,
 						      const struct project_service *r)
 {
@@ -200,7 +203,8 @@ const struct project_service *home_rules_find_owner(struct pass *pass,
 	return nullptr;
 }
 
-/* Returns a neighbour in another project that cannot come to r, or was there first; or nullptr. */
+/* Returns a service of another project that must share a host with r, and that cannot come to r or
+ * was placed first; or nullptr. */
 static const struct project_service *find_neighbour(struct pass *pass, struct project_service *r)
 {
 	const struct project_service *owner = home_rules_find_owner(pass, r);
@@ -375,7 +379,8 @@ static struct stored_home choose_by_tie(struct pass *pass, struct project_servic
 				     .reason = r ? home_rules_explain_tie(pass, r) : nullptr };
 }
 
-/* Returns true if that home would move no task: the project runs there, or nowhere. */
+/* Returns true if making node_id the project's home would move no task: the project runs there, or
+ * nowhere. */
 static bool is_in_reach(struct pass *pass, struct project_service *first, const char *node_id)
 {
 	if (!node_query_is_open(state_node(pass->state, node_id)))

@@ -2,13 +2,15 @@
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/project_placement/private.h"
 
-/* The scheduler may need several passes to place a staged task, such as a sidecar. */
+/* How long a replacement task may lack a node before its project's move fails. The scheduler may
+ * need several passes to place it, as for a sidecar. */
 #define PLACING_PATIENCE_NS (2 * SECOND_NS)
 
 /* ---- who goes along ---- */
 
-/* The data of a service with a constraint moves only if the operator's command has included it. It
- * still belongs to the move when its own move is undone, so the project's move fails, too. */
+/* Returns true if the data of r, a service with a constraint, takes part in the project's move to
+ * `to`. It does only if the operator's command has included it. It still counts when its own move
+ * is undone, so that the project's move fails, too. */
 static bool has_moving_data(struct pass *pass, const struct project_service *r, const char *to)
 {
 	const struct volume *v = project_service_first_volume(pass->state, r);
@@ -164,7 +166,7 @@ static int find_target(struct pass *pass, const struct project_data *data,
 
 /* ---- the tasks ---- */
 
-/* What the tasks and the volumes have reached. */
+/* What a project's move still waits for among its tasks and volumes. */
 struct progress {
 	int lacks_replacement, lacks_copy;
 	int has_old_task, has_old_data;
@@ -225,7 +227,8 @@ static void judge_tasks(struct pass *pass, struct live_migration *migration,
 	     t = state_tasks_next(&it)) {
 		if (!live_migration_takes(migration, t) || task_has_ended(pass, t))
 			continue;
-		/* The node itself protects the data against a container that hangs. */
+		/* Do not wait for a container whose stop hangs: its node itself protects the data
+		 * against it. */
 		p->has_old_task |= !(t->status.causes & CAUSE_STOP_HANGS);
 		if (s->job_status || in_place_never_repeats(&t->spec) || !task_is_working(t))
 			continue;
@@ -257,7 +260,8 @@ static void judge_part(struct pass *pass, struct live_migration *migration,
 		return;
 	const char *why = v->err ? v->err : "its move was cancelled";
 
-	/* A new part joins the move of its set at its next check. */
+	/* A new volume joins the project's move only at its next check, so without an error, the
+	 * failure becomes final only after a delay. */
 	note_failure(migration, arena_printf(pass->arena, "volume %s: %s", v->name, why),
 		     v->err ? 0 : time_after(v->meta.updated_at, PLACING_PATIENCE_NS));
 }

@@ -42,12 +42,13 @@ struct live_migration {
 	enum live_migration_phase phase;
 	const char *to; /* the id of the target node, which may have been removed */
 	const char *from; /* the id of the drained node, or NULL if an operator moves the project */
-	/* replacements from before this time were not staged for this migration */
+	/* replacement tasks from before this time were not prepared for this migration */
 	int64_t since_ns;
 	int is_prepared; /* no running task lacks its replacement */
 	int has_data;
 	int is_return; /* only sidecar groups move, from an available node back to the home */
-	const char *obstacle; /* if BLOCKED: the part that cannot follow, and what to do about it */
+	/* if BLOCKED: the service or volume that cannot follow, and what to do about it */
+	const char *obstacle;
 	const char *failure; /* why a replacement or the data cannot get there; or NULL */
 	/* when `failure` becomes final; a task may still find its node in a later pass */
 	int64_t failure_ns;
@@ -61,10 +62,10 @@ const struct live_migration *live_migration_of_service(struct pass *pass, const 
 /* Returns true if the migration takes t, a task of an included service, from its node. Both
  * arguments may be NULL. */
 bool live_migration_takes(const struct live_migration *migration, const struct task *t);
-/* Returns false if the task was staged before this migration, or for another node. d may be
- * NULL. */
+/* Returns false if the replacement task was prepared before the project's move began, or for
+ * another node. migration may be NULL. */
 bool live_migration_accepts(const struct live_migration *migration, const struct task *staged);
-/* Returns why a task of a migrating service gets no node yet, or NULL. d may be NULL. */
+/* Returns why a task of a migrating service gets no node yet, or NULL. migration may be NULL. */
 const char *live_migration_explain_wait(struct pass *pass, const struct live_migration *migration,
 					const struct task *t);
 
@@ -73,7 +74,7 @@ const char *live_migration_explain_wait(struct pass *pass, const struct live_mig
  * data may be NULL. */
 const struct live_migration *live_migration_foresee(struct pass *pass, struct project_data *data,
 						    const char *from);
-/* Returns true if the service goes along with d. */
+/* Returns true if the service moves along with its project in this migration. */
 bool live_migration_includes(struct pass *pass, const struct live_migration *migration,
 			     const struct service *s);
 #endif

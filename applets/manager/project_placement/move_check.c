@@ -54,7 +54,7 @@ static const char *explain_unfit(struct pass *pass, const struct project_service
 }
 
 /* Returns the service of another project beside which r must run, or NULL. If both or neither have
- * a copy, their data is one set and moves together, so the result is NULL. */
+ * a failover copy, their data moves together, so the result is NULL. */
 static const struct project_service *find_foreign_lead(struct pass *pass,
 						       const struct project_data *data,
 						       struct project_service *r)
@@ -70,7 +70,8 @@ static const struct project_service *find_foreign_lead(struct pass *pass,
 	return lead;
 }
 
-/* Returns why r cannot move without `lead`, or NULL. lead may be NULL. */
+/* Returns why r cannot move without `lead`, a service of another project that it must run beside;
+ * or NULL. lead may be NULL. */
 static const char *explain_lead(struct pass *pass, const struct project_service *r,
 				const struct project_service *lead, const char *to,
 				const char *emptied)
@@ -85,8 +86,8 @@ static const char *explain_lead(struct pass *pass, const struct project_service 
 		node_query_name(pass->state, place), lead->project);
 }
 
-/* Returns why r's neighbours prevent its move, or NULL. On a node that is being emptied, the
- * neighbours cannot stay either. */
+/* Returns why the services that must share a host with r prevent its move, or NULL. On a node that
+ * is being emptied, these services cannot stay either. */
 static const char *explain_neighbours(struct pass *pass, const struct project_data *data,
 				      struct project_service *r, const char *to,
 				      const char *emptied)
@@ -123,7 +124,7 @@ const char *move_check_find_obstacle(struct pass *pass, const struct project_dat
 		if (!must_leave_with_project(pass, r, find_home_id(pass, data->services[i])))
 			continue;
 		if (is_same_node(project_service_place(pass->state, r),
-				 to)) /* the other services join it */
+				 to)) /* it is on the target already */
 			continue;
 		if (project_service_fits(pass, r, to))
 			why = explain_neighbours(pass, data, r, to, emptied);
@@ -280,7 +281,8 @@ const char *move_check_find_only_target(struct pass *pass, const struct project_
 
 struct gap {
 	const char *text; /* NULL if nothing is left behind */
-	const char *way_out; /* what to do about it; NULL if the user has asked for the gap */
+	/* what to do about it; NULL if the user has chosen to leave it behind */
+	const char *way_out;
 	int is_data;
 };
 

@@ -15,7 +15,7 @@
 						   const char *emptied);
 /* Returns true if a move to that node takes the service along. */
 bool move_check_takes_service(struct pass *pass, const struct service *s, const char *to);
-/* Returns true if a move to that node takes the part along. */
+/* Returns true if the project's move to that node takes this volume or folder along. */
 bool move_check_takes_part(struct pass *pass, const struct project_part *part, const char *to);
 /* Returns all volumes that the move takes, including unmounted data on the home, as const struct
  * volume *. */
@@ -44,12 +44,13 @@ const char *move_check_find_preferred(struct pass *pass, const struct project_da
 const char *move_check_explain_other_data(struct pass *pass, const struct volume *v,
 					  const char *node_id);
 
-/* What a failover of a copied project would leave on its home. */
+/* What a failover of a copied project would leave behind on its lost host. */
 struct failover_gap {
-	const char *text; /* a sentence that names the part, and what to do about it */
+	const char *text; /* a sentence that names the volume or service, and what to do about it */
 	int is_unintended; /* data is left behind, and no label has accepted that */
 };
 
-/* Returns a list of struct failover_gap. data may be NULL. */
+/* Returns what a failover of the project would leave behind, as a list of struct failover_gap. data
+ * may be NULL. */
 struct list move_check_list_gaps(struct pass *pass, const struct project_data *data);
 #endif

@@ -10,8 +10,8 @@
 
 /* ---- who runs together ---- */
 
-/* Returns true if the service may be moved to its neighbours. Gathering replicas that have a volume
- * on each node would hide data. */
+/* Returns true if the service may be moved to the host of the services that it shares something
+ * with. Gathering replicas that have a volume on each node would hide data. */
 static bool may_join(struct pass *pass, struct project_service *r)
 {
 	const struct service_spec *spec = &project_service_study(pass, r)->service->spec;
@@ -31,8 +31,8 @@ static void add_neighbour(struct pass *pass, struct neighbours *neighbours,
 	neighbours->members[neighbours->count++] = r;
 }
 
-/* Adds the neighbours of r among the services that share `name`, or with is_prefix a name that
- * begins with it. */
+/* Collects the services that must run on r's host because they share the volume or path `name`
+ * with r. With is_prefix, any volume or path that begins with `name` counts. */
 static void add_sharers(struct pass *pass, struct neighbours *neighbours,
 			const struct project_service *r, struct slice name, int is_prefix)
 {
@@ -86,7 +86,8 @@ static int compare_members(const void *left, const void *right)
 	return strcmp((*a)->service->spec.name, (*b)->service->spec.name);
 }
 
-/* The service of a `compose run` has neighbours, but is not counted as their neighbour. */
+/* The service of a `compose run` must run beside the services that it shares something with, but
+ * these need not follow it. */
 const struct neighbours *neighbours_find(struct pass *pass, struct project_service *r)
 {
 	if (r->neighbours)
@@ -100,7 +101,8 @@ const struct neighbours *neighbours_find(struct pass *pass, struct project_servi
 		add_neighbours_of(pass, neighbours, neighbours->members[i]);
 	for (uint32_t i = 1; i < neighbours->count && !r->is_one_off; i++)
 		neighbours->members[i]->neighbours = neighbours;
-	/* A message must name the same neighbour, whichever member has asked first. */
+	/* Sort the services, so that a message names the same one, whichever of them has asked
+	 * first. */
 	qsort(neighbours->members, neighbours->count, sizeof(struct project_service *),
 	      compare_members);
 	return neighbours;
@@ -131,9 +133,10 @@ const struct affinity_need *neighbours_reason(const struct project_service *r,
 
 /* ---- whose home counts ---- */
 
-/* Rates how strongly r's project claims to set the neighbours' home. Other projects follow a
- * service with the engine's socket, so the oldest such service must follow none of them. `chosen`
- * is a service whose project's home counts as firm, or NULL. */
+/* When services of several projects must share a host, one project's home node wins. Rates how
+ * strongly r's project claims that. Other projects follow a service with the engine's socket, so
+ * the oldest such service must follow none of them. `chosen` is a service whose project's home
+ * counts as firm, or NULL. */
 static int64_t rate_claim(struct pass *pass, const struct project_service *r,
 			  const struct project_service *chosen)
 {
@@ -206,7 +209,8 @@ static bool has_folder_within(const struct project_service *r, const struct proj
 	return false;
 }
 
-/* Returns true if the service would hinder no failover of a set. */
+/* Returns true if neither a constraint nor a volume that cannot move would hinder the service's
+ * failover. */
 static bool may_fail_over(const struct state *s, const struct project_service *r)
 {
 	const struct placement *p = r->service->spec.task_template.placement;
@@ -221,8 +225,8 @@ static bool may_fail_over(const struct state *s, const struct project_service *r
 	return !p || !p->constraints.count;
 }
 
-/* A copy includes everything inside its folders, so the inner folders must move with the same
- * set. */
+/* A folder's copy includes the folders inside it, so r also counts as copied if its folder lies
+ * within a copied folder of another service. */
 bool neighbours_is_copied(struct pass *pass, struct project_service *r)
 {
 	if (r->knows_copy)
@@ -239,8 +243,8 @@ bool neighbours_is_copied(struct pass *pass, struct project_service *r)
 
 /* ---- who leads ---- */
 
-/* Rates r as the member that the others follow. Each member must compute the same order, or two of
- * them would swap their nodes endlessly. */
+/* Rates r as the service whose node the others that must share its host should use. Each of
+ * them must compute the same ranking, or two of them would swap their nodes endlessly. */
 static uint64_t rate_lead(struct pass *pass, const struct neighbours *neighbours,
 			  struct project_service *r)
 {
@@ -300,11 +304,13 @@ const struct project_service *neighbours_apart(struct pass *pass, struct project
 	if (lead != r)
 		return is_same_node(project_service_place(pass->state, lead), node_id) ? NULL :
 											 lead;
-	/* The lead's place is that of its newest task: another replica, or a staged replacement. */
+	/* If r is the service that the others follow, its node is that of its newest task. That may
+	 * be another replica, or a replacement that is being prepared. */
 	if (!is_same_node(project_service_place(pass->state, r), node_id) &&
 	    neighbours_beside(pass, r))
 		return neighbours_beside(pass, r);
-	/* The lead itself must move if only another node fits all. */
+	/* The service that the others follow must itself move if only another node fits them
+	 * all. */
 	for (uint32_t i = 0; i < r->neighbours->count; i++) {
 		const struct project_service *o = r->neighbours->members[i];
 		const char *place = project_service_place(pass->state, o);
@@ -391,8 +397,9 @@ struct lending {
 	int has_node; /* the task is assigned */
 };
 
-/* Returns true if the task may gain a volume on that node. The data of a removed node may still
- * arrive elsewhere, where a service that is pinned, or will be once it runs, could not gain it. */
+/* Returns true if the task may become pinned to another service's volume on that node. The data of
+ * a removed node may still arrive elsewhere, where a service that is pinned to its host, or will be
+ * once it runs, could not follow it. */
 static bool may_borrow_at(const struct lending *x, const char *node_id)
 {
 	if (!state_node(x->pass->state, node_id))
@@ -400,7 +407,8 @@ static bool may_borrow_at(const struct lending *x, const char *node_id)
 	return project_service_fits(x->pass, x->borrower, node_id);
 }
 
-/* A task would have to stop for a volume that is still being unpacked. */
+/* Returns true if the task may become pinned to v, a volume of others. An assigned task must not
+ * while v is still being unpacked, because it would have to stop. */
 static bool may_gain_volume(const struct lending *x, const struct volume *v)
 {
 	return is_same_node(volume_home(v)->node_id, x->node_id) && !(x->has_node && v->arrival);
@@ -437,7 +445,8 @@ static void lend_volumes(const struct lending *x, const struct project_service *
 	}
 }
 
-/* Returns the node whose volumes the task may gain, or NULL. */
+/* Returns the node whose volumes, although mounted only by other services, the task may become
+ * pinned to; or NULL. */
 static const char *find_lending_node(struct pass *pass, struct project_service *r,
 				     const struct task *t, const struct list *of_group)
 {
@@ -456,8 +465,8 @@ static const char *find_lending_node(struct pass *pass, struct project_service *
 	return lead ? lead->data_id : NULL;
 }
 
-/* Returns true if the two services should keep separate copies. A single set needs a copy's node
- * that fits both, and a constraint may leave none. */
+/* Returns true if the two services' volumes should be copied separately. To copy them together, one
+ * node would have to fit both services, and a constraint may leave none. */
 static bool keep_own_copies(struct pass *pass, struct project_service *a, struct project_service *b)
 {
 	if (!neighbours_is_copied(pass, a) || !neighbours_is_copied(pass, b))
@@ -467,8 +476,8 @@ static bool keep_own_copies(struct pass *pass, struct project_service *a, struct
 	       !has_folder_within(a, b) && !has_folder_within(b, a);
 }
 
-/* Adds the volumes of the neighbours that have a copy or, if is_copied is false, of those without
- * one. */
+/* Pins the task to the volumes of the services that must share a host with r: of those whose data
+ * has a failover copy or, if is_copied is false, of those without one. */
 static void borrow_volumes(const struct lending *x, struct project_service *r, bool is_copied)
 {
 	const bool may_stay = project_service_needs_host(r) && !r->volumes.count;
@@ -483,7 +492,8 @@ static void borrow_volumes(const struct lending *x, struct project_service *r, b
 	}
 }
 
-/* A quick check that does not analyse the project. s may be NULL. */
+/* Returns true if s may have to share a host with another service. This quick check does not
+ * analyse the project. s may be NULL. */
 static bool may_have_neighbours(struct pass *pass, const struct service *s)
 {
 	const struct list needs = s ? affinity_label_read(pass->arena, &s->spec) : (struct list){};
@@ -505,8 +515,8 @@ void neighbours_add_volumes(struct pass *pass, const struct task *t, const struc
 				   volumes, t->status.state >= TASK_ASSIGNED };
 	const uint32_t count = volumes->count;
 
-	/* Copied volumes are added first: a task must not wait for a neighbour that cannot
-	 * follow. */
+	/* Volumes with a failover copy are added first: a task must not wait for a service whose
+	 * data cannot follow a failover. */
 	borrow_volumes(&x, r, true);
 	if (volumes->count == count && !neighbours_is_copied(pass, r))
 		borrow_volumes(&x, r, false);

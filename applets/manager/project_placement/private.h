@@ -13,7 +13,8 @@
 #include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/settings.h"
 
-/* A project's home, in one pass. */
+/* A project's home, which is the node for its one-replica services, as computed in one pass of the
+ * control loops. */
 struct project_home {
 	/* The home in the project's record, or the new home of this pass. Its node_id is NULL
 	 * if the project needs no home. */
@@ -34,8 +35,9 @@ struct project_home {
 struct project_service {
 	const struct service *service;
 	const char *project;
-	const struct project_move *move; /* the operator's last choice of its host, or NULL */
-	struct list needs; /* struct affinity_need */
+	/* the operator's last choice of a host for the project, or NULL */
+	const struct project_move *move;
+	struct list needs; /* struct affinity_need: its host-dependent settings */
 	/* The services of its project, as an array sorted by name. */
 	struct project_service *first, *end;
 	struct project_home *home; /* set only in `first`; NULL until project_home_find */
@@ -49,13 +51,15 @@ struct project_service {
 	int is_one_off;
 	int has_replicas; /* several, or an autoscaled number */
 	int is_single; /* one replica or a job, and the file does not place it */
-	/* struct mounted: the volumes of its group, to which all its replicas are pinned */
+	/* struct mounted: the volumes of the service and its sidecar group, to which all its
+	 * replicas are pinned */
 	struct list volumes;
 	int has_loose_data; /* it has a volume on each node */
 	const char *data_id; /* the node of these volumes, or NULL */
 	/* the host-dependent setting that all its replicas have, or NULL */
 	const struct affinity_need *host_need;
-	/* The node that has met this need so far, also before the service got replicas; or NULL. */
+	/* The node that has provided host_need so far, also before the service got replicas; or
+	 * NULL. */
 	const char *needed_id;
 	const char *site_id; /* the node of its newest task, unless that task must leave; or NULL */
 	bool was_placed; /* one of its tasks has got a node */
@@ -63,7 +67,7 @@ struct project_service {
 	int has_group_volumes; /* one of its tasks has group_volumes */
 };
 
-/* What a pass has found out so far. */
+/* The projects and services that this pass of the control loops has analysed so far. */
 struct project_services {
 	/* the first service of each project listed so far; sorted */
 	struct project_service **projects;
@@ -102,14 +106,15 @@ struct project_service *project_service_first(struct pass *pass, const char *pro
  * project. */
 struct project_service *project_service_next_project(struct pass *pass,
 						     const struct project_service *r);
-/* Returns the swarm's struct sharer, sorted by what they share. */
+/* Returns a struct sharer for each volume or path that any service shares with others, sorted by
+ * that volume or path. */
 const struct list *project_service_sharers(struct pass *pass);
-/* Returns the swarm's services for which project_service_is_watcher holds, as sorted struct
- * project_service *. */
+/* Returns all one-replica services with the engine's socket (project_service_is_watcher), as a
+ * sorted list of struct project_service *. */
 const struct list *project_service_watchers(struct pass *pass);
 /* Returns true if a comes first, by project and name. */
 bool project_service_precedes(const struct project_service *a, const struct project_service *b);
-/* Returns the service's entry, after project_service_study; or NULL. s may be NULL. */
+/* Returns the service's analysed placement (see project_service_study), or NULL. s may be NULL. */
 struct project_service *project_service_find(struct pass *pass, const struct service *s);
 /* Returns true for a one-replica service that sees its host's containers through the engine's
  * socket. */
@@ -140,7 +145,8 @@ bool project_service_is_lifted(const struct state *s, const char *node_id);
 /* Returns true if the node has the labels, platform and devices for the service and its group. */
 bool project_service_fits(struct pass *pass, const struct project_service *r, const char *node_id);
 /* Returns the node of the first of these volumes (struct mounted) that has data, or NULL. If
- * followed is 1, checks the volumes that the task only follows; otherwise the others. */
+ * followed is 1, checks only the volumes with is_followed, which the task runs beside without
+ * influencing them; otherwise the others. */
 const char *project_service_locate(const struct state *s, const struct list *volumes, int followed);
 /* Returns the node with r's data, or else the node to which it is pinned, or else the node of its
  * newest task, or NULL. */
@@ -170,18 +176,19 @@ enum tie {
 };
 
 /* In the next functions, `first` is the first service of a project that has been analysed. */
-/* Returns the service with that tie to the node, or NULL. */
+/* Returns a service of the project that is kept on the node for the reason `tie`, or NULL. */
 const struct project_service *home_rules_find_tied(struct pass *pass, struct project_service *first,
 						   enum tie tie, const char *node_id);
-/* Returns the node to which most services have that tie, preferably an available node; or
- * NULL. */
+/* Returns the node on which most of the project's services are kept for the reason `tie`,
+ * preferably an available node; or NULL. */
 const char *home_rules_find_host(struct pass *pass, struct project_service *first, enum tie tie);
 /* Returns the node of the other project's service that the project must run beside, or NULL. */
 const char *home_rules_find_leader(struct pass *pass, struct project_service *first);
 /* Returns a clause that says why r's data or host-dependent setting makes its host the home. r must
  * have one of the two. */
 const char *home_rules_explain_tie(struct pass *pass, const struct project_service *r);
-/* Chooses a home. Its node_id is NULL if no node or no service qualifies. */
+/* Chooses the project's home node. The result's node_id is NULL if no node or no service
+ * qualifies. */
 struct stored_home home_rules_choose(struct pass *pass, struct project_service *first);
 /* Returns the number of services that belong on the home, and have had no node so far. */
 uint32_t home_rules_count_awaited(struct pass *pass, struct project_service *first);
@@ -212,25 +219,29 @@ const struct neighbours *neighbours_find(struct pass *pass, struct project_servi
 /* Returns true if r's data is copied. r->neighbours must be set. Data without a copy only follows
  * copied data, so it never hinders a failover. */
 bool neighbours_is_copied(struct pass *pass, struct project_service *r);
-/* Returns how many members of p fit the node. */
+/* Returns how many of these services, which must share a host, fit the node. */
 uint32_t neighbours_count_fitting(struct pass *pass, const struct neighbours *neighbours,
 				  const char *node_id);
-/* Returns the member whose node r should use, which may be r itself. Returns NULL if r has no
- * neighbours, or if no member has a node that fits r. */
+/* Among the services that must share a host with r, returns the one whose node r should use, which
+ * may be r itself. Returns NULL if there are no other such services, or if none has a node that
+ * fits r. */
 const struct project_service *neighbours_lead(struct pass *pass, struct project_service *r);
-/* Returns a member other than r on the node of neighbours_lead, or NULL. */
+/* Returns another service that must share a host with r, and is on the node that r should use (see
+ * neighbours_lead); or NULL. */
 const struct project_service *neighbours_beside(struct pass *pass, struct project_service *r);
-/* Returns a neighbour at another place than node_id, to which r could come; or NULL. */
+/* Returns a service that must share a host with r, but is on another node than node_id, to which r
+ * could move; or NULL. */
 const struct project_service *neighbours_apart(struct pass *pass, struct project_service *r,
 					       const char *node_id);
-/* Returns the setting because of which r must run with the other member. */
+/* Returns the setting because of which r must run on the same host as `other`. */
 const struct affinity_need *neighbours_reason(const struct project_service *r,
 					      const struct project_service *other);
-/* Returns the one home that counts for neighbours of several projects. */
+/* Returns the home node that applies to these services, which must share a host but may belong to
+ * several projects. */
 const struct project_home *neighbours_home(struct pass *pass, const struct neighbours *neighbours);
-/* Returns the neighbour because of which r would leave the node `to` again, although neither has
- * data or depends on its host: the neighbour cannot run there, or its project's home takes
- * precedence. Otherwise returns NULL. */
+/* Returns a service that must share a host with r, and because of which r would leave the node `to`
+ * again, although neither has data or depends on its host: that service cannot run there, or its
+ * project's home takes precedence. Otherwise returns NULL. */
 const struct project_service *neighbours_find_objector(struct pass *pass, struct project_service *r,
 						       const char *to);
 /* Returns true if another project's data or host-dependent setting keeps a service without data
@@ -238,9 +249,10 @@ const struct project_service *neighbours_find_objector(struct pass *pass, struct
  * stays behind. */
 bool neighbours_is_held_by_other_project(struct pass *pass, const struct project_service *r,
 					 const char *to);
-/* Returns true if the node fits r and all its neighbours. */
+/* Returns true if the node fits r and all services that must share a host with r. */
 bool neighbours_all_fit(struct pass *pass, struct project_service *r, const char *node_id);
-/* Returns true if r's neighbours will come along by themselves when r goes to that node. */
+/* Returns true if the services that must share a host with r will come along by themselves when r
+ * goes to that node. */
 bool neighbours_would_follow(struct pass *pass, struct project_service *r, const char *node_id);
 
 /* ---- affinity_report.c ---- */
@@ -253,14 +265,14 @@ bool neighbours_would_follow(struct pass *pass, struct project_service *r, const
 /* Returns a clause with the service's name, and its data or else its host-dependent setting. r must
  * have one of the two. */
 const char *affinity_report_hold(struct pass *pass, const struct project_service *r);
-/* These two return why a task waits for its own host, or for a neighbour's host. `what` is the
- * obstacle there. */
+/* These two return why a task waits for the host that it depends on, or for the host of `other`, a
+ * service that it must run beside. `what` is the obstacle there. */
 const char *affinity_report_host(struct pass *pass, const struct project_service *r,
 				 const char *node_id, const char *what);
 const char *affinity_report_neighbour(struct pass *pass, const struct project_service *r,
 				      const struct project_service *other, const char *what);
-/* Returns why a task waits when it depends on a host that the volumes it follows have left.
- * `volumes` are those to which it is pinned. */
+/* Returns why a task waits when it depends on one host, but the volumes of a service that it must
+ * run beside have moved to another. `volumes` are those to which the task is pinned. */
 const char *affinity_report_left_behind(struct pass *pass, struct project_service *r,
 					const struct list *volumes);
 #endif

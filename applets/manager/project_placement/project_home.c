@@ -92,7 +92,8 @@ static enum home_event classify_home(struct pass *pass, struct project_service *
 		return HOME_STAYS;
 	if (home_rules_find_host(pass, first, TIE_DATA))
 		return HOME_DATA_LEFT;
-	/* These services wait for their host, and the others return to them. */
+	/* Services with data on the home node, or that depend on it, wait for that node. So it
+	 * stays the home, and the other services return to it. */
 	if (has_data_on(pass, first, home->node_id) ||
 	    home_rules_find_tied(pass, first, TIE_NEED, home->node_id))
 		return HOME_STAYS;
@@ -207,7 +208,8 @@ void project_home_note_assigned(struct project_service *r)
 {
 	const struct project_home *home = r->first->home;
 
-	/* The other services join a task that could not go to the home. */
+	/* If a task could not go to the project's home node, discard the cached home. It is
+	 * computed again, so that the other services join that task. */
 	if (home && !is_same_node(home->node_id, r->site_id))
 		r->first->home = nullptr;
 }
@@ -256,7 +258,8 @@ bool project_home_store(struct pass *pass, const char *project)
 
 /* ---- before a deploy ---- */
 
-/* Returns the host of the data that a project without an open home already has, or nullptr. */
+/* Returns a node for a project whose services give it none: its stored home if that accepts tasks,
+ * or else an available node with its data; or nullptr. */
 static const char *find_data_host(const struct state *s, const struct stored_home *old,
 				  const struct strings *data_nodes)
 {

@@ -41,8 +41,8 @@ struct home_answer {
 	const char *refusal; /* why the release must wait for a move; or NULL */
 };
 
-/* `up` must send files to the home before it deploys, so a project without a home gets one now,
- * unless pass->txn is NULL. The request has at least one spec. */
+/* Returns the node to which `up` must send the project's files before it deploys. A project without
+ * a home node gets one now, unless pass->txn is NULL. The request has at least one spec. */
 struct home_answer project_home_answer(struct pass *pass, const char *project,
 				       const struct home_request *request);
 #endif

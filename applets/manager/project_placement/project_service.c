@@ -68,7 +68,8 @@ static struct project_service *list_project(struct pass *pass, const char *proje
 		return NULL;
 	const struct project_record *record = state_project(pass->state, project);
 	struct project_service *all = arena_array(pass->arena, count, sizeof(*all));
-	const char *name = stacks_name_of(services[0]); /* the argument may not last */
+	/* `project` may not outlive the result, so borrow the name from the service */
+	const char *name = stacks_name_of(services[0]);
 
 	qsort(services, count, sizeof(void *), compare_names);
 	for (uint32_t i = 0; i < count; i++)
@@ -254,15 +255,15 @@ static void study_volumes(struct pass *pass, struct project_service *r, const st
 		r->volumes.items =
 			arena_grow(pass->arena, r->volumes.items, r->volumes.count, sizeof(*m));
 		*LIST_AT(&r->volumes, struct mounted, r->volumes.count++) = *m;
-		if (!r->data_id &&
-		    persistent_path(m->name)) /* a new folder's node is already decided */
+		if (!r->data_id && persistent_path(m->name)) /* decided by folder_origin.h */
 			r->data_id = folder_origin_first_home(
 				pass, s, v ? v : &(struct volume){ .name = m->name });
 	}
 }
 
-/* Returns true if the task shows which host its service needs. A task that began before its service
- * had such settings has neither field set; then its own node has met all its needs. */
+/* Returns true if the task shows which host its service depends on. A task that began before its
+ * service had host-dependent settings has neither needed_host nor follows_home; then the task's own
+ * node is that host. */
 static bool tells_of_host(const struct task *t)
 {
 	if (t->replaces && (task_is_dead(t) || t->desired_state != TASK_READY))

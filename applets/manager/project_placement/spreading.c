@@ -90,7 +90,8 @@ static uint32_t count_tasks_on(const struct state *s, const struct project_servi
 	return count;
 }
 
-/* Projects that share data move as one, under the name of the first. */
+/* Adds a project to those that may be moved. Projects that share data move as one, under the name
+ * of the first. */
 static void add_project(struct spreading *x, struct project_service *first)
 {
 	struct pass *pass = x->pass;

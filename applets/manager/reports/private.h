@@ -3,8 +3,8 @@
 #define SB_APPLETS_MANAGER_REPORTS_PRIVATE_H
 #include "applets/manager/reports/reports.h"
 
-/* Returns 1 if the encoded report exceeds `max` bytes. A change that fits into no transaction would
- * block all others. */
+/* Returns 1 if the encoded report exceeds `max` bytes. The caller must not store such a report: a
+ * change that fits into no transaction would block all others. */
 static inline int is_too_long(const struct table *table, const void *news, size_t max)
 {
 	struct json_writer w;
@@ -32,7 +32,8 @@ void task_statuses_done(struct reports *t);
 				     const struct session_report *report);
 /* Marks nodes as down whose grace period is over. */
 void node_liveness_expire(struct reports *t, const struct state *s, uint64_t now_ms);
-/* Managers' addresses come from Raft's configuration, not from reports, and may have changed. */
+/* Checks whether the managers' addresses have changed. They come from Raft's configuration, not
+ * from the nodes' reports. */
 void node_liveness_check_managers(struct reports *t, const struct api_context *view);
 void node_liveness_write(struct reports *t, const struct api_context *view,
 			 const struct manager_config *config, uint64_t now_ms);
@@ -40,7 +41,8 @@ void node_liveness_settle(struct reports *t, const struct api_context *view,
 			  const struct manager_config *config);
 void node_liveness_done(struct reports *t);
 
-/* Returns how many attachments the node has, or has asked for. */
+/* Returns how many network attachments the node has, or has asked for, for containers outside any
+ * service. */
 uint32_t attachments_count(const struct reports *t, const struct state *s, const char *node_id);
 [[nodiscard]] int attachments_note(struct reports *t, const struct state *s, const char *node_id,
 				   const struct task *in);

@@ -1,8 +1,8 @@
-/* audit_log.h - who has done what: the latest entries, as a part of the replicated state. Pure.
+/* audit_log.h - who has done what: the latest audit entries, in the replicated state. Pure.
  *
- * An entry is a part of the transaction that makes its change, so the swarm stores both or neither.
- * Entries are not objects: they never change, and an object would need five times the memory.
- * ../api/audit.h creates and lists them.
+ * An audit entry is a part of the transaction that makes its change, so the swarm stores both or
+ * neither. Entries are not objects: they never change, and an object would need five times the
+ * memory. ../api/audit.h creates and lists them.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_AUDIT_LOG_H
 #define SB_APPLETS_MANAGER_STATE_AUDIT_LOG_H
@@ -40,7 +40,8 @@ void audit_log_done(struct audit_log *log);
 void audit_log_add(struct audit_log *log, const struct audit_entry *entry);
 /* Returns the number of the oldest entry; log->last + 1 if the log is empty. */
 uint64_t audit_log_first(const struct audit_log *log);
-/* Returns an entry that the log has. Its texts are borrowed until the next audit_log_add. */
+/* Returns the audit entry with this number, which the log must contain. Its texts are borrowed
+ * until the next audit_log_add. */
 struct audit_entry audit_log_at(const struct audit_log *log, uint64_t number);
 /* These two write and read an entry as [TIME, TEXT...], for transactions and snapshots. The parser
  * allocates the texts in `a`, and returns 0 or ERR_INVALID. */

@@ -113,7 +113,7 @@ static struct named_services find_named_services(struct arena *a, const struct s
 		arena_str(a, slice_has_prefix(host, "tasks.") ? slice_after(host, "tasks.") : host);
 	struct named_services found = { 0 };
 
-	if (asker && *name) /* the state may lack the asker, or have its former spec */
+	if (asker && *name) /* the state may lack the service `asker`, or have its former spec */
 		weigh_named_service(s, asker, asker, name, &found);
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e && *name; e = map_next(e)) {
 		const struct service *other = state_entry(e);
@@ -139,10 +139,12 @@ const char *auth_server_complete(struct arena *a, const struct state *s,
 	struct named_services found = find_named_services(a, s, asker ? &asker->spec : NULL, host);
 	int is_barred = found.is_tied || (asker && asker->has_near_auth && is_stranger(&found));
 
-	/* Only Traefik's own networks would tell which of the two is meant. */
+	/* In a shared middleware, refuse a name that is one service's name and another's alias:
+	 * only Traefik's own networks would tell which of the two is meant. */
 	is_barred |= is_shared && found.nearness == FAR_NAME && is_stranger(&found) &&
 		     found.has_far_alias;
-	/* A name with a dot may be the host of a route, too. */
+	/* Leave the address unchanged if it names no service. A name with a dot may also be the
+	 * host of a route, so it is not made invalid for matching a distant service's alias. */
 	if (!found.best || (found.nearness == FAR_ALIAS &&
 			    (!is_shared || (is_barred && memchr(host.data, '.', host.len)))))
 		return address;

@@ -21,8 +21,8 @@ struct strings auth_server_addresses(struct arena *a, const struct service_spec 
  * routes may use the address, through a middleware. */
 const char *auth_server_complete(struct arena *a, const struct state *s,
 				 const struct service *asker, const char *address, int is_shared);
-/* Returns the name of a service outside the spec's networks that a short name in its addresses
- * leads to, borrowed; or NULL. */
+/* Returns the name of a service to which a short name in the spec's authentication addresses
+ * resolves, although it shares no network with the spec; or NULL. The name is borrowed. */
 const char *auth_server_find_stranger(struct arena *a, const struct state *s,
 				      const struct service_spec *spec);
 /* Returns has_near_auth for a service that is being deployed. a: scratch memory. */

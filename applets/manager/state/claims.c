@@ -1,5 +1,7 @@
-/* Implements claims.h. Routes first lose names, and then become guests: the loss of a host may give
- * a route the conditions of another. */
+/* Implements claims.h. A "name" is a host, a host pattern, or a port and path; a "turn" is the
+ * number of the deploy that got it. Routes first lose the names that other stacks own, and only
+ * then are adapted as guest routes, because the loss of a host may give a route the same conditions
+ * as another. */
 #include "applets/manager/state/claims.h"
 #include <stdlib.h>
 #include "applets/manager/state/claims_inheritance.h"
@@ -11,11 +13,12 @@
 #include "applets/lib/model/settings.h"
 #include "applets/lib/model/volume.h"
 
-#define WAITING UINT64_MAX /* the turn of a name that waits for a deploy */
+/* stored instead of a deploy's number while a lost name waits for a deploy */
+#define WAITING UINT64_MAX
 #define NO_HOST "port " /* begins the names of a route without a host */
 #define PATTERN "host " /* begins a condition on the host, which is a name, too */
 
-/* One route's claim to one name. */
+/* One route's claim to one name: a host, a host pattern, or a port and path. */
 struct claim {
 	const char *name;
 	uint64_t turn;
@@ -31,9 +34,9 @@ struct settling {
 	const struct traefik_shared *shared;
 	const struct route_cache *cache;
 	const struct claims_deploy *deploy;
-	uint64_t turn; /* of the deploy */
+	uint64_t turn; /* the number of the current deploy */
 	const char *stack; /* the stack whose names are in `had`; NULL at first */
-	struct map had; /* name -> its turn before the deploy */
+	struct map had; /* route's name -> the number of the earlier deploy that got it */
 	struct map ordering; /* subject of a certificate -> its earliest claim */
 	int is_exclusive, is_left;
 	struct claim *claims; /* by name, then the earliest first */
@@ -61,8 +64,8 @@ static const char *stack_or_else(const struct service *s, const char *otherwise)
 	return stack ? stack : otherwise;
 }
 
-/* Returns the turn in which the service got the name. A name that came without a deploy, through a
- * rollback or a middleware, has the turn of the last deploy. */
+/* Returns the number of the deploy ("turn") in which the service got this host or port. A name that
+ * came without a deploy, through a rollback or a middleware, has the number of the last deploy. */
 static uint64_t find_stored_turn(const struct service *s, const char *name)
 {
 	uint64_t turn;
@@ -134,8 +137,8 @@ static void note_former_names(struct settling *x, const struct service *s)
 	}
 }
 
-/* Notes the names that the stack had before the deploy. The stack "" means the services outside
- * stacks, which the index lists one by one. */
+/* Notes the hosts and ports that the stack's routes claimed before the deploy. The stack "" means
+ * the services outside stacks, which the index lists one by one. */
 static void note_stack_names(struct settling *x, const char *stack)
 {
 	const struct state *before = x->deploy->before;
@@ -150,8 +153,9 @@ static void note_stack_names(struct settling *x, const char *stack)
 			note_former_names(x, state_entry(e));
 }
 
-/* Returns a deployed service's turn for the name. It inherits the turns of its whole stack, because
- * a host may move between the stack's services. */
+/* Returns the number of the deploy from which a deployed service's claim to this host or port
+ * dates. It inherits the claims of its whole stack, because a host may move between the stack's
+ * services. */
 static uint64_t find_deployed_turn(struct settling *x, const struct service *s, const char *name)
 {
 	const char *stack = stack_or_else(s, "");
@@ -272,8 +276,9 @@ static bool are_competing(const struct claim *a, const struct claim *b)
 	       !are_of_one_stack(a, b) && guest_route_overlaps(*a->route, *b->route);
 }
 
-/* Returns true if the owner's reserved name blocks c. The paths of a missing route are unknown, so
- * the reservation blocks only claims that ask for the name now. */
+/* Returns true if c is blocked by the earlier claim `owner`, whose route is missing because of a
+ * mistake in its labels. The paths of a missing route are unknown, so it blocks only claims that
+ * ask for the host now. */
 static bool is_reserved_against(const struct settling *x, const struct claim *c,
 				const struct claim *owner)
 {
@@ -305,8 +310,8 @@ static const char *describe_owner(struct settling *x, const struct claim *owner)
 			    stack_or_else(s, s->spec.name));
 }
 
-/* Adds a finding for a claim to a name that its owner does not share. Returns true if the claim
- * gets no requests. */
+/* Reports that c claims a host which belongs to the earlier claim `owner` and is not shared.
+ * Returns true if c's route gets no requests for it. */
 static bool judge_intruder(struct settling *x, const struct claim *c, const struct claim *owner)
 {
 	const struct service *s = owner->by->service;
@@ -331,7 +336,7 @@ static void replace_route(struct lb_route **route, const char *text)
 		*route = NULL;
 }
 
-/* What becomes of the claims of one service to one name. */
+/* What becomes of one service's claims to one host or port. */
 enum claims_outcome {
 	NAME_KEPT, /* alone, or beside another stack */
 	NAME_TAKEN_OVER, /* by this deploy, from a stack that has left it */
@@ -342,24 +347,27 @@ enum claims_outcome {
 /* Classifies a claim with which no earlier claim competes. */
 static enum claims_outcome classify_free_name(const struct settling *x, const struct claim *c)
 {
-	/* Only exclusive hosts make a route wait. */
+	/* Only with the swarm's setting for exclusive hosts does a route wait for another
+	 * deploy. */
 	if (!x->is_exclusive)
 		return NAME_KEPT;
 	if (!*c->route)
 		return NAME_KEPT;
-	/* The owner may be down for a moment, and its requests must not go to another stack. */
+	/* The stack that had the host may be down only for a moment, and its requests must not go
+	 * to another stack. */
 	if (c->turn == WAITING)
 		return NAME_LOST_UNTIL_DEPLOY;
 	/* Traefik decides about its own routes. */
 	if (c->is_left)
 		return NAME_KEPT;
-	/* A deploy ends the wait. */
+	/* Only a deploy can take over a host for which the service has been waiting. */
 	if (!c->by->is_deployed)
 		return NAME_KEPT;
 	return find_stored_turn(c->by->service, c->name) == WAITING ? NAME_TAKEN_OVER : NAME_KEPT;
 }
 
-/* Adds a finding for each owner that does not share the name, until one refuses it. */
+/* Decides whether one service's claims to a host (begin to end) succeed. Reports each earlier stack
+ * that has the host and does not share it, until one of them refuses the claim. */
 static enum claims_outcome classify_service_claims(struct settling *x, const struct claim *begin,
 						   const struct claim *end)
 {
@@ -378,7 +386,8 @@ static enum claims_outcome classify_service_claims(struct settling *x, const str
 	return has_owner ? NAME_KEPT : classify_free_name(x, begin);
 }
 
-/* Only a deploy stores a turn. */
+/* Stores in the service the number of the deploy from which its claim dates, if the service is
+ * being deployed. */
 static void store_turn(struct settling *x, const struct claim *c, uint64_t turn)
 {
 	if (c->by->is_deployed)
@@ -386,7 +395,8 @@ static void store_turn(struct settling *x, const struct claim *c, uint64_t turn)
 					    arena_printf(x->arena, "%ju", turn));
 }
 
-/* A route that was withdrawn at another name gives up its turn at this one. */
+/* Stores that the service keeps this host or port. A route that was withdrawn because of another
+ * host gives up its seniority at this one. */
 static void keep_name(struct settling *x, const struct claim *c)
 {
 	const bool is_withdrawn = !*c->route && !c->is_reserved;
@@ -405,8 +415,8 @@ static void lose_name(struct settling *x, struct claim *begin, const struct clai
 	}
 }
 
-/* Judges the claims of one service to one name. It keeps all or none: an open route must not get
- * the requests of a protected one. */
+/* Judges the claims of one service to one host or port. The service keeps all or none: an open
+ * route must not get the requests of a protected one. */
 static void judge_service_claims(struct settling *x, struct claim *begin, const struct claim *end)
 {
 	switch (classify_service_claims(x, begin, end)) {
@@ -440,7 +450,8 @@ static bool is_guest_claim(const struct claim *c, const struct claim *owner)
 	return are_competing(c, owner) && (c->turn || are_sharing(c, owner));
 }
 
-/* Returns a condition for the owner's hosts if c takes them without naming them; else NULL. */
+/* Returns a condition that matches the host `name` of an earlier stack, if c's route would take
+ * that host's requests without naming it; else NULL. */
 static const char *describe_taken_hosts(struct arena *a, const struct claim *c, const char *name)
 {
 	int is_wildcard = *name == '*';
@@ -482,7 +493,8 @@ static void spare_named_hosts(struct settling *x, const struct claim *c)
 	}
 }
 
-/* Notes that a guest route inherits the owner's access rules, so that the deploy can report it. */
+/* Notes that a route at another stack's host inherits that stack's access rules, so that the deploy
+ * can report it. */
 static void note_lent_guards(struct settling *x, const struct claim *c, const struct claim *owner)
 {
 	const char *text = arena_printf(

@@ -20,7 +20,8 @@
 #include "applets/lib/routes/route.h"
 #include "applets/lib/routes/route_cache.h"
 
-enum claims_weight { CLAIMS_NOTE, CLAIMS_NOTICE, CLAIMS_WARNING }; /* a note is only for a deploy */
+/* a note is shown only during a deploy */
+enum claims_weight { CLAIMS_NOTE, CLAIMS_NOTICE, CLAIMS_WARNING };
 
 struct claims_finding {
 	enum claims_weight weight;
@@ -43,7 +44,8 @@ struct claimant {
 	/* the routes for the nodes, without those that are left to Traefik */
 	struct strings served;
 	struct claims_ports ports; /* the ports of `served` */
-	struct labels claims; /* each name with its turn, for the service to store */
+	/* each host or port that its routes claim, with the number of the deploy that got it */
+	struct labels claims;
 	struct claims_finding *findings;
 	/* sentences about what its routes inherit from other services' routes */
 	struct strings inherited;
@@ -69,8 +71,9 @@ struct claims_deploy {
 };
 
 uint64_t claims_next_turn(const struct state *s);
-/* Resolves the claims of all services, and returns their routes in `a`. The result outlives the
- * state, but borrows from the cache. cache and deploy may be NULL. */
+/* Decides which stack may use each host and port of all services' routes, and returns the resulting
+ * routes in `a`. The result outlives the state, but borrows from the cache. cache and deploy may be
+ * NULL. */
 const struct claims *claims_settle(struct arena *a, const struct state *s,
 				   const struct traefik_shared *shared,
 				   const struct route_cache *cache,
@@ -78,7 +81,8 @@ const struct claims *claims_settle(struct arena *a, const struct state *s,
 /* Works like route_cache_parse, for one of the service's route texts. */
 [[nodiscard]] int claims_parse_route(const struct claimant *by, const char *text,
 				     struct lb_route **route);
-/* Returns a service's entry; an empty one if it has no labels for routes. */
+/* Returns the routes and findings of the service with this id; an empty result if it has no labels
+ * for routes. */
 const struct claimant *claims_find(const struct claims *all, const char *id);
 /* Returns true if the published port conflicts with one of `ports`. */
 bool claims_has_port(const struct claims_ports *ports, const struct port_config *published);

@@ -4,7 +4,7 @@
 #include "applets/lib/routes/restrictions.h"
 #include "http/parse.h"
 
-/* Where the result for one route goes. */
+/* A parsed route that may be rewritten, and the service that receives the findings about it. */
 struct route_place {
 	struct claimant *by;
 	struct lb_route **route;

@@ -1,7 +1,8 @@
 /* claims_inheritance.h - what the routes of different services inherit from each other. Pure.
  *
- * This is a part of claims.c. lib/routes/inheritance.h has the rule. It applies to the services
- * with the mark inherits_guards; for the others, it only says what they lack.
+ * This is a part of claims.c. A route inherits the access rules of the routes whose requests it
+ * takes (lib/routes/inheritance.h). That applies to the services with inherits_guards set; for the
+ * others, this module only reports what they lack.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_CLAIMS_INHERITANCE_H
 #define SB_APPLETS_MANAGER_STATE_CLAIMS_INHERITANCE_H

@@ -1,4 +1,5 @@
-/* Implements former_contents.h. The name is the salt, so that all versions agree on a hash. */
+/* Implements former_contents.h. The secret's or config's name is the salt, so that all its versions
+ * compute the same hash for one content. */
 #include "applets/manager/state/former_contents.h"
 #include <string.h>
 #include "applets/lib/model/volume.h"

@@ -10,11 +10,13 @@
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/state/state.h"
 
-/* Returns `former` for an object that gets its name now; in a. It is empty outside a stack, and
- * below PAYLOAD_FORMER_LEVEL. */
+/* Returns the hashes of the earlier contents under the name of `heir`, a secret or config that gets
+ * this name now. That is its field `former`; in a. The list is empty outside a stack, and below
+ * PAYLOAD_FORMER_LEVEL. */
 struct strings former_contents_list(struct arena *a, const struct state *s, enum object_kind kind,
 				    const struct payload *heir);
-/* Returns `secret_contents` for the newest revision of a project that goes down; in a. */
+/* Returns the hashes of all contents that the secrets of a project have had, for `secret_contents`
+ * of its newest revision when the project goes down; in a. */
 struct labels former_contents_of_revision(struct arena *a, const struct state *s,
 					  const struct revision *r);
 /* Returns true if an earlier object with p's name had this content. `digest` is the SHA-256 of the

@@ -12,9 +12,10 @@
 
 struct group_member {
 	const struct service *service;
-	struct list shares; /* struct share; a member without any is a root */
-	uint64_t owners; /* a bit for the index of each owner that exists */
-	uint64_t needs; /* like `owners`, but including indirect owners */
+	/* struct share: what it shares of other services; none for a main service */
+	struct list shares;
+	uint64_t owners; /* a bit for the index of each existing member that it is a sidecar of */
+	uint64_t needs; /* like `owners`, but including their main services in turn */
 	int is_owner; /* the member has a sidecar */
 	int must_run; /* a sidecar shares one of its namespaces */
 };

@@ -141,7 +141,7 @@ const struct mounted *mounted_find(const struct list *all, const char *name)
 	return NULL;
 }
 
-/* Returns true if all slots mount a volume of just that name. */
+/* Returns true if all replicas mount a volume of just that name. */
 static bool has_plain_volume(const struct container_spec *c, const char *name)
 {
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
@@ -153,7 +153,7 @@ static bool has_plain_volume(const struct container_spec *c, const char *name)
 	return false;
 }
 
-/* A slot's number is in its volume's name, so only the numbers in that name are tried. */
+/* A replica's number is a part of its volume's name, so only the numbers in that name are tried. */
 bool mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot)
 {
 	if (has_plain_volume(s->spec.task_template.container_spec, name)) {

@@ -11,16 +11,18 @@
 
 struct state;
 
-/* The type of a mount in task.group_volumes that the task only follows. */
+/* The type of a mount in task.group_volumes that the task must run beside, without influencing it
+ * (is_followed of struct mounted). */
 #define MOUNTED_FOLLOWED "followed"
 
 struct mounted {
 	const char *name; /* with its template evaluated */
 	char id[ID_LEN + 1]; /* volume_id(name) */
 	const struct mount *mount; /* borrowed from the task */
-	int is_of_slot; /* each slot has its own */
-	int is_of_group; /* only its group or a neighbour mounts it (task.group_volumes) */
-	/* A volume of the group or a neighbour whose set ignores this task. The task stops, waits
+	int is_of_slot; /* each replica has its own volume */
+	/* only a service that must share its host mounts it (task.group_volumes) */
+	int is_of_group;
+	/* The volume belongs to a service that must share the task's host. The task stops, waits
 	 * and starts for the volume, but does not influence its copies, moves and failovers. */
 	int is_followed;
 };
@@ -28,7 +30,7 @@ struct mounted {
 /* What the tasks of a spec leave on their nodes. */
 enum local_data {
 	DATA_NONE,
-	DATA_OF_NODE, /* only volumes whose name is the same in all slots */
+	DATA_OF_NODE, /* only volumes whose name is the same for all replicas */
 	DATA_OF_SLOT,
 };
 
@@ -40,17 +42,19 @@ const char *mounted_expand(struct arena *a, const struct task *t, const char *so
 bool mounted_has_any(const struct task *t);
 /* Returns a list of struct mounted, each name once; in a. */
 struct list mounted_by_task(struct arena *a, const struct task *t);
-/* Returns true if the task only follows the volume with this name. */
+/* Returns true if the task must run beside the named volume, but does not influence its copies,
+ * moves and failovers (is_followed). */
 bool mounted_is_followed(const struct task *t, const char *name);
-/* Returns the task that this slot of the service would get, with only the members that templates
- * read. */
+/* Returns the task that the service's replica number `slot` would get, with only the members that
+ * templates read. */
 struct task mounted_slot_task(const struct service *s, uint64_t slot);
-/* Returns mounted_by_task for the task that this slot of the service would get. */
+/* Returns the local volumes (struct mounted) that the service's replica number `slot` would mount;
+ * in a. */
 struct list mounted_by_slot(struct arena *a, const struct service *s, uint64_t slot);
 /* Returns the volume with this name in a list of struct mounted, or NULL. */
 const struct mounted *mounted_find(const struct list *all, const char *name);
-/* Returns true if a slot of the service mounts the volume, or would after scaling up. Sets *slot to
- * that slot; to 0 if all slots do. slot may be NULL. a: scratch memory. */
+/* Returns true if a replica of the service mounts the volume, or would after scaling up. Sets *slot
+ * to that replica's number; to 0 if all replicas do. slot may be NULL. a: scratch memory. */
 bool mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot);
 /* Returns true for a service with at most one replica, or a job that runs one task at a time. */
 bool mounted_runs_one_task(const struct service_spec *spec);

@@ -19,8 +19,8 @@ struct retained_spec {
 /* Returns the spec to which a failed update returns: the last good one before the current spec, or
  * the previous spec if none is known. May return NULL. */
 const struct service_spec *retained_specs_fallback(const struct service *s);
-/* Appends the service's current, previous, last good and last known good spec: struct
- * retained_spec. */
+/* Appends the service's current, previous and last working spec, and the older fallback spec
+ * (reserve_spec), as struct retained_spec. */
 void retained_specs_add(struct arena *a, const struct service *s, struct list *all);
 /* Appends the retained specs of a service or a revision. object may be NULL, or of any other
  * kind. */

@@ -40,14 +40,16 @@ struct revision {
 	int rolls_back; /* the leader undoes it if it fails */
 	struct labels changes; /* service's name -> names of settings, never their values */
 	struct strings warnings; /* the warnings of a rollback */
-	/* When a single request last added to the revision; 0 for a batch. This and all members
-	 * below are internal. */
+	/* When a single API request last added to the revision; 0 if a batch of changes created it.
+	 * This and all members below are internal. */
 	int64_t extended_at;
 	int64_t began_at; /* see revisions_began_at; 0 in a history's first revision */
 	/* a deploy token made it, so its automatic rollback may also change only images */
 	int only_images;
 	int has_started; /* it was superseded while its tasks ran, within their monitor period */
-	int is_baking; /* it has succeeded, but the success can still be withdrawn, or has been */
+	/* it has succeeded but is not yet stable: the success can still be withdrawn, or has
+	 * been */
+	int is_baking;
 	struct strings culprits; /* names of the services for which its success is withdrawn */
 	/* until it succeeds: the routes that it must not break (route_faults.h) */
 	struct strings routes;
@@ -90,16 +92,18 @@ bool revisions_has_services(const struct state *s, const char *stack);
 /* Returns the last revision before r with this outcome, or NULL. */
 const struct revision *revisions_before(const struct state *s, const struct revision *r,
 					enum revision_outcome outcome);
-/* Returns the last success before r that has passed its bake time, or NULL. */
+/* Returns the last successful revision before r that has also run long enough to count as stable
+ * (BAKE_TIME_NS), or NULL. */
 const struct revision *revisions_stable(const struct state *s, const struct revision *r);
 /* Returns the revision's service with this name, or NULL. r may be NULL. */
 const struct service *revisions_service(const struct revision *r, const char *name);
 /* Returns the revision's service with the name of s, or NULL. Faster than revisions_service. */
 const struct service *revisions_namesake(const struct revision *r, const struct service *s);
-/* Returns true if a rollback has spared this one-off service: then no service waits for it. */
+/* Returns true if a rollback has left this one-off service as it was: then no service waits for
+ * it. */
 bool revisions_spare(const struct state *s, const struct service *service);
-/* Fills the two lists that a log entry omits, in `a`. s is the state after that entry, and `old` is
- * the revision as it was before the entry, or NULL. */
+/* Fills the revision's `services` and `networks`, which its Raft log entry omits, in `a`. s is the
+ * state after that entry, and `old` is the revision as it was before the entry, or NULL. */
 void revisions_complete(struct arena *a, const struct state *s, const struct revision *old,
 			struct revision *r);
 #endif

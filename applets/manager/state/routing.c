@@ -7,7 +7,8 @@
 #include "applets/lib/model/payload.h"
 #include "applets/lib/model/settings.h"
 
-/* Completes the addresses in the definitions from `first` on. */
+/* Resolves the addresses of authentication servers in the shared middleware definitions, from index
+ * `first` on. */
 static void complete_definitions(struct arena *a, const struct state *s,
 				 const struct service *definer, struct traefik_shared *shared,
 				 uint32_t first)

@@ -10,7 +10,8 @@ static inline bool sealed_is_swarm(const struct state *s)
 	return state_cluster(s) && state_cluster(s)->is_sealed;
 }
 
-/* Marks a task of a sealed drill, so that it starts only on a node that applies the seal. */
+/* Marks a task of a sealed recovery drill (manager/backups/drill_seal.h), so that it starts only on
+ * a node that is new enough to apply the drill's restrictions. */
 static inline void sealed_mark_task(struct task *t)
 {
 	t->is_sealed = 1;

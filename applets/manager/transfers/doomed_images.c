@@ -6,7 +6,7 @@
 #include "applets/manager/transfers/pushed.h"
 #include "applets/manager/transfers/transfer_plan.h"
 
-/* Returns the entry as in struct transfer_keep. */
+/* Returns the text by which a node is told to delete the image, as in struct transfer_keep. */
 static const char *spell_order(struct arena *a, const struct doomed_image *image)
 {
 	return image->name ? arena_printf(a, "%s@%s", image->name, image->id) :
@@ -37,7 +37,8 @@ void doomed_images_plan(struct transfer_plan *p, const struct state *s)
 			const struct doomed_image *image =
 				LIST_AT(&cluster->doomed_images, struct doomed_image, i);
 
-			/* A node reports a name as absent only while it has the order. */
+			/* Keep telling the node that has the image's name to delete it: a node
+			 * reports a name as absent only while it is told so. */
 			if (slice_is(e->key, image->node_id ? image->node_id : "") ||
 			    is_left_on(&p->arena, p->pushed, image, e->key.data))
 				*orders = strings_with(&p->arena, orders,
@@ -66,7 +67,7 @@ void doomed_images_run(const struct pushed *reports, struct pass *pass)
 	struct cluster cluster = *state_cluster(pass->state);
 	const struct list all = cluster.doomed_images;
 
-	/* Another pass follows a transaction that has no room for this change. */
+	/* If the transaction has no room, do nothing: another pass of the control loops follows. */
 	if (!all.count || txn_touches(pass->txn, OBJECT_CLUSTER, cluster.meta.id) ||
 	    !txn_has_room(pass->txn, 1))
 		return;

@@ -17,8 +17,10 @@ struct pushed;
 struct state;
 struct transfer_plan;
 
-/* Adds each node's order. */
+/* Adds to the plan, for each node, an order to delete the destroyed projects' images that it
+ * has. */
 void doomed_images_plan(struct transfer_plan *p, const struct state *s);
-/* Removes the entries that are done, and those of images that a service needs. */
+/* Removes images from the cluster's list of images to delete, once the nodes no longer have them,
+ * or if a service needs them. */
 void doomed_images_run(const struct pushed *reports, struct pass *pass);
 #endif

@@ -11,14 +11,15 @@
 struct image_needs {
 	struct map pushed; /* of the kind OWN_TAG_PUSHED */
 	struct map others;
-	/* private: the position of the count; all objects before this kind and id are counted */
+	/* private: how far the counting has come; all objects before this kind and id are
+	 * counted */
 	enum object_kind kind;
 	char next[ID_LEN + 1];
 };
 
 void image_needs_done(struct image_needs *x);
-/* Counts some more objects of the state. Returns true if all are counted. From the first call on,
- * call image_needs_note for each change. */
+/* Counts the images of some more of the state's objects. Returns true if all are counted. From the
+ * first call on, call image_needs_note for each change. */
 bool image_needs_read(struct image_needs *x, const struct state *s);
 void image_needs_note(struct image_needs *x, const struct change *change);
 bool image_needs_has(const struct image_needs *x, struct slice key);

@@ -1,5 +1,5 @@
-/* Implements pushed.h. A node cancels a transfer that leaves its list, so each choice below must
- * stay the same while other nodes receive the image. */
+/* Implements pushed.h. A node cancels a transfer that the leader no longer lists for it, so each
+ * choice of a source or a target below must stay the same while other nodes receive the image. */
 #include "applets/manager/transfers/pushed.h"
 #include <string.h>
 #include "applets/manager/pass/service_pass.h"
@@ -29,7 +29,8 @@ struct holding {
 struct pushed_node {
 	struct arena arena;
 	struct map holdings; /* key -> struct holding */
-	struct map absent, local; /* named keys; see struct session_image */
+	/* keys of image names that the node lacks, or has only locally; see struct session_image */
+	struct map absent, local;
 };
 
 static void free_pushed_node(struct pushed_node *n)
@@ -121,7 +122,8 @@ bool pushed_report(struct pushed *p, struct work_queue *queue, const struct stat
 	const struct node *n = state_node(s, node_id);
 	int has_images = in && in->items.count;
 
-	/* The first manager may report before its node is stored, and repeats no report. */
+	/* Store the report even for an unknown node: the first manager may report before its node
+	 * is stored, and repeats no report. */
 	if (in)
 		map_set(&p->nodes, slice_of(node_id), read_node_report(p, old, &in->items));
 	free_pushed_node(old);
@@ -162,7 +164,8 @@ bool pushed_is_lost_with(const struct pushed *p, const struct state *s, const ch
 			      ((const struct node *)state_entry(e))->status.state == NODE_DOWN;
 	}
 	arena_done(&a);
-	/* The engine's prune removes our tag even from an image that is in use. */
+	/* An image that a running task uses is not lost, even if no node reports it: the engine's
+	 * prune removes our tag even from an image that is in use. */
 	for (const struct task *t = state_service_tasks(s, service_id, &it); t && is_lost;
 	     t = state_tasks_next(&it))
 		is_lost = !(task_is_active(t) && container_state_is_up(t) &&
@@ -360,8 +363,9 @@ static void add_lenders(struct transfer_plan *p, const struct state *s, const st
 	}
 }
 
-/* Only a manager's image gets the name on the receiver. A node that already has a copy under that
- * name wants the original: another manager's copy may be older than its own. */
+/* Only an image from a manager is tagged with its name on the receiving node. A node that already
+ * has a copy under that name wants the original: another manager's copy may be older than its
+ * own. */
 void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const struct task *t,
 		       const struct strings *managers)
 {
@@ -465,8 +469,9 @@ static void find_pushed_specs(struct arena *a, const struct state *s, struct map
 	}
 }
 
-/* Nodes that have failed keep trying, and their problem stays open, until two nodes hold the
- * image. specs: empty, or from find_pushed_specs. */
+/* Orders a second copy of a pushed image that only one node has. Nodes that have failed keep
+ * trying, and their problem stays open, until two nodes hold the image. specs: empty, or from
+ * find_pushed_specs. */
 static void plan_second_copy(struct transfer_plan *p, const struct state *s, const char *key,
 			     struct map *specs, const struct strings *managers)
 {

@@ -42,20 +42,22 @@ bool pushed_is_lost_with(const struct pushed *p, const struct state *s, const ch
 bool pushed_is_local_to(const struct pushed *p, const struct state *s,
 			const struct container_spec *spec, const char *home_id,
 			const char *peer_id);
-/* These two return true if the node's last report lists that key as held, or as absent. p may be
- * NULL. */
+/* These two return true if the node's last report lists the image with that key (engine/own_tags.h)
+ * as present, or as absent. p may be NULL. */
 bool pushed_is_held(const struct pushed *p, const char *node_id, const char *key);
 bool pushed_is_absent(const struct pushed *p, const char *node_id, const char *key);
 /* Returns the keys of all images that a prune must spare, in a. */
 struct strings pushed_needed_keys(struct arena *a, const struct state *s);
 /* Stores the digests that managers have reported for the service's pushed images. */
 void pushed_run(struct service_pass *sc, const struct pushed *p);
-/* Returns true if the change may alter what pushed_plan_copies adds. */
+/* Returns true if the change may alter which images the nodes must keep or copy
+ * (pushed_plan_copies). */
 bool pushed_is_affected(const struct transfer_plan *p, const struct change *change);
 /* Adds the sources for a task that wants its image from other nodes. */
 void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const struct task *t,
 		       const struct strings *managers);
-/* Adds what each node must keep, and the transfers of second copies. */
+/* Adds to the plan the images that each node must keep, and the transfers that bring each pushed
+ * image to a second node. */
 void pushed_plan_copies(struct transfer_plan *p, const struct state *s,
 			const struct strings *managers);
 #endif

@@ -29,7 +29,7 @@ void transfer_plan_add(struct transfer_plan *p, const char *node_id, const struc
 		map_set(&p->nodes, slice_of(node_id), l);
 	}
 	if (l->count >= SESSION_TRANSFERS_MAX && x->action < TRANSFER_RESTORE)
-		return; /* the health rule "copy" names such slots */
+		return; /* the list is full; the health rule "copy" reports the volumes left out */
 	const struct transfer_message message = transfer_to_message(x);
 
 	l->items = arena_grow(&p->arena, l->items, l->count, sizeof(message));

@@ -13,7 +13,8 @@
 struct transfer_plan {
 	struct map nodes; /* read: node id -> struct list of struct transfer_message */
 	int is_due; /* call transfers_run */
-	uint64_t era; /* set by the caller: see struct node */
+	/* set by the caller: the period between restores of the managers (struct node) */
+	uint64_t era;
 	const struct pushed *pushed; /* set by the caller; NULL if no node holds images */
 	int has_images; /* services may need images that nodes hold; set when a node reports some */
 	struct map tasks; /* private, as all below: ids of the tasks that need transfers */

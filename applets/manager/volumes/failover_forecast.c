@@ -78,7 +78,7 @@ static const char *explain_staying(const struct failover_site *site, const struc
 			    service->spec.name, why);
 }
 
-/* Returns the project that would follow v, or nullptr. */
+/* Returns the project that would fail over together with v, or nullptr. */
 static const struct project_data *find_following_project(struct pass *pass, const struct volume *v)
 {
 	const struct project_data *data = project_data_of_volume(pass, v);
@@ -96,7 +96,8 @@ static void add_staying(const struct failover_site *site, const struct service *
 		*all = strings_with(site->pass->arena, all, why);
 }
 
-/* Returns the reasons why services would not follow v. set may be nullptr. */
+/* Returns the reasons why services would not fail over with v. `set` holds the volumes that are
+ * copied together with v, and may be nullptr. */
 static struct strings list_staying(const struct failover_site *site, const struct volume *v,
 				   const struct volume_set *set)
 {
@@ -111,7 +112,8 @@ static struct strings list_staying(const struct failover_site *site, const struc
 	return all;
 }
 
-/* Returns a reason if none of the set's tasks would start on the peer; else nullptr. */
+/* Returns a reason if none of the tasks that use these volumes would start on the copy's node; else
+ * nullptr. */
 static const char *explain_all_staying(const struct failover_site *site,
 				       const struct volume_set *set)
 {
@@ -156,7 +158,7 @@ static const char *check_resources(const struct starts *x, const struct task *t)
 	placing_group(&all, &next);
 	const struct candidate *c = placing_find(&all, x->to);
 
-	/* The set's own rules handle a node that accepts no tasks. */
+	/* Ignore a node that accepts no tasks (FILTER_CLOSED): set/failover.c reports that case. */
 	if (c && c->filter != FILTER_NONE && c->filter != FILTER_CLOSED)
 		why = arena_printf(pass->arena, "service %s cannot run there: %s", t->service_name,
 				   placing_explain(&all, c, 1));
@@ -175,7 +177,8 @@ static void check_image(struct starts *x, const struct task *t)
 	const char *why = arena_printf(pass->arena, "only %s has the pushed image %s so far",
 				       node_query_name(pass->state, x->from), spec->image);
 
-	/* The second copy of an image begins with its first task (transfers/pushed.h). */
+	/* An image is copied to a second node only from its first task on (transfers/pushed.h), so
+	 * for a new task, this is only a delay. */
 	if (pass->wall_ns < time_after(t->meta.created_at, COPY_GRACE_NS))
 		x->delay = x->delay ? x->delay : why;
 	else
@@ -255,7 +258,8 @@ static struct failover_forecast give_verdict(enum failover_verdict verdict, cons
 	return (struct failover_forecast){ .verdict = verdict, .to = to, .why = why };
 }
 
-/* Reports lasting obstacles first, so that `up` can show them before the first copy is complete. */
+/* Turns the answer to SET_FORESEE into a forecast. Reports lasting obstacles first, so that `up`
+ * can show them before the first copy is complete. */
 static struct failover_forecast judge_outlook(const struct failover_site *site,
 					      const struct volume *v, const struct service *service,
 					      const struct set_result *r)

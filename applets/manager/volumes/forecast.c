@@ -138,7 +138,7 @@ static struct fate foresee_lost_volume(const struct failover_site *site, const s
 				     failover_forecast_explain(site, &f)));
 }
 
-/* Returns the worst fate among the task's volumes. */
+/* Returns what a drain or an outage would do to the task: the worst result among its volumes. */
 static struct fate foresee_task(const struct failover_site *site, const struct task *t,
 				enum mishap mishap)
 {
@@ -219,7 +219,8 @@ static const char *find_known_obstacle(struct pass *pass, const struct project_d
 	return NULL;
 }
 
-/* A service without data waits for its project's failover, if there is one. */
+/* Returns what an outage would do to a service without data. It waits for its project's failover,
+ * if there is one. */
 static struct fate foresee_lost_follower(const struct failover_site *site, const struct task *t,
 					 const struct project_data *data)
 {

@@ -1,5 +1,5 @@
-/* Submits what the nodes hold to the volumes' sets. Implements the inventory parts of private.h
- * and volume_control.h.
+/* Compares the nodes' lists of their volumes with the state, and submits each difference as an
+ * event (set/volume_set.h). Implements the inventory parts of private.h and volume_control.h.
  *
  * A node's list is kept only until the state agrees with it. After that it may be outdated. */
 #include "applets/manager/volumes/private.h"
@@ -10,7 +10,8 @@
 
 enum {
 	LOOKS_PER_PASS = 20000, /* volumes to look at in one pass, which takes some ms */
-	/* the budget for changes in one pass: one for each holder and ten for each volume */
+	/* the budget for changes in one pass: ten for each volume, and one for each host with its
+	 * data */
 	WEIGHT_PER_PASS = 4000,
 	VOLUME_WEIGHT = 10,
 	REPEAT_PART = 32, /* a further change of a volume costs its first change divided by this */
@@ -30,7 +31,7 @@ struct node_list {
 	size_t displaced_bytes;
 	uint64_t store;
 	int is_whole;
-	int is_unread; /* the list is complete, but not all of it has been submitted to the sets */
+	int is_unread; /* the node's list is complete, but not all of it has been processed */
 };
 
 void inventory_forget(struct volume_control *c, const char *node_id)
@@ -148,7 +149,7 @@ static void submit_event(struct inventory *c, const struct volume *stored, struc
 		     !txn_has_room(c->store.pass->txn, count + SET_MEMBERS_MAX);
 	if (c->is_full)
 		return;
-	(void)set_store_submit(&c->store, event); /* no set refuses it */
+	(void)set_store_submit(&c->store, event); /* such an event is never refused */
 	c->weight +=
 		VOLUME_WEIGHT + (c->store.sets.count > count ? holders : holders / REPEAT_PART);
 }
@@ -165,7 +166,8 @@ static bool sort_holding(struct inventory *c, const struct volume *stored, struc
 	return false;
 }
 
-/* Returns true if the state agrees with the list. */
+/* Returns true if the state agrees with the node's list of volumes. Otherwise submits an event for
+ * each difference. */
 static bool sort_list(struct inventory *c, const char *node_id, const struct node_list *l)
 {
 	const struct state *s = c->store.pass->state;
@@ -212,7 +214,8 @@ static bool has_made_copy(const struct node_list *l, const struct volume_find *f
 	return false;
 }
 
-/* Returns true if the state agrees with the list about the node's copy of that volume. */
+/* Returns true if the state agrees with the node's list about the node's failover copy of that
+ * volume. Otherwise submits the difference as an event. */
 static bool sort_copy(struct inventory *c, const char *node_id, const struct node_list *l,
 		      const char *name, uint64_t era)
 {
@@ -221,8 +224,8 @@ static bool sort_copy(struct inventory *c, const char *node_id, const struct nod
 	const struct volume_find *in = map_get(&l->copies, slice_of(name)), *known = NULL;
 
 	c->looks++;
-	/* A copy by 0.2 has a log index as its generation, which cannot be compared with today's
-	 * generations. */
+	/* Ignore a copy made by version 0.2. Its version counter (generation) is a log index, which
+	 * cannot be compared with today's counters. */
 	if (in && ((v && v->era == era) ||
 		   in->generation < (uint64_t)(state_cluster(s)->meta.created_at / MS_NS)))
 		in = NULL;
@@ -242,7 +245,7 @@ static bool sort_copy(struct inventory *c, const char *node_id, const struct nod
 	return false;
 }
 
-/* Returns true if the state agrees with the list's copies. */
+/* Returns true if the state agrees with the failover copies that the node has listed. */
 static bool sort_copies(struct inventory *c, const char *node_id, const struct node_list *l,
 			uint64_t era)
 {
@@ -260,8 +263,8 @@ static bool sort_copies(struct inventory *c, const char *node_id, const struct n
 	return agrees;
 }
 
-/* Stores that the node's volumes have been listed in this era. Returns true if the state already
- * says so. */
+/* Stores that the node has listed its volumes in this era, which is the time since the last restore
+ * of the managers. Returns true if the state already says so. */
 static bool mark_counted(struct inventory *c, const struct node *stored, uint64_t era)
 {
 	struct txn *txn = c->store.pass->txn;
@@ -276,9 +279,10 @@ static bool mark_counted(struct inventory *c, const struct node *stored, uint64_
 	return false;
 }
 
-/* After a restore of the managers, gives each node without an era the backup's era, before any node
- * has the current one. Such a node may have gained volumes since the backup, even if it had not
- * sent its first list. Returns true once that is stored. */
+/* An era is the time between two restores of the managers. After a restore, marks each node that
+ * has never listed its volumes with the backup's era, before any node has the current one. The
+ * leader then waits for such a node, which may have gained volumes since the backup. Returns true
+ * once that is stored. */
 static bool note_former_nodes(struct inventory *c, uint64_t era)
 {
 	const struct state *s = c->store.pass->state;

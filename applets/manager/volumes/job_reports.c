@@ -34,8 +34,9 @@ static void note_room(struct job_reports *all, struct slice key, enum peer_room 
 	(void)map_set(&all->full, key, saved); /* there was no old value */
 }
 
-/* A full node may try to store a copy again. But it does not count as having enough room: it would
- * then replace a peer that only lacks the room for a failover, at the price of a whole new copy. */
+/* Lets the nodes that were full try to store a copy again. They do not count as having enough room:
+ * such a node would then replace a copy's node that only lacks the room for a failover, at the
+ * price of a whole new copy. */
 static void readmit_full_nodes(struct job_reports *all)
 {
 	for (struct map_entry *e = map_first(&all->full); e; e = map_next(e))
@@ -52,8 +53,8 @@ void job_reports_add(struct job_reports *all, const char *id, const char *node_i
 	struct job_report *last =
 		map_set(&all->last, write_key(key, id, node_id, r->is_draft), saved);
 
-	/* The state may lack the last report yet, so a later failure must not hide that report's
-	 * step. */
+	/* The state may not have the last report yet, so keep its version counter (step) when a
+	 * later attempt fails. */
 	if (last && r->causes && last->generation == r->generation && last->step > r->step)
 		saved->step = last->step;
 	/* A failure must not hide the report of a complete copy. The next attempt reports the

@@ -1,4 +1,6 @@
-/* job_reports.h - nodes' reports of their jobs with volumes, until the state has them. Pure. */
+/* job_reports.h - the nodes' reports on copying, unpacking and deleting volumes. Pure.
+ *
+ * The leader keeps each report of such a transfer job in memory until the state has its result. */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_JOB_REPORTS_H
 #define SB_APPLETS_MANAGER_VOLUMES_JOB_REPORTS_H
 #include "applets/manager/state/state.h"
@@ -13,7 +15,7 @@ struct job_report {
 	char err[ERRMSG_MAX], obstacle[ERRMSG_MAX];
 };
 
-/* How much room a node has lately had for a set, from the most to the least. */
+/* How much disk space a node has lately had for a failover copy, from the most to the least. */
 enum peer_room {
 	ROOM_ENOUGH, /* or nothing is known */
 	ROOM_FOR_COPY, /* it could not unpack its copy, or was full some time ago */
@@ -22,8 +24,9 @@ enum peer_room {
 
 /* Begins zeroed. */
 struct job_reports {
-	/* "ID NODE-ID" -> struct job_report; private, like all members. A move's draft has a key of
-	 * its own, because the same node may report a copy at the same time. */
+	/* "ID NODE-ID" -> struct job_report; private, like all members. The first copy of a move
+	 * (its draft) has a key of its own, because the same node may report a failover copy at the
+	 * same time. */
 	struct map last;
 	struct map full; /* "ID NODE-ID" -> enum peer_room, unless the node had enough */
 	int64_t full_until_ns;
@@ -38,7 +41,8 @@ void job_reports_add(struct job_reports *all, const char *id, const char *node_i
 void job_reports_forget(struct job_reports *all, const char *id);
 /* Deletes what is known of the nodes' room for a volume that has been removed. */
 void job_reports_forget_room(struct job_reports *all, const char *id);
-/* Returns the node's report about that id and generation, or NULL. node_id may be NULL. */
+/* Returns the node's report about the volume or task `id` with this version counter (generation),
+ * or NULL. node_id may be NULL. */
 const struct job_report *job_reports_get(const struct job_reports *all, const char *id,
 					 uint64_t generation, const char *node_id);
 /* Works like job_reports_get, for a volume and its current generation. */
@@ -52,7 +56,7 @@ enum peer_room job_reports_room(const struct job_reports *all, const struct volu
 				const char *node_id);
 /* Returns the id of the job that makes the volume's final copy. It changes after each task. */
 const char *job_reports_ticket(struct arena *a, const struct volume *v);
-/* Notes in `copy` what its peer has reported. */
+/* Notes in `copy` what the copy's node has reported. */
 void job_reports_apply(struct arena *a, const struct job_report *r, int is_final,
 		       struct volume_copy *copy);
 #endif

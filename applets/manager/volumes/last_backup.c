@@ -37,8 +37,9 @@ struct last_backup last_backup_find(const struct state *s, const struct volume *
 	return best;
 }
 
-/* A generation is the time at which the volume's stay on a home began. So a holder's data is newer
- * if its stay began after the backup, or if the backup was made during that stay. */
+/* A volume's generation is the time at which a host became its home. So a host's old data is newer
+ * than the backup if that host became the home after the backup, or if the backup was made while it
+ * was the home. */
 const struct volume_holder *last_backup_find_newer(const struct state *s, const struct volume *v,
 						   struct last_backup backup)
 {

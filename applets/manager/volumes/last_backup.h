@@ -11,7 +11,7 @@ struct last_backup {
 
 /* Returns the volume's newest backup; the name is borrowed from the state. */
 struct last_backup last_backup_find(const struct state *s, const struct volume *v);
-/* Returns the holder with the newest old data that is reachable and newer than the backup, or NULL.
+/* Returns the reachable host with the newest old data of v that is newer than the backup, or NULL.
  * Reads only the backup's `run_at` and `node_id`. */
 const struct volume_holder *last_backup_find_newer(const struct state *s, const struct volume *v,
 						   struct last_backup backup);

@@ -1,4 +1,5 @@
-/* Adds the sets' orders to the plan, and lets tasks start. Implements orders.h. */
+/* Adds to the plan of transfers what each node must do with its volumes, and lets tasks start.
+ * Implements orders.h. */
 #include "applets/manager/volumes/orders.h"
 #include <string.h>
 #include "applets/manager/state/group.h"
@@ -34,7 +35,7 @@ void orders_of_task(struct transfer_plan *p, struct pass *pass, const struct tas
 			      .level = node_query_level(s, t->node_id) };
 	struct transfer_check *check = &x.as.check;
 	struct wanted_files_study study = {};
-	const struct volume *unfenced = NULL; /* the last volume whose set was asked for a fence */
+	const struct volume *unfenced = NULL; /* the last volume whose fencing time was looked up */
 
 	if (!all.count && !t->awaits_check)
 		return;
@@ -65,8 +66,8 @@ void orders_of_task(struct transfer_plan *p, struct pass *pass, const struct tas
 	transfer_plan_add(p, t->node_id, &x);
 }
 
-/* Merges the order into the node's single TRANSFER_KEEP job. `kept` maps each node id to that
- * job. */
+/* Merges an instruction to keep volumes into the node's single TRANSFER_KEEP job. `kept` maps each
+ * node id to that job. */
 static void merge_keep(struct arena *a, struct map *kept, const struct set_order *o)
 {
 	struct transfer *all = map_get(kept, slice_of(o->node_id));
@@ -90,7 +91,8 @@ static void merge_keep(struct arena *a, struct map *kept, const struct set_order
 		lineage_add(a, &all->marks, *LIST_AT(&o->job.marks, struct volume_mark, i));
 }
 
-/* If the sender is out of reach, both ends only keep what they have. */
+/* Adds a node's transfer job to the plan. If the sender of a copy is out of reach, both nodes are
+ * only told to keep what they have. */
 static void add_job(struct transfer_plan *p, const struct state *s, const struct set_order *o)
 {
 	struct transfer job = o->job;
@@ -110,7 +112,7 @@ void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 	struct arena scratch;
 	struct pass pass = { s, .arena = &scratch };
 	struct map kept = { 0 },
-		   done = { 0 }; /* `done` holds the members of the sets that have been handled */
+		   done = { 0 }; /* `done` holds the ids of the volumes that have been handled */
 
 	arena_init(&scratch);
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {

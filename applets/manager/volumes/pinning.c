@@ -1,5 +1,5 @@
-/* Asks the sets of a task's volumes where it can start, and chooses the node for new volumes.
- * Implements pinning.h. */
+/* Asks the state machine of a task's volumes (set/volume_set.h) where the task can start, and
+ * chooses the node for new volumes. Implements pinning.h. */
 #include "applets/manager/volumes/pinning.h"
 #include <string.h>
 #include "applets/manager/placement/placing.h"
@@ -116,7 +116,8 @@ static bool is_beside_project(const struct state *s, const struct task *t,
 	return true;
 }
 
-/* Prefers a node that fits all companions, and then a host of its other volumes. */
+/* Chooses the node for a task's new volumes. Prefers a node that fits all tasks which must run with
+ * it, and then a host that has its other volumes. */
 static struct candidate *choose_first_home(struct placing *all, const struct task *t,
 					   const struct list *volumes)
 {
@@ -159,8 +160,8 @@ static struct set_result submit_for(struct set_store *store, struct set_event ev
 	return set_store_submit(store, event);
 }
 
-/* Tells the volumes' sets that the task starts on the node `to`. Returns no node if a volume must
- * be emptied first, or if a set has failed a check. */
+/* Records in the task's volumes that it starts on the node `to`. Returns no node if a volume must
+ * be emptied first, or after an internal error (set_faults.h). */
 static struct pinning start_task(struct set_store *store, struct set_event event, struct task *t,
 				 const struct list *volumes, struct candidate *to)
 {
@@ -190,8 +191,8 @@ static struct pinning start_task(struct set_store *store, struct set_event event
 	return (struct pinning){ .node = is_ready ? to : nullptr };
 }
 
-/* Returns true if reconcile.c has seen all sets as they are, and the transaction has room for
- * them. */
+/* Returns true if reconcile.c has checked the task's volumes, and those that move together with
+ * them, since their last change; and if the transaction has room for them. */
 static bool are_sets_checked(const struct volume_control *c, struct set_store *store,
 			     struct set_event event, const struct list *volumes)
 {
@@ -219,9 +220,10 @@ static struct pinning keep_waiting(struct placing *all, const struct set_result 
 					 (answer->target ? placing_causes(c, c ? 1 : 0) : 0) };
 }
 
-/* Places a staged task. It gives its new folders no home, but its real replacement will. So the
- * preflight must run where these folders will be created, or the old task would stop in vain.
- * `first` is the result for a volume that has a home. */
+/* Places a replacement task that only tests its node while the old task runs (a preflight). It does
+ * not decide the node of its new folders, but the real replacement will. So the preflight must run
+ * where these folders will be created, or the old task would stop in vain. `first` is the result
+ * for a volume that already has a home node. */
 static struct pinning place_staged_task(struct placing *all, const struct task *t,
 					const struct list *volumes, const struct set_result *first,
 					struct candidate *to)
@@ -322,7 +324,7 @@ static struct candidate *find_common_node(struct placing *all, const struct volu
 	return best;
 }
 
-/* Returns true if that move leaves no volume on a third node. */
+/* Returns true if a move from `from` to `to` leaves none of these volumes on a third node. */
 static bool unites_volumes(struct placing *all, const struct list *volumes,
 			   const struct candidate *from, const struct candidate *to)
 {
@@ -345,7 +347,7 @@ static struct candidate *find_automatic_target(const struct placing *all, const 
 	return v->copy ? placing_find(all, v->copy->peer) : nullptr;
 }
 
-/* How a volume will leave a home that cannot take the staged task, once the old task has
+/* How a volume will leave a node that cannot take the replacement task, once the old task has
  * stopped. */
 enum next_home {
 	NEXT_HOME_NONE,
@@ -390,8 +392,8 @@ static enum next_home classify_next_home(struct placing *all, const struct task 
 	return NEXT_HOME_COMMON;
 }
 
-/* Returns the node for a staged task that its volumes' home cannot take, if they will follow the
- * task or stay behind once its predecessor has stopped; else nullptr. */
+/* A replacement task cannot run on the node that has its volumes. Returns another node for it if
+ * the volumes will follow the task or stay behind once the old task has stopped; else nullptr. */
 static struct candidate *foresee_next_home(struct placing *all, const struct task *t,
 					   const struct list *volumes)
 {

@@ -15,8 +15,9 @@ struct pinning {
 /* Decides where a task with these pinned volumes runs, and writes what follows for the volumes. */
 struct pinning pinning_place(struct volume_control *c, struct placing *all, struct task *t,
 			     const struct list *volumes);
-/* Returns the id of the node where the slot last ran with local data, or NULL. */
+/* Returns the id of the node where the replica last ran with local data, or NULL. */
 const char *pinning_find_slot_home(const struct service_pass *sc, const struct slot *slot);
-/* Returns true if an earlier task of t's slot has yet to end on t's home. */
+/* Returns true if an earlier task of t's replica has yet to end on t->home, the node where the
+ * replica last had local data. */
 bool pinning_is_home_being_freed(const struct state *s, const struct task *t);
 #endif

@@ -13,7 +13,8 @@ static inline void volume_control_wake(struct volume_control *c, int64_t at_ns)
 		c->all_due_ns = at_ns;
 }
 
-/* Returns an event with all that only the leader knows. */
+/* Returns an event about the volume for set_store_submit, with the members filled in that only the
+ * leader knows. */
 struct set_event inventory_event(struct volume_control *c, struct pass *pass,
 				 enum set_event_kind kind, const char *volume);
 /* Writes what nodes have reported. Returns true if more must follow in the next pass. */

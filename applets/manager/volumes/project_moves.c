@@ -38,11 +38,13 @@ static void store_moves(struct pass *pass, const struct project_data *data,
 		store_move(pass, data->names.items[i], move);
 }
 
-/* The other members of a set get the event with the first, and then ignore their own. */
+/* Submits the event to one of the project's volumes. Volumes that move together all get the event
+ * with the first of them, and then ignore their own. */
 static void submit_to_part(struct pass *pass, const struct volume *v, struct set_event event)
 {
 	event.volume = v->name;
-	(void)set_store_command(pass, event); /* the loop finds a part that has not followed */
+	/* if the volume refuses, project_moves_run notices that later */
+	(void)set_store_command(pass, event);
 }
 
 void project_moves_begin(struct pass *pass, const char *name, const struct project_data *data,
@@ -220,7 +222,7 @@ static void wake_moved_projects(struct volume_control *c, struct pass *pass)
 	}
 }
 
-/* Returns true if a drain may take the volume to its peer. */
+/* Returns true if a drain may take the volume to the node with its copy. */
 static bool is_on_drained_node(const struct state *s, const struct volume *v)
 {
 	if (v->arrival)

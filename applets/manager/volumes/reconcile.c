@@ -21,7 +21,8 @@ static void note_task_volumes(struct volume_control *c, const struct task *t)
 	arena_done(&a);
 }
 
-/* If a volume has left its home, the rest of its set may have waited for that. */
+/* If a volume has left its home node, queues the volumes that were copied together with it for a
+ * check, because they may have waited for that. */
 static void note_companions(struct volume_control *c, const struct volume *old,
 			    const struct volume *v)
 {
@@ -36,7 +37,8 @@ static void note_companions(struct volume_control *c, const struct volume *old,
 	}
 }
 
-/* Returns true if v has come into use under its key, and so may supersede another folder. */
+/* Returns true if the folder v has just come into use for its path in the project (its key), and so
+ * may supersede another folder. */
 static bool has_taken_key(const struct volume *old, const struct volume *v)
 {
 	return v && v->key && *v->name == '/' && !v->is_released &&
@@ -58,7 +60,7 @@ void reconcile_note(struct volume_control *c, const struct change *change, int h
 	} else if (change->kind == OBJECT_SERVICE) {
 		const struct service *old = change->old, *s = change->object;
 
-		/* In a group, the constraints of a member without volumes count, too. */
+		/* In a sidecar group, the constraints of a service without volumes count, too. */
 		c->all_due |=
 			(mount_users_have_data(old) || mount_users_have_data(s) || has_groups) &&
 			(!old || !s || old->spec_version != s->spec_version ||
@@ -103,7 +105,8 @@ static const char *name_of_volume(struct pass *pass, const char *id)
 	return v ? v->name : NULL;
 }
 
-/* Checks a volume with its set. They stay due until a check changes nothing. */
+/* Checks a volume, and the volumes that are copied and moved together with it. They stay due until
+ * a check changes nothing. */
 static void check_volume(struct volume_control *c, struct pass *pass, const char *id)
 {
 	const struct volume *v = state_find(pass->state, OBJECT_VOLUME, id);
@@ -144,12 +147,13 @@ static void make_all_due(struct volume_control *c, const struct state *s)
 	c->all_due_ns = 0;
 }
 
-/* Continues where the last pass stopped. Returns true if it has reached the end. */
+/* Checks the volumes that are due, from where the last pass stopped. Returns true if it has reached
+ * the end. */
 static bool run_due_volumes(struct volume_control *c, struct pass *pass)
 {
 	const struct map_entry *e = map_from(&c->due, slice_of(c->next_volume));
 
-	/* Leaves room for the other loops. */
+	/* Stop early enough to leave room in the transaction for the other control loops. */
 	for (int n = 0; e && n < VOLUMES_PER_PASS && txn_has_room(pass->txn, 2 * SET_MEMBERS_MAX);
 	     n++) {
 		const char *id = arena_str(pass->arena, e->key);

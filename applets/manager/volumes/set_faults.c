@@ -8,7 +8,8 @@ void set_faults_add(struct pass *pass, const char *volume, const char *text)
 	if (!faults)
 		return;
 	map_set(&faults->texts, slice_of(volume), arena_str(&faults->arena, slice_of(text)));
-	if (effects_room(pass->fx) > EFFECTS_MAX / 2) /* a thousand sets may fail in one pass */
+	/* limit the log lines: a thousand volumes may fail in one pass */
+	if (effects_room(pass->fx) > EFFECTS_MAX / 2)
 		effects_log(pass->fx, LOG_ERROR, "%s", text);
 }
 

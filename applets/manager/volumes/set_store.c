@@ -1,8 +1,8 @@
 /* Implements set_store.h.
  *
- * A record names one copy, for exactly the volumes of its `set`. If tasks have regrouped the
- * volumes since, that copy is loaded as each member's former copy. It is stored in that place
- * until the set begins another. */
+ * A volume's record names one copy, for exactly the volumes listed in its `set`. If tasks have
+ * regrouped the volumes since, that copy is loaded as each volume's previous copy (`former`). It is
+ * still stored as the record's `copy` until a new copy is begun. */
 #include "applets/manager/volumes/set_store.h"
 #include <stdlib.h>
 #include <string.h>
@@ -47,14 +47,15 @@ static bool is_held_apart(struct pass *pass, const struct volume *v)
 	return project_data_is_spared(data, part) && !project_data_is_in_set(data, part);
 }
 
-/* Like add_member, when the set is formed again. */
+/* Like add_member, but does not mix volumes that their project's copy omits with other volumes. */
 static void join_member(struct set_store *store, struct volume_set *set, const struct volume *v)
 {
 	if (v && is_held_apart(store->pass, v) == is_held_apart(store->pass, set->members[0]))
 		add_member(store, set, v);
 }
 
-/* Adds the other parts of a member's project. done: the projects that have been added. */
+/* Adds to the set the other volumes that v's project copies and moves together. done: the projects
+ * that have been added. */
 static void add_project_parts(struct set_store *store, struct volume_set *set,
 			      const struct volume *v, struct strings *done)
 {
@@ -97,8 +98,8 @@ static void join_volumes_of(struct set_store *store, struct volume_set *set, con
 	}
 }
 
-/* Adds the tasks that are pinned to the members. With by_tasks, also adds the tasks' other volumes,
- * those of the members' projects, and so on. */
+/* Adds the tasks that are pinned to the set's volumes. With by_tasks, also adds the tasks' other
+ * volumes, those of the volumes' projects, and so on. */
 static void add_tasks(struct set_store *store, struct volume_set *set, int by_tasks)
 {
 	struct arena *a = store->pass->arena;
@@ -119,9 +120,10 @@ static void add_tasks(struct set_store *store, struct volume_set *set, int by_ta
 	set->task_count = set->user_count;
 }
 
-/* Returns true if two volumes that no task uses stay in one set. The answer must not depend on
- * their order: else their checks load different sets, and undo each other's changes forever.
- * Restored managers unite generations only for a task, so unused volumes that differ stay apart. */
+/* Returns true if two volumes that no task uses are still copied and moved together. The answer
+ * must not depend on their order: otherwise their checks would disagree, and undo each other's
+ * changes forever. Restored managers give volumes a common version counter (generation) only for a
+ * task, so unused volumes that differ stay apart. */
 static bool stay_together(const struct volume *a, const struct volume *b, uint64_t era)
 {
 	const int is_restored = (a->era && a->era < era) || (b->era && b->era < era);
@@ -131,7 +133,7 @@ static bool stay_together(const struct volume *a, const struct volume *b, uint64
 	return strings_have(&a->set, b->name) && strings_have(&b->set, a->name);
 }
 
-/* Returns true if a task uses `other`, or if either volume has a project's set to belong to. */
+/* Returns true if a task uses `other`, or if either volume is copied and moved with its project. */
 static bool is_claimed(struct pass *pass, const struct volume *v, const struct volume *other)
 {
 	const struct volume *const both[] = { v, other };
@@ -150,7 +152,7 @@ static bool is_claimed(struct pass *pass, const struct volume *v, const struct v
 static void add_companions(struct set_store *store, struct volume_set *set, int by_tasks,
 			   uint64_t era)
 {
-	struct map names = {}; /* of the members, each of which may list all others */
+	struct map names = {}; /* of the set's volumes, each of which may list all others */
 	uint32_t named = 0;
 
 	for (uint32_t i = 0; i < (by_tasks ? set->count : 1); i++) {
@@ -176,9 +178,9 @@ static void add_companions(struct set_store *store, struct volume_set *set, int 
 	map_done(&names);
 }
 
-/* Adds a planned task for each stopped service that mounts a member. Finding them reads all
- * services, so this is done only for a copy that no task wants, and with may_wait for a member that
- * is lost or not in use. */
+/* Adds a planned task for each stopped service that mounts one of the set's volumes. Finding them
+ * reads all services, so this is done only for a copy that no task wants, and with may_wait for a
+ * volume that is lost or not in use. */
 static void add_stopped_users(struct pass *pass, struct volume_set *set, int may_wait)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
@@ -187,7 +189,8 @@ static void add_stopped_users(struct pass *pass, struct volume_set *set, int may
 
 		if (!may_wait && !(has_idle_copy && set->task_count))
 			continue;
-		/* A project's label asks for a peer, which must fit some service. */
+		/* Skip a volume that is in use and not lost, unless only a project's label asks for
+		 * its copy: the copy's node must then fit some stopped service. */
 		if (!has_idle_copy && pinned_is_in_use(pass->state, v) &&
 		    (set->task_count || !set->labelled.count) &&
 		    !holder_is_lost(pass->state, volume_home(v)))
@@ -221,7 +224,7 @@ static void add_labelled(struct arena *a, struct volume_set *set, const struct p
 	}
 }
 
-/* Adds what the members' projects say about the copy and about a drain. */
+/* Adds to the set what the projects of its volumes say about the copy and about a drain. */
 static void load_projects(struct pass *pass, struct volume_set *set, enum set_event_kind kind)
 {
 	const struct project_data *last = nullptr;
@@ -255,8 +258,9 @@ static bool is_dropped(struct pass *pass, const struct volume *v)
 		!v->arrival && !holder_is_lost(pass->state, volume_home(v)));
 }
 
-/* Returns true if the stored copy can go on: it has all members, and no other volume needs it. Of
- * the parts of a former set, only the part with its first volume may write to the folder. */
+/* Returns true if new copies may go to the stored copy's folder: it has all volumes of the set, and
+ * no other volume needs it. If a set was split, only the part with its first volume may write to
+ * the folder. */
 static bool may_keep_folder(struct pass *pass, const struct volume_set *set)
 {
 	const struct volume *first = set->members[0];
@@ -306,8 +310,8 @@ static void load_copies(struct pass *pass, struct volume_set *set, int by_tasks)
 	}
 }
 
-/* Derives the set's operation from its members. A volume that has just joined the set lacks the
- * move of the others. */
+/* Derives the set's operation from the records of its volumes. A volume that has just joined the
+ * set lacks the move of the others. */
 static void load_operation(struct volume_set *set)
 {
 	const struct volume_move *move = nullptr;
@@ -334,8 +338,8 @@ static void load_operation(struct volume_set *set)
 		set->operation.move.copy = (struct volume_copy){};
 }
 
-/* Only the leader's check regroups the volumes. A waiting task and a forecast must see the same
- * sets. */
+/* Loads the event's volume with those that are copied and moved with it. Only the leader's check
+ * regroups the volumes, but a waiting task and a forecast must see the same groups. */
 static struct volume_set *load_set(struct set_store *store, const struct set_event *event)
 {
 	struct pass *pass = store->pass;
@@ -439,8 +443,9 @@ static struct volume_move find_stored_move(const struct set_operation *op)
 	return (struct volume_move){};
 }
 
-/* Returns `lost_at` for v's former copy. An intact volume may count as a set of its own, whose
- * check would clear the time again. */
+/* Returns since when the home node is lost, to be stored with v's previous copy; 0 if v itself is
+ * intact. An intact volume may count as a set of its own, whose check would clear the time
+ * again. */
 static int64_t find_former_lost_at(const struct state *s, const struct volume_set *set,
 				   const struct volume *v)
 {
@@ -456,12 +461,13 @@ static bool needs_record(struct pass *pass, const struct volume *v)
 	/* The warning of its loss has not ended yet. */
 	if (v->loss)
 		return true;
-	/* A task's next generation must exceed the last. */
+	/* Keep the record while a task is pinned to v, because v's next version counter
+	 * (generation) must exceed the last. */
 	return v->generation && pinned_has_task(pass->arena, pass->state, v);
 }
 
-/* Returns true if v need not be written to the log. A confirmation of its copy alone is no reason
- * for an entry, unless a failover may depend on it. */
+/* Returns true if v need not be written to the Raft log. A mere confirmation that its copy is still
+ * current is not written, unless a failover may depend on it. */
 static bool is_recorded(struct pass *pass, const struct volume *v, const struct volume *stored)
 {
 	struct volume confirmed = *stored;
@@ -496,7 +502,8 @@ static void store_member(struct pass *pass, const struct volume_set *set, struct
 	former.copy.lost_at = find_former_lost_at(pass->state, set, &v);
 	v.move = move.to ? &move : nullptr;
 	if (v.former && set->is_regrouped && !set->folder) {
-		/* The set has begun no new copy, so the former copy stays in that copy's place. */
+		/* No new copy has begun since the volumes were regrouped, so store the previous
+		 * copy as the record's current one. */
 		v.set = former.volumes;
 		v.folder = former.folder;
 		v.copy = &former.copy;
@@ -531,8 +538,8 @@ void set_store_done(struct set_store *store)
 	map_done(&store->sets);
 }
 
-/* A cached set. A listing asks the same question about each member, so a read-only pass remembers
- * the sets that have several members. */
+/* A cached set of volumes. A listing asks the same question about each volume, so a read-only pass
+ * remembers the sets that have several volumes. */
 struct asked_set {
 	const struct volume_set *set;
 	enum set_event_kind kind;

@@ -1,25 +1,29 @@
 /* set_store.h - translates between the stored volumes and the sets of set/volume_set.h. Pure.
  *
- * The log has one record for each volume, and each record repeats what its set shares. Only this
- * file and the migrations write these records: all other code submits events.
+ * A set is the volumes that are copied and moved together. The Raft log has one record for each
+ * volume, and each record repeats what its set shares. Only this file and the migrations write
+ * these records: all other code submits events.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_SET_STORE_H
 #define SB_APPLETS_MANAGER_VOLUMES_SET_STORE_H
 #include "applets/manager/volumes/set/volume_set.h"
 
-/* A larger set is split, and its parts move separately. */
+/* The most volumes that are copied and moved together. A larger set is split, and its parts move
+ * separately. */
 enum { SET_MEMBERS_MAX = SESSION_STORED_VOLUMES_MAX };
 
-/* The sets as several events have changed them. Zero it at first, except for the pass. */
+/* The sets of volumes that events have changed, until set_store_write stores them. Zero it at
+ * first, except for the pass. */
 struct set_store {
 	struct pass *pass;
-	struct map sets; /* a member's name -> its set. Read only the count */
+	struct map sets; /* a volume's name -> its set. Read only the count */
 };
 
-/* Returns the set for that event, or NULL if the pass's transaction has changed one of its volumes.
- * A volume that the state lacks is a set of its own. */
+/* Returns the event's volume with those that are copied and moved with it, or NULL if the pass's
+ * transaction has changed one of them. A volume that the state lacks is a set of its own. */
 const struct volume_set *set_store_find(struct set_store *store, const struct set_event *event);
-/* Gives the event to its set. The result is all zero if set_store_find finds none. */
+/* Applies the event to its volume's set (volume_set_step). The result is all zero if set_store_find
+ * finds none. */
 struct set_result set_store_submit(struct set_store *store, struct set_event event);
 /* Writes what has changed, and frees r. Returns the number of changes. The transaction must have
  * room for store->sets.count. */

@@ -40,13 +40,13 @@ bool sizes_is_recent(const struct sizes *s, const char *node_id, uint64_t now_ms
 int64_t sizes_find(const struct sizes *s, const char *node_id, const char *name);
 /* Returns the bytes of the volume's copies on that node, and of content beside the volume. */
 int64_t sizes_find_stored(const struct sizes *s, const char *node_id, const char *name);
-/* Returns the part of sizes_find_stored that former contents take. */
+/* Returns the part of sizes_find_stored that the volume's replaced contents (old data) take. */
 uint64_t sizes_find_former(const struct sizes *s, const char *node_id, const char *name);
 /* Returns the bytes of the logs of a stack's containers on that node, or -1. */
 int64_t sizes_find_logs(const struct sizes *s, const char *node_id, const char *stack);
-/* Returns what the node has last reported about an old content, without its texts; or NULL. The
- * result is valid until the next report. `ending` is as in struct session_content, and `a` is
- * scratch memory. */
+/* Returns what the node has last reported about a replaced content of the volume, without its
+ * texts; or NULL. The result is valid until the next report. `ending` selects the content, as in
+ * struct session_content, and `a` is scratch memory. */
 const struct session_content *sizes_find_content(struct arena *a, const struct sizes *s,
 						 const char *node_id, const char *name,
 						 const char *ending);

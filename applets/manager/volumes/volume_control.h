@@ -1,12 +1,14 @@
 /* volume_control.h - the leader's control loop for volumes (model/volume.h). Pure.
  *
  * set/volume_set.h has the design, and decides each change of a volume, from the facts that
- * ../mounts/ reads in the state. The files here bring it the events:
+ * ../mounts/ reads in the state. It works on sets: the volumes that are copied and moved together.
+ * The files here bring it the events:
  *
- *	set_store.c      loads and stores the sets; set_faults.c: the sets that wait after a bug
+ *	set_store.c      loads and stores the sets
+ *	set_faults.c     lists the sets that are left unchanged after a failed assertion
  *	reconcile.c      checks the volumes that a change or a timer has made due
- *	inventory.c      sorts the nodes' lists of volumes; copies.c: their reports of jobs
- *	pinning.c        asks where a task with local data can start, and chooses a first home
+ *	inventory.c      processes the nodes' lists of volumes; copies.c: their reports of jobs
+ *	pinning.c        asks where a task with local data can start, and places new volumes
  *	orders.c         adds the nodes' jobs to the plan of transfers
  *	project_moves.c  ends an operator's move of a project; forecast.c: what a drain would do
  *
@@ -20,7 +22,7 @@
 #include "applets/manager/volumes/set_faults.h"
 
 struct volume_control {
-	uint64_t era; /* set by the caller: see struct node */
+	uint64_t era; /* set by the caller: the period between restores of the managers */
 	/* set by the caller: a moment at which the swarm's time may have stood still, or 0 */
 	int64_t gap_ns;
 	struct job_reports reports; /* the caller must forget the reports about a removed task */
@@ -32,7 +34,7 @@ struct volume_control {
 	int all_due; /* check every volume */
 	int64_t all_due_ns; /* when to check every volume, or 0 for never */
 	int has_checked_all; /* each volume has been checked once */
-	struct map lists; /* node id -> what it holds (inventory.c) */
+	struct map lists; /* node id -> the volumes that it has listed (inventory.c) */
 };
 
 /* The queue is borrowed until volume_control_done. */
@@ -50,7 +52,7 @@ void reconcile_note(struct volume_control *c, const struct change *change, int h
 bool reconcile_run(struct volume_control *c, struct pass *pass);
 
 struct session_holdings;
-/* Notes what a node holds; copies *in. */
+/* Notes a node's list of its volumes and copies; copies *in. */
 void inventory_report(struct volume_control *c, const char *node_id,
 		      const struct session_holdings *in, int64_t wall_ns);
 /* Forgets the node's list of volumes, even if it is incomplete, because its session has ended. */
@@ -60,7 +62,8 @@ struct session_copied;
 void copies_report(struct volume_control *c, const struct state *s, const char *node_id,
 		   const struct session_copied *in, int64_t wall_ns);
 struct volume;
-/* Notes that the copy of v's set has a new confirmation. Returns true if a pass must follow. */
+/* Notes that the nodes have confirmed that v's failover copy is still current. Returns true if a
+ * pass of the control loops must follow. */
 bool copies_confirmed(struct volume_control *c, const struct volume *v);
 /* Treats each copy in a node's list as the report of that copy, which may have been lost with a
  * leader. `a` is scratch memory. */

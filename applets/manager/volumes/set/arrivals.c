@@ -1,11 +1,11 @@
-/* The operation UNPACK: the home receives its content (an "arrival") before a task starts.
- * Implements the arrivals part of private.h.
+/* The operation UNPACK: a volume's new home node unpacks its content (an "arrival") before a task
+ * starts. Implements the arrivals part of private.h.
  *
  * The problem. The new home may fail to unpack, or fail altogether, after the swarm has chosen it.
  *
  * The design. An arrival names the former home, which keeps its data meanwhile. No task starts
- * until all members are unpacked, so all can return there without a loss. classify_failure decides
- * what follows a failure. */
+ * until all volumes that move together are unpacked, so all can return there without a loss.
+ * classify_failure decides what follows a failure. */
 #include "applets/manager/volumes/set/private.h"
 
 void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_copy copy)
@@ -30,7 +30,8 @@ void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_co
 		    node_query_name(x->state, copy.peer));
 }
 
-/* Returns true if v's arrival lacks the last writes, as in a failover. */
+/* Returns true if the content that v's new home is unpacking lacks the last writes, as in a
+ * failover. */
 static bool is_loss_of_arrival(const struct volume *v)
 {
 	const struct volume_loss *before = v->arrival->loss;
@@ -45,7 +46,8 @@ bool arrivals_is_failover(const struct volume *v)
 	return v->arrival->from && is_loss_of_arrival(v);
 }
 
-/* A node marks a volume with the new generation when it has unpacked all of it. */
+/* A node stores the new version counter (generation) with a volume when it has unpacked all of
+ * it. */
 bool arrivals_is_unpacked(const struct volume *v)
 {
 	return !v->arrival || volume_home(v)->generation >= v->generation;
@@ -58,7 +60,8 @@ static void finish_arrival(struct set_step *x, struct volume *v)
 	SET_ASSERT(x, v->arrival && arrivals_is_unpacked(v));
 	if (volume_unpacks_import(v)) {
 		members_note_replaced(v);
-		/* No failover may undo the import. */
+		/* Start a new history of the content, so that no failover to an earlier copy undoes
+		 * the import. */
 		replication_begin_lineage(x, v, v->generation);
 	} else if (is_loss_of_arrival(v)) {
 		members_note_replaced(v);
@@ -76,8 +79,8 @@ void arrivals_end_past(struct set_step *x, struct volume *v)
 		finish_arrival(x, v);
 }
 
-/* Returns the holder with writes that exist only on a lost home, or nullptr. Ignores writes that
- * the operator could have looked at before the import. */
+/* Returns a lost home node that has writes which exist nowhere else, or nullptr. Ignores writes
+ * that the operator could have looked at before the import. */
 static const struct volume_holder *find_lost_writes(const struct set_step *x,
 						    const struct volume *v)
 {
@@ -102,7 +105,8 @@ static const struct volume_holder *find_lost_writes(const struct set_step *x,
 
 static void end_import(struct set_step *x, struct volume *v)
 {
-	/* A lost home's copy may be newer than the archive. */
+	/* The copy of a lost home node may be newer than the imported archive, so keep it as old
+	 * data. */
 	if (x->set->lost_at || v->arrival->from)
 		replication_displace(x, v);
 	if (x->set->task_count)
@@ -115,7 +119,8 @@ static void end_import(struct set_step *x, struct volume *v)
 		members_note_left_data(x, v, LOSS_FAILOVER, lost);
 }
 
-/* Returns true for a failover to a copy from before the former home's generation. */
+/* Returns true for a failover to a copy that was made before the volume came to the home node that
+ * was just lost. */
 static bool is_behind_last_move(const struct volume *v)
 {
 	const struct volume_holder *from = volume_holder(v, v->arrival->from);
@@ -133,10 +138,12 @@ static void end_arrival(struct set_step *x, struct volume *v)
 	else if (set->copy && slice_is(slice_of(set->copy->peer), home))
 		/* The home and the copy's node swap roles. */
 		*set->copy = (struct volume_copy){ .peer = v->arrival->from };
-	/* The former home may have a newer copy in this folder, which no copy must replace. */
+	/* The former home node may have a newer copy in this folder. Use a new folder, so that no
+	 * later copy replaces it. */
 	if (set->copy && !set->copy->copied_at && is_behind_last_move(v))
 		set->folder = nullptr;
-	/* A copy on the home is no protection. */
+	/* Drop an earlier copy that is on the new home node, because it would be lost together with
+	 * the data. */
 	if (v->former && strcmp(v->former->copy.peer, home) == 0)
 		v->former = nullptr;
 	finish_arrival(x, v);
@@ -163,7 +170,7 @@ struct unpack_error {
 	bool is_hopeless; /* the home was removed, or has lost the copy */
 };
 
-/* Returns why the home will not finish v's arrival, although it has reported no error; or
+/* Returns why v's new home node will not finish unpacking, although it has reported no error; or
  * nullptr. */
 static const char *find_hindrance(const struct set_step *x, const struct volume *v)
 {
@@ -174,7 +181,8 @@ static const char *find_hindrance(const struct set_step *x, const struct volume 
 	const bool is_down = home->status.state == NODE_DOWN;
 	const char *user = members_own_user(x, v, home->meta.id);
 
-	/* Without a former home to return to, the set waits for this one. */
+	/* A node that is down fails the unpacking only if there is a former home node to return to.
+	 * Otherwise the volumes wait for it. */
 	if (is_down && state_node(x->state, v->arrival->from))
 		return "that node is down";
 	if (user)
@@ -184,7 +192,7 @@ static const char *find_hindrance(const struct set_step *x, const struct volume 
 	/* An import or a move ends with its first failure. */
 	if (volume_unpacks_import(v) || v->arrival->from)
 		return nullptr;
-	/* Any other arrival is retried, and its last failure is reported until then. */
+	/* Any other unpacking is retried, and its last failure is reported until then. */
 	return v->err;
 }
 
@@ -202,7 +210,7 @@ static struct unpack_error find_error(const struct set_step *x, const struct vol
 
 enum failure_kind {
 	FAILURE_OF_IMPORT, /* the content from before the import is valid again */
-	FAILURE_OF_MOVE, /* also of a failover: the set returns to its former home */
+	FAILURE_OF_MOVE, /* also of a failover: the volumes return to their former home node */
 	FAILURE_FOR_GOOD, /* there is no former home to return to, and nothing left to unpack */
 	FAILURE_FIRST, /* there is no former home to return to, so the home will try again */
 	FAILURE_REPEATED,
@@ -234,12 +242,14 @@ static void undo_arrivals(struct set_step *x, const char *from, const char *why)
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		struct volume *v = x->set->members[i];
 
-		/* The member has joined the set since, and its data is on the target. */
+		/* Skip a volume that was not part of this move: it has joined the others since, and
+		 * its data is on the target. */
 		if (!v->arrival || !slice_is(slice_of(v->arrival->from), from))
 			continue;
 		if (is_loss_of_arrival(v))
 			is_failover = true;
-		/* The loss is undone, too. But a home may have unpacked its own copy already. */
+		/* Also undo the record of lost writes, unless the home node was unpacking its own
+		 * copy, and may have done so already. */
 		if (v->loss && strcmp(from, target) != 0)
 			v->loss = v->arrival->loss;
 		members_return_home(x, v);
@@ -247,7 +257,8 @@ static void undo_arrivals(struct set_step *x, const char *from, const char *why)
 	members_begin_generation(x, nullptr);
 	members_note_failure(x, arena_printf(x->arena, "the move to %s is undone: %s",
 					     node_query_name(x->state, target), why));
-	/* The node's own warning reports that it is down, and ends when it returns. */
+	/* Store no error for a failover whose target is down: the node's own warning reports that,
+	 * and ends when it returns. */
 	if (is_failover && is_target_down)
 		members_note_failure(x, nullptr);
 }
@@ -290,7 +301,8 @@ static void fail_arrival(struct set_step *x, struct volume *v, struct unpack_err
 		SET_ASSERT(x, !v->arrival);
 		break;
 	case FAILURE_FOR_GOOD:
-		/* No data has this generation, so the tasks wait until the operator decides. */
+		/* Expect a version (generation) that no host has, so the tasks wait until the
+		 * operator decides. */
 		members_raise_mark(x, v, v->generation, 0);
 		volume_home(v)->err = MISSING_GONE;
 		v->loss = nullptr;

@@ -8,16 +8,19 @@
 #include "applets/lib/model/affinity_label.h"
 #include "applets/lib/model/settings.h"
 
-/* The other copied sets of a project that have the same home. */
+/* The project's other copied volumes on the same home node: their tasks, and their copies'
+ * nodes. */
 struct kin {
 	const struct task **tasks;
 	uint32_t count;
 	struct strings peers; /* the ids of the nodes with their copies */
-	/* one has changed in this pass, so the state may lack its newly chosen node */
+	/* one of these volumes has changed in this pass, so the state may lack its copy's newly
+	 * chosen node */
 	int has_changed;
 };
 
-/* Returns nullptr for a service that is placed as in Docker. */
+/* Returns the name of the service's project, or nullptr for a service that is placed as in
+ * Docker. */
 static const char *project_of(const struct service *s)
 {
 	return s && affinity_label_is_set(&s->spec) ? revisions_stack_of(s) : nullptr;

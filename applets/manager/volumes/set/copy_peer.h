@@ -7,12 +7,13 @@
  * until then, *wake_ns is set to the end of that time. */
 bool copy_peer_must_change(const struct pass *pass, const struct task_spec *spec, int64_t wait_ns,
 			   const struct volume_copy *copy, int64_t *wake_ns);
-/* Returns true if another set of the tasks' project may have chosen its copy's node in this pass.
- * The next pass can then choose the same node. */
+/* Returns true if other volumes of the tasks' project may have chosen their copy's node in this
+ * pass. The next pass can then choose the same node. */
 bool copy_peer_must_wait(struct pass *pass, const struct node *home,
 			 const struct task *const *tasks, uint32_t count);
-/* Chooses a peer among the rated nodes, or says in copy->err why no node fits. The constraints of
- * the tasks count, too. The sets of one project and one home prefer the same peer. */
+/* Chooses the copy's node among the rated nodes, or says in copy->err why no node fits. The
+ * constraints of the tasks count, too. A project's volumes on one host prefer the same node for
+ * their copies. */
 void copy_peer_choose(struct placing *all, const struct node *home, const struct task *const *tasks,
 		      uint32_t count, struct volume_copy *copy);
 #endif

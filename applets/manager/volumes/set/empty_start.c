@@ -5,8 +5,8 @@
  * empty by chance.
  *
  * The design. Only two settings allow an empty start: the label swarmbox.volume.wait on each
- * service of the set, or the swarm's `--volumes leave`. A copy always comes first (failover.c). The
- * former home keeps its data, as old data. */
+ * service that uses the volumes, or the swarm's `--volumes leave`. A copy always comes first
+ * (failover.c). The node that had the data (the former "home") keeps it, as old data. */
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/volumes/set/private.h"
@@ -15,7 +15,7 @@
 enum home_trouble {
 	HOME_INTACT, /* the home has the data, but may accept no tasks or fail a constraint */
 	HOME_AWAY, /* it is down, or was removed */
-	HOME_LACKS_DATA, /* it is up, and lacks a member */
+	HOME_LACKS_DATA, /* it is up, and lacks one of the volumes */
 };
 
 static enum home_trouble classify_trouble(const struct set_step *x)
@@ -42,7 +42,8 @@ static bool must_await_copy(const struct set_step *x, enum home_trouble trouble)
 	 * gone. */
 	if (set->copy && set->policy.patience_ns < 0 && find_helpful_home(x, trouble))
 		return true;
-	/* The data has been copied, so an intact set can follow its next copy to another node. */
+	/* The data has been copied before. So while its home node still has it, the tasks wait to
+	 * follow the next copy to another node. */
 	for (uint32_t i = 0; i < set->count && trouble == HOME_INTACT; i++) {
 		if (set->members[i]->former)
 			return true;
@@ -50,8 +51,8 @@ static bool must_await_copy(const struct set_step *x, enum home_trouble trouble)
 	return false;
 }
 
-/* Returns when the task may start without its data if the set's policy allows that at all, or 0 for
- * never. `home` is the result of find_helpful_home. */
+/* Returns when the task may start without its data, if the labels of all the volumes' services
+ * allow that at all; or 0 for never. `home` is the result of find_helpful_home. */
 static int64_t find_end_of_patience(const struct state *s, const struct task *t,
 				    const struct node *home)
 {
@@ -62,7 +63,7 @@ static int64_t find_end_of_patience(const struct state *s, const struct task *t,
 	/* The task does not wait. */
 	if (t->status.state >= TASK_ASSIGNED)
 		return 0;
-	/* The home can take it. */
+	/* The node with the data can take the task. */
 	if (fits && node_query_is_open(home))
 		return 0;
 	/* Its service's label says how long it waits. */
@@ -71,7 +72,8 @@ static int64_t find_end_of_patience(const struct state *s, const struct task *t,
 	/* The rest is the rule of `--volumes leave`, which gives up no folder of the user's. */
 	if (persistent_has_folders(t->spec.container_spec))
 		return 0;
-	/* To wait for a home that cannot help would gain nothing. */
+	/* The node with the data can never run the task, so the task may start without it at
+	 * once. */
 	if (!fits)
 		return t->meta.created_at;
 	/* A task waits without end for a home that is up. */
@@ -100,8 +102,8 @@ static int64_t find_end_of_all_waits(const struct set_step *x, enum home_trouble
 	return last_ns;
 }
 
-/* Returns true if the set's policy allows an empty start now. The policy includes the labels of
- * stopped services, which may need the data for longer. */
+/* Returns true if the labels of the volumes' services allow an empty start now. That includes the
+ * labels of stopped services, which may need the data for longer. */
 static bool is_allowed_by_policy(struct set_step *x)
 {
 	const struct volume_set *set = x->set;
@@ -157,10 +159,11 @@ static bool is_mounted(const struct set_step *x, const struct volume *v)
 static bool must_give_up(const struct set_step *x, const struct volume *v,
 			 enum home_trouble trouble)
 {
-	/* The tasks can stay on a home that is up, with the members that it still has. */
+	/* On a home node that is up, give up only the missing volumes. The tasks can stay there
+	 * with the others. */
 	if (trouble == HOME_LACKS_DATA && !volume_is_missing(volume_home(v)))
 		return false;
-	/* This member can fail over to its former copy. */
+	/* This volume can fail over to its previous copy. */
 	if (whole_copy_find(x->state, v, nullptr))
 		return false;
 	return is_mounted(x, v);

@@ -35,7 +35,8 @@ static bool may_end_loss(const struct set_step *x, const struct volume *v)
 	/* The volume has no service. */
 	if (v->is_released)
 		return true;
-	/* The warning lasts until a task has run without the data, however late it starts. */
+	/* The warning of lost data lasts until a task has run without that data, however late it
+	 * starts. */
 	if (!has_run_since_loss(x->state, v))
 		return false;
 	/* The operator must have had the time to look at the newest writes. */

@@ -32,7 +32,7 @@ static const struct volume_copy *find_whole_copy(const struct set_step *x, const
 	return copy && members_has_home_at(v, copy->peer) ? nullptr : copy;
 }
 
-/* Returns true if the whole copy of v is the copy that f would use. */
+/* Returns true if v's complete copy is the copy that the failover f would use. */
 static bool is_in_copy(const struct set_step *x, const struct volume *v, const struct failover *f)
 {
 	const struct volume_copy *own = find_whole_copy(x, v);
@@ -52,7 +52,8 @@ static bool may_have_data(const struct set_step *x, const struct volume *v)
 	return members_had_task(x, v) || !volume_is_blank(home) || home->err;
 }
 
-/* Returns a lost member that may have data, and that f's copy lacks; or nullptr. */
+/* Returns a lost volume that may have data, and that the copy of the failover f lacks; or
+ * nullptr. */
 static const struct volume *find_lacking(const struct set_step *x, const struct failover *f)
 {
 	for (uint32_t i = 0; i < x->set->count; i++) {
@@ -108,7 +109,7 @@ static const char *judge_copy_age(const struct set_step *x, const struct volume_
 		return judge_age_at(policy, copy, find_lost_at(x));
 	struct volume_copy worst = *copy;
 
-	worst.err = "its home is lost"; /* the peer's next attempt fails */
+	worst.err = "its home is lost"; /* after the loss, the next copy fails */
 	if (worst.copied_at > x->wall_ns - policy->every_ns)
 		worst.copied_at = x->wall_ns - policy->every_ns;
 	if (!judge_age_at(policy, &worst, time_after(x->wall_ns, x->event->notice_ns)))
@@ -127,7 +128,7 @@ static int64_t find_end_of_wait(const struct set_step *x)
 
 static bool is_worth_waiting(const struct set_step *x, const struct volume_copy *copy)
 {
-	/* The operator has removed the home. */
+	/* The operator has removed the home node, so it will not return. */
 	if (!members_home(x))
 		return false;
 	/* The home has nothing that a final copy lacks. */
@@ -147,7 +148,7 @@ static bool has_writer_on(const struct set_step *x, const struct node *n)
 	return false;
 }
 
-/* Decides whether the copy may be used. f->copy and f->lacking must be set. */
+/* Decides whether the tasks may fail over to the copy. f->copy and f->lacking must be set. */
 static enum failover_state classify_failover(const struct set_step *x, const struct failover *f)
 {
 	/* A whole copy must exist, on a node of the swarm (mounts/whole_copy.h). */
@@ -240,7 +241,7 @@ void failover_foresee(struct set_step *x)
 	struct set_outlook *outlook = &x->result.outlook;
 
 	*outlook = (struct set_outlook){ .copy = f.copy, .obstacle = failover_explain(x, &f) };
-	/* New content makes each earlier copy useless. */
+	/* While new content is imported or unpacked, no earlier copy can be used for a failover. */
 	if (set->operation.kind == OPERATION_IMPORT || set->operation.kind == OPERATION_UNPACK) {
 		outlook->obstacle = "its data is being replaced";
 		outlook->awaits_copy = true;
@@ -251,8 +252,8 @@ void failover_foresee(struct set_step *x)
 
 /* ---- the failover ---- */
 
-/* Fails over to the copy. If the home still has some members, the copy's node unpacks the others,
- * which then move back. */
+/* Fails over to the copy. If the home node still has some of the volumes, the copy's node unpacks
+ * only the lost ones, which then move back. */
 static void fail_over(struct set_step *x, const struct failover *f)
 {
 	struct volume_set *set = x->set;
@@ -279,7 +280,8 @@ static void fail_over(struct set_step *x, const struct failover *f)
 		operation_move(x, x->old_home, false);
 }
 
-/* Returns true if the home had lost some members while it was up, and still had others. */
+/* Returns true if the home node had lost some of these volumes while it was up, and still had
+ * others. */
 static bool was_partly_lost(const struct volume_set *set)
 {
 	uint32_t missing = 0;
@@ -302,7 +304,8 @@ static void note_lost_at(struct set_step *x)
 	}
 	if (!set->lost_at)
 		set->lost_at = home->meta.updated_at;
-	/* Now the other members are lost, too, so the wait for the home starts again. */
+	/* The home node had lost only some volumes, and is now down. So the wait before a failover
+	 * starts again. */
 	if (set->lost_at < home->meta.updated_at && was_partly_lost(set))
 		set->lost_at = home->meta.updated_at;
 }

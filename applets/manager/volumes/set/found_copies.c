@@ -2,10 +2,10 @@
  * found_copies part of private.h.
  *
  * The managers' backup may name the wrong node for a copy, or no copy at all, and the newest data
- * may exist only as a copy. Easy to get wrong: a volume that is marked with a generation is newer
- * than each copy of that generation, so nothing is decided before all nodes have reported. A volume
- * that the user has removed leaves its copies for a day, so it is brought back only if a service
- * needs it. */
+ * may exist only as a copy. Easy to get wrong: a volume is newer than each copy with the same
+ * version counter (generation), so nothing is decided before all nodes have reported. A volume that
+ * the user has removed leaves its copies for a day, so it is brought back only if a service needs
+ * it. */
 #include "applets/manager/volumes/set/private.h"
 
 #define UNNEEDED_NS VOLUME_LOSS_NS /* how long a copy waits for its service to be deployed again */
@@ -51,7 +51,7 @@ static bool is_newest_data(const struct set_step *x, const struct volume *v,
 	const struct volume_holder *home = volume_home(v), *all = v->holders.items;
 	const struct node *n = home ? state_node(x->state, home->node_id) : nullptr;
 
-	/* The home is up, and its list is yet to come. */
+	/* The volume's home node is up, but has not listed its volumes since the restore. */
 	if (n && n->status.state != NODE_DOWN && n->counted_era != x->event->era)
 		return false;
 	/* Tasks are no longer pinned to one host's data. */
@@ -64,7 +64,8 @@ static bool is_newest_data(const struct set_step *x, const struct volume *v,
 	}
 	if (find->generation > v->generation)
 		return true;
-	/* Without a home, the state has given its own generation up. */
+	/* With equal version counters, the copy counts only if v has a home node. Without one, the
+	 * state has given up the data of that version. */
 	return home && find->generation == v->generation;
 }
 
@@ -83,7 +84,8 @@ static void take_as_copy(struct set_step *x, struct volume *v, const struct volu
 					      .step = find->step };
 	x->set->folder = find->folder;
 	x->set->names = find->volumes;
-	/* No known host has had the data since. */
+	/* No known host has had the data since this copy was made, so it counts as lost from then
+	 * on. */
 	if (is_on_home && !x->old_home)
 		x->set->lost_at = find->copied_at;
 }
@@ -97,7 +99,8 @@ static void miss_source_of_copy(struct set_step *x, struct volume *v,
 
 	SET_ASSERT(x, find->generation >= v->generation);
 	operation_abandon(x, v);
-	/* All data that has a generation is older than the copy. */
+	/* All data that has a version counter (generation) is older than the copy, so it becomes
+	 * old data. */
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (all[i].standing == HOLDER_UNSORTED && all[i].generation)
 			all[i].standing = HOLDER_LEFT;
@@ -119,8 +122,8 @@ static const struct volume_copy *find_known_copy(const struct volume_set *set,
 	return v->former ? &v->former->copy : nullptr;
 }
 
-/* Returns true if the copy continues the home's data, and is better than the copy that v has. find
- * may be nullptr. */
+/* Returns true if a copy that a node has reported is of v's current content, and is better than the
+ * copy that the state names. find may be nullptr. */
 static bool is_better_copy(const struct set_step *x, const struct volume *v,
 			   const struct volume_find *find)
 {
@@ -134,8 +137,9 @@ static bool is_better_copy(const struct set_step *x, const struct volume *v,
 	/* A move or an import is replacing the content now. */
 	if (v->arrival && (v->arrival->from || v->import))
 		return false;
-	/* Without a lineage, a copy of an earlier generation may be of data that was given up. It
-	 * counts only if nothing else is left. */
+	/* The state does not know when v's content was last replaced (lineage), so a copy with a
+	 * lower version counter may be of data that was given up. It counts only if nothing else is
+	 * left. */
 	if (!known && !v->lineage && find->generation < v->generation)
 		return volume_is_missing(volume_home(v));
 	if (!known)
@@ -155,10 +159,12 @@ static void take_better_copies(struct set_step *x, struct volume *v, const struc
 	const struct volume_holder *home = volume_home(v);
 	const struct volume_find *on_peer =
 		home ? find_newest_copy(x->state, v, home->node_id) : nullptr;
-	/* A sender keeps what it has sent, which helps only a home that lacks the data. */
+	/* A home node keeps the last copy that it has sent. Use that copy only if the home lacks
+	 * the data itself. */
 	const bool takes_own =
 		volume_is_missing(home) && best != on_peer && is_better_copy(x, v, best);
-	/* A copy of an earlier generation than the home's own may be of data that was given up. */
+	/* Skip another node's copy if it has a lower generation than the home node's own copy: it
+	 * may be of data that was given up. */
 	const bool is_peer_behind = takes_own && on_peer && on_peer->generation != best->generation;
 
 	if (!is_peer_behind && is_better_copy(x, v, on_peer))
@@ -186,7 +192,8 @@ void found_copies_judge(struct set_step *x, struct volume *v)
 	}
 	const struct volume_holder *home = volume_home(v);
 
-	/* The copy shows that the home's data had reached this generation and step. */
+	/* The copy shows that the home node's data had reached this version (generation and step),
+	 * so record that. */
 	if (home && best && best->generation == home->generation) {
 		members_raise_mark(x, v, best->generation, best->step);
 		arrivals_end_past(x, v);

@@ -21,13 +21,14 @@
 
 /* ---- what a node's list means ---- */
 
-/* One node's report about one volume, beside what the swarm has known. */
+/* One node's report about one volume, beside what the state has stored about that node's data. */
 struct listing {
 	struct pass *pass;
 	const struct volume *volume;
-	struct volume_holder known; /* for a new holder, only its node_id is set */
+	/* the stored facts; for a node that had no data, only node_id is set */
+	struct volume_holder known;
 	const struct session_holding *listed; /* nullptr if the node lacks the volume */
-	struct volume_mark mark; /* the mark of `listed`, or zeros */
+	struct volume_mark mark; /* the version counter of `listed`, or zeros */
 	uint64_t store; /* identifies where the engine keeps the listed volumes */
 	bool is_folder;
 	bool is_off_disk; /* the node looks at another disk than before */
@@ -35,12 +36,13 @@ struct listing {
 };
 
 enum listing_kind {
-	LISTING_PRESENT, /* the node has data, and the holder represents that data from now on */
+	LISTING_PRESENT, /* the node has data, which the state records from now on */
 	LISTING_NOT_CREATED, /* the node lacks a volume that a task has yet to create */
 	LISTING_ABSENT, /* the node lacks a volume that no task needs */
 	/* The following kinds apply only to data that tasks may need. */
 	LISTING_FILE_AWAITED, /* the operator has yet to copy a single file there */
-	LISTING_OTHER_DISK, /* the volume has the known mark, but is empty and on another disk */
+	/* the volume has the expected version, but is empty and on another disk */
+	LISTING_OTHER_DISK,
 	LISTING_DELETED_BY_USER, /* the next task may start afresh */
 	LISTING_MISSING, /* the data is gone, older or replaced: tasks must wait */
 };
@@ -54,13 +56,15 @@ static bool is_counted_on(struct pass *pass, const struct volume *v, const struc
 		return true;
 	if (volume_home(v))
 		return false;
-	/* Without a home, marked data may become the home of a service that exists. */
+	/* While the volume has no home node, data with a version counter may yet be chosen for a
+	 * service that exists. */
 	if (h->standing == HOLDER_UNSORTED && h->generation && !v->is_released)
 		return true;
 	return holder_is_awaited(pass->arena, pass->state, v, h);
 }
 
-/* Returns the holding, unless the node lists a folder only to say that its disk is missing. */
+/* Returns the node's report of the volume, or nullptr if the node lists a folder only to say that
+ * its disk is missing. */
 static const struct session_holding *find_mounted(const struct session_holding *in)
 {
 	return in && in->is_off_disk && !in->identity ? nullptr : in;
@@ -113,12 +117,12 @@ static bool has_expected_mark(const struct listing *l)
 	/* The node has unpacked the new content. */
 	if (v->arrival && l->mark.generation >= v->generation)
 		return true;
-	/* A tie has no content that it could lose. */
+	/* A host path without data (a tie) has no content that it could lose. */
 	return persistent_is_tie(v->name);
 }
 
-/* Returns true if the user has replaced the folder. A folder keeps its mark in that case, so only
- * its identity shows the change. */
+/* Returns true if the user has replaced the folder. A folder keeps its version counter in that
+ * case, so only its identity shows the change. */
 static bool is_replaced_by_user(const struct listing *l)
 {
 	if (!l->is_folder || !l->listed)
@@ -134,14 +138,14 @@ static bool continues_known_data(const struct listing *l)
 	return has_expected_mark(l) || is_replaced_by_user(l);
 }
 
-/* Returns true if the node lists an empty volume with the known mark on another disk. A first start
- * may mark a new volume on one disk, and after a crash on another. The marks are then equal, but
- * the first volume has stayed empty. */
+/* Returns true if the node lists an empty volume with the expected version counter on another disk.
+ * A first start may give a new volume that counter on one disk, and after a crash on another. The
+ * counters are then equal, but the first volume has stayed empty. */
 static bool is_empty_on_other_disk(const struct listing *l)
 {
 	if (!l->is_off_disk)
 		return false;
-	/* A folder's identity tells its disks apart. */
+	/* A folder needs no such check: its identity differs on another disk. */
 	if (l->is_folder)
 		return false;
 	if (!l->listed || !l->listed->is_empty)
@@ -164,7 +168,7 @@ static bool is_deleted_by_user(const struct listing *l)
 	/* The swarm itself is replacing the content. */
 	if (l->volume->arrival)
 		return false;
-	/* Data that still has a mark was set back, and not deleted. */
+	/* Data that still has a version counter was set back to an older state, and not deleted. */
 	if (l->mark.generation)
 		return false;
 	/* The node has listed the volume before, and no longer does. */
@@ -183,7 +187,8 @@ static enum listing_kind classify_listing(const struct listing *l)
 	const struct volume_holder *known = &l->known;
 
 	if (l->is_counted_on) {
-		/* Only a file ends the wait for a file. A folder in its place does not. */
+		/* While tasks wait for a single file, only a file at that path ends the wait. A
+		 * folder in its place does not. */
 		if (holders_lacks_file(known) && l->mark.identity != LINEAGE_NO_FOLDER)
 			return LISTING_FILE_AWAITED;
 		if (is_empty_on_other_disk(l))
@@ -206,7 +211,8 @@ static enum listing_kind classify_listing(const struct listing *l)
 
 /* ---- the holder after a list ---- */
 
-/* Returns the holder's `err` for LISTING_MISSING. */
+/* Returns why the node's data counts as missing (LISTING_MISSING), for the `err` of its struct
+ * volume_holder. */
 static const char *explain_missing(const struct listing *l)
 {
 	const bool is_other_folder = l->mark.identity != l->known.identity;
@@ -218,8 +224,8 @@ static const char *explain_missing(const struct listing *l)
 		if (l->listed->is_empty && is_other_folder)
 			return VANISHED_BARE;
 	}
-	/* The node itself does not find the mark too low: a peer's report of a copy may have
-	 * overtaken this list. */
+	/* The node itself does not find its data outdated, so report no new error: another node's
+	 * report of a newer copy may have overtaken this list. */
 	if (l->listed && !l->listed->is_behind && !is_other_folder)
 		return l->known.err;
 	if (!l->mark.generation)
@@ -227,7 +233,7 @@ static const char *explain_missing(const struct listing *l)
 	return is_other_folder ? MISSING_OTHER : MISSING_OLDER;
 }
 
-/* Returns true if the swarm has continued with other data after that generation. */
+/* Returns true if the swarm has continued with other data after the version `generation` of v. */
 static bool is_superseded(const struct volume *v, uint64_t generation)
 {
 	const struct volume_holder *home = volume_home(v);
@@ -239,20 +245,23 @@ static bool is_superseded(const struct volume *v, uint64_t generation)
 	 * compared. */
 	if (generation < v->since)
 		return false;
-	/* A home that is away keeps its mark, and its host may return as another node. */
+	/* A home node that is away still has the current version, and its host may return as
+	 * another node. */
 	if (home && home->generation == generation)
 		return false;
 	return generation < v->generation;
 }
 
-/* Returns the holder's standing for LISTING_PRESENT. */
+/* Classifies data that a node has listed (LISTING_PRESENT). Returns its standing, such as
+ * HOLDER_LEFT for old data. */
 static int sort_listed_data(const struct listing *l)
 {
 	const struct volume_holder *known = &l->known;
 
 	if (known->standing == HOLDER_HOME)
 		return HOLDER_HOME;
-	/* Data is classified when it is first listed, and again only when it has a newer mark. */
+	/* Data is classified when it is first listed, and again only when it has a higher version
+	 * counter. */
 	if (known->host && l->listed->generation <= known->generation)
 		return known->standing;
 	/* Data of unknown age is kept, even if its node was told to delete the volume. */
@@ -295,8 +304,8 @@ static void take_listed_data(const struct listing *l, struct volume_holder *h)
 	h->replaceable_at = in->replaceable_at;
 }
 
-/* Sets *h to the node's holder after the event's list. Returns false if the node is no longer a
- * holder. */
+/* Sets *h to what the swarm knows of the node's data of v after the node's report e. Returns false
+ * if the node no longer counts as having such data. */
 static bool apply_listing(const struct volume *v, const struct set_event *e,
 			  struct volume_holder *h)
 {
@@ -371,29 +380,34 @@ static void drop_home(struct set_step *x, struct volume *v)
 	members_drop_holder(x, v, volume_home(v));
 }
 
-/* Adopts the lineage that the home reports. A disk that was away during a restore of the managers
- * may have content that they never knew. */
+/* Adopts the lineage that the home node reports: the generation at which the volume's present
+ * content began. A disk that was away during a restore of the managers may have content that they
+ * never knew. */
 static void follow_lineage(struct set_step *x, struct volume *v, const struct volume_holder *next)
 {
 	const bool is_unknown =
 		next->generation > volume_home(v)->generation && next->generation < v->since;
 	uint64_t lineage = next->lineage;
 
-	/* Without a lineage in the mark, an import may have begun that generation. */
+	/* If the node reports no lineage (the first generation of its content), assume that an
+	 * import has begun the reported generation. */
 	if (!lineage && is_unknown)
 		lineage = next->generation;
 	if (lineage <= v->lineage)
 		return;
-	/* The next check follows a mark that is newer than the state, with its lineage. */
+	/* If the node's version is newer than the state's, the next check adopts it together with
+	 * its lineage (homes.c). */
 	if (next->generation > v->generation)
 		return;
-	/* The end of an arrival sets the lineage. */
+	/* While new content is being unpacked, leave the lineage: the end of the unpacking sets
+	 * it. */
 	if (v->arrival)
 		return;
 	replication_begin_lineage(x, v, lineage);
 }
 
-/* Updates the volume after its home's list. `next` is the home's holder after that list. */
+/* Updates the volume after its home node has listed it. `next` is what the swarm knows of that
+ * node's data afterwards. */
 static void follow_home(struct set_step *x, struct volume *v, const struct volume_holder *next)
 {
 	const struct volume_holder *old = volume_home(v);
@@ -401,13 +415,16 @@ static void follow_home(struct set_step *x, struct volume *v, const struct volum
 	const bool is_emptied = old->files == TIE_FILLED && next->files == TIE_BARE;
 
 	SET_ASSERT(x, next->standing == HOLDER_HOME);
-	/* One more member is lost, so the wait for the home starts again. */
+	/* One more of the volumes that fail over together is lost, so the wait before a failover
+	 * starts again. */
 	if (x->set->lost_at && is_newly_missing)
 		x->set->lost_at = x->wall_ns;
-	/* The user has replaced the folder, and the new folder must not reuse an earlier mark. */
+	/* The user has replaced the folder. Begin a new generation, so that the new folder does not
+	 * reuse an earlier version counter. */
 	if (persistent_path(v->name) && next->generation < old->generation)
 		members_begin_generation(x, v);
-	/* The tie's disk is there, so the user has emptied the path. */
+	/* The disk of this host path is there, so the user has emptied the path, and tasks need not
+	 * wait for its files. */
 	if (is_emptied && !v->arrival)
 		v->needs_files = false;
 	follow_lineage(x, v, next);
@@ -448,7 +465,8 @@ void holders_report(struct set_step *x, struct volume *v)
 
 /* ---- holders that end ---- */
 
-/* Returns true if `heir` is the data of `old`, whose host or disk has come to another node. */
+/* Returns true if the node `heir` has the data that the node `old` had, because its host or disk
+ * has come to another node. */
 static bool is_heir_of(const struct state *s, const struct volume *v,
 		       const struct volume_holder *old, const struct volume_holder *heir)
 {
@@ -456,7 +474,7 @@ static bool is_heir_of(const struct state *s, const struct volume *v,
 
 	if (old == heir)
 		return false;
-	/* An heir must be a node of the swarm, and have listed data that is not classified yet. */
+	/* `heir` must be a node of the swarm, and have listed data that is not classified yet. */
 	if (!is || !heir->is_seen || heir->standing != HOLDER_UNSORTED)
 		return false;
 	/* The disk was set back. */
@@ -464,15 +482,15 @@ static bool is_heir_of(const struct state *s, const struct volume *v,
 		return false;
 	const bool has_same_name = slice_is(slice_of(old->host), holder_hostname(s, heir));
 
-	/* A folder's mark is stored in the node's data directory, which starts empty on a new
-	 * node. */
+	/* A folder's version counter is stored in the node's data directory, which starts empty on
+	 * a new node. So compare the host's name and the folder's identity. */
 	if (persistent_path(v->name) && !heir->generation)
 		return has_same_name && heir->identity == old->identity &&
 		       !node_query_is_up(s, old->node_id);
 	/* Only the home's disk has the present generation, on whichever host it is now. */
 	if (old->standing == HOLDER_HOME && heir->generation && heir->generation == v->generation)
 		return true;
-	/* Other data must have the same mark, on the same host. */
+	/* Other data must have the same version counter, on the same host. */
 	if (heir->generation != old->generation)
 		return false;
 	if (!old->host || !has_same_name)
@@ -480,8 +498,8 @@ static bool is_heir_of(const struct state *s, const struct volume *v,
 	return !was || node_query_has_rejoined(was, is);
 }
 
-/* Passes the standing of a lost holder to the node that now has its data. Returns false if there is
- * no such node. */
+/* Passes the role of a lost node's data, such as being the home, to the node that now has that
+ * data. Returns false if there is no such node. */
 static bool pass_to_heir(struct set_step *x, struct volume *v, const struct volume_holder *old)
 {
 	struct volume_holder *all = v->holders.items;
@@ -490,7 +508,8 @@ static bool pass_to_heir(struct set_step *x, struct volume *v, const struct volu
 		if (!is_heir_of(x->state, v, old, h))
 			continue;
 		SET_ASSERT(x, h->standing == HOLDER_UNSORTED);
-		/* The operator's order to delete was meant for the former node. */
+		/* A request to delete the data was meant for the former node, so the new node keeps
+		 * it as old data. */
 		h->standing = old->standing == HOLDER_DOOMED ? HOLDER_LEFT : old->standing;
 		if (v->arrival && slice_is(slice_of(v->arrival->from), old->node_id))
 			v->arrival->from = h->node_id;
@@ -499,7 +518,7 @@ static bool pass_to_heir(struct set_step *x, struct volume *v, const struct volu
 	return false;
 }
 
-/* Returns true if v has a home, or a holder on a node of the swarm. */
+/* Returns true if v has a home node, or data on a node of the swarm. */
 static bool has_present_holder(const struct state *s, const struct volume *v)
 {
 	const struct volume_holder *all = v->holders.items;
@@ -511,7 +530,7 @@ static bool has_present_holder(const struct state *s, const struct volume *v)
 	return false;
 }
 
-/* Returns true if the swarm must remember a holder whose node was removed. */
+/* Returns true if the swarm must remember that a removed node has data of v. */
 static bool is_worth_remembering(const struct set_step *x, const struct volume *v,
 				 const struct volume_holder *h)
 {
@@ -528,12 +547,13 @@ static bool is_worth_remembering(const struct set_step *x, const struct volume *
 		return has_present_holder(s, v) || v->loss;
 	if (has_present_holder(s, v))
 		return false;
-	/* Without the last holder, tasks that need an existing volume would get an empty one. */
+	/* Remember the last host with the volume, or tasks that need an existing volume would get
+	 * an empty one. */
 	return required_volumes_is_needed(x->arena, s, v) || mount_users_strand(x->event->pass, v);
 }
 
-/* Processes a node's report about the order to delete. Returns true if the node is no longer a
- * holder. */
+/* Processes a node's report on deleting its data of v. Returns true if the node no longer counts as
+ * having such data. */
 static bool take_removal_report(struct set_step *x, const struct volume *v, struct volume_holder *h)
 {
 	if (h->standing != HOLDER_DOOMED)
@@ -548,7 +568,7 @@ static bool take_removal_report(struct set_step *x, const struct volume *v, stru
 		h->err = arena_str(x->arena, slice_of(r->err));
 		return false;
 	}
-	/* A holder whose volume the node lists is dropped with the next list instead. */
+	/* If the node lists the volume, its next list shows the deletion instead. */
 	return volume_name_is_anonymous(v->name) || !h->is_seen;
 }
 
@@ -588,7 +608,8 @@ static void check_holder(struct set_step *x, struct volume *v, struct volume_hol
 		members_drop_holder(x, v, h);
 }
 
-/* Returns true if the displaced copy's node has unpacked it as old data, or was removed. */
+/* Returns true if the node that keeps v's replaced copy has unpacked it as old data, or was
+ * removed. */
 static bool is_displaced_copy_settled(const struct state *s, const struct volume *v)
 {
 	const struct volume_holder *h = volume_holder(v, v->displaced->node_id);
@@ -608,7 +629,7 @@ enum home_kind {
 	/* In the following kinds, the home has never had the volume. */
 	HOME_GUESSED_WRONGLY, /* the scheduler has chosen a host that lacks the folder */
 	HOME_BLOCKING_MOVE, /* a move fails, because it finds nothing to copy */
-	HOME_ONLY_PROMISED, /* a group has chosen it for a member that never started */
+	HOME_ONLY_PROMISED, /* a sidecar group has chosen it for a service that never started */
 	HOME_HIDING_DATA, /* tasks would start empty there, although other hosts have data */
 };
 
@@ -642,7 +663,7 @@ static bool is_home_void(const struct set_step *x, const struct volume *v)
 	/* All other nodes must have reported, too, and their copies must have been evaluated. */
 	if (x->event->awaited || v->finds.count)
 		return false;
-	/* The node has listed the volume, has marked it, or has lost it. */
+	/* The node has listed the volume, has stored a version counter for it, or has lost it. */
 	if (home->is_seen || home->generation || home->err)
 		return false;
 	/* Content is on its way there. */
@@ -657,7 +678,8 @@ static bool is_home_void(const struct set_step *x, const struct volume *v)
 	return !pinned_writer(x->state, v, n->meta.id);
 }
 
-/* Returns true if a group has chosen the home, and the member that mounts v has never started. */
+/* Returns true if v's home node was chosen only for a sidecar group, and the group's service that
+ * mounts v has never started. */
 static bool is_only_promised(const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;
@@ -715,7 +737,8 @@ static enum home_kind classify_home(const struct set_step *x, const struct volum
 			       HOME_WANTED;
 	if (cannot_move)
 		return HOME_BLOCKING_MOVE;
-	/* Not during a move: that has stopped the group, which would choose the same home again. */
+	/* Keep the home node during a move: the move has stopped the sidecar group, which would
+	 * choose the same node again. */
 	if (!is_moving && is_only_promised(x->state, v))
 		return HOME_ONLY_PROMISED;
 	if (!has_data_of_replicas(v))
@@ -731,7 +754,7 @@ static enum home_kind classify_home(const struct set_step *x, const struct volum
 
 void holders_check(struct set_step *x, struct volume *v)
 {
-	/* Backwards, because the last holder takes the place of a holder that ends. */
+	/* Iterate backwards, because the last element takes the place of a removed element. */
 	for (uint32_t i = v->holders.count; i-- > 0;)
 		check_holder(x, v, LIST_AT(&v->holders, struct volume_holder, i));
 	if (v->displaced && is_displaced_copy_settled(x->state, v))

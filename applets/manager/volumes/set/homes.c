@@ -1,13 +1,15 @@
-/* Decides which holder is a volume's home: whose data is valid. Implements the homes part of
+/* Decides which host is a volume's home: the one whose data is valid. Implements the homes part of
  * private.h.
  *
- * The problem. Several hosts may have data under one name, and the managers may have been restored
- * from a backup that names the wrong host. A wrong home hides the newest data behind older data.
+ * The problem. Several hosts ("holders") may have data under one name, and the managers may have
+ * been restored from a backup that names the wrong host. A wrong home hides the newest data behind
+ * older data.
  *
- * The design. A home stays until one of these replaces it: a newer mark after a restore of the
- * managers (follow_marks), the operator (replace_forgotten), or an arrival (arrivals.c). A volume
- * without a home takes the node of a running task, or else the only holder that can be meant
- * (mounts/holder.h). If several can, it stays without a home, and the operator is asked. */
+ * The design. A home stays until one of these replaces it: data with a higher version counter
+ * ("mark") after a restore of the managers (follow_marks), the operator (replace_forgotten), or
+ * content that another node unpacks (arrivals.c). A volume without a home takes the node of a
+ * running task, or else the only holder that can be meant (mounts/holder.h). If several can, it
+ * stays without a home, and the operator is asked. */
 #include "applets/manager/mounts/folder_origin.h"
 #include "applets/manager/mounts/mount_users.h"
 #include "applets/manager/volumes/after_forget.h"
@@ -15,7 +17,8 @@
 
 /* ---- marks that are newer than the state ---- */
 
-/* Returns the holder whose mark is newer than v's generation and all others; or nullptr.
+/* Returns the host whose data has a higher version counter (generation) than v and all other hosts;
+ * or nullptr.
  *
  * A node other than the home is considered only while the state may be outdated. A node could
  * otherwise draw tasks away from their data by a false report. */
@@ -33,8 +36,8 @@ static const struct volume_holder *find_newer_mark(const struct volume *v, bool 
 	return newest;
 }
 
-/* Classifies data of an earlier generation as old. Data without a mark stays unsorted, because
- * nothing shows its age. */
+/* Classifies the hosts' data with a lower version counter than `generation` as old. Data without a
+ * counter stays unclassified, because nothing shows its age. */
 static void leave_older_marks(struct volume *v, uint64_t generation)
 {
 	struct volume_holder *all = v->holders.items;
@@ -57,7 +60,7 @@ static void follow_marks(struct set_step *x, struct volume *v)
 		return;
 	if (is_behind)
 		leave_older_marks(v, newest->generation);
-	/* The task that runs may yet make another node the home. */
+	/* Do not decide yet: the task that runs may make another node the home. */
 	if (!v->generation && pinned_is_in_use(x->state, v))
 		return;
 	if (newest != volume_home(v) && v->generation)
@@ -67,7 +70,8 @@ static void follow_marks(struct set_step *x, struct volume *v)
 			    v->name, newest->host);
 	SET_ASSERT(x, newest->generation > v->generation);
 	v->generation = v->since = newest->generation;
-	/* Without a lineage in the mark, an import may have begun that generation. */
+	/* If the node reports no lineage (the first generation of its content), assume that an
+	 * import has begun the reported generation. */
 	v->lineage = newest->lineage ? newest->lineage : newest->generation;
 	replication_drop(x, v);
 	operation_abandon(x, v);
@@ -76,7 +80,7 @@ static void follow_marks(struct set_step *x, struct volume *v)
 
 /* ---- tasks that have a volume on each node ---- */
 
-/* Returns true if the task's use turns the holder's data into per-node data of its service's
+/* Returns true if the task's use turns the data on the host h into per-node data of its service's
  * replicas. */
 static bool claims_as_own(const struct set_step *x, const struct volume *v, const struct task *t,
 			  const struct volume_holder *h)
@@ -110,7 +114,7 @@ static void note_own_data(struct set_step *x, struct volume *v)
 
 /* ---- a new home ---- */
 
-/* Makes whatever that node has the volume's content. */
+/* Makes that node the volume's home, and whatever it has the volume's new content. */
 static void begin_lineage_at(struct set_step *x, struct volume *v, const char *node_id)
 {
 	const bool had_home = v->generation != 0;
@@ -135,19 +139,20 @@ static void elect_home(struct set_step *x, struct volume *v, const char *node_id
 
 enum task_place {
 	TASK_PLACE_SETTLED, /* the task has no node, or the data there is already classified */
-	TASK_PLACE_LAST_NODE, /* it waits for data that its slot has had before the swarm knew v */
+	TASK_PLACE_LAST_NODE, /* it waits for data that its replica had before the swarm knew v */
 	TASK_PLACE_BESIDE_HOME, /* it is on another node than the home */
 	TASK_PLACE_EMPTIED, /* its node has lost the data before its start, and another has some */
 	TASK_PLACE_NEW_HOME, /* it is on a node, and v has no home */
 };
 
-/* Returns true if a waiting task needs the data on its slot's last node. */
+/* Returns true if a waiting task needs the data on the node where its replica last ran. */
 static bool needs_last_node(const struct state *s, const struct volume *v, const struct task *t)
 {
 	const struct volume_holder *h = volume_holder(v, t->home);
 	const struct node *n = state_node(s, t->home);
 
-	/* Once the volume has had a home, the stored holders are more reliable. */
+	/* Once the volume has had a home node, its stored list of hosts with data is more reliable
+	 * than the task's last node. */
 	if (v->generation || volume_home(v))
 		return false;
 	if (t->node_id || !t->home)
@@ -212,7 +217,8 @@ static bool is_chosen_again(const struct state *s, const struct volume *v,
 	return is_forgotten(v) && slice_is(slice_of(v->loss->host), holder_hostname(s, h));
 }
 
-/* Updates v's holders by where t is. A running task stays where it is. */
+/* Updates which hosts have v's data, and which is its home, from the node of the task t. A running
+ * task stays where it is. */
 static void follow_task(struct set_step *x, struct volume *v, const struct task *t)
 {
 	switch (classify_task_place(x->state, v, t)) {
@@ -260,7 +266,7 @@ static bool has_given_up_home(const struct set_step *x, const struct volume *v)
 {
 	if (volume_home(v))
 		return false;
-	/* A copy or an arrival shows that there was a home. */
+	/* A copy, or content that is being unpacked, shows that the volume had a home node. */
 	if (x->set->copy || v->former || v->arrival)
 		return true;
 	/* A move that the operator has begun since chooses its own source. */
@@ -345,7 +351,7 @@ static void elect_for_operation(struct set_step *x, struct volume *v)
 	bool is_undecided = false;
 	const struct volume_holder *only = holder_choose(x->state, v, nullptr, &is_undecided);
 
-	/* A single holder will do even if it is empty. */
+	/* If only one host has the volume, use it even if the volume is empty there. */
 	if (!only && v->holders.count == 1 && all[0].standing < HOLDER_LEFT)
 		only = &all[0];
 	if (only) {
@@ -362,7 +368,7 @@ static void settle_home(struct set_step *x, struct volume *v)
 	/* The tasks that have a node come first: they may be writing. */
 	follow_tasks(x, v, true);
 	follow_tasks(x, v, false);
-	/* A command has made this home. */
+	/* A command has chosen this home node, so it has no version counter (generation) yet. */
 	if (volume_home(v) && !v->generation)
 		members_begin_generation(x, v);
 	if (has_given_up_home(x, v))
@@ -381,8 +387,8 @@ static bool keeps_replicas_together(const struct state *s, const struct volume *
 	       persistent_stays_together(&state_service(s, t->service_id)->spec, v->name);
 }
 
-/* Returns true while a service that was scaled down still has several slots on one volume. The slot
- * that remains decides the home. */
+/* Returns true while a service that was scaled down still has several replicas on one volume. The
+ * replica that remains decides the volume's home node. */
 static bool is_scaling_down(const struct set_step *x, const struct volume *v)
 {
 	struct pinned_tasks it = {};
@@ -408,7 +414,7 @@ static void remove_spent_tie(struct set_step *x, struct volume *v)
 {
 	struct volume_holder *all = v->holders.items;
 
-	/* A tie has no content, so nothing of the user's is deleted. */
+	/* v is a host path without data (a tie), so nothing of the user's is deleted. */
 	SET_ASSERT(x, persistent_is_tie(v->name));
 	for (struct volume_holder *h = all; h < all + v->holders.count; h++) {
 		if (!h->err && !pinned_writer(x->state, v, h->node_id))
@@ -452,13 +458,14 @@ static void import_elsewhere(struct set_step *x, struct volume *v)
 			 (struct volume_arrival){ v->import, ARCHIVE_GENERATION, .from = from });
 }
 
-/* Sets a missing lineage to the generation of the oldest valid data. A home that came from a task's
- * last node, a found copy or a mark may lack one. */
+/* If v does not record the generation at which its content began (its lineage), sets it to that of
+ * the oldest valid data. It may be missing if the home node was derived from a task's last node, a
+ * found copy or a reported version. */
 static void assume_lineage(const struct set_step *x, struct volume *v)
 {
 	if (v->lineage || !volume_home(v))
 		return;
-	/* Restored managers may yet learn the lineage from a mark. */
+	/* Restored managers may yet learn from a node's report when the content began. */
 	if (v->era != x->event->era)
 		return;
 	/* During an operation, and after one has failed, it is undecided which data is valid. */
@@ -508,7 +515,8 @@ static bool may_lack_file(const struct volume *v, const char *node_id)
 	return !h || !h->is_seen;
 }
 
-/* Under `--volumes leave`, a task uses whatever its node has, as in Docker. */
+/* Returns true if the node has old data that a task must not start on. Under `--volumes leave`, a
+ * task uses whatever its node has, as in Docker. */
 static bool must_set_old_data_aside(const struct set_step *x, const struct volume_holder *h)
 {
 	return h && h->standing >= HOLDER_LEFT && !mounted_may_leave(x->state);
@@ -519,7 +527,7 @@ void homes_choose_first(struct set_step *x, struct volume *v)
 	const char *node_id = state_node(x->state, x->event->node_id)->meta.id;
 
 	SET_ASSERT(x, !volume_home(v));
-	/* An arrival without a folder makes the node create an empty volume or file. */
+	/* Unpacking without a source folder makes the node create an empty volume or file. */
 	if (may_lack_file(v, node_id) || must_set_old_data_aside(x, volume_holder(v, node_id)))
 		operation_unpack(x, v, (struct volume_arrival){ .folder = nullptr });
 	begin_lineage_at(x, v, node_id);

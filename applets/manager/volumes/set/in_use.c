@@ -24,7 +24,8 @@ static void take_mount_options(struct set_step *x, struct volume *v, const struc
 	v->options = o->driver ? o->driver->options : (struct labels){};
 }
 
-/* Returns true if a released volume counts as used, although the task has yet to run on it. */
+/* Returns true if a volume that no service has used (is_released) counts as used again, although
+ * the task has yet to run on it. */
 static bool is_claimed_by(struct set_step *x, const struct volume *v, const struct task *t)
 {
 	const struct volume_holder *home = volume_home(v);
@@ -44,7 +45,8 @@ static bool is_claimed_by(struct set_step *x, const struct volume *v, const stru
 		return false;
 	if (!home->is_seen || home->is_empty)
 		return false;
-	/* That report may arrive after the new service. */
+	/* The node's report that the user has removed the volume may arrive after the new service,
+	 * so wait for AFRESH_NS. */
 	const int64_t from_ns =
 		t->meta.created_at > n->meta.updated_at ? t->meta.created_at : n->meta.updated_at;
 
@@ -73,7 +75,8 @@ static void note_mounting_stack(struct set_step *x, struct volume *v, const stru
 	if (!t->node_id || group_has_volume(&t->group_volumes, v->name))
 		return;
 	v->stacks = strings_with(x->arena, &v->stacks, stack);
-	/* The first stack stays: it has most likely made the volume. */
+	/* Drop the second oldest stack. The first stays, because it has most likely created the
+	 * volume. */
 	if (v->stacks.count > VOLUME_STACKS_MAX) {
 		v->stacks.items[1] = v->stacks.items[0];
 		v->stacks = (struct strings){ v->stacks.items + 1, VOLUME_STACKS_MAX };
@@ -83,7 +86,7 @@ static void note_mounting_stack(struct set_step *x, struct volume *v, const stru
 /* Records the service of t, a task that should run, as a user of v. */
 static void note_active_task(struct set_step *x, struct volume *v, const struct task *t)
 {
-	/* A staged task writes nothing yet. */
+	/* A replacement task that is only being prepared writes nothing yet. */
 	if (t->node_id && !t->replaces && volume_home(v))
 		data_writers_note(x->arena, x->state, t, v);
 	note_mounting_stack(x, v, t);
@@ -96,7 +99,8 @@ static void follow_services(struct set_step *x, struct volume *v)
 	const struct service *user = mount_users_find(x->event->pass, v->name);
 
 	if (!user) {
-		/* A service that mounts that name by another driver would strand the data. */
+		/* The volume stays in use if a service mounts its name with another driver, which
+		 * would leave the local data unused. */
 		v->is_released = !mount_users_strand(x->event->pass, v);
 		return;
 	}

@@ -62,8 +62,8 @@ const struct task *members_runner(const struct set_step *x)
 		if (runs_on_home(set, set->tasks[i]))
 			return set->tasks[i];
 	}
-	/* A task that only follows a volume prevents a final copy, and a move stops it only after a
-	 * first copy. */
+	/* Also look for a task that only runs beside a volume (is_followed). Such a task prevents a
+	 * final copy, and a move stops it only after a first copy. */
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = set->members[i];
 		struct pinned_tasks it = { .with_followers = true };
@@ -102,7 +102,8 @@ const char *members_own_user(const struct set_step *x, const struct volume *v, c
 
 	for (const struct task *t = state_volume_tasks(x->state, v->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		/* The set's tasks and their followers stop when the data must change. */
+		/* Skip the tasks that are pinned to these volumes or run beside them: they stop
+		 * when the data must change. */
 		if (is_task_of_set(x->set, t) || mounted_is_followed(t, v->name))
 			continue;
 		/* The task will end by itself. */
@@ -164,8 +165,8 @@ void members_return_home(struct set_step *x, struct volume *v)
 	const bool is_gone = !volume_holder(v, v->arrival->from);
 	struct volume_holder *h = members_holder(x, v, v->arrival->from);
 
-	/* The former home must still have the data that it had, so members_set_home must not accept
-	 * a loss. */
+	/* The former home node must still have the data that it had. Mark it as unsorted, so that
+	 * members_set_home does not accept a loss. */
 	h->standing = HOLDER_UNSORTED;
 	if (is_gone) {
 		h->generation = v->arrival->generation;
@@ -260,7 +261,8 @@ bool members_must_rest(struct set_step *x)
 {
 	bool must_rest = false;
 
-	/* Each member's time may schedule the next check, so the loop does not end early. */
+	/* Each volume's time of failure may schedule the next check, so the loop does not end
+	 * early. */
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *v = x->set->members[i];
 

@@ -14,7 +14,8 @@
 
 /* ---- obstacles ---- */
 
-/* Returns a member's name under which that node has other data that may be newer; or nullptr. */
+/* Returns the name of one of these volumes under which that node has other data that may be newer;
+ * or nullptr. */
 static const char *find_other_data(const struct volume_set *set, const char *node_id)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
@@ -46,7 +47,8 @@ static const char *find_home_obstacle(const struct set_step *x)
 	return find_own_user(x, home->node_id);
 }
 
-/* Returns why the folders within or around the members keep the set from that node, or nullptr. */
+/* Returns why a folder within or around one of the moving folders prevents the move to that node,
+ * or nullptr. */
 static const char *find_nesting(const struct set_step *x, const char *node_id)
 {
 	const struct volume_set *set = x->set;
@@ -68,7 +70,7 @@ static const char *find_nesting(const struct set_step *x, const char *node_id)
 	return nullptr;
 }
 
-/* Returns why that node cannot take the set's data now, or nullptr. */
+/* Returns why that node cannot take the moving volumes now, or nullptr. */
 static const char *find_target_obstacle(const struct set_step *x, const char *to)
 {
 	if (!state_node(x->state, to))
@@ -124,7 +126,7 @@ static bool fits_any_service(const struct set_step *x, const struct node *n)
 
 enum move_reason {
 	MOVE_NO_REASON,
-	MOVE_TO_COPY, /* a copied set leaves a node that is drained, or fails a constraint */
+	MOVE_TO_COPY, /* copied volumes leave a node that is drained, or fails a constraint */
 	MOVE_TO_COMMON_NODE, /* services that share a volume need a node that fits them all */
 };
 
@@ -157,7 +159,7 @@ static enum move_reason classify_reason(const struct set_step *x)
 	return MOVE_TO_COMMON_NODE;
 }
 
-/* Returns the node to which the swarm moves the set by itself, or nullptr. */
+/* Returns the node to which the swarm moves these volumes without a command, or nullptr. */
 static const struct node *find_automatic_target(const struct set_step *x)
 {
 	const struct node *to = nullptr;
@@ -182,7 +184,8 @@ static const struct node *find_automatic_target(const struct set_step *x)
 
 /* ---- a move under way ---- */
 
-/* Returns why the move has failed, or nullptr. */
+/* Advances the move, and hands the volumes over once their final copy is complete. Returns why the
+ * move has failed, or nullptr. */
 static const char *advance_move(struct set_step *x, struct volume_move *move)
 {
 	const char *obstacle = find_target_obstacle(x, move->to);
@@ -233,7 +236,7 @@ static bool is_move_obsolete(const struct volume_set *set, const struct node *wa
 	/* An automatic move ends when its reason does. */
 	if (move->is_automatic)
 		return !wanted || strcmp(wanted->meta.id, move->to) != 0;
-	/* The operator's move ends when the set is there. */
+	/* The operator's move ends when the volumes are on its target. */
 	return strcmp(move->to, members_home_id(set)) == 0;
 }
 
@@ -262,7 +265,7 @@ void moves_end_lost(struct set_step *x)
 
 	if (op->move.copy.peer)
 		(void)advance_move(x, &op->move); /* only a final copy matters now */
-	/* An operator waits for the result of that move. */
+	/* An operator waits for the result of a requested move, so store why it is undone. */
 	if (op->kind == OPERATION_MOVE && !op->move.is_automatic)
 		undo_move(x, is_up ? "its home lacks the data" : find_home_obstacle(x));
 	operation_end_move(x);
@@ -276,10 +279,12 @@ static void unpack_import(struct set_step *x, struct volume *v)
 	struct volume_set *set = x->set;
 	const bool awaits_first_copy = set->copy && !set->copy->copied_at;
 
-	/* The end of the import then keeps the copy, which may be newer than the archive. */
+	/* Record that the data is lost. The end of the import then keeps the failover copy, which
+	 * may be newer than the archive. */
 	if (volume_is_missing(volume_home(v)))
 		set->lost_at = x->wall_ns;
-	/* The report of that copy may be on the way, and names the generation that ends now. */
+	/* The report of the first failover copy may be on the way. Remember the version
+	 * (generation) that ends now, so that this report is still recognised. */
 	if (awaits_first_copy && set->operation.kind == OPERATION_IMPORT)
 		set->copy->generation = v->generation;
 	operation_unpack(x, v,

@@ -1,5 +1,5 @@
-/* Changes a set's operation, by the transitions that volume_set.h shows. Implements the operation
- * part of private.h. */
+/* Changes the operation (move, import or unpack) of the volumes that are copied and moved together,
+ * by the transitions that volume_set.h shows. Implements the operation part of private.h. */
 #include "applets/manager/volumes/set/private.h"
 
 static void enter_operation(struct set_step *x, struct volume_set *set, struct set_operation next)
@@ -17,7 +17,7 @@ static void enter_operation(struct set_step *x, struct volume_set *set, struct s
 	set->operation = next;
 }
 
-/* Ends an UNPACK or IMPORT whose last member has finished. */
+/* Ends an UNPACK or IMPORT once the last of its volumes has finished. */
 static void continue_operation(struct set_step *x, struct volume_set *set)
 {
 	const struct set_operation last = set->operation;
@@ -39,7 +39,7 @@ static void continue_operation(struct set_step *x, struct volume_set *set)
 			return;
 		break;
 	case OPERATION_UNPACK:
-		/* Continue with another member's import that has waited for this unpacking, or else
+		/* Continue with another volume's import that has waited for this unpacking, or else
 		 * with a waiting move. */
 		if (has_import)
 			next.kind = OPERATION_IMPORT;
@@ -94,7 +94,8 @@ void operation_end(struct set_step *x, struct volume *v)
 	continue_operation(x, x->set);
 }
 
-/* The old array of members stays as it is, so that callers can go on with their loops. */
+/* Allocates a new array for the remaining volumes, so that callers can continue their loops over
+ * the old one. */
 void operation_detach(struct set_step *x, struct volume *v)
 {
 	struct volume_set *rest = x->set;

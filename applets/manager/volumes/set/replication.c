@@ -1,9 +1,11 @@
-/* Keeps a set's copy on another node (the "peer"). Implements the replication part of private.h.
+/* Keeps a failover copy of a set, the volumes that are copied together, on another node (the
+ * "peer"). Implements the replication part of private.h.
  *
- * The problem. A new peer or a new member needs a new copy, which takes time and may fail, and the
- * home may be lost meanwhile. And a report about a copy may arrive long after that copy was made.
+ * The problem. A new peer or a new volume in the set needs a new copy, which takes time and may
+ * fail, and the node with the data (the "home") may be lost meanwhile. And a report about a copy
+ * may arrive long after that copy was made.
  *
- * The design. Until the new copy is complete, each member keeps the last complete copy as its
+ * The design. Until the new copy is complete, each volume keeps the last complete copy as its
  * former copy, and a failover uses that. classify_report decides which reports are valid. */
 #include "applets/manager/volumes/set/copy_peer.h"
 #include "applets/manager/volumes/set/private.h"
@@ -16,8 +18,8 @@ const char *replication_folder(const struct volume_set *set, const struct volume
 	return copy == set->copy ? set->folder : v->former->folder;
 }
 
-/* The folder's name differs from all earlier ones, because no two folders of a volume are created
- * at the same moment. */
+/* Names the folder in which nodes store the volumes' copy, unless it has a name. The name differs
+ * from all earlier ones, because no two folders of a volume are created at the same moment. */
 void replication_need_folder(struct set_step *x)
 {
 	if (x->set->folder)
@@ -65,13 +67,14 @@ void replication_begin_lineage(struct set_step *x, struct volume *v, uint64_t li
 void replication_drop(struct set_step *x, struct volume *v)
 {
 	operation_detach(x, v);
-	/* The other members keep their copy. */
+	/* The other volumes keep their copy. */
 	SET_ASSERT(x, x->set->count == 1);
 	x->set->copy = nullptr;
 	v->former = nullptr;
 }
 
-/* Makes the set use a new folder, so that no new copy replaces the copy in the current one. */
+/* Makes the volumes' next copy use a new folder, so that it does not replace the copy in the
+ * current one. */
 static void leave_folder(struct volume_set *set)
 {
 	if (set->folder)
@@ -101,7 +104,8 @@ void replication_displace(struct set_step *x, struct volume *v)
 
 	x->set->copy = nullptr;
 	v->former = nullptr;
-	/* The other members' former copy is in that folder. */
+	/* The other volumes' previous copy is in the current folder, so new copies need another
+	 * one. */
 	if (x->set->count > 1)
 		leave_folder(x->set);
 	if (!old || !state_node(x->state, old->copy.peer))
@@ -147,7 +151,8 @@ static enum report_kind classify_report(const struct set_step *x, const struct j
 		return is_overtaken ? REPORT_IRRELEVANT : REPORT_FAILURE;
 	if (is_about_own_volume(r, first))
 		return REPORT_IRRELEVANT;
-	/* Such a copy is still good for a failover, but a move needs a new one. */
+	/* A final copy that a later task has outdated is still good for a failover, but a move
+	 * needs a new one. */
 	if (is_overtaken)
 		return is_move ? REPORT_IRRELEVANT : REPORT_COPY;
 	/* A task that is not pinned to the volume may be writing to it. */
@@ -156,8 +161,8 @@ static enum report_kind classify_report(const struct set_step *x, const struct j
 	return REPORT_COPY;
 }
 
-/* Raises the home's mark to that of the reported copy, which the home must have had. r may be
- * nullptr. */
+/* Raises the known version counter of the home node's data to that of the reported copy, which the
+ * home must have had. r may be nullptr. */
 static void learn_mark(struct set_step *x, const struct job_report *r)
 {
 	for (uint32_t i = 0; r && r->step && i < x->set->count; i++)
@@ -194,13 +199,15 @@ void replication_take_reports(struct set_step *x, struct volume_copy *copy)
 
 	learn_mark(x, r);
 	learn_mark(x, job_reports_find(all, first, members_home_id(x->set)));
-	/* A move's draft is no copy for a failover. */
+	/* Only a move uses the report of its first copy (its draft), which is no copy for a
+	 * failover. */
 	if (copy != x->set->copy)
 		take_report(x, job_reports_find_draft(all, first, copy->peer), copy);
 	take_report(x, r, copy);
 }
 
-/* Returns true if a copy of that generation is of all members' present content. */
+/* Returns true if a copy with that version counter (generation) is of the present content of all
+ * these volumes. */
 static bool continues_members(const struct volume_set *set, uint64_t generation)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
@@ -208,7 +215,7 @@ static bool continues_members(const struct volume_set *set, uint64_t generation)
 
 		if (generation < v->lineage)
 			return false;
-		/* The member has another home by now. */
+		/* The volume has another home node by now. */
 		if (v->arrival && !volume_unpacks_import(v))
 			return false;
 	}
@@ -270,8 +277,8 @@ static enum peer_room find_room(const struct set_step *x, const char *node_id)
 	return job_reports_room(x->event->reports, x->set->members[0], node_id);
 }
 
-/* Returns true if the copy may stay on its node. `next` is a task of the set. *wake_ns is set as by
- * copy_peer_must_change. */
+/* Returns true if the copy may stay on its node. `next` is a task that uses the copied volumes.
+ * *wake_ns is set as by copy_peer_must_change. */
 static bool may_keep_peer(const struct set_step *x, const struct task *next, int64_t *wake_ns)
 {
 	const struct volume_set *set = x->set;
@@ -285,12 +292,14 @@ static bool may_keep_peer(const struct set_step *x, const struct task *next, int
 		return false;
 	if (find_room(x, peer) != ROOM_ENOUGH)
 		return false;
-	/* A peer reads the data, and may have to run the tasks. */
+	/* The copy's node can read the data, and may have to run the tasks, so it must meet their
+	 * constraints. */
 	return pinned_all_fit(x->state, set->tasks, set->policy.copier_count,
 			      state_node(x->state, peer));
 }
 
-/* Chooses among the nodes with at least that much room. If none fits, the peer stays if it can. */
+/* Chooses the copy's node among the nodes with at least that much room. If none fits, the copy
+ * stays on its node if it can. */
 static void choose_with_room(struct set_step *x, struct placing *all, const struct task *next,
 			     enum peer_room least)
 {
@@ -316,7 +325,7 @@ static void choose_peer(struct set_step *x, const struct task *next)
 	/* A recent copy is worth having, even if the operator must make room for its failover. */
 	if (!set->copy->peer || find_room(x, set->copy->peer) == ROOM_NONE)
 		choose_with_room(x, &all, next, ROOM_FOR_COPY);
-	/* No other node fits. A full node may get room. */
+	/* No other node fits, so also accept a full node, which may get room later. */
 	if (!set->copy->peer) {
 		placing_group(&all, next);
 		copy_peer_choose(&all, home, set->tasks, set->policy.copier_count, set->copy);
@@ -342,7 +351,7 @@ static void keep_peer(struct set_step *x)
 
 /* ---- the policy ---- */
 
-/* Returns true if the home has listed all members, and one of them is not empty. */
+/* Returns true if the home node has listed all of these volumes, and one of them is not empty. */
 static bool has_data(const struct volume_set *set)
 {
 	bool is_filled = false;
@@ -367,10 +376,10 @@ static bool wants_peer(const struct set_step *x)
 		return false;
 	if (set->task_count)
 		return true;
-	/* A stopped set needs a peer only for the copy of its last writes. */
+	/* Volumes without a task need a node for their copy only until it has their last writes. */
 	if (whole_copy_find(x->state, set->members[0], set->copy))
 		return !set->copy || !set->copy->is_final;
-	/* Its first copy has begun. */
+	/* The volumes' first copy has begun, so let it finish. */
 	if (set->copy)
 		return true;
 	return has_data(set) && !members_writer(x);
@@ -392,7 +401,7 @@ static bool are_copies_unwanted(const struct set_step *x)
 {
 	if (x->set->policy.every_ns)
 		return false;
-	/* A home that does not answer may be about to fail. */
+	/* Keep the copies while the home node does not answer, because it may be about to fail. */
 	if (members_home(x)->status.state != NODE_READY)
 		return false;
 	/* Unused volumes keep their last copy, because no service exists that could ask for it. */
@@ -423,7 +432,7 @@ void replication_keep(struct set_step *x)
 			set->members[i]->former = nullptr;
 		return;
 	}
-	/* The last copy has gone with its peer, and no service asks for another. */
+	/* The node with the last copy was removed, and no service asks for another copy. */
 	if (set->copy && !set->policy.every_ns && !state_node(x->state, set->copy->peer))
 		set->copy = nullptr;
 	if (!set->copy && wants_peer(x))

@@ -1,7 +1,8 @@
-/* Ends a step whose check has failed. Implements the set_assert part of private.h.
+/* Abandons the handling of a volume's event (a "step") when a SET_ASSERT fails. Implements the
+ * set_assert part of private.h.
  *
- * A step changes only its own copy of the set, in an arena. So it can be dropped at any point, and
- * no code runs on with a broken precondition. */
+ * A step changes only its own copy of the volumes' records, in an arena. So it can be dropped at
+ * any point, and no code continues with a broken precondition. */
 #include <assert.h>
 #include "applets/manager/volumes/set/private.h"
 

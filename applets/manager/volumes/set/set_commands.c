@@ -169,8 +169,8 @@ static const char *begin_import(struct set_step *x, struct volume *v)
 	return nullptr;
 }
 
-/* Undoes an import by returning to the earlier holder. The current home and its copies have only
- * what the import has brought. */
+/* Undoes an import by making the event's node, which has the earlier data, the home again. The
+ * current home and its copies have only what the import has brought. */
 static const char *return_to_holder(struct set_step *x, struct volume *v)
 {
 	SET_ASSERT(x, volume_holder(v, x->event->node_id));
@@ -185,7 +185,8 @@ static const char *return_to_holder(struct set_step *x, struct volume *v)
 	return nullptr;
 }
 
-/* Forgets all holders and copies. Only the home's name remains, for the restore that follows. */
+/* Forgets all hosts with v's data, and all copies. Only the home's name remains, for the restore
+ * that follows. */
 static void lose_all_hosts(struct set_step *x, struct volume *v)
 {
 	struct volume_holder *home = volume_home(v);
@@ -210,10 +211,11 @@ static void inherit_volume(struct set_step *x, struct volume *v)
 
 /* ---- giving data up ---- */
 
-/* Gives up the holder's data. Its node keeps it as old data. */
+/* Gives up v's data on the host h. That host keeps it as old data. */
 static void give_up_holder(struct set_step *x, struct volume *v, struct volume_holder *h)
 {
-	/* A move that this data has undone may begin again. */
+	/* This data may have made a move to its host fail. Forget that failure, so that the move
+	 * may begin again. */
 	if (volume_may_be_newer(h))
 		members_note_failure(x, nullptr);
 	if (h->standing == HOLDER_HOME) {
@@ -233,12 +235,13 @@ static bool is_removed_for_good(const struct set_step *x, const struct volume_ho
 	/* A home stays the home, and tasks wait until its host joins again. */
 	if (chosen->standing == HOLDER_HOME)
 		return false;
-	/* The operator may choose that wait, too, unless the swarm still has the home's node. */
+	/* The operator may also choose a removed node and wait for its host, unless the swarm still
+	 * has the home's node. */
 	return !is_answer || members_home(x);
 }
 
-/* Returns why the chosen holder cannot be kept, or nullptr. is_answer says that the operator had to
- * choose among several hosts, and that the holder is not old data. */
+/* Returns why `volume forget --keep` cannot use the chosen host's data, or nullptr. is_answer says
+ * that the operator had to choose among several hosts, and that the chosen data is not old data. */
 static const char *refuse_keeping(const struct set_step *x, const struct volume *v,
 				  const struct volume_holder *chosen, bool is_answer)
 {
@@ -264,7 +267,8 @@ static const char *refuse_keeping(const struct set_step *x, const struct volume 
 	return nullptr;
 }
 
-/* Makes the chosen holder's data the only valid data. The next check makes it the home. */
+/* Makes the chosen host's data the only valid data of v. The next check makes that host the
+ * volume's home. */
 static const char *keep_holder(struct set_step *x, struct volume *v, struct volume_holder *chosen)
 {
 	const bool is_answer =
@@ -298,7 +302,8 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 	return nullptr;
 }
 
-/* A node that has only a copy becomes a holder until it has deleted that. */
+/* Lists a node that has only a copy among the hosts with v's data, until it has deleted that
+ * copy. */
 static void add_copy_holder(struct set_step *x, struct volume *v, const char *node_id)
 {
 	if (node_query_is_up(x->state, node_id))
@@ -325,8 +330,8 @@ static void remove_copies(struct set_step *x, struct volume *v)
 		add_copy_holder(x, v, v->former->copy.peer);
 	if (v->displaced)
 		add_copy_holder(x, v, v->displaced->node_id);
-	/* The other members' copy has v's data, too. So it is deleted, unless one of them may need
-	 * it. */
+	/* The copy of the other volumes has v's data, too. So it is deleted, unless one of them may
+	 * need it. */
 	if (are_all_released(x->set) && !members_are_lost(x))
 		x->set->copy = nullptr;
 	replication_drop(x, v);
@@ -341,7 +346,8 @@ static bool is_removed_from(const struct set_event *event, const char *node_id)
 				!strings_have(&event->spared, node_id);
 }
 
-/* Forgets v's project and users, because the data that is spared has never been theirs. */
+/* Forgets v's project and services, because the data that some nodes keep (event->spared) has never
+ * been theirs. */
 static void forget_users(struct volume *v)
 {
 	v->project = nullptr;
@@ -351,7 +357,8 @@ static void forget_users(struct volume *v)
 
 static bool deletes_files_of(const struct set_step *x, const struct volume_holder *h)
 {
-	/* A second command does not withdraw the first. */
+	/* A second command to remove the volume does not withdraw the first one's request to delete
+	 * the files. */
 	if (h->standing == HOLDER_DOOMED && h->deletes_files)
 		return true;
 	return x->event->deletes_files &&
@@ -399,8 +406,8 @@ static void end_warnings(struct volume *v)
 	v->failed_at = 0;
 }
 
-/* The warning of a loss ends when the operator decides about the data that it names. h may be
- * nullptr. */
+/* Ends the warning of lost writes if they are on the host h, about whose data the operator has just
+ * decided. h may be nullptr. */
 static void settle_loss(const struct set_step *x, struct volume *v, const struct volume_holder *h)
 {
 	if (h && holder_has_lost_writes(x->state, v, h))

@@ -1,4 +1,5 @@
-/* Derives from a set what each node must do with it. Implements the set_orders part of private.h.
+/* Derives the leader's instructions ("orders") to each node for a set: the volumes that are copied
+ * and moved together. Implements the set_orders part of private.h.
  *
  * A node deletes a copy that no order names, so each copy that may be needed must have an order. */
 #include <string.h>
@@ -6,7 +7,7 @@
 #include "applets/manager/volumes/set/private.h"
 
 enum { MOVE_EVERY_MS = 2500 }; /* between two attempts of a move's copy, or of a final copy */
-/* the first level at which a node accepts copies while it unpacks a move's draft */
+/* the first level at which a node accepts failover copies while it unpacks a move's first copy */
 enum { COPY_BESIDE_DRAFT_LEVEL = 8 };
 enum { IMAGE_LOOKUP_LEVEL = 8 }; /* the first level at which a node answers transfer_copy.images */
 
@@ -29,10 +30,12 @@ static struct strings list_name(struct set_step *x, const struct volume *v)
 
 /* ---- copies ---- */
 
-/* Returns true if a new copy would have all volumes of the folder, with their newest data. */
+/* Returns true if a new copy would have all volumes that the copy's folder holds now, with their
+ * newest data. */
 static bool may_copy(const struct volume_set *set)
 {
-	/* The copy would replace that of a volume which has left the set. */
+	/* A volume is no longer copied with the others, and a new copy would replace its last
+	 * one. */
 	if (set->count != set->names.count)
 		return false;
 	for (uint32_t i = 0; i < set->count; i++) {
@@ -44,15 +47,15 @@ static bool may_copy(const struct volume_set *set)
 		/* A copy that a node has found may be newer than the home's data. */
 		if (v->finds.count)
 			return false;
-		/* A copy has one generation. */
+		/* All volumes of a copy must have the same version counter (generation). */
 		if (v->generation != set->members[0]->generation)
 			return false;
 	}
 	return true;
 }
 
-/* Returns true if the home must send a copy. has_runner says that a task runs on the home; `how`
- * holds the order's settings. */
+/* Returns true if the volumes' home node must send a copy. has_runner says that a task runs on that
+ * node; `how` holds the transfer's settings. */
 static bool must_send(const struct set_step *x, const struct volume_copy *copy, bool has_runner,
 		      const struct transfer_copy *how)
 {
@@ -68,8 +71,8 @@ static bool must_send(const struct set_step *x, const struct volume_copy *copy, 
 	/* No service asks for copies. */
 	if (!how->every_ms)
 		return false;
-	/* After a restore of the managers, a volume in use is copied only once it has a generation
-	 * of the new era. */
+	/* After a restore of the managers, a volume in use is copied only once the restored
+	 * managers have given it a new version counter (generation). */
 	if (is_restored && !how->is_final)
 		return false;
 	return may_copy(x->set);
@@ -85,8 +88,8 @@ static struct list list_members(struct set_step *x)
 	return (struct list){ all, x->set->count };
 }
 
-/* Returns a task of the set that was told to stop, and still runs on the home; or nullptr. It may
- * write for its whole grace period. */
+/* Returns a task of these volumes that was told to stop, and still runs on their home node; or
+ * nullptr. It may write for its whole grace period. */
 static const struct task *find_stopping_task(const struct set_step *x)
 {
 	for (uint32_t i = 0; i < x->set->count; i++) {
@@ -111,7 +114,8 @@ static uint64_t find_interval_ms(const struct set_step *x, const struct task *ru
 	const struct service *service = state_service(x->state, runner->service_id);
 	uint64_t usual_ms = (uint64_t)(set->policy.every_ns / MS_NS);
 
-	/* The policy lacks a service that was scaled to 0, although its task may still run. */
+	/* The combined policy omits a service that was scaled to 0, so use that service's own
+	 * interval while its task still runs. */
 	if (!usual_ms && !task_is_active(runner))
 		usual_ms = (uint64_t)(settings_of_service(&service->spec).copy_every_ns / MS_NS);
 	for (uint32_t i = 0; i < set->count; i++) {
@@ -121,7 +125,8 @@ static uint64_t find_interval_ms(const struct set_step *x, const struct task *ru
 	return usual_ms;
 }
 
-/* Returns the images of the set's tasks that have neither a registry's digest nor a pushed id. */
+/* Returns the images of the volumes' tasks that have neither a registry's digest nor a pushed
+ * id. */
 static struct strings list_plain_tags(struct set_step *x)
 {
 	struct strings names = {};
@@ -138,7 +143,8 @@ static struct strings list_plain_tags(struct set_step *x)
 	return names;
 }
 
-/* Orders the transfer for `copy`, which is the set's regular copy or the copy of a move. */
+/* Tells the nodes to transfer `copy`, which is the volumes' regular failover copy or the copy of a
+ * move. */
 static void order_copy(struct set_step *x, const struct volume_copy *copy)
 {
 	const struct volume_set *set = x->set;
@@ -181,7 +187,8 @@ static bool replaces_copies(const struct set_step *x, const struct volume_copy *
 	/* No task writes now, so the move's final copy has everything. */
 	if (!members_writer(x))
 		return true;
-	/* On a node of 0.8, a copy would delete the draft that is on its way. */
+	/* On a node of 0.8, a regular copy would delete the move's first copy that is on its
+	 * way. */
 	return node_query_level(x->state, at_target->peer) < COPY_BESIDE_DRAFT_LEVEL &&
 	       !at_target->copied_at && !at_target->err;
 }
@@ -210,16 +217,17 @@ static bool comes_from_same_copy(const struct volume *v, const struct volume *ot
 	return slice_is(slice_of(other->arrival->folder), v->arrival->folder);
 }
 
-/* Returns true if the home must unpack the other member before v. */
+/* Returns true if the home node must unpack the volume `other` before v. */
 static bool must_come_after(const struct set_step *x, const struct volume *v,
 			    const struct volume *other)
 {
 	if (arrivals_is_unpacked(other))
 		return false;
-	/* A failover that lacks a tie's files would unpack the rest again at each attempt. */
+	/* Check a host path (tie) that must have files first. Otherwise a failover that lacks them
+	 * would unpack the other volumes again at each attempt. */
 	if (!persistent_is_tie(v->name) && ties_plan_arrival(x, other) == TIE_NEEDS_FILES)
 		return true;
-	/* An outer folder replaces all that lies within it. */
+	/* Unpack an outer folder first, because it replaces all that lies within it. */
 	return comes_from_same_copy(v, other) && nested_is_within(v, other);
 }
 
@@ -254,8 +262,8 @@ static void order_unpacking(struct set_step *x, const struct volume *v)
 			return;
 	}
 	const enum tie_arrival need = ties_plan_arrival(x, v);
-	/* A tie has no content, so clearing it differs from restoring it only in that the node
-	 * checks no path. */
+	/* A host path without data (a tie) has no content, so clearing it differs from restoring it
+	 * only in that the node checks no path. */
 	const char *folder = need == TIE_NEEDS_NOTHING ? nullptr : v->arrival->folder;
 	struct transfer job = { .action = folder ? TRANSFER_RESTORE : TRANSFER_CLEAR,
 				.task_id = v->meta.id,
@@ -275,11 +283,11 @@ static void order_unpacking(struct set_step *x, const struct volume *v)
 
 /* ---- what the holders keep and delete ---- */
 
-/* Returns true if a task, a move or an arrival may use the holder's data. */
+/* Returns true if a task, a move or a failed unpacking may need v's data on the host h. */
 static bool is_needed(const struct set_step *x, const struct volume *v,
 		      const struct volume_holder *h)
 {
-	/* An arrival that fails returns to old data. */
+	/* If the unpacking of new content fails, the volume returns to old data. */
 	if (v->arrival)
 		return true;
 	if (h->standing == HOLDER_LEFT)
@@ -291,12 +299,13 @@ static bool is_needed(const struct set_step *x, const struct volume *v,
 	/* The task of a removed service has yet to end. */
 	if (pinned_writer(x->state, v, h->node_id))
 		return true;
-	/* A volume is still released while the first task of a new service waits for it. */
+	/* A volume still counts as unused (is_released) while the first task of a new service waits
+	 * for it. */
 	return pinned_has_task(x->arena, x->state, v);
 }
 
-/* Returns true if the holder has old data, which may be all that remains of some writes. The engine
- * removes replaced contents together with their volume. */
+/* Returns true if the host h has old data of the volume, which may be all that remains of some
+ * writes. The engine removes replaced contents together with their volume. */
 static bool has_old_data(const struct volume_holder *h)
 {
 	return h->standing == HOLDER_LEFT || h->displaced.count;
@@ -308,12 +317,14 @@ static void order_keeping(struct set_step *x, const struct volume *v, const stru
 	struct transfer *keep = add_order(
 		x, h->node_id, (struct transfer){ TRANSFER_KEEP, .volumes = list_name(x, v) });
 
-	/* A mark makes the node compare its data with the present content, which old data lacks. */
+	/* Send the expected version counter only for data that is needed. It makes the node compare
+	 * its data with the present content, which old data lacks. */
 	if (!is_needed(x, v, h))
 		return;
 	struct volume_mark mark = volume_mark(v, h);
 
-	/* The end of the arrival sets the lineage. */
+	/* While new content is being unpacked, send no lineage (the content's first generation):
+	 * the end of the unpacking sets it. */
 	if (v->arrival)
 		mark.lineage = 0;
 	/* The node must create no folder in a single file's place. */
@@ -355,7 +366,8 @@ static void order_holder(struct set_step *x, const struct volume *v, const struc
 		order_keeping(x, v, h);
 }
 
-/* Asks a lost home's host for the folder, if it has joined again: it may have lost its marks. */
+/* If the host of a lost home node has joined again, asks it to list the folder: the new node may
+ * have lost the folder's version counter. */
 static void ask_heirs(struct set_step *x, const struct volume *v)
 {
 	const char *host = holder_hostname(x->state, volume_home(v));
@@ -413,7 +425,8 @@ static void order_member(struct set_step *x, const struct volume *v)
 		return;
 	if (persistent_path(v->name) && !node_query_is_up(x->state, home->node_id))
 		ask_heirs(x, v);
-	/* A copy that a node has found may show that the arrival is long over. */
+	/* Do not unpack while reported copies await evaluation: one of them may show that the
+	 * unpacking finished long ago. */
 	if (v->arrival && !v->finds.count)
 		order_unpacking(x, v);
 }

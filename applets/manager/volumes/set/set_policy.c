@@ -1,4 +1,5 @@
-/* Combines the labels of all services of a set. Implements set_policy_find of volume_set.h. */
+/* Combines the labels of all services that use a set: the volumes that are copied and moved
+ * together. Implements set_policy_find of volume_set.h. */
 #include "applets/manager/volumes/set/private.h"
 
 /* Returns the shorter of two limits, where 0 means no limit. */

@@ -35,8 +35,8 @@ static int64_t find_end_of_wait(const struct set_step *x, const struct volume *v
 	return end_ns;
 }
 
-/* Returns true if a member's folder lies around v's path; with or_within, also for one within
- * it. */
+/* Returns true if one of the folders in `set` lies around v's path; with or_within, also for one
+ * within it. */
 static bool has_overlap(const struct volume_set *set, const struct volume *v, bool or_within)
 {
 	const char *path = persistent_path(v->name);
@@ -59,7 +59,8 @@ void ties_check(struct set_step *x, struct volume *v)
 	const struct volume_holder *home = volume_home(v);
 
 	if (v->arrival) {
-		/* A folder around the path brings whatever the path has. */
+		/* A folder around this host path arrives with it, and brings whatever files the
+		 * path has. */
 		if (has_overlap(x->set, v, false))
 			v->needs_files = false;
 		return;
@@ -94,7 +95,7 @@ enum tie_arrival ties_plan_arrival(const struct set_step *x, const struct volume
 {
 	if (!persistent_is_tie(v->name) || !v->arrival)
 		return TIE_NEEDS_PATH;
-	/* Another member's folder brings the path. */
+	/* Another folder that moves with v brings the path. */
 	if (has_overlap(x->set, v, !v->needs_files))
 		return TIE_NEEDS_NOTHING;
 	/* A move has checked its target's files before the tasks stopped. */

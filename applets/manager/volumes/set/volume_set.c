@@ -5,8 +5,8 @@
 
 /* ---- one generation for all members ---- */
 
-/* Returns true if a failover or an undone move may yet need a copy from before the last
- * regrouping. */
+/* Returns true if a failover or an undone move may yet need a copy from before the last change of
+ * which volumes are copied together. */
 static bool depends_on_copy(const struct set_step *x)
 {
 	bool has_copy = x->set->copy && x->set->copy->copied_at;
@@ -23,8 +23,9 @@ static bool depends_on_copy(const struct set_step *x)
 	return has_copy && is_unsettled;
 }
 
-/* A report names its generation, but no folder. So a member that returns to its former copy needs a
- * new generation: else a late report of the abandoned copy would count for the former one. */
+/* A node's report of a copy names its version counter (generation), but no folder. So a volume that
+ * returns to its previous copy gets a new generation: otherwise a late report of the abandoned copy
+ * would count for the previous one. */
 static void fence_abandoned_copies(struct set_step *x)
 {
 	for (uint32_t i = 0; i < x->set->count; i++) {
@@ -42,8 +43,8 @@ static void fence_abandoned_copies(struct set_step *x)
 
 enum unity {
 	UNITY_WHOLE,
-	UNITY_DIVIDED, /* the members' generations differ, or they have had another folder */
-	/* as above, but a copy of a current generation may still be needed */
+	UNITY_DIVIDED, /* the volumes' generations differ, or their copy had another folder */
+	/* as UNITY_DIVIDED, but a copy of a current generation may still be needed */
 	UNITY_DIVIDED_IN_NEED,
 	UNITY_RESTORED, /* a generation is from before a restore of the managers */
 };
@@ -80,12 +81,13 @@ static void resume_after_restore(struct set_step *x)
 		set->members[i]->since = set->members[i]->generation;
 }
 
-/* Gives the members one generation, of the present era. */
+/* Gives all volumes of the set the same version counter (generation), dating from after the last
+ * restore of the managers. */
 static void unite_members(struct set_step *x)
 {
 	struct volume_set *set = x->set;
-	/* Restored managers must first hear from all nodes: a new generation would hide a newer
-	 * mark that is yet to come. Without a task, they need not take that risk at all. */
+	/* Restored managers must first hear from all nodes: a new generation would hide newer data
+	 * that a node has yet to report. Without a task, they need not take that risk at all. */
 	const bool may_resume = set->task_count && !x->event->awaited;
 
 	switch (classify_unity(x)) {
@@ -112,7 +114,7 @@ static void unite_members(struct set_step *x)
 
 /* ---- the leader's check ---- */
 
-/* Detaches the members whose home is not that node. */
+/* Splits off the volumes whose home is not that node into sets of their own. */
 static void part_by_home(struct set_step *x, struct volume_set *set, const char *node_id)
 {
 	const struct volume_set all = *set;
@@ -132,11 +134,13 @@ static bool must_await_node(const struct set_step *x)
 
 	if (!x->event->awaited || own_era == x->event->era)
 		return false;
-	/* A volume without an era is new, unless the managers have ever been restored. */
+	/* A volume that records no era (period between restores of the managers) is new, unless the
+	 * managers have ever been restored. */
 	return own_era || x->event->era > 1;
 }
 
-/* Runs failovers, copies, moves and empty starts, for a set that neither imports nor unpacks. */
+/* Runs failovers, copies, moves and empty starts, for volumes that are neither being imported nor
+ * unpacked. */
 static void keep_data_available(struct set_step *x)
 {
 	if (members_are_lost(x)) {
@@ -159,7 +163,8 @@ static void check_set(struct set_step *x)
 		homes_check(x, all.members[i]);
 	}
 	part_by_home(x, set, x->old_home);
-	/* The next check finds the sets as they are now. */
+	/* A volume has been split off from the others. Stop here: the next check loads the new
+	 * groups. */
 	if (x->has_parted)
 		return;
 	SET_ASSERT(x, members_home_id(set));
@@ -185,8 +190,8 @@ static void check_set(struct set_step *x)
 
 /* ---- the step ---- */
 
-/* Runs a command. The end of an arrival reads v->loss to learn that it has replaced the content. A
- * command may clear that warning earlier, so the replacement is noted here. */
+/* Runs a command. When unpacking ends, v->loss shows whether it has replaced the content. A command
+ * may clear v->loss earlier, so the replacement is noted here. */
 static void take_command(struct set_step *x, struct volume *v)
 {
 	const bool had_loss = v->loss != nullptr;
@@ -253,8 +258,8 @@ static struct volume_set *copy_set(struct arena *a, const struct volume_set *set
 	return next;
 }
 
-/* Asserts that each set has one home, and that its operation and its members agree. Returns the
- * number of members. */
+/* Asserts that the volumes of each set have one home node, and agree with the set's operation.
+ * Returns the number of volumes. */
 static uint32_t assert_sets(struct set_step *x, const struct volume_set *set)
 {
 	uint32_t count = 0;

@@ -27,7 +27,8 @@ static uint32_t count_lost(const struct set_step *x)
 	return count;
 }
 
-/* Appends the lost members that have a whole copy, or those that lack one. */
+/* Appends the names of the lost volumes that have a complete copy or, without with_copy, of those
+ * that lack one. */
 static const char *add_lost_names(const struct set_step *x, const char *names, bool with_copy)
 {
 	for (uint32_t i = 0; i < x->set->count; i++) {
@@ -41,9 +42,9 @@ static const char *add_lost_names(const struct set_step *x, const char *names, b
 	return names;
 }
 
-/* Returns the `volume forget` command to advise. It names all lost members: tasks must not get some
- * from the copy, and the others from a home that returns in between. With --node, a member that has
- * failed over meanwhile is not affected. */
+/* Returns the `volume forget` command to advise. It names all lost volumes that are used together:
+ * tasks must not get some from the copy, and the others from a home node that returns in between.
+ * With --node, a volume that has failed over meanwhile is not affected. */
 static const char *advise_forget(const struct set_step *x, const struct volume *v,
 				 const struct failover *f)
 {
@@ -52,7 +53,7 @@ static const char *advise_forget(const struct set_step *x, const struct volume *
 	if (!f->copy || (v->arrival && !volume_unpacks_import(v)))
 		return arena_printf(a, "give up the data with " FORGET,
 				    volume_argument(a, v->name));
-	/* Members without a copy come last: once they are given up, the rest fails over by
+	/* Volumes without a copy come last: once they are given up, the rest fails over by
 	 * itself. */
 	const char *names = add_lost_names(x, add_lost_names(x, "", true), false);
 
@@ -61,7 +62,8 @@ static const char *advise_forget(const struct set_step *x, const struct volume *
 				     holder_hostname(x->state, volume_home(v)));
 	const char *peer = node_query_name(x->state, f->copy->peer);
 
-	/* The command would meet the same obstacle as a failover. */
+	/* `volume forget` would meet the same obstacle as a failover, so advise fixing that
+	 * first. */
 	if (f->copy->obstacle)
 		return arena_printf(
 			a,
@@ -178,7 +180,7 @@ static const char *explain_vanished(const struct set_step *x, const struct volum
 			    survivor->service_name, volume_argument(x->arena, v->name));
 }
 
-/* Explains why the holder's node, which is up, cannot take the task. */
+/* Explains why the host h, which has the data and is up, cannot take the task. */
 static const char *explain_unfit(const struct set_step *x, const struct volume_set *set,
 				 const struct volume *v, const struct volume_holder *h)
 {
@@ -227,7 +229,7 @@ static const char *explain_move(const struct set_step *x, const struct volume *v
 	return explain_work(x, what, move->copy.err);
 }
 
-/* Explains what a task waits for while v has an arrival, but no import. */
+/* Explains what a task waits for while v's home node unpacks a copy or empties v. */
 static const char *explain_arrival(const struct set_step *x, const struct volume *v)
 {
 	const char *what =
@@ -235,7 +237,8 @@ static const char *explain_arrival(const struct set_step *x, const struct volume
 			     node_query_name(x->state, members_home_id(x->set)));
 	const char *err = v->err;
 
-	/* Nothing can undo this arrival, so the swarm tries it again without end. */
+	/* There is no former home node to return to, so the swarm retries the unpacking without
+	 * end. */
 	if (err && v->arrival->folder && !v->arrival->from)
 		err = arena_printf(x->arena, "%s; wait, or give up the data with " FORGET, err,
 				   volume_argument(x->arena, v->name));
@@ -261,7 +264,7 @@ static const char *explain_operation(const struct set_step *x, const struct volu
 			return explain_work(x, "imported", v->err);
 		if (v->arrival)
 			return explain_arrival(x, v);
-		/* Another member arrives, and then the whole set moves. */
+		/* Another volume is being unpacked, and then all volumes of the set move. */
 		if (op->kind == OPERATION_UNPACK && op->move_to)
 			return explain_work(x, describe_copying(x, op->move_to), v->err);
 		break;
@@ -289,12 +292,12 @@ static const char *explain_inventory(const struct set_step *x, const struct node
 
 enum { BARRED = 1, CLOSED = 2, FIXED = 4, UNFIT = 8 };
 
-/* What speaks against moving a set to a node. */
+/* What speaks against moving a set of volumes to a node. */
 struct hindrance {
 	int weight; /* a sum of BARRED, CLOSED, FIXED and UNFIT */
-	/* a message about a member that the operator must deal with first, or nullptr */
+	/* a message about a volume that the operator must deal with first, or nullptr */
 	const char *first;
-	/* a member under whose name the node has other data, or nullptr */
+	/* a volume under whose name the node has other data, or nullptr */
 	const struct volume *barred;
 };
 
@@ -363,7 +366,7 @@ static bool must_await_inventory(const struct set_event *e, const struct volume 
 	return !volume_home(v) || v->era != e->era;
 }
 
-/* Returns why the event's task cannot start on that holder's data, or nullptr. */
+/* Returns why the event's task cannot start on v's data on the host h, or nullptr. */
 static const char *explain_holder(const struct set_step *x, const struct volume *v,
 				  const struct volume_holder *h)
 {
@@ -378,7 +381,8 @@ static const char *explain_holder(const struct set_step *x, const struct volume 
 	return ties_explain(x, v);
 }
 
-/* Sets the result's `wait`, or returns the holder whose data the event's task needs, or nullptr. */
+/* Sets the result's `wait` if the event's task must wait. Returns the host whose data of v the task
+ * needs, or nullptr. */
 static const struct volume_holder *find_target_of_task(struct set_step *x, const struct volume *v)
 {
 	bool is_undecided = false;
