@@ -24,7 +24,7 @@ make() { command $MAKE --no-print-directory BUILD="$BUILD" DEPS="$DEPS" WERROR="
 build() { GLIBC_TUNABLES=glibc.malloc.hugetlb=1 make -j"$(nproc)" "$@"; }
 trap 'exit 1' TERM
 """
-# A lab counts as hung after this time, plus a multiple of its usual one.
+# A lab counts as hung after HUNG_S plus HUNG_TIMES times its usual duration.
 HUNG_S, HUNG_TIMES = 900, 4
 
 
@@ -64,10 +64,10 @@ class Run:
     def __init__(self, stage: Stage, logs: Path, place: int, nice: int) -> None:
         self.stage, self.place, self.began = stage, place, time.monotonic()
         self.cpu_file = logs / f"{stage.name}.{os.getpid()}.cpu"
-        # Another run of this stage may still write to the former file.
+        # Start a new log file, because another run of this stage may still write to the old one.
         (logs / stage.name).unlink(missing_ok=True)
         self.log = (logs / stage.name).open("a+", buffering=1)
-        # make's job server needs its descriptors.
+        # Keep descriptors open (close_fds=False), because make's job server needs them.
         self.process = subprocess.Popen(
             ["nice", f"-n{nice}", "bash", "-c", FUNCTIONS + stage.command],
             env={**os.environ, **self.lab_variables()}, stdin=subprocess.DEVNULL, stdout=self.log,

@@ -147,7 +147,7 @@ class Project:
 
     def streams(self) -> list[Cycle]:
         ran = prints("^ran$", 1)
-        # Once the pipe has taken the last line, the engine needs a moment to store it.
+        # The sleep gives the engine time to store the last line after the pipe has accepted it.
         talk = f"yes {'0' * (LINE_BYTES - 1)} | head -n {self.log_lines} >/proc/1/fd/1; sleep 0.5"
         logs = both(
             f"`logs` of {self.log_lines * LINE_BYTES / MB:g} MB",
@@ -188,7 +188,7 @@ class Project:
         size, source = self.file_bytes, Path("random").absolute()
         make = [prepare(source, f"head -c {size} /dev/urandom >{source}")]
         amount, whole = f"{size / MB:g} MB", prints_bytes(size, size)
-        # BusyBox's wc would be slower than the stream.
+        # dd counts the bytes, because BusyBox's wc would be slower than the stream.
         swallow = "sh -c 'dd of=/dev/null bs=100000 iflag=fullblock 2>&1'"
         counted = prints(rf"^{size // 100_000}\+0 records in", 1)
 
@@ -347,7 +347,7 @@ class Project:
             Cycle([
                 plain("pause", leaves(paused=count)),
                 plain("unpause", leaves(running=count)),
-                # With --until, Compose's own `events` ends in an error.
+                # Compare with `docker events`, because Compose's own `events` fails with --until.
                 Row(
                     "`events`, beside Docker's",
                     f"compose {events}",

@@ -41,7 +41,7 @@ def project(count: int, running: int) -> Json:
     if not running:
         return {"services": services}
     services["s0"]["volumes"] = ["data:/data"]
-    # Each service has an address, and a default network has too few for 300.
+    # Use a wide subnet: each service needs an address, and a default network has too few for 300.
     wide = {"ipam": {"config": [{"subnet": "10.99.0.0/22"}]}}
     return {"services": services, "volumes": {"data": {}}, "networks": {"default": wide}}
 

@@ -64,8 +64,8 @@ void __wrap_manager_step(struct manager *m, const struct event *ev, struct effec
 		note_bench_step(took_ms);
 }
 
-/* Turns off the simulator's check of derived state. It reads all services at each step, which would
- * take hours here. */
+/* Turns off the simulator's check of the managers' derived state. That check reads all services at
+ * each step, which would take hours here. */
 void __wrap_check_derived_step(struct host *, bool)
 {
 }
@@ -87,7 +87,8 @@ static void play_bench_step(struct scenario *s, const char *step)
 		fail_benchmark(step, output);
 }
 
-/* Lets the leader finish what the row has caused, and begins the next row. */
+/* Lets the leader finish its work, prints the measured times as the table row `what`, and resets
+ * them for the next row. */
 static void print_bench_row(struct scenario *s, const char *what)
 {
 	play_bench_step(s, "after 2 s");
@@ -143,7 +144,8 @@ static void write_bench_service(struct buf *file, unsigned project, unsigned i, 
 			   i, project);
 }
 
-/* Enters the project's folder and writes its file. version applies to the second service. */
+/* Enters the project's folder and writes its Compose file. `version` applies only to the second
+ * service, so that a new version changes one service. */
 static void write_bench_project(struct scenario *s, unsigned project, unsigned services,
 				const char *version)
 {

@@ -71,7 +71,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	waited_ms = 0;
 	if (acme_renewal_parse(slice_cut(&script, '\n'), NOW_S, &r) < 0)
 		acme.binding = (struct slice){ (const char *)data, size < 16 ? size : 16 };
-	(void)acme_order(&acme, "a.test", &r.progress, &text, &r.why); /* either result is right */
+	/* may fail on fuzzed input */
+	(void)acme_order(&acme, "a.test", &r.progress, &text, &r.why);
 	fuzz_require(waited_ms <= 4 * (uint64_t)ACME_POLL_MS);
 	acme_renewal_count(&r, NOW_S, acme.told_s, 0);
 	fuzz_require(r.next_s > NOW_S && r.next_s <= NOW_S + RENEWAL_TOLD_MAX_S);

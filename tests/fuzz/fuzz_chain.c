@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	c.host = size % 2 ? "inside.test" : "192.0.2.1";
 	fuzz_require(web_check(buf_slice(&pem), &c, &msg) < 0 && *msg.text);
 	web_trust_add_system(&trust, buf_slice(&pem));
-	(void)web_check(buf_slice(&pem), &c, &msg); /* either result may be right */
+	(void)web_check(buf_slice(&pem), &c, &msg); /* may pass or fail */
 	buf_done(&pem);
 	arena_done(&a);
 	return 0;

@@ -43,7 +43,8 @@ static void check_as_http1(struct owner *o)
 	http1_scratch_done(&scratch);
 }
 
-/* Returns false if lb refuses the message. */
+/* Passes one piece of a message through lb's conversion to HTTP/1. Returns false if lb refuses the
+ * message. */
 static bool pass_fuzzed_piece(struct owner *o, struct http_piece *piece)
 {
 	struct http_message *head = piece->head;

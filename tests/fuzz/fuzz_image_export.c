@@ -1,5 +1,5 @@
-/* Uses the input as an engine's export of an image, and as the text of an offer. Each archive that
- * is packed from the export for a receiver must be valid. */
+/* Uses the input as an engine's export of an image, and as the description of an image that a
+ * sending node offers. Each archive that is packed from the export for a receiver must be valid. */
 #include <stdlib.h>
 #include "applets/lib/engine/images/image_export.h"
 

@@ -31,7 +31,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct buf whole, cut;
 
-	/* A frame of more than 64 KiB is read in parts, which depend on the pieces. */
+	/* Skip large inputs: a log frame of more than 64 KiB is read in parts, so its lines depend
+	 * on how the stream is split. */
 	if (size < 2 || size > 64 << 10)
 		return 0;
 	const struct slice in = { (const char *)data + 2, size - 2 };

@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct arena a;
 
 	arena_init(&a);
-	/* The API takes only UTF-8. */
+	/* Use an empty text if the input is not ASCII, because the API accepts only valid UTF-8. */
 	for (size_t i = 0; i < size; i++)
 		text.len = data[i] > INT8_MAX ? 0 : text.len;
 	c.labels =

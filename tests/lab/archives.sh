@@ -4,7 +4,7 @@
 # volume_folder I VOLUME: prints the path at which the test reaches the volume's folder on host I.
 volume_folder() { echo "/proc/$("$LAB" pid "$1")/root$(d "$1" volume inspect -f '{{.Mountpoint}}' "$2")"; }
 
-# staged I: the folders of archives on host I.
+# staged I: lists host I's staging folders of archives, including those that await deletion.
 staged() { x "$1" find /var/lib/swarmbox -maxdepth 2 -name 'archive.*' -o -name 'spent.*'; }
 
 # inside SERVICE SCRIPT: runs the script in the service's task, in the folder of its volume.

@@ -2,7 +2,8 @@
 # Sourced by the labs about encryption: three hosts with both families, every kind of traffic that
 # crosses them, and a capture of the wire. Call lab_begin with LAB_IP=46 first.
 
-# Each kind of traffic carries its own word.
+# Each kind of traffic carries one of these marker words, so that a packet capture shows which kinds
+# are readable.
 ALL_WORDS="ByHttps ByHttp80 ByPort ByIpv6 ByBound ByProject ByStack ByNetwork"
 
 # clear_text_swarm OPTION...: a manager, made with these options, and two workers.
@@ -68,7 +69,8 @@ send_all_words() {
 		in_task 3 own_client "${wget[@]}" "http://own_db/$path?ByNetwork"
 }
 
-# readable_words: sends all words, and prints those that were readable between the hosts.
+# readable_words: sends each kind of traffic, and prints the marker words (ALL_WORDS) that were
+# readable between the hosts.
 readable_words() {
 	local hosts
 	hosts=$(for i in 1 2 3; do "$LAB" ip $i && "$LAB" ip6 $i; done | paste -sd,)

@@ -17,5 +17,5 @@ project() {
 	done | cat <(echo 'services:') - <(echo 'volumes: {data: {}}') >"$LAB_TMP/$1/compose.yaml"
 }
 
-# compose I NAME ARG...
+# compose I NAME ARG...: runs compose on host I for the project NAME.
 compose() { sb "$1" compose --project-directory "$LAB_TMP/$2" "${@:3}"; }

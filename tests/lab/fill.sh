@@ -47,7 +47,8 @@ fill_web() {
 		lab/box sh -c 'echo ok >/www/index.html; exec httpd -f -h /www'
 }
 
-# fill_copied HOST PEER: the service db, whose volume is on one node and has a copy on the other.
+# fill_copied HOST PEER: creates the service db, whose volume is on host HOST and is copied to host
+# PEER.
 fill_copied() {
 	sb 1 node update --label-add data=yes "h$1" &&
 		sb 1 service create --name db --constraint node.labels.data==yes --copy-every 1s \
@@ -69,8 +70,8 @@ fill_jobs() {
 			-l swarmbox.schedule.zone=UTC lab/box true
 }
 
-# No node meets this service's constraint, so its settings need not work in the lab. The update leaves
-# a previous spec.
+# Creates a service with many options. No node meets its constraint, so the options need not work in
+# the lab. An update then gives the service a previous spec.
 fill_options() {
 	sb 1 service create -d --name options --constraint node.labels.rack==none \
 		--placement-pref spread=node.labels.rack --replicas-max-per-node 2 \
@@ -154,7 +155,8 @@ fill_notes() {
 		sb 1 compose -f /root/notes/compose.yaml up -d --wait
 }
 notes_starts() { sb 1 service exec notes_app sh -c "xargs <${1:-}/starts"; }
-# notes_crash STARTS: the container ends, and restarts in place.
+# notes_crash STARTS: makes the container of `notes` exit, and waits until it has restarted and its
+# record of starts equals STARTS.
 notes_crash() { d 1 exec "$(d 1 ps -qf name=notes)" touch /crash && eventually 20 is "$1" notes_starts; }
 
 # fill_level_3 HOST: uses and checks the features that 0.4 added. HOST becomes autonomous.
@@ -289,8 +291,9 @@ fill_level_6() {
 	check "  which succeeds" eventually 20 has '^2 .*succeeded' sb 1 stack history album
 }
 
-# fill_radio: deploys the project `radio`, whose file chooses no host. It has a port of one family, a
-# service that only a user starts again, and a volume that its copies omit.
+# fill_radio: deploys the project `radio`, whose file chooses no host. It publishes a port for only
+# one IP version, and has a service that only a user starts again and a volume that is excluded from
+# copies.
 fill_radio() {
 	x 1 sh -c 'mkdir -p /root/radio && echo tuned >/root/radio/word &&
 		cat >/root/radio/compose.yaml' <<-'YAML' && radio_compose up -d --wait

@@ -98,7 +98,7 @@ laptop() {
 		exec timeout 600 '$SWARMBOX' $(printf '%q ' "$@")"
 }
 
-# kiosk_ask PORT QUERY
+# kiosk_ask PORT QUERY: sends the query to the kiosk's CGI script at that port.
 kiosk_ask() { vms x 0 "curl -sSf -m 20 'http://$MACHINE:$1/cgi-bin/do?$2'"; }
 
 kiosk_runs() {

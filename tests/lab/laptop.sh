@@ -12,7 +12,7 @@ laptop_connect() {
 	laptop_sshd 1
 }
 
-# laptop_sshd I [OPTION...]
+# laptop_sshd I [OPTION...]: starts an sshd on host I that accepts the laptop's key.
 laptop_sshd() {
 	x "$1" mkdir -p /run/sshd &&
 		x "$1" /usr/sbin/sshd -f /dev/null -h "$LAB_TMP/key" -o StrictModes=no -o "AuthorizedKeysFile=$LAB_TMP/key.pub" "${@:2}"

@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # For lab tests whose hosts change their addresses, or are cloned.
 
-# at N: the address on the wire that ends with N.
+# at N: prints the address in the lab's subnet that ends with N.
 at() { "$LAB" ip 1 | sed "s/[0-9]*\$/$1/"; }
-# move I N: host I gets that address instead of its own.
+# move I N: replaces host I's address with the one in the lab's subnet that ends with N.
 move() {
 	x "$1" sh -ec "ip -4 addr flush dev eth0; ip addr add $(at "$2")/24 dev eth0
 		ip route replace default via $(at 1)"

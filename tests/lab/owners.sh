@@ -3,13 +3,14 @@
 
 # ask I URL ARGS...: curl from outside, through host I.
 ask() { x 0 curl -sSik -m $((10 + PATIENCE_S)) --connect-to "::$("$LAB" ip "$1"):" "${@:2}"; }
-# takers I HOST: the stacks that answer 20 requests.
+# takers I HOST: prints the stacks that answer 20 requests for the host name HOST, sent through host
+# I.
 takers() { ask "$1" "http://$2/[1-20]" | sed -n 's/^X-Name: \([a-z]*\).*/\1/p' | sort -u | xargs; }
 health() { sb 1 health "$@" || true; }
-# deploy STACK, up STACK
+# deploy STACK, up STACK: deploy shop.yml under that name, as a stack or as a Compose project.
 deploy() { x 1 env "STACK=$1" "$SWARMBOX" stack deploy -c "$LAB_TMP/shop.yml" "$1" 2>&1; }
 up() { x 1 env "STACK=$1" "$SWARMBOX" compose -f "$LAB_TMP/shop.yml" -p "$1" up -d 2>&1; }
-# label SERVICE KEY=VALUE
+# label SERVICE KEY=VALUE: adds that label to the service.
 label() { sb 1 service update --detach --label-add "$2" "$1" 2>&1; }
 # create_other OPTIONS...: creates a service without routes, which answers "other" at its port 80.
 create_other() {

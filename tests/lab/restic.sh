@@ -33,7 +33,8 @@ restic_image_for_upgrade() {
 	for i; do d "$i" tag $RESTIC_IMAGE restic/restic:0.18.1 || return; done
 }
 
-# destination_serve KIND I PORT CMD...
+# destination_serve KIND I PORT CMD...: runs the server CMD on host I, and waits until it listens at
+# PORT. KIND names its log and its credentials file.
 destination_serve() {
 	(host_enter "$2" setpriv --pdeathsig KILL "${@:4}") >>"$LAB_TMP/$1.log" 2>&1 &
 	DESTINATION_PID=$! CREDENTIALS=$LAB_TMP/$1.credentials
@@ -49,7 +50,8 @@ s3_start() {
 		--dir-cache-time 1s --etag-hash '' --auth-key lab,s3-s3same "$LAB_TMP/offsite/s3"
 }
 
-# rest_start I [--append-only]
+# rest_start I [--append-only]: starts a REST server for restic on host I, and makes it the
+# DESTINATION.
 rest_start() {
 	mkdir -p "$LAB_TMP/offsite/rest"
 	DESTINATION=rest:http://$("$LAB" ip "$1"):8000
@@ -68,7 +70,7 @@ sftp_start() {
 		-o "AuthorizedKeysFile=$keys/user.pub" -o StrictModes=no -o 'Subsystem=sftp internal-sftp'
 }
 
-# All hosts of the lab see this folder, as if it were on NFS.
+# Makes a folder the DESTINATION. All hosts of the lab see this folder, as if it were on NFS.
 folder_start() {
 	DESTINATION=$LAB_TMP/offsite/folder CREDENTIALS=
 	mkdir -p "$DESTINATION"

@@ -4,7 +4,7 @@
 
 const char *autonomous_wishes(const struct sim *sim)
 {
-	/* Not in the runs of versions_start: an older level lacks the setting. */
+	/* Skip the seeds in which versions_start mixes levels: an older level lacks the setting. */
 	if (sim->scenario || sim->kind == SIM_VOLUMES || sim->seed % 4 != 1)
 		return NULL;
 	return "{\"Spec\":{\"Labels\":{\"swarmbox.autonomous\":\"true\"}}}";

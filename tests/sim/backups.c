@@ -96,7 +96,8 @@ static void rewind_checks(struct sim *sim, uint64_t index)
 	for (uint64_t i = 0; i < index; i++) {
 		const struct entry_seen *e = c->committed[i];
 
-		/* An entry that is refused now was refused then. */
+		/* Errors are ignored: an entry that is refused now was also refused when it was
+		 * committed. */
 		if (e->kind == RAFT_COMMAND)
 			(void)state_apply(&c->shadow, e->index, e->data, note_former_node, sim,
 					  &msg);
@@ -108,7 +109,7 @@ static void rewind_checks(struct sim *sim, uint64_t index)
 
 /* ---- the machines ---- */
 
-/* As `leave --force`. */
+/* Makes the host leave the swarm, as `leave --force` does. */
 static void leave_at_once(struct host *host)
 {
 	host->exited = 1;

@@ -28,7 +28,8 @@ struct bucket {
 	int spares_state; /* the damage is only in the other repositories */
 	struct labels failed_checks; /* repository -> "" or "failed" */
 	struct strings given_up; /* repositories */
-	const char *share; /* of the state's last check */
+	/* the share of the data that the last check of the state's repository has read */
+	const char *share;
 };
 
 static struct bucket *need_bucket(struct scenario *s)
@@ -62,7 +63,8 @@ static struct save *add_save(struct sim *sim, struct bucket *b, const struct res
 	return &b->saves[b->count++];
 }
 
-/* A dump is fetched before its service has a task on that node. */
+/* Returns true if the restic order fetches a dump for an existing service. A dump is fetched before
+ * its service has a task on that node. */
 static bool is_dump_for_service(struct host *host, const struct restic_order *order)
 {
 	const struct restic_part *part = order->parts.items;
@@ -124,7 +126,8 @@ static bool is_too_large(const struct bucket *b, const struct restic_part *part)
 	return !part->is_live && slice_is(slice_of(b->huge_folder), part->name);
 }
 
-/* A dump has all volumes of its container. */
+/* Reads the data that the backup job saves into `copy`. A dump stands for all volumes of its
+ * container. */
 static int read_parts(struct host *host, const struct transfer *x, struct content_copy *copy)
 {
 	const struct bucket *b = host->sim->scenario->bucket;
@@ -170,7 +173,8 @@ static int capture_parts(struct host *host, const struct transfer *x)
 	return err;
 }
 
-/* One upload may have the volumes of several captures. */
+/* Collects the order's volumes into `copy`, from the snapshots that earlier jobs have taken on the
+ * host. One upload may combine several such snapshots. */
 static int take_captures(struct host *host, const struct restic_order *order,
 			 struct content_copy *copy)
 {
@@ -223,8 +227,9 @@ static int save_in_bucket(struct host *host, struct bucket *b, const struct tran
 	return 0;
 }
 
-/* A staged dump has no files of any volume. Its step is 1 plus the runs of its data, and 0 once its
- * load has begun. */
+/* Simulates a job that fetches a volume or a dump from the bucket. A fetched dump contains no
+ * volume. Its `step` is 1 plus the number of containers that had started on its data, and 0 once
+ * its load has begun. */
 static int fetch_from_bucket(struct host *host, struct bucket *b, const struct transfer *x)
 {
 	const struct save *n = find_save(b, x->backup->snapshots.items[0]);
@@ -301,7 +306,8 @@ static void prune_save(struct sim *sim, struct bucket *b, struct save *n)
 	n->is_gone = 1;
 }
 
-/* A last slash is another spelling of the same folder. */
+/* Returns the restic order's destination without a trailing slash, which would name the same
+ * folder. */
 static struct slice folder_of_order(const struct restic_order *order)
 {
 	struct slice folder = slice_of(order->destination);

@@ -10,8 +10,8 @@
 
 /* Runs TRANSFER_BACKUP. Returns its error, or writes its report. */
 [[nodiscard]] int bucket_run(struct host *host, const struct transfer *x, struct buf *out);
-/* The step "dumps are whole, hanging, failing or truncated". Loading a truncated dump fails after
- * it has written a part. */
+/* The step "dumps are whole", or hanging, failing or truncated: sets how database dumps behave.
+ * Loading a truncated dump fails after it has written a part. */
 void bucket_change_dumps(struct scenario *s, char *const *args);
 /* Returns true if the job is a dump that does not end yet. */
 bool bucket_is_hanging(const struct sim *sim, const struct transfer *x);

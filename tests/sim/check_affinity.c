@@ -12,7 +12,8 @@
 
 enum { STEADY_US = 2 * SECOND, REBALANCE_S = 15 };
 
-/* A service that has the needs label. */
+/* A service with the needs label, which lists its settings that depend on the host. Its neighbours
+ * are the services that must run on the same host. */
 struct needy {
 	struct needy *next;
 	const char *id, *name, *project;
@@ -27,7 +28,8 @@ struct needy {
 	/* the host that it needed before it got replicas, or NULL */
 	const struct host *needed_before;
 	const struct host *target; /* the target of its project's current move, or NULL */
-	uint64_t freed_us; /* when a user last changed or removed a neighbour in a held party */
+	/* when a user last changed or removed a neighbour, while one of them was tied to a host */
+	uint64_t freed_us;
 	uint64_t needed_us; /* when `needed` last changed */
 	uint64_t template_us; /* when an update last had to replace its containers */
 	int party; /* equal for services that share something, also through others */
@@ -45,7 +47,8 @@ struct placed_task {
 struct requirements {
 	struct needy *services;
 	struct placed_task *tasks;
-	/* each node's version in the last request to lift its needs */
+	/* each node's version in the last drain request that overrides the services' ties to that
+	 * host */
 	uint64_t lift_versions[HOSTS];
 	unsigned lifted;
 };
@@ -250,7 +253,8 @@ static unsigned find_open_hosts(const struct sim *sim)
 	return hosts;
 }
 
-/* A constraint on anything but a hostname may exclude any host. */
+/* Returns a bit for each host that the service's constraints surely admit. A constraint on anything
+ * but a hostname may exclude any host. */
 static unsigned find_admitted_hosts(const struct sim *sim, const struct needy *n)
 {
 	unsigned hosts = n->has_other_filter ? 0 : ~0U;
@@ -283,7 +287,8 @@ static unsigned find_task_hosts(struct sim *sim, const struct needy *n, unsigned
 	return hosts;
 }
 
-/* Returns the hosts on which the service has a task, its data, or what else it needs. */
+/* Returns a bit for each host on which the service has a task or its data, or to which a setting
+ * ties it. */
 static unsigned find_roots(struct sim *sim, const struct needy *n)
 {
 	const struct state *state = &sim->checks.shadow;
@@ -352,8 +357,8 @@ static bool runs_older_template(const struct sim *sim, const struct needy *n,
 	return c != NULL;
 }
 
-/* Records the needed host of a running service that has just got a need, or has stayed on its host
- * while the need was lifted. */
+/* Ties a running service to its present host, if it has just received a setting that depends on the
+ * host, or has stayed there through a drain that overrode such settings. */
 static void notice_needed_host(struct sim *sim, struct needy *n)
 {
 	const unsigned hosts = check_affinity_hosts(sim, n->id);
@@ -367,8 +372,8 @@ static void notice_needed_host(struct sim *sim, struct needy *n)
 		set_needed(sim, n, host);
 }
 
-/* Returns the hosts to which a rebalance may move a service that needs another host: those of its
- * neighbours. */
+/* Returns the hosts to which a rebalance may move a service that is tied to another host: those of
+ * the services that must share a host with it. */
 static unsigned find_gathering_hosts(struct sim *sim, const struct needy *n)
 {
 	unsigned hosts = 0;
@@ -641,7 +646,8 @@ static bool needs_host_with_stranger(const struct sim *sim, const struct needy *
 	return o != NULL;
 }
 
-/* `compose move` shows the target and the result. A move takes the needs along. */
+/* Follows a project's move, whose target and result `compose move` shows. A move ties the project's
+ * host-dependent services to the target. */
 static void note_project_move(struct sim *sim, const struct project_record *old,
 			      const struct project_record *r)
 {
@@ -686,7 +692,8 @@ void check_affinity_changed(struct sim *sim, const struct change *change)
 		*placed = (struct placed_task){ .next = sim->needs->tasks, .at_us = sim->now_us };
 		memcpy(placed->id, t->meta.id, ID_LEN);
 		sim->needs->tasks = placed;
-		/* The managers cannot know whether it has run there, if the move is undone. */
+		/* Forget the service's needed host: if the move is undone, the managers cannot know
+		 * whether this task has run on the target. */
 		struct needy *n = t->replaces ? NULL : find_needy(sim, t->service_id);
 
 		if (n && n->target && n->target == check_volumes_host(sim, t->node_id))

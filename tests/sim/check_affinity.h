@@ -31,28 +31,33 @@
 
 enum { APART_MAX_S = 15 };
 
-/* To be called each second, after the witness has looked. */
+/* Checks the invariants. Call it each second, after witness_look. */
 void check_affinity_look(struct sim *sim);
 /* Observe a request to a manager, a committed change, and a container that is about to start. */
 void check_affinity_asked(struct sim *sim, struct slice target);
 void check_affinity_changed(struct sim *sim, const struct change *change);
 void check_affinity_start(struct host *host, const struct container *c);
-/* Returns true if one of the last three exceptions above applies to the service. */
+/* Returns true if the service may run apart from the services that must share its host, by one of
+ * the last three exceptions at the top of this file. */
 bool check_affinity_is_parted(const struct sim *sim, const char *service_id);
 /* Returns the service's project if that project is placed as a unit, or else NULL. */
 const char *check_affinity_whole(const struct sim *sim, const char *service_id);
 bool check_affinity_has_neighbours(const struct sim *sim, const char *service_id);
-/* Returns a counter for check_wholes.c that lives as long as the service, or NULL if the service
- * has no needs. */
+/* Returns a counter of the seconds for which the service's project has been split, for
+ * check_wholes.c. It lives as long as the service. Returns NULL if the service has no needs
+ * label. */
 int *check_affinity_split_s(struct sim *sim, const char *service_id);
-/* Returns true if the service or a neighbour has needed its host at some time. */
+/* Returns true if the service, or a service that must share its host, has ever had a setting that
+ * tied it to that host. */
 bool check_affinity_was_held(const struct sim *sim, const char *service_id);
-/* Returns true if a user has changed or removed a neighbour that needed its host, since the task
- * was placed. */
+/* Returns true if, since the task was placed, a user has changed or removed a service that tied the
+ * task's service to its host. */
 bool check_affinity_was_freed(const struct sim *sim, const struct task *t);
-/* Returns true during a drain that has lifted the needs of the host. */
+/* Returns true during a drain of the host that overrides the settings that tie services to it
+ * (--move-volumes). */
 bool check_affinity_is_lifted(const struct host *host);
-/* Returns a bit for each host on which a container of the service runs, or of its neighbours. */
+/* These two return a bit for each host that runs a container of the service, or of the services
+ * that must share a host with it. */
 unsigned check_affinity_hosts(const struct sim *sim, const char *service_id);
 unsigned check_affinity_neighbour_hosts(const struct sim *sim, const char *service_id);
 #endif

@@ -62,7 +62,8 @@ static bool are_equal_claimants(const struct claimant *a, const struct claimant 
 	       are_equal_texts(a->routes.router_guard, b->routes.router_guard);
 }
 
-/* While the leader's claims are due, it settles them from its cache of routes. */
+/* Checks that the leader's cache of routes gives the same claims on host names as a fresh
+ * computation. The leader uses that cache whenever it updates the claims. */
 static void check_claims(struct host *host, const struct route_records *routes)
 {
 	const struct state *s = &host->manager->state;
@@ -98,7 +99,8 @@ static void check_definers(struct host *host)
 	arena_done(&a);
 }
 
-/* Compares bytes, because both parses begin with zeros, and their texts are the same labels'. */
+/* Returns true if the cached settings equal a fresh parse. Comparing bytes is safe: both parses
+ * begin with zeroed memory, and their strings point into the same labels. */
 static bool is_freshly_parsed(const struct parsed_settings *kept,
 			      const struct parsed_settings *fresh)
 {
@@ -158,7 +160,8 @@ static bool are_equal_reports(const struct affinity_report *a, const struct affi
 	       a->has_neighbours == b->has_neighbours;
 }
 
-/* Each fresh answer requires analysing a whole project, so only a few services are checked. */
+/* Compares the API's cached placement view with a fresh one. Each fresh answer requires analysing a
+ * whole project, so only a few services are checked. */
 static void check_kept_view(struct host *host)
 {
 	const struct kept_view *kept = &host->manager->api.placement;

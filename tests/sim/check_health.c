@@ -36,7 +36,7 @@ static struct watched_service {
 	uint64_t working; /* the number of working containers at the last check */
 } watched[WATCHED_MAX];
 
-/* Returns the leader's list, or NULL without a leader that answers. */
+/* Returns the problems that the leader's `health` lists, or NULL if no leader answers. */
 static const struct json *ask_leader_problems(struct sim *sim, struct arena *a)
 {
 	const struct json *root = NULL;
@@ -55,7 +55,7 @@ static bool problem_has(const struct json *p, const char *key, const char *value
 	return slice_is(json_string(json_get(p, key)), value);
 }
 
-/* Counts the containers that have worked since the last look. */
+/* Counts the service's containers that have worked since the last check. */
 static uint64_t count_working(struct sim *sim, const struct service *s)
 {
 	uint64_t count = 0;
@@ -97,7 +97,8 @@ static uint64_t count_fit_nodes(const struct state *state)
 	return count;
 }
 
-/* A program that has done its work, or that its user has stopped, needs no container. */
+/* Returns how many containers the service should have. A task whose program has finished, or that
+ * its user has stopped, needs none. */
 static uint64_t count_wanted(const struct state *state, const struct service *s)
 {
 	uint64_t count = s->spec.mode.replicated ? *s->spec.mode.replicated->replicas : 0;
@@ -126,7 +127,8 @@ static int64_t patience_s_of(const struct service *s)
 	return settings_of_service(&s->spec).alert_after_ns / SECOND_NS;
 }
 
-/* Returns true if an engine keeps the end or pause of a service's container from its worker. */
+/* Returns true if a container of the service is gone, but the engine withholds the answer from
+ * which its worker would learn that. */
 static bool is_end_withheld(struct sim *sim, const struct service *s)
 {
 	struct state_tasks it;
@@ -180,7 +182,8 @@ static void demand_naming(struct sim *sim, struct watched_service *w, const stru
 	w->unnamed_s = is_named ? 0 : w->unnamed_s + !is_end_withheld(sim, s);
 	if (!is_named || has_alert || is_unheard || count_working(sim, s) || is_new_leader)
 		w->noticed_s = 0;
-	/* A new leader whose clock is behind the log cannot know how much time has passed. */
+	/* Restart the count: a new leader whose clock is behind the Raft log cannot know how much
+	 * time has passed. */
 	if (w->term && is_new_leader && host_wall_ns(leader) < sim->checks.shadow.time_ns)
 		w->calm_s = 0;
 	w->term = leader->led_term;
@@ -213,14 +216,14 @@ static void watch_services(struct sim *sim, struct arena *a)
 		if (working >= wanted)
 			continue;
 		(void)snprintf(w->id, sizeof(w->id), "%s", s->meta.id); /* it fits */
-		/* A service that was scaled down to its working containers was complete between two
-		 * checks. */
+		/* Carry the counters over from the last check, unless the service was scaled down
+		 * to its working containers, and so was complete between the checks. */
 		for (const struct watched_service *o = before; o < before + WATCHED_MAX; o++) {
 			if (strcmp(o->id, w->id) == 0 && o->working < wanted)
 				*w = *o;
 		}
 		w->working = working;
-		/* A rollout may lack one replica after another. */
+		/* Do not count the time of a rollout, which may lack one replica after another. */
 		w->calm_s =
 			sim->faults || is_end_withheld(sim, s) || (working && is_rolling_out(s)) ?
 				0 :
@@ -387,7 +390,8 @@ static bool is_lasting_fact(struct sim *sim, struct arena *a, const struct json 
 	if (problem_has(p, "rule", "volume-choice") && sim->plan.has_volumes &&
 	    check_volumes_is_behind(sim, v))
 		return true; /* the choice is between data and a disk that may return */
-	/* The managers note which data is newer only from level 2 on, and if tasks follow it. */
+	/* Accept a choice between rival data: the managers record which data is newer only from
+	 * level 2 on, and only while tasks must follow the volume. */
 	if (problem_has(p, "rule", "volume-choice"))
 		return (sim->plan.is_mixed || sim->plan.has_volumes) &&
 		       has_rival_data(sim, json_text(a, p, "object"));
@@ -398,7 +402,8 @@ static bool is_lasting_fact(struct sim *sim, struct arena *a, const struct json 
 	if (problem_has(p, "rule", "volume-move"))
 		return !v->move && (sim->plan.has_volumes ||
 				    map_find(&sim->checks.not_unpacked, slice_of(v->name)));
-	/* No host has such a node: the answer to its join was lost. */
+	/* Accept a problem about a node. No host runs that node, because the answer to its join was
+	 * lost. */
 	return problem_has(p, "rule", "node") || problem_has(p, "rule", "volume-loss");
 }
 

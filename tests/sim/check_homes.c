@@ -11,7 +11,8 @@ static bool is_node(const char *a, const char *b)
 	return a && slice_is(slice_of(b), a);
 }
 
-/* may_begin: data that has no host yet counts, too, if it will begin on that node. */
+/* Returns true if the project has data on the node. With may_begin, data that has no host yet
+ * counts too, if it will be created on that node. */
 static bool has_data_on(const struct state *s, const char *project, const char *node_id,
 			bool may_begin)
 {
@@ -80,7 +81,8 @@ static bool has_reason(const struct state *s, const struct project_record *old,
 	       !has_data_on(s, r->name, from->meta.id, false);
 }
 
-/* Only the services that `compose up` has deployed have a home. */
+/* Returns true if the project has a service that `compose up` has deployed. Only such services have
+ * a home host. */
 static bool has_compose_service(const struct state *s, const char *project)
 {
 	struct stacks_cursor it;

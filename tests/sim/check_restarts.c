@@ -70,7 +70,8 @@ static bool has_been_movable(struct sim *sim, const struct task *t)
 		state_cluster(state)->meta.updated_at < t->meta.created_at);
 }
 
-/* The worker has given up waiting for the engine, and with it for the answer to a start. */
+/* Marks as disowned each running container that this daemon has started but does not list in
+ * `known`. The worker has given up waiting for the engine, and so for the answer to the start. */
 static void disown_unanswered(struct host *host, struct slice known)
 {
 	const char *lines = arena_str(&host->sim->data, known);

@@ -3,14 +3,15 @@
 #define SB_SIM_CHECK_RESTARTS_H
 #include "sim.h"
 
-/* A task's log entries for its restarts. Zeroed at first. */
+/* Counts the Raft log entries that a task's restarts have caused. Zeroed at first. */
 struct restart_entries {
 	uint64_t since_us;
 	unsigned count;
 	int was_tied_by_group;
 };
 
-/* In check.c: returns 1 if another member's volume has ever kept the task on its node. */
+/* In check.c: returns 1 if the volume of another service in the task's sidecar group has ever kept
+ * the task on its node. */
 int check_was_tied_by_group(const struct sim *sim, const struct task *t);
 
 /* Checks a committed change of a task: a crash loop must not flood the log. */

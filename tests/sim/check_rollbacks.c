@@ -4,7 +4,8 @@
 #include <string.h>
 #include "applets/manager/orchestrate/last_good.h"
 
-/* The simulated users' versions differ in their image or their first variable. */
+/* Returns a map key for this version of the service. The simulated users' versions differ in their
+ * image or their first variable. */
 static struct slice key_of_version(struct sim *sim, const char *id, const struct task_spec *spec)
 {
 	const struct container_spec *c = spec->container_spec;

@@ -10,7 +10,8 @@
 
 enum { CALM_US = 5 * SECOND, HEALTH_MAX = 1 << 20 };
 
-/* Returns the project of a single service without a constraint; else NULL. */
+/* Returns the service's project if the service has one replica and no placement settings, or else
+ * NULL. */
 static const char *project_of_single(const struct sim *sim, const struct service *s)
 {
 	const struct placement *p = s->spec.task_template.placement;
@@ -140,7 +141,7 @@ static bool has_served_calmly(const struct sim *sim, const struct container *c)
 	       (c->health == NO_CHECK || c->health == HEALTHY);
 }
 
-/* Returns true if the task's container serves, and no other of its service. */
+/* Returns true if the task's container serves, and no other container of its service does. */
 static bool serves_alone(const struct sim *sim, const struct host *host, const struct task *t)
 {
 	const struct container *c = host->engine.containers;

@@ -8,6 +8,7 @@ struct sim_committed {
 	struct event_start content;
 	uint64_t raft_id; /* the raft id stored in the file */
 	int is_open; /* the process has got past its recovery */
-	uint64_t shown_index, shown_id; /* what the last process had applied, under this raft id */
+	/* the last log index that the previous process had applied, and its raft id */
+	uint64_t shown_index, shown_id;
 };
 #endif

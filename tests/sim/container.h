@@ -17,7 +17,7 @@ struct container {
 	struct container *next;
 	char id[65], name[160], task[32], service[32];
 	char image[TEXT];
-	uint64_t mark; /* the client's mark in the spec */
+	uint64_t mark; /* the number by which the simulated client identifies its spec */
 	enum life state;
 	enum health health;
 	int is_paused, exit_code, app, image_version; /* for app and image_version, see images.h */
@@ -26,8 +26,8 @@ struct container {
 	uint64_t measured_us; /* when its usage was last asked for */
 	int64_t cpu_ns; /* its CPU time at measured_us */
 	unsigned starts, is_restarted_alone; /* alone: restarted while its worker had no session */
-	unsigned life; /* life of the process that started it */
-	int unasked; /* the process that started it had already ended */
+	unsigned life; /* the `life` (start count) of the daemon that started it */
+	int unasked; /* the daemon that asked for its start had already exited */
 	int disowned; /* the start succeeded, but the engine reported an error */
 	uint64_t serial, owners[3], owner_pids[3], restarts, is_in_doubt; /* see shares.c */
 	struct attachment networks[CONTAINER_NETWORKS];
@@ -40,10 +40,11 @@ struct container {
 	uint64_t stop_us; /* from the signal to its end; see stops.h */
 	int hangs; /* no signal ends it before stop_us, or ever if that is 0 */
 	uint64_t told_us; /* when this run was told to end; 0 = never */
-	/* its daemon's `life` at told_us, and at that stop's SIGKILL */
+	/* its daemon's `life` (start count) at told_us, and when that stop sent SIGKILL */
 	unsigned told_life, killed_life;
 	int is_hidden; /* the engine does not know it, but its process may run */
-	int was_fenced; /* its worker has kept a fence for it */
+	/* its worker has been set to stop it if the managers become unreachable (fencing) */
+	int was_fenced;
 	char listens[TEXT]; /* its variable LISTEN, see container_steps.h */
 	bool runs_check; /* the last command is its health check */
 	uint64_t check_began_us; /* when that command was started */

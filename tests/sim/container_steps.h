@@ -4,7 +4,9 @@
 #define SB_TESTS_SIM_CONTAINER_STEPS_H
 #include "scenario.h"
 
-enum { TWIN_ID_MARK = 'f' }; /* begins a twin's id; the others begin with their host's number */
+/* the first character of the id of a container that another program has recreated; other ids begin
+ * with their host's number */
+enum { TWIN_ID_MARK = 'f' };
 
 /* args: the task, and "killed", "stopped", "started", "restarted", "healthy" or "unhealthy". As an
  * updater does: "removed", and then "recreated", which makes a twin with the container's name and

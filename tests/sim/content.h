@@ -3,7 +3,7 @@
 #define SB_TESTS_SIM_CONTENT_H
 #include "container.h"
 
-enum { COPY_VOLUMES = 128 }; /* of one set; tests/bench/steps.c needs 100 */
+enum { COPY_VOLUMES = 128 }; /* the most volumes in one copy; tests/bench/steps.c needs 100 */
 
 /* One write, linked to the earlier ones. The last write represents the whole content, and NULL an
  * empty volume. */
@@ -35,17 +35,19 @@ struct content {
 	uint64_t options; /* volume_digest */
 	char stack[64]; /* the label of the mount that has created it, or "" */
 	const struct displaced *displaced;
-	uint64_t returned_to; /* the generation of the last ARCHIVE_FORMER, plus 1 */
+	/* the generation of the last import that restored the former content (ARCHIVE_FORMER), plus
+	 * 1 */
+	uint64_t returned_to;
 	/* the files; set only in a copy, and if the run has files (compose/) */
 	const struct memfs_tree *files;
-	/* the store of model/tracked.h; like `files`, only in a copy */
+	/* the record of the folder's git-tracked files (model/tracked.h); set only in a copy */
 	const struct memfs_tree *store;
 };
 
-/* A folder of DATA/copies. */
+/* A copy of some volumes, as a node stores it in a folder under DATA/copies. */
 struct content_copy {
 	uint64_t generation, step, at_us;
-	uint64_t confirmed_us; /* when an idle round last found it current; 0: never */
+	uint64_t confirmed_us; /* when a comparison last found it current, or 0 for never */
 	uint64_t needed_us; /* when the node last had a use for it */
 	struct content volumes[COPY_VOLUMES];
 	uint32_t count;

@@ -7,7 +7,8 @@
 #include "applets/lib/model/persistent.h"
 #include "witness.h"
 
-/* Shorter than the daemon's, so that runs reach it; longer than any wait of the leader's. */
+/* How long an unused copy stays. It is shorter than the daemon's limit, so that runs reach it, but
+ * longer than any wait of the leader. */
 #define UNUSED_US (10 * (uint64_t)MINUTE)
 
 void contents_init(struct sim *sim)

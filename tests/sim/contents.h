@@ -1,8 +1,8 @@
 /* contents.h - what the simulated machines have in their volumes and copies. Pure.
  *
- * Content is a history of writes, independent of the product's generations. A container writes when
- * it starts, each second, and after each capture. So no copy has all writes while the container
- * runs, unless its host is idle.
+ * A volume's content is a history of writes, independent of the product's version counters. A
+ * container writes when it starts, each second, and after each snapshot of its volume. So no copy
+ * has all writes while the container runs, unless its host is idle.
  */
 #ifndef SB_TESTS_SIM_CONTENTS_H
 #define SB_TESTS_SIM_CONTENTS_H
@@ -22,11 +22,12 @@ bool contents_are_used(const struct host *host, const char *name, int runs);
 
 /* Returns the path of a volume's or folder's files (compose/memfs.h), in a or borrowed. */
 const char *contents_root(struct arena *a, const char *name);
-/* Returns true if that path, or a tie's, has files on the host. */
+/* Returns true if the host has files at the path of that volume, folder or tie. A tie is a host
+ * path that tasks need, but in which they keep no data. */
 bool contents_have_files(const struct host *host, const char *name);
 /* Returns true if the host has a single file at the path that is this name. */
 bool contents_is_file(const struct host *host, const char *name);
-/* A job finds the folders that its order names, if the host has them. */
+/* Records as volumes the folders that the transfer names, if they exist on the host. */
 void contents_notice(struct host *host, const struct transfer *x);
 /* Gives the volume the files of `copied`, which may be NULL. */
 void contents_unpack(struct host *host, const char *name, const struct content *copied);

@@ -48,7 +48,8 @@ static void mount_data_image(struct host *host, const struct data_image *image, 
 	for (struct map_entry *e = map_first(&old); e && !is_other_disk; e = map_next(e)) {
 		const struct content *before = e->value, *now = contents_find(host, e->key.data);
 
-		/* As if the operator had deleted it, and perhaps created it again. */
+		/* Tell the judge of a lost volume as if the operator had deleted it, and perhaps
+		 * created it again. */
 		if (!now || (before->mark && !now->mark))
 			judge_deleted(witness_judge(host->sim), host->number, e->key.data);
 	}

@@ -24,6 +24,6 @@ void engine_steps_miscount(struct scenario *s, char *const *args);
 void engine_steps_show_networks(struct scenario *s, char *const *args);
 /* The engine reports the version args[1], such as 26 or 29.8. */
 void engine_steps_set_version(struct scenario *s, char *const *args);
-/* Ends each of these faults. */
+/* Ends all the engine faults that the steps above cause. */
 void engine_steps_start(struct scenario *s, char *const *args);
 #endif

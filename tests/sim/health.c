@@ -39,7 +39,8 @@ void health_of_committed(struct sim *sim, struct buf *out)
 	arena_done(&a);
 }
 
-/* Returns the leader's manager, and fills `turn` as for a request; NULL if no leader answers. */
+/* Returns the leader's manager, and fills `context` as for a request. Returns NULL if no leader
+ * answers. */
 static struct manager *begin_leaders_turn(struct sim *sim, struct api_context *context)
 {
 	struct host *leader = seen_leader(sim);

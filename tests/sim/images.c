@@ -95,7 +95,8 @@ static struct stored_image *find_stored_image(struct host *host, struct slice ke
 	return NULL;
 }
 
-/* origin: varies the id in containerd's store, where each load writes another manifest. */
+/* Adds that version of the app to the host's image store. `origin` varies the id in containerd's
+ * store, where each load writes another manifest. */
 static struct stored_image *store_image(struct host *host, int app, int version, int origin)
 {
 	struct image_store *store = host->engine.store;
@@ -288,7 +289,8 @@ static int pull_stored_image(struct host *host, struct slice name, struct slice 
 	return 200;
 }
 
-/* Our commands send the tag or digest as a part of the name. */
+/* Pulls an image whose name includes its tag or digest, which is how swarmbox's commands send
+ * it. */
 static int pull_whole_name(struct host *host, struct slice rest, struct buf *out)
 {
 	const struct slice name = slice_cut(&rest, slice_find(rest, '@') < rest.len ? '@' : ':');
@@ -320,7 +322,8 @@ static const char *image_query(struct arena *a, struct slice query, const char *
 	return arena_str(a, value);
 }
 
-/* target: "REPOSITORY@DIGEST/json". It counts, and fails, as a pull of the engine's image. */
+/* Answers a registry lookup for the target "REPOSITORY@DIGEST/json". It is counted as a pull of
+ * that image, and fails when a pull would. */
 static int ask_sim_registry(struct host *host, struct slice target, struct arena *a,
 			    struct buf *out)
 {
@@ -552,7 +555,7 @@ void images_hide(struct scenario *s, char *const *args)
 		host->engine.hides_images = strcmp(args[1], "cannot") == 0;
 }
 
-/* As `docker system prune -a`. */
+/* Deletes the host's unused images, as `docker system prune -a` does. */
 void images_prune(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);

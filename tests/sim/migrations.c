@@ -19,7 +19,8 @@ static struct {
 
 /* ---- the state of level 6 ---- */
 
-/* That level has no encryption of the whole swarm. Level 1 has none of the initial labels. */
+/* Returns the cluster object as the old level stored it. Level 6 has no encryption of the whole
+ * swarm, and level 1 also has none of the initial labels. */
 static struct cluster age_cluster(const struct state *s, struct arena *a)
 {
 	const struct labels *stored = &state_cluster(s)->spec.labels;
@@ -75,7 +76,8 @@ static void age_nodes(const struct state *s, struct txn *txn)
 	}
 }
 
-/* A service without replicas kept the home of its volume. */
+/* Stores the service as level 6 did, where a service without replicas recorded the home of its
+ * volume. */
 static void age_service(const struct state *s, struct service service, struct txn *txn)
 {
 	const struct task slot = mounted_slot_task(&service, 1);

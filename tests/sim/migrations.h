@@ -20,7 +20,7 @@ void migrations_plan_faults(struct scenario *s, char *const *args);
 void migrations_stepped(struct host *host, const struct event *ev, struct effects *fx);
 /* Returns true if the committed state has nothing that a migration would change. */
 bool migrations_find_nothing(const struct sim *sim);
-/* Checks a committed change: below LEVEL_OLDEST no task changes its fate, and the level rises only
- * when nothing is left to convert. */
+/* Checks a committed change: below LEVEL_OLDEST no task is started, stopped or moved, and the level
+ * rises only when nothing is left to convert. */
 void migrations_changed(struct sim *sim, const struct change *change);
 #endif

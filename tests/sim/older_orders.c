@@ -2,7 +2,7 @@
 #include "older_orders.h"
 #include "applets/lib/model/session.h"
 
-enum { WANTS_MOUNTS_LEVEL = 5 }; /* the first level whose leaders send that flag */
+enum { WANTS_MOUNTS_LEVEL = 5 }; /* the first level whose leaders ask nodes for their mounts */
 
 void older_orders_step(struct scenario *s, char *const *args)
 {

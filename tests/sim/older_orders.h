@@ -1,4 +1,4 @@
-/* older_orders.h - makes a leader's orders look like those of an older swarm. Pure. */
+/* older_orders.h - makes the leader's orders to a node look like those of an older swarm. Pure. */
 #ifndef SB_TESTS_SIM_OLDER_ORDERS_H
 #define SB_TESTS_SIM_OLDER_ORDERS_H
 #include "scenario.h"

@@ -181,7 +181,8 @@ static void put_member_labels(struct sim *sim, struct json_writer *w, int member
 	json_close_object(w);
 }
 
-/* mark: a new value makes the service replace its containers. */
+/* Returns the service's task template as JSON. A new value of `mark` makes the service replace its
+ * containers. */
 static const char *member_template(struct arena *a, int member, uint64_t mark)
 {
 	const struct shape *s = &shapes[member];
@@ -371,7 +372,8 @@ static void spoil_target(struct sim *sim, struct happening *h)
 	sim_at(sim, for_us, free_disk, NULL)->id = h->id;
 }
 
-/* Each step of a move is short, so most troubles come early. */
+/* Moves a random project, and sometimes cancels the move or disturbs its target. Each step of a
+ * move is short, so most of these troubles come early. */
 static void move_some_project(struct sim *sim)
 {
 	const int member = draw_member(sim);
@@ -398,7 +400,7 @@ static void set_drain(struct sim *sim, const struct node *n, int is_drained, int
 				is_drained ? "drain" : "active"));
 }
 
-/* With the lift, it is `node update --move-volumes`. */
+/* Drains a random node, sometimes as `node update --move-volumes` does. */
 static void drain_some_node(struct sim *sim)
 {
 	const struct host *host = draw_host(sim), *to = draw_host(sim);
@@ -491,7 +493,8 @@ static void wait_for_rest(struct sim *sim)
 	}
 }
 
-/* or_staged: also counts a replacement task beside which the old task still runs. */
+/* Returns true if a task of the service waits. With or_staged, this includes a replacement task
+ * beside which the old task still runs. */
 static bool has_waiting_task(const struct sim *sim, const struct service *s, int or_staged)
 {
 	struct state_tasks it;
@@ -612,7 +615,8 @@ void project_users_answer(struct sim *sim, const char *warning)
 
 /* ---- the drill ---- */
 
-/* Lost requests leave the stored specs behind the operator's files. */
+/* Returns true if the stored service has a need (projects.h) of this kind. It reads the stored
+ * spec, which lost requests may have left older than the operator's files. */
 static bool has_need(const struct service *s, const char *kind)
 {
 	const char *needs = s ? labels_get(&s->spec.labels, NEEDS_LABEL) : NULL;
@@ -689,8 +693,8 @@ static bool is_copied(const struct sim *sim, int member)
 	return shapes[member].data && has_copy;
 }
 
-/* Returns the members that must go on without that host, as bits. The neighbours of a service with
- * a copy do not count, unless they have a constraint. */
+/* Returns a bit for each service that must keep running without that host. Services that must share
+ * a host with a copied service do not count, unless they have a constraint. */
 static unsigned find_survivors(const struct sim *sim, const struct host *host)
 {
 	unsigned survivors = 0;
@@ -734,7 +738,8 @@ static struct host *draw_busy_worker(struct sim *sim)
 	return drawn;
 }
 
-/* If no task has waited, the operator has left the drains. But the survivors need a node. */
+/* Makes all drained nodes active again. The operator leaves a drain in place unless a task waits,
+ * but the services of the lost host need a node. */
 static void end_all_drains(struct sim *sim)
 {
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {

@@ -1,5 +1,8 @@
-/* project_users.h - runs about projects: services with needs, an operator who deploys, drains and
- * moves them, and the faults of volume_users.h. The invariants are in check_affinity.h. Pure. */
+/* project_users.h - runs about projects: services with settings that depend on the host, an
+ * operator who deploys, drains and moves them, and the faults of volume_users.h. The invariants are
+ * in check_affinity.h. Pure.
+ *
+ * Phase 2 is the end of a run, in which no new faults occur. */
 #ifndef SB_TESTS_SIM_PROJECT_USERS_H
 #define SB_TESTS_SIM_PROJECT_USERS_H
 #include "sim.h"
@@ -12,7 +15,8 @@ bool project_users_is_job(const struct container *c);
 /* Phase 2, before the operator acts: checks that the swarm comes to rest, and that `health` names
  * each service whose task waits. */
 void project_users_rest(struct sim *sim);
-/* Phase 2, each second: does what an operator would for a neighbour that cannot follow. */
+/* Phase 2, each second: does what an operator would for a service that cannot follow the services
+ * with which it must share a host. */
 void project_users_follow(struct sim *sim);
 /* Phase 2: runs the `compose move` that a warning of `health` names. */
 void project_users_answer(struct sim *sim, const char *warning);

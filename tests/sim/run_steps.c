@@ -29,7 +29,7 @@ void run_steps_draw_times(struct scenario *s, char *const *args)
 	s->draws_times = 1;
 }
 
-/* h->ev has the words, each with its NUL. */
+/* Plays a step that run_steps_put_off has scheduled. h->ev has its words, each with its NUL. */
 static void play_later_step(struct sim *sim, struct happening *h)
 {
 	struct slice rest = arena_copy(&sim->scenario->arena, h->ev.request.body);

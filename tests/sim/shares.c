@@ -1,5 +1,6 @@
-/* Implements shares.h. For each kind of namespace, a container has the serial number of its owner
- * in `owners`, and that container's process at its own start in `owner_pids`. */
+/* Implements shares.h. For each kind of namespace, a sidecar has the serial number of its main
+ * container in `owners`. `owner_pids` has the process id that the main container had when the
+ * sidecar started. */
 #include "shares.h"
 #include <string.h>
 #include "applets/lib/model/share.h"
@@ -51,7 +52,8 @@ bool shares_create(struct host *host, struct container *c, const struct json *co
 	return true;
 }
 
-/* A backup may be from before the task was assigned. Then only the owner's service is known. */
+/* Returns true if `owner` is the main container that the sidecar's task asks for. A restored backup
+ * may be from before the task was assigned; then only the main service is known. */
 static bool is_right_owner(struct sim *sim, const struct task *t, const struct share *s,
 			   const struct container *owner)
 {

@@ -92,7 +92,8 @@ void stops_start_forgotten(struct sim *sim)
 	}
 }
 
-/* A project's containers have their image's id, so a service's name chooses them. */
+/* Returns true if `word` is the container's image or its service. A project's containers have an id
+ * as their image, so steps select them by service. */
 static bool is_of_image_or_service(const struct container *c, const char *word)
 {
 	struct slice name = slice_of(c->name);

@@ -128,7 +128,8 @@ void versions_install(struct host *host, uint32_t level)
 		host_start(host, 1 * MS);
 }
 
-/* A manager that restarts forgets what another's disk had: it must first tell that manager. */
+/* Returns true while a manager's disk was set back, and the swarm has not settled since. The other
+ * managers forget at a restart what that disk once had, so they must first tell its manager. */
 static bool is_set_back_untold(const struct sim *sim)
 {
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
@@ -189,7 +190,8 @@ static void send_hold(struct sim *sim, int holds)
 					    "{\"Labels\":{}}"));
 }
 
-/* Downgrades are by hand: nothing refuses them beforehand. */
+/* Upgrades or downgrades a random host, or holds or releases the level. Downgrades are made by
+ * hand, so nothing refuses them beforehand. */
 static void operate_versions(struct sim *sim, struct happening *h)
 {
 	struct host *host = &sim->hosts[rng_below(&sim->rng, (uint64_t)sim->host_count)];
@@ -327,7 +329,9 @@ static const struct host *host_with_node(const struct sim *sim, const char *node
 	return NULL;
 }
 
-/* A host may have been downgraded an instant ago, so this asks only what it has ever run. */
+/* Checks that the level was not held, and that each manager has passed a test run with a binary of
+ * the new level. A host may have been downgraded an instant ago, so this considers only what it has
+ * ever run. */
 static void check_rise(struct sim *sim, const struct cluster *old)
 {
 	const struct raft_config *members = &sim->checks.config;

@@ -34,7 +34,9 @@ static void raise_mark(const struct host *host, const struct transfer *x, struct
 	volume->mark = x->generation;
 }
 
-/* A tie's writes stand for the files at its path, which no job carries. */
+/* Returns whether a tie (a host path that tasks need, but keep no data in) is empty or filled, or
+ * TIE_UNKNOWN for a volume. Its simulated writes stand for the files at its path, which no job
+ * copies. */
 static int files_of_tie(const struct host *host, const struct content *c)
 {
 	if (!persistent_is_tie(c->name))
@@ -151,7 +153,7 @@ int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
 	if (host->is_full)
 		return ERR_FULL;
 	if (transfer_is_move(job->what) && !transfer_is_final(job->what))
-		return 0; /* a draft */
+		return 0; /* only a move's final transfer stores the copy */
 	judge_received(witness_look(host->sim), host->number, contents_copy(host, job->what->slot),
 		       copy);
 	contents_store(host, job->what->slot, copy);
@@ -179,7 +181,8 @@ static struct list list_stored(struct arena *a, const struct host *host)
 	return (struct list){ all, count };
 }
 
-/* Only a write that no task has made can be newer than the mark of data that has moved. */
+/* Lists the host's old data, which moves have left behind. Only a write from outside the swarm can
+ * be newer than such data's version counter. */
 static struct list list_old_contents(struct arena *a, const struct host *host)
 {
 	struct session_content *all = arena_array(a, host->volumes.count, sizeof(*all));
@@ -264,7 +267,7 @@ static bool keep_single_file(struct host *host, const struct transfer *x, const 
 	return contents_is_file(host, name);
 }
 
-/* copy: NULL for an empty volume. */
+/* Replaces the volume's content with that in `copy`, or empties the volume if copy is NULL. */
 static int replace_content(struct host *host, const struct transfer *x, const char *name,
 			   const struct content_copy *copy)
 {

@@ -15,7 +15,8 @@
 /* Any other action. TRANSFER_LIST appends its result to out. */
 [[nodiscard]] int volume_jobs_run(struct host *host, const struct effect_transfer *job,
 				  struct buf *out);
-/* Returns true if the host has no files for a tie that must have some. */
+/* Returns true if the host has no files at a tie's path that must have some. A tie is a host path
+ * that tasks need, but in which they keep no data. */
 bool volume_jobs_lack_files(const struct host *host, const struct transfer *x);
 /* Returns true if two copies have the same content. a may be NULL. */
 bool volume_jobs_is_same(const struct content_copy *a, const struct content_copy *b);

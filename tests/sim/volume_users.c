@@ -1,9 +1,9 @@
 /*
  * Implements volume_users.h. Each request describes a whole spec, so a lost answer needs no care.
  *
- * The services: `single` has a volume of its own, `slots` one for each slot, and `front` and `back`
- * share one. In some runs they also form groups, also with `vpn`, which has no volume. Each has
- * a second name, to which users rename it.
+ * This file calls its services keepers. `single` has a volume of its own, `slots` one for each
+ * replica, and `front` and `back` share one. In some runs they are sidecars of each other, or of
+ * `vpn`, which has no volume. Each has a second name, to which users rename it.
  */
 #include "volume_users.h"
 #include <stdio.h>
@@ -142,7 +142,8 @@ static void add_keeper_mounts(struct sim *sim, struct buf *b, int keeper)
 	buf_add_char(b, ']');
 }
 
-/* `vpn` lends its network, `single` its processes or volumes. */
+/* Adds random labels that make the service a sidecar: in the network of `vpn`, or with the
+ * processes or volumes of `single`. */
 static void add_keeper_shares(struct sim *sim, struct buf *b, int keeper)
 {
 	if (keeper != VPN && rng_chance(&sim->rng, keeper == SINGLE ? 3 : 1, 4))
@@ -153,7 +154,8 @@ static void add_keeper_shares(struct sim *sim, struct buf *b, int keeper)
 		buf_add_str(b, ",\"" SHARE_VOLUMES_LABEL "\":\"single:ro\"");
 }
 
-/* A fence needs some seconds to stop a task. */
+/* Adds the labels that ask for copies. With fencing, the wait must allow some seconds to stop a
+ * task. */
 static void add_copy_labels(struct sim *sim, struct buf *b)
 {
 	const int is_varied = has_habit(sim, HABIT_LIMITS);
@@ -240,7 +242,8 @@ static int draw_keeper(struct sim *sim)
 	return kind != VPN && find_keeper(sim, KINDS + kind) ? KINDS + kind : kind;
 }
 
-/* As `up --remove-orphans` does it. */
+/* Renames the service as `up --remove-orphans` does: removes it, and creates it under its other
+ * name. */
 static void rename_keeper(struct sim *sim, int keeper)
 {
 	sim->marks[MARK_RENAMED]++;
@@ -302,7 +305,8 @@ static struct container *draw_container(struct sim *sim, struct host **host)
 	return drawn;
 }
 
-/* Returns KEEPERS if the container's service is gone. */
+/* Returns the index of the container's service in keeper_names, or KEEPERS if the service is
+ * gone. */
 static int keeper_of_container(const struct sim *sim, const struct container *c)
 {
 	int keeper = 0;
@@ -387,7 +391,8 @@ static void use_backup(struct sim *sim)
 
 /* ---- volumes ---- */
 
-/* rest: the path after the name, and the beginning of the query, which ends with the node. */
+/* Sends a request about the volume `name`. `rest` is the path after the name and the beginning of
+ * the query; `node` ends the query. */
 static void send_volume_command(struct sim *sim, const char *name, const char *rest,
 				const char *node)
 {
@@ -408,7 +413,7 @@ static void move_some_volume(struct sim *sim)
 		send_volume_command(sim, name, "/move?node=", draw_machine(sim)->node_id);
 }
 
-/* The archive's way to the node is not simulated. */
+/* Imports an archive into a random volume. The archive's upload to the node is not simulated. */
 static void import_some_archive(struct sim *sim)
 {
 	const char *name = draw_content_name(sim);
@@ -471,7 +476,8 @@ static void prune_and_deploy(struct sim *sim, struct happening *h)
 	deploy_keeper(sim, (int)h->id, "");
 }
 
-/* As `stack rm`, `docker volume rm` and a new deploy. */
+/* Removes a service, deletes its volumes and deploys it again, as `stack rm`, `docker volume rm`
+ * and a new deploy do. */
 static void start_afresh(struct sim *sim)
 {
 	uint64_t keeper = (uint64_t)draw_keeper(sim);
@@ -597,7 +603,8 @@ void volume_users_end(struct sim *sim)
 	}
 }
 
-/* Returns the volume of the command that begins like this in the text, or NULL. */
+/* Finds the advised command that starts with `begin` in the text. Returns the volume that it names,
+ * or NULL. */
 static const struct volume *volume_of_advice(struct sim *sim, const char *text, const char *begin)
 {
 	const char *name = strstr(text, begin);
@@ -609,7 +616,8 @@ static const struct volume *volume_of_advice(struct sim *sim, const char *text, 
 			    arena_str(&sim->data, (struct slice){ name, strcspn(name, " '") }));
 }
 
-/* The operator gives up data only if it is gone, or if the swarm asks for a choice. */
+/* Runs the command that the text advises. The operator gives up data only if it is gone, or if the
+ * swarm asks for a choice. */
 static int follow_advice(struct sim *sim, const char *text)
 {
 	const struct volume *forgotten = volume_of_advice(sim, text, "'swarmbox volume forget ");
@@ -694,7 +702,7 @@ static int lift_constraint(struct sim *sim)
 	return 0;
 }
 
-/* A sidecar waits for a main service that was removed or stopped. */
+/* Deploys a main service again that was removed or stopped, if a sidecar waits for it. */
 static int bring_back_owner(struct sim *sim)
 {
 	for (int keeper = 0; keeper < KEEPERS; keeper++) {
@@ -760,7 +768,8 @@ static void isolate_machine(struct host *host)
 	agents_cut(host);
 }
 
-/* Before that, its copies may fail for a while, and its service may change. */
+/* Switches off the home of a service's volume for good. Before that, its copies may fail for a
+ * while, and the service may change. */
 static void lose_home_for_good(struct sim *sim, struct host *host, int keeper)
 {
 	const int has_no_transfers = rng_chance(&sim->rng, 1, 2);
@@ -780,7 +789,8 @@ static void lose_home_for_good(struct sim *sim, struct host *host, int keeper)
 	}
 }
 
-/* Begins a drain of the host, or a move of one of the container's volumes: mostly to its peer. */
+/* Begins a drain of the host, or a move of one of the container's volumes, mostly to the node that
+ * holds its copy. */
 static void begin_leaving(struct sim *sim, const struct host *host, const struct container *c)
 {
 	const struct node *n = state_node(&sim->checks.shadow, host->node_id);
@@ -795,8 +805,9 @@ static void begin_leaving(struct sim *sim, const struct host *host, const struct
 								  draw_machine(sim)->node_id);
 }
 
-/* The host is mostly lost while its data leaves it, and its containers are slow to stop. It may be
- * a manager, but only if the swarm says that it would fail over. */
+/* Switches the host off for good, in most runs while its data is moving away and its containers are
+ * slow to stop. The host may be a manager, but only if the swarm says that the data would fail
+ * over. */
 static void lose_home_as_predicted(struct sim *sim, struct host *host, const struct container *c)
 {
 	if (rng_chance(&sim->rng, 3, 4)) {

@@ -1,5 +1,7 @@
 /* volume_users.h - runs about volumes: their plan, their users and faults, and an operator who does
- * what the swarm's messages say. Pure. */
+ * what the swarm's messages say. Pure.
+ *
+ * Phase 2 is the end of a run, in which no new faults occur. */
 #ifndef SB_TESTS_SIM_VOLUME_USERS_H
 #define SB_TESTS_SIM_VOLUME_USERS_H
 #include "sim.h"

@@ -124,7 +124,7 @@ static uint64_t time_of_stamp(struct sim *sim, int64_t stamp_ns)
 							      sim->now_us;
 }
 
-/* leader is NULL if no leader works. */
+/* Updates the judge's view of the host. leader is NULL if no leader works. */
 static void show_machine(struct witness *w, const struct host *host, const struct host *leader)
 {
 	const struct node *n = state_node(&host->sim->checks.shadow, host->node_id);
@@ -180,7 +180,8 @@ static const struct host *find_working_leader(struct sim *sim)
 struct judge *witness_judge(struct sim *sim)
 {
 	sim->witness->world.now_us = sim->now_us;
-	/* The first container of the last look may have been freed. */
+	/* Refresh the lists of containers: their first elements may have been freed since the last
+	 * look. */
 	for (int i = 0; i < HOSTS; i++)
 		sim->witness->world.machines[i].containers = sim->hosts[i].engine.containers;
 	return sim->witness->judge;
@@ -222,7 +223,7 @@ bool witness_was_troubled(const struct host *host, uint64_t within_us)
 
 /* ---- events ---- */
 
-/* s NULL: it is removed. */
+/* Passes the service's spec to the judge. s is NULL if the service was removed. */
 static void show_service_spec(struct sim *sim, const char *id, const struct service *s)
 {
 	struct buf *text = &sim->witness->text;
@@ -273,7 +274,8 @@ void witness_changed(struct sim *sim, const struct change *change)
 		show_service_spec(sim, change->id, s);
 		witness_look(sim);
 	} else if (change->kind == OBJECT_NODE || change->kind == OBJECT_CLUSTER) {
-		/* With the nodes and settings as they were until now. */
+		/* Let the judge look first at the nodes and settings as they were before this
+		 * change. */
 		judge_look(witness_judge(sim));
 		witness_look(sim);
 	}
@@ -297,7 +299,8 @@ bool witness_is_settled(struct sim *sim, char why[256])
 	return !amiss;
 }
 
-/* The plan's highest bits say in which quarters of a minute a host writes: one in four. */
+/* Makes the host idle or busy. The highest bits of the plan's habits choose the 15-second periods
+ * in which it writes, about one in four. */
 static void follow_idle_habit(struct host *host)
 {
 	enum { FIRST_BIT = 32, PHASES = 16, PHASE_S = 15 };

@@ -69,7 +69,8 @@ must() {
 	lab_end
 }
 
-# Polls only once a second, to leave the processors to the applications.
+# Waits until the command succeeds. Polls only once a second, to leave the processors to the
+# applications.
 awaits() { eventually "$START_S" or_pause "$@"; }
 or_pause() { "$@" || ! sleep 1; }
 
@@ -83,7 +84,7 @@ all_is_kept() {
 
 blog() { in_project blog "$@"; }
 
-# blog_request PATH OPTION...
+# blog_request PATH OPTION...: requests PATH from the blog over HTTPS, with these curl options.
 blog_request() {
 	request --cacert "$LAB_TMP/blog/chain.pem" --resolve "blog.test:443:$("$LAB" ip "$ENTRY")" \
 		"https://blog.test$1" "${@:2}"
@@ -113,7 +114,8 @@ blog_fill() {
 		blog_request '/?rest_route=/wp/v2/media' "${author[@]}" -F "file=@$LAB_TMP/upload.txt"
 }
 
-# The database has the post and the upload's address; WordPress's volume has the upload.
+# Succeeds if the blog still has its post and its upload. The database stores the post and the
+# upload's address, and WordPress's volume stores the uploaded file.
 blog_has_data() {
 	local path
 	has 'The plums are ripe' blog_request '/?name=harvest' -i || return
@@ -159,7 +161,8 @@ rabbit_fill() {
 			"properties": {"delivery_mode": 2}, "payload": "ten crates", "payload_encoding": "string"}'
 }
 
-# The node delivers the message, which then returns to the queue.
+# rabbit_has_data NODE: succeeds if that RabbitMQ node delivers the test message, which then returns
+# to the queue.
 rabbit_has_data() {
 	has '"payload":"ten crates"' queue_request "$1" queues/%2F/orders/get \
 		-d '{"count": 1, "ackmode": "ack_requeue_true", "encoding": "auto"}'

@@ -37,9 +37,11 @@ ask_db() { in_service "$1" "PGCONNECT_TIMEOUT=5 psql -h db -U postgres -Atc 'sel
 ask_proxy() { in_service proxy "busybox timeout 5 busybox wget -qO- http://127.0.0.1/$1"; }
 resolve() { in_service mirror "getent $1 $2" | awk '{ print $1; exit }'; }
 canonical() { python3 -c 'import ipaddress, sys; print(ipaddress.ip_address(input().strip("[]")))'; }
-# source_by PROTOCOL: the address that the mirror sees.
+# source_by PROTOCOL: prints the source address that the service `mirror` sees when app connects
+# with that socat protocol.
 source_by() { in_service app "echo | socat -t1 -T3 - $1:mirror:7000" | canonical; }
-# comes_from PROTOCOL DATABASE NAME
+# comes_from PROTOCOL DATABASE NAME: succeeds if the service `mirror` sees app's traffic come from
+# the address of NAME in that getent database.
 comes_from() { is "$(resolve "$2" "$3")" source_by "$1"; }
 
 is_known_by_name() {

@@ -28,7 +28,8 @@ must "  the home boots without its disk" boot 2
 blog up -d &>"$LAB_TMP/up" &
 deploy=$!
 must "  after up, the database waits" eventually 60 has 'blog_db.* waits.*no longer has the data' sb 1 health
-# A crash while Docker creates a network is the subject of test_torn_network.sh.
+# Wait for the network before the crash. test_torn_network.sh covers a crash while Docker creates a
+# network.
 must "  and the published port has its network" eventually 30 d 2 network inspect 0-ingress
 "$LAB" crash 2 && rm -r "$VOLUMES" && mv "$LAB_TMP/disk" "$VOLUMES"
 must "  it boots with its disk" boot 2

@@ -23,7 +23,8 @@ write_good() {
 	shop_write_release $((++number)) "${1:-DO 1}"
 }
 
-# The migration succeeds, the web server answers with 500, and the worker exits.
+# Writes a broken release: its migration succeeds, but the web server answers with 500, and the
+# worker exits.
 write_broken() {
 	write_good
 	echo '<?php http_response_code(500); exit(1);' | tee "$sources/worker.php" >"$sources/html/index.php"

@@ -30,9 +30,9 @@ pack_lego() {
 	for file in sh cat sleep mkdir; do ln -s busybox "image/bin/$file"; done
 	for file in $(ldd image/lego 2>/dev/null | grep -o '/[^ ]*'); do cp --parents "$file" image; done
 }
-# import_lego I NAME
+# import_lego I NAME: imports the folder `image` on host I as the image NAME.
 import_lego() { tar -C image -c . | image_import "$1" -c 'ENTRYPOINT ["/lego"]' - "$2"; }
-# load_lego I...: gives these hosts the default image.
+# load_lego I...: gives these hosts lego under the image name that swarmbox uses by default.
 load_lego() {
 	local i
 	pack_lego "$LEGO" || return
@@ -70,7 +70,8 @@ start_servers() {
 	eventually 30 x 1 curl -sk -o "$LAB_TMP/root" https://127.0.0.1:15000/roots/0 &&
 		eventually 10 has 'server started' cat servers.log
 }
-# provider create|rotate TOKEN LINE...
+# provider create|rotate TOKEN LINE...: creates or rotates the secret with the DNS provider's
+# settings. Each LINE is a further variable.
 provider() {
 	printf '%s\n' "RFC2136_NAMESERVER=$ip:53" RFC2136_TSIG_KEY=updater RFC2136_TSIG_ALGORITHM=hmac-sha256. \
 		"RFC2136_TSIG_SECRET=$2" RFC2136_POLLING_INTERVAL=1 "LEGO_OPTIONS=--dns.resolvers $ip" "${@:3}" >variables
@@ -80,7 +81,8 @@ certificate() {
 	openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj "/CN=$1" \
 		-addext "subjectAltName=$2" -keyout - 2>/dev/null >"$1"
 }
-# router NAME HOST OPTION...
+# router NAME HOST OPTION...: creates a service whose Traefik labels define a router for HOST with
+# these options.
 router() {
 	local options=("rule=Host(\`$2\`)" "${@:3}")
 	sb 1 service create -d --name "$1" --replicas 0 --no-resolve-image --label traefik.enable=true \

@@ -37,7 +37,7 @@ services:
 networks: {default: {name: sites, external: true}}
 END
 
-# project NAME up|stop|down
+# project NAME up|stop|down: runs that compose command on the project NAME.
 project() {
 	local verb=("$2")
 	[ "$2" != up ] || verb=(up -d --wait)

@@ -69,7 +69,8 @@ check "and the problem ends" eventually 15 not has 'certificate' health
 check "no record stays in the zone" not has TXT x 1 knotc -c "$LAB_TMP/knot.conf" zone-read test
 check "the routers go" sb 1 service rm vault wiki
 
-# site NAME DOMAIN PORT: a route with its own order, at the authority with that port.
+# site NAME DOMAIN PORT: creates a route that orders its own certificate for DOMAIN from the ACME
+# server at PORT.
 site() {
 	sb 1 service create -d --name "$1" --replicas 0 --no-resolve-image \
 		--label=swarmbox.http.{port=80,host="${2/\*/a}",certificate=acme,acme-dns=rfc2136:knot,acme-domain="$2"} \

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Sourced after lib.sh: a project with one replica that has a volume and takes two seconds to start, and its visitors.
 
-# write_slow_site FILE: its version is $VERSION. The caller may append further keys of the service.
+# write_slow_site FILE: writes the project's Compose file, whose site answers with $VERSION. The
+# caller may append further keys of the service.
 write_slow_site() {
 	cat >"$1" <<-END
 		volumes: {data: {}}

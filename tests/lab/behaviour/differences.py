@@ -35,8 +35,9 @@ def predict(step, theirs, unchanged, without=None):
 # ---- the list ----
 
 
-# After a longer outage the container would have moved to another host, and the length of an outage
-# must not decide whether it runs. Only `once` has an explicit restart: "no".
+# swarmbox restarts such a container: after a longer outage it would have moved to another host, and
+# the length of an outage must not decide whether it runs. Only the service `once`, which has an
+# explicit restart: "no", stays stopped.
 @difference("a container that ended with its engine or host starts again", "restart-engine|reboot")
 def _(facts, unchanged):
     for (replica, aspect), state in list(facts.items()):
@@ -48,14 +49,16 @@ def _(facts, unchanged):
             facts[replica, "container"] = "restarted"
 
 
-# Only the scene with `write` has this step. Other nodes need the new copy.
+# swarmbox replaces the container, because other nodes need a new copy of the changed files. Only
+# the scene with `write` (steps.py) has this step.
 @difference("up replaces a container whose read-only bind has changed", ".* up -d --no-deps web")
 def _(facts, unchanged):
     facts["web-1", "container"] = "new"
     facts["web-1", "/root"] = "empty"
 
 
-# The volume binds its replica to a host. Only `down -v`, `rm -v` and `up -V` delete data.
+# swarmbox keeps a replica's anonymous volume, which also pins the replica to its host. Only `down
+# -v`, `rm -v` and `up -V` delete the data.
 @difference(
     "a replica finds its anonymous volume again",
     "(?:compose|print|docker-start) (?!.*--renew-anon-volumes).*",

@@ -22,8 +22,9 @@ import re
 
 SERVICE = "{db,web,worker,plain}"
 
-# Every seed plays each scene, which begins with one running replica of each service. So if a scene
-# shows a difference for every choice of words, every seed finds it.
+# A scene is a sequence of steps that begins with one running replica of each service. Every seed
+# plays each scene, and only picks among the words in braces. So if a scene shows a difference from
+# Compose for every choice of words, every seed finds it.
 SCENES = [
     "compose up {-d,--wait}",
     f"change {SERVICE}; compose up -d --no-recreate; compose up -d",

@@ -27,7 +27,8 @@ make_router() {
 }
 cut_uplink() { ip -n "$LAB_NAME" link set site nomaster; }
 mend_uplink() { ip -n "$LAB_NAME" link set site master br0; }
-# Without swap the kernel evicts Docker's code at a container's start, and QEMU translates it again and again.
+# Adds swap to the machine. Without swap, the kernel evicts Docker's code whenever a container
+# starts, and QEMU must translate that code again.
 add_swap() {
 	edge sh -ec 'umask 077; fallocate -l 128M /swap; mkswap /swap; echo /swap none swap sw >>/etc/fstab
 		echo vm.swappiness=190 >/etc/sysctl.d/swap.conf; sysctl -p /etc/sysctl.d/swap.conf; swapon /swap'

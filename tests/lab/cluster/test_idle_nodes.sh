@@ -6,7 +6,8 @@ lab_begin 2
 
 is_well() { has '^All is well' sb 1 health; }
 packets() { x 2 nft list chain inet count "$1" | grep -oP 'packets \K\d+'; }
-# pauses CHAIN SECONDS: host 2 sends no such packet in that time.
+# pauses CHAIN SECONDS: succeeds if host 2 sends no packet that the nftables chain CHAIN counts
+# during that time.
 pauses() { always "$2" is "$(packets "$1")" packets "$1"; }
 silences() { sb 1 logs | awk '/a node does not answer/ { n++ } END { print n + 0 }'; }
 sessions() { sb 1 logs | grep -c 'is with node'; }

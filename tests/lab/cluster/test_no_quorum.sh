@@ -25,7 +25,7 @@ check "the other manager ends" sb_kill 2
 check "  the first asks for its role" eventually 15 has 'not renewed yet' sb 1 logs
 check "  and goes on serving" always 3 https 1
 check "its own daemon crashes" sb_signal 1 KILL "$DAEMON"
-# `start` would wait for a leader.
+# Start the daemon by hand below, because the helper `start` would wait for a leader.
 check "  and is gone" eventually 5 is "" daemon 1
 x 1 setsid -f "$SWARMBOX" manager >"$LAB_TMP/log" 2>&1
 check "  the next one asks for its role" eventually 15 has 'not renewed yet' cat "$LAB_TMP/log"

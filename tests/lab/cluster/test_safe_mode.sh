@@ -9,7 +9,7 @@ PLANTED=$build/dev/planted/swarmbox
 
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
 put() { x "$1" sh -c 'cat >"$0.new" && chmod "$1" "$0.new" && mv "$0.new" "$0"' "$2" "$3"; }
-# set_up I BINARY
+# set_up I BINARY: installs the binary and its systemd unit on host I, and restarts the service.
 set_up() {
 	sed s,@BIN@,/usr/local/bin, "$LAB_TREE/tools/units/swarmbox.service" |
 		put "$1" /etc/systemd/system/swarmbox.service 644 &&
@@ -43,7 +43,7 @@ begin_swarm() {
 }
 refusal='/srv/x: a volume has a name, not a path.*type=bind'
 
-# ---- a failed check in a set's step
+# ---- a broken invariant in the manager's step for a group of volumes
 [ -x "$PLANTED" ] || check "the bugs are planted" make -s -j2 -C "$LAB_TREE" BUILD="$build" "$PLANTED" || lab_end
 for i in 1 2 3; do check "host $i gets a binary with bugs" set_up $i "$PLANTED"; done
 begin_swarm

@@ -26,7 +26,8 @@ memory() { echo "kB    $1: $(on 1 grep -E '^(MemTotal|MemAvailable|SwapTotal):' 
 # Prints the ids of the processes that must survive a lack of memory.
 processes() { on 1 pidof swarmbox dockerd containerd httpd | xargs -n 1 | sort | xargs; }
 
-# hog NAME SETTINGS: a project with one service.
+# hog NAME SETTINGS: deploys a project whose only service has these Compose settings, which make it
+# use up memory.
 hog() {
 	cat >"$LAB_TMP/hog.yaml" <<-END
 		services:
@@ -123,7 +124,8 @@ needed "release 3 is on a laptop" kiosk_release 3
 survives "after its pull" 2 seen "[[ \$(<$TAGS) == *kiosk:3* ]]" -- laptop compose up -d --yes
 survives "between its two services" 3 answers 8081 3 -- laptop compose up -d
 
-# An import would replace the rows that came after the export.
+# CLIENT=true turns off the writing client, because the import would replace the rows that it wrote
+# after the export.
 needed "an export" make_archive
 CLIENT=true survives "in an import" 3 seen "[ -e $VOLUME.new/first ] || [ -e $VOLUME/first ]" -- \
 	laptop volume import kiosk_rows "$LAB_TMP/rows.tar"

@@ -195,7 +195,7 @@ VALUES = {
     "volumes_from": [["base"], ["base:ro"]],
     "working_dir": ["/tmp"],
 }
-# The other settings that a key needs.
+# For each Compose key, the other settings that the service needs in order to use it.
 BESIDE = {
     "memswap_limit": {"mem_limit": "64m"},
     "build": {"image": None},
@@ -211,7 +211,8 @@ NAMED = {
     "pull_refresh_after",
     "use_api_socket",
 }
-# Compose drops the mode, which the specification has and swarmbox applies.
+# The expected differences. Compose ignores the access mode of volumes_from, which the specification
+# defines and swarmbox applies.
 DROPPED = {"volumes_from": "FAIL VolumesFrom: [False] in Compose, [True] here"}
 FILES = {
     "vars": "A=b\n",

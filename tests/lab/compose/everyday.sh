@@ -11,7 +11,7 @@ cp -r "$LAB_TREE/tests/lab/compose/everyday" "$LAB_TMP/everyday"
 theirs() { x 1 "$COMPOSE" -p "$1" -f "$LAB_TMP/everyday/$1.yaml" "${@:2}"; }
 ours() { sb 1 compose -p "$1" -f "$LAB_TMP/everyday/$1.yaml" "${@:2}"; }
 get() { x 0 curl -fsS -m 3 "$@"; }
-# hosts_of_project NAME: the hosts that run its tasks, each once.
+# hosts_of_project NAME: prints the hosts that run the project's tasks, each once.
 hosts_of_project() { sb 1 stack ps --format '{{.CurrentState}} {{.Node}}' "$1" | awk '$1 == "Running" { print $NF }' | sort -u | xargs; }
 
 # make_image PROGRAM...: gives host 1 the image lab/apps, with these and busybox.

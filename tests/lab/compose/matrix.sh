@@ -40,7 +40,8 @@ join_others() { for i in 2 3; do join $i --token "$(token 1 manager)" "$(address
 # host_of SERVICE: the number of the host of its first replica.
 host_of() { sb $manager service ps -f desired-state=running --format '{{.Node}}' "m_$1" | sed -n '1s/^h//p'; }
 
-# volumes_of SERVICE: the swarm's names of its data.
+# volumes_of SERVICE: prints the names under which `volume ls` lists the service's volumes and
+# folders.
 volumes_of() { sb $manager volume ls -f "service=m_$1" --format '{{.Name}}'; }
 
 # are_copied_after TIME: each copied service has a copy that began after this time, in Unix seconds.

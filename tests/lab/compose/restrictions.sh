@@ -20,7 +20,8 @@ x-udp: &udp
 Y
 }
 
-# The wire's own servers: HTTP at port 8099, and DNS for outside.test. They end with the test.
+# HTTP at port 8099 and DNS for outside.test, served from the lab's network outside all hosts. The
+# servers end with the test.
 OUTSIDE=${LAB_NET:-10.77.0}.1
 outside_pids=()
 outside_begin() {
@@ -32,7 +33,8 @@ outside_begin() {
 	trap 'kill "${outside_pids[@]}"; lab_leave' EXIT
 }
 
-# Each probe prints "open" or "closed". Any other failure prints its status.
+# verdict STATUSES CMD...: runs a probe. Prints "open" if it succeeds, "closed" if its exit status
+# matches STATUSES, and otherwise the status.
 verdict() {
 	"${@:2}" >/dev/null 2>&1
 	local status=$?
@@ -56,12 +58,13 @@ v6() { echo "[$("$LAB" ip6 "$1")]"; }
 
 # inside HOST SERVICE COMMAND...: runs in that service's container.
 inside() { d "$1" exec "$(d "$1" ps -q --filter "label=com.docker.compose.service=$2" | head -1)" "${@:3}"; }
-# fetch HOST SERVICE URL, resolve HOST SERVICE NAME [SERVER]
+# fetch HOST SERVICE URL, resolve HOST SERVICE NAME [SERVER]: probe HTTP or DNS from the service's
+# container.
 fetch() { verdict 1 inside "$1" "$2" sh -c 'timeout 3 wget -qO- "$0" || exit 1' "$3"; }
 resolve() {
 	verdict 1 inside "$1" "$2" sh -c 'timeout 3 nslookup -type=a "$@" | grep -A1 ^Name: | grep -q ^Address' - "${@:3}"
 }
-# gateways HOST SERVICE: the first address of each of its subnets.
+# gateways HOST SERVICE: prints the first address of each subnet of the service's container.
 gateways() { inside "$1" "$2" ip -4 route | sed -n 's,^\([0-9.]*\)\.0/.*,\1.1,p'; }
 
 # agree WANTED NAME PROBE...: checks that the probe prints WANTED for each host of HOSTS. "@" stands
@@ -94,7 +97,7 @@ probe_at() {
 }
 
 ours() { timeout $((200 + PATIENCE_S)) "$SWARMBOX" compose -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" "$@"; }
-# Keeps the output in the file "said".
+# Runs `up`, and keeps its output in the file "said".
 deploy() { ours up -d --wait >said 2>&1 || ! cat said; }
 theirs() { timeout $((200 + PATIENCE_S)) "$COMPOSE" -H "unix:///proc/$("$LAB" pid "$THEIRS")/root/run/docker.sock" --progress quiet "$@"; }
 

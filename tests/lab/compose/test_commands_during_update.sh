@@ -6,7 +6,7 @@
 lab_begin 2
 IP=$("$LAB" ip 1)
 
-# write VERSION PROGRAM
+# write VERSION PROGRAM: prints a Compose file whose service has this version and runs PROGRAM.
 write() {
 	cat <<-END
 		services:
@@ -28,7 +28,8 @@ copied() { c cp web:/www/index.html - 2>/dev/null | tar -xO; }
 listed() { api 1 ps --no-trunc --filter "label=com.docker.compose.project=$site" "$@"; }
 view() { x 1 curl -fsS -H "X-Swarmbox-Level: $NEW_LEVEL" --unix-socket /run/swarmbox/docker.sock http://node/swarm/view; }
 
-# beside NAME HOST PROGRAM
+# beside NAME HOST PROGRAM: deploys a working release, and then tests commands during an update to
+# PROGRAM.
 beside() {
 	site=$1 site_host=$2
 	write v1 'exec httpd -f -p 80 -h /www'

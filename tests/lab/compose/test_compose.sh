@@ -134,7 +134,7 @@ for name in guest later; do
 	check "up in the foreground ends if $name cannot start" has "$name cannot start: vpn has failed" f up $name
 done
 check "down" f down
-# undone COMMAND: deploys it for a service that asks for a rollback.
+# undone COMMAND: deploys a service that runs COMMAND and is rolled back if its update fails.
 undone() {
 	echo "services: {u: {image: lab/box, command: $1, stop_grace_period: 0s,
   deploy: {replicas: 2, update_config: {failure_action: rollback, monitor: 2s}}}}" >failing.yaml

@@ -66,7 +66,7 @@ check "  after the job that it depends on" is "prepare migrate" notes
 check "run returns the job's status" exits 7 compose run --rm -T -e STATUS=7 migrate
 check "  and has run the other job again" is "prepare migrate" notes
 
-# A command in the background would ignore SIGINT.
+# env restores SIGINT, which a command in the background would otherwise ignore.
 x 1 sh -c "echo \$\$ >$LAB_TMP/pid; exec env --default-signal=INT $SWARMBOX compose -p p \
 	-f $LAB_TMP/compose.yaml run --rm -T after" >"$LAB_TMP/said" 2>&1 &
 chain=$!

@@ -1,6 +1,6 @@
 #!/bin/bash
-# An engine's default binding addresses hold for a project's ports, as under Compose. Host 1 is a swarm,
-# and host 2 runs Compose.
+# The default binding addresses in an engine's daemon.json apply to a project's ports, as under
+# Compose. Host 1 is a swarm, and host 2 runs Compose.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/restrictions.sh"
 pinned_find COMPOSE docker-compose

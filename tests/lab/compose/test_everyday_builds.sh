@@ -20,7 +20,8 @@ manager() { ours "$1" --builder manager "${@:2}"; }
 away() { laptop 2 "$@"; }
 output() { "$@" 2>/dev/null; }
 errors() { { "$@" >/dev/null; } 2>&1; }
-# project KEYS LINE...: one service with these keys of `build`, and its Dockerfile.
+# project KEYS LINE...: writes a project whose one service has these keys under `build`, and a
+# Dockerfile with these lines.
 project() {
 	echo "services: {web: {network_mode: none, stop_signal: SIGKILL, build: {context: ., $1}}}" >compose.yaml
 	printf '%s\n' "${@:2}" >Dockerfile

@@ -32,7 +32,7 @@ visit_resolver() {
 	done
 }
 visit_gateway() { get "$IP:8004"; }
-# A veth pair stands for the tunnel.
+# Requests a page as a VPN client would. A veth pair stands in for the VPN's tunnel.
 visit_vpn() {
 	x 1 unshare -n sh -ec 'ip link add tunnel type veth peer name "wg$$" netns "$0"
 		trap "ip link del tunnel" EXIT

@@ -20,7 +20,8 @@ availability() { sb 1 node update --availability "$@"; }
 
 # ---- the hosts ----
 
-# Lab hosts share these paths. Both get the mount points, but only h1 has files and programs.
+# Gives a host its own /srv, /var/log and /dev/shm, which the lab's hosts otherwise share. Both
+# hosts get the mount points, but only h1 later receives files and programs.
 own_folders() {
 	local path own
 	for path in /srv /var/log /dev/shm; do
@@ -155,7 +156,7 @@ fi
 # settings.
 for example in $OF_HOST; do ! is_chosen "$example" || check "$example goes" ours "$example" down; done
 read -ra PROJECTS < <(printf '%s\n' "${PROJECTS[@]}" | grep -xF "${MOVABLE// /$'\n'}" | xargs)
-# What the first attempt leaves on h2 must not mislead the second.
+# Drain twice: files that the first attempt leaves on h2 must not mislead the second.
 for attempt in first second; do
 	check "the $attempt drain with --move-volumes" exits '0|2' availability drain --move-volumes h1
 done

@@ -10,7 +10,7 @@ lab_begin 3
 DATA=$OWN/p/project/data
 manager=1
 
-# ask PORT [ROW]: appends the row, or prints all.
+# ask PORT [ROW]: makes the service at PORT append ROW, or without ROW prints all its rows.
 ask() { x 0 curl -sSf -m 2 "http://$("$LAB" ip $manager):$1/cgi-bin/rows?${2:-}"; }
 # Writes rows until the file "stop" exists. Each row's file is written before the row.
 write_on() {

@@ -70,7 +70,8 @@ judge() {
 	done
 }
 
-# After a rollback, a checkout has the files of another release. No other warning is allowed.
+# Succeeds if `health` has no warning. The exception is after a rollback, when it must warn that the
+# checkout has the files of another release.
 is_well() {
 	[ "$PLACE" = checkout ] && [ "$revision" != "$left" ] || { sb 1 health; return; }
 	sb 1 health >"$LAB_TMP/health"
@@ -226,7 +227,8 @@ run() {
 	last=$1
 }
 
-# Each step continues with an operation that has not followed the last one yet, if there is any.
+# Runs a random sequence of operations for MINUTES. If possible, each step picks an operation that
+# has never directly followed the previous one.
 walk() {
 	local -A pairs=()
 	local next fresh end=$((SECONDS + MINUTES * 60)) state=${SEED:-1}

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib.sh"
 lab_begin 1
 
-# inside CHECKOUT HOST ARG...: host 0 is the laptop.
+# inside CHECKOUT HOST ARG...: runs compose in that checkout on HOST. Host 0 stands for a laptop.
 inside() {
 	local socket=/proc/$PID/root/run/swarmbox/docker.sock
 	x "$2" env -C "$LAB_TMP/$1" "PWD=$LAB_TMP/$1" "SWARMBOX_HOST=unix://$socket" \

@@ -6,7 +6,7 @@
 . "$LAB_TREE/tests/lab/compose/checkout.sh"
 lab_begin 1
 
-# As on OpenWrt.
+# The folder of the projects' data is a symbolic link, as on OpenWrt.
 check "a link leads to the swarm's folders" x 1 sh -c "mkdir /var/lib/docker/opt && ln -s /var/lib/docker/opt $OWN"
 check "init" sb 1 init --advertise-addr "$(address 1)"
 

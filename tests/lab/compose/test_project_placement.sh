@@ -9,7 +9,8 @@ lab_begin 3
 cd "$LAB_TMP/everyday" || exit 1
 STATELESS=(five_{proxy,app,jobs,cache})
 
-# copy_of_five N ARG...: the same file as another project.
+# copy_of_five N ARG...: runs compose on five.yaml under the project name pN, with a port of its
+# own.
 copy_of_five() { PORT=$((8200 + $1)) sb 1 compose -p "p$1" -f five.yaml "${@:2}"; }
 with_data() { ours five -f data.yaml "$@"; }
 serves() { is 'jobs cache db' get "$IP:8120/cgi-bin/a"; }
@@ -19,7 +20,8 @@ has_state() { has "$1 +$2" sb 1 node ls; }
 # runs PROJECT: prints "COUNT HOST" for each host with its tasks.
 runs() { sb 1 stack ps -f desired-state=running --format '{{.CurrentState}} {{.Node}}' "$1" | awk '$1 == "Running" { print $NF }' | sort | uniq -c | xargs; }
 worker_besides() { if [ "$1" = h2 ]; then echo 3; else echo 2; fi; }
-# saying STATUS CMD...: keeps what the command has printed, for `said`.
+# saying STATUS CMD...: checks that CMD exits with STATUS, and keeps its output for the function
+# `said`.
 saying() { exits "$@" >said 2>&1 || { cat said && false; }; }
 said() { has "$1" cat said; }
 pretty() { sb 1 service inspect --pretty "$1"; }
@@ -27,7 +29,7 @@ pretty() { sb 1 service inspect --pretty "$1"; }
 check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 for i in 2 3; do check "  h$i joins" eval 'join $i --token $(token 1 worker) $(address 1) && eventually 10 has_state h$i Ready'; done
 
-# ---- a project that needs nothing ----
+# ---- a project without settings that depend on the host ----
 
 check "five single services" saying 0 ours five up -d --wait
 check "  share one host" has '^5 h.$' runs five
@@ -98,7 +100,7 @@ check "the host returns" eval '"$LAB" boot $lost && sb $lost worker --foreground
 check "  and nothing moves" always 3 is "$before" ours five ps -q
 check "  down" eval 'sb 1 volume forget five_rows --warnings && with_data down -v'
 
-# ---- a need of the host ----
+# ---- a setting that depends on the host ----
 
 NEED='extra_hosts: dockerhost:172.17.0.1'
 echo '  free: {image: lab/box}' >>dockerhost.yaml

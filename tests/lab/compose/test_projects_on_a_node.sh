@@ -117,7 +117,7 @@ check "  and replaces nothing" is "$before" d 2 ps -q
 
 check "the manager fails" sb_kill 1
 knows_names "without a manager" 2 api 2
-# --foreground=false would wait for a manager.
+# Start the daemon with setsid, because --foreground=false would wait for a manager.
 check "the worker starts again meanwhile" eval 'sb_kill 2 TERM && x 2 setsid -f "$SWARMBOX" worker >/dev/null 2>&1'
 check "  and knows the names" eventually 10 is 2 api 2 exec shop-db sh -c 'echo $V'
 check "  also in a list" is "$all" names api 2 ps

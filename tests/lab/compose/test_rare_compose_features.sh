@@ -32,7 +32,7 @@ END
 
 ours() { x 1 env TZ=Asia/Kathmandu DOCKER_CONFIG="$PWD" "$SWARMBOX" compose "$@"; }
 theirs() { x 2 env TZ=Asia/Kathmandu DOCKER_CONFIG="$PWD" "$COMPOSE" "$@"; }
-# live SERVICE: the number of its running containers.
+# live SERVICE: prints the number of the service's running containers.
 live() { d "$host" ps -q --filter "label=com.docker.compose.service=$1" | wc -l; }
 charges() { d "$host" run --rm --network none -v p_data:/data lab/box wc -l /data/charges | cut -d' ' -f1; }
 left() { d "$host" ps -aq --filter label=com.docker.compose.oneoff=True | wc -l; }

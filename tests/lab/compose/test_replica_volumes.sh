@@ -7,13 +7,14 @@
 . "$LAB_TREE/tests/lab/compose/checkout.sh"
 lab_begin 2
 
-# pair NAME [KEY, ...] [DEPLOY KEY, ...] [MODE]: a service of two replicas, with a volume of its name.
+# pair NAME [KEY, ...] [DEPLOY KEY, ...] [MODE]: prints the YAML of a service with two replicas,
+# which mount a volume that is also called NAME.
 pair() {
 	echo "  $1: {image: lab/box, command: sleep 9999, stop_signal: SIGKILL, restart: always, ${2:-}
     volumes: ['$1:/v:${4:-rw}'], deploy: {${3:-} replicas: 2}}"
 }
 containers() { for i in 1 2; do d $i ps -q | xargs "$LAB" d $i inspect -f '{{.Id}} {{.State.StartedAt}}'; done; }
-# on HOST SERVICE COMMAND
+# on HOST SERVICE COMMAND: runs the shell command in the service's container on that host.
 on() { d "$1" exec "$(d "$1" ps -q --filter "name=p_$2" | head -1)" sh -c "$3"; }
 files() { for i in 1 2; do far exec -T --index "$i" "$1" ls /v; done | xargs; }
 

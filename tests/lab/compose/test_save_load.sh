@@ -19,7 +19,8 @@ refuses() { ! "${@:2}" >"$LAB_TMP/said" 2>&1 && has "^swarmbox: .*$1" cat "$LAB_
 clone() { compose 1 shop save | compose 1 "$@"; }
 RELEASE_TEXT=$'conf\npart\nlinked\nconfig\nbuilt\n$HOME {{x}}'
 
-# checkout NAME PORT PASSWORD
+# checkout NAME PORT PASSWORD: writes a project with this port and secret into the folder NAME, and
+# enters that folder.
 checkout() {
 	mkdir -p "$LAB_TMP/$1"/{parts,large,uploads} && cd "$LAB_TMP/$1" || return
 	echo conf >web.conf && echo part >parts/a && echo linked >large/file && ln -s file large/link

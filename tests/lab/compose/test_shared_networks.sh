@@ -10,7 +10,8 @@ COMPOSE=''
 pinned_find COMPOSE docker-compose
 lab_begin 2
 
-# project NAME SERVICE [NETWORK'S KEYS [SERVICE'S KEYS]]
+# project NAME SERVICE [NETWORK'S KEYS [SERVICE'S KEYS]]: writes a project whose one service is in
+# the shared network `proxy`.
 project() {
 	cat >"$LAB_TMP/$1.yaml" <<-END
 		services:

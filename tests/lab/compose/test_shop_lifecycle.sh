@@ -14,7 +14,7 @@ checkout=$(shop_folder 1)
 MARK=mark$RANDOM$RANDOM
 
 must() { check "$@" || { sb 1 health 2>&1 | sed 's/^/      /'; lab_end; }; }
-# inside I PROJECT SERVICE COMMAND...
+# inside I PROJECT SERVICE COMMAND...: runs the command in the service's container, through host I.
 inside() { sb "$1" compose -p "$2" exec -T "${@:3}"; }
 sql() { inside "$1" "$2" db psql -U shop -Atq -c "$3"; }
 redis() { inside "$1" "$2" cache redis-cli "${@:3}"; }
@@ -56,7 +56,8 @@ order_until_stopped() {
 }
 has_taken() { [ "$(wc -l <taken)" -ge "$1" ]; }
 
-# each_order_has_its_uploads I PROJECT LEAST
+# each_order_has_its_uploads I PROJECT LEAST: succeeds if the database has at least LEAST orders,
+# and the uploaded files of each order exist.
 each_order_has_its_uploads() {
 	local orders
 	orders=$(sql "$1" "$2" 'select id from orders order by id') || return

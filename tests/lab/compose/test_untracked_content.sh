@@ -9,7 +9,8 @@
 lab_begin 1
 modes() { x 1 env -C "$OWN/$1/project/$2" stat -c %n=%u:%g:%a "${@:3}" | xargs; }
 sum_of() { sha256sum <"$1"; }
-# The folder is so large that its send cannot end before the kill.
+# Kills `up` while it sends a folder. The folder is so large that the transfer cannot end before the
+# kill.
 is_interrupted() {
 	truncate -s 4G data/db/huge
 	"$SWARMBOX" compose -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" up -d --untracked=send 2>"$LAB_TMP/said" &

@@ -6,9 +6,10 @@ lab_begin 1
 
 c() { x 1 timeout $((30 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
 project() { mkdir -p "$LAB_TMP/$1" && cd "$LAB_TMP/$1" && cat >compose.yaml; }
-# up_with VALUE OPTION...: the file's $V gets that value.
+# up_with VALUE OPTION...: runs `up` with the Compose file's variable V set to VALUE.
 up_with() { echo "V=$1" >.env && c up -d "${@:2}"; }
-# web_needs PROJECT CONDITION KEYS-OF-DB
+# web_needs PROJECT CONDITION KEYS-OF-DB: writes a project in which web depends on db with that
+# condition.
 web_needs() {
 	project "$1" <<-Y
 		services:

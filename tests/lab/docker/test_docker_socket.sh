@@ -42,7 +42,8 @@ check "  sees the swarm" tool_sees_swarm
 check "so does a container that mounts the socket's folder" has web x 1 docker run --rm \
 	-v /var/run:/host/run -v /usr/bin/swarmbox:/box --entrypoint /box lab/box -H unix:///host/run/docker.sock service ls
 
-# still_works: also checks the rights of Docker's group.
+# still_works: succeeds if clients reach the swarm and the engine, and the sockets belong to the
+# group docker.
 still_works() {
 	eventually 30 sees_swarm && eventually 10 tool_sees_swarm && has tool bare 1 ps &&
 		is "docker 660" group_of /var/run/docker.sock && is "docker 660" group_of /var/run/swarmbox-engine.sock &&

@@ -14,7 +14,8 @@ state() { sb 1 node ls --format '{{.Status}}'; }
 restart() { sb_kill 1 TERM && x 1 rm -rf /run/swarmbox && start 1; }
 # says REGEX CMD...: CMD succeeds, and prints a line that matches.
 says() { "${@:2}" >"$LAB_TMP/said" 2>&1; local status=$?; cat "$LAB_TMP/said"; [ "$status" = 0 ] && grep -qE -- "$1" "$LAB_TMP/said"; }
-# The doctor's exit status depends on the machine, so its last line shows that it has run.
+# Succeeds if `doctor` runs and does not report "no engine". Its exit status depends on the machine,
+# so the word "problem" in its summary is the proof that it has run.
 doctor_is_content() { local got; got=$(sb 1 doctor 2>&1); grep problem <<<"$got" && ! grep 'no engine' <<<"$got"; }
 other_engine() {
 	x 1 setsid -f python3 -Sc 'import socket, sys

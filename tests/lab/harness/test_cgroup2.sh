@@ -7,7 +7,7 @@
 . "$(dirname "$0")/../machines.sh"
 machines_begin "a machine with cgroup v2" 0
 IMAGE=$IMAGES/lab
-# The lab must not depend on what the machine's own engine has prepared.
+# Mask the machine's own Docker, so that the lab cannot depend on anything that it has prepared.
 export VMS_MB=2048 VMS_ARGS="systemd.mask=docker.service systemd.mask=containerd.service"
 
 copy_lab() {

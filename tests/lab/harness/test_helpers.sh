@@ -7,7 +7,8 @@ lab_begin 0
 here=$LAB_TREE/tests/lab
 
 refuses() { ! "$@"; }
-# script LINES: runs a test of these lines, without patience.
+# script LINES: runs these lines as a lab test, with no extra time added to its waits
+# (LAB_PATIENCE_S=0).
 script() { LAB_PATIENCE_S=0 bash -c ". '$here/lib.sh'; lab_begin 0; $1; lab_end"; }
 
 check "not has: no such line" not has secret echo other

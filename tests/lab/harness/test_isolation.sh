@@ -20,7 +20,8 @@ node_state() {
 		cat /etc/default/swarmbox /etc/systemd/system/swarmbox.service'
 }
 
-# A nested host would take /etc/lab for the mark of its own first start.
+# Remove /etc/lab, which would make a nested lab host believe that it has already had its first
+# start.
 run 'rm /etc/lab && mkdir -p /src/build /src/refusing /srv/home/.docker && echo {} >/srv/home/.docker/config.json &&
 	ln -s /bin/false /src/refusing/unshare'
 tar -cC "$LAB_TREE" README.md Makefile applets core docs include tests tools | x 1 tar -xoC /src

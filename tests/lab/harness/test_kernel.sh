@@ -87,7 +87,7 @@ check "  a test mounts one more disk" "$LAB" mount 1 "$LAB_TMP/disk" /mnt
 check "  which is there" has '^/dev/loop[0-9]+$' source_of /mnt
 check "  what is no disk is refused" fails '^lab: cannot mount ' "$LAB" mount 1 "$LAB_TMP/bin/mount" /mnt
 
-# Like Podman's containers.
+# The container gets a cgroup outside its host's, as Podman's containers do.
 check "a container is paused, outside the host's cgroups" pause_one --network none --cgroup-parent "/$LAB_NAME/other"
 check "  down ends it" ends_all down
 check "  and leaves no cgroup" is "" find /sys/fs/cgroup -maxdepth 2 -ignore_readdir_race -name "$LAB_NAME"

@@ -130,7 +130,7 @@ check "  and off" sb 1 docker-socket off
 
 # ---- two managers lose power, and one returns ----
 
-# `start` would wait for a leader.
+# Starts the daemon by hand, because the helper `start` would wait for a leader.
 power_cut() {
 	"$LAB" crash 1 && "$LAB" crash 2 && "$LAB" boot 1 && x 1 setsid -f "$SWARMBOX" manager >"$LAB_TMP/log" 2>&1
 }

@@ -7,11 +7,12 @@ lab_begin 1
 cd "$LAB_TMP" || exit 1
 server=ntfy.test:8090
 
-# The test's own polls would use up the usual limit of requests.
+# Raise ntfy's request limit, which the test's own polling would use up.
 printf '%s\n' 'listen-http: 127.0.0.1:8090' "auth-file: $LAB_TMP/users" 'auth-default-access: deny-all' \
 	'visitor-request-limit-burst: 100000' >ntfy.yml
 export NTFY_CONFIG_FILE=$LAB_TMP/ntfy.yml
-# messages TOPIC: a line "TITLE|PRIORITY|TEXT" for each, as a subscriber gets it.
+# messages TOPIC: prints a line "TITLE|PRIORITY|TEXT" for each message that a subscriber of the
+# topic receives.
 messages() (
 	set -o pipefail
 	x 1 curl -sSf -H "Authorization: Bearer $token" "http://$server/$1/json?poll=1" | python3 -c 'import json, sys

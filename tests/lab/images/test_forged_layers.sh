@@ -12,7 +12,7 @@ registry=$("$LAB" ip 2):5000
 export DOCKER_BUILDKIT=0 DOCKER_CONFIG=$LAB_TMP/login
 
 forge() { echo "$*" >"$LAB_TMP/order"; }
-# move SERVICE HOST
+# move SERVICE HOST: moves the service to host 1 or 2 by changing its constraint.
 move() {
 	sb 1 service update --force --update-monitor 1s --constraint-rm "node.hostname==h$((3 - $2))" \
 		--constraint-add "node.hostname==h$2" "$1"
@@ -24,7 +24,8 @@ stored() {
 	d 1 images -aq --no-trunc | sort -u
 	x 1 find /var/lib/docker -type f '(' -path '*.content/*' -o -path '/var/lib/docker/tmp/*' ')' | sort
 }
-# note_stored: sets $before, unless a refused task's next try is just writing to the engine.
+# note_stored: saves the output of `stored` in $before. Fails while a retry of the refused task is
+# writing to the engine.
 note_stored() { before=$(stored) && not grep -E '/ingest/|/docker/tmp/' <<<"$before"; }
 # refuses SERVICE WHY: checks that a move of the service to the manager fails with the reason WHY.
 refuses() {
@@ -35,7 +36,8 @@ refuses() {
 blames_worker() { refuses "$1" "layer [0-9]+ from the worker $worker $2"; }
 # lose NAME: deletes the image, with all its tags, from the manager's engine.
 lose() { d 1 rmi -f "$(d 1 image inspect -f '{{.Id}}' "$1")"; }
-# to_zstd HOST NAME
+# to_zstd HOST NAME: replaces the image on that host with a copy whose layers are compressed with
+# zstd.
 to_zstd() { d "$1" save "$2" | python3 "$false_engine" zstd "$2" >"$LAB_TMP/zstd.tar" && d "$1" rmi "$2" && d "$1" load <"$LAB_TMP/zstd.tar"; }
 
 forge
@@ -76,7 +78,7 @@ check "the honest image arrives" move shop 1
 check "  and runs" is 1 versions shop 1
 check "the service ends" sb 1 service rm shop
 
-# ---- a lent image: the diff ids are the worker's ----
+# ---- a registry's image that the manager gets from the worker, with the worker's diff ids ----
 
 check "a registry" eval 'registry_start 2 && echo s3same | d 2 login -u me --password-stdin "$registry"'
 check "  has an image with zstd" eval 'build 2 "$registry/blog:1" 2 && to_zstd 2 "$registry/blog:1" && d 2 push "$registry/blog:1"'

@@ -11,7 +11,7 @@ check "0.7 builds" "$LAB_TREE/tests/lab/previous" "$RELEASE_0_7" || lab_end
 RELEASED=$(readlink -f "${BUILD:-$LAB_TREE/build}/$RELEASE_0_7/build/swarmbox")
 export DOCKER_BUILDKIT=0
 
-# project NAME IMAGE
+# project NAME IMAGE: writes a project whose one service runs IMAGE, and enters its folder.
 project() {
 	mkdir -p "$LAB_TMP/$1" && cd "$LAB_TMP/$1" && echo "services:
   app: {image: '$2', command: sleep 1000, stop_signal: SIGKILL, restart: always, network_mode: none}" >compose.yaml
@@ -152,7 +152,8 @@ check "all services end" eval 'sb 1 stack rm site public && sb 1 service rm publ
 lego=$(sed -n 's/^#define LEGO_IMAGE "\(.*\)"/\1/p' "$LAB_TREE/applets/lib/routes/subjects.h")
 make_image() { echo "$1" >"$LAB_TMP/f" && tar -C "$LAB_TMP" -c f | d 1 import - "$1"; }
 tools() { d 1 images --format '{{.Repository}}' | sed -nE 's,.*\b(restic|lego|own_lego)$,\1,p' | sort -u | xargs; }
-# route NAME VARIABLE: a route with acme-dns, whose authority is not there.
+# route NAME VARIABLE: creates a route with acme-dns and an unreachable ACME server. VARIABLE is the
+# content of the DNS provider's secret.
 route() {
 	echo "$2" | sb 1 secret create "$1" - && sb 1 service create -d --name "$1" --replicas 0 --no-resolve-image \
 		-l "swarmbox.http.host=$1.test" -l swarmbox.http.port=80 -l swarmbox.http.certificate=acme \

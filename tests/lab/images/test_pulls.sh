@@ -22,7 +22,8 @@ publish() { build 3 "$image" "$1" && with_login 3 docker push "$image"; }
 update() { sb 1 service update -q --force --update-parallelism 0 app; }
 silence() { x 3 iptables "$1" INPUT -p tcp --dport 5000 -j DROP; }
 requests() { grep -c " /v2/$1/" "$LAB_TMP/limited.log"; }
-# The engine asks several times for one pull.
+# Succeeds if the rate-limited image has cost at most five pulls. The engine sends several requests
+# for one pull, so an image that was pulled once is the unit.
 few_pulls() { test "$(requests "limited$1")" -le $((5 * $(requests "once$1"))); }
 
 check "the registry answers" registry_start 3

@@ -8,7 +8,8 @@ export DOCKER_BUILDKIT=0
 lab_begin 2 --insecure-registry "$registry"
 
 c() { x 1 timeout $((60 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
-# make_image HOST NAME EDITION [LINE]
+# make_image HOST NAME EDITION [LINE]: builds an image with that value of $EDITION, and with a
+# further Dockerfile line.
 make_image() { printf 'FROM lab/box\nENV EDITION=%s\n%s\n' "$3" "${4:-}" | d "$1" build -q -t "$2" -; }
 release() { printf 'FROM lab/box\nENV EDITION=%s\n' "$1" >Dockerfile && c up -d --wait --build; }
 edition() { sb 1 service exec "$1" sh -c 'echo $EDITION'; }
@@ -68,7 +69,8 @@ keeps_digest() {
 	check "  and a second one" exits 1 sb 1 stack deploy -q -c ../missing.yml s
 	check "  by ours" has "$kept" sb 1 stack deploy -c ../s.yml s
 	check "  and both tasks have stayed" is "$tasks" sb 1 service ps -q -f desired-state=running w s_web
-	# From version 29 on, docker sends the same requests with that option as without it.
+	# From version 29 on, docker sends the same requests with and without --no-resolve-image, so
+	# use swarmbox's own client there.
 	[[ $(engine_words 1) == cli2[0-8]* ]] && client=api || client=sb
 	check "--no-resolve-image" "$client" 1 service update -q --no-resolve-image --image "$registry/app" w
 	check "  drops the digest" is "$registry/app:latest" image_of w
@@ -99,7 +101,7 @@ check "unused images" eval 'make_image 1 rubbish-a 8 "LABEL keep=yes" && make_im
 check "a wrong filter is refused" fails "invalid filter 'name'" api 1 image prune -f --filter name=x
 check "a plain prune takes the nameless one" has '^deleted: (sha256:)?[0-9a-f]{64}$' api 1 image prune -f
 check "  and only that" is "rubbish-a rubbish-b rubbish-c" rubbish
-# lab/box is as old as the whole run of tests.
+# The filter allows 24 hours, because lab/box was built when the whole test run began.
 check "until" has 'space: 0B' api 1 image prune -af --filter until=24h
 check "label!" has '^untagged: (docker.io/library/)?rubbish-c' api 1 image prune -af --filter 'label!=keep'
 check "  spares its image" is rubbish-a rubbish

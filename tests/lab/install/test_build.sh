@@ -10,7 +10,8 @@ dist() {
 	make -s -C "$LAB_TREE" dist VERSION=1.2.3 BUILD="$T/dist" && tar -xf "$T"/dist/*.tar.gz -C "$T" &&
 		chmod 755 "$T" && chown -R nobody "$tree"
 }
-# Root's own compiler may lie where no other user finds it.
+# Provides compilers in the test's folder, because root's own may be where other users cannot read
+# it.
 compilers() { export PINNED=$T/pinned && programs=$("$LAB_TREE/tools/toolchain"):$("$LAB_TREE/tools/toolchain" arm64); }
 as_user() {
 	unshare -n setpriv --reuid nobody --regid nogroup --clear-groups env -i -C "$tree" \

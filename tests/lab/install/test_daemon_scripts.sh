@@ -15,8 +15,9 @@ copy=/root/swarmbox
 put_binary $copy
 
 balancer() { x 1 pgrep -of '^swarmbox lb '; }
-# takes_over NAME FOLDER STATUS: the service replaces init's daemon, and is removed again. STATUS tests
-# whether it starts at boot.
+# takes_over NAME FOLDER STATUS: checks that the system service replaces the daemon that `swarmbox
+# init` has started, and can be removed again. The command STATUS tests whether the service starts
+# at boot.
 takes_over() {
 	local first
 	check "$1: init" x 1 $copy init --data-dir "/srv/node state"

@@ -119,7 +119,7 @@ for i in 1 2; do
 		on $i sh -c '{ cat /etc/debian_version; stat -fc %T /sys/fs/cgroup; } | xargs'
 done
 needed "h2 offers Podman's socket" on 2 systemctl enable --now podman.socket
-# So the kernel encrypts on h1, and swarmbox itself on h2.
+# Block the module, so that the kernel encrypts on h1, and swarmbox's own implementation on h2.
 needed "h2's kernel gets no WireGuard" on 2 sh -c 'echo install wireguard /bin/false >/etc/modprobe.d/lab.conf'
 needed "h1 installs the package" install_package 1
 needed "init, without flags" box init
@@ -158,7 +158,8 @@ for i in 1 2; do check "rebooted: h$i's volume has its data" is first-$i in_web 
 
 # ---- a power cut ----
 
-# Nothing syncs h1's disk after the last answer, and the power goes at once.
+# Writes data and cuts the power right after the last write is acknowledged, so that nothing else
+# can sync h1's disk.
 write_and_cut() {
 	local i
 	for i in 1 2; do in_web "$i" sh -c "echo second-$i >/data/file && sync" || return; done

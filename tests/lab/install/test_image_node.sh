@@ -62,7 +62,8 @@ done
 check "  its volume is copied" eventually 30 has '^on h' sb 1 service ps --format '{{.VolumeCopy}}' shop
 check "half-closed connections stay" eventually 10 is 3600 x 2 sysctl -n net.netfilter.nf_conntrack_tcp_timeout_close_wait
 check "doctor finds nothing missing" not has "lacks|iptables|modprobe" eval 'sb 1 doctor; [ $? != 1 ]'
-# The volume may be on the only manager, from which it could not fail over.
+# Prints what `health` reports, except the expected notice that the volume is on the only manager
+# and so cannot fail over.
 other_problems() {
 	local report
 	report=$(sb 1 health) && sed -E '/^All is well|^notice .*is the only manager/d' <<<"$report"

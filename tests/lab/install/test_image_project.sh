@@ -19,7 +19,8 @@ must() {
 	{ sb 1 health; sb 1 volume ls; d 1 logs -n 20 swarmbox; } 2>&1 | sed 's/^/      /'
 	lab_end
 }
-# These hosts have their own files.
+# Builds swarmbox's image on a host. These hosts do not share the test's files, so the binary and
+# the script are copied there first.
 load_image() {
 	x "$1" sh -c 'mkdir -p /root/tools /root/build && cat >/root/build/swarmbox && chmod +x /root/build/*' <"$SWARMBOX" &&
 		x "$1" sh -c 'cat >/root/tools/image && BUILD=build sh /root/tools/image' <"$LAB_TREE/tools/image"
@@ -29,7 +30,8 @@ before_engine() {
 	x "$1" sh -c 'cd /etc/systemd/system && mkdir -p docker.service.d &&
 		printf "[Service]\nExecStartPre=%s\n" "$0" >>docker.service.d/before.conf' "$2"
 }
-# In a container, as here, systemd leaves the mounts private.
+# Makes the host's mounts shared, now and after each boot. In a container, as here, systemd leaves
+# them private.
 share_mounts() { x "$1" mount --make-rshared / && before_engine "$1" 'mount --make-rshared /'; }
 # A reboot takes only seconds here. So that a check cannot miss it, the next boot waits for `rm /root/hold`.
 hold_boot() { x "$1" touch /root/hold && before_engine "$1" 'sh -c "while test -e /root/hold; do sleep 0.1; done"'; }

@@ -25,7 +25,8 @@ make_clone() (
 	echo '#!/bin/sh' >tools/packages
 	git init -q && git add tools && git -c user.name=a -c user.email=a@example.org commit -qm a
 )
-# as_job [VARIABLE=VALUE...] COMMAND...
+# as_job [VARIABLE=VALUE...] COMMAND...: runs the command with the variables of a GitHub Actions job
+# for the release's tag.
 as_job() {
 	x 1 env -u BUILD -u DEPS -u MAKEFLAGS -u VERSION -C "$LAB_TMP/clone" HOME="$LAB_TMP" DOCKER_CONFIG="$LAB_TMP/.docker" \
 		GITHUB_SERVER_URL=http://127.0.0.1:8000 GITHUB_API_URL=http://127.0.0.1:8001 GITHUB_REPOSITORY=Ann/Swarmbox \

@@ -11,7 +11,8 @@ LAB_INIT=systemd lab_begin 1
 put_binary /root/swarmbox
 
 setting() { x 1 systemctl show --value -p "$1" swarmbox; }
-# open_files PID COLUMN: 4 is the soft limit, and 5 the hard one.
+# open_files PID COLUMN: prints the process's limit of open files. COLUMN is 4 for the soft limit,
+# and 5 for the hard one.
 open_files() { x 1 awk "/^Max open files/ { print \$$2 }" "/proc/$1/limits"; }
 at_most() { echo $(($1 < $2 ? $1 : $2)); }
 # Starts an export job that stays alive, because its client does not read.

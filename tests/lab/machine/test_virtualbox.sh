@@ -28,7 +28,8 @@ slowly() { eventually 1500 paced "$@"; }
 paced() { "$@" || ! sleep 5; }
 needed() { check "$@" || { tail "$folder/console.log" "$folder/v/Logs/VBox.log"; lab_end; }; }
 emulator() { pgrep VirtualBoxVM; }
-# On a busy computer, a boot takes longer than a command waits.
+# These two functions keep waiting after the command's own timeout, which a boot on a busy computer
+# can exceed.
 create_patiently() { provisions --keep || slowly provisions --resume; }
 start_patiently() {
 	m start v 2>"$LAB_TMP/said" && return

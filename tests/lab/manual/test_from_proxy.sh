@@ -44,7 +44,8 @@ start_pebble() {
 		eventually 30 x 1 curl -sf -o /srv/root.pem "https://$ip:15000/roots/0" && x 1 cat /srv/root.pem | trust
 }
 
-# For the page's own comments.
+# Makes the project order its certificates from Pebble. The HTML comments in the manual's page call
+# this function.
 use_pebble() {
 	run_on 1 "echo 'services: {web: {deploy: {labels: {swarmbox.http.acme-url: \"$authority\"}}}}' >compose.override.yml"
 }
@@ -131,7 +132,9 @@ visits_begin() {
 }
 is_visited() { has ' ok$' tail -n 1 visits; }
 visits_stop() { eventually 10 is_visited && touch stop && wait "$visitor"; }
-# visits_end SWITCH: the outage lasts from the answer before the first failure to the one after the last.
+# visits_end SWITCH: stops the visitor, and appends the failed requests and the outage to the file
+# `outages`, under the name SWITCH. The outage lasts from the answer before the first failure to the
+# answer after the last.
 visits_end() {
 	visits_stop && awk -v name="$1" '$2 != "ok" { failed++; is_down = 1; next }
 		!failed { from = to = $1 } is_down { to = $1; is_down = 0 }

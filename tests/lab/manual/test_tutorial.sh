@@ -29,7 +29,7 @@ masked() {
 		s/\bweb[0-9]\b/webN/; s/\b10(\.[0-9]+){3}\b/IP/; s/\s+/ /g; s/ $//' "$@"
 }
 
-# run STEP: in a shell that has the variables of the earlier steps.
+# run STEP: runs the step's command in a shell that has the variables of the earlier steps.
 run() {
 	# shellcheck disable=SC2016 # the client's shell expands them
 	x 0 env -i HOME="$PWD" SHELL=/bin/bash PATH="$PWD/bin:$PATH" bash -e -o pipefail -c \

@@ -61,7 +61,7 @@ check "another service cannot have the address" fails "p_server already has this
 	sb 1 service create -d --name thief --network name=p_back,ip=172.28.0.2 lab/box
 check "down" c down
 
-# The hosts' own interface is a LAN that both have.
+# The network that connects the lab's hosts serves as their common LAN.
 net=$("$LAB" ip 1)
 lan=$(x 1 ip -o -4 address show to "$net" | cut -d" " -f2) net=${net%.*}
 cat >compose.yaml <<Y

@@ -16,7 +16,7 @@ left_nothing() {
 	check "  the swarm has no such node" is h1 sb 1 node ls --format '{{.Hostname}}'
 	check "  the host is as before" is "$before" host_state
 }
-# refused WHAT REGEX CMD...
+# refused WHAT REGEX CMD...: checks that CMD fails with a matching error, and leaves nothing behind.
 refused() {
 	check "$1" fails "$2" "${@:3}"
 	left_nothing

@@ -9,7 +9,8 @@ compose() { x 1 timeout 90 "$SWARMBOX" compose -p "$1" "${@:2}"; }
 subnet_of() { api 1 network inspect -f '{{(index .IPAM.Config 0).Subnet}}' "$1"; }
 id_of() { api "$1" network inspect -f '{{.Id}}' "$2"; }
 web_of() { d 2 ps -aq -f "label=com.docker.swarm.service.name=$1_web"; }
-# hold NETWORK ADDRESS
+# hold NETWORK ADDRESS: runs a container outside any service on host 2, at that address of the
+# network.
 hold() { d 2 run -d --stop-signal KILL --name holder --network "$1" --ip "$2" lab/box; }
 # Each service reaches the other host's by its name.
 works() { compose "$1" exec -T client timeout 3 wget -qO- web/cgi-bin/who && compose "$1" exec -T web timeout 3 wget -qO- client/cgi-bin/who; }

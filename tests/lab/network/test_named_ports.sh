@@ -6,7 +6,7 @@
 lab_begin 2
 
 c() { x 1 timeout $((60 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
-# get HOST PORT [PATH]: a client on the wire.
+# get HOST PORT [PATH]: sends a request from outside the hosts.
 get() { x 0 curl -sSf -m 30 -H 'Host: next.test' "http://$("$LAB" ip "$1"):$2/${3:-cgi-bin/who}"; }
 size() { get "$@" | wc -c; }
 chains() { x "$1" nft list table ip swarmbox | awk '/chain (to|from)-/ { n++ } END { print n + 0 }'; }
@@ -43,7 +43,8 @@ services:
     ports: ["8082:80"]
     deploy: {labels: {swarmbox.alert-after: 70s}}
 Y
-# With this option, clients arrive in the ingress network. test_project_network.sh has a server without it.
+# With --open-ingress, clients' connections reach the tasks in the ingress network.
+# test_project_network.sh tests a swarm without that option.
 check "a swarm" sb 1 init --advertise-addr "$(address 1)" --open-ingress
 check "  of two" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "  whose second host is strict about addresses" \

@@ -8,7 +8,8 @@ lab_begin 1
 SERVER=$LAB_TREE/tests/lab/name_server.py
 OFFICE=127.0.5.1 PUBLIC=127.0.5.2 BRANCH=127.0.5.3
 
-# spawn NAME COMMAND...
+# spawn NAME COMMAND...: runs the command in the background on host 1, and stores its process id in
+# NAME.pid.
 spawn() { x 1 sh -c '"$@" >/dev/null 2>&1 & echo $! >"$0"' "$LAB_TMP/$1.pid" "${@:2}"; }
 signal() { x 1 kill "-$1" "$(cat "$LAB_TMP/$2.pid")"; }
 masq() { spawn "$1" dnsmasq -d -C /dev/null --no-resolv --bind-interfaces --local-ttl=600 --cache-size=0 "--listen-address=$2" "${@:3}"; }

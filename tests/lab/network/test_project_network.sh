@@ -166,7 +166,7 @@ check "health has no warning" eventually 20 sb 1 health
 
 # ---- a cluster whose members choose their own addresses ----
 
-# member NAME HOST [PORT]
+# member NAME HOST [PORT]: prints the YAML of a service that runs a Serf agent on that host.
 member() {
 	echo "  $1: {image: lab/serf, command: [$SERF, agent, -node=$1, -retry-join=a, -retry-interval=1s],"
 	echo "      ports: [${3:-}], deploy: {placement: {constraints: [node.hostname==h$2]}}}"

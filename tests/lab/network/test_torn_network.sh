@@ -25,7 +25,7 @@ services:
   web: {image: lab/box, restart: always, stop_signal: SIGKILL, ports: ["8080:80"], volumes: ["data:/www/data"]}
 volumes: {data: {}}
 Y
-# With this option, a project's container needs the ingress network to start.
+# With --open-ingress, a project's container needs the ingress network to start.
 check "a swarm" sb 1 init --advertise-addr "$(address 1)" --open-ingress
 check "a project" sb 1 compose up --wait
 check "  writes" in_web 'echo kept >/www/data/file'

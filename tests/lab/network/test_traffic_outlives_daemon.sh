@@ -82,7 +82,8 @@ for i in 1 2; do
 	check "Traefik routes on host $i" eventually 30 is ok x 0 curl -sf -m 2 "http://$("$LAB" ip $i):8000/"
 done
 
-# load_begin HOST:PORT...: clients on the wire.
+# load_begin HOST:PORT...: starts clients outside the hosts that keep sending requests to these
+# addresses.
 clients=() patience=$PATIENCE_S
 load_begin() {
 	targets=("$@")

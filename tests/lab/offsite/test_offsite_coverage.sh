@@ -28,7 +28,8 @@ echo "{services: {db: {$BOX, command: sleep 999, volumes: ['db:/pg'], labels: [s
 folder_start
 must "images" eval 'restic_image 1 && volume_image'
 must "a swarm" sb 1 init --advertise-addr "$(address 1)"
-# swarmbox's own deploy would keep the VOLUME's data.
+# Deploy with Docker's client, because swarmbox's own deploy would keep the data of the image's
+# VOLUME.
 must "a stack with a mount above the VOLUME" api 1 stack deploy --resolve-image never -c "$LAB_TMP/stack.yaml" old
 must "  has a row" eventually 30 in_task old_db 'echo row >/pg/data/rows'
 (umask 077 && offsite_enable --schedule @yearly --keep last=2 >"$LAB_TMP/key")

@@ -15,7 +15,7 @@ must() {
 }
 said() { "$@" >"$LAB_TMP/said" 2>&1; }
 in_task() { sb 1 service exec "$1" sh -c "$2"; }
-# reaches SERVICE ADDRESS PORT
+# reaches SERVICE ADDRESS PORT: succeeds if the service's task can fetch a page from that address.
 reaches() { has ok in_task "$1" "timeout 10 wget -q -O - http://$2:$3/ok"; }
 is_refused() { has 'Connection refused' in_task "$1" "timeout 10 wget -q -O - http://$2:$3/ok 2>&1; :"; }
 visits() { grep -c "$1" "$LAB_TMP/outside.log"; }
@@ -30,7 +30,8 @@ bars() {
 	create barred -d "${@:2}" lab/box sleep 999 &&
 		eventually 10 has "$1" sb 1 service ps --no-trunc barred && sb 1 service rm barred
 }
-# bars_hook REASON KEY
+# bars_hook REASON KEY: checks that a project whose service has the hook KEY, such as post_start, is
+# refused for that reason.
 bars_hook() {
 	echo "services: {app: {$BOX, command: sleep 999, $2}}" >"$LAB_TMP/hook.yaml"
 	sb 1 compose -p hook -f "$LAB_TMP/hook.yaml" up -d & # it waits for a container

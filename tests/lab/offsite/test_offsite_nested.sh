@@ -16,7 +16,7 @@ must() {
 SRV=/run/media/srv
 said() { "$@" 2>&1; }
 inside() { sb 1 service exec "$1_app" sh -c "$2"; }
-# deploy PROJECT MOUNTS [VOLUMES]
+# deploy PROJECT MOUNTS [VOLUMES]: deploys a project whose one service has these mounts.
 deploy() {
 	mkdir -p "$LAB_TMP/$1" && cd "$LAB_TMP/$1" || return
 	echo "services:

@@ -16,7 +16,8 @@ must() {
 in_task() { sb 1 service exec "notes_$1" sh -c "$2"; }
 write_data() { in_task app "echo $1 | tee /named/text /folder/text; sync" && in_task db "echo $1 >/db/rows; sync"; }
 read_data() { { in_task app 'cat /named/text /folder/text' && in_task db 'cat /db/rows'; } | xargs; }
-# verify_fails REGEX: each service has a line of its own, and all must match.
+# verify_fails REGEX: succeeds if `offsite verify` exits with 1, and each line that it prints (one
+# for each service) matches.
 verify_fails() {
 	offsite verify >"$LAB_TMP/verified" 2>&1
 	[ $? = 1 ] && [ -s "$LAB_TMP/verified" ] && ! grep -vE "$1" "$LAB_TMP/verified"

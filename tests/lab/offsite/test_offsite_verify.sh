@@ -155,7 +155,7 @@ check "a folder that is too large to copy leaves it untried" verify 2 stack
 check "  but is named" said 'stack_app was not tried.*/large is too large'
 check "  the stack is not verified" has 'stack_data .*no \(not tried\)' sb 1 offsite status
 check "  and health says so" has 'notice.*stack-stack: the backup is not verified' sb 1 health
-# A fetched dump stays for ten minutes.
+# Ignore the folders of fetched dumps, which stay for ten minutes.
 check "no copy is left" eventually 30 is '' x 1 find /var/lib/swarmbox/copies -maxdepth 1 \
 	'(' -name 'archive.*' -o -name 'spent.*' ')' ! -exec test -e '{}/dump' ';' -print
 lab_end

@@ -108,7 +108,7 @@ check "lb with flags alone serves" eventually 10 page 1 82
 check "  as lb's user" is "$LB net_bind_service filtered" look 1 "lb --listen" rights
 x 1 systemctl stop alone
 
-# ---- each kind of transfer, held up in its middle ----
+# ---- each kind of transfer, blocked halfway so that its process can be examined ----
 
 sb 1 swarm ca | x 1 sh -c 'cat >/root/root.crt'
 check "the manager's daemon has the authority's key" is present look 1 manager authority /root/root.crt
@@ -117,7 +117,8 @@ check "the manager's binary is replaced by another program" install_on 1 /bin/fa
 PROGRAM=/usr/local/bin/client
 install_on 1 "$SWARMBOX"
 install_on 2 "$SWARMBOX"
-# examine I NAME RIGHTS DESCRIPTORS [PROCESS]
+# examine I NAME RIGHTS DESCRIPTORS [PROCESS]: checks the rights, the open descriptors and the
+# command line of a transfer process on host I.
 examine() {
 	local process=${5:-transfer}
 	check "$2" eventually 30 is "$3" look "$1" "$process" rights
@@ -129,7 +130,8 @@ examine() {
 	check "  it runs the daemon's binary" is "/usr/local/bin/swarmbox (deleted)" look 1 "$process" program
 }
 SLOT=/var/lib/swarmbox/copies/ OUTPUT="pipe pipe pipe"
-# hold I: locks the slot's folder, so that a receiver waits after its handshake.
+# hold I: locks the folder that receives the volume's copy on host I, so that the receiving process
+# waits after its handshake.
 hold() { x "$1" sh -c 'systemd-run -q --unit hold flock /var/lib/swarmbox/copies/?* sleep 1000'; }
 # block I: replaces the volume's generation file with a FIFO, so that a job waits when it opens the
 # file.

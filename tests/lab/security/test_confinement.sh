@@ -8,10 +8,11 @@ cd "$LAB_TMP" || exit 1
 
 ours() { x 1 timeout $((60 + PATIENCE_S)) "$SWARMBOX" compose -p ours "$@"; }
 compose() { x 1 env DOCKER_HOST=unix:///run/docker.sock "$theirs" -p theirs "$@"; }
-# probe BY SERVICE COMMAND: prints whether the command succeeds there.
+# probe BY SERVICE COMMAND: prints "open" if COMMAND succeeds in the service's container, and
+# otherwise "closed". BY is the function that runs compose.
 probe() { "$1" exec -T "$2" sh -c "exec 2>/dev/null; if ($3) >/dev/null; then echo open; else echo closed; fi" </dev/null; }
-# closes KEY SERVICE COMMAND: the command succeeds without the key, and fails with it under both
-# Compose and swarmbox.
+# closes KEY SERVICE COMMAND: checks that COMMAND succeeds in a plain service, and fails in SERVICE,
+# which has the Compose setting KEY, under both Compose and swarmbox.
 closes() {
 	check "$1: open without it" is open probe ours plain "$3"
 	check "  closed under Compose" is closed probe compose "$2" "$3"

@@ -23,11 +23,12 @@ recipe() {
 ci() { x 0 env SWARMBOX_HOST="$url" SSL_CERT_FILE="$T/swarm.pem" SWARMBOX_TOKEN="$secret" "$SWARMBOX" "$@"; }
 post() { x 0 curl -s --fail-with-body --cacert "$T/swarm.pem" -H "Authorization: Bearer $secret" -d "${2:-}" "$url/swarm/stacks/shop/$1"; }
 as_admin() { x 1 env DOCKER_CONFIG="$T/login" "$@"; }
-# push TAG VERSION [COMMAND]
+# push TAG VERSION [COMMAND]: builds an image of that version, and pushes it to the registry under
+# TAG.
 push() { build 1 "$image:$1" "${@:2}" && as_admin docker push "$image:$1"; }
 runs() { eventually 10 is "$1" versions "${2:-shop_web}" 3; }
 newest() { sb 2 stack history --format "${1:-{{.Revision\}\}}" shop | tail -n 1; }
-# night REGEX: the scheduled job runs now, and logs this.
+# night REGEX: runs the scheduled job follow-shop now, and checks that its log matches REGEX.
 night() { sb 2 service update -d --force follow-shop && eventually 30 has "$1" sb 2 service logs follow-shop; }
 
 cat >"$T/shop.yml" <<END

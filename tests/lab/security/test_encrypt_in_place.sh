@@ -109,7 +109,7 @@ check "  and nothing is readable" eventually 20 is nothing readable_words
 check "health is content" eventually 20 has "^All is well" sb 1 health
 before=$(containers)
 
-# ---- the way back ----
+# ---- turning encryption off again ----
 
 x 3 iptables -I INPUT -p udp --dport 4789 -j DROP
 check "a closed port prevents the way back" \

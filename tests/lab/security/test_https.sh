@@ -65,7 +65,8 @@ peers=$!
 trap 'kill $peers; lab_leave' EXIT
 mkdir -p store/machines/m
 echo '{"ConfigVersion":3,"DriverName":"digitalocean","Driver":{"DropletID":7}}' >store/machines/m/config.json
-# ask URL VARIABLE=VALUE...: one request to a provider there.
+# ask URL VARIABLE=VALUE...: runs `machine status` with these variables, which sends one request to
+# the mock provider at URL.
 ask() {
 	rm -f server.log proxy.log
 	env DIGITALOCEAN_API_URL="$1" "${@:2}" "$SWARMBOX" machine status m

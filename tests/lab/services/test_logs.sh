@@ -8,7 +8,8 @@ lab_begin 3
 each=$((${LOG_LINES:-500001} / 3))
 slow_each=$((${SLOW_LINES:-3 * each} / 3))
 
-# Each long line has a time in the engine's format wherever a piece might begin.
+# The long lines are full of timestamps in the engine's format, so that a piece of a split line may
+# look like the start of a new one.
 cat >"$LAB_TMP/shop.yaml" <<Y
 x-task: &task {image: lab/box, deploy: {placement: {constraints: [node.hostname==h3]}}}
 x-long: &long |
@@ -58,7 +59,8 @@ stalling() { api "$1" service logs shop_big | (sleep 5 && cut -d '|' -f 2 | cut 
 check "a reader that stalls gets all" is "$whole" sum_of stalling 1
 check "  also through a follower" is "$whole" sum_of stalling 2
 
-# slowly I: host I reads the log, while a shell on the worker stays open and commands start there.
+# slowly I: reads a large log through host I. Meanwhile, checks that an open shell on the worker
+# still answers, and that new commands start there.
 slowly() {
 	local reader from ms longest=0 answer
 	coproc shell { sb "$1" service exec -i shop_ticks sh 2>&1; }

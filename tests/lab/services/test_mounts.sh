@@ -13,7 +13,8 @@ inside() { sb 1 service exec "$1" sh -c "$2"; }
 tasks() { sb 1 service ps --no-trunc "$1"; }
 prune() { x "$1" curl -sS -X POST --unix-socket /run/swarmbox/docker.sock http://swarm/v1.41/volumes/prune; }
 nodes() { sb 1 service ps --filter desired-state=running --format '{{.Node}}' "$1" | xargs; }
-# one_volume DEFINITION [MORE]: a file whose service mounts such a volume.
+# one_volume DEFINITION [MORE]: writes a Compose file whose service mounts a volume with this
+# definition. MORE adds keys to the service.
 one_volume() { printf 'services: {db: {%s, volumes: ["v:/v"], %s}}\nvolumes: {v: %s}\n' "$BOX" "${2:-}" "$1" >"$FILE"; }
 bound_to() { one_volume "{driver_opts: {type: none, o: bind, device: $1}}" "$ON_H2"; }
 

@@ -97,7 +97,7 @@ shop_up() {
 # shop_edit FOLDER VERSION: changes one line of the code in that checkout.
 shop_edit() { echo "$2" >"$1/web/app/version"; }
 
-# ---- the clients, who come from the wire to host I ----
+# ---- the clients, which connect to host I from outside the hosts ----
 
 # shop_route I ACTION [CURL OPTION...] asks web through its route; shop_proxy I PATH [...] asks the proxy.
 shop_route() { shop_curl -H 'Host: shop.test' "http://$("$LAB" ip "$1")/cgi-bin/shop/$2" "${@:3}"; }
@@ -124,8 +124,8 @@ shop_answers() {
 # shop_await I: waits until both replicas and the proxy reach the database, whatever it holds.
 shop_await() { eventually 30 shop_answers "$1" orders && eventually 30 shop_proxy "$1" cgi-bin/shop/orders; }
 
-# shop_sell I: through the proxy, stores a row in each database and a file in each store. Notes them in
-# SHOP_SALES.
+# shop_sell I: through the proxy, stores a row in each database and a file in both uploads and
+# media. Records them in the folder SHOP_SALES.
 shop_sell() {
 	local file number=$(($(wc -l <"$SHOP_SALES/numbers") + 1))
 	is stored shop_proxy "$1" "cgi-bin/shop/order?$number" && echo $number >>"$SHOP_SALES/numbers" || return
@@ -136,10 +136,12 @@ shop_sell() {
 	done
 }
 
-# shop_has_rows I: each replica finds exactly the noted rows, in both databases.
+# shop_has_rows I: succeeds if each replica finds exactly the rows that shop_sell has recorded, in
+# both databases.
 shop_has_rows() {
 	is "$(<"$SHOP_SALES/numbers")" shop_answers "$1" orders && is "$(<"$SHOP_SALES/numbers")" shop_answers "$1" invoices
 }
 
-# shop_has_files I uploads|media: each replica finds exactly the noted files.
+# shop_has_files I uploads|media: succeeds if each replica finds exactly the files that shop_sell
+# has recorded.
 shop_has_files() { is "$(cd "$SHOP_SALES" && LC_ALL=C && md5sum "$2"/*)" shop_answers "$1" "sums?$2"; }

@@ -42,7 +42,8 @@ fill_first_release() {
 		sb 1 service update -d --label-add updated=yes options
 }
 
-# Networks, ports and a volume, as each release has them. store has a previous spec.
+# Creates networks, ports and a volume, which every release supports. The update gives the service
+# `store` a previous spec.
 fill_services() {
 	sb 1 network create --internal --subnet 10.8.0.0/24 --gateway 10.8.0.254 back &&
 		sb 1 service create --name store --constraint node.hostname==h2 --network shop --network back -e V=1 \
@@ -94,7 +95,8 @@ fill_database() {
 
 # ---- what only one release has stored ----
 
-# 0.3 ignored the routes and guards in a container's labels, and let stacks share a host name.
+# Deploys routes that 0.3 treated differently: it ignored the routes and access rules in a
+# container's labels, and let stacks share a host name.
 fill_unguarded() {
 	local stack
 	project guarded <<-YAML || return

@@ -15,7 +15,7 @@ compose() { sb 1 compose -f "$LAB_TMP/$1/compose.yaml" "${@:2}"; }
 container() { d 1 ps -q --filter "label=com.docker.compose.project=$1"; }
 containers() { d 1 ps -q --no-trunc | sort; }
 file_system() { x 1 stat -f -c %T "$RUN/$1"; }
-# restart_in WRAPPER...: a new daemon, started by that program.
+# restart_in WRAPPER...: kills host 1's daemon, and starts a new one through the program WRAPPER.
 restart_in() { sb_kill 1 && x 1 "$@" "$SWARMBOX" manager --foreground=false; }
 # restart_contained PROPAGATION: a new daemon that sees no process of the host, as in a container.
 restart_contained() {
@@ -24,7 +24,8 @@ restart_contained() {
 }
 # on_disk CMD...: runs CMD in the runtime folder, without the mounts below that folder.
 on_disk() { x 1 unshare -m sh -ec "mount --bind $RUN /mnt; cd /mnt; $*"; }
-# sources PROJECT: owner, mode and content of the files that the engine mounts at the next start.
+# sources PROJECT: prints the owner, mode and content of the files that the engine will mount when
+# the project's container next starts.
 sources() {
 	d 1 inspect -f '{{range .Mounts}}{{println .Source}}{{end}}' "$(container "$1")" | sort |
 		x 1 xargs -I{} sh -ec 'stat -c "%n %u %g %a" {}; cat {}'

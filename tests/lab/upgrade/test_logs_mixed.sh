@@ -20,7 +20,8 @@ services:
     deploy: {placement: {constraints: [node.hostname==h2]}}
 Y
 summed() { (set -o pipefail && "$@" | md5sum); }
-# reads WHO: both clients get the worker's logs.
+# reads WHO: checks that the old and the new client both receive the worker's logs. WHO begins the
+# checks' titles.
 reads() {
 	local client
 	for client in OLD NEW; do
@@ -31,7 +32,7 @@ reads() {
 	check "  the worker's metrics" has '^swarmbox_' \
 		x 1 curl -fsS --unix-socket /run/swarmbox/docker.sock http://swarm/nodes/h2/metrics
 }
-# runs I BINARY ROLE
+# runs I BINARY ROLE: restarts host I's daemon with that binary, as a manager or a worker.
 runs() { sb_kill "$1" TERM && x "$1" "$2" "$3" --foreground=false; }
 
 check "the last release makes a swarm" x 1 "$OLD" init --advertise-addr "$(address 1)"

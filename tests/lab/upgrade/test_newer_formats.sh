@@ -12,7 +12,8 @@ later() {
 	rm -rf "$work" && mkdir "$work" && cp -r "$golden/$1" "$work" && chmod -R go= "$work" &&
 		perl -0777 -i -pe "$3" "$(compgen -G "$work/$2")"
 }
-# A header's tag covers the number. With the old tag, another number counts as damage.
+# header OFFSET: prints Perl code that gives a file the format number 99, and changes the header's
+# authentication tag at OFFSET. With the old tag, the new number would count as damage.
 header() { echo "substr(\$_, 8, 1) = chr 99; substr(\$_, $1, 1) ^= chr 1"; }
 # Prints the files' checksums, except for the name in $1, such as the lock, which contains the last
 # daemon's pid.

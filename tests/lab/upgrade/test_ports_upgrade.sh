@@ -10,7 +10,8 @@ cd "$LAB_TMP" || exit 1
 
 old() { SWARMBOX=$OLD "$@"; }
 containers() { for host in 1 2; do d $host ps -q | sort; done; }
-# interfaces HOST SERVICE: counts those besides the loopback.
+# interfaces HOST SERVICE: counts the network interfaces of the service's container, except the
+# loopback.
 interfaces() { d "$1" exec "$(d "$1" ps -q --filter "label=com.docker.compose.service=$2")" ls /sys/class/net | grep -c eth; }
 # Asks both nodes for both ports and the route.
 are_clients_served() {

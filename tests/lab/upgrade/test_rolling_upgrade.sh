@@ -47,7 +47,7 @@ works() {
 		sb 2 service create --name "$1" --mode global-job --restart-condition none --secret "$1" lab/box \
 			grep "$1" "/run/secrets/$1" && sb 3 service rm "$1" && eventually 10 sb 1 secret rm "$1"
 }
-# copies WORD: what db writes on the worker reaches the copy on host 3.
+# copies WORD: checks that a word that db writes on the worker reaches the volume's copy on host 3.
 copies() {
 	sb 1 service exec db sh -c "echo written-$1 >/data/last" && eventually 30 x 3 grep -rqs "written-$1" "$data/copies"
 }
@@ -273,8 +273,9 @@ check "  with SSH" is h4 new 1 machine ssh edge hostname
 x 4 systemctl stop swarmbox
 check "the old backup restores" new 4 restore --key-file /root/key /root/backup
 check "  as a swarm" new 4 init --force-new-cluster --advertise-addr "$(address 4)"
-# This host has other data than host 1, which made the backup. It gets new tasks, forgets the volume that
-# only a tool has used, and gives the path that is only read a new generation.
+# Some changes are expected, because this host has other data than host 1, which made the backup.
+# The restored swarm creates new tasks, forgets the volume album_keys, which only `compose run` has
+# used, and raises the generation of the read-only path /srv/photos.
 id_of() { sed -nE "s,^volumes (\S+) \.Name \".*$1\"$,\1,p" "$LAB_TMP/inventory"; }
 changed="(tasks|nodes) |volumes (\S+ .(Holders|State|GroupTaskIDs)|$(id_of album_keys) |$(id_of /srv/photos) .Generation)"
 other_changes() { has_all 4 | sed -E "/^($changed)/d"; }

@@ -56,7 +56,8 @@ must() {
 level() { rest "$1" GET /swarm | python3 -c 'import json; print(json.load(open(0)).get("SwarmboxLevel", 1))'; }
 ready() { sb 1 node ls | grep -v Unreachable | grep -c ' Ready '; }
 pages() { for i in "${@:2}"; do x 0 curl -sSf -m 2 "http://$("$LAB" ip "$i"):$1/"; done | xargs; }
-# status HOST [OPTION...]: of a request to host 1's load balancer.
+# status HOST [OPTION...]: prints the HTTP status of a request for that host name at host 1's load
+# balancer.
 status() { x 0 curl -sS -o /dev/null -w '%{http_code}' -m 10 --connect-to "::$("$LAB" ip 1):" "$@"; }
 # asks I SERVICE NAME: the service's task on host I gets a long page from that name.
 asks() { is 50000 inside "$1" "$2" "timeout 5 wget -qO- http://$3/long | wc -l"; }
@@ -67,13 +68,14 @@ containers() {
 		d "$i" ps -q | x "$i" xargs -r docker inspect -f "h$i {{.Name}} {{.Id}} {{.State.StartedAt}}"
 	done | sort
 }
-# keeps_containers CMD...
+# keeps_containers CMD...: succeeds if CMD succeeds and replaces no container on hosts 1 to 4.
 keeps_containers() {
 	local before
 	before=$(containers 1 2 3 4) && "$@" && sleep 1 && containers 1 2 3 4 | diff <(echo "$before") -
 }
 has_same_containers() { containers "$@" | diff <(grep -E "^h[$*]" "$LAB_TMP/containers") -; }
-# The networks of 0.1 are replaced with their containers, whose tasks keep their hosts.
+# Succeeds if the upgrade has kept all containers. After 0.1, the networks and their containers are
+# replaced, so there the tasks need only keep their hosts.
 has_kept_tasks() {
 	local slots='s/\.[^. ]+ .*//'
 	if since 2; then
@@ -82,7 +84,8 @@ has_kept_tasks() {
 		containers 1 2 3 4 5 | sed -E "$slots" | diff <(sed -E "$slots" "$LAB_TMP/containers") -
 	fi
 }
-# A migration gives objects new versions, and so does a release that has become stable.
+# inventory I: prints all values of manager I's objects, except their versions and update times. A
+# migration changes those, and so does a deploy that has become stable.
 inventory() {
 	python3 "$here/../inventory.py" "/proc/$("$LAB" pid "$1")/root/run/swarmbox/docker.sock" $((MINOR - 1)) \
 		>"$LAB_TMP/values" && grep -vE '^\S+ \S+ \.(Version\.Index|UpdatedAt) ' "$LAB_TMP/values"
@@ -90,7 +93,7 @@ inventory() {
 # lost I REGEX: prints the values that this manager has lost, except those that match REGEX and so
 # may change.
 lost() { inventory "$1" | LC_ALL=C comm -23 "$LAB_TMP/inventory" - | sed -E "/^($2)/d"; }
-# with_token TOKEN PATH [OPTION...]: at the page's port.
+# with_token TOKEN PATH [OPTION...]: sends a request with this token to the web page's port.
 with_token() { x 1 curl -sSk --fail-with-body -m 60 -H "Authorization: Bearer $1" "https://127.0.0.1:2378$2" "${@:3}"; }
 
 # ---- the release fills a swarm ----
@@ -105,7 +108,7 @@ fill_old_swarm
 [ $lab_failed = 0 ] || lab_end
 containers 1 2 3 4 5 >"$LAB_TMP/containers"
 
-# ---- the ways that are closed ----
+# ---- the upgrade commands that must refuse ----
 
 has_same_state() {
 	local ignored=()
@@ -168,7 +171,8 @@ if since 2; then
 	check "its database writes on" inside 4 hasty 'echo later >>/data/rows'
 	check "  as does the other worker's" inside 5 doomed 'echo later >>/data/rows'
 fi
-# A silent node counts as down after 5 s, and a fence closes after half of its wait.
+# Wait until a failover would have happened: a silent node counts as down after 5 s, and a fenced
+# node stops its task after half of swarmbox.copy.wait.
 if since 4; then sleep 55; else sleep 25; fi
 check "no container has stopped there, even after the waits" has_same_containers 4 5
 check "  and no task has failed over" eventually 10 has_kept_tasks
@@ -193,7 +197,7 @@ fi
 
 check "all tasks have stayed" eventually 20 has_kept_tasks
 check "  also a task that only its volume keeps on its node" is rows inside 1 free 'cat /data/rows'
-# h5 is still refused.
+# These values may change, because the managers still refuse h5.
 changed='tasks \S+ .Status.Err "no suitable node|volumes \S+ .Holders.[0-9]+.NodeState'
 # From 0.6 on, a dump is saved beside its volumes.
 since 6 || changed+='|volumes \S+ .Backup.(Dumped|Omitted)'
@@ -212,7 +216,8 @@ check "  and in a stack" eventually 10 inside 1 mall_front 'timeout 5 wget -qO- 
 
 # ---- the second worker is lost before its upgrade ----
 
-# Its last copy is from before the managers' upgrade, and so too old by default.
+# The database's last copy is from before the managers' upgrade, and so by default too old for a
+# failover.
 ! since 2 || check "its database accepts an old copy" sb 1 service update -d --label-add swarmbox.copy.max-age=1h doomed
 "$LAB" cut 5
 if since 4; then
@@ -287,7 +292,8 @@ for name in backup key; do put 5 "$LAB_TMP/$name" "/root/$name"; done
 check "the backup restores" sb 5 restore --key-file /root/key /root/backup
 check "  as a swarm" sb 5 init --force-new-cluster --advertise-addr "$(address 5)"
 check "  whose level rises" eventually 30 is $NEW_LEVEL level 5
-# This host forgets the volume that only a tool has used, and gives the path that is only read a new generation.
+# Some changes are expected: the restored swarm forgets the volume album_keys, which only `compose
+# run` has used, and raises the generation of the read-only path /srv/photos.
 id_of() { sed -nE "s,^volumes (\S+) \.Name \".*$1\"$,\1,p" "$LAB_TMP/inventory"; }
 album=
 ! since 7 || album="|volumes ($(id_of album_keys) |$(id_of /srv/photos) .Generation)"

@@ -6,7 +6,7 @@
 lab_begin 1
 cd "$LAB_TMP" || exit 1
 
-# A tree with all that a volume may have.
+# Creates a tree with every kind of file and attribute that a volume may contain.
 make_tree() (
 	set -e
 	long=$(printf 'long%.0s' {1..60})
@@ -64,7 +64,7 @@ check "bsdtar unpacks it" unpacks bsdtar
 check "and so does an import" imports again "$PWD/ours.tar"
 check "bsdtar's archive" piped bsd bsdtar -C tree --format=pax -cf - .
 check "the holes stay" test "$(stat -c %b "$(volume_folder 1 again)/holes")" -lt 2048
-# The daemon's count includes its jobs that have ended.
+# Prints the megabytes that the daemon has written. The count includes its jobs that have ended.
 written_mb() { x 1 awk '/^wchar/ { print int($2 / 1000000) }' "/proc/$(daemon 1)/io"; }
 head -c 20000000 /dev/urandom >large && tar --remove-files -cf large.tar large
 before_mb=$(written_mb)

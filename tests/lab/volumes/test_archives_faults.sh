@@ -16,7 +16,8 @@ leader() { sb 1 node ls --format '{{.Hostname}} {{.ManagerStatus}}' | sed -n 's/
 is_ready() { is "Ready Ready Ready" eval "sb 1 node ls --format '{{.Status}}' | xargs"; }
 remote() { x 0 env SWARMBOX_CERT_PATH="$PWD" "$SWARMBOX" -H "tcp://$("$LAB" ip 1):2376" volume "$@"; }
 nothing_is_left() { eventually 10 is "" staged 3 && eventually 30 is "$SUM" sum; }
-# One more export of a series. Succeeds if the folder of an earlier one is gone.
+# export_outlasts_folder runs one more export. It succeeds if the node has deleted the staging
+# folder of an earlier export.
 EXPORTS=0
 export_outlasts_folder() {
 	sb 2 volume export -q small >/dev/null && [ "$(staged 3 | wc -l)" -lt $((++EXPORTS)) ]

@@ -26,7 +26,7 @@ wire_percent() {
 }
 sent_bytes() { x 2 sed -n 's/^ *eth0://p' /proc/net/dev | awk '{ print $9 }'; }
 is_up() { sb 1 service exec far_box true; }
-# restart I BINARY
+# restart I BINARY: restarts host I's daemon with that binary, and waits until exec works again.
 restart() { sb_kill "$1" TERM && SWARMBOX=$2 start "$1" >/dev/null && eventually 30 is_up; }
 
 old sb 1 init --advertise-addr "$(address 1)" >/dev/null

@@ -13,7 +13,7 @@ create() {
 	sb 1 service create -q --name "$1" --copy-every 1s --stop-signal KILL --mount "source=$2,target=/data" \
 		lab/box sh -c "cd /data; $3"
 }
-# counts FILE: the task adds lines to it.
+# counts FILE: succeeds if the task keeps adding lines to the file.
 counts() {
 	local before
 	before=$(inside 2 shared "wc -l <$1") && eventually 5 not is "$before" inside 2 shared "wc -l <$1"

@@ -51,8 +51,8 @@ for habit in 'rm -r data' 'rm -r data && mkdir data'; do
 	check "  into the project's folder" is tuesday shell 'ls data'
 done
 
-# Two cases: a disk that hides old files, and a disk above a link's target. The node sees the second
-# one disappear before `up`.
+# Two cases: a disk that is mounted over old files, and a disk that is mounted above the target of a
+# symbolic link. The node notices before `up` that the second disk has disappeared.
 for mount in 'mount --bind disk/db data' 'mount --bind disk mnt && rm -rf data && ln -s mnt/db data'; do
 	check "down" shop compose down
 	check "  and the swarm forgets the folder" shop volume rm ./data

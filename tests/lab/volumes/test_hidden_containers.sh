@@ -6,7 +6,7 @@
 LAB_STORE=classic lab_begin 1 --live-restore
 
 c() { x 1 timeout $((60 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
-# turns VOLUME: how often its writer has changed, plus 1.
+# turns VOLUME: prints how often the container that writes to the volume has changed, plus 1.
 turns() { x 1 uniq "/var/lib/docker/volumes/$1/_data/log" | wc -l; }
 hidden() { sb 1 health | sed -n 's/.*which still runs as process \([0-9]*\).*/\1/p' | sort -n | xargs; }
 pids() { for id in $(d 1 ps -q); do d 1 inspect -f '{{.State.Pid}}' "$id"; done | sort -n | xargs; }

@@ -78,7 +78,7 @@ x 3 sh -c "rm -r \$(dirname \$(grep -rlF blog_data-1 $COPIES))"
 check "so is a lost copy" eventually 5 peer_has blog_data-1
 check "and they become idle" eventually 15 is_idle
 
-# After this wait, the time that the log has for the project's copy is older than its max-age.
+# After this wait, the copy's time in the managers' Raft log is older than the project's max-age.
 check "they stay idle" always 30 is_idle
 "$LAB" crash 2
 sb_kill 1

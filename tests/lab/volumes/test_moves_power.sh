@@ -17,7 +17,8 @@ while not glob.glob(sys.argv[1]):
     time.sleep(0.002)' "$DISK/$2" && sb_signal "$1" STOP .
 }
 
-# cut_during source|target PATTERN
+# cut_during source|target PATTERN: moves the volume, and cuts the power of that end of the move as
+# soon as a file that matches PATTERN is on its disk.
 cut_during() {
 	local from to victim sums mover
 	from=$(home) to=$((5 - from))

@@ -22,7 +22,8 @@ engine_prune() {
 		has '"loose"' x "$1" curl -sS -X POST --unix-socket /run/swarmbox/docker.sock http://swarm/v1.41/volumes/prune
 }
 move() { sb 1 volume move -q "$1" "$2"; }
-# keeper NAME MOUNT: a service that begins on h1, and writes once.
+# keeper NAME MOUNT: creates a service that first runs on h1, and writes one row to the mount at
+# each start.
 keeper() {
 	sb 1 service create -q --name "$1" --stop-signal KILL --container-label swarmbox.volume.keep=true \
 		--constraint node.hostname==h1 --mount "$2,dst=/v" lab/box sh -c 'echo row >>/v/rows && sleep 9999' &&

@@ -8,7 +8,8 @@
 lab_begin 1
 declare -A PORT=([renamed]=5001 [slow]=5002 [hung]=5003 [moved]=5004)
 
-# write_project PROJECT SERVICE SOURCE GRACE RELEASE
+# write_project PROJECT SERVICE SOURCE GRACE RELEASE: writes a project that runs PostgreSQL on the
+# volume or folder SOURCE, with that stop grace period.
 write_project() {
 	install -d "$LAB_TMP/$1" && install -d -o nobody -m 700 "$LAB_TMP/$1/data"
 	cat >"$LAB_TMP/$1/compose.yml" <<-END
@@ -55,7 +56,8 @@ lost_rows() {
 	sql "$1" 'select id from t' | sort >"$LAB_TMP/$1/found" &&
 		sort "$LAB_TMP/$1/committed" | comm -23 - "$LAB_TMP/$1/found" | wc -l
 }
-# up_behind PROJECT OPTION...: its output and status go to the file `up`.
+# up_behind PROJECT OPTION...: runs `up` in the background. Its output and exit status go to the
+# file `up`.
 up_behind() { { compose "$1" up -d "${@:2}"; echo "status $?"; } >"$LAB_TMP/$1/up" 2>&1 & }
 
 # finish PROJECT: the clients leave, and the next server has their rows.

@@ -78,7 +78,8 @@ inside() { sb 1 service exec "$1_app" sh -ec "$2" </dev/null; }
 content() { inside "$1" 'cat /files/note /rows/note'; }
 container() { d 1 ps -q --filter "name=^$1_app"; }
 
-# The service has restart: "no", so only the sequence starts it again. It fails on poisoned data.
+# Deploys a target's project. Its service has restart: "no", so only the tested command starts it
+# again. It fails on poisoned data.
 deploy() {
 	local host
 	mkdir -p "$(files "$1")" && x 2 mount -t tmpfs disk "$TOP/$1/disk" || return
@@ -190,7 +191,8 @@ is_set_back() {
 }
 kept() { ended "$1" 0 && is "$1"$'\n'"$1" content "$1" && is_untouched "$1" && is_set_back "$1"; }
 
-# A drill starts the service only on data that it has put there.
+# Checks that a drill has left the service stopped and its data untouched. A drill starts a service
+# only on data that the drill itself has restored.
 sealed() {
 	ended "$1" 0 && said "$1" "service $1_app is not started" && is "" container "$1" && is_untouched "$1" &&
 		is_set_back "$1"

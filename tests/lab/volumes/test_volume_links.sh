@@ -9,14 +9,15 @@ folder() { d "$1" volume inspect -f '{{.Mountpoint}}' "$2"; }
 # files HOST FOLDER: each file's content and number of names.
 files() { x "$1" sh -ec 'cd $0; for f in a/one a/two b/one b/two c/one; do echo $(cat $f; stat -c %h $f); done' "$2" | xargs; }
 WHOLE="a 2 a 2 b 2 b 2 c 1"
-# fill VOLUME: on host 2. Each tmpfs numbers its inodes from the same start, as btrfs subvolumes do.
+# fill VOLUME: creates the volume on host 2, with hard links in three tmpfs mounts. Each tmpfs
+# numbers its inodes from the same start, as btrfs subvolumes do.
 fill() {
 	d 2 volume create "$1" && x 2 sh -ec 'cd $0; for n in a b c; do
 		mkdir $n; mount -t tmpfs $n $n; echo $n >$n/one; [ $n = c ] || ln $n/one $n/two; done
 		touch -r a/one b/one c/one; [ $(stat -c %i a/one) = $(stat -c %i b/one) ]' "$(folder 2 "$1")" && listed "$1"
 }
 listed() { eventually 10 has "^$1\$" sb 1 volume ls -q; }
-# linked VOLUME TARGET: on host 1.
+# linked VOLUME TARGET: creates a volume on host 1 whose folder is a symbolic link to TARGET.
 linked() { d 1 volume create "$1" && x 1 sh -ec 'rmdir $0; ln -s $1 $0' "$(folder 1 "$1")" "$2" && listed "$1"; }
 serve() { sb 1 service create -q --no-resolve-image --name "$1" --stop-signal KILL --mount "source=$1,target=/v" "${@:2}" lab/box sleep 1000; }
 

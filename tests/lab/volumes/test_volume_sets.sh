@@ -30,7 +30,8 @@ check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 
 # ---- the first home ----
 
-# Left to itself, `worker` would take its volume to the idle host, away from the folder.
+# Make h1 the busier host. Scheduled by load alone, the service `worker` would then take its volume
+# to the idle host, away from the project's folder.
 check "the manager is the busier host" sb 1 service create -q --name ballast --replicas 3 \
 	--constraint node.hostname==h1 lab/box
 new_project chain <<'END'
@@ -65,7 +66,7 @@ check "  the manager takes tasks again" set_availability active h1
 
 # ---- copies: h2 is the home, h3 the peer ----
 
-# copied NAME VOLUME OPTION...
+# copied NAME VOLUME OPTION...: creates a service on a worker, with that volume and these options.
 copied() {
 	sb 1 service create -q --name "$1" --constraint node.role==worker --mount "source=$2,target=/data" "${@:3}" lab/box
 }

@@ -6,5 +6,6 @@ playwright=$("$LAB_TREE/tools/pinned" playwright-core 2>&1) ||
 	{ unavailable "the web page in a browser" "$playwright"; lab_end; }
 export NODE_PATH=${playwright%/*}
 
-# browse SCRIPT PART [ARGUMENT]: runs a script of this folder on the wire.
+# browse SCRIPT PART [ARGUMENT]: runs a browser script of this folder in the lab's network, outside
+# the hosts.
 browse() { x 0 node "$LAB_TREE/tests/lab/web/$1" "$LAB" "$SWARMBOX" "$out/screenshots" "${@:2}"; }

@@ -80,7 +80,7 @@ function send() {
 
 const refusal = (status, message, more) => (_, response) => void response.writeHead(status).end(JSON.stringify({message, ...more}));
 
-// Promises the page's address.
+// Starts the mock server, and returns a promise of the page's URL.
 function start() {
 	const files = {"/": ["text/html", ".html"], "/page.css": ["text/css", ".css"], "/page.js": ["text/javascript", ".js"]};
 	const server = http.createServer((request, response) => {

@@ -28,7 +28,7 @@ async function confirm(label) {
 	await dialog().getByRole("button", {name: label}).click();
 }
 
-// Makes it a service of no project and no stack.
+// Removes the service's labels, so that it belongs to no project and no stack.
 const makePlain = name => change(name, {labels: {}});
 const dryRun = members => ({Service: "shop_web", What: "", Image: "a", NewImage: "a", Replicas: 3, NewReplicas: 3, Warnings: [], ...members});
 
@@ -292,7 +292,8 @@ const parts = {
 		print(`${"line\r\n".repeat(200)}first end\r\n`);
 		await see("first end");
 		await screen.evaluate(element => (element.scrollTop = 100));
-		// The terminal answers this question, so it has read the lines before it.
+		// The escape sequence asks for the cursor's position. Once the terminal has
+		// answered, it has read the lines before it.
 		await Promise.all([page.waitForRequest(/swarm\/exec/), print("second end\r\n\x1b[6n")]);
 		assert.equal(await top(), 100);
 		await page.keyboard.type("x");

@@ -11,7 +11,7 @@ const texts = () => logs().evaluate(log => [...log.children].map(line => line.la
 const seeLine = text => logs().getByText(text, {exact: true}).waitFor();
 const print = script => sb("service", "exec", part, "sh", "-c", `{ ${script}; } >/proc/1/fd/1`);
 
-// The service has the part's name.
+// Creates a service that runs the script and is named after the test's part, and opens its page.
 async function start(script, ...options) {
 	sb("service", "create", "-d", "--name", part, "--stop-signal", "KILL", ...options, "lab/box", "sh", "-c", script);
 	await go("Services", part);
@@ -56,7 +56,8 @@ async function whileHidden(work) {
 }
 
 const parts = {
-	// About 200 lines a second. A log that follows keeps 1,000.
+	// The service prints about 200 lines a second. While the log view follows new lines, it
+	// keeps 1,000.
 	async busy() {
 		await start("n=0; while sleep 0.1; do for i in $(seq 20); do echo request $((n += 1)).; done; done");
 		const numbers = async () => (await texts()).map(text => +text.match(/\d+/)[0]);
@@ -143,7 +144,8 @@ const parts = {
 		await page.setViewportSize({width: 375, height: 740});
 		await look("phone-log-hits");
 		await found("(a+b) <B>", ["Cart <b>(a+b)</b> in the cart"], ["<b>", "(a+b)"]);
-		// The name of the task and the year stand before each line.
+		// The task's name and the year precede each line, but the search must not match
+		// them.
 		await found("hits", ["hits on h1: 20"], ["hits"]);
 		await found("20", ["hits on h1: 20"], ["20"]);
 		await found("@h", [], []);

@@ -8,7 +8,7 @@ import judge
 from clients import database, fetch
 from hosts import eventually, require, run
 
-# The clients' records when the run began, and when it had ended.
+# A backup run, with the rows and files that the clients had recorded before and after it.
 Backup = namedtuple("Backup", "serial rows_before rows_after files_before files_after")
 
 

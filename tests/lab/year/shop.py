@@ -57,7 +57,8 @@ def edited(shop, role, **changes):
     return shop | {role: replace(shop[role], **changes)}
 
 
-# All versions of a service have the same command, as with a public image.
+# A shell prelude that takes the version from variables and files, so that all versions of a service
+# have the same command, as with a public image.
 PRELUDE = """
 [ -z "$BROKEN" ] || exit 1
 [ ! -e /www/version ] || read -r EDITION </www/version
@@ -124,7 +125,7 @@ def compose_file(shop):
         },
         web.name: extending("web") | common_keys(web, WEB, 80, PGHOST=db.name) | {
             "volumes!": [],
-            # A program with a short life must be rolled out before it fails.
+            # Check a short-lived program's health often, so that its rollout ends before it fails.
             "healthcheck": {"interval": "1s"} if web.life_s < Service.life_s else {},
         },
         "proxy": extending("proxy") | ALERTS,

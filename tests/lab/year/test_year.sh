@@ -9,11 +9,12 @@
 shop_begin 3
 export TEST_PID=$$ WEBSITE=$LAB_TMP/website LAB SWARMBOX PATIENCE_S
 
-# Without a choice, these short weeks run. A new step or fault changes every seed's year.
+# If no variable chooses a seed, a length or steps, run this short, fixed list of weeks. Seeds are
+# no stable default: a new step or fault changes the year of every seed.
 [ -n "${YEAR_SEED:-}${YEAR_WEEKS:-}${YEAR_STEPS:-}" ] ||
 	YEAR_STEPS='rename db / slow-stop db; mounts files; image files; backup; rollback; release web;
 		retire files; restore; prune swarmbox / killed-engine db'
-# The shop's clients are on the wire.
+# Run outside the hosts, where the shop's clients are.
 year=(x 0 python3 -BSu "$LAB_TREE/tests/lab/year/year.py"
 	--seed "${YEAR_SEED:-34918}" --weeks "${YEAR_WEEKS:-7}" --steps "${YEAR_STEPS:-}")
 

@@ -79,7 +79,8 @@ static const char *ask_service(struct team *t, const struct project_model *p, co
 	return common ? common : "";
 }
 
-/* Returns the number at the end of the answer, which must be in the set. */
+/* Requests the url from the project's containers. Returns the number at the end of the answer,
+ * which must be in the bit mask `allowed`. */
 static int expect_one_of(struct team *t, const struct project_model *p, const char *url,
 			 uint64_t allowed)
 {
@@ -189,7 +190,9 @@ static void note_build(struct team *t, int image)
 	t->project->images = set_of(image);
 	t->project->given |= set_of(image);
 	t->project->before_hand = 0;
-	/* The build takes the name from an image that the other project may never get to see. */
+	/* The build takes the shared image name away from a manually built image that the other
+	 * project may never see. So each project may also deploy its images from before that manual
+	 * build. */
 	for (struct project_model *p = t->projects; p < t->projects + PROJECTS; p++)
 		p->images |= p->before_hand;
 }
@@ -323,7 +326,8 @@ static void act_scale(struct team *t)
 	demand_compose(t, arena_printf(t->console->arena, "scale web=%d", p->now.replicas));
 }
 
-/* A secret that the project has had before is an edit only in the clone that has replaced it. */
+/* Runs `compose restart`. If the project has had the clone's secret before, that secret counts
+ * as an edit only in the clone that last replaced the secret. */
 static void act_restart(struct team *t)
 {
 	struct project_model *p = t->project;

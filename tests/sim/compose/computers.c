@@ -1,5 +1,5 @@
-/* Implements computers.h. The edge's functions get no context, so a global variable holds the
- * current computer. */
+/* Implements computers.h. The callbacks in struct compose_edge receive no context, so a global
+ * variable holds the current computer. */
 #include "computers.h"
 #include <string.h>
 #include "../images.h"
@@ -82,7 +82,7 @@ void computers_done(struct scenario *s)
 
 /* ---- git ---- */
 
-/* Returns NULL if the folder is no checkout. */
+/* Returns the commit that the folder has checked out, or NULL if the folder is no checkout. */
 static const struct commit *find_head(const struct computer *c, const char *folder)
 {
 	const struct list *commits = &c->fs.sim->scenario->computers->commits;
@@ -254,7 +254,7 @@ void computers_run(struct scenario *s, const char *name, struct strings words)
 
 /* ---- what a command of swarmbox sees ---- */
 
-/* Returns NULL with msg. */
+/* Returns the file at that path on the current computer, or NULL with msg. */
 static const struct memfs_file *find_present_file(const char *path, struct errmsg *msg)
 {
 	const struct memfs_file *file =

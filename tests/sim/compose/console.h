@@ -31,6 +31,6 @@ const char *console_demand(struct console *c, const char *format, ...) CONSOLE_F
 bool console_has_succeeded(const char *output);
 /* Takes an output's next line, without its tab. */
 const char *console_line(struct console *c, struct slice *output);
-/* Fails the run with a verdict. */
+/* Fails the run with this message. */
 void console_object(struct console *c, const char *format, ...) CONSOLE_FORMAT;
 #endif

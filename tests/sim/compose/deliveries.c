@@ -7,7 +7,8 @@
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/tracked.h"
 
-enum { FRESH_S = 120 }; /* how long a version may wait for the deploy that refers to it */
+/* how long a version of the release files may wait for the deploy that refers to it */
+enum { FRESH_S = 120 };
 
 struct delivered {
 	struct release_entry e;

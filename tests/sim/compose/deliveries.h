@@ -14,7 +14,8 @@
 /* These two simulate the corresponding functions of daemon/transfer/release/release_store.h. */
 void deliveries_fit(const struct host *host, const struct transfer *x);
 void deliveries_report(const struct host *host, struct session_holding *h);
-/* These two copy a folder's store (model/tracked.h) into a volume's copy, and back out of it. */
+/* These two put the record of a folder's git-tracked files (model/tracked.h) into a volume's copy,
+ * and take it back out. */
 void deliveries_pack_store(const struct host *host, struct content *copied);
 void deliveries_unpack_store(const struct host *host, const struct transfer *x,
 			     const struct content *copied);

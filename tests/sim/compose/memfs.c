@@ -43,7 +43,8 @@ static int64_t memfs_now_ns(const struct memfs *fs)
 	return WALL_BASE + (int64_t)fs->sim->now_us * 1000;
 }
 
-/* Another computer may share the folder's struct, so the folder gets a new one. */
+/* Updates the change time of the path's parent folder. Another computer may share the folder's
+ * struct, so the folder gets a new one. */
 static void touch_folder_above(struct memfs *fs, struct slice path)
 {
 	while (path.len && path.data[path.len - 1] != '/')

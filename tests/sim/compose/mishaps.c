@@ -15,7 +15,8 @@ static const char *lose_client(struct console *c, struct rng *rng, const char *c
 	return console_type(c, "%s", command);
 }
 
-/* With three managers, the loss of the leader's host is an election, too. */
+/* Types the command while a host fails. With three managers, the loss of the leader's host also
+ * causes an election. */
 static const char *lose_host(struct console *c, struct rng *rng, const char *command)
 {
 	static const char *const steps[][2] = { { "loses power", "starts" },

@@ -50,14 +50,15 @@ static const char *type_until_done(struct operator_run *o, const char *command)
 	return arena_printf(c->arena, "%s%s", output, console_demand(c, "%s", command));
 }
 
-/* `-p` finds the services that run, whatever the checkout has by now. */
+/* Types a compose command with `-p shop`, which finds the running services whatever the checkout
+ * contains by now. */
 static void type_for_project(struct operator_run *o, const char *verb, const char *service)
 {
 	type_until_done(o, arena_printf(o->console->arena, "swarmbox compose -p shop %s%s%s", verb,
 					*service ? " " : "", service));
 }
 
-/* Returns 0 if there is none. */
+/* Returns the newest or a random revision from `compose history`, or 0 if there is none. */
 static uint64_t draw_revision(struct operator_run *o, int wants_newest)
 {
 	struct slice rest = slice_of(console_demand(o->console, "swarmbox compose history -q"));
@@ -121,7 +122,7 @@ static void act_release(struct operator_run *o)
 	o->former = o->has_had_mishap ? NULL : last;
 }
 
-/* A rollback has reported that it has brought the release back. */
+/* Checks that release r serves, after a rollback has reported that it has restored r. */
 static void expect_return(struct operator_run *o, const struct shop_release *r)
 {
 	struct console *c = o->console;
@@ -136,7 +137,8 @@ static void expect_return(struct operator_run *o, const struct shop_release *r)
 	}
 }
 
-/* Until a rollback, the former release reads that file, too. */
+/* Returns true if the release's flaw is in the settings file in the shared writable folder. Until a
+ * rollback, the previous release reads that file too. */
 static bool has_flaw_in_folder(const struct shop_release *r)
 {
 	return r->flaw && r->parts[PART_SETTINGS] && strstr(r->parts[PART_SETTINGS], r->flaw);
@@ -154,8 +156,7 @@ static const struct shop_release *find_proven_release(struct operator_run *o,
 
 	while (rest.len)
 		last = console_line(o->console, &rest);
-	if (!strstr(last, "superseded before its monitoring period ended") ||
-	    !strstr(last, words))
+	if (!strstr(last, "superseded before its monitoring period ended") || !strstr(last, words))
 		return r;
 	rest = slice_of(strstr(last, words) + strlen(words));
 	if (slice_to_u64(slice_cut(&rest, ';'), REVISIONS_MAX - 1, &number) < 0)
@@ -163,7 +164,8 @@ static const struct shop_release *find_proven_release(struct operator_run *o,
 	return o->revisions[number] ? o->revisions[number] : r;
 }
 
-/* output: of a command that was to undo the newest release, or to return to r. */
+/* Checks the result of a command that was meant to undo the newest release, or to return to release
+ * r. `output` is what the command has printed. */
 static void conclude_rollback(struct operator_run *o, const char *output,
 			      const struct shop_release *r)
 {
@@ -194,7 +196,7 @@ static void act_undone_release(struct operator_run *o)
 	conclude_rollback(o, deploy_flaw(o, UP " -d --rollback-on-failure"), o->serving);
 }
 
-/* The old containers may keep serving, beside new ones that fail. */
+/* Deploys a flawed release. The old containers may keep serving, beside new ones that fail. */
 static void act_failed_release(struct operator_run *o)
 {
 	struct console *c = o->console;
@@ -287,7 +289,7 @@ static void act_down(struct operator_run *o)
 	deploy_checkout(o);
 }
 
-/* The next `up` returns to the file's number. */
+/* Scales the site. The next `up` returns to the number of replicas in the Compose file. */
 static void act_scale(struct operator_run *o)
 {
 	struct shop_release scaled = *o->serving;
@@ -320,7 +322,8 @@ static void act_change_laptops(struct operator_run *o)
 	o->former = NULL; /* another checkout may make a revision */
 }
 
-/* `run` has the checkout's settings, and an anonymous volume of its own. */
+/* Writes data with `exec` or `run`. A container of `run` has the checkout's settings, and an
+ * anonymous volume of its own. */
 static void act_write(struct operator_run *o)
 {
 	const struct shop_release *r = o->serving;
@@ -357,7 +360,8 @@ static void begin_shop(struct operator_run *o, uint64_t seed)
 		console_step(c, "delays follow the seed %ju", seed);
 	o->newest = o->releases;
 	*o->newest = shop_draw_first(&o->rng);
-	/* No rollback writes into a checkout on a manager. */
+	/* Use a checkout on the manager only for a release without writable files, because a
+	 * rollback never writes into such a checkout. */
 	const int may_be_local = !o->newest->parts[PART_INI] && !o->newest->parts[PART_SETTINGS];
 
 	c->computer = may_be_local && rng_chance(&o->rng, 1, 2) ? "host1" : "laptop";

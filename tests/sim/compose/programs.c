@@ -64,7 +64,8 @@ static void add_program_mount(struct arena *a, struct program *p, struct tools_m
 		p->created = strings_with(a, &p->created, m.source);
 }
 
-/* Returns a missing source, or NULL. */
+/* Reads the program's mounts from the container's HostConfig. Returns a bind's source that is
+ * missing, or NULL. */
 static const char *read_program_mounts(struct arena *a, struct program *p, const struct json *host)
 {
 	for (const struct json *e = json_first(json_get(host, "Binds")); e; e = json_next(e)) {
@@ -144,7 +145,8 @@ static bool is_program_told(const struct program *p, const char *word)
 	return false;
 }
 
-/* h->more: the number of the start, times 256, plus the exit status. */
+/* Makes a container's program exit. h->more is the number of the container's start, times 256, plus
+ * the exit status. */
 static void end_program(struct sim *sim, struct happening *h)
 {
 	(void)sim;
@@ -333,7 +335,8 @@ static int list_program_processes(const struct program_call *x)
 	return 200;
 }
 
-/* Only a container whose task is gone comes here: socket.c follows the others. */
+/* Answers `wait` with the exit code. Only a container whose task is gone comes here; socket.c
+ * handles the others. */
 static int wait_for_program(const struct program_call *x)
 {
 	buf_printf(x->out, "{\"StatusCode\":%d}", x->container->exit_code);
@@ -426,7 +429,7 @@ static const char *ask_task_for(struct scenario *s, const char *task, struct sli
 	return arena_printf(&s->arena, "%s: 502 Bad Gateway", task);
 }
 
-/* Adds the tasks that are open, and refuse no route's port. */
+/* Adds the service's tasks that receive traffic and that refuse connections at no route's port. */
 static void add_open_tasks(struct arena *a, const struct netmap_network *n, struct slice service,
 			   struct strings *tasks)
 {

@@ -23,7 +23,7 @@
 #define SB_TESTS_SIM_COMPOSE_PROGRAMS_H
 #include "../scenario.h"
 
-/* Carries out the files' part of EFFECT_TASK_FILES. */
+/* Carries out the part of EFFECT_TASK_FILES that writes the task's files. */
 void programs_take_files(struct host *host, const struct effect_task_files *x);
 /* Gives a new container its program. Returns a bind's source that is missing, or NULL. */
 const char *programs_create(struct host *host, struct container *c, const struct json *body);
@@ -35,10 +35,11 @@ bool programs_is_buggy(const struct container *c);
 bool programs_is_slow(const struct container *c);
 /* Returns true if the program is well long before the engine checks that. */
 bool programs_is_seldom_checked(const struct container *c);
-/* Returns true if that check takes 3 s, although its timeout is 2 s: the word TARDY. */
+/* Returns true if the health check takes 3 s, although its timeout is 2 s. The keyword TARDY causes
+ * that. */
 bool programs_is_check_tardy(const struct container *c);
-/* Returns true if, after a restart, that check fails from the 10th second on, within a long
- * start_period: the word RELAPSING. */
+/* Returns true if, after a restart, the health check fails from the 10th second on, within a long
+ * start_period. The keyword RELAPSING causes that. */
 bool programs_is_relapsing(const struct container *c);
 /* Starts the container's program. Returns true if its health check will fail. */
 bool programs_start(struct host *host, struct container *c);
@@ -47,6 +48,7 @@ void programs_output(const struct container *c, struct buf *out);
 /* Carries out a client's request for a container: like engine_carry_out, with exec, kill, pause,
  * unpause and top. */
 int programs_call(struct host *host, const struct call_seen *request, struct buf *out);
-/* entry: may be NULL after an error. */
+/* Plays `curl URL`, whose request enters the swarm at the host `entry`. entry may be NULL after an
+ * error. */
 void programs_curl(struct scenario *s, const struct host *entry, struct slice url, int shows_ids);
 #endif

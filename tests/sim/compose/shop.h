@@ -17,7 +17,7 @@ enum shop_part {
 enum shop_storage { STORAGE_VOLUME, STORAGE_FOLDER, STORAGE_ANONYMOUS, SHOP_STORAGES };
 
 struct shop_release {
-	/* The same in all releases of a run: */
+	/* These settings are the same in all releases of a run. */
 	int starts_first, has_check, has_route, needs_db, restarts, has_copy;
 	int has_step; /* a service that runs once shares the writable folder */
 	enum shop_storage storage;

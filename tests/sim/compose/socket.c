@@ -46,7 +46,8 @@ static int ask_hosts_engine(const struct socket_call *x, struct host *host)
 	return 0;
 }
 
-/* Returns NULL if the container is gone, has ended, or the way to it is down. */
+/* Returns the container with that id, or NULL if it is gone, has ended, or its host is
+ * unreachable. */
 static const struct container *find_attached(const struct socket_call *x, struct host *host,
 					     struct slice id)
 {
@@ -115,7 +116,7 @@ static int pass_to_node(struct socket_call *x, const struct engine_route *r)
 	return ask_hosts_engine(x, host);
 }
 
-/* The leader takes a stream's input in requests of their own. */
+/* Sends a stream's input to the leader in separate requests, as the leader expects it. */
 static int feed_in_pieces(const struct socket_call *x, struct slice id, int is_raw)
 {
 	struct cli_request one = {
@@ -147,7 +148,8 @@ static int feed_in_pieces(const struct socket_call *x, struct slice id, int is_r
 	return err;
 }
 
-/* No engine has networks or containers of its own. */
+/* Answers a request for which the manager needs the engine's data. A simulated engine has no
+ * networks or containers outside the swarm. */
 static int ask_manager_and_engine(const struct socket_call *x)
 {
 	struct cli_request r = *x->request;

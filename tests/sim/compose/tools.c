@@ -152,7 +152,8 @@ static const char *replace_all(struct arena *a, const char *text, const char *ol
 	return arena_printf(a, "%s%s", done, text);
 }
 
-/* Unlike the real one, it fails if nothing changes: a scenario would go on with the wrong file. */
+/* Simulates `sed -i`. Unlike the real one, it fails if nothing changes, so that a scenario cannot
+ * continue with the wrong file. */
 static int run_sed(const struct tool_call *c)
 {
 	const char *script = replace_all(c->arena, c->args[1], "\\n", "\n");
@@ -197,7 +198,7 @@ static struct strings split_script(struct arena *a, struct slice script)
 	return words;
 }
 
-/* arrow: ">" or ">>", and then the file. */
+/* Runs the tool with its output redirected. arrow[0] is ">" or ">>", and arrow[1] is the file. */
 static int run_redirected(const struct tool *tool, struct tool_call c, const char *const *arrow)
 {
 	const char *before = arrow[0][1] ? read_from_path(&c, arrow[1]) : NULL;

@@ -14,7 +14,8 @@ struct answers {
 	int errors; /* further answers, with a gateway's error */
 };
 
-/* A line is "shop_web.1 on host1 in ID: TEXT". */
+/* Asks each container of the service with `curl -v`, and parses the answers. Each line has the form
+ * "shop_web.1 on host1 in ID: TEXT". */
 static struct answers ask_service(struct console *c, const char *service, const char *path)
 {
 	struct slice rest = slice_of(console_type(c, "curl -v shop_%s%s", service, path));

@@ -26,7 +26,7 @@ void verdicts_is_whole(struct console *c, const struct shop_release *a,
 void verdicts_serves_on(struct console *c, const struct shop_release *r);
 /* No request to the site is answered. */
 void verdicts_is_down(struct console *c, const struct shop_release *r);
-/* The release's services find all that was written to their stores. */
+/* The release's services find everything that was written to their volumes and folders. */
 void verdicts_has_data(struct console *c, const struct shop_release *r, const struct ledger *l);
 /* If `next` leaves written data of `last` behind, the output of its commands says so. */
 void verdicts_names_left_data(struct console *c, const struct shop_release *last,

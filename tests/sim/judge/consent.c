@@ -142,13 +142,15 @@ static void accept_unanswered(struct judge *j, struct history *h)
 
 /* ---- labels ---- */
 
-/* The judge looks once a second. */
+/* Returns true if the volume's home has been lost for as long as the service's wait demands. It
+ * allows a second, because the judge looks only once a second. */
 static bool has_waited_for(const struct judge *j, const struct history *h, const struct spec *s)
 {
 	return j->world->now_us + SECOND_US >= h->lost_us + s->wait_us - s->wait_us / DRIFT_PART;
 }
 
-/* Without a label, the limit is the age at which `health` calls any copy old. */
+/* Returns the earliest time from which a failover may lose writes, or 0 for no limit. Without a
+ * max-age label, the limit is the age at which `health` calls a copy old. */
 static uint64_t oldest_loss_us(const struct history *h, const struct spec *s)
 {
 	const uint64_t limit_us = s->age_max_us ? s->age_max_us : 2 * s->every_us + LATE_US;
@@ -157,7 +159,8 @@ static uint64_t oldest_loss_us(const struct history *h, const struct spec *s)
 	return (s->age_max_us || s->every_us) && h->lost_us > age_us ? h->lost_us - age_us : 0;
 }
 
-/* `node rm` ends the wait, but makes no old copy acceptable. */
+/* Permits a failover after `node rm` of the volume's home. The removal ends the wait, but does not
+ * make an old copy acceptable. */
 static void grant_removal(struct judge *j, struct history *h)
 {
 	uint64_t oldest_us = 0;
@@ -179,7 +182,8 @@ static bool is_home_alive(const struct judge *j, const struct history *h)
 	       content_includes(judge_data(j, h->home, h), h->newest);
 }
 
-/* A volume also has a copy if it is used together with a copied one. */
+/* Permits a failover once the home has been lost for long enough. A volume also has a copy if it is
+ * used together with a copied volume. */
 static void grant_failover(struct judge *j, struct history *h)
 {
 	const uint64_t every_us = specs_interval_us(j, h);
@@ -237,8 +241,9 @@ static uint64_t find_loss_begin_us(const struct judge *j, const struct history *
 	return begin_us;
 }
 
-/* A holder that is back counts as lost until the leader can have heard of its data. A disk that
- * was set back may have lost a mark, although it has all writes. */
+/* Notes when a machine with the volume's newest data is lost, and permits the losses that follow
+ * from that. A machine that is back counts as lost until the leader can have heard of its data. A
+ * disk that was set back may have lost its version counter, although it has all writes. */
 static void watch_holders(struct judge *j, struct history *h)
 {
 	int is_lost = 0, is_unfit = 0, is_removed = 0;
@@ -280,7 +285,8 @@ void consent_look(struct judge *j, struct history *h)
 {
 	const struct container *writer = judge_writer(j, h->home, h);
 
-	/* The swarm has stayed with the home. */
+	/* The swarm has kept the task on the volume's home, so earlier permissions to lose data
+	 * expire. */
 	if (h->is_followed && writer && !writer->told_us && judge_is_steady(j, h->home, ACTION_US))
 		consent_expire(h, j->world->now_us - ACTION_US);
 	accept_unanswered(j, h);

@@ -87,7 +87,8 @@ const struct container *judge_writer(const struct judge *j, int machine, const s
 	return c;
 }
 
-/* words: a part of the problem's text. volume: one of its `volumes`. Each may be NULL. */
+/* A problem that `health` should report. `words` is a part of its text, and `volume` one of its
+ * volumes. Each member may be NULL, which matches anything. */
 struct wanted_problem {
 	const char *rule, *words, *volume;
 };
@@ -302,7 +303,8 @@ void judge_sent(struct judge *j, int machine, const char *volume)
 {
 	struct history *h = judge_history(j, volume);
 
-	if (!h->admitted) /* no container has written to a tie, so its history may be new */
+	/* no container writes to a tie (a host path without data), so its history may be new */
+	if (!h->admitted)
 		spares_look(j, h);
 	spares_sent(j, h, machine);
 }

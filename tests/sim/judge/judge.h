@@ -114,8 +114,9 @@ void judge_sent(struct judge *j, int machine, const char *volume);
 /* A copy from another machine is about to replace `old`, which may be NULL. */
 void judge_received(struct judge *j, int machine, const struct content_copy *old,
 		    const struct content_copy *copy);
-/* After a time without any fault, the volume's home is about to be lost for good, and no other
- * fault will follow. is_predicted: the swarm has just said that the volume would fail over. */
+/* Announces a drill: after a time without any fault, the volume's home is about to be lost for
+ * good, and no other fault will follow. is_predicted: the swarm has just said that the volume would
+ * fail over. */
 void judge_drill(struct judge *j, int machine, const char *volume, int is_predicted);
 /* Returns true while a predicted failover has yet to happen, and has no verdict. */
 bool judge_awaits_failover(const struct judge *j);

@@ -40,7 +40,8 @@ static void continue_history(struct judge *j, const struct start *s)
 
 /* ---- a loss ---- */
 
-/* A home also keeps the last copy that it has made, whether or not that has reached the peer. */
+/* Returns true if the starting container has found the content of one of the volume's copies. The
+ * home also keeps the last copy that it has made, whether or not it has reached the other node. */
 static bool has_found_copy(const struct judge *j, const struct start *s)
 {
 	const struct spare *p = s->volume->spares;
@@ -103,8 +104,9 @@ static void demand_best_copy(struct judge *j, const struct start *s)
 					   j->world->machines[best->machine].name));
 }
 
-/* Restored managers still know what tasks had written before their backup. Data that no task has
- * used may vanish without a trace, as it may without a restore. */
+/* Returns true if the container lacks only writes that restored managers could not know of. They
+ * still know what tasks had written before their backup. Data that no task has used may vanish
+ * without a trace, as it may without a restore. */
 static bool is_beyond_backup(const struct start *s)
 {
 	const struct write *w = s->volume->newest;
@@ -115,7 +117,8 @@ static bool is_beyond_backup(const struct start *s)
 	return s->volume->forgotten_us && content_includes(s->found, w);
 }
 
-/* When a peer tells at last of a copy from before the set-back, the swarm returns to that. */
+/* Returns true if a disk that was set back explains the content that the container has found. When
+ * another node at last reports a copy from before the set-back, the swarm returns to that copy. */
 static bool is_due_to_set_back(const struct start *s)
 {
 	const struct history *h = s->volume;
@@ -183,7 +186,8 @@ static bool has_found_new_import(const struct start *s)
 	       !content_includes(s->volume->newest, first);
 }
 
-/* One restore may import twice: the volume's files, and then an empty volume for the dump. */
+/* Returns the volume's last write before a restore. One restore may import twice: the volume's
+ * files, and then an empty volume for the dump. */
 static const struct write *find_data_before_restore(const struct history *h)
 {
 	const struct write *w = h->newest;
@@ -193,7 +197,8 @@ static const struct write *find_data_before_restore(const struct history *h)
 	return w && w->is_imported && h->displaced ? h->displaced : h->newest;
 }
 
-/* A restore that fails undoes its import: then each write from before it must be there. */
+/* Returns true if the container has found each write from before a restore. A restore that fails
+ * undoes its import. */
 static bool has_returned_to_former(const struct start *s)
 {
 	const struct history *h = s->volume;
@@ -201,8 +206,9 @@ static bool has_returned_to_former(const struct start *s)
 	return h->displaced && content_includes(s->found, h->displaced);
 }
 
-/* A node that is out of touch may still carry out an order, or restart a task that could run
- * nowhere else. But it must know that a task may move away if its volume has a limited wait. */
+/* Returns true if the starting container's node could not know that the task had moved. A node that
+ * is out of touch may still carry out the leader's last order, or restart a task that could run
+ * nowhere else. But it must expect a task to move away if the wait for its volume is limited. */
 static bool could_not_know_of_move(const struct judge *j, const struct start *s)
 {
 	const uint64_t steady_us = j->steady_us[s->machine];
@@ -226,8 +232,8 @@ void losses_start(struct judge *j, struct history *h, int machine, const struct 
 			use->apart |= 1U << machine;
 		return;
 	}
-	/* Until the operator chooses, each of two services may continue its own data. A copy of
-	 * the followed data is not that. */
+	/* Until the operator chooses, each of two services may continue with its own data of this
+	 * name. A copy of the data that the judge follows does not count as a service's own. */
 	if (use && (use->apart >> machine & 1) && !content_includes(h->newest, s.found) &&
 	    specs_are_apart(j, h, use, machine))
 		return;
@@ -294,7 +300,8 @@ void losses_look(struct judge *j, struct history *h)
 		h->forgotten_us = h->forgotten_us ? h->forgotten_us : j->backup_us;
 }
 
-/* Nothing outside a disk can know of its writes since the last start or copy. */
+/* Notes that the machine's disk has returned to the time to_us. Nothing outside a disk can know of
+ * its writes since the last container start or copy. */
 void losses_set_back(struct judge *j, struct history *h, int machine, uint64_t to_us)
 {
 	const struct write *now = judge_data(j, machine, h);

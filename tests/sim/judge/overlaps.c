@@ -62,7 +62,8 @@ static bool is_early_scale_up(const struct judge *j, const struct container *c,
 	       specs_of(j, old)->regrouped_us > shrunk_us;
 }
 
-/* The leader counts the grace period from its order, which the engine gets a little later. */
+/* Checks that c does not start within the grace period of its predecessor `old` on another machine.
+ * The leader counts that period from its stop order, which the engine receives a little later. */
 static void check_other_machine(struct judge *j, int machine, const struct container *c,
 				const struct container *old)
 {
@@ -115,7 +116,8 @@ void overlaps_demand_naming(struct judge *j, int machine)
 	}
 }
 
-/* A node fences only if it has got the label, and while its daemon and its engine work. */
+/* Checks that a fenced writer on the volume's home has stopped before c starts. A node fences only
+ * if it has received the label, and while its daemon and its engine work. */
 void overlaps_check_fence(struct judge *j, const struct history *h, const struct container *c)
 {
 	const struct judge_machine *home = &j->world->machines[h->home];

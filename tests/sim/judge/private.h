@@ -1,6 +1,9 @@
 /* private.h - what the judge remembers, and what its files ask each other. Pure.
  *
- * All times are the simulator's, and 0 means never. All structs live in the judge's arena.
+ * All times are the simulator's, and 0 means never. All structs live in the judge's arena. A
+ * volume's home is the machine with its newest writes. A party is the services that share a volume
+ * or a sidecar group. A circle is the services whose volumes may be in one copy. A spare is a copy
+ * that has reached another machine.
  */
 #ifndef SB_TESTS_SIM_JUDGE_PRIVATE_H
 #define SB_TESTS_SIM_JUDGE_PRIVATE_H
@@ -19,7 +22,7 @@ enum { DRIFT_PART = 16 };
 struct use {
 	struct use *next;
 	struct history *volume;
-	uint64_t slot; /* the slot that has this volume, or 0 if all replicas do */
+	uint64_t slot; /* the number of the replica that has this volume, or 0 if all replicas do */
 	uint64_t dropped_us; /* when the mount was removed from the spec */
 	int is_over; /* all tasks of the service have been replaced since dropped_us */
 	unsigned apart; /* a bit for each machine on which the service has had separate data */
@@ -56,11 +59,14 @@ struct spec {
 	uint64_t every_us, wait_us, age_max_us;
 	int is_fenced, gives_up_waiting;
 	const char *project; /* its project, or NULL if `compose up` has not made the service */
-	int makes_whole; /* a deploy has made its project's data one set */
+	/* a deploy has declared that its project's volumes are copied and moved together */
+	int makes_whole;
 	/* its project moves as a unit, and it neither spreads nor has a constraint */
 	int stays_home;
 	int whole; /* equal for the services of a copied project, or 0 if its own labels decide */
-	int circle; /* equal for services that may share a copy: by party, project or neighbours */
+	/* equal for services whose volumes may be in one copy: they share a volume, a project or a
+	 * host */
+	int circle;
 	const struct json *mounts;
 	struct slice needs, folders, excluded; /* the labels' values */
 };
@@ -75,7 +81,8 @@ struct spare {
 	const struct write *last;
 	int machine;
 	uint64_t taken_us, stored_us;
-	int lacks_volume; /* the copy is of other volumes, so it has no mark of this one */
+	/* the copy contains only other volumes, and no version counter of this one */
+	int lacks_volume;
 	uint32_t volume_count; /* the number of volumes in the whole copy */
 	int is_shown; /* `volume ls` has shown the copy */
 	int is_reported; /* its machine has had the time to tell the leader */
@@ -109,11 +116,12 @@ struct history {
 	int is_followed;
 	const struct write *newest;
 	int home; /* the machine on which the newest writes were made */
-	unsigned holders; /* a bit for each machine that has had `newest` */
+	unsigned holders; /* a bit for each machine that has had the write `newest` */
 	/* when the last task was placed, and when the first task on this home was */
 	uint64_t placed_us, moved_us;
 	uint64_t free_us; /* when tasks last did not have to follow the volume */
-	/* when a service of its party last changed, and last regrouped (see struct spec) */
+	/* when a service that shares the volume last changed, and last changed its volumes, main
+	 * services or replicas */
 	uint64_t changed_us, regrouped_us;
 	/* when the volume got data on each machine, before any task used it */
 	uint64_t filled_us[JUDGE_MACHINES];
@@ -124,7 +132,7 @@ struct history {
 	unsigned admitted; /* a bit for each machine that its services have not always excluded */
 	/* the start and the end of the last period in which its copy was called up to date */
 	uint64_t final_us, reopened_us;
-	uint64_t lost_us; /* since when a holder is down, or lacks `newest` */
+	uint64_t lost_us; /* since when a machine in `holders` is down, or lacks `newest` */
 	uint64_t stranded_us; /* since when nothing hinders a failover */
 	/* These three are set from a drill until a task starts on another machine. */
 	uint64_t drilled_us; /* when the home was lost */
@@ -207,9 +215,11 @@ struct spec *specs_of(const struct judge *j, const struct container *c);
 struct use *specs_use(const struct spec *s, const struct history *h);
 /* Returns true if the service should run a task on the volume. */
 bool specs_need(const struct spec *s, const struct history *h);
-/* Returns the party of the services that may use the volume, or 0 if no service may. */
+/* Returns the `party` number (see struct spec) of the services that may use the volume, or 0 if no
+ * service may. */
 int specs_party(const struct judge *j, const struct history *h);
-/* Returns true if both volumes are of one party, or of one circle and copied. */
+/* Returns true if both volumes may be in one copy: their services have the same `party`, or have
+ * the same `circle` and ask for copies (see struct spec). */
 bool specs_may_share_copy(const struct judge *j, const struct history *a, const struct history *b);
 /* Returns true if the service's limits for a failover guard the volume, also while it has no
  * replicas. */
@@ -220,7 +230,8 @@ bool specs_leave_free(const struct judge *j, const struct history *h);
  * machine. */
 bool specs_are_apart(const struct judge *j, const struct history *h, const struct use *own,
 		     int machine);
-/* Returns true if the machine is ready and active, and surely meets the party's constraints. */
+/* Returns true if the machine is ready and active, and surely meets the constraints of all services
+ * that must run with the volume. */
 bool specs_admit(const struct judge *j, const struct history *h, int machine);
 /* Returns true if services use the volume, and the machine fails a constraint of each. */
 bool specs_exclude(const struct judge *j, const struct history *h, int machine);
@@ -230,7 +241,8 @@ uint64_t specs_interval_us(const struct judge *j, const struct history *h);
 
 /* ---- wholes.c ---- */
 
-/* Sets each service's labels, whole and circle. The parties must be current. */
+/* Sets each service's effective copy labels, `whole` and `circle` (see struct spec). Each service's
+ * `party` must be current. */
 void wholes_form(struct judge *j);
 bool wholes_are_of_one_project(const struct spec *a, const struct spec *b);
 /* Returns true if a project's copy omits the volume. */
@@ -240,7 +252,7 @@ bool wholes_spare(const struct judge *j, const struct history *h);
 
 void consent_asked(struct judge *j, uint64_t id, struct slice method, struct slice target);
 void consent_answered(struct judge *j, uint64_t id, int status);
-/* Grants what the labels permit now. */
+/* Grants the losses of the volume's data that the services' labels permit now. */
 void consent_look(struct judge *j, struct history *h);
 /* Returns true if any loss is permitted. */
 bool consent_is_given(const struct history *h);

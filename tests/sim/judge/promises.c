@@ -4,7 +4,8 @@
  * These rules have no excuses, so they apply only to a drill: no other fault is near in time. */
 #include "private.h"
 
-/* Without faults, a simulated copy takes at most 0.4 s, and its order reaches both ends soon. */
+/* The time that the judge allows for one copy. Without faults, a simulated copy takes at most 0.4
+ * s, and the leader's order reaches both nodes soon. */
 #define COPY_US (3 * SECOND_US / 2)
 /* The time to notice that the home is down, perhaps after an election, to unpack the copy and to
  * start the tasks. */

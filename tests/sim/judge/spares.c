@@ -24,7 +24,8 @@ static bool is_spare_usable(const struct judge *j, const struct history *h, cons
 	       content_includes(h->newest, p->last) && is_spare_on_disk(j, h, p);
 }
 
-/* The leader may have heard of a later copy, too. That has then replaced the earlier ones. */
+/* Stops at an unusable copy, even if it is not known to be reported: the leader may have heard of
+ * it, and then it has replaced the earlier ones. */
 const struct spare *spares_best(const struct judge *j, const struct history *h)
 {
 	for (const struct spare *p = h->spares; p && is_spare_usable(j, h, p); p = p->before) {
@@ -34,7 +35,8 @@ const struct spare *spares_best(const struct judge *j, const struct history *h)
 	return NULL;
 }
 
-/* The manual promises one interval if a copy takes less than a quarter of it. */
+/* The manual promises that a copy is at most one interval old, if copying takes less than a quarter
+ * of the interval. */
 bool spares_are_stale(const struct judge *j, const struct history *h)
 {
 	const uint64_t every_us = specs_interval_us(j, h);
@@ -61,7 +63,8 @@ static void add_spare(struct judge *j, struct history *h, int machine,
 	h->spares = p;
 }
 
-/* A copy also stands for the party's volumes that had no data yet. */
+/* Records the copy also for the volumes that are used together with the copied ones, but had no
+ * data yet. */
 static void add_empty_spares(struct judge *j, int machine, const struct content_copy *copy)
 {
 	const struct history *first = judge_history(j, copy->volumes[0].name);
@@ -111,8 +114,8 @@ void spares_sent(struct judge *j, const struct history *h, int machine)
 			   h->name, j->world->machines[machine].name);
 }
 
-/* A placed task may write and end before the managers hear of it. A move would then trust the
- * copy. */
+/* Checks that no task was placed while the volume's copy was called up to date. A placed task may
+ * write and end before the managers hear of it, and a move would then trust the outdated copy. */
 void spares_start(struct judge *j, const struct history *h, int machine, const struct container *c)
 {
 	const uint64_t placed_us = judge_placement(j, c).at_us;
@@ -176,7 +179,8 @@ static bool may_have_data_in_reach(const struct judge *j, const struct history *
 	return false;
 }
 
-/* A copy cannot be unpacked under a task that has its own volume of one of its names. */
+/* Returns true if a task on the copy's machine writes to a volume that may be in the copy. The copy
+ * cannot be unpacked under that task. */
 static bool is_used_on_peer(const struct judge *j, const struct history *h, const struct spare *p)
 {
 	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
@@ -211,7 +215,7 @@ static uint64_t longest_wait_us(const struct judge *j, const struct history *h)
 	return wait_us + wait_us / DRIFT_PART;
 }
 
-/* Returns the slot to which the volume belongs; 0: all slots have it. */
+/* Returns the number of the replica to which the volume belongs, or 0 if all replicas have it. */
 static uint64_t find_slot(const struct judge *j, const struct history *h)
 {
 	const struct spec *s = j->specs;
@@ -235,8 +239,8 @@ static bool is_lacking(const struct judge *j, const struct history *h, const str
 	       !(own && own->machine == p->machine && own->taken_us == p->taken_us);
 }
 
-/* The task may wait for a volume that the copy lacks. Then `health` must offer the copy, or first
- * the way out for that volume. */
+/* Judges a copy to which the swarm has not failed over. The task may wait for a volume that the
+ * copy lacks. Then `health` must offer the copy, or first the remedy for that volume. */
 static void rule_on_unused_copy(struct judge *j, const struct history *h, const struct spare *p)
 {
 	const char *host = j->world->machines[p->machine].name;

@@ -94,7 +94,8 @@ static void add_spec_use(struct judge *j, struct spec *s, const char *name, uint
 	u->is_over = 0;
 }
 
-/* A project's first replica has the bare name, and the others add their numbers. */
+/* Records a service's use of its anonymous volumes. A project's first replica has the bare name,
+ * and the others add their numbers. */
 static void add_anonymous_uses(struct judge *j, struct spec *s, const char *source, uint64_t slots)
 {
 	s->slotted = (struct slice){ source, strcspn(source, "{") };
@@ -105,7 +106,8 @@ static void add_anonymous_uses(struct judge *j, struct spec *s, const char *sour
 			     slot);
 }
 
-/* The volume of a slot stays the service's when that is scaled down. */
+/* Records which volumes the service mounts. A replica's own volume still belongs to the service
+ * after it is scaled down. */
 static void read_spec_mounts(struct judge *j, struct spec *s, const struct json *mounts)
 {
 	uint64_t slots = s->replicas;
@@ -279,7 +281,8 @@ void specs_read(struct judge *j, const char *id, struct slice text)
 	note_regrouping(j, s);
 }
 
-/* Returns true if the service runs, and only with tasks that were placed after that time. */
+/* Returns true if the service runs, and all its tasks were placed after the mount u was removed
+ * from its spec. */
 static bool is_replaced_since(const struct judge *j, const struct spec *s, const struct use *u)
 {
 	uint64_t count = 0;
@@ -343,7 +346,8 @@ int specs_party(const struct judge *j, const struct history *h)
 	return s ? s->party : 0;
 }
 
-/* Returns the circle of a service that copies the volume; 0: none does. */
+/* Returns the `circle` number (see struct spec) of a service that copies the volume, or 0 if none
+ * does. */
 static int find_copying_circle(const struct judge *j, const struct history *h)
 {
 	const struct spec *s = j->specs;

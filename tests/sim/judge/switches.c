@@ -21,7 +21,8 @@ static bool was_left_in_peace(const struct judge *j, int machine, const struct c
 	       judge_is_steady(j, machine, j->world->now_us - placed_us);
 }
 
-/* Returns true if another container of c's slot runs; with must_serve, it must take clients. */
+/* Returns true if another container runs for the same replica as c. With must_serve, that container
+ * must accept clients. */
 static bool has_relief(const struct judge *j, const struct container *c, int must_serve)
 {
 	for (int m = 0; m < JUDGE_MACHINES; m++) {

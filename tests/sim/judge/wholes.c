@@ -24,7 +24,8 @@ static bool is_within(struct slice path, struct slice folder)
 	return path.len == folder.len || path.data[folder.len] == '/';
 }
 
-/* Cuts the next line off. Returns what it shares with neighbours, or an empty slice. */
+/* Cuts the next line off a needs label. Returns the path or namespace that the line says is shared
+ * with other services on the host, or an empty slice. */
 static struct slice cut_shared(struct slice *needs)
 {
 	struct slice line = slice_cut(needs, '\n');
@@ -60,7 +61,8 @@ static int may_share_copy(const struct spec *a, const struct spec *b)
 	return a->party == b->party || are_neighbours(a, b) || (a->whole && a->whole == b->whole);
 }
 
-/* Gives the same `circle` to all services that the bond ties together, also through others. */
+/* Gives the same `circle` number to all services that are_tied connects, directly or through other
+ * services. */
 static void form_circles(struct judge *j, spec_bond *are_tied)
 {
 	int count = 0;
@@ -96,7 +98,8 @@ static bool is_project_whole(const struct judge *j, const struct spec *s)
 	return o && !j->world->lets_tasks_leave;
 }
 
-/* A copied project has the shortest interval, the longest wait and the lowest age. */
+/* Sets the service's effective copy settings. A copied project uses the shortest interval, the
+ * longest wait and the lowest maximum age among its services. */
 static void inherit_labels(const struct judge *j, struct spec *s)
 {
 	struct copy_labels all = { 0 };
@@ -162,7 +165,8 @@ static bool is_excluded(const struct spec *s, const struct history *h)
 	return false;
 }
 
-/* A line of swarmbox.folders has the folder, and then how the file has named it. */
+/* Returns true if the folder lies outside the service's project. A line of swarmbox.folders has the
+ * folder, and then its spelling in the Compose file. */
 static bool is_outside(const struct spec *s, const struct history *h)
 {
 	for (struct slice rest = s->folders; rest.len;) {

@@ -34,7 +34,8 @@ struct host_balancer {
 	uint32_t kept_count;
 	struct map clients; /* a name -> struct route_clients */
 	struct map counters; /* a route's name -> struct route_counters */
-	uint64_t requests, counted_us; /* of balancer_set_load, and when they were last read */
+	/* the requests of balancer_set_load, and when they were last read */
+	uint64_t requests, counted_us;
 };
 
 struct balancers {
@@ -267,7 +268,8 @@ void balancer_keep_request(struct scenario *s, char *const *args)
 		host_deliver(host, 0, WORKER, &(struct event){ .kind = EVENT_REQUESTS });
 }
 
-/* It ignores the tail, so the command must cut the log itself. */
+/* Ignores the requested number of last entries (the tail), so the command must shorten the log
+ * itself. */
 void balancer_read_requests(struct host *host, const struct effect_requests *x)
 {
 	struct scenario *s = host->sim->scenario;

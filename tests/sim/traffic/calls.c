@@ -58,7 +58,7 @@ static const struct host *find_host_of(struct sim *sim, const struct netmap_task
 	return host;
 }
 
-/* Returns the task's endpoint in the network at whose gateway it asks. */
+/* Returns the task's endpoint in the network to whose gateway it sends its DNS queries. */
 static const struct endpoint_seen *find_first_endpoint(const struct list *all, const char *task)
 {
 	const struct endpoint_seen *e = all->items;

@@ -1,6 +1,6 @@
-/* Checks the fields that 0.7 added to the state, and its store of tracked files. They must have the
- * values that tests/golden/record and fill_level_5 and fill_level_6 of tests/lab/fill.sh gave
- * them. */
+/* Checks the fields that 0.7 added to the state, and 0.7's record of a folder's git-tracked files.
+ * They must have the values that tests/golden/record and fill_level_5 and fill_level_6 of
+ * tests/lab/fill.sh gave them. */
 #include <string.h>
 #include "applets/manager/state/state.h"
 #include "golden.h"
@@ -37,7 +37,7 @@ static const void *find_recorded(enum object_kind kind, const char *name)
 	return state_find(&state, kind, id);
 }
 
-/* Returns an empty task if the service has none. */
+/* Returns the service's running task, or an empty task if it has none. */
 static const struct task *find_running(const char *service)
 {
 	static const struct task none;

@@ -78,7 +78,8 @@ static void add_tar_member(struct buf *tar, const char *name, const char *text)
 	tar_write_padding(tar, strlen(text));
 }
 
-/* The receiver has the first of the image's two layers. */
+/* Answers a request to the mock engine. The receiver's engine has the first of the image's two
+ * layers. */
 static void write_engine_answer(struct slice request, struct buf *body)
 {
 	if (slice_has_prefix(request, "GET /volumes/data.1 ")) {
@@ -182,7 +183,8 @@ static void begin_bench(void)
 
 static struct job_run tested; /* in the process of a job */
 
-/* Sends the stored copy. A new capture would have the inodes and times of this machine. */
+/* Sends the stored copy. Reading the volume again would give the inodes and times of this
+ * machine. */
 static _Noreturn void pass_stored_copy(void)
 {
 	seal_init();
@@ -419,14 +421,16 @@ static void restore_from(const char *node)
 	check_restored_files();
 }
 
-/* Only root restores owners, and not every file system has attributes. */
+/* Returns true if this process can restore owners and attributes. Only root restores owners, and
+ * not every file system has attributes. */
 static bool can_restore_all(void)
 {
 	return lchown(bench_path("_data"), 1, 2) == 0 &&
 	       setxattr(bench.folder, "user.a", "b", 1, 0) == 0;
 }
 
-/* Today's copy of the restored volume must describe the same files. */
+/* Restores the golden copy, and copies the result with today's code. Both copies must describe the
+ * same files. */
 static void restore_copy(void)
 {
 	CHECK_STR(
@@ -480,7 +484,8 @@ TEST(the_next_copy_replaces_a_released_one_at_both_ends)
 
 /* ---- marks ---- */
 
-/* The folders' records name a lab's disk: an overlay at /. Containers have such a root, too. */
+/* Returns true if /root is on an overlay file system, like the lab's disk that the golden records
+ * of folders describe. Containers have such a root, too. */
 static bool has_disk_of_lab(void)
 {
 	struct statfs disk;
@@ -574,7 +579,8 @@ TEST(a_node_reports_the_released_marks_of_a_volume_a_folder_and_a_copy)
 	}
 }
 
-/* Checks the volume for a start, and returns the line that the node lists afterwards. */
+/* Checks the volume as before a task's start, and returns the lineage id that the node then reports
+ * for it. */
 static uint64_t start_in_line(uint64_t generation, uint64_t line)
 {
 	const char *name = "data.1";

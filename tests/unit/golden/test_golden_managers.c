@@ -72,8 +72,8 @@ static struct raft_message sample_append(void)
 				      .entry_count = 3 };
 }
 
-/* Returns the name of that type's sample, or NULL. Without a default, a new type does not compile
- * until it has a sample. */
+/* Fills m with a sample message of that type, and returns its name, or NULL for an unknown type.
+ * The switch has no default, so a new type does not compile until it has a sample. */
 static const char *sample_of_raft(int type, struct raft_message *m)
 {
 	*m = (struct raft_message){ .index = INDEX, .log_term = LOG_TERM };
@@ -134,7 +134,8 @@ static void check_same_raft(const struct raft_message *a, const struct raft_mess
 	}
 }
 
-/* Also checks that no unknown type is parsed with this message's fields. */
+/* Compares the message with its golden bytes. Also checks that no unknown type is parsed with this
+ * message's fields. */
 static void check_raft_sample(const char *name, const struct raft_message *sent, struct arena *a)
 {
 	struct raft_message got;

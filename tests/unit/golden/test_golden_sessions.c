@@ -67,7 +67,8 @@ static void check_message(const char *name, const struct table *table, const voi
 			arena_printf(&arena, "%s|%.*s|", members_seen, SLICE_ARGS(json_key(m)));
 }
 
-/* Each member of an order or a report is a kind of message. */
+/* Checks that the golden messages have covered each member of the table. Each member of an order or
+ * a report is a kind of message. */
 static void check_all_kinds_seen(const struct table *table)
 {
 	for (const struct field *f = table->fields; f->name; f++) {

@@ -208,7 +208,8 @@ static struct slice read_snapshot(const struct folder *raft)
 	return arena_copy(&arena, buf_slice(&written));
 }
 
-/* A manager's next snapshot names another log record, so this part is compared by itself. */
+/* Checks the snapshot's header by itself, because a manager's next snapshot would name another log
+ * record. */
 static void check_snapshot_head(struct slice plain)
 {
 	struct raft_snapshot meta;
@@ -221,7 +222,8 @@ static void check_snapshot_head(struct slice plain)
 		       buf_slice(&written));
 }
 
-/* Only the salt, and so the encrypted bytes, may differ. */
+/* Writes the golden snapshot again, and compares the files. Only the salt, and so the encrypted
+ * bytes, may differ. */
 static void check_snapshot(const struct folder_case *c)
 {
 	static struct snapshot_writer w;
@@ -348,7 +350,8 @@ static void check_record(const struct folder_case *c, struct slice golden)
 		       buf_slice(&written));
 }
 
-/* With the same salt, even the encrypted bytes are the same. */
+/* Writes the golden log segment again, and compares the files. With the same salt, even the
+ * encrypted bytes are the same. */
 static void check_segment(const struct folder_case *c)
 {
 	struct slice golden = read_raft_file(c->name, "wal-");
@@ -609,7 +612,8 @@ TEST(a_machines_configuration_is_written_as_the_release_wrote_it)
 	machine_fake_done(&fake);
 }
 
-/* Import moves the paths in config.json to its own store. */
+/* Compares the imported machine's files with the golden ones. The import changes the paths in
+ * config.json to those of its own store. */
 static void check_imported_files(void)
 {
 	const char *sums = golden_sums(&arena, GOLDEN MACHINE);

@@ -145,7 +145,8 @@ TEST(a_released_workers_assignments_have_its_task_network_and_secret)
 	check_assignments("d94d3e7d/worker");
 }
 
-/* Returns the level of the order by which h2 fetches its copy, or 0 if h2 has no such order. */
+/* Returns the level in the leader's order for h2 to fetch a volume's copy, or 0 if h2 has no such
+ * order. */
 static uint64_t level_of_copy(uint32_t worker_level)
 {
 	struct transfer_plan plan;

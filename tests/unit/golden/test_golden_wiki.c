@@ -38,7 +38,7 @@ static const void *find_recorded(enum object_kind kind, const char *name)
 	return state_find(&state, kind, id);
 }
 
-/* Returns an empty task if the service has none. */
+/* Returns the service's running task, or an empty task if it has none. */
 static const struct task *find_running(const char *service)
 {
 	static const struct task none;

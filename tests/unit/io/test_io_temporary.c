@@ -27,7 +27,8 @@ static int await_copy(pid_t pid)
 	return WIFSIGNALED(status) ? BY_SIGNAL + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-/* A file that the copy leaves must be named "file". */
+/* Runs `prepare` in a forked process, and ends that process with the signal. Any file that it
+ * leaves must be named "file". */
 static struct ending end_by_signal(void (*prepare)(void), int number)
 {
 	char folder[] = "/tmp/swarmbox-temporary-XXXXXX", file[sizeof(folder) + sizeof("/file")];

@@ -97,7 +97,8 @@ static void run_jobs_in_turn(struct world *w, const struct world_jobs *all)
 	p->jobs = NULL;
 }
 
-/* Returns true if the command is dead. */
+/* Counts a step of the command, which may be the step that kills it. Returns true if the command is
+ * dead. */
 static bool take_step(struct provider *p)
 {
 	if (!p->is_dead) {

@@ -153,7 +153,7 @@ static void describe_subnets(struct provider *p, struct provider_call *c)
 	answer_amazon_page(p, c, "subnetSet", list);
 }
 
-/* An image's id is "ami-" and its name. */
+/* Adds the image to the list if it matches the request. An image's id is "ami-" and its name. */
 static void offer_image(struct provider_call *c, struct strings *list, const char *name)
 {
 	const char *id = provider_parameter(c, "ImageId.1");
@@ -485,7 +485,8 @@ static const char *current_role_id(struct provider *p, struct arena *a)
 			    p->weather.role_ms ? (int)(p->now_ms / p->weather.role_ms) : 0);
 }
 
-/* The agent of ECS needs no token; that of EKS needs the pod's. */
+/* Returns true if the request may read the credentials. The agent of ECS needs no token; that of
+ * EKS needs the pod's. */
 static bool may_read_metadata(const struct provider_call *c, const char *headers)
 {
 	if (slice_is(c->path, "/v2/credentials/task"))
@@ -549,7 +550,8 @@ void provider_amazon_metadata(struct provider *p, struct provider_call *c)
 				id, id, id);
 }
 
-/* Returns true if the request was signed, at the time that it names, with exactly these three. */
+/* Returns true if the request was signed with exactly this id, secret and token, at the time that
+ * it names. */
 static bool is_signed_with(struct provider_call *c, const char *id, const char *secret,
 			   const char *token)
 {

@@ -213,7 +213,7 @@ static void serve_ocean_object(struct provider *p, struct provider_call *c, enum
 	}
 }
 
-/* This list has a rate limit of its own. */
+/* Lists the SSH keys. This request has a rate limit of its own. */
 static void list_ocean_keys(struct provider *p, struct provider_call *c)
 {
 	uint64_t *oldest_ms = &p->key_lists_ms[p->key_lists % PROVIDER_KEY_LISTS];

@@ -102,7 +102,8 @@ static struct provider_weather draw_weather(struct life *l)
 	return w;
 }
 
-/* The store's authority is the same for all seeds, because making one takes most of the time. */
+/* Gives the machine store a certificate authority. All seeds use the same one, because making one
+ * takes most of the time. */
 static void copy_authority(struct provider *p)
 {
 	static const char *const paths[] = { "/s/certs/ca.pem", "/s/certs/ca-key.pem",
@@ -122,7 +123,7 @@ static void copy_authority(struct provider *p)
 		machine_fake_put(&p->fake, paths[i], texts[i]);
 }
 
-/* In the end the provider answers again, though it still lags. */
+/* Removes the machine at the end of a run, when the provider answers again but still lags. */
 static void remove_at_last(struct life *l, const char *name)
 {
 	struct provider *p = l->provider;

@@ -60,7 +60,7 @@ static struct host *begin_large_batch(struct scenario *s, const char *via)
 	return leader;
 }
 
-/* Each service must have its own virtual IP. */
+/* Checks that the swarm has this many services, each with its own virtual IP. */
 static void check_batch_result(struct scenario *s, size_t services)
 {
 	struct map addresses = {};

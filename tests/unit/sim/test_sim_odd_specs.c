@@ -103,7 +103,8 @@ static void add_interface_options(struct grammar *g)
 	add_labels_of(g, SETTING_OF_INTERFACE, "'a':'b'|'" IP_OPTION "':'10.9.0.2'");
 }
 
-/* The API refuses most sources of the other type, so these are rare. */
+/* Adds a mount's source and type. The source rarely belongs to the other type, because the API
+ * refuses most such mounts. */
 static void add_source_and_type(struct grammar *g)
 {
 	const int is_bind = rng_chance(&g->rng, 1, 2), is_mistyped = rng_chance(&g->rng, 1, 8);
@@ -183,8 +184,8 @@ static const char *play_step(struct odd_swarm *w, const char *step)
 	return happened;
 }
 
-/* Also checks the log's growth: control loops that undo each other's changes would fill the log as
- * fast as the disk allows. */
+/* Lets the time pass, and checks the Raft log's growth: control loops that undo each other's
+ * changes would fill the log as fast as the disk allows. */
 static void let_time_pass(struct odd_swarm *w, int seconds)
 {
 	const struct state *state = &w->s->sim->checks.shadow;

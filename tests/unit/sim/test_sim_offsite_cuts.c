@@ -30,7 +30,8 @@ static const struct write *last_write_on(struct scenario *s, const char *host, c
 	return contents_find(scenario_host(s, host), volume)->last;
 }
 
-/* The backup has one run of each volume, and so has each start after its return. */
+/* Returns whether a volume has its old data, the restored data, or a broken state. With is_dump,
+ * the restored data counts only if the dump was loaded completely. */
 static enum cut_outcome judge_outcome(const struct write *now, const struct write *old, int is_dump)
 {
 	int is_loaded = !is_dump;

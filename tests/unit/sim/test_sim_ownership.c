@@ -26,7 +26,7 @@ static struct scenario *new_returned_swarm(void)
 	return s;
 }
 
-/* Stores what each drill leaves. */
+/* Changes the stored backup plan to what a recovery drill leaves behind. */
 static void mark_as_drill(struct scenario *s)
 {
 	const struct state *both[] = { &scenario_host(s, "host1")->manager->state,

@@ -49,7 +49,7 @@ static void check_command_output(const struct scenario *s, const char *output)
 	CHECK_STR(strstr(output, "exit status") ? output : "", "");
 }
 
-/* The command must succeed. */
+/* Runs the command, which must succeed, and returns its requests and round trips. */
 static struct cost count_command(struct scenario *s, const char *command)
 {
 	struct buf log;

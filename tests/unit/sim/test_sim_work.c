@@ -29,7 +29,7 @@ static void check_measured_step(const struct scenario *s, const char *output, in
 	CHECK_INT(status, 200);
 }
 
-/* The command must succeed. */
+/* Runs the command, which must succeed, and returns the managers' work for it. */
 static uint64_t measure_command(struct scenario *s, const char *command)
 {
 	const uint64_t before = check_derived_work_bytes();
@@ -149,7 +149,8 @@ static void measure_shared_data(int volumes, uint64_t work[DATA_COMMANDS])
 	scenario_free(s);
 }
 
-/* Each volume's record names all members of its set, so a part of the work is quadratic. */
+/* Each volume's record names all volumes that are copied together with it, so a part of the work is
+ * quadratic. */
 TEST(ten_times_the_volumes_cost_far_less_than_a_hundred_times_the_work)
 {
 	enum { VOLUMES = 4, DATA_GROWTH_MAX = 40 };

@@ -96,7 +96,8 @@ static const struct {
 	{ "volumes.*.external", "name" },
 };
 
-/* What a mapping needs after its planted key, so that the loader reads it. */
+/* Returns the further keys that a mapping needs after the planted key, so that the loader reads
+ * it. */
 static const char *rest_of_mapping(struct slice step)
 {
 	if (slice_is(step, "bind"))

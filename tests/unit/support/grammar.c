@@ -40,7 +40,7 @@ static const char *values_of_field(const struct field *f)
 	return by_kind[f->kind];
 }
 
-/* Without a match, returns the empty rule at the end. */
+/* Returns the first rule that matches the field, or else the empty rule at the end. */
 static const struct grammar_rule *find_rule(const struct grammar *g, const struct table *table,
 					    const struct field *f)
 {

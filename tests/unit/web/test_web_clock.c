@@ -34,7 +34,7 @@ static int make_login(const char *body)
 	return status;
 }
 
-/* The change stores the new time in the log. */
+/* Shifts the host's clock, and writes a key so that the Raft log records the new time. */
 static void set_clock(const char *host, const char *shift)
 {
 	scenario_do(s, arena_printf(&s->arena, "the clock of %s is %s", host, shift));

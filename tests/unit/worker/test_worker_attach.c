@@ -1,11 +1,11 @@
-/* A user's container in a network of the swarm. */
+/* A container outside any service that joins a network of the swarm. */
 #include "unit.h"
 #include "worker_fake.h"
 
 static struct fake f;
 
-/* Otherwise the managers could refuse the address before that assignment, and the client would
- * never learn why. */
+/* Otherwise the managers could refuse the address before the node has received its tasks, and the
+ * client would never learn why. */
 TEST(a_node_asks_for_an_address_only_after_its_first_assignment)
 {
 	const struct event_request create = {

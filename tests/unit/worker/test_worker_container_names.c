@@ -1,4 +1,5 @@
-/* Which container of a slot has Compose's name on its node, and where that name leads. */
+/* Which of a replica's containers has Compose's name on its node, and which container a request for
+ * that name reaches. */
 #include <stdio.h>
 #include "applets/manager/api/engine_routing.h"
 #include "applets/worker/clients/container_names.h"

@@ -1,4 +1,5 @@
-/* A node's logs wait for credit, and pause the engine meanwhile. */
+/* A node sends logs only while it has flow-control credit, and pauses the engine's stream
+ * meanwhile. */
 #include <string.h>
 #include "docker/logmux.h"
 #include "applets/lib/model/quota.h"
@@ -61,7 +62,8 @@ static bool is_call_open(const char *part)
 	return false;
 }
 
-/* The engine would end that log at once, and the leader would not ask again. */
+/* The engine would end the log of a container that has not started at once, and the leader would
+ * not ask again. */
 TEST(a_followed_log_begins_only_when_the_engine_has_started_the_container)
 {
 	fake_init(&f);

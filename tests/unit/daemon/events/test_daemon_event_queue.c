@@ -8,7 +8,7 @@ struct traced_queue {
 	size_t length;
 };
 
-/* The event 1 causes the event 3, and the event 9 ends the daemon. */
+/* Handles a test event: event 1 causes event 3, and event 9 ends the daemon. */
 static void trace_queue_step(void *context, enum who who, struct event *ev, struct effects *fx)
 {
 	struct traced_queue *t = context;

@@ -24,7 +24,8 @@ TEST(only_the_end_of_a_rotation_gives_the_tunnel_a_new_seed)
 	CHECK(!is_same_seed(&second.tunnel_seed, &first.tunnel_seed));
 	CHECK(is_same_seed(&second.former_tunnel_seed, &first.tunnel_seed));
 	found_identity(&renewed);
-	/* A new issuer has renewed it, and the rotation goes on. */
+	/* A new issuer has renewed the node's certificate, while the rotation of the root is still
+	 * in progress. */
 	renewed.roots = slice_of(arena_printf(&renewed.arena, "%.*s%.*s", SLICE_ARGS(second.roots),
 					      SLICE_ARGS(renewed.roots)));
 	identity_inherit(&renewed, &second);

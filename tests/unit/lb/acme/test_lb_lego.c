@@ -152,7 +152,7 @@ TEST(a_token_at_the_end_of_a_long_error_is_not_cut_open)
 	ENTRY("DEBUG", "retrying request", \
 	      WITH("request", "GET u (status: 503)") ",\"timeout\":" #ns)
 
-/* Leaves the explanation in `result`. */
+/* Parses lego's log, and leaves the explanation of its error in `result`. */
 static struct lego read_lego_log(const char *log)
 {
 	struct lego lego = { 0 };

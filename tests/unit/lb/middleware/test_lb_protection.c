@@ -1,4 +1,5 @@
-/* What keeps clients from a protected route: routing, the queue of passwords, and settings. */
+/* What keeps clients from a protected route: routing, the queue of password checks, and
+ * settings. */
 #include "applets/lb/middleware/access.h"
 #include "applets/lb/middleware/passwords.h"
 #include "applets/lb/routing/match.h"
@@ -181,7 +182,7 @@ TEST(a_pool_has_the_protection_of_any_of_its_routes)
 	CHECK_STR(route_targets("y", "/"), "f");
 }
 
-/* A service with one task, whose address is its number, and with the alias "auth". */
+/* Gives lb a service with the alias "auth" and one task, whose address is `number`. */
 static void update_test_service(const char *name, uint32_t number, const char *network,
 				const char *route)
 {
@@ -288,7 +289,7 @@ static int queue_test_login(struct lb_login *login, uint32_t source, const char 
 	return login->state == LOGIN_NEW ? passwords_add(&t.passwords, login) : 1;
 }
 
-/* Returns the client whose password was checked, or 0. */
+/* Runs the next waiting password check. Returns its client, or 0 if none was waiting. */
 static uint32_t check_test_login(void)
 {
 	struct lb_login copy;

@@ -9,7 +9,8 @@
 #include "quotes.h"
 #include "unit.h"
 
-/* Privileges is a lenient field, and the names stand after the unknown values. */
+/* A service with unknown values. Privileges is decoded leniently, and the names come after the
+ * unknown values. */
 #define STRANGE \
 	"{'Spec':{'TaskTemplate':{'ContainerSpec':{'Privileges':{}}," \
 	"'RestartPolicy':{'Condition':'at-noon'}},'Name':'new_web'," \

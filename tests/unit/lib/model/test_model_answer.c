@@ -1,4 +1,5 @@
-/* The tables of our own answers: their bytes, and the answers of older and newer managers. */
+/* The tables that describe swarmbox's own API answers: their bytes, and the answers of older and
+ * newer managers. */
 #include "applets/lib/model/answer.h"
 #include "applets/lib/model/health_answer.h"
 #include "applets/lib/model/move_answer.h"

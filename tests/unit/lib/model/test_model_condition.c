@@ -1,4 +1,4 @@
-/* The condition of a slot, from its tasks in any order. */
+/* The condition of a replica, derived from its tasks in any order. */
 #include "base/timefmt.h"
 #include "applets/lib/model/condition.h"
 #include "unit.h"

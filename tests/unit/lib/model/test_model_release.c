@@ -1,4 +1,5 @@
-/* What becomes of a release's file on its host, and the digests that decide it. */
+/* Whether a release's file is written, kept or removed on its host, and the digests that decide
+ * it. */
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/release.h"
 #include "unit.h"

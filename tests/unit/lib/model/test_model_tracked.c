@@ -1,4 +1,5 @@
-/* The store of a writable folder, on a disk whose files are only their digests. */
+/* The record of a writable folder's git-tracked files (the "store" of model/tracked.h), on a fake
+ * disk whose files are only their digests. */
 #include <string.h>
 #include "applets/lib/model/project.h"
 #include "applets/lib/model/tracked.h"
@@ -74,7 +75,7 @@ static int put_file(const struct tracked *t, struct label file, const char *pres
 static const struct tracked_disk disk = { read_file,	write_file, sweep_files,
 					  look_at_file, keep_file,  put_file };
 
-/* The folder has the first release, and no store. */
+/* Starts a disk whose folder has the first release's files, and no record of them. */
 static void begin_disk(struct test_disk *d)
 {
 	*d = (struct test_disk){ .folder = first, .changes_left = -1 };
@@ -177,8 +178,8 @@ TEST(tracked_files_of_an_older_client_are_whole_after_a_rollback)
 	arena_done(&d.arena);
 }
 
-/* The older client sends no files then. The store has the new version only if an earlier release
- * had it. */
+/* An older client sends no files in this case. The node's record has the new version of the files
+ * only if an earlier release had it. */
 TEST(tracked_files_that_an_older_client_turns_into_data_stay)
 {
 	for (int is_known = 0; is_known <= 1; is_known++) {

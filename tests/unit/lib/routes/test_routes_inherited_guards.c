@@ -1,4 +1,4 @@
-/* Which of a service's routes inherit which guards, as lb serves them. */
+/* Which of a service's routes inherit which access rules, as lb serves them. */
 #include "applets/lb/routing/router.h"
 #include "applets/lib/routes/labelled.h"
 #include "applets/lib/routes/traefik/labels.h"

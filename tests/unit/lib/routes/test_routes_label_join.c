@@ -1,4 +1,5 @@
-/* One set of routes from labels of both kinds and both places, as lb serves it. */
+/* How swarmbox's and Traefik's labels, on the service and on its container, combine into the routes
+ * that lb serves. */
 #include "applets/lb/routing/normal_path.h"
 #include "applets/lb/routing/router.h"
 #include "applets/lib/routes/redact.h"
@@ -91,7 +92,7 @@ static bool is_open_request(const char *host, const char *path)
 	return *text && !strstr(text, "\nallow=::1\n");
 }
 
-/* Returns a spelling with the same normal form. */
+/* Returns a random spelling of the path that has the same normal form. */
 static const char *spell_path_randomly(struct rng *rng, const char *path)
 {
 	static const char *const slashes[] = { "/", "/", "//", "/./", "/%2e/", "/%2E//./" };

@@ -62,7 +62,7 @@ TEST(init_keeps_a_given_value_and_adds_all_other_initial_labels)
 	api_fake_done(&fake);
 }
 
-/* The notice derives each option from its label's name. */
+/* The notice about these labels derives the name of each option from its label's name. */
 TEST(each_initial_label_has_an_option_of_its_name)
 {
 	struct update {

@@ -18,7 +18,7 @@ static void create_network(const char *name, const char *stack)
 		  201);
 }
 
-/* Its key in the compose file is "db". */
+/* Creates a service whose key in the compose file is "db". */
 static void create_service(const char *name, const char *stack, const char *network,
 			   const char *mounts)
 {

@@ -31,7 +31,7 @@ static const char *ask_leader(const char *method, const char *path)
 	return scenario_ask(s, trio_leader(s), method, path, "", &status);
 }
 
-/* Nodes report each other by id. */
+/* Returns the id of the node with this name, or else the name. Nodes report each other by id. */
 static const char *as_reported(const char *name)
 {
 	const struct node *n = state_node_named(manager_state(trio_leader(s)->manager), name);

@@ -124,7 +124,7 @@ TEST(a_container_before_its_first_check_is_no_missing_replica)
 	api_fake_done(&f);
 }
 
-/* Programs have stored their data under these names. */
+/* Programs have stored their data under these host names, so the names must stay. */
 TEST(the_default_host_name_of_a_slot_never_changes)
 {
 	begin_replicas(2);

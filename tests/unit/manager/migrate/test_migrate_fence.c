@@ -1,4 +1,5 @@
-/* The leader lifts an older node's fence, also if a session loses that order. */
+/* The leader turns off fencing on an older node, also if the session that carries this order is
+ * lost. */
 #include <string.h>
 #include "applets/manager/older_nodes.h"
 #include "migrated.h"

@@ -24,7 +24,8 @@ static struct {
 	int status;
 	uint64_t now_ms, appended;
 	uint32_t folder_level;
-	/* the log entries, and those in a folder below LEVEL_OLDEST */
+	/* the number of log entries, and of those written while the data folder's level was below
+	 * LEVEL_OLDEST */
 	uint32_t changes, unmarked_changes;
 	uint32_t sent[RAFT_OUTDATED + 1][NEW_PEER + 1]; /* by type and receiver */
 	int level_asked;

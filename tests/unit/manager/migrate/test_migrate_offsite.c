@@ -63,7 +63,7 @@ static void add_run(int64_t run_at, const char *volume, bool has_failed)
 	migrated_put(&saved, OBJECT_REPOSITORY, notes);
 }
 
-/* Returns the time of the snapshot that a restore of NOTES up to then takes for the volume. */
+/* Returns the time of the volume's snapshot that a restore of NOTES as of at_ns would use. */
 static int64_t restored_time(int64_t at_ns, const char *volume)
 {
 	const struct restore_query q = { "", "notes", "", .at_ns = at_ns };

@@ -186,7 +186,8 @@ TEST(routers_that_a_later_change_of_labels_has_outdated_are_replaced)
 	end_old_swarm();
 }
 
-/* Returns the good version after the next update of a service whose update is in that state. */
+/* Returns the last working version that a service has after its next update, if its present update
+ * is in that state. */
 static uint64_t find_good_version(int update, int64_t running_at)
 {
 	struct container_spec old = { .image = "a" }, new = { .image = "b" };

@@ -15,7 +15,7 @@
 	"'NodeID':'" n "','RunningAt':'1970-01-12T13:00:00Z','Status':{'State':'running'}"
 #define GOES_TO(n)  "'NodeID':'" n "','Status':{'State':'assigned'}"
 #define WAITS_AT(n) "'Home':'" n "','Status':{'State':'pending'}"
-/* The slot has left n1, and needs the copy of generation 40. */
+/* The replica has left n1, and needs the volume's copy of generation 40. */
 #define LEFT_N1 ",'VolumeCopy':{'Generation':50,'Restores':40,'NodeID':'n1'," COPY_TIME "}"
 
 static struct world *w;

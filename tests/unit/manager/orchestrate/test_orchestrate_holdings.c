@@ -36,7 +36,8 @@ TEST(a_nodes_displaced_paths_are_limited_in_number_and_size)
 	world_free(w);
 }
 
-/* Reads the lists in a pass that has room for so many changes, and discards the changes. */
+/* Processes the nodes' lists of volumes in a run of the control loops that may make `room` changes,
+ * and discards the changes. */
 static void read_lists(struct world *w, uint32_t room)
 {
 	struct txn txn;
@@ -49,7 +50,8 @@ static void read_lists(struct world *w, uint32_t room)
 	txn_done(&txn);
 }
 
-/* A move's tasks stop only after the target's list is read: it may name other data. */
+/* A move's tasks stop only after the target's list of volumes is read, because that list may name
+ * other data. */
 TEST(a_list_stays_unread_while_the_pass_has_no_room_for_it)
 {
 	struct world *w = world_new(1);

@@ -1,4 +1,5 @@
-/* The leader does the work for many services in pieces, and parses their routes only once. */
+/* The leader splits the work for many services over several steps, and parses their routes only
+ * once. */
 #include "applets/lib/model/settings.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/health/private.h"
@@ -17,7 +18,7 @@ static void note_piece_change(void *context, const struct change *change)
 	assignments_note(&w->dispatch, change);
 }
 
-/* Unlike world_put, runs no pass afterwards. */
+/* Applies the transaction. Unlike world_put, it does not run the control loops afterwards. */
 static void apply_piece(struct world *w, struct txn *txn)
 {
 	struct slice entry;
@@ -27,8 +28,8 @@ static void apply_piece(struct world *w, struct txn *txn)
 	txn_done(txn);
 }
 
-/* Returns a swarm with one node, and services "s0", ... that no pass has seen. Each is a stack of
- * that name. */
+/* Returns a swarm with one node, and services "s0", ... that the control loops have not seen yet.
+ * Each is a stack of that name. */
 static struct world *begin_crowded_world(uint64_t replicas, bool has_routes)
 {
 	struct world *w = world_new(1);

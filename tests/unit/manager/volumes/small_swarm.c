@@ -26,7 +26,7 @@ static struct {
 	struct object *cluster;
 } leader;
 
-/* One move. */
+/* The context for playing one move of the search. */
 struct play {
 	struct small_swarm *w;
 	struct arena *arena;
@@ -159,7 +159,8 @@ static void begin_pass(struct play *p)
 				 .txn = &p->txn, .fx = &leader.fx };
 }
 
-/* Returns true if the pass has changed a volume. */
+/* Ends a run of the leader's control loop, and stores its changes. Returns true if it has changed a
+ * volume. */
 static bool end_pass(struct play *p)
 {
 	bool has_changed = false;
@@ -180,7 +181,7 @@ static bool end_pass(struct play *p)
 	return has_changed;
 }
 
-/* Returns true if the event has changed a volume. */
+/* Passes the event to the leader's rules for volumes. Returns true if it has changed a volume. */
 static bool submit_event(struct play *p, int volume, struct set_event event)
 {
 	begin_pass(p);
@@ -274,7 +275,7 @@ static void report_found_copy(struct play *p, int h, int v)
 			(struct set_event){ SET_FOUND, .node_id = best.node_id, .find = &best });
 }
 
-/* Returns true if the host's list has changed a volume. */
+/* Reports the host's volumes to the leader. Returns true if that has changed a volume's record. */
 static bool report_volumes(struct play *p, int h)
 {
 	struct small_host *host = &p->w->hosts[h];
@@ -345,7 +346,8 @@ static void write_volumes(struct small_swarm *w)
 	w->next_write <<= w->runs_on >= 0;
 }
 
-/* Writes a volume's mark as a node's job does, with the line from the order to keep that volume. */
+/* Writes a volume's version counters as a node's job does. The lineage id comes from the leader's
+ * order to keep that volume. */
 static void mark_disk(struct play *p, struct small_host *host, int v, uint64_t generation,
 		      uint64_t step)
 {
@@ -413,7 +415,8 @@ static void change_volume(struct play *p, int h, const struct transfer *job)
 	}
 }
 
-/* Returns false if the host has nothing to do. */
+/* Lets the host carry out the leader's orders, or fail at them. Returns false if it has nothing to
+ * do. */
 static bool work_on_orders(struct play *p, int h, int fails)
 {
 	const struct list all = list_orders(p);
@@ -467,7 +470,8 @@ static bool has_writes(uint64_t content, uint64_t wanted)
 	return (content & wanted) == wanted;
 }
 
-/* A label permits a failover to a copy, and `health` must then warn. */
+/* Starts the task on host h, and checks the data that it finds. A label permits a failover to a
+ * copy, and `health` must then warn. */
 static void start_task(struct play *p, int h)
 {
 	struct small_swarm *w = p->w;
@@ -487,7 +491,8 @@ static void start_task(struct play *p, int h)
 	write_volumes(w);
 }
 
-/* Returns true if the task has started or stopped, or a volume has changed. */
+/* Places, starts or stops the task as the scheduler would. Returns true if it has started or
+ * stopped, or a volume has changed. */
 static bool tend_task(struct play *p)
 {
 	struct small_swarm *w = p->w;

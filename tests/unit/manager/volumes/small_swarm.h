@@ -1,9 +1,9 @@
 /* small_swarm.h - three hosts, two volumes and a service, as a value that a search can copy. Pure.
  *
- * The leader is the product's own code: volume_set_step, with its translation and the scheduler's
- * pinning. After each move of the search, the leader runs until nothing changes. Hosts carry out
- * its orders only when the search lets them, so any other move can come between two steps of an
- * operation.
+ * A move is one step of the search, such as a command or a fault (enum small_action). The leader is
+ * the product's own code: volume_set_step, with its translation and the scheduler's pinning. After
+ * each move, the leader runs until nothing changes. Hosts carry out its orders only when the search
+ * lets them, so any other move can come between two steps of an operation.
  *
  * A volume's content is the set of its writes, with one bit for each write.
  */

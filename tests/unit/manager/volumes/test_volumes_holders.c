@@ -29,8 +29,8 @@ TEST(a_holder_gets_the_name_that_its_host_has_told_together_with_its_volumes)
 	arena_done(&a);
 }
 
-/* Sets *copy to the set's copy after the report of the node that holds it. Only the copy's numbers
- * are valid. */
+/* Sets *copy to the volumes' copy as it is recorded after the report of the node that holds it.
+ * Only the copy's numbers are valid. */
 static void check_with_report(const struct node *home, const struct volume_set *set,
 			      const struct job_report *r, struct volume_copy *copy)
 {

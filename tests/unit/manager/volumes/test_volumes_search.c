@@ -122,7 +122,8 @@ static bool has_copy(const struct small_swarm *w, int v)
 	return false;
 }
 
-/* A copy may end by a fault, by a command, with its mount, or by being unpacked on a new home. */
+/* Returns true if the move m has lost a volume's copy without a valid reason. A copy may end by a
+ * fault, by a command, with its mount, or by being unpacked on a new home. */
 static bool has_dropped_copy(const struct small_swarm *before, const struct small_swarm *w,
 			     struct small_move m)
 {
@@ -208,7 +209,7 @@ static bool is_named(struct arena *a, const struct small_swarm *w, struct small_
 		 !strcmp(host, source->node_id)));
 }
 
-/* Returns 1 if at most `left` advised moves make the task run. Otherwise *stuck receives a
+/* Returns true if at most `left` advised moves make the task run. Otherwise *stuck receives a
  * message. */
 /* NOLINTNEXTLINE(misc-no-recursion): `left` limits it */
 static bool has_way_out(struct search *s, struct small_swarm w, struct arena *a, int left,
@@ -271,8 +272,8 @@ static void search_from(struct search *s, const struct small_swarm *w, int lengt
 	arena_done(&a);
 }
 
-/* The service has started, and its copy is whole. Then the managers make their backup, and `first`
- * follows. */
+/* Searches from a swarm in which the service has started with a complete copy, the managers have
+ * made their backup, and the moves in `first` were played. */
 static void search_after(int is_copied, int mounts, const struct small_move *first, size_t count)
 {
 	static const struct small_move start[] = { ACT(SMALL_SCALE, 0, 0), WORK(0), WORK(1),
@@ -357,8 +358,8 @@ TEST(data_is_safe_during_an_import)
 	SEARCH(1, 2, RUN(SET_IMPORT, 0, 1));
 }
 
-/* The returning volume then lists both volumes as its set, and the other volume lists only
- * itself. */
+/* The returning volume's record then says that both volumes move together, while the other volume's
+ * record lists only itself. */
 TEST(leader_rests_when_a_service_stops_while_a_lost_volume_returns_to_a_drained_home)
 {
 	static const struct small_move moves[] = { ACT(SMALL_SCALE, 0, 0),

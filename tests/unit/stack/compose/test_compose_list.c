@@ -30,7 +30,8 @@ static const char *list_projects(struct arena *a, int count, int as_tasks)
 	return quotes(a, arena_printf(a, "[%s]", text));
 }
 
-/* Only the services and the tasks get an answer, as without a leader. */
+/* Checks the output and the requests of `compose ls`. Only the lists of services and tasks are
+ * answered, as without a leader. */
 static void check_list(int projects, const char *expected)
 {
 	struct cli_fake f;

@@ -134,7 +134,8 @@ TEST(a_host_with_a_public_ipv6_address_has_clients_in_both_families)
 	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
 }
 
-/* Adds and removes the service S. Returns how often all ports became due for a review. */
+/* Adds and removes the service S. Returns how often that made a new check of the firewall's ports
+ * due. */
 static int count_port_reviews(const char *record)
 {
 	const char *records[] = { record, "{\"id\":\"S\"}" };

@@ -1,5 +1,5 @@
-/* A move's target reports its preliminary copy (the draft) as ready, and the leader then stops the
- * tasks. */
+/* Plays a move's target that fetches a preliminary copy (the draft), and unpacks it with the result
+ * `err`. Once the target reports the draft as ready, the leader stops the tasks. */
 #include "unit.h"
 #include "worker_rig.h"
 

@@ -131,7 +131,8 @@ TEST(a_list_that_began_before_a_change_ended_is_repeated_and_always_sent)
 
 /* ---- checks and changes ---- */
 
-/* A first start also waits for a list that has begun after its check. */
+/* Ends the worker's jobs that list its volumes. A task's first start also waits for such a job if
+ * it has begun after the volume's check. */
 static void end_open_lists(struct rig *r)
 {
 	while (rig_end_list(r, ""))
@@ -500,7 +501,8 @@ TEST(a_prune_waits_for_the_first_assignment)
 
 #define ARCHIVE_ID "abcdefghijklmnopqrstuvwxy"
 
-/* Returns the id of the job and of its connection; 0 if none has started. */
+/* Orders an export or import. Returns the id of the job and of its connection, or 0 if no job has
+ * started. */
 static uint64_t order_rig_archive(struct rig *r, const char *id, int action)
 {
 	struct transfer_message x = { .action = action };

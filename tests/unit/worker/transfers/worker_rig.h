@@ -41,7 +41,7 @@ struct rig {
 	struct task_status statuses[10];
 	struct buf lists; /* "NAME:GENERATION ", with a line break after each whole list */
 	int pieces, gave_up;
-	uint64_t asks_images; /* the last such question */
+	uint64_t asks_images; /* the worker's last question about images */
 	const char *copy_err;
 	int drafts; /* the number of drafts reported as ready */
 	struct restic_report backup; /* the last backup report */

@@ -89,7 +89,7 @@ static void add_typed(char type, const char *path, const char *content)
 	patch_header(header, TYPE_AT, (struct slice){ &type, 1 });
 }
 
-/* records: "KEY=VALUE", each with 7 to 95 bytes, separated by '|'. */
+/* Adds a pax header. `records` has "KEY=VALUE" items of 7 to 95 bytes each, separated by '|'. */
 static void add_records(const char *records)
 {
 	const char *text = "";

@@ -1,5 +1,5 @@
-/* A folder of copies: packs, generations, and what a failure leaves behind. Each job runs as a
- * process. */
+/* Tests the folder that stores a volume's copy: its pack files, its generations, and what a failure
+ * leaves behind. Each job runs as a process. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -79,7 +79,8 @@ static void job_reads(void)
 	}
 }
 
-/* Returns the job's error code. */
+/* Runs the job in a new process, on the blocks numbered from `first` up to `end`. Returns its error
+ * code. */
 static int run_on_blocks(void (*job)(void), int first, int end)
 {
 	pid_t pid = fflush(stdout) == 0 ? fork() : -1;
@@ -110,7 +111,8 @@ static void remove_block_folder(void)
 	scratch_remove(folder);
 }
 
-/* Also stops the clock, because a pack is closed after some time. */
+/* Creates the folder for the blocks. Also stops the clock, because a pack file is closed after some
+ * time. */
 static void make_block_folder(void)
 {
 	order = (struct transfer){ .action = TRANSFER_SEND, .slot = "slot", .generation = 7 };
@@ -216,7 +218,7 @@ TEST(a_manifest_has_its_golden_bytes)
 	CHECK_INT(run_on_blocks(job_reads_manifest, 0, MANY), 0);
 }
 
-/* Keeps blocks of the last copy, as a capture does for files that have not changed. */
+/* Keeps blocks of the last copy, as a new copy does for files that have not changed. */
 static void job_keeps_old_blocks(void)
 {
 	struct buf out;

@@ -340,7 +340,8 @@ static void wait_until_settled(void)
 		(void)poll(NULL, 0, (int)((end_ns - clock_wall_ns()) / 1000000 & 0xfff));
 }
 
-/* The working directory is both the copy's folder and the one above the volume. */
+/* Sets up one case in the folder, which becomes the working directory. It holds the copy, and the
+ * volume as its subfolder "v". */
 static void begin_case(const char *folder)
 {
 	static const char *name = "data";
@@ -557,7 +558,8 @@ static const char *draw_path(void)
 			    rng_below(&idle.rng, NAMES));
 }
 
-/* Returns false if the path has no file. */
+/* Rewrites one byte of the file; with hides_time, it keeps the mtime. Returns false if the path has
+ * no file. */
 static bool rewrite_byte(const char *path, bool hides_time)
 {
 	const int fd = open(path, O_RDWR | O_NOFOLLOW | O_NONBLOCK);
@@ -578,7 +580,8 @@ static bool rewrite_byte(const char *path, bool hides_time)
 	return has_byte;
 }
 
-/* Returns false if the drawn paths do not allow the drawn change. */
+/* Makes one random change in the volume. Returns false if the drawn paths do not allow that
+ * change. */
 static bool try_random_change(void)
 {
 	const char *path = draw_path(), *other = draw_path();
@@ -663,7 +666,8 @@ static void change_between_rounds(void)
 		wait_until_settled();
 		(void)run_round();
 		REQUIRE(run_round() || !may_be_idle);
-		/* The later changes follow a capture within a tick of the file system's clock. */
+		/* Make the later changes right after a copy, within one tick of the file system's
+		 * clock. */
 		for (uint64_t left = 1 + rng_below(&idle.rng, 4); left; left--) {
 			while (!try_random_change())
 				continue;

@@ -1,4 +1,4 @@
-/* How the target of a move handles offers. */
+/* How the target of a volume's move handles the list of files that the source offers. */
 #include <sys/stat.h>
 #include "applets/daemon/transfer/copies/move_offer.h"
 #include "base/err.h"
@@ -41,7 +41,8 @@ static void put_block_record(const char *hash)
 	buf_add(&offer, hash, SHA256_LEN);
 }
 
-/* The base has the file `idle` with this block, and the offer begins with the volume. */
+/* Starts a test. The target's earlier copy has the file `idle` with this block, and the offer
+ * begins with the volume's root folder. */
 static void begin_offers(const char *hash)
 {
 	struct manifest_entry e = idle;

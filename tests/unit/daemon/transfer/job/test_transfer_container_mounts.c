@@ -38,7 +38,7 @@ static void mount_with_file(const char *path)
 	scratch_write(arena_printf(&tested.job.arena, "%s/guest", path), "1", 1);
 }
 
-/* Returns the job's error code. */
+/* Runs the case in a process with its own mounts, and returns the job's error code. */
 static int run_mount_case(void (*run)(void))
 {
 	char folder[SCRATCH_PATH];
@@ -67,7 +67,8 @@ static int run_mount_case(void (*run)(void))
 	return WIFEXITED(status) ? -WEXITSTATUS(status) : 1;
 }
 
-/* Returns the folder's identity. */
+/* Acts as if a container starts that will mount something on the bound folder. Returns the folder's
+ * identity. */
 static uint64_t start_mounter(void)
 {
 	const struct job_volume v = folders_find(&tested.volumes, bound);
@@ -111,7 +112,8 @@ TEST(a_mount_in_the_place_of_a_vanished_disk_is_no_containers)
 	CHECK_INT(run_mount_case(exchange_disk), 0);
 }
 
-/* proc stands for each type that is neither FUSE nor in memory. */
+/* Mounts disks after the container's start. proc stands for every file system type that is neither
+ * FUSE nor in memory. */
 static void mount_late_disks(void)
 {
 	const uint64_t identity = start_mounter();

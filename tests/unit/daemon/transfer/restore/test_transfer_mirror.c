@@ -80,7 +80,8 @@ static const char *random_tree_path(void)
 	return path;
 }
 
-/* Many of these fail, because the names are missing or of another kind. */
+/* Makes a random change in the volume. Many changes fail, because their paths are missing or of
+ * another file type. */
 static void change_at_random(void)
 {
 	static const char acl[] =

@@ -12,7 +12,7 @@ enum { JOBS = 4, ROUNDS = 10 };
 
 static struct job_run tested; /* in the process of a job */
 
-/* Starts its work when the pipe `gate` closes. */
+/* Acts as a job that looks up the folder's record. It starts when the pipe `gate` closes. */
 static _Noreturn void find_folder_as_job(const char *folder, const int gate[2])
 {
 	struct transfer x = { .action = TRANSFER_EXPORT };

@@ -54,7 +54,8 @@ static void begin_claims_swarm(const char *labels)
 	set_claims_swarm(labels);
 }
 
-/* Leaves all services as 0.3 has stored them: without turns, and without has_new_nodes. */
+/* Leaves all services as 0.3 stored them: without claim_turn, which orders their claims on host
+ * names, and without has_new_nodes. */
 static void forget_all_turns(void)
 {
 	for (struct map_entry *e = state_first(&fake.state, OBJECT_SERVICE); e; e = map_next(e)) {
@@ -515,7 +516,8 @@ TEST(routers_step_aside_only_at_the_port_that_a_service_takes)
 	CHECK(does_health_say("other publishes port 80") && does_health_say("web.r.traefik"));
 }
 
-/* Returns -1 if the index has an outdated object. */
+/* Returns the number of services in the state's index of routed services, or -1 if the index has an
+ * outdated object. */
 static int count_routed_services(void)
 {
 	int count = 0;

@@ -67,7 +67,8 @@ static const struct service *find_heirs_service(const char *name)
 	return state_find_name(&heirs.api.state, OBJECT_SERVICE, name);
 }
 
-/* The part of the name before '_' is the stack; a name without '_' is outside stacks. */
+/* Returns a service's spec as JSON. The part of the name before '_' is its stack; a name without
+ * '_' is outside stacks. */
 static const char *write_heirs_spec(const char *name, const char *labels, const char *more)
 {
 	const char *json = strchr(name, '_') ? TEXT("\"com.docker.stack.namespace\":\"%.*s\"",
@@ -87,7 +88,8 @@ static const char *write_heirs_spec(const char *name, const char *labels, const 
 		    name, json, more);
 }
 
-/* Every other request is a batch, as from `up` or `stack deploy`. Returns the answer. */
+/* Creates or updates the service, and returns the answer. Every other request is a batch, as from
+ * `up` or `stack deploy`. */
 static const char *send_heirs_spec(const char *name, const char *query, const char *spec)
 {
 	const struct service *s = find_heirs_service(name);
@@ -263,7 +265,7 @@ TEST(no_more_specific_route_of_any_service_or_stack_passes_a_restriction)
 			/* A port's limit holds for all its routes, whichever one sets it. */
 			if (!(r->traits & RESTRICTION_GUARDS) || r->traits & RESTRICTION_OF_PORT)
 				continue;
-			/* Each swarm has its own arena. */
+			/* Copy the text, because each new swarm of the test has its own arena. */
 			const char *text = TEXT("%s%s", cases[i][0], write_restriction(r));
 
 			memcpy(site, text, strlen(text) + 1);

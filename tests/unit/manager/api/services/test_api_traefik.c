@@ -127,7 +127,7 @@ TEST(traefik_routes_follow_the_middleware_of_another_service)
 	end_routing_swarm();
 }
 
-/* Leaves the service as an upgrade does: no deploy has marked it. */
+/* Leaves the service as an upgrade does: without the flags that a deploy by this version sets. */
 static void remove_deploy_marks(const char *name)
 {
 	struct service s = *routed_service(name);

@@ -1,4 +1,4 @@
-/* The reader of an engine's log: its messages become whole lines, wherever the pieces end. */
+/* The reader of an engine's log: its messages become whole lines, wherever the stream is split. */
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/streams/log_lines.h"
