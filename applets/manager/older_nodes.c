@@ -43,7 +43,8 @@ void older_nodes_hold(struct older_nodes *o, const char *node_id, struct address
 
 	if (!n) {
 		n = mem_new(sizeof(*n));
-		(void)map_set(&o->all, slice_of(node_id), n); /* it replaces nothing */
+		/* the map has no entry for this node yet */
+		(void)map_set(&o->all, slice_of(node_id), n);
 	}
 	n->session = session;
 	n->is_told = n->is_restarting;
@@ -80,7 +81,8 @@ bool older_nodes_refuse(struct older_nodes *o, const struct state *s, const char
 
 	if (!n || !stored)
 		return false;
-	/* Until a description comes, the node may just have been upgraded. */
+	/* Do not refuse the node before its description shows its version, because it may just have
+	 * been upgraded. */
 	if (!report->description && !n->is_told)
 		return false;
 	if (!n->is_logged)

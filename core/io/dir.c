@@ -70,7 +70,7 @@ int dir_next(struct dir *d)
 		if (strcmp(r->name, ".") != 0 && strcmp(r->name, "..") != 0)
 			return 1;
 	}
-	(void)dir_close(d); /* it keeps the error */
+	(void)dir_close(d); /* d->error keeps the error for the caller */
 	return 0;
 }
 
@@ -171,7 +171,7 @@ static int enter_entry(struct tree_walk *w)
 
 	if (result != DIR_SKIP)
 		return result;
-	(void)dir_close(&w->levels[w->depth--].names); /* the visitor needs no names */
+	(void)dir_close(&w->levels[w->depth--].names); /* the visitor skips this folder's content */
 	return 0;
 }
 

@@ -23,7 +23,8 @@ END
 		--customize-hook="sh $LAB_TMP/archive \"\$1\" '$4'" && echo "$3: $4" >"$LAB_ROOT/opt/offered"
 }
 
-# bare_boot N: starts N hosts of that system, whose apt uses its archive.
+# bare_boot N: starts N hosts from the system that bare_system has built. Their apt uses the package
+# archive in /opt/archive.
 bare_boot() {
 	local i
 	"$LAB" down && "$LAB" up "$1" || return

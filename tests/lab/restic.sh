@@ -76,9 +76,9 @@ folder_start() {
 	mkdir -p "$DESTINATION"
 }
 
-# `offsite` runs that command on host 1. offsite_enable turns on backups to the destination that was
-# started last. offsite_is_idle [I] succeeds if the backup run has ended, according to host 1 or
-# host I.
+# offsite COMMAND ARG...: runs `swarmbox offsite COMMAND` on host 1. offsite_enable turns on backups
+# to the destination that was started last. offsite_is_idle [I] succeeds if the backup run has
+# ended, according to host 1 or host I.
 offsite() { sb 1 offsite "$1" -q "${@:2}"; }
 offsite_enable() { offsite enable ${CREDENTIALS:+--credentials "$CREDENTIALS"} "$@" "$DESTINATION"; }
 offsite_is_idle() {

@@ -8,7 +8,7 @@ struct bridge_net {
 	struct bridge_net *next;
 	char name[TEXT];
 	char id[32]; /* the swarm's id of the network */
-	char subnet[IP_TEXT_MAX], gateway[IP_TEXT_MAX]; /* of IPv4 */
+	char subnet[IP_TEXT_MAX], gateway[IP_TEXT_MAX]; /* the network's IPv4 subnet and gateway */
 	int is_internal;
 	int is_miscounted; /* removal fails with "has active endpoints" until the engine restarts */
 };

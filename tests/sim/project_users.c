@@ -41,9 +41,11 @@ static const char *const dependencies[MEMBERS] = {
 
 /* What the operator's files say about a service. */
 static struct shape {
-	const char *need, *shared; /* words of projects.h, or NULL */
+	/* what it needs of its host, and what it shares with other services: words as in
+	 * projects.h, or NULL */
+	const char *need, *shared;
 	const char *data; /* a volume or a folder, or NULL */
-	const char *excluded; /* a hostname, or NULL */
+	const char *excluded; /* a hostname that a constraint excludes, or NULL */
 	const struct host *origin;
 	uint64_t replicas;
 	int has_copy, starts_first, joins_network;
@@ -52,7 +54,9 @@ static struct shape {
 } shapes[MEMBERS];
 
 static uint64_t followed_us;
-static int are_plain; /* few services have needs or constraints, so that more moves succeed */
+/* in this run, few services have host-dependent settings or constraints, so that more moves
+ * succeed */
+static int are_plain;
 
 void project_users_plan(struct sim *sim)
 {
@@ -64,7 +68,8 @@ void project_users_plan(struct sim *sim)
 	are_plain = rng_chance(&sim->rng, 1, 2);
 	p->workers = p->hosts == 1 ? 3 : 1;
 	p->faults_us = sim_between(sim, 60, p->hosts == 1 ? 180 : 80) * SECOND;
-	/* Hosts that fail all the time would exempt all neighbours from the checks. */
+	/* In half of the runs, turn most faults off. The checks of services that must share a host
+	 * skip failing hosts, and so would never apply if hosts failed all the time. */
 	if (rng_chance(&sim->rng, 1, 2)) {
 		sim->options[OPT_ERROR] = sim->options[OPT_HANG] = sim->options[OPT_CRASH] = 0;
 		sim->options[OPT_DISK_DIES] = sim->options[OPT_SESSION] = 0;
@@ -255,7 +260,8 @@ static int draw_member(struct sim *sim)
 	return (int)rng_below(&sim->rng, MEMBERS);
 }
 
-/* `up` sends a project's services at once, or one after the other. */
+/* Schedules the deploys of all services in the project of `of_member`. As with `up`, they are sent
+ * either almost at once, or over several seconds. */
 static void deploy_project(struct sim *sim, int of_member, uint64_t in_us)
 {
 	const uint64_t within_ms = is_one_of(sim, 2) ? 20 : 3000;
@@ -533,8 +539,9 @@ static bool needs_its_host(const struct shape *s)
 	return s->need && *s->need != 'e';
 }
 
-/* Returns true if the operator has done something for a service that waits. A service with neither
- * a constraint nor a neighbour elsewhere must run without that. */
+/* Acts as the operator for a waiting service that must share a host with a service elsewhere: moves
+ * its data, or redeploys it with a constraint. Returns false if neither applies; the service must
+ * then start without help. */
 static bool take_way_out(struct sim *sim, int member)
 {
 	const unsigned hosts =
@@ -600,7 +607,7 @@ void project_users_answer(struct sim *sim, const char *warning)
 	rest = slice_skip(rest, strlen(command));
 	const struct slice project = slice_cut(&rest, ' ');
 
-	(void)slice_cut(&rest, ' '); /* the verb */
+	(void)slice_cut(&rest, ' '); /* skip the word "move" */
 	const struct slice name = slice_cut(&rest, '\'');
 
 	/* A host that has joined again shares its name with its former node. */
@@ -648,8 +655,8 @@ static unsigned hosts_of_member(const struct sim *sim, int member)
 	return check_affinity_hosts(sim, find_member(sim, member)->meta.id);
 }
 
-/* The services with one replica and no needs must run on one host. If the project's data is on one
- * host, it must be the same host. */
+/* Checks that the project's services with one replica and no host-dependent settings run on one
+ * host. If the project's data is on one host, it must be the same host. */
 static void check_gathered(struct sim *sim, int member)
 {
 	unsigned singles = 0, data = 0;
@@ -693,8 +700,9 @@ static bool is_copied(const struct sim *sim, int member)
 	return shapes[member].data && has_copy;
 }
 
-/* Returns a bit for each service that must keep running without that host. Services that must share
- * a host with a copied service do not count, unless they have a constraint. */
+/* Returns a bit for each service that runs on `host`, and must keep running if that host is lost.
+ * Services that must share a host with a copied service do not count, unless they have a
+ * constraint. */
 static unsigned find_survivors(const struct sim *sim, const struct host *host)
 {
 	unsigned survivors = 0;
@@ -712,7 +720,8 @@ static unsigned find_survivors(const struct sim *sim, const struct host *host)
 	return survivors;
 }
 
-/* Returns true if the member's project has data, and no label shortens the wait for its home. */
+/* Returns true if the project of the service `member` has data, but no failover copy. Such a
+ * project may wait for its home node. */
 static bool may_await_home(const struct sim *sim, int member)
 {
 	int has_data = 0, has_copy = 0;

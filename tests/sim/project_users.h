@@ -20,7 +20,7 @@ void project_users_rest(struct sim *sim);
 void project_users_follow(struct sim *sim);
 /* Phase 2: runs the `compose move` that a warning of `health` names. */
 void project_users_answer(struct sim *sim, const char *warning);
-/* Ends a run in which all is well: checks that the projects can be gathered, and that they go on
- * when a worker is lost for good. */
+/* Ends a simulation run in which the swarm is healthy. Checks that each project's services can be
+ * brought onto one host, and that the projects keep running when a worker is lost permanently. */
 void project_users_drill(struct sim *sim);
 #endif

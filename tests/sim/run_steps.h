@@ -7,7 +7,7 @@
  * effect, but gets no answer. Then the command dies or, with "link", continues without a
  * connection. */
 void run_steps_lose_client(struct scenario *s, char *const *args);
-/* Leaves only the output of commands to compare. */
+/* Hides events from the scenario's transcript, so that only the output of commands is compared. */
 void run_steps_hide_events(struct scenario *s, char *const *args);
 /* args: a seed. Engines, jobs and disks take random times, in place of their shortest. */
 void run_steps_draw_times(struct scenario *s, char *const *args);

@@ -16,7 +16,8 @@ static void end_slow_stop(struct sim *sim, struct happening *h)
 	}
 }
 
-/* The engine sends SIGKILL when the grace period ends, and gives up only later. */
+/* Plays the SIGKILL that the engine sends to a hanging container when the grace period ends. The
+ * container survives, and the engine gives up only later. */
 static void kill_in_vain(struct sim *sim, struct happening *h)
 {
 	(void)sim;

@@ -95,7 +95,8 @@ static bool has_newer_copy(const struct host *host, const struct effect_transfer
 	return copy && copy->generation > job->what->generation;
 }
 
-/* Returns true if the engine has lost a volume that a copy has. */
+/* Returns true if the host's engine has lost one of the transfer's volumes, although a copy of that
+ * volume was made. */
 static bool has_lost_content(const struct host *host, const struct transfer *x)
 {
 	const struct content_copy *own = contents_copy(host, x->slot);
@@ -459,7 +460,8 @@ static bool is_volume_unchanged(struct host *host, const struct transfer *x, con
 	return is_same_content(&now, content_in_copy(contents_copy(host, x->slot), name));
 }
 
-/* Tells the judge of a confirmed idle copy as if its node had just received it again. */
+/* Records that the stored copy of an idle volume was confirmed as current. The simulator's checker
+ * (the judge) is told that the copy's node has just received the copy again. */
 static void show_confirmation(struct host *home, const struct idle_copy *c, uint64_t began_us)
 {
 	struct sim *sim = home->sim;

@@ -12,7 +12,8 @@
 /* TRANSFER_FETCH: stores the received copy. */
 [[nodiscard]] int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
 				      const struct content_copy *copy);
-/* Any other action. TRANSFER_LIST appends its result to out. */
+/* Runs a job with any action that has no function of its own here. TRANSFER_LIST appends its result
+ * to out. */
 [[nodiscard]] int volume_jobs_run(struct host *host, const struct effect_transfer *job,
 				  struct buf *out);
 /* Returns true if the host has no files at a tie's path that must have some. A tie is a host path
@@ -22,7 +23,7 @@ bool volume_jobs_lack_files(const struct host *host, const struct transfer *x);
 bool volume_jobs_is_same(const struct content_copy *a, const struct content_copy *b);
 /* Returns true if the host could not unpack the copy of that transfer. */
 bool volume_jobs_has_obstacle(const struct host *host, const struct transfer *x);
-/* Runs TRANSFER_COMPARE, whose job has begun at that time. */
+/* Runs TRANSFER_COMPARE. began_us is the time at which its job began. */
 void volume_jobs_compare(struct host *host, const struct transfer *x, uint64_t began_us,
 			 struct buf *out);
 /* Runs TRANSFER_DISCARD, but only for a volume's own content. 0, or an error with msg. */

@@ -131,7 +131,8 @@ struct slice netview_filters(struct arena *a, struct slice target)
 {
 	struct slice text = SLICE("");
 
-	(void)http_query_find(read_view_request(a, target).query, "filters", a, &text); /* or "" */
+	/* without the parameter, `text` stays empty */
+	(void)http_query_find(read_view_request(a, target).query, "filters", a, &text);
 	return text;
 }
 
@@ -203,7 +204,7 @@ static struct slice target_with(struct arena *a, const struct view_request *r, c
 	struct view_text t;
 	char separator = '?';
 
-	(void)begin_view_text(&t); /* only its buffer */
+	(void)begin_view_text(&t); /* only t.bytes is needed, and not the JSON writer */
 	buf_add_slice(&t.bytes, r->path);
 	for (struct slice rest = r->query; rest.len;) {
 		struct slice parameter = slice_cut(&rest, '&');
@@ -382,7 +383,8 @@ static void write_listed_ports(struct json_writer *w, const struct json *own,
 	for (const struct json *e = json_first(own); e; e = json_next(e)) {
 		uint64_t target = 0;
 
-		(void)json_to_u64(json_get(e, "PrivatePort"), &target); /* on failure, 0 */
+		/* without a valid port, `target` stays 0 */
+		(void)json_to_u64(json_get(e, "PrivatePort"), &target);
 		if (json_get(e, "PublicPort") ||
 		    !find_port_to(map, map->ports, target, json_string(json_get(e, "Type"))))
 			json_write_node(w, e);

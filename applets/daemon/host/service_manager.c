@@ -41,7 +41,8 @@ void service_manager_unit_of(pid_t pid, char unit[UNIT_NAME_MAX])
 	(void)snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)pid);
 	buf_init(&groups, GROUPS_TEXT_MAX);
 	if (service_manager_is_systemd())
-		(void)file_read(path, GROUPS_TEXT_MAX, &groups, NULL); /* on failure, no lines */
+		/* after a failure `groups` is empty, and so is `unit` */
+		(void)file_read(path, GROUPS_TEXT_MAX, &groups, NULL);
 	for (struct slice rest = buf_slice(&groups); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n');
 		struct slice last = line;
@@ -98,7 +99,7 @@ bool service_manager_wants(const char *unit)
 	 * unit that waits for its restart. */
 	(void)run_systemctl((const char *[]){ "is-active", unit, NULL }, output);
 	buf_init(&state, UNIT_NAME_MAX);
-	(void)child_output_end(output, &state); /* else it is empty */
+	(void)child_output_end(output, &state); /* after a failure, `state` is empty */
 	bool is_wanted = slice_is(buf_slice(&state), "active\n") ||
 			 slice_is(buf_slice(&state), "activating\n");
 
@@ -206,7 +207,8 @@ static bool is_in_group_of_procd(void)
 	bool is_found = false;
 
 	buf_init(&groups, GROUPS_TEXT_MAX);
-	(void)file_read("/proc/self/cgroup", GROUPS_TEXT_MAX, &groups, NULL); /* or no lines */
+	/* after a failure, `groups` is empty */
+	(void)file_read("/proc/self/cgroup", GROUPS_TEXT_MAX, &groups, NULL);
 	for (struct slice rest = buf_slice(&groups); rest.len && !is_found;)
 		is_found = slice_has_prefix(slice_cut(&rest, '\n'), "0::/services/");
 	buf_done(&groups);

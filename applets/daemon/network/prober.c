@@ -44,7 +44,8 @@ static void on_probe_answered(struct loop_watch *w, uint32_t events)
 	int error = 0;
 
 	(void)events;
-	(void)getsockopt(w->fd, SOL_SOCKET, SO_ERROR, &error, &size); /* it is a socket */
+	/* this cannot fail, because w->fd is a socket */
+	(void)getsockopt(w->fd, SOL_SOCKET, SO_ERROR, &error, &size);
 	if (!error)
 		o->probe->outcome = PROBE_ACCEPTED;
 	else if (error == ECONNRESET ||
@@ -144,7 +145,8 @@ void prober_next_round(struct prober *t, struct loop *l, const struct data_plane
 	end_open_probes(t);
 	connectivity_probes_judge(probes);
 	if (d->nodes.node_count > 1 && data_plane_is_needed(d))
-		(void)probe_listen(t->probe, l, NULL); /* on failure, only invitations are lost */
+		/* If this fails, the node only misses other nodes' PROBE_INVITE messages. */
+		(void)probe_listen(t->probe, l, NULL);
 	probes->pace.is_invited |= t->probe->is_invited;
 	t->probe->is_invited = false;
 	connectivity_probes_plan(probes, d);

@@ -4,7 +4,7 @@
 #include "applets/daemon/network/frame_probe.h"
 #include "applets/daemon/network/probe.h"
 
-/* Zeroed at first. */
+/* The node's connectivity probes and their sockets. Zero it before the first use. */
 struct prober {
 	/* set by the caller; sends and receives the PROBE_INVITE messages between nodes */
 	struct probe *probe;

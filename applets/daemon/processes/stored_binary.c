@@ -55,7 +55,7 @@ void stored_binary_set_failed(const char *data_dir, bool has_failed)
 	char path[FILE_PATH_MAX];
 
 	path_of_binary(data_dir, ".failed", path);
-	/* An error only makes the commands' version differ from the daemon's. */
+	/* Errors are ignored: at worst, commands run another version than the daemon does. */
 	if (has_failed)
 		(void)file_write(path, SLICE(""), 0600, FILE_VOLATILE, NULL);
 	else

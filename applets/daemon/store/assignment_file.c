@@ -97,7 +97,8 @@ int assignment_file_write(const struct folder *f, const struct seal_key *master,
 		err = seal_assignments(f, &key, text, msg);
 	mem_wipe(&key, sizeof(key));
 	if (err < 0)
-		(void)assignment_file_wipe(f, NULL); /* the first error is reported */
+		/* report the write's error, not that of the wipe */
+		(void)assignment_file_wipe(f, NULL);
 	return err;
 }
 
@@ -128,7 +129,8 @@ int assignment_file_wipe(const struct folder *f, struct errmsg *msg)
 	const int fd = folder_file_open(f, SALT_FILE);
 
 	if (fd >= 0)
-		(void)renew_salt(f, fd, NULL); /* a full disk may refuse; the files go even so */
+		/* This may fail on a full disk; the files are removed anyway. */
+		(void)renew_salt(f, fd, NULL);
 	folder_abandon(f, TEXT_FILE);
 	int err = folder_remove(f, TEXT_FILE, msg);
 

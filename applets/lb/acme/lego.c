@@ -1,4 +1,5 @@
-/* Implements lego.h. Providers' errors quote requests and answers, and so their tokens. */
+/* Implements lego.h. The errors of DNS providers quote their requests and answers, including
+ * tokens. So the secret's values are hidden in all that is shown of lego's log. */
 #include "applets/lb/acme/lego.h"
 #include <stdckdint.h>
 #include <stdio.h>
@@ -17,12 +18,13 @@ enum { STATUS_TOO_OLD = 64 }; /* the exit status of the script below for an old 
 #define LOG_GET_WAITS  "retrying request"
 #define LOG_CNAME      "dns01: Found CNAME entry."
 #define LOG_END	       "Error"
-/* Parts of an error. Only the type of the authority's error is a code (RFC 8555, 6.7). */
+/* Substrings that identify the parts of lego's error texts. Only the first is a stable code: the
+ * type of the authority's error (RFC 8555, 6.7). */
 #define ERROR_LIMITED " :: urn:ietf:params:acme:error:rateLimited :: "
 #define ERROR_CAUSES  "one or more domains had a problem: "
 
-/* The official image has /lego. The script detects an old lego by its help text, because a build
- * may lack a version number. */
+/* The script that runs lego. It adds / to the PATH, because the official image has the program at
+ * /lego. It detects an old lego by its help text, because a build may lack a version number. */
 static const char lego_script[] =
 	"set -e; PATH=$PATH:/; cd /tmp; help=$(lego --help)\n"
 	"case $help in *--log.format*) ;; *) exit 64 ;; esac\n"
@@ -234,7 +236,8 @@ static int64_t parse_lego_duration_ns(struct slice text)
 	return ckd_add(&sum, ns, (int64_t)days * DAY_SECONDS * SECOND_NS) ? 0 : sum;
 }
 
-/* lego may sleep briefly for a busy authority, but not for a rate limit. */
+/* Handles lego's announcement that it will sleep for `ns`. A short sleep for a busy authority is
+ * allowed. For a long sleep or a rate limit, sets lego->told_s, so that the caller stops lego. */
 static void take_lego_sleep(struct lego *lego, struct slice reason, int64_t ns)
 {
 	const int64_t sleep_s = ns > 0 ? ((ns - 1) / SECOND_NS) + 1 : 1; /* rounded up */

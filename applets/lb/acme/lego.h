@@ -23,7 +23,9 @@ struct lego {
 	struct labels hidden; /* the secret's values to hide in the log, by name */
 	struct errmsg said; /* the last entry of lego's log */
 	struct errmsg alias; /* the last CNAME target that lego followed, or "" */
-	uint32_t told_s; /* seconds that lego has begun to sleep, or 0; if set, stop lego */
+	/* the length in seconds of a sleep that lego has begun and that is not allowed, or 0; if it
+	 * is set, the caller must stop lego */
+	uint32_t told_s;
 };
 
 struct lego_order {

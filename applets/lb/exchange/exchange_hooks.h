@@ -21,8 +21,8 @@ struct lb_middleware {
 	/* Acts on the final head, also of lb's own answers, and also if `request` was not called.
 	 * To change the body's length, clear head->has_length. */
 	void (*response)(struct lb_exchange *x, struct http_message *head);
-	/* Acts on each piece of that response, the first one after `response`. May point
-	 * piece->data to its own bytes, which must last until its next call. */
+	/* Acts on each piece of the response; the first call comes after the `response` hook. May
+	 * point piece->data to its own bytes, which must last until its next call. */
 	void (*body)(struct lb_exchange *x, struct http_piece *piece);
 	/* Frees its part of x->notes; called only if that is not NULL. */
 	void (*end)(struct lb_exchange *x);

@@ -3,7 +3,8 @@
 #include "applets/lb/middleware/path_rule.h"
 #include "applets/lb/routing/normal_path.h"
 
-/* Returns 1 with the new text in rule->out, else 0 or ERR_LIMIT. A redirect must change the URL. */
+/* Applies the rule to one spelling of the path. Returns 1 with the new text in rule->out, else 0 or
+ * ERR_LIMIT. A redirect that leaves the URL unchanged counts as no match. */
 static int replace_spelling(const struct path_rule *rule, struct slice path, const char *below)
 {
 	struct slice text =

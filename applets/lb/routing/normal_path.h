@@ -16,9 +16,11 @@
 
 /* Which characters stay percent-encoded. */
 enum normal_form {
-	NORMAL_DECODED, /* none, so "%2F" is a slash: for conditions */
-	NORMAL_RESERVED, /* the reserved ones and '%': as Traefik's rules see a path */
-	NORMAL_ENCODED, /* all but the unreserved ones: for redirects and other servers */
+	NORMAL_DECODED, /* no character, so "%2F" is a slash; used for the conditions of routes */
+	/* the reserved characters and '%'; this is how Traefik's rules see a path */
+	NORMAL_RESERVED,
+	/* all but the unreserved characters; used in redirects and for other servers */
+	NORMAL_ENCODED,
 };
 
 enum { NORMAL_CODE = 256 }; /* is added to a character that the form encodes */

@@ -37,7 +37,7 @@ struct hook {
 	/* if 0, the step runs only for replica 1, or for each task of a global service */
 	int per_replica;
 	/* A patch (merge_patch.h) for all other settings of a TaskSpec. It is at least "{}" if the
-	 * step has mounts, secrets or configs, or one of the following members. */
+	 * step has mounts, secrets or configs, or sets `network` or `pull`. */
 	struct slice overrides;
 	/* a network of the engine, or NULL for the task's network and addresses */
 	const char *network;

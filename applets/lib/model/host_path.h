@@ -9,7 +9,7 @@
 bool host_path_is_within(const char *path, const char *folder);
 /* Returns true for a system path that is separate on each host, such as /dev or /var/log. */
 bool host_path_is_of_system(const char *path);
-/* Returns true for a path that a boot may empty. */
+/* Returns true for a path whose content may not survive a reboot, such as one in /run or /tmp. */
 bool host_path_is_volatile(const char *path);
 /* Returns true if the name at the path's end is that of a socket. */
 bool host_path_is_socket(const char *path);

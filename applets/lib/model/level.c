@@ -96,7 +96,8 @@ static void walk_struct(const struct table *table, const char *in, struct level_
 			walk_labels(at, need);
 		else if (f->kind == FIELD_STRUCT || f->kind == FIELD_FLAT)
 			walk_struct(f->table, at, need);
-		else if (f->kind == FIELD_POINTER && *(const char *const *)at) /* it may be NULL */
+		/* An optional struct is skipped if its pointer is NULL. */
+		else if (f->kind == FIELD_POINTER && *(const char *const *)at)
 			walk_struct(f->table, *(const char *const *)at, need);
 		for (uint32_t i = 0; f->kind == FIELD_LIST && i < list->count; i++)
 			walk_struct(f->table, (const char *)list->items + i * f->table->size, need);

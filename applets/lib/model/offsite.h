@@ -39,10 +39,10 @@ enum { OFFSITE_DEADLINE_S = 12 * 3600 };
 
 /* The source from which a database with a dump is restored. */
 enum offsite_from {
-	OFFSITE_FROM_BEST, /* its volumes; its dump if the backup lacks them */
+	OFFSITE_FROM_BEST, /* its volumes, or its dump if the backup lacks the volumes */
 	OFFSITE_FROM_VOLUMES,
 	OFFSITE_FROM_DUMP,
-	OFFSITE_FROM_EITHER, /* its volumes; its dump if it does not start on them */
+	OFFSITE_FROM_EITHER, /* its volumes, or its dump if the database does not start on them */
 };
 
 struct offsite_settings {
@@ -62,7 +62,7 @@ struct offsite_settings {
 	const char *verify_schedule; /* like `schedule`; NULL: only on request */
 };
 
-/* A node of the swarm that was lost. */
+/* A node of the lost swarm that is being recovered. */
 struct offsite_host {
 	const char *id, *name;
 	struct labels labels;
@@ -73,7 +73,7 @@ struct offsite_host {
 struct offsite_recovery {
 	struct list hosts; /* struct offsite_host */
 	uint64_t nodes; /* the restore waits until this many nodes have joined */
-	int64_t until; /* or at most until this time */
+	int64_t until; /* the latest time until which the restore waits for `nodes` */
 	int is_placed; /* the replacement nodes are chosen, so the data can be restored */
 };
 
@@ -106,7 +106,7 @@ enum verify_step {
 	VERIFY_CLEAN, /* removes that service and its volumes */
 };
 
-/* Within VERIFY_SERVICE. */
+/* The stages of one service's restore test, during the step VERIFY_SERVICE. */
 enum restore_test_stage {
 	RESTORE_TEST_RUNS,
 	RESTORE_TEST_COPIES, /* before RESTORE_TEST_RUNS: the node copies the service's binds */
@@ -149,7 +149,9 @@ struct offsite_plan {
 	const char *pending_err; /* why the last pending settings were refused, or NULL */
 	const char *key; /* the recovery key, SWMKEY-1-... */
 	uint64_t era; /* changes when the managers are restored; older jobs and requests are void */
-	int64_t since; /* older snapshots may have gone to another destination */
+	/* when the destination was set or taken over; older snapshots may be at another
+	 * destination */
+	int64_t since;
 	int64_t run_at, ended_at; /* times of the last run; ended_at is 0 while it is running */
 	uint64_t serial; /* the last run's number, from 1; 0 if no run has had a number yet */
 	int is_retry; /* the last run is a retry after a failure, so it is not retried again */
@@ -172,10 +174,12 @@ struct offsite_plan {
 	/* A user may ask for a backup of only one stack, which also saves the managers' state. Such
 	 * a run checks and prunes nothing, and the schedule and retries follow the last run of the
 	 * whole swarm. */
-	struct strings wanted_only; /* the repositories for which such a run has yet to begin */
+	/* the repositories that wait for a backup of only their stack */
+	struct strings wanted_only;
 	/* the only repository of the last run, or NULL if it saved the whole swarm */
 	const char *only;
-	int64_t swarm_run_at, swarm_ended_at; /* with `only`: see offsite_last_swarm_run */
+	/* with `only`: the times of the last run that saved the whole swarm */
+	int64_t swarm_run_at, swarm_ended_at;
 };
 
 struct offsite_span {
@@ -188,7 +192,8 @@ struct offsite_part {
 	const char *name;
 	int64_t run_at;
 	const char *err;
-	int is_needless; /* a registry has the image, or the volume has had no task yet */
+	/* it needs no backup: a registry has the image, or the volume has had no task yet */
+	int is_needless;
 	struct strings asked; /* ids of the nodes that lack the image, in this run */
 	/* id of the node that holds a local snapshot of the data for this run's upload, or NULL */
 	const char *captured_on;
@@ -212,7 +217,9 @@ struct offsite_snapshot {
 	int is_partial; /* for a snapshot of the state: its run has failed to save something */
 	uint64_t serial; /* its run's number, or 0 if 0.4 made it */
 	int64_t captured_at; /* the snapshot has no data from after this time; 0 if unknown */
-	const char *only; /* for a snapshot of the state: `only` of struct offsite_plan */
+	/* for a snapshot of the state: the only repository that its run saved, or NULL for the
+	 * whole swarm */
+	const char *only;
 };
 
 struct offsite_run_part {
@@ -277,8 +284,8 @@ struct restore_request {
 	const char *lost_home; /* id of the node that had the data instead, or NULL */
 	const char *err; /* the error of an image, which does not block the data's restore */
 	int is_spare; /* a dump that is loaded only if its database does not start on its volumes */
-	/* the database did not start on its volumes; set on the dump, and on each restored volume
-	 * that it empties */
+	/* The database did not start on its restored volumes, so its dump is loaded instead. Set on
+	 * the dump's request, and on that of each restored volume which the load empties. */
 	int is_fallback;
 	/* with is_fallback: the volume's version counter before its first import */
 	uint64_t first_generation;
@@ -301,7 +308,9 @@ struct offsite_restore {
 	int64_t awaits_services; /* run_at of the backup whose services the client creates; or 0 */
 	uint64_t failures; /* failed attempts in a recovery, which tries again */
 	int is_staged; /* a client has uploaded all data, so it does not come from a backup */
-	uint64_t era; /* with is_staged: as in struct offsite_plan, which the swarm may lack */
+	/* with is_staged: a counter like offsite_plan.era, kept here because a swarm without
+	 * backups has no plan */
+	uint64_t era;
 };
 
 struct repository {
@@ -350,7 +359,8 @@ extern const char *const offsite_outcome_names[];
 /* Reads "volumes", "dump", "either", or an empty text, which may be NULL. 0, or ERR_INVALID with
  * msg. */
 [[nodiscard]] int offsite_parse_from(const char *text, enum offsite_from *out, struct errmsg *msg);
-/* Returns OFFSITE_UNTRIED if nothing has failed, but no service has started on its data. */
+/* Returns the outcome of a repository's verification. It is OFFSITE_UNTRIED if nothing has failed,
+ * but no service has started on its data. */
 enum offsite_outcome offsite_outcome_of(const struct offsite_test_result *result);
 /* Returns the times of the last run of the whole swarm. */
 struct offsite_span offsite_last_swarm_run(const struct offsite_plan *plan);

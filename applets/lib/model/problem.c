@@ -37,7 +37,8 @@ static struct slice name_problem(struct problem_key *key, const char *kind, cons
 	char plain[PROBLEM_SUBJECT_MAX + 1];
 
 	copy_plain_text(plain, PROBLEM_SUBJECT_MAX, slice_of(subject));
-	(void)snprintf(key->text, sizeof(key->text), "%s %s", kind, plain); /* it fits */
+	/* key->text is large enough */
+	(void)snprintf(key->text, sizeof(key->text), "%s %s", kind, plain);
 	return slice_of(key->text);
 }
 

@@ -198,7 +198,7 @@ enum {
 	PROBLEMS_TEXT_MAX = 128 << 10, /* the longest output of problems_write */
 };
 
-/* Zeroed at first. */
+/* A node's list of problems. Zero it before the first use. */
 struct problems {
 	struct map items; /* read-only: struct problem values, ordered by kind and subject */
 	uint64_t changes; /* read-only: the number of changes so far */

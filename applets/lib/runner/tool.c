@@ -284,7 +284,7 @@ static const char *write_outside_script(struct arena *a, const struct tool_progr
 			    script, p->traffic ? TRAFFIC_SCRIPT : "");
 }
 
-/* Sends the script and starts the container. It uses a temporary arena, because the authorities
+/* Sends the script and starts the container. It uses a temporary arena, because the CA certificates
  * make the script large, and a job may run many programs. */
 static void start_outside_program(struct attached *s)
 {
@@ -324,7 +324,7 @@ static void take_program_output(struct attached *s, enum logmux_stream stream, s
 		const struct slice line = buf_slice(text);
 
 		if (stream == LOGMUX_STDOUT && slice_has_prefix(line, STATUS_LINE))
-			/* else -1 */
+			/* if the number is invalid, s->status stays -1 */
 			(void)slice_to_i64(slice_after(line, STATUS_LINE), &s->status);
 		else if (s->program->traffic && slice_has_prefix(line, TRAFFIC_LINE))
 			report_program_traffic(s->program, slice_after(line, TRAFFIC_LINE));
@@ -395,7 +395,8 @@ static void take_command_output(struct attached *s, enum logmux_stream stream, s
 	if (stream == LOGMUX_STDOUT && s->output_fd >= 0)
 		s->runner->write(s->runner->context, s->output_fd, bytes);
 	for (size_t i = 0; stream == LOGMUX_STDERR && i < bytes.len; i++) {
-		const char *c = &bytes.data[i]; /* an error is one line */
+		/* Replace line breaks and tabs by blanks, because an error message is one line. */
+		const char *c = &bytes.data[i];
 
 		buf_add_slice(
 			errors,

@@ -22,7 +22,8 @@ struct tool_program {
 		writable; /* path in the container -> the host's path, or a volume */
 	struct strings capabilities;
 	int is_offline; /* else it uses the host's network */
-	/* uses up the first process ids, so the program does not get its usual one */
+	/* if set, the script first uses up the lowest process ids, so that the program's id differs
+	 * from that of earlier runs */
 	int has_other_ids;
 	/* Gets each line of output, and an empty one at the start and after each silent second. */
 	void (*line)(void *context, enum logmux_stream stream, struct slice line);

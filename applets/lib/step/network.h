@@ -43,7 +43,7 @@ struct event_sockets { /* the answer to EFFECT_SOCKETS */
 };
 
 struct event_silent { /* the nodes in the last EFFECT_PROBE that do not answer */
-	struct slice peers; /* their names, 6 bytes each */
+	struct slice peers; /* the 6-byte probe_peer.name of each */
 };
 
 struct effect_network { /* for the kernel */
@@ -87,7 +87,7 @@ struct probe_peer {
 	uint8_t mac[6], own_mac[6]; /* MAC addresses of that gateway, and of this node's */
 	struct ip path; /* where the network's VXLAN packets for that node go */
 	uint32_t rest_ms; /* the time between two probes, while no packets go there */
-	uint32_t phase_ms; /* the probes' offset within that time */
+	uint32_t phase_ms; /* the probes' offset within rest_ms */
 };
 
 /* Report from now on which of these nodes do not answer (EVENT_SILENT). Replaces the last list. */

@@ -85,8 +85,9 @@ struct service_counts service_count(const struct state *state, const struct serv
 					n.active;
 	if (!m->replicated)
 		return n;
-	/* After a scale down, the slots between two runs may be the ones that are about to be
-	 * removed. */
+	/* After a scale down, there are more slots than desired, and the idle ones (`resting`) may
+	 * be among those that are about to be removed. So subtract from the number of existing
+	 * slots, and limit the result afterwards. */
 	const uint64_t slots = all.count > n.desired ? all.count : n.desired;
 
 	n.due = slots - n.succeeded - n.stopped - resting;

@@ -59,9 +59,10 @@ static bool is_step_done(const struct test_builder *b, const struct service *ste
 	       !b->has_empty_volume && !b->test.takes_dump;
 }
 
-/* Records the other services that the isolated test lacks, which may excuse a failed start. Nearly
- * every service has a network. So the missing network excuses only a job, and a service that shares
- * a network with another stack, which depends_on cannot refer to. */
+/* Records the other services that the isolated test lacks, which may excuse a failed start. The
+ * test also lacks a network, but nearly every service has one. So the missing network is an excuse
+ * only for a job, and for a service that shares a network with another stack, because depends_on
+ * cannot name that stack's services. */
 static void note_lacking_services(struct test_builder *b)
 {
 	const struct service *s = b->original;
@@ -138,7 +139,8 @@ static void copy_volume_mount(struct test_builder *b, const struct mount *m, con
 	if (!c || runs_find_part(b->run, RESTIC_VOLUME, name) ||
 	    strings_have(&b->test.emptied, name))
 		return;
-	/* After a real loss, its data would come from another backup, storage or service. */
+	/* After a real loss, this volume's data would come from another backup, from remote storage
+	 * or from another service. So record that the test lacks it. */
 	if (!c->omission || c->omission == OMITS_REMOTE || m->read_only)
 		note_lack(b, describe_mount(b, m, NULL));
 }
@@ -194,7 +196,7 @@ bool restore_test_spec_is_too_large(const struct backup_pass *backups,
 
 /* What the test gets in the place of a bind. */
 enum bind_supply {
-	SUPPLY_EMPTY_VOLUME, /* its backup may be larger than the node's disk */
+	SUPPLY_EMPTY_VOLUME, /* for a folder whose backup may be too large for the node's disk */
 	SUPPLY_RESTORED_VOLUME,
 	SUPPLY_COPY, /* from the backup if it has the path, else from the host */
 };
@@ -211,7 +213,8 @@ static enum bind_supply classify_bind(const struct test_builder *b,
 		return SUPPLY_COPY;
 	if (restore_test_spec_is_too_large(b->k, bind->part))
 		return SUPPLY_EMPTY_VOLUME;
-	/* Only a volume's record tells that the path is a folder. */
+	/* Use a volume only if the swarm has a record v, because nothing else shows that the path
+	 * is a folder. */
 	return v ? SUPPLY_RESTORED_VOLUME : SUPPLY_COPY;
 }
 
@@ -239,7 +242,8 @@ static void mount_copy(struct test_builder *b, const struct mount *m,
 						      .read_only = m->read_only });
 	else if (is_folder)
 		add_scratch_mount(b, m, bind->source);
-	/* A volume's folder that begins empty would do so in a real restore, too. */
+	/* A copy without a flaw is complete. A flawed copy of a volume's folder is empty, as it
+	 * would be in a real restore, so nothing is recorded for it either. */
 	if (has_copy && (!copy->flaw || is_folder))
 		return;
 	/* The image has its own version of the file. */
@@ -509,7 +513,8 @@ const char *restore_test_spec_digest(struct arena *a, const struct service *s,
 	struct json_writer w;
 	struct buf text;
 
-	c.mounts = original->mounts; /* the test's mounts have new names each time */
+	/* Hash the original's mounts, because those of the test get new names each time. */
+	c.mounts = original->mounts;
 	spec.task_template.container_spec = &c;
 	spec.task_template.placement = NULL;
 	buf_init(&text, JSON_TEXT_MAX);

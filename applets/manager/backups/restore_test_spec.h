@@ -15,7 +15,8 @@
 /* A bind's file or folder, of which the restore test needs its own copy. */
 struct restore_test_bind {
 	const char *source;
-	const struct offsite_run_part *part; /* the saved part that has it, or NULL */
+	/* the backup's folder or file that contains `source`, or NULL */
+	const struct offsite_run_part *part;
 	int is_written;
 	int is_for_dump; /* it may receive the dump's data, so a folder begins empty */
 };
@@ -24,8 +25,8 @@ struct restore_test_spec {
 	struct service service;
 	struct labels volumes; /* the name of a volume or folder -> that of its scratch volume */
 	struct list binds; /* struct restore_test_bind */
-	/* What the original has and the test lacks, as in "service db"; or NULL. Nothing else
-	 * excuses a failed start. */
+	/* What the real service has and the test lacks, as in "service db"; or NULL. A failed start
+	 * is excused only if this is set. */
 	const char *lacks;
 	const char *gap; /* data of the service that the backup cannot give the test, or NULL */
 	int takes_dump; /* the test loads the dump, instead of starting on the volumes */
@@ -33,8 +34,8 @@ struct restore_test_spec {
 	int has_second; /* a test with its dump follows */
 };
 
-/* Returns the isolated service that tests s on the backup `run`. v: has the new service's id, and
- * the copies of binds so far. */
+/* Returns the isolated service that tests s on the backup `run`. The running verification `v`
+ * supplies the id of the test's service, and the copies of binds that have been made so far. */
 struct restore_test_spec restore_test_spec_build(const struct backup_pass *backups,
 						 const struct service *s,
 						 const struct offsite_run *run,
@@ -45,8 +46,8 @@ const char *restore_test_spec_node(const struct backup_pass *backups, const stru
  * NULL. */
 const char *restore_test_spec_target(const struct restore_test_spec *t, const struct service *s,
 				     const struct offsite_run_part *part);
-/* Returns true for a folder outside the project that is read live. It may be larger than the node's
- * disk, so a verification does not fetch it. */
+/* Returns true for a folder outside the project that backups read while it is in use. Such a folder
+ * may be larger than the node's disk, so a verification does not fetch it. */
 bool restore_test_spec_is_too_large(const struct backup_pass *backups,
 				    const struct offsite_run_part *part);
 /* Returns the verification's copy of a bind's source, or NULL. */

@@ -48,16 +48,21 @@ struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, co
 				   &out.networks);
 	}
 	const struct project_record *record = state_project(s, stack);
-	int64_t up_ns = 0; /* of the last write by `up`; 0 if the managers have written since */
+	/* when `up` last wrote the record; 0 if the managers have written it since */
+	int64_t up_ns = 0;
 
 	if (record && !projects_has_only_home(record)) {
 		if (!record->home || record->home->at < projects_last_up(record))
 			up_ns = projects_last_up(record);
 		out.project = model_copy(a, &project_record_table, record);
-		out.project->home = NULL; /* after a restore, the data decides */
-		out.project->given_images = (struct list){}; /* they describe the present engines */
+		/* after a restore, the home is the node that gets the data */
+		out.project->home = NULL;
+		/* these records describe the images in the engines of the saved swarm */
+		out.project->given_images = (struct list){};
 	}
-	/* A later deploy of the same files changes no record. */
+	/* Find out from the revisions whether the last change was a rollback. The project's record
+	 * cannot show that, because a later deploy of the same files leaves the record
+	 * unchanged. */
 	for (const struct revision *r = revisions_next(s, stack, 0); r && out.project;
 	     r = revisions_next(s, stack, r->number)) {
 		if (r->restores)

@@ -77,7 +77,8 @@ static void renew_all_claims(struct route_records *r, const struct state *s, str
 	arena_init(&r->claims_arena);
 	r->claims = claims_settle(&r->claims_arena, s, r->shared, &r->cache, NULL);
 	r->defaults = NULL;
-	if (state_cluster(s)) /* the API has checked the text */
+	/* The API has validated the route defaults, so parsing them cannot fail. */
+	if (state_cluster(s))
 		(void)defaults_parse(&r->claims_arena,
 				     settings_of_swarm(&state_cluster(s)->spec).route_defaults,
 				     &r->defaults, NULL);
@@ -91,7 +92,8 @@ static void renew_all_claims(struct route_records *r, const struct state *s, str
 	arena_done(&old.claims_arena);
 }
 
-/* Returns r's own pointer if nothing has changed, because the cache compares that pointer. */
+/* Returns r->shared itself if the new result equals it, because the route cache detects a change by
+ * comparing this pointer. */
 const struct traefik_shared *route_records_shared(const struct route_records *r, struct arena *a,
 						  const struct state *s)
 {

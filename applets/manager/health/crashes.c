@@ -31,7 +31,7 @@ struct crash_series {
 static struct slice write_slot_key(const struct task *t, char key[SLOT_KEY_MAX])
 {
 	(void)snprintf(key, SLOT_KEY_MAX, "%s %ju %s", t->service_id, t->slot,
-		       t->slot || !t->node_id ? "" : t->node_id); /* it fits */
+		       t->slot || !t->node_id ? "" : t->node_id); /* `key` is large enough */
 	return slice_of(key);
 }
 
@@ -102,7 +102,8 @@ static struct crash_series *find_series(struct map *all, struct slice key,
 		takes_over = true;
 	}
 	if (takes_over)
-		(void)snprintf(s->task_id, sizeof(s->task_id), "%s", change->id); /* it fits */
+		/* task_id is large enough */
+		(void)snprintf(s->task_id, sizeof(s->task_id), "%s", change->id);
 	return strcmp(s->task_id, change->id) == 0 ? s : nullptr;
 }
 

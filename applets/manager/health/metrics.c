@@ -137,7 +137,8 @@ static void write_copy_metrics(const struct state *state, int64_t ahead_ns, stru
 	arena_done(&scratch);
 }
 
-/* Docker's gauges end in _total, which the conventions allow only without a type. */
+/* The names of Docker's gauges end in _total. Prometheus's conventions reserve that ending for
+ * counters, so these metrics are declared as untyped. */
 void monitor_metrics(const struct monitor *m, const struct state *state, int64_t ahead_ns,
 		     struct metrics *out)
 {

@@ -1,4 +1,5 @@
-/* Implements version_rules.h. These texts come from the nodes, so their length is limited here. */
+/* Implements version_rules.h. The nodes supply the names and versions in these reports, so their
+ * length is limited here. */
 #include "applets/manager/health/version_rules.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/health/private.h"

@@ -56,7 +56,8 @@ static int64_t read_gateway_priority(const struct task *t, const char *network_i
 	const bool is_negative = text && *text == '-';
 	uint64_t number = 0;
 
-	(void)slice_to_u64(slice_of(is_negative ? text + 1 : text), INT32_MAX, &number); /* or 0 */
+	/* if the text is missing or invalid, the priority is 0 */
+	(void)slice_to_u64(slice_of(is_negative ? text + 1 : text), INT32_MAX, &number);
 	return is_negative ? -(int64_t)number : (int64_t)number;
 }
 
@@ -140,8 +141,8 @@ void client_network_choose(const struct state *s, struct task *t, const struct n
 	if (!ingress || !best.attachment || is_older_node_involved(s, node, ingress) ||
 	    does_engine_need_ingress(engine, service, route_count))
 		return;
-	/* Until its next deploy, a service with only internal networks keeps its outbound
-	 * access. */
+	/* A service with only internal networks keeps its interface in the ingress network, and so
+	 * its outbound access, until its next deploy confines it. */
 	if (!route_count && !confinement_is_internal(s, service, &t->spec))
 		return;
 	best.attachment->takes_clients = 1;

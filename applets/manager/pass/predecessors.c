@@ -1,7 +1,7 @@
 /* Implements predecessors.h.
  *
  * Easy to get wrong: a lost node may return with the older task still running, and the replacement
- * may be placed there. So the time counts from when the replacement has a node. */
+ * may be placed there. So the wait's time limit counts from when the replacement has a node. */
 #include "applets/manager/pass/predecessors.h"
 #include <string.h>
 #include "applets/manager/pass/sole_writer.h"
@@ -9,7 +9,8 @@
 #include "applets/lib/engine/writable.h"
 #include "applets/lib/model/stop_time.h"
 
-/* On the same node, a slow predecessor may still hold its replacement's ports and names. */
+/* The shortest time limit for the wait if both tasks are on the same node, where a slow predecessor
+ * may still hold its replacement's ports and names. */
 #define SAME_NODE_MIN_NS (60 * SECOND_NS)
 #define USUAL_STOP_NS	 (STOP_GRACE_DEFAULT + STOP_TIME_DRAIN_MS * MS_NS)
 /* polling is needed: the end of another service's task does not wake this service */
@@ -35,7 +36,8 @@ static struct strings places_of_service(struct arena *a, const struct service *s
 	return writable_of_service(a, &s->spec);
 }
 
-/* Returns a task that was scaled away and still stops, unless the service's tasks may overlap. */
+/* Returns a task that a scale down has removed, but that has not ended yet; or NULL. Always NULL
+ * for a start-first service, whose tasks may overlap. */
 static const struct task *find_scaled_away(const struct pass *pass, const struct service *s)
 {
 	struct state_tasks it;
@@ -186,7 +188,9 @@ static int64_t time_for_older_task_ns(const struct service_pass *sc, const struc
 		     (int64_t)stop_time_longer_drain_ms(older) * MS_NS;
 
 	for (uint32_t i = 1; i < group.count; i++) {
-		if (group.members[i].needs & 1) /* the service's sidecars stop before it */
+		/* Bit 0 marks a sidecar of the service. Sidecars stop first, so their time adds
+		 * up. */
+		if (group.members[i].needs & 1)
 			ns += time_to_stop_ns(a, &group.members[i].service->spec.task_template);
 	}
 	if (ns < SAME_NODE_MIN_NS && slice_is(slice_of(t->node_id), older->node_id))

@@ -155,8 +155,8 @@ static const char *find_stranded(const struct placing *p, const struct volume *v
 	return exists ? has_data : NULL;
 }
 
-/* Bars the nodes whose flag in has_volume is 0. For `all`, has_volume and the result, NULL means
- * that no node is barred. */
+/* Marks in `all` each node whose flag in has_volume is 0 as unfit, because it lacks v. Returns the
+ * updated array. For `all`, has_volume and the result, NULL means that no node is unfit. */
 static struct unfitness *bar_others(const struct placing *p, struct unfitness *all,
 				    const struct volume *v, const char *has_volume)
 {

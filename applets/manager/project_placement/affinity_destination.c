@@ -13,7 +13,9 @@ static const char *find_destination(struct pass *pass, struct project_service *r
 
 	if (apart)
 		return project_service_place(s, apart);
-	if (pin && !is_same_node(pin, t->node_id)) /* its replacement is prepared there */
+	/* The service is pinned to another node, so the task's replacement is prepared on that
+	 * node. */
+	if (pin && !is_same_node(pin, t->node_id))
 		return pin;
 	if (pin || !r->is_single || (beside && project_service_is_fixed(s, beside)))
 		return nullptr;

@@ -162,8 +162,9 @@ static struct stored_home choose_by_origin(struct pass *pass, const struct proje
 
 /* ---- rule 3: beside another project ---- */
 
-/* Considers only services with the engine's socket that are older than any such service of r's own
- * project, so that no two projects follow each other. */
+/* Returns the oldest service that has the engine's socket and shares a network with r. It must be
+ * older than every service with that socket in r's own project, so that no two projects follow each
+ * other. */
 const struct project_service *home_rules_find_watcher(struct pass *pass,
 						      const struct project_service *r)
 {
@@ -203,8 +204,8 @@ const struct project_service *home_rules_find_owner(struct pass *pass,
 	return nullptr;
 }
 
-/* Returns a service of another project that must share a host with r, and that cannot come to r or
- * was placed first; or nullptr. */
+/* Returns a service of another project whose host r should join, or nullptr. The two must share a
+ * host, and the other service either cannot move to r's host, or was placed first. */
 static const struct project_service *find_neighbour(struct pass *pass, struct project_service *r)
 {
 	const struct project_service *owner = home_rules_find_owner(pass, r);
@@ -308,8 +309,8 @@ static void add_other_projects(struct placing *all, const char *own)
 	}
 }
 
-/* Returns for each node how much of the project it can take. Services with data weigh most, because
- * they cannot return from another host by themselves. */
+/* Returns a score for each node: the number of the project's services that fit on it. Services with
+ * data weigh most, because they cannot return from another host by themselves. */
 static uint64_t *rate_fitness(struct placing *all, const struct project_service *first)
 {
 	struct pass *pass = all->turn;

@@ -180,7 +180,8 @@ const struct project_home *project_home_find(struct pass *pass, const struct pro
 	if (first->home)
 		return first->home;
 	for (struct project_service *one = first; one < r->end; one++)
-		(void)project_service_study(pass, one); /* the rules read the results */
+		/* the rules that choose the home read what this call caches */
+		(void)project_service_study(pass, one);
 	const struct stored_home *old = read_home(pass->state, r->project);
 	const struct stored_home stored =
 		old && is_moving(r) ? *old : decide_home(pass, first, old);
@@ -233,8 +234,8 @@ bool project_home_store(struct pass *pass, const char *project)
 
 	if (!project_home_can_be_stored(pass->state))
 		return true;
-	/* A move has written the record in this pass, which makes the project due for another
-	 * check. */
+	/* A move has already written the project's record in this pass. That write causes another
+	 * check of the project, so the home can be stored then. */
 	if (r && txn_touches(pass->txn, OBJECT_PROJECT, r->meta.id))
 		return true;
 	if (!txn_has_room(pass->txn, 1))

@@ -1,5 +1,6 @@
-/* Implements auth_server.h. The name in an address is also the server's Host and the name in its
- * certificate, so a route's own address stays as it is while lb cannot mistake it. */
+/* Implements auth_server.h. The name in an address is also sent as the Host header, and must match
+ * the server's certificate. So an address that only one route uses is left unchanged as long as lb
+ * resolves it to the right service. */
 #include "applets/manager/state/auth_server.h"
 #include <strings.h>
 #include "applets/lib/routes/labelled.h"
@@ -14,7 +15,8 @@ struct named_services {
 	int is_tied; /* another service is as near */
 	int has_far_alias; /* the name is an alias of a service that lb can reach */
 	uint32_t count; /* the number of services to which lb could resolve the name */
-	const struct service_spec *for_lb; /* that service if there is only one, or NULL */
+	/* if `count` is 1, the service to which lb resolves the name; else NULL */
+	const struct service_spec *for_lb;
 };
 
 static const char *stack_of_spec(const struct service_spec *spec)
@@ -43,7 +45,8 @@ static bool is_joined_name(const char *host, const char *first, char separator, 
 /* the forms NAME and NAME.NETWORK; lb resolves only the first */
 enum { BY_NAME = 1, WITH_NETWORK = 2 };
 
-/* Returns the forms in which the host names the service in this network. */
+/* Returns the forms (BY_NAME, WITH_NETWORK) in which `host` matches the service's name or one of
+ * its aliases in the network `in`. */
 static unsigned match_network_names(const struct state *s, const struct service_spec *spec,
 				    const struct network_target *in, const char *host)
 {
@@ -144,7 +147,8 @@ const char *auth_server_complete(struct arena *a, const struct state *s,
 	is_barred |= is_shared && found.nearness == FAR_NAME && is_stranger(&found) &&
 		     found.has_far_alias;
 	/* Leave the address unchanged if it names no service. A name with a dot may also be the
-	 * host of a route, so it is not made invalid for matching a distant service's alias. */
+	 * host of a route, so it is not made invalid just because it matches the alias of a service
+	 * outside the asker's networks. */
 	if (!found.best || (found.nearness == FAR_ALIAS &&
 			    (!is_shared || (is_barred && memchr(host.data, '.', host.len)))))
 		return address;

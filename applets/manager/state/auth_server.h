@@ -25,6 +25,8 @@ const char *auth_server_complete(struct arena *a, const struct state *s,
  * resolves, although it shares no network with the spec; or NULL. The name is borrowed. */
 const char *auth_server_find_stranger(struct arena *a, const struct state *s,
 				      const struct service_spec *spec);
-/* Returns has_near_auth for a service that is being deployed. a: scratch memory. */
+/* Returns true if the spec has networks and authentication addresses, and auth_server_find_stranger
+ * finds no service for it. A deploy stores the result as service.has_near_auth. a: scratch
+ * memory. */
 bool auth_server_is_near(struct arena *a, const struct state *s, const struct service_spec *spec);
 #endif

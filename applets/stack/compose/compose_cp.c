@@ -80,7 +80,8 @@ static const struct json *parse_path_header(struct arena *a, struct slice header
 
 		if (slice_is_nocase(slice_cut(&value, ':'), "X-Docker-Container-Path-Stat") &&
 		    build_context_decode(a, slice_trim(value), &text) == 0)
-			(void)json_parse(a, buf_slice(&text), &stat, NULL); /* else it stays NULL */
+			/* after a failure, `stat` stays NULL */
+			(void)json_parse(a, buf_slice(&text), &stat, NULL);
 	}
 	buf_done(&text);
 	return stat;

@@ -223,7 +223,9 @@ static int remove_unshared_image(struct project *p, const char *name, struct err
 
 	if (image_origins_read(p, familiar, ORIGINS_ALL, &origins, msg) < 0)
 		return ERR_IO;
-	if (origins.own) /* this tag exists only if another project has taken the image's name */
+	/* Also remove the tag that keeps this project's image. It exists only if another project
+	 * has taken the image's name. */
+	if (origins.own)
 		(void)remove_image_name(cli, own_tags_kept_name(cli->arena, p->name, familiar),
 					msg);
 	if (find_other_user(&origins)) {
@@ -290,7 +292,7 @@ static bool has_running_dependent(const struct list *services, const struct serv
 	return has_dependent && !all_in_place;
 }
 
-/* Returns the stack that keeps all services but these. */
+/* Returns a stack whose deploy spares all of the project's services except those in `doomed`. */
 static struct stack stack_without(const struct project *p, const struct list *doomed)
 {
 	const struct service *one_offs = p->one_offs.items;
@@ -323,7 +325,8 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 	int status;
 
 	for (uint32_t i = 0; i < wave->count; i++) {
-		/* Removing a job stops it, but with its own grace period instead of --timeout. */
+		/* Stop a job first only with --timeout. Its removal stops it anyway, but with the
+		 * job's own grace period. */
 		if (all[i]->job_status ? o->timeout.given : dependency_order_applies_to(all[i]))
 			dependency_order_add(&stop, all[i]);
 		else if (o->timeout.given)
@@ -351,7 +354,8 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 	return status;
 }
 
-/* Returns true if these services are all that the project has, apart from those of `run`. */
+/* Returns true if `services` includes all of the project's services, not counting the one-off
+ * services of `compose run`. */
 static bool is_whole_project(const struct project *p, const struct list *services)
 {
 	for (uint32_t i = 0; i < p->service_count; i++)
@@ -385,7 +389,9 @@ int compose_down_services(struct project *p, const struct list *services,
 			project_add_service(p, has_running_dependent(&left, s) ? &later : &wave, s);
 		}
 		status = remove_service_wave(p, wave.count ? &wave : &later, &how);
-		left = wave.count ? later : wave; /* a dependency cycle was removed at once */
+		/* An empty wave means a dependency cycle. All of `later` was then removed together,
+		 * so nothing is left. */
+		left = wave.count ? later : wave;
 	}
 	return status ? status : delete_own_volumes(&owner, &volumes);
 }
@@ -499,7 +505,8 @@ int compose_down_project(struct project *p, const struct strings *keys,
 	if (status == 0 && o->volumes > 0 && is_whole_project(p, &doomed))
 		status = history_end(cli, p->name);
 
-	/* Skip this in a dry run: only the manager knows what the remaining services still use. */
+	/* Skip the prune in a dry run that leaves some services, because only the manager knows
+	 * what those services still use. */
 	if (status == 0 && !(p->is_dry && rest.spared.count))
 		status = stack_prune(cli, &rest);
 	if (status == 0 && o->images.given)

@@ -9,7 +9,7 @@
 static int ask_for_preview(const struct project *p, const char *revision, const struct json **plan,
 			   struct errmsg *msg)
 {
-	struct cli real = p->edge->plain; /* this POST changes nothing */
+	struct cli real = p->edge->plain; /* bypasses --dry-run, as this POST changes nothing */
 	const struct rollback_options *o = p->cli->options;
 	const struct cli_request request = {
 		.method = "POST",

@@ -51,7 +51,8 @@ static void advise_move(struct cli *cli, const struct rebalance_move *move)
 		   move->project, move->hold, move->project, move->host);
 }
 
-/* A move that is undone leaves its project unchanged, so the other moves continue. */
+/* Moves the projects as the managers' plan says. A move that is undone (ERR_EXISTS) leaves its
+ * project unchanged, so the other moves continue. */
 static int spread_projects(struct cli *cli, const struct rebalance_options *o)
 {
 	struct arena *a = cli->arena;

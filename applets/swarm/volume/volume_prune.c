@@ -64,10 +64,13 @@ static int compare_parts(const void *left, const void *right)
 
 	order = order ? order : rows_compare_names(a->host, b->host);
 	order = order ? order : strcmp(a->node_id, b->node_id);
-	return order ? order : strcmp(b->path, a->path); /* the volume's own content comes last */
+	/* Paths are in reverse order, so that the volume's own content, whose path is "", comes
+	 * last. */
+	return order ? order : strcmp(b->path, a->path);
 }
 
-/* The managers spare the data of a node that has not answered in time. */
+/* Has the nodes measure their volumes, and lists the old data in p->parts. The managers spare the
+ * data of a node that has not answered in time. */
 static int read_parts(struct prune_run *p, struct errmsg *msg)
 {
 	struct cli *cli = p->cli;
@@ -193,8 +196,8 @@ static int discard_part(struct cli *cli, const struct part *x, struct errmsg *ms
 	return err;
 }
 
-/* Returns true if the managers now remove the volume. The data is gone, so it is no failure if they
- * or the engine keep the empty volume. */
+/* Asks the managers to remove the emptied volume, and returns true if they accept. The data is
+ * gone, so it is no failure if they or the engine keep the volume. */
 static bool remove_empty_volume(struct cli *cli, const struct part *x)
 {
 	const char *path = cli_path(cli->arena, VOLUME_QUERY_ALL "/%s?node=%s&prune=1",

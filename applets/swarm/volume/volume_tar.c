@@ -56,11 +56,11 @@ struct archive_run {
 	const struct volume_tar_options *options;
 	const char *volume;
 	int imports;
-	int is_copy; /* the node reads a folder of its own */
+	int is_copy; /* the node reads one of its own folders, so no input is sent */
 	const struct volume_tar_exchange *exchange; /* replaces the stream as input, or NULL */
 	const char *id, *node_id, *host; /* from the answer's first line; NULL before it */
 	struct feed_answer answer;
-	struct buf bytes; /* of one piece, encoded or decoded */
+	struct buf bytes; /* one piece of the archive, encoded or decoded */
 	struct tar_reader reader; /* of an export */
 	uint64_t done, size; /* bytes; size 0: not known */
 	uint64_t shown_ms;
@@ -145,7 +145,9 @@ static int send_whole_input(struct archive_run *x, struct slice first_line)
 			  .is_raw = feed_is_raw(a, first_line) };
 	const int err = feed_run(&f);
 
-	if (err == 0 || err == ERR_NOT_FOUND) /* not found: the answer says why the job has ended */
+	/* ERR_NOT_FOUND means that the node's job has ended early. The job's answer will say why,
+	 * so report no error here. */
+	if (err == 0 || err == ERR_NOT_FOUND)
 		return 0;
 	x->why = f.why;
 	return err;
@@ -251,7 +253,8 @@ static int run_archive_job(struct archive_run *x, const char *path)
 		r.body = x->exchange->body;
 	feed_answer_init(&x->answer);
 	buf_init(&x->bytes, CLI_TEXT_MAX);
-	(void)cli_call(x->cli, &r, x->cli->arena, &answer, &msg); /* only the last line counts */
+	/* Ignore the call's result: the answer's last line says whether the job has succeeded. */
+	(void)cli_call(x->cli, &r, x->cli->arena, &answer, &msg);
 	feed_answer_done(&x->answer);
 	buf_done(&x->bytes);
 	erase_progress(x);
@@ -357,7 +360,8 @@ static int import_staged(struct archive_run *x, struct errmsg *msg)
 				  volume_ref_of(cli, cli->arena, x->volume), x->node_id, x->id),
 			 SLICE(""), msg);
 
-	/* Without an answer, the import may have begun. Files that the node keeps will expire. */
+	/* After a refusal, tell the node to drop the staged files. Without an answer the import may
+	 * have begun, so leave them; the node deletes them when they expire. */
 	if (err < 0 && err != ERR_UNAVAILABLE && err != ERR_TIMEOUT)
 		(void)sequence_drop_on_node(cli, x->node_id, x->id, &(struct errmsg){ "" });
 	if (err < 0)
@@ -368,7 +372,8 @@ static int import_staged(struct archive_run *x, struct errmsg *msg)
 	return await_import(x, msg);
 }
 
-/* Returns the exit status, as does the next. */
+/* Imports an archive from a file or from standard input. Returns the exit status, as does the next
+ * function. */
 static int import_stream(struct cli *cli)
 {
 	const struct volume_tar_options *o = cli->options;
@@ -384,7 +389,7 @@ static int import_stream(struct cli *cli)
 	err = run_archive_job(&x, cli_path(a, "/swarm/volumes/%s/stage?node=%s&strip=%s",
 					   volume_ref_of(cli, a, x.volume), o->node ? o->node : "",
 					   arena_printf(a, "%jd", (intmax_t)o->strip.value)));
-	(void)cli->stream->close(0, NULL); /* it was only read */
+	(void)cli->stream->close(0, NULL); /* closing an input cannot lose data */
 	if (err < 0)
 		return cli_fail(cli, "%s%s", x.why.text, x.id ? "; the volume is unchanged" : "");
 	if (import_staged(&x, &msg) < 0)

@@ -8,7 +8,7 @@
 
 enum {
 	API_PRUNE_ALL = 142, /* from this version on, Docker spares named volumes without `all` */
-	PODMAN_PRUNE_ALL = 6, /* from this version on, Podman spares them */
+	PODMAN_PRUNE_ALL = 6, /* from this version on, Podman also spares named volumes */
 };
 
 /* Returns 1 if the prune may delete named volumes. Docker decides by the request's API version, and
@@ -45,8 +45,9 @@ static void find_needed_volumes(struct pruner *pruner, struct map *needed)
 	}
 }
 
-/* Before version 6, Podman lists what matches any filter, so `until` must stand alone. The engine
- * refuses to remove a volume that is in use. */
+/* Asks the engine for its unused volumes. Before version 6, Podman lists what matches any filter,
+ * so `until` is sent without `dangling`. The list may then include volumes in use, which is safe
+ * because the engine refuses to remove them. */
 static void list_unused_volumes(struct pruner *pruner)
 {
 	const struct json *until = json_get(pruner->prune->filters, "until");
@@ -63,7 +64,9 @@ static void list_unused_volumes(struct pruner *pruner)
 		json_write_raw(&writer, SLICE("[\"true\"]"));
 	json_close_object(&writer);
 	pruner->prune->step = PRUNE_LIST;
-	if (filters.len > DOCKER_TARGET_MAX / 4) /* escaping may triple it */
+	/* URL escaping may triple the filter's length, and it must still fit the request's
+	 * target. */
+	if (filters.len > DOCKER_TARGET_MAX / 4)
 		prune_request_refuse(pruner, 400, "invalid filter 'until'");
 	else
 		prune_request_call(
@@ -96,7 +99,8 @@ static bool matches_prune(struct pruner *pruner, const struct json *volume)
 {
 	if (!prune_request_matches_labels(pruner, volume))
 		return false;
-	/* Podman takes volumes of any driver. An anonymous one has no name that a user gives. */
+	/* Podman prunes volumes of any driver. It names an anonymous volume in a form that a user's
+	 * volume cannot have. */
 	if (pruner->engine->versions.is_podman)
 		return takes_named_volumes(pruner) ||
 		       !volume_name_is_valid(json_text(pruner->step->arena, volume, "Name"));
@@ -139,7 +143,9 @@ static void note_sizes(struct prune *p, const struct json *volumes)
 	for (const struct json *v = json_first(volumes); v; v = json_next(v)) {
 		uint64_t *bytes = map_get(&sizes, json_string(json_get(v, "Name")));
 
-		if (bytes) /* -1 stands for an unknown size */
+		/* The engine reports an unknown size as -1, which fails to parse and leaves *bytes
+		 * as it is. */
+		if (bytes)
 			(void)json_to_u64(json_get(json_get(v, "UsageData"), "Size"), bytes);
 	}
 	map_done(&sizes);

@@ -119,7 +119,8 @@ int prune_request_read_until(struct pruner *pruner)
 		*ns = pruner->step->wall_ns - *ns;
 		return 0;
 	}
-	/* The time may lack its end, and its zone. */
+	/* The time may lack its seconds, its minutes or the whole time of day, and its zone. So try
+	 * each of these endings. */
 	static const char *const endings[] = { "", ":00", ":00:00", "T00:00:00" };
 	const size_t day = strlen("2006-01-02");
 	size_t len = text.len < day ? text.len : day;

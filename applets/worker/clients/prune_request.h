@@ -23,7 +23,7 @@ struct prune {
 	enum prune_kind kind;
 	const struct json *filters;
 	enum { PRUNE_WAIT, PRUNE_USERS, PRUNE_LIST, PRUNE_MEASURE, PRUNE_REMOVE } step;
-	struct strings chosen; /* the names to remove; an image's names are adjacent */
+	struct strings chosen; /* the names to remove; the names of one image follow each other */
 	struct strings removed; /* the volumes or containers removed so far */
 	uint64_t *bytes; /* the size of each entry in `chosen` */
 	uint32_t next; /* index in `chosen` */
@@ -32,7 +32,9 @@ struct prune {
 	/* Only for images: */
 	uint64_t asked_session; /* the session in which the leader was asked, or 0 */
 	int is_answered;
-	struct map spared; /* keys of own_tags_of_need, and ids of containers' images */
+	/* the images to keep: those that the swarm needs (keys of own_tags_of_need), and the ids of
+	 * containers' images */
+	struct map spared;
 	const struct json **answers; /* the engine's answer to the removal of each chosen name */
 };
 

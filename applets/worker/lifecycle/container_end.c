@@ -56,8 +56,9 @@ static bool was_interrupted(const struct lifecycle *life, const struct worker_ta
 		return false;
 	if (c->out_of_memory)
 		return false;
-	/* A host without a clock battery boots with its clock set back, and may find no time
-	 * server. */
+	/* The node runs from its stored tasks, without a leader. A host without a clock battery
+	 * boots with its clock set back, and may find no time server. The times below are then
+	 * unreliable, so a kill, or an end in the future, counts as an interruption. */
 	if (life->session->is_recalled && (is_killed || c->finished_at > life->step->wall_ns))
 		return true;
 	if (c->exit_code == LOST_EXIT)
@@ -109,7 +110,8 @@ const char *container_end_describe(struct lifecycle *life, const struct containe
 
 void container_end_finish(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	/* The container may have ended before the order to stop arrived. */
+	/* Check whether the managers asked for this end. The container may instead have ended, and
+	 * begun to wait for its restart, before their order to stop arrived. */
 	int is_asked = task_desired(t) >= TASK_SHUTDOWN &&
 		       (t->restart.is_in_place || !restartable_is_waiting(t));
 

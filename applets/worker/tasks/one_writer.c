@@ -55,7 +55,9 @@ static bool collect_places(struct worker_tasks *tasks, const struct worker_task 
  * container's task. */
 static const struct strings *find_places(struct worker_tasks *tasks, struct worker_task *t)
 {
-	enum { PLACE_BYTES = 96 }; /* an arena's usual first block is larger than a task */
+	/* The arena's room for each volume or folder. An arena's default first block would be
+	 * larger than the whole task. */
+	enum { PLACE_BYTES = 96 };
 	struct task_writes *w = &t->writes;
 	struct strings found = { 0 };
 
@@ -89,7 +91,7 @@ static bool may_be_running(const struct worker_task *t)
 	/* The container belongs to no service; the task only connects it to a network. */
 	if (task_is_attachment(t->spec))
 		return false;
-	/* The container of a preflight never starts. */
+	/* The container of a preflight, a task that only prepares a replacement, never starts. */
 	if (t->spec->is_trial)
 		return false;
 	if (t->running)
@@ -147,13 +149,16 @@ static bool stays_beside(const struct worker_task *other, const struct worker_ta
 	/* `other` is ending, or has ended. */
 	if (task_desired(other) >= TASK_SHUTDOWN || task_has_failed(other))
 		return false;
-	/* `other` only replaces another task. */
+	/* `other` is only being prepared to replace another task, so it does not run beside that
+	 * task. */
 	if (other->spec->replaces)
 		return false;
-	/* A `compose run` says nothing about which services share a volume or folder. */
+	/* A `compose run` is temporary, so it is no evidence that services are meant to share a
+	 * volume or folder. */
 	if (is_one_off_task(other) || is_one_off_task(starting))
 		return false;
-	/* A project that is stopped may be making way for another. */
+	/* A stopped project may be making way for another project, so its task counts only for its
+	 * own project. */
 	if (in_place_is_stopped(other->spec))
 		return is_of_same_project(other->spec, starting->spec);
 	return true;
@@ -179,8 +184,9 @@ static bool is_shared_anyway(struct worker_tasks *tasks, const struct worker_tas
 			continue;
 		if (!stays_beside(other, starting))
 			continue;
-		/* After a rename, the old name may belong to another program. That program does not
-		 * show that the renamed one can share the place. */
+		/* After a service was renamed, its old name may belong to a different program. A
+		 * task of that program is no evidence that the renamed program can share the volume
+		 * or folder, so skip it. */
 		if (is_renamed && !runs_same_program(tasks, other, ending))
 			continue;
 		const struct strings *places = find_places(tasks, other);
@@ -242,7 +248,7 @@ static const char *find_contested_place(struct worker_tasks *tasks,
 	return NULL;
 }
 
-/* ending: NULL if t waits for no container. */
+/* Records that t waits for the container of `ending`, or for no container if that is NULL. */
 static void set_awaited(struct worker_tasks *tasks, struct worker_task *t,
 			const struct worker_task *ending)
 {

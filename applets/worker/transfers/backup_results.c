@@ -32,7 +32,8 @@ void backup_results_ended(struct duties *duties, struct transfer_assignment *ass
 	r->is_over = assignment->is_over = 1;
 	assignment->result = r;
 	backup_results_repeat(duties, assignment, 1);
-	retained_changed(duties->retained); /* it may have loaded an image */
+	/* The job may have loaded an image, so list the engine's tags again. */
+	retained_changed(duties->retained);
 }
 
 int backup_results_progress(struct duties *duties, const struct event_engine_data *ev)

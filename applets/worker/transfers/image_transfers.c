@@ -3,12 +3,14 @@
 #include "applets/worker/transfers/transfer_assignment.h"
 
 enum {
-	IMAGE_TRIES = 300, /* refusals of a busy source */
-	SOURCES_MS = 10000, /* for the leader to name sources */
+	/* the most attempts while the node with the image refuses because it is busy */
+	IMAGE_TRIES = 300,
+	SOURCES_MS = 10000, /* how long to wait for the leader to name nodes that have the image */
 	/* The time for the nodes that have an image to reach a new leader. A node that has not done
 	 * so counts as down after 15 s. */
 	HOLDERS_MS = 20000,
-	SECOND_COPY_MAX_MS = 60000, /* between two attempts to get a second copy */
+	/* the longest pause between two attempts to copy an image to a second node */
+	SECOND_COPY_MAX_MS = 60000,
 	SECOND_COPY_TRIES = 3, /* after this many failures, another node also tries */
 };
 
@@ -30,7 +32,8 @@ static bool has_same_image(const struct task *a, const struct task *b)
 	       slice_equal(slice_of(task_image_id(a)), slice_of(task_image_id(b)));
 }
 
-/* is_over is 0 if the fetching task only gives up its turn. */
+/* is_over is 0 if the fetch has no result yet, and the fetching task only lets another task take
+ * its place. */
 void image_transfers_end_fetch(struct duties *duties, int is_over, int has_image)
 {
 	struct worker_task *fetcher = task_get(duties->tasks, slice_of(duties->fetcher));
@@ -91,7 +94,8 @@ void image_transfers_await_sources(struct duties *duties, const struct worker_ta
 		worker_retry_at(duties->step, end_ms);
 }
 
-/* After a success the leader withdraws the transfer; until then a job finds nothing to do. */
+/* Handles the end of a job that makes a second copy of an image. After a success the leader
+ * withdraws the transfer. If the job is repeated before that, it finds nothing to do. */
 void image_transfers_copy_ended(struct duties *duties, struct transfer_assignment *assignment,
 				const struct event_transfer_done *ev)
 {

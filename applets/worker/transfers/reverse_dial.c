@@ -10,7 +10,9 @@
 #include "applets/worker/transfers/transfer_assignment.h"
 
 enum {
-	CALL_FIRST_MS = 100, /* the other end gets its list at about the same time */
+	/* the delay before a sender dials; the receiver gets its list of transfers at about the
+	 * same time */
+	CALL_FIRST_MS = 100,
 	OVERDUE_MS = 3000,
 	CALL_AGAIN_MAX_MS = 5000,
 	/* how long a receiver waits before it reports that neither end can connect */
@@ -102,7 +104,8 @@ void reverse_dial_scanned(struct duties *duties, struct transfer_assignment *ass
 		(must_call ? CALL_FIRST_MS : transfer_interval_ms(assignment->what) + OVERDUE_MS);
 }
 
-/* The next copy should be complete before this copy is one interval old. */
+/* Returns when the next copy should start: early enough to be complete before the present copy is
+ * one interval old. */
 uint64_t reverse_dial_next_copy_ms(const struct duties *duties,
 				   const struct transfer_assignment *assignment)
 {

@@ -69,7 +69,8 @@ take() {
 	*.run)
 		name=$(sed -n 2p "$1")
 		case $1/$name in
-		# The commands of this page wait for the database.
+		# The commands of restore.md wait for the database themselves, so they need no
+		# retries.
 		restore.md/*) check "  $name" run "$1" ;;
 		# These commands only read, and the nodes may need a moment after the last command.
 		# So retry them.

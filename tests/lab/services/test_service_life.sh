@@ -5,7 +5,8 @@
 lab_begin 0
 engines=${ENGINES_DIR:-${BUILD:-$LAB_TREE/build}/engines}
 
-# cli ARG...: CLI 29 on the manager's socket. A command that waits for the service must end.
+# cli ARG...: runs Docker's CLI 29 on the manager's socket. The timeout fails a command that waits
+# forever for the service.
 cli() {
 	timeout 120 "$docker" -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" "$@"
 }

@@ -83,7 +83,7 @@ check "up" eval 'commit . && up && inside "echo row >/v/rows && echo file >/up/f
 home=$(hosts_of p_app) && n=${home#h} && left=$(d "$n" ps -q --filter name=app)
 check "its host is drained" sb 1 node update --availability drain --move-volumes --wait "$home"
 check "health names the old container" eventually 20 has "notice .*old container $left .*service p_app, such as /note" sb 1 health
-# The old container still mounts the volume and the folder, so both stay without their files.
+# The old container still mounts the volume and the folder, so the prune only empties them.
 check "a prune of old data takes the project's" eval 'sb 1 volume prune -f &&
 	eventually 10 is "" old p_rows && is "" x $n find $OWN/p/project/up "$(place $n p_rows)" -mindepth 1'
 check "a prune of containers takes others" eval 'd $n run --name other lab/box true &&

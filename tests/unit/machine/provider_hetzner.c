@@ -25,7 +25,7 @@ static const struct {
 	  "\"unavailable_after\":\"2024-09-06T00:00:00Z\"}" },
 };
 
-/* The last one costs twice as much. */
+/* Servers in the last location cost twice as much. */
 static const char *const locations[] = { "fsn1", "nbg1", "sin" };
 
 enum { LOCATIONS = sizeof(locations) / sizeof(*locations) };

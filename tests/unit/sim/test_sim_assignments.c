@@ -48,7 +48,7 @@ static void send_first_piece(struct scenario *s, struct host *host)
 
 	host_deliver(host, 0, WORKER,
 		     &(struct event){ .kind = EVENT_SESSION_UP, .session_up.id = 999 });
-	for (int i = 0; i < 4; i++) /* the node, the transfers, and two records */
+	for (int i = 0; i < 4; i++) /* the node's settings, the transfers, and two records */
 		host_deliver(host, 0, WORKER,
 			     &(struct event){ .kind = EVENT_SESSION_MESSAGE,
 					      .session_message = { 999, slice_cut(&rest, '\n') } });
@@ -69,7 +69,8 @@ TEST(a_link_that_breaks_within_the_assignments_leaves_the_node_serving)
 	scenario_do(s, "host2 loses power");
 	scenario_do(s, "host2 starts");
 	scenario_do(s, "after 1 s");
-	for (int i = 0; i < 2; i++) { /* before the node follows its store, and after */
+	/* once before the node acts on its stored assignments, and once after */
+	for (int i = 0; i < 2; i++) {
 		send_first_piece(s, &s->sim->hosts[1]);
 		CHECK(strstr(scenario_do(s, "host2 shows its ports and problems"),
 			     "81 leads to db.1"));

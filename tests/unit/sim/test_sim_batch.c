@@ -24,7 +24,8 @@ static const char *write_idle_spec(struct arena *a, int number, const char *imag
 			    number, image, number == 0 ? ",\"Colour\":\"red\"" : "");
 }
 
-/* Creates s0, s1, ...; the last part creates the service with that number. */
+/* Returns a batch request that creates the services s0, s1 and so on. Its last part creates the
+ * service with the number `last`. */
 static const char *write_large_batch(struct arena *a, int last)
 {
 	struct buf body;

@@ -236,13 +236,13 @@ static bool send_odd_service(struct odd_swarm *w)
 	uint64_t version = 0;
 
 	if (json_parse(a, slice_of(text), &spec, NULL) < 0)
-		return false; /* a key was drawn twice */
+		return false; /* the random spec has a key twice */
 	const char *own = arena_printf(a, "/services/%s", json_text(a, spec, "Name"));
 	const struct json *old = ask_swarm(w, "GET", own, "");
 
 	if (json_to_u64(json_get(json_get(old, "Version"), "Index"), &version) == 0)
 		path = arena_printf(a, "%s/update?version=%ju&", own, version);
-	if (rng_chance(&w->g.rng, 1, 4)) /* as for depends_on */
+	if (rng_chance(&w->g.rng, 1, 4)) /* order the start, as depends_on does */
 		path = arena_printf(a, "%safter=%s%s", path,
 				    service_names[rng_below(&w->g.rng, SERVICE_NAMES)],
 				    rng_chance(&w->g.rng, 1, 2) ? "" : ",a:completed");
@@ -321,7 +321,8 @@ TEST(an_odd_spec_is_refused_or_the_swarm_survives_it)
 	struct odd_swarm w = { .g = { .rules = odd_rules, .percent = 3, .more_in_five = 3 } };
 	uint64_t first = 1, count = SWARMS;
 
-	(void)slice_to_u64(slice_of(getenv("ODD_SEED")), UINT32_MAX, &first); /* or the default */
+	/* if a variable is not set, its default stays */
+	(void)slice_to_u64(slice_of(getenv("ODD_SEED")), UINT32_MAX, &first);
 	(void)slice_to_u64(slice_of(getenv("ODD_SWARMS")), UINT32_MAX, &count);
 	buf_init(&w.g.text, SCENARIO_TEXT_MAX);
 	for (uint64_t seed = first; seed < first + count && !unit_failed(); seed++) {

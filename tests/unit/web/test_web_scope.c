@@ -186,7 +186,7 @@ TEST(no_list_of_a_login_for_one_stack_names_another)
 
 		CHECK(status == 200 && strstr(answer, "shop"));
 		for (const char *at = strstr(answer, "other"); at; at = strstr(at + 1, "other"))
-			if (at[-1] != 'n') /* "another" */
+			if (at[-1] != 'n') /* the word "another" is no leak of the stack "other" */
 				CHECK_STR(at, "");
 		CHECK(!strstr(answer, service) && !strstr(answer, task));
 	}

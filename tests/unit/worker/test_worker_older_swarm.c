@@ -13,7 +13,7 @@
 
 static struct fake f;
 
-/* One task runs, and the next session begins. */
+/* Starts a worker with one running task, ends its session, and begins the next session. */
 static void begin_second_session(void)
 {
 	fake_init(&f);
@@ -72,7 +72,8 @@ TEST(an_order_to_keep_a_copy_says_nothing_about_the_level)
 	fake_done(&f);
 }
 
-/* The leader's first orders follow the level that it has stored for the node. */
+/* The leader's first orders are for the feature level that it has stored for the node, which is
+ * outdated after the node's upgrade. */
 TEST(a_leader_that_learns_of_the_nodes_upgrade_is_asked_again_without_a_warning)
 {
 	begin_second_session();

@@ -323,7 +323,7 @@ static void receive_tar_archive(struct peer_connection *peer, struct tar_unpacke
 static void read_source_folder(struct tar_unpacker *u, const char *source)
 {
 	struct stat st;
-	/* the old data of a volume that is a single file */
+	/* The source is a regular file if it is the old data of a volume that is a single file. */
 	const bool is_file = stat(source, &st) == 0 && S_ISREG(st.st_mode);
 
 	tar_jobs_copy_folder(u, source,
@@ -340,7 +340,7 @@ static void stage_dump(struct peer_connection *peer, struct blocks *blocks)
 	ssize_t n;
 
 	rights_move_blocks(peer->job);
-	(void)blocks_open(blocks); /* the folder is new */
+	(void)blocks_open(blocks); /* a new folder has no manifest to return */
 	const int fd = job_check(open(BACKUP_STAGED_DUMP, O_WRONLY | O_CREAT, 0600), "the dump");
 
 	while ((n = read(peer->fd, bytes, sizeof(bytes))) > 0) {

@@ -61,7 +61,8 @@ bool tar_walk_next(struct tar_walk *w, const struct manifest_entry *e, struct bu
 	struct slice rest = e->attributes, name, value;
 	struct arena values;
 
-	/* No hard link leads into an earlier volume. */
+	/* A new volume begins at depth 0. Forget the hard links so far, because none leads into an
+	 * earlier volume. */
 	if (!depth) {
 		append_map_done(&w->links);
 		w->links = (struct append_map){ 0 };

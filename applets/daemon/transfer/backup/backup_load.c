@@ -28,8 +28,8 @@
 	"done; exit 0"
 
 enum {
-	SET_UP_MS = 600000, /* the time limit for init scripts */
-	START_MS = 30000, /* the time limit for the server's start after those scripts */
+	SET_UP_MS = 600000, /* the time limit for the init scripts of a database's image */
+	START_MS = 30000, /* the time limit for the server's start after the init scripts */
 	PROBE_PAUSE_MS = 250, /* grows with each attempt */
 };
 
@@ -51,10 +51,12 @@ const struct json *backup_load_inspect(struct job *job, const char *task_id)
 
 static void end_probe(void *context, int err, const char *text)
 {
-	(void)context, (void)err, (void)text; /* only its status counts */
+	/* print nothing: only the probe's exit status counts */
+	(void)context, (void)err, (void)text;
 }
 
-/* Returns true if the command succeeds by that time. A failure ends the process that runs it. */
+/* Returns true if the command succeeds in the task before until_ms. It runs from a forked process,
+ * because a failure of tool_exec ends the calling process. */
 static bool passes_probe(struct job *job, const char *task_id, const char *command,
 			 uint64_t until_ms)
 {
@@ -145,5 +147,5 @@ void backup_load_dump(struct job *job, const struct transfer *x)
 	job_progress(job, "the load runs");
 	tool_exec(&job->runner, part->task_id, part->command, dump_fd, -1);
 	alarm(0);
-	sync(); /* the load's program may leave that to the kernel */
+	sync(); /* the load command may have left its writes in the page cache */
 }

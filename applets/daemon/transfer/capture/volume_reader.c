@@ -19,8 +19,11 @@
 #define SETTLED_NS (2 * SECOND_NS)
 
 enum {
-	SINGLE_SYNCS = 64, /* after so many files, a sync of their file system is faster */
-	ATTRIBUTE_MAX = 64 << 10, /* Linux's, for a value and for the list of names */
+	/* every this many files, sync the whole file system, which is faster than syncing each
+	 * file */
+	SINGLE_SYNCS = 64,
+	/* Linux's limit for an extended attribute's value, and for the list of names */
+	ATTRIBUTE_MAX = 64 << 10,
 };
 
 /* ---- entries ---- */
@@ -101,7 +104,8 @@ void volume_reader_complete(struct job *job, const struct volume_file *f, struct
 		return;
 	}
 	const char *path = path_of_source(f);
-	/* The kernel allocates the whole buffer, and most files have no attributes. */
+	/* Ask for the list's size first. The kernel allocates as much as the buffer's size for each
+	 * call, and most files have no attributes. */
 	ssize_t size = listxattr(path, NULL, 0) > 0 ? listxattr(path, names, sizeof(names)) : 0;
 
 	buf_done(&attributes);
@@ -136,7 +140,8 @@ static bool earn_stamp(struct job *job, int fd, const struct volume_file *f)
 		return false;
 	if (!f->st.st_size)
 		return true;
-	(void)lseek(fd, 0, SEEK_DATA); /* the position does not matter */
+	/* Called only to wait for the inode's lock; the resulting position does not matter. */
+	(void)lseek(fd, 0, SEEK_DATA);
 	if (synced_ns && synced_device == f->st.st_dev &&
 	    volume_reader_ctime_ns(&f->st) < synced_ns - SETTLED_NS)
 		return true;

@@ -19,7 +19,8 @@ struct volume_file {
 	struct stat st;
 	uint64_t depth;
 	dev_t volume_device;
-	int is_in_memory; /* tmpfs does not note a write through mmap in the ctime */
+	/* the file is on tmpfs, which does not update the ctime for a write through mmap */
+	int is_in_memory;
 	char name[NAME_MAX + 1];
 };
 
@@ -46,9 +47,9 @@ void volume_reader_complete(struct job *job, const struct volume_file *f, struct
 
 struct volume_reader {
 	uint64_t done; /* the bytes read so far; callers may read it */
-	const struct volume_file *file; /* callers may read this field and the next */
+	const struct volume_file *file; /* callers may read `file` and `fd` */
 	int fd;
-	uint64_t hole_end; /* private, as is the next */
+	uint64_t hole_end; /* private, like is_after_zeros */
 	int is_after_zeros;
 };
 

@@ -37,7 +37,8 @@ void copy_steps_advance(struct copy_job *copy)
 		if (transfer_as_copy(x)->is_final && copy->volumes->items[i].is_file)
 			replaceable_note(copy->volumes, place, place);
 	}
-	if (!transfer_as_copy(x)->is_move) /* a move's source stores no copy */
+	/* the source of a move keeps no copy, so it has no counter to store for one */
+	if (!transfer_as_copy(x)->is_move)
 		copy_steps_commit(copy);
 }
 

@@ -31,7 +31,7 @@ struct release_job {
 	struct job *job;
 	const char *folder;
 	int top_fd, staging_fd;
-	int *source_fds; /* one for each of the order's sources */
+	int *source_fds; /* one for each path in the transfer's `sources` */
 	struct release_head head;
 	struct item *items;
 	struct tracked *stores, *stores_end;
@@ -289,7 +289,9 @@ static void finish_staged(struct release_job *r, const struct item *x)
 	if (needs_bytes(x)) {
 		set_staged_owner(r, x, name);
 	} else if (x->step == RELEASE_CARRY) {
-		(void)unlinkat(r->staging_fd, name, 0); /* the client may have sent its bytes */
+		/* Remove any bytes that the client has sent for this file, as the host's file is
+		 * used instead. */
+		(void)unlinkat(r->staging_fd, name, 0);
 		stage_carried_file(r, x, name);
 	} else if (x->step == RELEASE_WRITE && *x->e.next == RELEASE_LINK) {
 		job_check(symlinkat(x->e.target, r->staging_fd, name), x->e.name);
@@ -307,7 +309,9 @@ static void rename_staged(struct release_job *r, const struct item *x, int above
 			     arena_printf(&r->job->arena, "%s/" STAGING "/%s", r->folder, staged));
 	if (renameat(r->staging_fd, staged, above, name) == 0)
 		return;
-	if (errno != EXDEV) /* the operator may have mounted a disk there */
+	/* EXDEV means that the operator has mounted a disk at the target, so copy the file
+	 * below. */
+	if (errno != EXDEV)
 		job_check(-1, x->e.name);
 	release_paths_copy_part(r->job, r->staging_fd, staged, above);
 	job_check(syncfs(above), x->e.name);
@@ -333,7 +337,8 @@ static void change_path(struct release_job *r, const struct item *x)
 		x->e.name);
 
 	if (removes && S_ISDIR(x->former.st_mode))
-		(void)unlinkat(above, name, AT_REMOVEDIR); /* it stays if it has data */
+		/* this fails, as it should, for a folder that is not empty */
+		(void)unlinkat(above, name, AT_REMOVEDIR);
 	else if (removes)
 		job_check(unlinkat(above, name, 0), x->e.name);
 	else if (x->step == RELEASE_WRITE && *x->e.next == RELEASE_FOLDER)
@@ -361,7 +366,8 @@ static const char *find_path_in_way(struct release_job *r, const struct item *x)
 	}
 }
 
-/* Moves the host's content beside the bind, where no task sees it. */
+/* Moves the host's file or folder that is in the entry's way to a folder next to the bind's source,
+ * where no task sees it. */
 static void set_aside(struct release_job *r, const struct item *x)
 {
 	const char *path = find_path_in_way(r, x), *name = release_paths_name(path);
@@ -384,14 +390,15 @@ static void set_aside(struct release_job *r, const struct item *x)
 		close(fd);
 		job_check(syncfs(to), aside);
 		job_check(unlinkat(from, name, 0), path);
-	} else if (err < 0 && errno != ENOENT) { /* an earlier entry may have moved it */
+		/* ENOENT is no error: the path may have been moved aside for an earlier entry. */
+	} else if (err < 0 && errno != ENOENT) {
 		job_check(err, path);
 	}
 	close(from);
 	close(to);
 	for (struct item *other = r->items; other < r->items + r->head.count; other++) {
 		if (other->step == RELEASE_REMOVE && host_path_is_within(other->e.path, path))
-			other->step = RELEASE_LEAVE; /* it was moved along with that path */
+			other->step = RELEASE_LEAVE; /* the move above has already taken it away */
 	}
 }
 
@@ -486,7 +493,7 @@ static void open_own_folder(struct release_job *r)
 	umask(0);
 	release_paths_make_top(job, r->folder);
 	r->top_fd = job_check(open(r->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC), r->folder);
-	job->folder = r->folder; /* for the messages about room */
+	job->folder = r->folder; /* the messages about free disk space name this folder */
 }
 
 void release_job_run(struct job *job, int input_fd, struct buf *out)

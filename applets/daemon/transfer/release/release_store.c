@@ -107,7 +107,8 @@ static void keep_tracked(const struct tracked *t, struct label file)
 			  s->path);
 }
 
-/* Prepares the stored file beside its path. */
+/* Copies the file from the store into the folder `above` under a temporary name, ready to be
+ * renamed into place. */
 static void stage_tracked(const struct tracked *t, struct label file, int above)
 {
 	const struct open_store *s = t->context;
@@ -117,18 +118,19 @@ static void stage_tracked(const struct tracked *t, struct label file, int above)
 	selinux_copy(folder, arena_printf(t->arena, "%s/" RELEASE_PATHS_PART, folder));
 	const int fd = release_paths_open(s->job, above, RELEASE_PATHS_PART);
 
-	if (fd < 0) /* a link */
+	if (fd < 0) /* a symbolic link cannot be opened for a sync */
 		return;
 	job_check(fsync(fd), file.key);
 	close(fd);
 }
 
-/* Removes what has the name, and returns false if that has failed. present: its digest, or NULL. */
+/* Removes the entry `name` from the folder `above`, and returns false if that has failed. present:
+ * the entry's digest, or NULL if there is no such entry. */
 static bool clear_name(int above, const char *name, const char *present, bool is_renamed_over)
 {
 	if (!present)
 		return true;
-	/* A folder stays if it has data. */
+	/* Remove a folder only if it is empty. */
 	if (*present == RELEASE_FOLDER) {
 		(void)unlinkat(above, name, AT_REMOVEDIR);
 		return true;
@@ -177,8 +179,11 @@ static int put_tracked(const struct tracked *t, struct label file, const char *p
 		is_done = renameat(above, RELEASE_PATHS_PART, above, name) == 0;
 	else if (is_done && file.value)
 		release_paths_make_folder(s->job, above, name, &owner);
-	(void)unlinkat(above, RELEASE_PATHS_PART, 0); /* it is there only after a failure */
-	job_check(fsync(above), file.key); /* the folder may be a disk of its own */
+	/* Remove the temporary file, which remains only after a failure. */
+	(void)unlinkat(above, RELEASE_PATHS_PART, 0);
+	/* Sync the parent folder too: it may be on another disk than the store, which the store's
+	 * syncs do not cover. */
+	job_check(fsync(above), file.key);
 	close(above);
 	return is_done;
 }
@@ -262,7 +267,11 @@ void release_store_arrive(struct job *job, const char *volume, const char *next)
 	job_remove_tree(store); /* left from the volume's earlier time on this host */
 	if (lstat(carried, &st) < 0 || !S_ISDIR(st.st_mode) ||
 	    lstat(arena_printf(&job->arena, "%s/" TRACKED_INDEX, carried), &st) < 0)
-		return; /* a task may have made a folder of that name */
-	if (rename(carried, store) < 0) /* across disks; then only later releases can be restored */
+		/* Without an index it is no store, but a folder that a task has given the same
+		 * name. */
+		return;
+	/* The rename fails across disks. Drop the store then; rollbacks can restore only later
+	 * releases. */
+	if (rename(carried, store) < 0)
 		job_remove_tree(carried);
 }

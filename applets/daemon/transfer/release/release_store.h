@@ -24,7 +24,8 @@ struct tracked release_store_open(struct job *job, const struct tracked_folder *
 void release_store_fit(struct job *job);
 /* Adds the state of the folder's store to its report. Does nothing if h has no store. */
 void release_store_report(struct job *job, struct session_holding *h);
-/* Moves the store out of a volume's next content. For an import, informs the present store
- * instead. */
+/* Handles the store when a volume is about to get the content in the folder `next`. Content from
+ * another node carries its store, which is moved out of `next` and replaces this host's store. For
+ * an import from an archive, the present store stays, and notes that the folder is replaced. */
 void release_store_arrive(struct job *job, const char *volume, const char *next);
 #endif

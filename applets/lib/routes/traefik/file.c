@@ -27,8 +27,8 @@ static void add_file_label(struct file_reader *r, const char *key, const char *v
 	struct labels *l = &r->labels;
 
 	r->bytes += strlen(value);
-	/* Rename the key of a template, so that it is refused as unknown. In a list of middlewares,
-	 * the template is an unknown name anyway. */
+	/* lb cannot evaluate a Go template, so rename the key of a label that has one; it is then
+	 * refused as unknown. In a list of middlewares, the template is already an unknown name. */
 	if ((strstr(value, "{{") || strstr(key, "{{")) && !has_key_suffix(key, ".middlewares"))
 		key = arena_printf(r->scratch, "%s (a template)", key);
 	l->items = arena_grow(r->scratch, l->items, l->count, sizeof(*l->items));

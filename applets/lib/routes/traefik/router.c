@@ -29,7 +29,7 @@ struct router {
 	int needs_tls, has_resolver;
 	bool needs_tls13;
 	int needs_redirect; /* it must redirect to a protected router for the same host */
-	const char *backend; /* lines of the route's text */
+	const char *backend; /* the lines of the route's text that describe the backend */
 };
 
 struct router_reader {
@@ -37,7 +37,7 @@ struct router_reader {
 	const struct service_spec *spec;
 	const struct traefik_shared *shared;
 	const struct labels *own;
-	struct labels services; /* below http.services */
+	struct labels services; /* the labels below traefik.http.services */
 	struct router *routers;
 	uint32_t count;
 	struct strings texts, notes;
@@ -157,7 +157,8 @@ static int check_servers_transport(struct router_reader *r, const struct router 
 		struct slice rest = slice_of(key);
 
 		if (!*key || slice_is_nocase(rest, "insecureskipverify"))
-			continue; /* write_backend_scheme says that lb checks no certificate */
+			/* accepted; write_backend_scheme notes that lb checks no certificate */
+			continue;
 		if (!http_list_has(SLICE("forwardingtimeouts,maxidleconnsperhost,disablehttp2"),
 				   arena_str(r->arena, slice_cut(&rest, '.'))))
 			return errmsg_set(&r->why, ERR_UNSUPPORTED,
@@ -394,7 +395,8 @@ static int read_router(struct router_reader *r, struct router *router)
 				  "or more");
 	if (!router->priority)
 		router->priority = (int64_t)strlen(rule);
-	if (router->priority > PRIORITY_MAX) /* keep the order of values near INT64_MAX */
+	/* Reduce a huge priority, but keep the order among values near INT64_MAX. */
+	if (router->priority > PRIORITY_MAX)
 		router->priority = INT64_MAX - router->priority < PRIORITY_MAX / 2 ?
 					   2 * PRIORITY_MAX - (INT64_MAX - router->priority) :
 					   PRIORITY_MAX;
@@ -448,8 +450,11 @@ static int check_foreign_router(struct router_reader *r, const struct router *ro
 static void adapt_to_tls_router(struct router *router, const struct router *secure)
 {
 	if (router->rank == RANK_ANY_PORT && router->chain.redirects_to_https)
-		router->rank = RANK_PLAIN; /* only HTTP: with HTTPS, it would let requests pass */
-	if (router->rank == RANK_ANY_PORT) { /* else `secure` would get its requests with HTTPS */
+		/* Limit a redirecting router to HTTP. With HTTPS it would not redirect, and so
+		 * would let requests pass. */
+		router->rank = RANK_PLAIN;
+	/* The router also serves HTTPS, or else `secure` would get its HTTPS requests. */
+	if (router->rank == RANK_ANY_PORT) {
 		router->needs_tls = 1;
 		router->has_resolver |= secure->has_resolver;
 	}

@@ -279,7 +279,9 @@ static enum api_outcome store_desired_state(struct call *c, enum desired_action 
 		c->ref = arena_str(c->turn->arena, json_string(e));
 		if (store_one_of_several(c, kind) != API_PROPOSED)
 			return API_REPLIED;
-		if (json_next(e)) /* the router adds the last service's entry */
+		/* The router writes the audit entry of the last service, so write only those of the
+		 * others here. */
+		if (json_next(e))
 			audit_change(c);
 	}
 	return API_PROPOSED;

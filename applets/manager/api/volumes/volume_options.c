@@ -48,7 +48,8 @@ static bool has_other_options(const struct volume_holder *h, const struct driver
 {
 	if (!h->options) /* not known */
 		return false;
-	/* An engine lacks the options of a plugin's volume that another host has created. */
+	/* If another host has created a plugin's volume, this host's engine knows only its driver,
+	 * and not its options. So the driver's name alone also counts as a match. */
 	return h->options != digest &&
 	       !(is_other_driver(driver) &&
 		 h->options == volume_digest(&(struct driver_config){ .name = driver->name }));

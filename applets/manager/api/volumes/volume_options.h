@@ -1,7 +1,8 @@
 /* volume_options.h - finds volumes whose driver or options differ from their mount's. Pure.
  *
- * An engine applies these only when it creates a volume, and says nothing if the volume exists.
- * The texts are in a, and show no option.
+ * An engine applies a mount's driver and options only when it creates the volume, and gives no
+ * warning if the volume exists with different ones. The returned warnings are allocated in `a`.
+ * They show no option, because it may contain a password.
  *
  * docs/reference/volumes.md has the rules that users see.
  */

@@ -67,7 +67,7 @@ void replication_begin_lineage(struct set_step *x, struct volume *v, uint64_t li
 void replication_drop(struct set_step *x, struct volume *v)
 {
 	operation_detach(x, v);
-	/* The other volumes keep their copy. */
+	/* v is now alone in x->set, so the volumes that were copied with it keep their copy. */
 	SET_ASSERT(x, x->set->count == 1);
 	x->set->copy = nullptr;
 	v->former = nullptr;
@@ -82,7 +82,7 @@ static void leave_folder(struct volume_set *set)
 	set->folder = nullptr;
 }
 
-/* Returns true if a host within reach has all that the copy has. */
+/* Returns true if a reachable host has data of v that includes everything in the copy. */
 static bool is_copy_redundant(const struct state *s, const struct volume *v,
 			      const struct volume_copy *copy)
 {
@@ -104,8 +104,8 @@ void replication_displace(struct set_step *x, struct volume *v)
 
 	x->set->copy = nullptr;
 	v->former = nullptr;
-	/* The other volumes' previous copy is in the current folder, so new copies need another
-	 * one. */
+	/* The volumes that were copied with v keep the copy in the current folder as their previous
+	 * copy, so their new copies need another folder. */
 	if (x->set->count > 1)
 		leave_folder(x->set);
 	if (!old || !state_node(x->state, old->copy.peer))
@@ -125,10 +125,11 @@ enum report_kind {
 	REPORT_IRRELEVANT,
 	REPORT_FAILURE,
 	REPORT_COPY, /* the node has a whole copy, but tasks may have written since */
-	REPORT_FINAL_COPY, /* no task has run since that copy */
+	REPORT_FINAL_COPY, /* the node has a whole copy, and no task has run since */
 };
 
-/* Returns true for a report about the node's own volume of that name, such as its removal. */
+/* Returns true if the report is not about a copy, but about the volume of the same name in the
+ * node's own engine, such as its removal. */
 static bool is_about_own_volume(const struct job_report *r, const struct volume *first)
 {
 	return strcmp(r->ticket, first->meta.id) == 0;
@@ -140,11 +141,13 @@ static enum report_kind classify_report(const struct set_step *x, const struct j
 					bool is_move)
 {
 	const struct volume *first = x->set->members[0];
-	/* A task has been placed since that final copy. */
+	/* A final copy is outdated if a task has been placed since it was made, which changes the
+	 * ticket. */
 	const bool is_overtaken =
 		r->is_final && strcmp(r->ticket, job_reports_ticket(x->arena, first)) != 0;
 
-	/* A regular copy does not make a move's target ready, so the tasks must not stop for it. */
+	/* A move's target is ready only after the move's own first or final copy. Ignore a regular
+	 * failover copy, so that the tasks do not stop too early. */
 	if (is_move && !r->is_draft && !r->is_final)
 		return REPORT_IRRELEVANT;
 	if (r->causes)
@@ -155,7 +158,8 @@ static enum report_kind classify_report(const struct set_step *x, const struct j
 	 * needs a new one. */
 	if (is_overtaken)
 		return is_move ? REPORT_IRRELEVANT : REPORT_COPY;
-	/* A task that is not pinned to the volume may be writing to it. */
+	/* The copy is not final while a task may still write to the volumes, such as a task that is
+	 * not pinned to them. */
 	if (r->is_final)
 		return members_writer(x) ? REPORT_COPY : REPORT_FINAL_COPY;
 	return REPORT_COPY;
@@ -199,8 +203,8 @@ void replication_take_reports(struct set_step *x, struct volume_copy *copy)
 
 	learn_mark(x, r);
 	learn_mark(x, job_reports_find(all, first, members_home_id(x->set)));
-	/* Only a move uses the report of its first copy (its draft), which is no copy for a
-	 * failover. */
+	/* Only a move takes the report of a draft, the first copy to the move's target. A draft
+	 * cannot be used for a failover. */
 	if (copy != x->set->copy)
 		take_report(x, job_reports_find_draft(all, first, copy->peer), copy);
 	take_report(x, r, copy);
@@ -215,7 +219,8 @@ static bool continues_members(const struct volume_set *set, uint64_t generation)
 
 		if (generation < v->lineage)
 			return false;
-		/* The volume has another home node by now. */
+		/* The volume is arriving on another home node, so the copy is not of its present
+		 * content. */
 		if (v->arrival && !volume_unpacks_import(v))
 			return false;
 	}
@@ -230,7 +235,7 @@ static void take_late_report(struct set_step *x)
 
 	if (!copy || copy->copied_at)
 		return;
-	/* A report of the present generation is not late. */
+	/* If no import has begun a new generation, the normal handling of reports applies. */
 	if (copy->generation == first->generation)
 		return;
 	const struct job_report *r =
@@ -404,7 +409,8 @@ static bool are_copies_unwanted(const struct set_step *x)
 	/* Keep the copies while the home node does not answer, because it may be about to fail. */
 	if (members_home(x)->status.state != NODE_READY)
 		return false;
-	/* Unused volumes keep their last copy, because no service exists that could ask for it. */
+	/* A volume that no service uses keeps its last copy, because no service's label could ask
+	 * for copies. */
 	return is_in_use(x);
 }
 

@@ -1,7 +1,8 @@
 /* Carries out the commands of operators and backups. Implements the set_commands part of private.h.
  *
- * A command only notes a request or a choice; the next check acts on it. This file refuses what
- * would hide data or could not finish. The API adds its own checks, such as for --force. */
+ * A command only records a request or a choice; the leader acts on it when it next checks the
+ * volume. This file refuses a command that would hide data or could not finish. The API adds its
+ * own checks, such as for --force. */
 #include "applets/manager/mounts/nested.h"
 #include "applets/manager/mounts/vanished.h"
 #include "applets/manager/volumes/set/private.h"
@@ -158,7 +159,8 @@ static const char *begin_import(struct set_step *x, struct volume *v)
 		members_holder(x, v, node_id)->standing = HOLDER_HOME;
 	else if (strcmp(home->node_id, node_id) != 0)
 		v->import_node = node_id;
-	/* A volume that the import creates is meant for a service. */
+	/* If the import creates the volume, a service is going to use it, so do not mark it as
+	 * unused (released). */
 	if (!v->meta.version) {
 		v->is_released = false;
 		v->restored_from = x->event->restored_from;
@@ -232,11 +234,13 @@ static bool is_removed_for_good(const struct set_step *x, const struct volume_ho
 {
 	if (state_node(x->state, chosen->node_id))
 		return false;
-	/* A home stays the home, and tasks wait until its host joins again. */
+	/* A removed node that is the volume's home may be chosen. It stays the home, and tasks wait
+	 * until its host joins again. */
 	if (chosen->standing == HOLDER_HOME)
 		return false;
-	/* The operator may also choose a removed node and wait for its host, unless the swarm still
-	 * has the home's node. */
+	/* If the operator had to choose among several hosts (is_answer), the choice may be a
+	 * removed node, whose host is then awaited. That is refused if the volume's home node is
+	 * still in the swarm. */
 	return !is_answer || members_home(x);
 }
 
@@ -252,8 +256,8 @@ static const char *refuse_keeping(const struct set_step *x, const struct volume 
 				    host);
 	if (is_removed_for_good(x, chosen, is_answer))
 		return arena_printf(x->arena, "%s was removed: choose another host", host);
-	/* When the operator must choose, the choice may be data for which the tasks have to
-	 * wait. */
+	/* Refuse a host whose data is missing, unless the operator had to choose among several
+	 * hosts (is_answer). In that case the choice stands, and the tasks wait for the data. */
 	if (chosen->err && !chosen->is_seen && !is_answer)
 		return arena_printf(x->arena,
 				    "%s has no volume %s now: mount its disk, or omit --keep", host,
@@ -267,8 +271,8 @@ static const char *refuse_keeping(const struct set_step *x, const struct volume 
 	return nullptr;
 }
 
-/* Makes the chosen host's data the only valid data of v. The next check makes that host the
- * volume's home. */
+/* Makes the chosen host's data the only valid data of v. The leader's next check of the volume
+ * makes that host the volume's home. */
 static const char *keep_holder(struct set_step *x, struct volume *v, struct volume_holder *chosen)
 {
 	const bool is_answer =
@@ -279,7 +283,8 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 		return why;
 	const bool needs_file = volume_is_file(v) && !chosen->is_seen;
 	const bool is_special = needs_file && volume_fixed_kind(v);
-	/* The operator takes what the node has now, in place of the data that it lacks. */
+	/* The chosen node lacks the expected data, so the operator accepts whatever it has now
+	 * instead. */
 	const bool accepts_loss = chosen->err && !is_answer;
 	struct volume_holder *all = v->holders.items;
 
@@ -292,7 +297,8 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 		members_accept(chosen);
 	if (chosen->standing != HOLDER_HOME)
 		chosen->standing = HOLDER_UNSORTED;
-	/* Tasks wait until the node lists the file: an engine would create a folder there. */
+	/* Make tasks wait until the node reports the file, because an engine would create a folder
+	 * at a missing path. */
 	if (needs_file) {
 		chosen->identity = LINEAGE_NO_FOLDER;
 		chosen->is_special = is_special;
@@ -307,7 +313,8 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 static void add_copy_holder(struct set_step *x, struct volume *v, const char *node_id)
 {
 	if (node_query_is_up(x->state, node_id))
-		(void)members_holder(x, v, node_id); /* it is marked for deletion later */
+		/* the caller's removal later marks this entry for deletion */
+		(void)members_holder(x, v, node_id);
 }
 
 static bool are_all_released(const struct volume_set *set)
@@ -322,7 +329,7 @@ static bool are_all_released(const struct volume_set *set)
 static void remove_copies(struct set_step *x, struct volume *v)
 {
 	for (uint32_t i = 0; i < x->event->copy_nodes.count; i++)
-		/* it is marked for deletion later */
+		/* the removal later marks this node's entry for deletion */
 		(void)members_holder(x, v, x->event->copy_nodes.items[i]);
 	if (x->set->copy)
 		add_copy_holder(x, v, x->set->copy->peer);
@@ -330,8 +337,8 @@ static void remove_copies(struct set_step *x, struct volume *v)
 		add_copy_holder(x, v, v->former->copy.peer);
 	if (v->displaced)
 		add_copy_holder(x, v, v->displaced->node_id);
-	/* The copy of the other volumes has v's data, too. So it is deleted, unless one of them may
-	 * need it. */
+	/* The copy that v shares with other volumes contains v's data. So delete it, unless one of
+	 * those volumes may still need it. */
 	if (are_all_released(x->set) && !members_are_lost(x))
 		x->set->copy = nullptr;
 	replication_drop(x, v);
@@ -346,8 +353,8 @@ static bool is_removed_from(const struct set_event *event, const char *node_id)
 				!strings_have(&event->spared, node_id);
 }
 
-/* Forgets v's project and services, because the data that some nodes keep (event->spared) has never
- * been theirs. */
+/* Forgets which project and services have used v. The volume remains only on the nodes in
+ * event->spared, whose data has never belonged to these users. */
 static void forget_users(struct volume *v)
 {
 	v->project = nullptr;
@@ -378,7 +385,8 @@ static void remove_data(struct set_step *x, struct volume *v)
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (is_removed_from(x->event, all[i].node_id)) {
 			if (!state_node(x->state, all[i].node_id))
-				continue; /* out of reach */
+				/* the node was removed from the swarm, so only forget its data */
+				continue;
 			all[i].deletes_files = deletes_files_of(x, &all[i]);
 			all[i].standing = HOLDER_DOOMED;
 			all[i].err = nullptr;
@@ -388,7 +396,8 @@ static void remove_data(struct set_step *x, struct volume *v)
 	v->holders.count = count;
 }
 
-/* Accepts whichever folder the node's next list reports. If there is none, the data is missing. */
+/* Makes the managers accept whichever folder the node h next reports for the volume. If it reports
+ * no folder, the data counts as missing. */
 static void expect_other_folder(struct volume_holder *h)
 {
 	if (!h || !h->is_seen)
@@ -414,8 +423,8 @@ static void settle_loss(const struct set_step *x, struct volume *v, const struct
 		v->loss = nullptr;
 }
 
-/* Returns true if the node may have data that it does not list: what the operator has copied by
- * hand, or what has arrived within another folder. */
+/* Returns true if the node may have data of v that it does not report: files that the operator has
+ * copied by hand, or that have arrived inside another folder. */
 static bool may_have_unlisted_data(const struct set_step *x, const struct volume *v)
 {
 	return volume_fixed_kind(v) || nested_carrier(x->state, v, x->event->node_id);
@@ -475,5 +484,5 @@ const char *set_commands_run(struct set_step *x, struct volume *v)
 	case SET_START:
 		break;
 	}
-	set_assert_fail(x, __FILE__, __LINE__); /* the event is no command */
+	set_assert_fail(x, __FILE__, __LINE__); /* the remaining kinds of events are not commands */
 }

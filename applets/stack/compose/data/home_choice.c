@@ -180,7 +180,8 @@ static struct service_spec describe_service(const struct release_plan *r,
 	return spec;
 }
 
-/* Returns the ids of the nodes that have the project's data, and then that of its checkout. */
+/* Returns the ids of the nodes that have the project's data. If the project binds a path in the
+ * checkout, the id of the checkout's node comes last. */
 static struct strings list_data_nodes(const struct release_plan *r)
 {
 	const struct project *p = r->project;

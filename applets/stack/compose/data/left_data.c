@@ -110,8 +110,9 @@ void left_data_warn(const struct release_plan *r, int prunes)
 		count += warn_of_former(r, &change, LIST_AT(&change.before, struct service_spec, i),
 					prunes ? FORMER_CHANGES : FORMER_STAYS);
 	if (count)
-		/* skip removed services: `health` reports their data, and importing it would
-		 * replace newer data */
+		/* After a warning about a deployed service, do not also warn about services that
+		 * were removed earlier. `health` reports their data, and importing it would replace
+		 * newer data. */
 		return;
 	add_removed_services(p, &change.before);
 	for (uint32_t i = stored; i < change.before.count; i++)
@@ -156,7 +157,7 @@ static void warn_of_dropped_files(const struct release_plan *r, const struct dec
 	}
 }
 
-/* It is silent with the option --folders, which prints its own messages. */
+/* Prints nothing with the option --folders, which has its own messages. */
 void left_data_warn_of_mounts(const struct release_plan *r)
 {
 	const struct project *p = r->project;

@@ -20,7 +20,7 @@ struct packer {
 	const char *folder;
 	const char *name; /* the folder's name in the archive; NULL for a build */
 	struct slice dockerfile;
-	const char *dockerfile_name; /* in the archive */
+	const char *dockerfile_name; /* the Dockerfile's name in the archive */
 	struct slice ignore_text; /* empty, unless the Dockerfile is added to the folder's files */
 	struct dockerignore rules;
 	struct strings stack; /* paths below the folder that are still to pack; the last is next */
@@ -123,7 +123,9 @@ static int pack_next_entry(struct packer *x, struct buf *out, struct errmsg *msg
 	if (err == 0 && e.kind == TAR_FOLDER)
 		err = push_folder_names(x, below, msg);
 	if (is_ignored || err < 0)
-		return is_ignored ? 0 : err; /* an ignored folder may be unreadable for us */
+		/* An error in an ignored path does not count, because we may lack the right to read
+		 * it. */
+		return is_ignored ? 0 : err;
 	e.path = slice_of(below);
 	err = x->name ? complete_copied_entry(x, path, &e, msg) : complete_built_entry(&e);
 	if (err <= 0)
@@ -358,7 +360,7 @@ int build_context_build(struct project *p, const struct stack_build *b, const ch
 	err = engine_progress_post(p->cli, &r, &upload, quiet, msg);
 	upload_done(&upload);
 	if (x.open)
-		(void)p->cli->stream->close(0, NULL); /* it was only read */
+		(void)p->cli->stream->close(0, NULL); /* closing an input cannot lose data */
 	return err;
 }
 
@@ -381,7 +383,7 @@ int build_context_send(struct project *p, struct cli_request *r, const char *pat
 	r->context = NULL;
 	map_done(&x.linked);
 	if (x.open)
-		(void)p->cli->stream->close(0, NULL); /* it was only read */
+		(void)p->cli->stream->close(0, NULL); /* closing an input cannot lose data */
 	return err;
 }
 
@@ -419,7 +421,8 @@ int build_context_read(void *packer, size_t max, struct slice *bytes, struct err
 void build_context_close(struct packer *x)
 {
 	if (x->open)
-		(void)x->project->cli->stream->close(0, NULL); /* it was only read */
+		/* closing an input cannot lose data */
+		(void)x->project->cli->stream->close(0, NULL);
 	map_done(&x->linked);
 	buf_done(&x->piece);
 }

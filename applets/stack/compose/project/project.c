@@ -16,7 +16,8 @@ struct search {
 	struct project *project;
 	struct map values, ingredients; /* from the env files, as in struct dotenv */
 	bool has_named_env_files; /* the user has chosen env files instead of the folder's .env */
-	struct strings env_paths, env_texts; /* of the env files, in the order of reading */
+	/* the env files' paths and contents, in the order of reading */
+	struct strings env_paths, env_texts;
 	struct strings texts; /* contents of all other files that were read */
 	struct strings files, warnings;
 	struct slice typed;
@@ -209,7 +210,8 @@ static struct strings split_variable(struct arena *a, const char *text, char sep
 
 /* ---- files --------------------------------------------------------------------- */
 
-/* Adds the first of these four files that the folder has. Returns true if there is any. */
+/* Adds the first of the four files in `names` that the folder has, and warns that later ones are
+ * not read. Returns true if the folder has any of them. */
 static bool add_first_file(struct search *s, const char *folder, const char *const *names)
 {
 	struct arena *a = s->project->cli->arena;

@@ -34,31 +34,34 @@ struct declared_service {
 	struct strings *after;
 	int is_chosen; /* the command applies to it */
 	int skips_deploy; /* it is started and scaled, but not deployed, as with --no-recreate */
-	int has_void_ports; /* its networks are all internal, so it has lost its ports */
-	int is_constrained; /* set by binds_prepare: a constraint keeps it on one host */
-	const char *origin; /* after binds_prepare: id of the node that has its new data */
+	int has_void_ports; /* its networks are all internal, so its published ports were dropped */
+	int is_constrained; /* set by binds_prepare: a constraint keeps the service on one host */
+	/* after binds_prepare: id of the node on which the service's new data is created */
+	const char *origin;
 	const struct service *stored; /* set by project_read_swarm; NULL if it is not deployed */
 	const struct json *image; /* the image's inspection in the manager's engine, or NULL */
-	/* Sources of the projected binds (data/projection.h). Tasks get a copy, but tasks on this
-	 * host mount the live sources directly. */
+	/* Sources of the binds whose files are sent through the swarm (data/projection.h). Tasks
+	 * get a copy of copied_sources. Tasks on this host mount live_sources directly. */
 	struct strings copied_sources, live_sources;
-	/* the sources in both lists that are already deployed in this way, so the user is not told
-	 * again */
+	/* the members of copied_sources and live_sources that are already deployed in that way, so
+	 * the user is not told again */
 	struct strings told_sources;
 	/* a source that tasks will mount directly, but of which the deployed service had only a
 	 * copy */
 	const char *regained_source;
 	/* with regained_source: the stored service's task template */
 	const struct task_spec *copy_readers;
-	struct strings pointers; /* the projected files that are Git LFS pointers */
+	/* the bound files that are copied to tasks, but are only Git LFS pointers */
+	struct strings pointers;
 	/* After data_nodes_locate: */
 	const char *data_node; /* id of the node that has its data so far, or NULL */
 	/* id of the node with data that no service of the project mounts yet */
 	const char *added_data_node;
 	bool is_unfit_for_home; /* it cannot run on the project's home (data/home_choice.h) */
-	bool has_used_data; /* a deployed service of the project mounts some of that data */
+	/* a deployed service of the project already mounts the data on data_node */
+	bool has_used_data;
 	struct list lan_needs; /* struct affinity_need, from host_networks_prepare */
-	/* the versions of the files that it binds in a checkout, for PROJECTS_FILES_LABEL; or
+	/* the versions of the checkout's files that the service binds, for PROJECTS_FILES_LABEL; or
 	 * NULL */
 	const char *checkout_files;
 };
@@ -173,7 +176,7 @@ bool project_is_missing(const struct project *p, const char *path);
 uint64_t project_replicas(const struct service_spec *spec);
 /* Turns the discarding of standard output on or off. */
 void project_mute(const struct project *p, int is_on);
-/* Discards the text. As cli->write, it silences a load whose warnings are those of `up`. */
+/* Discards the text. Set it as cli->write to load a project without printing its warnings. */
 void project_write_nothing(struct cli *cli, int to, struct slice text);
 /* Returns the stream for a build's steps: CLI_OUT, or CLI_ERR while the project is muted. */
 int project_steps_stream(const struct cli *cli);
@@ -202,7 +205,7 @@ void project_tell(const struct project *p, const char *kind, const char *name, c
  * run. */
 enum project_which {
 	TASKS_ALL, /* all except staged tasks */
-	TASKS_WITH_STAGED, /* all; `replaces` of a staged one is "" */
+	TASKS_WITH_STAGED, /* all tasks; in a staged task, `replaces` is "" */
 	TASKS_NEWEST, /* tasks with their service's current spec, including staged ones */
 	/* like TASKS_NEWEST, but with the old task while its replacement is being prepared */
 	TASKS_SERVING,

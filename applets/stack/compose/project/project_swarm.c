@@ -219,7 +219,7 @@ static const char *path_of_tasks(const struct project *p, const struct service *
 		[TASKS_SERVING] = ",\"_up-to-date\":{\"serving\":true}",
 	};
 	const char *label = p->name ? arena_printf(a, STACK_LABEL "=%s", p->name) :
-				      STACK_PROJECT_LABEL; /* `ls` reads those of all projects */
+				      STACK_PROJECT_LABEL; /* no name: all projects, for `ls` */
 	const char *key = s ? labels_get(&s->spec.labels, STACK_SERVICE_LABEL) : NULL;
 	const char *own = name_is_valid(slice_of(key)) ?
 				  arena_printf(a, ",\"" STACK_SERVICE_LABEL "=%s\":true", key) :

@@ -25,7 +25,9 @@ static struct slice host_in_url(struct arena *a, const char *address)
 	struct ip ip;
 
 	if (is_local_socket(address))
-		return SLICE("/"); /* not "localhost", whose ports often lead to virtual machines */
+		/* A local socket must not equal "localhost", because the ports of localhost often
+		 * lead to virtual machines. */
+		return SLICE("/");
 	rest = slice_cut(&rest, '/');
 	if (slice_find(rest, '@') < rest.len)
 		slice_cut(&rest, '@');
@@ -80,7 +82,8 @@ static bool leads_to_swarm_host(struct cli *cli, const char *context)
 		return false;
 	if (has_same_text(ours, theirs, "ID"))
 		return true;
-	/* Podman invents an id for each answer, which leaves only the name. */
+	/* The ids differ. Podman invents a new id for each answer, so ask again: if our own host's
+	 * id changes too, the matching name has to suffice. */
 	const struct json *again = ask_swarm_host(cli);
 
 	return again && !has_same_text(ours, again, "ID");

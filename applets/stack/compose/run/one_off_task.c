@@ -27,7 +27,7 @@ struct follower {
 	struct task task; /* in `look`; zero until the task exists */
 	struct logmux mux;
 	enum stage stage; /* the stage that the client waits for */
-	uint64_t begin_ms; /* when that wait began */
+	uint64_t begin_ms; /* when the wait for `stage` began */
 	int is_started, is_told, err;
 	int is_left; /* its removal has failed, so the guard process tries again after we exit */
 	struct errmsg msg;
@@ -104,7 +104,7 @@ static int poll_one_off(void *context, struct arena *unused, struct errmsg *msg)
 	int result = look_at_one_off(f);
 	const char *why = f->stage == STAGE_ENDED ? NULL : f->task.status.err;
 
-	(void)unused; /* the task must outlast the loop, so it has its own arena */
+	(void)unused; /* f->task must outlive the polling loop's arena, so it is in f->look */
 	if (result == 0)
 		result = check_one_off_stage(f, f->stage);
 	if (result == 0 && waited_ms >= SILENCE_MS)
@@ -248,7 +248,8 @@ static void guard_one_off(void *context, int signal)
 
 	if (signal)
 		post_to_one_off(f, arena_printf(f->cli->arena, "kill?signal=%d", signal));
-	else if (o->removes > 0) /* if this fails, the managers remove it when it has ended */
+	/* If this request fails, the managers remove the service when its task has ended. */
+	else if (o->removes > 0)
 		(void)cli_send(f->cli, "DELETE", f->path, SLICE(""), &f->msg);
 }
 
@@ -273,7 +274,8 @@ static void remove_one_off(struct follower *f)
 	struct stack_removal gone = { .stack = f->project->name };
 
 	stack_removal_add(&f->look, &gone, &f->task);
-	(void)stack_wait_until_gone(f->cli, &gone); /* the exit status is the container's */
+	/* Ignore a failure, because the command must exit with the container's status. */
+	(void)stack_wait_until_gone(f->cli, &gone);
 }
 
 static int follow_created_service(struct follower *f)
@@ -317,7 +319,9 @@ int one_off_task_follow(struct project *p, const struct declared_service *d,
 	if (status == 0)
 		status = follow_created_service(&f);
 	if (!f.is_left)
-		(void)p->edge->guard(NULL, NULL, NULL); /* only ends the guard process */
+		/* with NULL, this only ends the child process that cleans up if this command
+		 * dies */
+		(void)p->edge->guard(NULL, NULL, NULL);
 	arena_done(&f.look);
 	return status;
 }

@@ -13,7 +13,7 @@ struct fake_stream {
 	struct http_piece next;
 	int next_result; /* the result of the next read, or 0 if nothing waits */
 	unsigned state;
-	int ends; /* 1 + enum stream_end */
+	int ends; /* 0 while it is open; then 1 + its enum stream_end */
 	struct buf got;
 };
 

@@ -143,7 +143,7 @@ TEST(another_port_of_an_open_route_passes_no_protection)
 			      "|listen=:82");
 	t.at.port = 81;
 	CHECK_STR(route_targets("h", "/x /a /b /c"), "a?c?");
-	t.at.port = 82; /* a route without a common port is meant to be open */
+	t.at.port = 82; /* This route shares no port with the protected ones, so it stays open. */
 	CHECK_STR(route_targets("h", "/x /a /b /c"), "eeee");
 }
 

@@ -25,7 +25,7 @@ static const struct json *parse_answer(const char *text)
 {
 	const struct json *root = nullptr;
 
-	/* or a check fails */
+	/* after a failure `root` is null, and the caller's check fails */
 	(void)json_parse(&arena, slice_of(with_quotes(text)), &root, nullptr);
 	return root;
 }

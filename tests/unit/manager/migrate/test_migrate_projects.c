@@ -242,7 +242,7 @@ TEST(an_older_revision_is_still_another_release)
 struct tie_case {
 	const char *mode, *task;
 	const char *file; /* the file in the record, or NULL if it has no file */
-	const char *needs; /* the stored needs, or NULL */
+	const char *needs; /* the stored host-dependent settings, or NULL */
 	bool keeps_tie;
 };
 

@@ -26,7 +26,7 @@ static struct {
 	struct object *cluster;
 } leader;
 
-/* The context for playing one move of the search. */
+/* The context for playing one step (a "move") of the search over the swarm's states. */
 struct play {
 	struct small_swarm *w;
 	struct arena *arena;
@@ -559,7 +559,8 @@ static bool has_newest(const struct small_swarm *w, int h, int v)
 	       has_writes(w->hosts[h].disks[v].content, w->newest[v]);
 }
 
-/* Notes that the label's wait is over for the volumes that are out of reach. */
+/* Notes that the failover wait in the service's label is over for each volume whose newest data is
+ * unreachable on its home. */
 static void permit_failovers(struct small_swarm *w)
 {
 	for (int v = 0; v < SMALL_VOLUMES && w->is_copied; v++) {

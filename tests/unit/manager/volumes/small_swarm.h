@@ -56,8 +56,8 @@ enum small_action {
 	SMALL_COMMAND, /* the operator submits `command` */
 	SMALL_WORK, /* the host carries out its orders */
 	SMALL_FAIL, /* the host's orders fail */
-	/* more time passes than any label asks for; hosts delete the copies that no order refers
-	 * to */
+	/* More time passes than the failover wait in any service's label. Hosts delete the copies
+	 * that no order of the leader refers to. */
 	SMALL_WAIT,
 	SMALL_POWER, /* this action and the next three switch something on or off */
 	SMALL_DRAIN,

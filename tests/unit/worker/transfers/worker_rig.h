@@ -41,9 +41,9 @@ struct rig {
 	struct task_status statuses[10];
 	struct buf lists; /* "NAME:GENERATION ", with a line break after each whole list */
 	int pieces, gave_up;
-	uint64_t asks_images; /* the worker's last question about images */
+	uint64_t asks_images; /* the id of the worker's last question about needed images */
 	const char *copy_err;
-	int drafts; /* the number of drafts reported as ready */
+	int drafts; /* reports that a move's target is ready (is_draft) */
 	struct restic_report backup; /* the last backup report */
 	struct session_output output; /* the last output */
 };

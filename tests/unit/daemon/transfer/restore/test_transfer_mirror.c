@@ -24,7 +24,7 @@
 
 enum { ROUNDS = 60, CHANGES = 12, FILE_MAX = 4 * MANIFEST_BLOCK, NO_PTRACE = 77 };
 
-static struct job_run tested; /* in the process of a job */
+static struct job_run tested; /* the job under test; set only in its forked process */
 static struct transfer order = { .action = TRANSFER_SEND, .generation = 7, .level = 3 };
 static struct rng dice;
 static uint64_t folder_sum;
@@ -222,7 +222,7 @@ static int restore_until_killed(struct slice manifest, int calls)
 		REQUIRE((stops < 2 * calls ? ptrace(PTRACE_SYSCALL, pid, NULL, NULL) :
 					     kill(pid, SIGKILL)) == 0);
 	REQUIRE(WIFSIGNALED(status) || !status ||
-		WEXITSTATUS(status) == NO_PTRACE); /* an emulator */
+		WEXITSTATUS(status) == NO_PTRACE); /* an emulator may lack ptrace */
 	return WIFSIGNALED(status);
 }
 

@@ -134,7 +134,7 @@ static void remove_deploy_marks(const char *name)
 
 	s.has_traefik_routes = s.has_joined_labels = s.has_new_nodes = s.is_confined = 0;
 	migrated_put(&fake.state, OBJECT_SERVICE, &s);
-	(void)migrated_run(&fake.state); /* the routes show the result */
+	(void)migrated_run(&fake.state); /* callers check the result through the routes */
 	feed_change(OBJECT_SERVICE, routed_service(name)->meta.id);
 }
 
@@ -499,7 +499,8 @@ TEST(no_traefik_route_is_served_while_a_named_config_is_missing)
 {
 	begin_routing_swarm();
 	deploy_labelled("web", SPEC("web", ROUTER("")));
-	set_routing_swarm("'swarmbox.traefik-config':'dynamic'"); /* as by init */
+	/* as `init` may set it, before the config exists */
+	set_routing_swarm("'swarmbox.traefik-config':'dynamic'");
 	CHECK(!do_nodes_get("web.r.traefik"));
 	api_fake_call(&fake, "GET", "/swarm/health", NULL);
 	CHECK(strstr(fake.body, "--traefik-config: config dynamic does not exist"));

@@ -143,7 +143,7 @@ TEST(sizes_come_from_the_nodes_which_rest_between_two_measurements)
 
 	begin_with_db("", "");
 	new = assignments_up(&f.dispatch, address_here(2), "node2");
-	report_size("data", 1, 0); /* not asked */
+	report_size("data", 1, 0); /* a size that the leader has not asked for */
 	GET(DATA, "'Shared':false}],'Measuring':false");
 	CHECK_INT(count_orders(), 0);
 	GET("/swarm/volumes?measure=1", "'Measuring':true");
